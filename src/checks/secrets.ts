@@ -140,7 +140,7 @@ function addTo(index: ValueIndex, { key, value, isBase64 }: SecretEntry): void {
   if (isPublic(key, text)) return
   const add = (one: string, isCredential: boolean): void => index.add(one, { isCredential, sparesNames: mayBeInName(one, isCredential) })
   const isBinary = text.includes('\ufffd')
-  // Decoding a report finds the base64 of a longer text too, but not that of bytes or of a short value.
+  // Also index the base64 form of binary and short values. mask() decodes base64, but recovers only readable text of some length.
   if (isBase64 && (isBinary || value.length <= 256)) index.add(value, { isCredential: false, sparesNames: false })
   if (isBinary && text.length > searchedLengthMax) return
   const isCredential = isCredentialKey(key) || looksGenerated(text)

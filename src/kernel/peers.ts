@@ -137,7 +137,7 @@ export class Peers {
     return createFaultyLink(link, { faults: this.#options.faults, clock, random: own, late, delaying: this.#delaying })
   }
 
-  /** Sends the messages that a fault has delayed. They keep their delay even when the fault is healed. */
+  /** Sends delayed messages now. Healing a fault is not enough, because it does not shorten the delay of messages already queued. */
   skipDelays(): void {
     for (const skip of [...this.#delaying]) skip()
   }

@@ -22,7 +22,10 @@ const overrides: Readonly<Record<ClientName, readonly string[]>> = {
   helm: ['--kube-context', '--kube-apiserver', '--kube-token', '--kube-ca-file'],
 }
 
-/** These always get --kubeconfig, because a launcher may treat them unlike a read. A plugin might not accept that flag. */
+/**
+ * Subcommands that get an explicit --kubeconfig, because a launcher may route writes differently from the trial's read. Other subcommands
+ * do not get it, because they may be plugins that reject the flag.
+ */
 const writingCommands: Readonly<Record<ClientName, readonly string[]>> = {
   kubectl: [
     ...['annotate', 'apply', 'autoscale', 'certificate', 'cordon', 'cp', 'create', 'debug', 'delete', 'drain', 'edit', 'exec', 'expose'],

@@ -16,7 +16,7 @@ export async function copyTree(source: string, target: string): Promise<void> {
   const draft = `${target}.new`
   const args = ['-a', `${source}/.`, draft]
   const ids = process.platform === 'linux' && process.getuid?.() !== 0 ? subordinateIds() : undefined
-  // A machine can assign ids and still forbid user namespaces. No container has then created files under them.
+  // A user can have subordinate ids while user namespaces are disabled. Then no container has used those ids, and a plain cp works.
   const canMap =
     ids &&
     (await succeeded(spawnInUserNamespace(['true'], { ids })).then(

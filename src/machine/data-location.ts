@@ -14,7 +14,7 @@ export interface DataLocation {
   readonly paths: readonly string[]
   /** The user's folder that holds new volumes, if a node mount names one. */
   readonly volumeFolder?: string | undefined
-  /** The volumes that were in such a folder when the directory was copied or moved. They are the original's for as long as it exists. */
+  /** Volumes that were in `volumeFolder` at a copy or move. This cluster does not use them while the source data directory exists. */
   readonly inheritedVolumes?: readonly string[]
 }
 
@@ -53,8 +53,8 @@ function restOf(path: string, parent: string): string | undefined {
 }
 
 /**
- * Translates a path inside one of the directory's former paths into the directory. Where no data directory is left at the former path,
- * the user may have put other files there, so only a path that has come along is translated.
+ * Maps a path under a former location of the data directory to the current location. If the former location is no longer a data directory,
+ * it may hold unrelated files, so the path is mapped only if the mapped path exists.
  */
 export function relocate(path: string, directory: string, formerPaths: readonly string[]): string {
   if (restOf(path, directory) !== undefined) return path

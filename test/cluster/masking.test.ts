@@ -76,7 +76,7 @@ const plan = {
   settle: '1s',
 }
 
-/** An actor's exit has no cause that a Secret could be in, so this supplies one. */
+/** Kills the scheduler with an exit reason that contains the password, because ordinary exit reasons never quote a Secret. */
 async function endActor() {
   await internals.get(cluster).supervisor.kill('scheduler', `cannot parse ${password}`)
   await until('the scheduler runs again', async () => (await cluster.status()).state === 'running')

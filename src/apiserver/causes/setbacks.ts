@@ -45,7 +45,7 @@ export class Setbacks {
     keepRecent(this.#hits, `${id} ${keyOf(actor.name, object)}`, { ...object, actor: actor.name, role: actor.role, id }, entriesMax)
   }
 
-  /** After a reset, they would be blamed for the state of a later test's object with the same name. */
+  /** Call it on a reset. Otherwise old refusals and fault hits would be reported as causes for a new object with the same name. */
   clear(): void {
     this.#refusals.clear()
     this.#hits.clear()

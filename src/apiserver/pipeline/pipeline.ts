@@ -308,7 +308,7 @@ async function attemptRequest(options: PipelineOptions, request: RequestContext,
       waits: request.waits,
     })
     const result = await stream(call, incoming).catch((error: unknown) => {
-      // After any other error, the request may have reached the pod.
+      // Only a 4xx is safe to retry. After any other error, the request may already have reached the pod.
       attempt.isFinal = !(error instanceof ApiError && (error.status.code ?? 500) < 500)
       throw error
     })
@@ -338,7 +338,7 @@ async function attemptRequest(options: PipelineOptions, request: RequestContext,
     follow: () => options.metrics.follow(info),
   }
   const call = await callOf(request, target, attempt)
-  // Reader.get() confirms its own 404, and one that a fault injects is meant to be stale.
+  // Never retry a get: Reader.get() already catches up before it returns 404, and a retry would hide an injected stale 404.
   attempt.isFinal = target.verb === 'get'
   const handler = options.faults.view(request, review ?? options.resources)
   try {

@@ -20,7 +20,7 @@ const undecidedCodes: readonly number[] = [410, 503, 504]
 export const isRefusal = (error: unknown): error is ApiError =>
   error instanceof ApiError && !undecidedCodes.includes(error.status.code ?? 0)
 
-/** Whether a review's answer withholds something, which a newer cache might grant. A list of rules always may. */
+/** Whether a token or access review was denied, so that a newer cache might change the result. A SelfSubjectRulesReview always counts. */
 export function isDenial(review: HandlerResult): boolean {
   const { kind, status } = review.type === 'object' ? review.served.object : { kind: undefined, status: undefined }
   const { allowed, authenticated } = (status ?? {}) as { allowed?: boolean; authenticated?: boolean }
@@ -29,7 +29,7 @@ export function isDenial(review: HandlerResult): boolean {
 
 const inGroup = (group: string, ...resources: string[]): GroupResource[] => resources.map((resource) => ({ group, resource }))
 
-/** The resources that choose and locate webhooks, and those that free addresses and node ports. */
+/** A webhook's denial or a 500 is retried only if one of these has changed. They configure webhooks, or hold Service IPs and node ports. */
 const behindCostlyRefusals: readonly GroupResource[] = [
   ...inGroup('admissionregistration.k8s.io', 'mutatingwebhookconfigurations', 'validatingwebhookconfigurations'),
   ...inGroup('apiextensions.k8s.io', 'customresourcedefinitions'),
@@ -48,7 +48,7 @@ export async function mayBeOutdated(lookup: Lookup, decidedAt: number, refusal?:
       ? serviceUnavailable(`the request cannot be decided because the store is unavailable: ${error.message}`)
       : error
   })
-  // In a busy cluster something has always changed. That is no reason to call a webhook again, or to wait for its time-out twice.
+  // A retry may call a webhook again or wait for its timeout again, so require a relevant change instead of any new revision.
   if (refusal instanceof Denial || refusal?.status.code === 500)
     return behindCostlyRefusals.some((resource) => lookup.changedAt(resource) > decidedAt)
   return lookup.revision !== decidedAt
@@ -69,7 +69,7 @@ export function withCurrentPolicy<T>(lookup: Lookup, step: () => T): T | Promise
   }
 }
 
-/** Discovery is served without a store, so it waits only this long. */
+/** Discovery must work while the store is down, so it waits at most this long for the watch cache. */
 const discoveryWaitMs = 5_000
 
 /** A client refuses a kind that discovery lacks, so the documents that list CRDs and APIServices wait for the cache like any read. */

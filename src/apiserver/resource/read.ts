@@ -143,7 +143,7 @@ export class Reader {
     await this.fresh(resourceVersion, caller)
     const resourceCache = this.#watchCache.resource(kind)
     const key = keyOf(kind, namespace, name)
-    // A stale object is what the client asked for, but a 404 must be true.
+    // With a resourceVersion the client accepts a stale object. Before returning 404, catch up in case the object was just created.
     if (resourceVersion !== '' && !resourceCache.get(key)) await this.#waitForLatest(caller)
     refuseRead(resourceCache.unreadable.get(key))
     const item = resourceCache.get(key)
@@ -186,7 +186,7 @@ export class Reader {
   async #waitForRevision(revision: number, caller: Caller | undefined): Promise<void> {
     if (this.#watchCache.has(revision)) return
     if (await this.#watchCache.reached(revision, freshnessTimeoutMs, caller?.signal)) return
-    // A client's version is too large only if the store lacks it too. The server's own callers retry instead.
+    // For a client, keep waiting if the store has the revision. Internal calls have no `caller`: they get the error and retry.
     if (caller) await this.follow(revision, caller)
     if (!this.#watchCache.has(revision)) throw tooLarge(revision, this.#watchCache.revision)
   }

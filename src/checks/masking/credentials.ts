@@ -5,7 +5,7 @@
 import { fromUrlAlphabet, textOfBase64 } from '../../base/bytes.js'
 import { withoutBackslashes, withoutEntities, withoutPercents } from './decodings.js'
 
-/** For example, a Docker configuration in a JSON string, with a user and a password in base64. */
+/** The most nested encodings to search. An example is base64 credentials in a Docker configuration in a JSON string. */
 const layersMax = 4
 const jsonDepthMax = 50
 
@@ -57,7 +57,7 @@ function inJson(text: string, layer: number): string[] {
   }
 }
 
-/** All that is nested in `passwords` is a credential, except for what says whose it is. */
+/** Values nested under a credential's key are credentials too, except under descriptive keys such as user, host, name or path. */
 const inherits = (isInCredential: boolean, key: string): boolean =>
   isInCredential && !referenceKey.test(key) && !/^(?:user|email|host|port)$/i.test(key)
 
@@ -83,7 +83,7 @@ function inLine(line: string): string[] {
   const assigned = [...line.matchAll(assignment)].flatMap(({ 0: head, 1: key = '', 2: separator = '', index }) => {
     if (!isCredentialKey(key)) return []
     const rest = line.slice(index + head.length, index + head.length + valueLengthMax)
-    // As in redis.conf and .netrc. In prose, more than one word would follow.
+    // With only whitespace as the separator (redis.conf, .netrc), require one word or a quoted string, so that prose does not match.
     return separator.trim() !== '' || /^(?:\S+|".*")$/.test(rest) ? readingsOf(rest) : []
   })
   const inUrls = line.includes('@') ? urlPasswords.flatMap((pattern) => [...line.matchAll(pattern)].flatMap((one) => one[1] ?? [])) : []

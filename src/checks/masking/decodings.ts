@@ -1,4 +1,7 @@
-/** Undoes the encodings in which programs print a value. A text is decoded and searched, because one value has too many encoded forms to list. */
+/**
+ * Undoes the encodings in which programs print a value. A text is decoded and searched, because one value has too many encoded forms to
+ * list.
+ */
 import { bytesOfBase64, fromUrlAlphabet } from '../../base/bytes.js'
 import { bisect } from '../../base/lists.js'
 import { getOwn } from '../../base/records.js'
@@ -18,7 +21,7 @@ export interface DecodedText {
   sourceOf(span: Span): Span
 }
 
-/** For example, a URL in a JSON log line that a pod's status quotes as JSON. */
+/** The most nested encodings to undo. An example is a URL in a JSON log line that a pod's status quotes as JSON. */
 const layersMax = 3
 const utf8 = new TextDecoder()
 const escapes: Readonly<Record<string, string>> = { n: '\n', r: '\r', t: '\t', b: '\b', f: '\f' }

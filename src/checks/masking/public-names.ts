@@ -32,7 +32,7 @@ export class PublicNames {
   }
 
   #add(scopes: readonly (string | undefined)[], objects: readonly (string | undefined)[]): void {
-    // A name that is forgotten can only be masked without need.
+    // This bounds the memory. Forgetting names is safe: at worst, a public name is masked unnecessarily.
     if (this.#scopes.size + this.#objects.size > namesMax) for (const names of [this.#scopes, this.#objects]) names.clear()
     for (const scope of scopes) if (scope) this.#scopes.add(scope)
     for (const name of objects) if (name && /^[\w.:-]+$/.test(name)) this.#objects.add(name)

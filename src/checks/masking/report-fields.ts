@@ -19,7 +19,7 @@ const keptFields = new Set(
 )
 const depthMax = 200
 
-/** In a Kubernetes object, any other field can hold anything. */
+/** The fields of a Kubernetes object that hold only keywords or names. There, the other fields of `nameFields` can hold user data. */
 const objectKeywords = ['apiVersion', 'group', 'kind', 'namespace', 'phase', 'status', 'type']
 
 interface Masker {

@@ -98,7 +98,10 @@ const isToken = (text: string): boolean => text.length >= piece.lengthMin && /^[
 const isInNumber = (text: string, { start, end }: Span): boolean =>
   /^\d+$/.test(text.slice(start, end)) && /\d/.test(text.charAt(start - 1) + text.charAt(end))
 
-/** Whether a part of a value, from `offset` on, is there because of a cut. A part that reads as ordinary words could be there by chance. */
+/**
+ * Whether a partial match, which starts at `offset` in the value, is a truncated or line-wrapped copy of it. Ordinary words can match by
+ * coincidence, so they need stronger evidence.
+ */
 function isRemnant(text: string, { start, end }: Span, value: Value, offset: number): boolean {
   const { length } = value.text
   const part = text.slice(start, end)

@@ -308,7 +308,7 @@ async function runCommand(options: UpOptions, command: readonly string[]): Promi
   // Not an error, because a released version accepted them.
   if (unused.length > 0) warn(`a command runs on a temporary cluster, so these have no effect: ${unused.join(', ')}`)
   const env = withoutOtherClusters(process.env)
-  // The trials run while the cluster starts.
+  // Checking that kubectl and helm follow KUBECONFIG means running them, so it overlaps with the cluster's start.
   const guarding = new CommandGuard({ env, code: 'CommandFailed', warn }).check(command)
   guarding.catch(() => {})
   const { cluster, stopped } = await start({ ...options, quiet: options.quiet ?? !process.stderr.isTTY }, true)

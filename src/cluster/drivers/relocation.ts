@@ -55,7 +55,10 @@ interface History {
   readonly volumes: readonly string[]
 }
 
-/** For a directory without a record. A former path is one where a copy still is, or one whose volume has come along. */
+/**
+ * Infers the former paths of a directory that has no location.json. A stored path counts if it still holds a copy of this data directory,
+ * or if one of the volumes that were under it is now in this directory.
+ */
 async function inferHistory(directory: string): Promise<History> {
   const stored = await storedPaths(directory)
   const volumes = stored.filter(isVolumePath)

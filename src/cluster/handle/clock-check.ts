@@ -12,7 +12,7 @@ import { createStoreReader } from './store-reader.js'
 const minuteMs = 60_000
 /** Smaller differences are usual between machines, and pass before they can delay a CronJob by more than one run. */
 const toleranceMs = minuteMs
-/** This start has renewed a Lease only a few times. */
+/** How many versions of a node's Lease to read back to reach the previous run's last renewal. This run has added only a few. */
 const renewalsMax = 20
 /** Finds candidates without decoding every object. */
 const stamps = /"(?:creationTimestamp|time|lastScheduleTime)":"(\d{4}-[^"]{15,30})"/g

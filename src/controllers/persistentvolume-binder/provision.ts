@@ -53,8 +53,8 @@ export async function provision(binder: Binder, claim: PersistentVolumeClaim, st
     if (!isAlreadyExists(error)) throw error
     return
   }
-  // With a folder from the start, a volume that no pod has used is restored with the others. If this fails, the kubelet tries again and
-  // reports the cause.
+  // Create the folder now. A snapshot restore treats a missing folder as lost data, even if no pod has used the volume. Errors are ignored,
+  // because the kubelet tries again and reports them.
   if (kit.settings.createsVolumeFolders)
     await kit.volumeFolders?.create(volume.spec?.hostPath?.path ?? '', isPowerLossVolume(volume) ? 0o750 : 0o777).catch(() => {})
   kit.events.event(

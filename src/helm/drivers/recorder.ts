@@ -136,8 +136,8 @@ export class Recorder {
 }
 
 /**
- * Helm keeps each revision in a Secret, or in a ConfigMap if a launcher sets HELM_DRIVER so. It sends only that object in protobuf, and
- * older versions send it in JSON.
+ * Helm stores each revision in a Secret, or in a ConfigMap if a wrapper script sets HELM_DRIVER=configmap. No other object is sent as
+ * protobuf, so the content type identifies it. Older Helm versions send JSON, and there the name identifies it.
  */
 const isReleaseRecord = ({ method, path, headers, body }: ApiRequest): boolean =>
   /^\/api\/v1\/namespaces\/[^/]+\/(secrets|configmaps)\b/.test(path) &&

@@ -52,7 +52,8 @@ export async function openTestbed(settings: Settings, clock: Clock, secrets = ne
   checkOperatorOptions(settings)
   const notes = new Set<string>()
   const launcher = createLauncher(notes)
-  // The trials run while the cluster starts, so that they do not count as the time of a run.
+  // guard() runs kubectl and helm to check that they follow KUBECONFIG, and caches the result. Call it now, without a kubeconfig, so that
+  // the check does not add to the duration of the first run.
   const commands = [settings.command, settings.check, settings.reset]
   const guarding = Promise.all(commands.map((command) => command?.length && launcher.guard(command, '')))
   guarding.catch(() => {})

@@ -210,7 +210,7 @@ export async function startContainer(
       info,
     }
     refuseFailedPod(parts.context, state.pod.metadata.uid ?? '')
-    // A runtime may create a missing mount source.
+    // Check that the volumes still exist. Otherwise the runtime might create an empty directory in place of the lost data.
     for (const mount of spec.volumeMounts ?? []) await setup.volumes.get(mount.name)?.verify?.()
     await widenSandbox(parts, state)
     id = await runtime.createContainer(state.sandboxId ?? '', await configWithDevices(parts, state, setup, spec, given))

@@ -166,7 +166,7 @@ export class PodManager {
     for (const pod of pods)
       if (pod.status?.phase === 'Running' && !this.workers.has(pod.metadata.uid ?? ''))
         this.#startWorker(pod, undefined, resumeContainers(parts, pod))
-    // A real address is not reused at once, because connections and neighbour caches may still refer to its last pod.
+    // Reuse released pod IPs only in a simulation. On a real network, connections and ARP caches may still refer to the previous pod.
     if (parts.runtime.simulation) parts.addresses.rewind()
     for (const pod of pods) {
       const worker = this.workers.get(pod.metadata.uid ?? '')

@@ -87,7 +87,7 @@ export class History {
     return atOrAfter(this.#gaps, revision + 1)
   }
 
-  /** Makes `next` the revision of the next write. It replaces the gaps that no write has passed. */
+  /** Makes `next` the revision of the next write. If there has been no write since the last gap, the new gap replaces it. */
   skipTo(next: number): void {
     assert(next > this.#last, `revision ${next} is after ${this.#last}`)
     this.#gaps = [...this.#gaps.filter((gap) => gap.next <= this.#last), { after: this.#last, next }]

@@ -76,7 +76,10 @@ export interface HelmOutput {
   readonly error?: string
 }
 
-/** A launcher can set variables again and put flags first, but the last flag wins over both. An empty value clears the setting. */
+/**
+ * The `helm` on the PATH may be a wrapper script that sets environment variables or prepends flags. These flags come later, so they
+ * override both. An empty value clears the setting.
+ */
 const flagsOf = ({ namespace }: HelmRelease, target: HelmTarget | undefined): string[] => [
   `--kubeconfig=${target?.kubeconfig ?? devNull}`,
   `--kube-context=${target?.context ?? ''}`,
@@ -98,7 +101,9 @@ function environmentOf({ namespace }: HelmRelease, kubeconfig: string | undefine
   }
 }
 
-/** The flags that name the cluster go between `command` and `last`. Without a target, they name none. Throws if Helm did not run to its end. */
+/**
+ * The flags that name the cluster go between `command` and `last`. Without a target, they name none. Throws if Helm did not run to its end.
+ */
 export async function runHelm(
   release: HelmRelease,
   command: readonly string[],

@@ -30,7 +30,7 @@ export function createHostCommands(
   return {
     async checkCommands(commands) {
       const warnings: string[] = []
-      // A launcher's settings can change between two plans.
+      // A guard caches its checks. Use a new one for each plan, because a kubectl or helm wrapper may have been reconfigured since.
       const own = createGuard(warnings)
       for (const command of commands) await own.check(command)
       guard = own

@@ -30,8 +30,8 @@ export class Phases {
   }
 
   /**
-   * Refuses the writes that have begun, without holding later ones. Returns the revision of the store's fence, or undefined if some of
-   * those writes may still be applied.
+   * Rejects the writes in flight, but does not block new ones as hold() does. Returns the revision at which the fence key was written, or
+   * undefined if a write in flight may still be applied.
    */
   async fence(signal: AbortSignal): Promise<number | undefined> {
     this.state = { ...this.state, resets: this.state.resets + 1 }
@@ -48,7 +48,10 @@ export class Phases {
     await this.#fenceStore(signal)
   }
 
-  /** Has the store refuse the writes for which nobody waits any more. A full store takes no fence, but a reset can still empty it. */
+  /**
+   * Writes the fence key, so that abandoned writes fail their comparison with it (apiserver/resource/reset-fence.ts). Returns undefined if
+   * the store is out of space: the reset must still run, because it frees space.
+   */
   async #fenceStore(signal: AbortSignal): Promise<number | undefined> {
     const put = { type: 'put', key: resetFenceKey, value: new Uint8Array() } as const
     try {

@@ -1,4 +1,4 @@
-/** Repeats the data directory's location in the store, for those who cannot read the directory's own record: a restore, and joined nodes. */
+/** Repeats the data directory's location in the store, because a restore and a joined node cannot read the directory's own record. */
 import { type Client, createClient } from '../../../client/client.js'
 import { configMaps } from '../../../client/resources.js'
 import { isNotFound } from '../../../client/status-error.js'
@@ -27,7 +27,7 @@ export async function publishLocation(
   if (!isFounding) await updateProfile(createClient({ transport, clock: context.clock, userAgent: 'troupe' }), dataDirectory)
 }
 
-/** The profile exists once a join token has been created. */
+/** Updates the data directory in kube-system/troupe-config, which joining nodes read. That ConfigMap appears with the first join token. */
 async function updateProfile(client: Client, dataDirectory: string): Promise<void> {
   const found = await client.get(configMaps, 'troupe-config', { namespace: 'kube-system' }).catch((error: unknown) => {
     if (!isNotFound(error)) throw error

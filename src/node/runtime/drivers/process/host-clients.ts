@@ -7,7 +7,10 @@ import { homeDirectory } from '../../../../machine/host-tools.js'
 import { findImage } from '../../images.js'
 import { findProgram, hostPath } from './level.js'
 
-/** Throws if the container would run a launcher. It is taken to run its image's program, and what starts a command in its arguments. */
+/**
+ * Throws if the container would run a host kubectl or helm that ignores KUBECONFIG, such as a wrapper script. It checks argv[0], the
+ * image's programs, and each kubectl or helm that begins a shell command in the other arguments.
+ */
 export async function refuseLaunchers(image: string, argv: readonly string[], home: string, cwd: string): Promise<void> {
   const starts = argv.flatMap((text, i) => (i === 0 ? text : (text.match(/(?<=(^|[;&|(`\n])\s*)(kubectl|helm)(?=\s)/g) ?? [])))
   for (const program of new Set([...starts, ...(findImage(image)?.programs ?? [])])) {
