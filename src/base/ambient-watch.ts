@@ -17,17 +17,20 @@ const watched = [
 type Owner = Record<string, unknown> | undefined
 
 /** Wraps the global functions, which still work. `onUse` gets a text such as 'Date.now()'. Returns a function that restores them. */
-export function watchAmbient(onUse: (call: string) => void): () => void {
-  const restorers = watched.map((path) => wrap(path, onUse))
+export const watchAmbient = (onUse: (call: string) => void): (() => void) => watchCalls(globalThis, watched, onUse)
+
+/** The same for the functions at these dotted paths under `root`. */
+export function watchCalls(root: object, paths: readonly string[], onUse: (call: string) => void): () => void {
+  const restorers = paths.map((path) => wrap(root, path, onUse))
   return () => {
     for (const restore of restorers) restore?.()
   }
 }
 
-function wrap(path: string, onUse: (call: string) => void): (() => void) | undefined {
+function wrap(root: object, path: string, onUse: (call: string) => void): (() => void) | undefined {
   const keys = path.split('.')
   const key = keys.pop() as string
-  const owner = keys.reduce((parent, name) => parent?.[name] as Owner, globalThis as Owner)
+  const owner = keys.reduce((parent, name) => parent?.[name] as Owner, root as Owner)
   const original = owner?.[key]
   if (!owner || typeof original !== 'function') return undefined
   const isOwn = Object.hasOwn(owner, key)

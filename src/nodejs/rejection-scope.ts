@@ -1,6 +1,8 @@
 /** Attributes unhandled rejections, real timers and I/O to the user's code that caused them. */
 import { AsyncLocalStorage, createHook } from 'node:async_hooks'
-import { watchAmbient } from '../base/ambient-watch.js'
+import crypto from 'node:crypto'
+import { syncBuiltinESMExports } from 'node:module'
+import { watchAmbient, watchCalls } from '../base/ambient-watch.js'
 import { defer } from './event-loop.js'
 
 const scope = new AsyncLocalStorage<{
@@ -8,9 +10,10 @@ const scope = new AsyncLocalStorage<{
   readonly onTimer: (() => void) | undefined
   readonly onAmbient: ((call: string) => void) | undefined
 }>()
+const randomBytes = 'random bytes of node:crypto'
 /** The async resources that reveal a use of Node's own modules. */
 const ambientResources = new Map([
-  ['RANDOMBYTESREQUEST', 'random bytes of node:crypto'],
+  ['RANDOMBYTESREQUEST', randomBytes],
   ['FSREQCALLBACK', 'node:fs'],
   ['FSREQPROMISE', 'node:fs'],
   ['TCPWRAP', 'a socket'],
@@ -24,6 +27,20 @@ const timerHook = createHook({
 })
 let unwatchAmbient: (() => void) | undefined
 let rejectionScopes = 0
+
+/** Returns a function that ends the watch. On Node 24, a synchronous call for random bytes creates no async resource, so it is wrapped. */
+function watchAmbientCalls(): () => void {
+  const report = (call: string): void => scope.getStore()?.onAmbient?.(call)
+  const unwatchCrypto = watchCalls(crypto, ['randomBytes', 'randomFillSync', 'randomInt', 'randomUUID'], () => report(randomBytes))
+  // This makes named imports of node:crypto follow the change.
+  syncBuiltinESMExports()
+  const unwatchGlobals = watchAmbient(report)
+  return () => {
+    unwatchGlobals()
+    unwatchCrypto()
+    syncBuiltinESMExports()
+  }
+}
 
 /** For other 'unhandledRejection' listeners: whether the current rejection belongs to a scope. */
 export const isInRejectionScope = (): boolean => scope.getStore() !== undefined
@@ -45,7 +62,7 @@ export function rejectionScope(
   onAmbient?: (call: string) => void,
 ): <T>(run: () => T) => T {
   if (onTimer) timerHook.enable()
-  if (onAmbient) unwatchAmbient ??= watchAmbient((call) => scope.getStore()?.onAmbient?.(call))
+  if (onAmbient) unwatchAmbient ??= watchAmbientCalls()
   if (rejectionScopes++ === 0) process.on('unhandledRejection', dispatchRejection)
   // One turn later, because the abort itself can cause rejections.
   const close = () =>

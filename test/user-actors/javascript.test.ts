@@ -1,5 +1,5 @@
 /** Ordinary JavaScript in actors either works or is refused by name. */
-import { randomBytes } from 'node:crypto'
+import { randomBytes, randomInt, randomUUID } from 'node:crypto'
 import { isDeepStrictEqual } from 'node:util'
 import t from 'tap'
 import { check, simulate, worker } from '../../src/entry/actors.js'
@@ -7,7 +7,7 @@ import { until } from '../support/until.js'
 import { systemOf } from './textbook/protocols.js'
 
 t.setTimeout(120_000)
-const globals = () => [Date, Date.prototype.constructor, Date.now, Math.random, performance.now, setImmediate]
+const globals = () => [Date, Date.prototype.constructor, Date.now, Math.random, performance.now, setImmediate, randomBytes]
 const originals = globals()
 const exhaust = (system) => check(system, { exhaustive: true })
 const go = ({ actor }) => actor('a').cast('go')
@@ -115,6 +115,9 @@ for (const [host, faults] of Object.entries({ model: {}, kernel: undefined })) {
     }
     for (const [name, use] of Object.entries(uses))
       t.match(await run(({ sleep }) => ({ go: () => sleep(1).then(use) })), { outcome: 'inconclusive', notChecked: [name] }, name)
+    // These draw from a buffer, which the first call fills.
+    for (const use of [randomUUID, randomUUID, () => randomInt(9), () => randomInt(9)])
+      t.match(await run(() => ({ go: () => use() })), { outcome: 'inconclusive', notChecked: ['node:crypto'] })
     t.has(await run(({ now, log }) => ({ go: () => log.info(new Date(now()).toISOString()) })), { outcome: 'passed' })
   })
 }
