@@ -1,14 +1,14 @@
 /**
- * Keeps a restarted replica from breaking a promise that its disk has lost. A disk that ignores fsync loses the end of the log, the term
- * and the vote, and leaves no sign of it. Raft alone would then let the replica vote twice in a term, elect a leader that lacks an
- * acknowledged write, or follow a leader that it has helped to depose.
+ * Keeps a restarted replica from contradicting a vote or an acknowledgement that its disk has lost. A disk that ignores fsync loses the
+ * end of the log, the term and the vote, and leaves no sign of it. Raft alone would then let the replica vote twice in a term, elect a
+ * leader that lacks an acknowledged write, or follow a leader that it has helped to depose.
  *
- * Every promise was made to another replica, whose own term and log are at least as new as that promise. So a restarted replica asks the
- * others for their positions, and holds Raft's messages until they have responded. From then on it drops:
+ * Each vote and acknowledgement went to another replica, whose term and log are at least as new. So a restarted replica asks the others
+ * for their positions (the current term and the last log entry), and holds Raft's messages until they have responded. Then it drops:
  *
  * - requests for votes, its own included, from a candidate whose log is older than one of those logs;
  * - requests for votes in a term that one of the others had already reached;
- * - messages from the leader of a term before that.
+ * - messages from a leader whose term is below the highest reported term.
  *
  * Raft tolerates late and lost messages, so the guard can only delay an election. It must not prevent one while a majority is healthy, so
  * it waits only one election timeout for a response, and lifts its rules if no leader emerges under them.
