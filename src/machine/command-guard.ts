@@ -68,7 +68,7 @@ export class CommandGuard {
 
   /** Rejects if the command is a kubectl or helm that does not reach Troupe, even by flags. */
   async check(command: readonly string[]): Promise<GuardedCommand> {
-    const [program = '', verb = ''] = command
+    const [program = ''] = command
     const name = clientNameOf(program)
     if (!name) {
       await (this.#pathCheck ??= this.#checkPath())
@@ -76,8 +76,9 @@ export class CommandGuard {
     }
     const proof = this.#needsOverrides.get(program) ?? this.#prove({ name, program, env: this.#options.env })
     this.#needsOverrides.set(program, proof)
-    if (await proof) return (kubeconfig) => withFlags(command, allFlags(name, kubeconfig))
-    return (kubeconfig) => withFlags(command, writingCommands[name].includes(verb) ? [`--kubeconfig=${kubeconfig}`] : [])
+    if (await proof) return (kubeconfig) => withFlags(command, allFlags(name, kubeconfig, ownFlagsOf(command)))
+    const isWrite = subcommandsOf(command).some((word) => writingCommands[name].includes(word))
+    return (kubeconfig) => withFlags(command, isWrite ? [`--kubeconfig=${kubeconfig}`] : [])
   }
 
   async #prove(client: Client): Promise<boolean> {
@@ -106,10 +107,19 @@ export class CommandGuard {
   }
 }
 
-const allFlags = (name: ClientName, kubeconfig: string): string[] => [
+const allFlags = (name: ClientName, kubeconfig: string, except: readonly string[] = []): string[] => [
   `--kubeconfig=${kubeconfig}`,
-  ...overrides[name].map((flag) => `${flag}=`),
+  ...overrides[name].filter((flag) => !except.includes(flag)).map((flag) => `${flag}=`),
 ]
+
+/** The words that may be the subcommand. If flags come first, it can be any word, because some of those flags take a value. */
+const subcommandsOf = ([, ...args]: readonly string[]): readonly string[] => (args[0]?.startsWith('-') ? args : args.slice(0, 1))
+
+/** The flags that have another meaning in this kubectl command. In `create rolebinding`, --user adds a subject. */
+function ownFlagsOf(command: readonly string[]): readonly string[] {
+  if (subcommandsOf(command).includes('config')) return overrides.kubectl
+  return command.some((word) => ['rolebinding', 'clusterrolebinding', 'subject'].includes(word)) ? ['--user'] : []
+}
 
 /** Adds the flags after the command's own, but leaves out each one that the command sets itself. */
 function withFlags(command: readonly string[], flags: readonly string[]): string[] {

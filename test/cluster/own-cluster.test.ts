@@ -25,6 +25,7 @@ t.test('launchers of kubectl', { skip: noShellScripts || noKubectl(), timeout: 5
     plain: 'exec "$kubectl" "$@"',
     setsVariable: 'KUBECONFIG=$config exec "$kubectl" "$@"',
     addsFlag: 'exec "$kubectl" --kubeconfig="$config" "$@"',
+    redirectsWrites: 'case " $* " in *" create "*) export KUBECONFIG=$config ;; esac; exec "$kubectl" "$@"',
     dropsFlags: `for word; do shift; case $word in --kubeconfig*) ;; *) set -- "$@" "$word" ;; esac; done
       KUBECONFIG=$config exec "$kubectl" "$@"`,
   }
@@ -52,6 +53,11 @@ t.test('launchers of kubectl', { skip: noShellScripts || noKubectl(), timeout: 5
       t.strictSame([code, stdout], [0, 'configmap/a created\n'], launcher)
       t.notMatch(stderr, /Warning/)
     }
+    install('redirectsWrites')
+    t.equal((await up(['kubectl', '-n', 'default', ...create('a').slice(1)])).code, 0, 'a flag comes before the subcommand')
+    install('setsVariable')
+    const binding = await up(['kubectl', 'create', 'rolebinding', 'a', '--role=a', '--group=b', '-o=jsonpath={.subjects[*].kind}'])
+    t.strictSame([binding.code, binding.stdout], [0, 'Group'], 'the added flags name no subject')
     install('dropsFlags')
     const refused = await up(create('a'))
     t.match(refused.stderr, refusal)
