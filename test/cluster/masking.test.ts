@@ -247,3 +247,15 @@ t.test('the report of a crash is masked, also when the store cannot be read', as
   restore()
   await cluster.chaos.healAll()
 })
+
+t.test('a damaged Secret in the store does not keep later ones from being masked', async (t) => {
+  const own = await startCluster(t, { nodes: 1, runtime: 'sim', replicas: 1 })
+  const store = internals.get(own).context.actor('store-1')
+  const write = (operation) => store.call('txn', { compare: [], success: [operation], failure: [] })
+  const key = '/registry/secrets/default/damaged'
+  await write({ type: 'put', key, value: new TextEncoder().encode('{"data":') })
+  await write({ type: 'delete', key })
+  await own.apply(secret('later', { password }))
+  await failPod(own, 'later', `login failed with ${password}`)
+  isMasked(t, await own.diagnostics(), 'diagnostics()')
+})

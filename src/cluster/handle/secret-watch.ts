@@ -109,8 +109,12 @@ export class SecretWatch {
   }
 
   #learnStored({ value }: KeyValue): void {
-    if (value[0] === '{'.charCodeAt(0)) this.#learn(JSON.parse(Buffer.from(value).toString()))
-    else void this.#watchApi()
+    if (value[0] !== '{'.charCodeAt(0)) return void this.#watchApi()
+    try {
+      this.#learn(JSON.parse(Buffer.from(value).toString()))
+    } catch {
+      // No pod can read a damaged Secret, and it must not keep the later ones from being learned.
+    }
   }
 
   #learn(secret: object): void {
