@@ -249,7 +249,9 @@ t.test('the report of a crash is masked, also when the store cannot be read', as
 })
 
 t.test('a damaged Secret in the store does not keep later ones from being masked', async (t) => {
-  const own = await startCluster(t, { nodes: 1, runtime: 'sim', replicas: 1 })
+  // Without this gate, a damaged value crashes the API server.
+  const kubeApiServer = { 'feature-gates': 'AllowUnsafeMalformedObjectDeletion=true' }
+  const own = await startCluster(t, { nodes: 1, runtime: 'sim', replicas: 1, kubeApiServer })
   const store = internals.get(own).context.actor('store-1')
   const write = (operation) => store.call('txn', { compare: [], success: [operation], failure: [] })
   const key = '/registry/secrets/default/damaged'

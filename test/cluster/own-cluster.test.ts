@@ -83,7 +83,7 @@ t.test('launchers of kubectl', { skip: noShellScripts || noKubectl(), timeout: 5
 
   await test('the commands of a chaos plan', async (t) => {
     const cluster = await startCluster(t, options)
-    const plan = (more) => ({ duration: '100ms', steps: [], ...more })
+    const plan = (more) => ({ name: 'a', duration: '100ms', steps: [], ...more })
     const step = (command) => plan({ steps: [{ at: 0, fault: { type: 'command', command } }] })
     install('setsVariable')
     await cluster.chaos.run(step(create('step'))).result
@@ -92,7 +92,7 @@ t.test('launchers of kubectl', { skip: noShellScripts || noKubectl(), timeout: 5
     install('dropsFlags')
     const plans = [
       step(create('a')),
-      plan({ probes: [{ name: 'a', command: { command: create('a') } }] }),
+      plan({ probes: [{ name: 'a', check: { type: 'command', command: create('a') } }] }),
       plan({ clients: [{ name: 'a', model: 'register', command: create('a') }] }),
     ]
     for (const one of plans) await t.rejects(cluster.chaos.run(one).result, { code: 'InvalidPlan', message: refusal })

@@ -20,7 +20,7 @@ const cluster = await troupe.createCluster({
 })
 use(cluster.publishedPorts?.map(({ protocol, address, hostPort }: troupe.PublishedPort): string => `${protocol} ${address}:${hostPort}`))
 use<number | undefined>((await cluster.settled()).eventsExpireInMs)
-const chaos = await cluster.chaos.run({ duration: '5s', steps: [], contention: true, optionalContests: ['node ports'] }).result
+const chaos = await cluster.chaos.run({ name: 'a', duration: '5s', steps: [], contention: true, optionalContests: ['node ports'] }).result
 use(chaos.contention?.contests.map(({ name, rounds, operations, unknown }): [string, ...number[]] => [name, rounds, operations, unknown]))
 use(chaos.diagnostics?.logs.flatMap(({ pod, container, lines }): string[] => [pod, container, ...lines]))
 use(chaos.hidden?.map(({ filter, count }): [string, number] => [filter, count]))
