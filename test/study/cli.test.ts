@@ -99,14 +99,14 @@ t.test('troupe step reads commands from a pipe', { timeout: 120_000 }, async (t)
 })
 
 t.test("a run's log is printed in columns, or as JSON lines", { timeout: 120_000 }, async (t) => {
-  const words = ['sim', '--seed', '1', '--scenario', 'store', '--strategy', 'portfolio', '--mutant', 'votes-twice', '--log']
+  const words = ['sim', '--seed', '7', '--scenario', 'store', '--mutant', 'votes-twice', '--log']
   const [columns, ndjson, many] = await Promise.all([
     troupe([...words, 'columns']),
     troupe([...words, 'ndjson', '--json']),
     troupe([...words, 'columns', '--seeds', '2']),
   ])
   t.equal(columns.code, 1)
-  t.match(columns.stdout, /store-2[\s\S]*\* violation: VoteOnce[\s\S]*seed 1 {2}FAILED/)
+  t.match(columns.stdout, /store-2[\s\S]*\* violation: VoteOnce[\s\S]*seed 7 {2}FAILED/)
   const lines = ndjson.stdout
     .trim()
     .split('\n')

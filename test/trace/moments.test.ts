@@ -17,7 +17,7 @@ async function recorded(spec: RunSpec) {
 }
 
 t.test("Raft's monitor marks the replica", { timeout: 120_000 }, async (t) => {
-  const spec = { seed: '1', scenario: 'store', strategy: 'portfolio', mutants: ['votes-twice'] }
+  const spec = { seed: '7', scenario: 'store', mutants: ['votes-twice'] }
   const { result, violations } = await recorded(spec)
   t.equal(result.ok, false)
   const [first] = violations
