@@ -1,6 +1,7 @@
 /** Bundles each actor, and the other programs that run as one CommonJS file. */
 import { existsSync, readFileSync, rmSync, utimesSync } from 'node:fs'
 import { resolve } from 'node:path'
+import { crc32 } from 'node:zlib'
 import { parse } from 'acorn'
 import { simple } from 'acorn-walk'
 import { build } from 'esbuild'
@@ -53,7 +54,7 @@ function withoutImport(code) {
 /** A thread loads one bundle, with V8's cached code, several times faster than a hundred modules. */
 export async function bundleProgram(source) {
   const { writeCode } = await import('../../dist/src/kernel/thread/bundle.js')
-  const { codeFileOf } = await import('../../dist/src/kernel/thread/code-cache.js')
+  const { codeFileOf, readCodeCache } = await import('../../dist/src/kernel/thread/code-cache.js')
   const target = outputOf(source, '.cjs')
   const isActor = dirname(source) === 'actors'
   const runsInVm = isActor || source === simulator
@@ -63,7 +64,11 @@ export async function bundleProgram(source) {
     // It looks outdated, so the next ordinary build replaces it.
     return utimesSync(target, 0, 0)
   }
-  if (modifiedAt(target) >= newest && (!isActor || existsSync(codeFileOf(target)))) return
+  if (modifiedAt(target) >= newest && (!isActor || existsSync(codeFileOf(target)))) {
+    // The cached code may be from another version of Node.
+    if (isActor && !readCodeCache(codeFileOf(target), crc32(readFileSync(target)))) writeCode(resolve(target))
+    return
+  }
   rmSync(codeFileOf(target), { force: true })
   await build({
     ...bundling,
