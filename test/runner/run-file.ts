@@ -59,8 +59,8 @@ export async function runFile(root: string, file: string): Promise<FileResult> {
   const startedAt = performance.now()
   const timeoutSeconds = file.startsWith('machines/') ? 3_600 : 1_200
   const crashLog = createCrashLog()
-  // Extra certificates add 0.1 s to every start of Node, and only the install tests reach a server outside this machine.
-  const certificates = file.startsWith('package/') ? {} : { NODE_EXTRA_CA_CERTS: undefined }
+  // Extra certificates add 0.1 s to every start of Node, and only these tests download packages with npm.
+  const certificates = /^(package|machines)\//.test(file) ? {} : { NODE_EXTRA_CA_CERTS: undefined }
   const child = spawn(process.execPath, [join(root, `${file}.test.js`)], {
     env: { TAP_TIMEOUT: String(timeoutSeconds), ...process.env, ...certificates, TAP: '1', TROUPE_CRASH_LOG: crashLog },
     stdio: ['ignore', 'pipe', 'pipe'],
