@@ -1,13 +1,12 @@
 /** Tells whether a program has used a cluster's kubeconfig, which authenticates with a client certificate. */
-import { internals } from '../cluster/cluster.js'
 import type { Cluster } from '../index.js'
 
 /**
  * The number of requests that have had a client certificate. Undefined if that is unknown: the metrics cannot be read, or they are those
  * of only one of several API servers.
  */
-export async function countCertificateRequests(cluster: Cluster): Promise<number | undefined> {
-  if (internals.get(cluster)?.settings.apiServers !== 1) return undefined
+export async function countCertificateRequests(cluster: Cluster, apiServers = 1): Promise<number | undefined> {
+  if (apiServers !== 1) return undefined
   const metrics = await cluster.client.raw<string>('/metrics', { timeoutMs: 2_000 }).catch(() => undefined)
   return metrics === undefined
     ? undefined

@@ -34,7 +34,7 @@ export const layers: Readonly<Record<string, Layer>> = {
     may: ['base'],
     parts: {
       host: ['user-namespace', 'host-tools', 'make-directory'],
-      commands: ['spawn-command'],
+      commands: ['spawn-command', 'command-guard'],
       files: ['atomic-write', 'make-directory'],
       cache: ['cache-directory'],
       sockets: ['relayed-socket'],
@@ -143,7 +143,7 @@ export const layers: Readonly<Record<string, Layer>> = {
       control: ['control/endpoint', 'control/methods', 'control/wire'],
       pool: ['remote/pool-lease', 'remote/drivers/pool-address', 'drivers/temporary-dirs'],
       manifests: ['handle/drivers/manifests', 'handle/drivers/helm', 'handle/options'],
-      backups: ['handle/store', 'store/restored', 'store/drivers/backup-files'],
+      backups: ['handle/store', 'store/restored', 'store/drivers/backup-files', 'store/drivers/restored-volumes'],
     },
   },
   sim: {

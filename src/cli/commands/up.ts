@@ -323,7 +323,7 @@ async function runCommand(options: UpOptions, command: readonly string[]): Promi
     return undefined
   })
   const countRequests = async (): Promise<number | undefined> =>
-    options.quiet || 'container' in cluster ? undefined : countCertificateRequests(cluster)
+    options.quiet || 'container' in cluster ? undefined : countCertificateRequests(cluster, options.cluster.apiServers)
   try {
     const [program = '', ...args] = (await guarding)(cluster.kubeconfigPath)
     const requestsBefore = await countRequests()
