@@ -2,6 +2,8 @@
 import { AsyncLocalStorage, createHook } from 'node:async_hooks'
 import crypto from 'node:crypto'
 import { syncBuiltinESMExports } from 'node:module'
+import * as timers from 'node:timers'
+import * as timerPromises from 'node:timers/promises'
 import { watchAmbient, watchCalls } from '../base/ambient-watch.js'
 import { defer } from './event-loop.js'
 
@@ -28,17 +30,32 @@ const timerHook = createHook({
 let unwatchAmbient: (() => void) | undefined
 let rejectionScopes = 0
 
+/**
+ * Makes the named imports of node:crypto follow a change of its functions. Node does that only for all of its modules at once, so a
+ * test's fake timers are taken out meanwhile. They would otherwise stay in the named imports of node:timers after the test.
+ */
+function syncCryptoImports(): void {
+  const restorers = [timers, timerPromises].map((namespace) => {
+    const { default: exported, ...imported } = namespace as unknown as { default: Record<string, unknown> }
+    const faked = Object.entries(imported).filter(([name, value]) => exported[name] !== value)
+    const fakes = Object.fromEntries(faked.map(([name]) => [name, exported[name]]))
+    Object.assign(exported, Object.fromEntries(faked))
+    return () => Object.assign(exported, fakes)
+  })
+  syncBuiltinESMExports()
+  for (const restore of restorers) restore()
+}
+
 /** Returns a function that ends the watch. On Node 24, a synchronous call for random bytes creates no async resource, so it is wrapped. */
 function watchAmbientCalls(): () => void {
   const report = (call: string): void => scope.getStore()?.onAmbient?.(call)
   const unwatchCrypto = watchCalls(crypto, ['randomBytes', 'randomFillSync', 'randomInt', 'randomUUID'], () => report(randomBytes))
-  // This makes named imports of node:crypto follow the change.
-  syncBuiltinESMExports()
+  syncCryptoImports()
   const unwatchGlobals = watchAmbient(report)
   return () => {
     unwatchGlobals()
     unwatchCrypto()
-    syncBuiltinESMExports()
+    syncCryptoImports()
   }
 }
 

@@ -1,5 +1,6 @@
 /** Ordinary JavaScript in actors either works or is refused by name. */
 import { randomBytes, randomInt, randomUUID } from 'node:crypto'
+import timers, { setInterval as importedSetInterval } from 'node:timers'
 import { isDeepStrictEqual } from 'node:util'
 import t from 'tap'
 import { check, simulate, worker } from '../../src/entry/actors.js'
@@ -127,6 +128,17 @@ t.test('a search names real randomness, and restores the globals', async (t) => 
   for (const search of [check, exhaust]) t.match(await search(system), { outcome: 'inconclusive', summary: 'Actor "a" used Math.random()' })
   await until('the globals are restored', () => isDeepStrictEqual(globals(), originals))
   t.throws(() => worker(go, { config: { lock: new Lock() } }), /instance of Lock/)
+})
+
+t.test("a search does not copy a test's fake timers into the named imports of node:timers", async (t) => {
+  const real = timers.setInterval
+  const fake = (...parameters) => real(...parameters)
+  timers.setInterval = fake
+  await exhaust(systemOf({ a: () => ({ go() {} }) }, { scenario: go }))
+  await until('the globals are restored', () => isDeepStrictEqual(globals(), originals))
+  t.equal(timers.setInterval, fake)
+  timers.setInterval = real
+  t.equal(importedSetInterval, real)
 })
 
 t.test('shared variables are refused', async (t) => {
