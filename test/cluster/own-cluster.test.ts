@@ -64,7 +64,7 @@ t.test('launchers of kubectl', { skip: noShellScripts || noKubectl(), timeout: 5
     t.strictSame([refused.code, refused.stdout], [1, ''])
     const script = await up(['sh', '-c', 'kubectl get configmaps && exit 3'])
     t.match(script, { code: 3, stderr: warning })
-    t.match(script.stderr, 'the command sent no request to this cluster')
+    t.match(script.stderr, "the command sent no request with this cluster's kubeconfig")
   })
 
   await test('troupe up gives no warning for a script that uses its cluster, and hides the variables of another', async (t) => {

@@ -341,7 +341,9 @@ async function runCommand(options: UpOptions, command: readonly string[]): Promi
     })
     const checked = ended.then(async (code) => {
       if (requestsBefore !== undefined && !published?.wasUsed() && (await countRequests()) === requestsBefore)
-        warn('the command sent no request to this cluster. If it used Kubernetes, it did not follow KUBECONFIG, so check your own cluster.')
+        warn(
+          "the command sent no request with this cluster's kubeconfig. If it used Kubernetes, check that it left your own cluster alone.",
+        )
       return code
     })
     return await Promise.race([checked, interrupted])
