@@ -3,7 +3,7 @@
 import type { Gates } from '../../api/gates/history.js'
 import type { UnstoredAdmission } from '../admission/unstored.js'
 import type { Kubelets } from '../kubelets/kubelet.js'
-import type { StreamHandler } from '../pipeline/pipeline.js'
+import type { StreamHandler } from '../pipeline/options.js'
 import type { ResourceTarget } from '../pipeline/request.js'
 import type { Forwarding } from '../ports/forwarding.js'
 import type { Lookup } from '../watch-cache/lookup.js'
