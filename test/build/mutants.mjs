@@ -61,14 +61,16 @@ function checkNames(replace, source, captures) {
 }
 
 /** Finds the one expression that a patch replaces. */
-function locate(source, { within, find, replace }) {
+function locate(source, { within, find, occurrence, replace }) {
   const pattern = parseExpression(find)
   const scopes = within ? nodesOf(source).filter((node) => ts.isFunctionLike(node) && node.name?.getText() === within) : [source]
   const candidates = scopes.flatMap(nodesOf).map((node) => ({ node, captures: new Map() }))
   const found = candidates.filter(({ node, captures }) => matches(pattern, node, captures))
-  if (found.length !== 1) throw new Error(`\`${find}\` occurs ${found.length} times${within ? ` in ${within}()` : ''}, but must occur once`)
-  checkNames(replace, source, found[0].captures)
-  return { ...found[0], replace }
+  const match = occurrence ? found[occurrence - 1] : found.length === 1 && found[0]
+  const wanted = occurrence ? `at least ${occurrence} times` : 'once'
+  if (!match) throw new Error(`\`${find}\` occurs ${found.length} times${within ? ` in ${within}()` : ''}, but must occur ${wanted}`)
+  checkNames(replace, source, match.captures)
+  return { ...match, replace }
 }
 
 /** Prints a node with the switches of all sites in it. Placeholders keep their own switches, so mutants can be combined. */

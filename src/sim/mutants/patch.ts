@@ -8,6 +8,8 @@ interface Patch {
   readonly within?: string
   /** An expression that occurs exactly once. An identifier that starts with `$` is a placeholder, which matches any expression or name. */
   readonly find: string
+  /** Which of several matches to replace, from 1. It is for generated mutants, because it breaks silently when the code changes. */
+  readonly occurrence?: number
   /** The faulty expression. It may use the placeholders of `find`, and `$0` for the whole match. */
   readonly replace: string
 }

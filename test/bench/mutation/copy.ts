@@ -1,0 +1,46 @@
+/** Builds copies of one commit: one with the generated mutants in its simulator, and others with one of them in their source. */
+import { execFileSync } from 'node:child_process'
+import { copyFileSync, mkdirSync, readFileSync, symlinkSync, writeFileSync } from 'node:fs'
+import { join, resolve } from 'node:path'
+
+/** This mutant changes nothing. It adds the id of each site that a run reaches to `globalThis.reachedSites`. */
+export const reachProbe = 'generated-reach'
+export const mutantName = ({ id }) => `generated-${id}`
+
+export function extract(revision, folder) {
+  mkdirSync(folder, { recursive: true })
+  execFileSync('tar', ['-x', '-C', folder], { input: execFileSync('git', ['archive', revision], { maxBuffer: 2 ** 28 }) })
+  symlinkSync(resolve('node_modules'), join(folder, 'node_modules'))
+}
+
+const build = (folder) => execFileSync(process.execPath, ['build.mjs'], { cwd: folder, stdio: ['ignore', 2, 2] })
+
+function edit(file, change) {
+  const text = readFileSync(file, 'utf8')
+  const changed = change(text)
+  if (changed === text) throw new Error(`Cannot add the generated mutants to ${file}`)
+  writeFileSync(file, changed)
+}
+
+/** Adds a table of mutants to the copy's catalog, so that its `troupe sim --mutant` accepts them. */
+export function buildWithMutants(folder, sites) {
+  const patchOf = ({ file, find, occurrence }, replace) => ({ file, find, occurrence, replace })
+  const table = {
+    ...Object.fromEntries(sites.map((site) => [mutantName(site), { about: site.operator, patches: [patchOf(site, site.replace)] }])),
+    [reachProbe]: { about: '', patches: sites.map((site) => patchOf(site, `globalThis.reachedSites.add('${site.id}'), $0`)) },
+  }
+  edit(join(folder, 'src/sim/mutants/catalog.ts'), (text) =>
+    text.replace('  raft: raftMutants,', (line) => `${line}\n  generated: ${JSON.stringify(table)},`),
+  )
+  // The build of an earlier commit may not know `occurrence`.
+  copyFileSync('test/build/mutants.mjs', join(folder, 'test/build/mutants.mjs'))
+  build(folder)
+}
+
+/** A cluster on threads has no switches for mutants, so this changes the source itself. */
+export function buildWithChange(folder, { file, span: [start, end], find, replace }) {
+  const faulty = replace.replace('$0', () => `(${find})`)
+  // It starts with a word, because a parenthesis would continue the previous line.
+  edit(join(folder, file), (text) => `${text.slice(0, start)}Array.of(${faulty})[0]${text.slice(end)}`)
+  build(folder)
+}

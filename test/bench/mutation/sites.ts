@@ -1,0 +1,97 @@
+/** Finds every place where the benchmark can change one line of the source, and draws a seeded sample of them. */
+import { createHash } from 'node:crypto'
+import { readFileSync } from 'node:fs'
+import { createRequire } from 'node:module'
+import { join } from 'node:path'
+import { build } from 'esbuild'
+
+const ts = createRequire(import.meta.url)('typescript')
+const { SyntaxKind } = ts
+
+/** The code to change, by area. The store's excluded files only inject faults or observe. */
+export const areas = {
+  raft: /^src\/raft\//,
+  store: /^src\/store\/(?!faults\/|raft-probe|raft-history|instruments|replica-status)/,
+  writes:
+    /^src\/apiserver\/(resource\/(commit|create|update|delete|delete-collection|patch|put|distinct-versions|fencing|reset-fence)|subresources\/(binding|eviction)|pipeline\/stale-refusals)\.ts/,
+  watches: /^src\/apiserver\/(resource\/(watch|read|progress|compaction)\.ts|watch-cache\/)/,
+  allocation: /^src\/apiserver\/(allocation\/(service-allocation|allocation|addresses)|admission\/resource-quota)\.ts/,
+  informers: /^src\/client\/(informer|reflector|indexer|consistency|kept-watches|workqueue|key-timers)\.ts/,
+  framework: /^src\/controllers\/framework\/[\w-]+\.ts/,
+  binder: /^src\/controllers\/persistentvolume-binder\//,
+}
+
+const boundaries = { '<': '<=', '<=': '<', '>': '>=', '>=': '>' }
+/** A change inside these calls cannot alter what a cluster does. */
+const isInert = (node) => ts.isCallExpression(node) && /^(assert|([\w.#?]+\.)?log\.\w+)$/.test(node.expression.getText())
+
+function conditionOf(node) {
+  if (ts.isIfStatement(node) || ts.isWhileStatement(node)) return node.expression
+  return ts.isConditionalExpression(node) ? node.condition : undefined
+}
+
+/** Yields [operator, the expression to replace, its replacement] for one node. `$0` stands for the expression. */
+function* changesAt(node) {
+  const condition = conditionOf(node)
+  if (condition) {
+    yield ['negated condition', condition, '!$0']
+    if (!ts.isWhileStatement(node)) yield ['dropped condition', condition, 'true']
+  }
+  if (ts.isBinaryExpression(node)) {
+    const [left, operator, right] = [node.left.getText(), node.operatorToken.getText(), node.right.getText()]
+    if (operator === '&&' || operator === '||') for (const kept of [left, right]) yield ['dropped condition', node, kept]
+    if (operator in boundaries) yield ['boundary', node, `${left} ${boundaries[operator]} ${right}`]
+    if ((operator === '+' || operator === '-') && right === '1') yield ['boundary', node, left]
+  }
+  if (!ts.isExpressionStatement(node)) return
+  const { expression } = node
+  if (ts.isAwaitExpression(expression)) yield ['dropped await', expression, expression.expression.getText()]
+  const call = ts.isAwaitExpression(expression) ? expression.expression : expression
+  if (ts.isCallExpression(call) && !isInert(call) && call.expression.kind !== SyntaxKind.SuperKeyword)
+    yield ['dropped call', expression, 'undefined']
+}
+
+const digest = (...parts) => createHash('sha256').update(JSON.stringify(parts)).digest('hex')
+const oneLine = (text) => text.replace(/\s+/g, ' ')
+
+function sitesIn(root, file) {
+  const source = ts.createSourceFile(file, readFileSync(join(root, file), 'utf8'), ts.ScriptTarget.Latest, true)
+  /** Every node's position, by its text. A patch names one of several equal expressions by its number. */
+  const positions = new Map()
+  const changes = []
+  const visit = (node, isInertHere) => {
+    const text = oneLine(node.getText())
+    if (ts.isExpression(node) || ts.isIdentifier(node)) positions.set(text, [...(positions.get(text) ?? []), node])
+    if (!isInertHere) changes.push(...changesAt(node))
+    node.forEachChild((child) => visit(child, isInertHere || isInert(node)))
+  }
+  visit(source, false)
+  return changes.map(([operator, node, replace]) => {
+    const find = node.getText()
+    const occurrence = positions.get(oneLine(find)).indexOf(node) + 1
+    const id = digest(file, oneLine(find), occurrence, oneLine(replace)).slice(0, 8)
+    const line = source.getLineAndCharacterOfPosition(node.getStart()).line + 1
+    const span = [node.getStart(), node.end]
+    return { id, operator, file, line, span, find, occurrence, replace }
+  })
+}
+
+/** The files that the simulator loads from its patched copy of the components. */
+async function simulatedFiles(root) {
+  const options = { bundle: true, packages: 'external', platform: 'node', format: 'esm', logLevel: 'silent', write: false, metafile: true }
+  const { metafile } = await build({ ...options, absWorkingDir: root, entryPoints: ['src/sim/mutants/components.ts'] })
+  return Object.keys(metafile.inputs).sort()
+}
+
+/** Draws `perArea` sites of each area, and lists the areas in turn. A site's rank depends only on it and the seed, not on other sites. */
+export async function drawSites(root, seed, perArea) {
+  const files = await simulatedFiles(root)
+  const drawn = Object.entries(areas).map(([area, pattern]) =>
+    files
+      .filter((file) => pattern.test(file))
+      .flatMap((file) => sitesIn(root, file))
+      .map((site) => ({ ...site, area, rank: digest(seed, site.id) }))
+      .sort((a, b) => (a.rank < b.rank ? -1 : 1)),
+  )
+  return Array.from({ length: perArea }, (_, i) => drawn.flatMap((sites) => sites[i] ?? [])).flat()
+}

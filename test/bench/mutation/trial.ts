@@ -1,0 +1,37 @@
+/**
+ * Runs simulations of a copy in a process of their own, because a mutant can loop or exhaust the memory. It gets one message from its
+ * parent, sends one for each run, and stops after a failed run if it has a mutant.
+ */
+import { setMaxListeners } from 'node:events'
+import { join } from 'node:path'
+import { pathToFileURL } from 'node:url'
+import { reachProbe } from './copy.js'
+
+const cpuSeconds = () => {
+  const { user, system } = process.cpuUsage()
+  return (user + system) / 1e6
+}
+
+process.once('message', async ({ folder, mutant, runs, budget }) => {
+  setMaxListeners(0)
+  const load = (path) => import(pathToFileURL(join(folder, 'dist/src', path)).href)
+  const [{ executeRun }, { loadComponents }] = await Promise.all([load('sim/run.js'), load('sim/mutants/load.js')])
+  const { parsePlan } = await load('chaos/plan/parse-plan.js')
+  globalThis.reachedSites = new Set()
+  await loadComponents([mutant])
+  const atLoad = [...globalThis.reachedSites]
+  let seconds = 0
+  for (const { plan, secondsBefore = 0, ...spec } of runs) {
+    seconds += secondsBefore
+    if (seconds >= budget) break
+    globalThis.reachedSites = new Set(atLoad)
+    const began = cpuSeconds()
+    const { ok, message } = await executeRun({ ...spec, plan: plan && parsePlan(plan), mutants: [mutant] }, { turn: setImmediate })
+    const cost = cpuSeconds() - began
+    seconds += cost
+    const result = { spec: { ...spec, plan }, ok, message: message.slice(0, 400), cost, seconds, reached: [...globalThis.reachedSites] }
+    await new Promise((resolve) => process.send(result, resolve))
+    if (!ok && mutant !== reachProbe) break
+  }
+  process.exit(0)
+})
