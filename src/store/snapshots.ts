@@ -49,6 +49,9 @@ interface PartialSnapshot {
   bytes: number
 }
 
+/** It differs from the temporary name of writeSnapshotFile(), because the replica may be taking a snapshot at the same index. */
+const downloadName = (index: number): string => `${snapshotName(index)}.download.tmp`
+
 export class Snapshots {
   readonly #context: Context
   readonly #disk: Disk
@@ -157,13 +160,13 @@ export class Snapshots {
     const leader = this.#peers.ref(from)
     assert(leader, 'snapshots come from peers')
     const { index, term } = snapshot
-    const name = snapshotName(index)
+    const name = downloadName(index)
     const earlier = this.#partial
     const isResumed = earlier?.index === index && earlier.term === term
     const part = isResumed ? earlier : { index, term, receiver: createSnapshotReceiver(snapshot), bytes: 0 }
-    if (earlier && !isResumed) await this.#disk.remove(`${snapshotName(earlier.index)}.tmp`)
+    if (earlier && !isResumed) await this.#disk.remove(downloadName(earlier.index))
     this.#partial = undefined
-    const file = part.bytes > 0 ? await this.#disk.open(`${name}.tmp`) : await this.#disk.create(`${name}.tmp`)
+    const file = part.bytes > 0 ? await this.#disk.open(name) : await this.#disk.create(name)
     try {
       for await (const chunk of this.#resumable(leader.stream('snapshot', { index, begin: part.bytes }, { credit: 8 }), part)) {
         part.receiver.chunk(chunk)
@@ -175,7 +178,7 @@ export class Snapshots {
       await file.close()
     }
     const state = part.receiver.finish()
-    await this.#disk.rename(`${name}.tmp`, name)
+    await this.#disk.rename(name, snapshotName(index))
     return state
   }
 

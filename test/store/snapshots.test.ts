@@ -15,7 +15,7 @@ import { Keyspace } from '../../src/store/mvcc/keyspace.js'
 import { takeSnapshot } from '../../src/store/mvcc/snapshot.js'
 import { applyTxn } from '../../src/store/mvcc/txn.js'
 import type { Peers } from '../../src/store/peers.js'
-import { snapshotChunks, writeSnapshotFile } from '../../src/store/snapshot-file.js'
+import { loadSnapshotFile, snapshotChunks, writeSnapshotFile } from '../../src/store/snapshot-file.js'
 import { Snapshots } from '../../src/store/snapshots.js'
 import { StoreState } from '../../src/store/state.js'
 import type { SnapshotMarker, Wal } from '../../src/store/wal.js'
@@ -65,7 +65,7 @@ function follower(serve: (begin: number) => AsyncIterable<Uint8Array>) {
     snapshots.fetch({ ...message, snapshot: { ...message.snapshot, ...change } })
     await running
   }
-  return { fetch, begins, disk: own, hash: () => hash }
+  return { snapshots, fetch, begins, disk: own, hash: () => hash, running: () => running }
 }
 
 /** Streams a stored snapshot in 100-byte pieces, and fails after `count` of them. */
@@ -105,10 +105,21 @@ t.test('a different snapshot starts from the beginning, and the partial file is 
   const from = await leader('a')
   const to = follower((begin) => pieces(from.disk, begin, 2))
   await to.fetch()
-  t.strictSame(await to.disk.list(), ['snapshot-0000000000000007.snap.tmp'])
+  t.strictSame(await to.disk.list(), ['snapshot-0000000000000007.snap.download.tmp'])
   await to.fetch({ index: 9 })
   t.strictSame(to.begins, [0, 0])
-  t.notOk((await to.disk.list()).includes('snapshot-0000000000000007.snap.tmp'))
+  t.notOk((await to.disk.list()).includes('snapshot-0000000000000007.snap.download.tmp'))
+})
+
+t.test('a download does not disturb a snapshot that the replica takes at the same index', async (t) => {
+  const from = await leader('a')
+  const to = follower((begin) => pieces(from.disk, begin, 1000))
+  to.snapshots.take(marker, await loadSnapshotFile(from.disk, marker))
+  const taking = to.running()
+  await Promise.all([to.fetch(), taking])
+  t.equal(to.hash(), from.hash)
+  t.equal((await loadSnapshotFile(to.disk, marker)).keyspace.hash, from.hash, 'the stored file is whole')
+  t.strictSame(await to.disk.list(), ['snapshot-0000000000000007.snap'])
 })
 
 const members = confState([1, 2, 3])
