@@ -20,6 +20,7 @@ import { pace } from '../framework/pace.js'
 import { recheckMs } from '../framework/uncached.js'
 import { decideDeletion, type OwnerState } from './decision.js'
 import { garbageCollectorDefinition } from './definition.js'
+import { createScanner, type Scan } from './dependents-scan.js'
 import {
   blockingDependents,
   createGraph,
@@ -48,6 +49,9 @@ const syncTimeoutMs = 30_000
  */
 const absentOwnersMax = 2000
 
+/** With the queue's back-off, these take about 20 s. An aggregated API that stays down must not block every orphaning deletion. */
+const scanAttemptsMax = 12
+
 /** High-churn resources that have no owners or dependents. */
 const ignored: ReadonlySet<string> = new Set(['events.', 'events.events.k8s.io'])
 
@@ -71,6 +75,7 @@ interface State {
   readonly unfinished: Map<string, RankedTrigger | undefined>
   /** Starts the next discovery run early, or right after the one in progress. */
   triggerDiscovery: () => void
+  readonly scan: (namespace: string) => Promise<Scan>
 }
 
 export const garbageCollectorController: Controller = {
@@ -85,6 +90,9 @@ export const garbageCollectorController: Controller = {
       ready: false,
       unfinished: new Map(),
       triggerDiscovery: () => {},
+      scan: createScanner(kit.client, () =>
+        [...state.monitors.values()].flatMap(({ resource, informer }) => (informer.hasSynced() ? resource : [])),
+      ),
     }
     kit.context.spawn('discovery', () => syncMonitors(kit, state))
     return async (key, kit) => {
@@ -375,7 +383,13 @@ async function orphanDependents(kit: ControllerKit, state: State, uid: string): 
   if (!node || node.virtual) return undefined
   const resource = resourceOf(state, node.identity)
   if (!resource) return { requeueAfterMs: discoveryPeriodMs }
-  for (const { identity } of node.dependents) {
+  const { dependents, failures } = await state.scan(node.identity.namespace)
+  if (failures.length > 0) {
+    if (kit.queue.failures(`orphan ${uid}`) < scanAttemptsMax) throw failures[0]
+    kit.context.log.warn('orphaning dependents although a resource cannot be listed', { uid, error: messageOf(failures[0]) })
+  }
+  const known = [...[...node.dependents].map(({ identity }) => identity), ...(dependents.get(uid) ?? [])]
+  for (const identity of new Map(known.map((one) => [one.uid, one])).values()) {
     const dependentResource = resourceOf(state, identity)
     if (!dependentResource) throw tryAgain(`no resource serves ${identity.kind} of ${identity.apiVersion}`)
     const live = await getLatest(kit, dependentResource, identity)
