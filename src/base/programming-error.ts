@@ -20,12 +20,20 @@ export function programmingErrorOf(error: unknown): string | undefined {
   return undefined
 }
 
+/** For the log record of an error that a component survives. The simulator can fail a run on a record that has this field. */
+export function bugFieldOf(error: unknown): { readonly programmingError?: string } {
+  const programmingError = programmingErrorOf(error)
+  return programmingError ? { programmingError } : {}
+}
+
 function classOf(error: Partial<Error>): string | undefined {
   // Jest's and Playwright's `expect` set matcherResult. The message is that of tiny-invariant and of most hand-written helpers.
   if ('matcherResult' in error || /^(assertion|invariant) failed/i.test(String(error.message))) return 'AssertionError'
+  const names = [error.name]
+  // A prototype's `name` is read without its getter, because that of DOMException throws there.
   for (let level = error; level !== null; level = Object.getPrototypeOf(level))
-    for (const name of [level.name, level.constructor?.name]) if (errorClass.test(String(name))) return name
-  return undefined
+    names.push(Object.getOwnPropertyDescriptor(level, 'name')?.value, level.constructor?.name)
+  return names.find((name) => errorClass.test(String(name)))
 }
 
 function placeOf(stack: string): string {

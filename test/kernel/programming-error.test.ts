@@ -27,6 +27,7 @@ for (const [title, error, name] of [
   ["Troupe's invariants", new InvariantError('x'), 'InvariantError'],
   ['another realm', thrownBy(() => runInNewContext('missing')), 'ReferenceError'],
   ['a subclass', new BadInput('x'), 'TypeError'],
+  ['the reason of an aborted signal', AbortSignal.abort().reason, undefined],
   ['a cause', new Error('a', { cause: new Error('b', { cause: new RangeError('c') }) }), 'RangeError'],
   ['Promise.any', new AggregateError([new Error('a'), new TypeError('b')]), 'TypeError'],
   ['a plain error', new Error('disk full'), undefined],

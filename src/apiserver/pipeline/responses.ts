@@ -6,6 +6,7 @@ import { ApiError, internalError } from '../../api/meta/status.js'
 import type { Registry } from '../../api/registry.js'
 import { unreachable } from '../../base/assert.js'
 import { messageOf } from '../../base/errors.js'
+import { bugFieldOf } from '../../base/programming-error.js'
 import type { HttpRequest, HttpResponse } from '../../http/listener.js'
 import { ignoreInput } from '../../http/upgrade.js'
 import type { Context } from '../../kernel/context.js'
@@ -110,7 +111,8 @@ export function errorResponse(
 }
 
 export function logBug({ log }: Context, { method, url }: HttpRequest, error: unknown): void {
-  log.error('a request failed', { method, url, error: messageOf(error), stack: error instanceof Error ? error.stack : undefined })
+  const stack = error instanceof Error ? error.stack : undefined
+  log.error('a request failed', { method, url, error: messageOf(error), stack, ...bugFieldOf(error) })
 }
 
 /** An unauthenticated client gets one request per HTTP/2 connection. */

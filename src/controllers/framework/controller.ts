@@ -12,6 +12,7 @@
 import { InvariantError } from '../../base/assert.js'
 import type { TimerPurpose } from '../../base/clock.js'
 import { CodedError, messageOf } from '../../base/errors.js'
+import { bugFieldOf } from '../../base/programming-error.js'
 import { startReconcile } from '../../client/causes.js'
 import type { Client } from '../../client/client.js'
 import { createReadYourWrites, type ReadYourWrites } from '../../client/consistency.js'
@@ -192,7 +193,7 @@ export function runController(
       if (error instanceof InvariantError) throw error
       if (context.signal.aborted) return
       const level = isConflict(error) || isNamespaceTerminating(error) ? 'debug' : 'warn'
-      context.log[level]('reconcile failed', { key, failures: queue.failures(key) + 1, error: messageOf(error) })
+      context.log[level]('reconcile failed', { key, failures: queue.failures(key) + 1, error: messageOf(error), ...bugFieldOf(error) })
       retries.add()
       queue.addRateLimited(key)
     }
