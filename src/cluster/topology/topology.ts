@@ -130,7 +130,8 @@ export function storeTree(
     }),
     startMs: replicaStartMs,
   }))
-  return supervisor('store', workers)
+  // A power cut or a chaos plan ends all replicas at once, so the limit grows with their number.
+  return supervisor('store', workers, 10 * Math.max(3, workers.length))
 }
 
 /** A replica's etcd listener, with the client URLs of all replicas. */
