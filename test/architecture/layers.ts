@@ -55,6 +55,7 @@ export const layers: Readonly<Record<string, Layer>> = {
       disk: ['disk'],
       local: ['local-store'],
       files: ['backup/', 'drivers/disk', 'wal', 'snapshot-file'],
+      restore: ['backup/rewind', 'backup/write-replica', 'snapshot-file'],
     },
   },
   etcd: {
@@ -128,6 +129,7 @@ export const layers: Readonly<Record<string, Layer>> = {
     parts: {
       topology: ['topology/topology', 'topology/workers', 'config/options', 'config/node-config'],
       entries: ['topology/entries'],
+      reset: ['handle/keyspace', 'handle/reset/phases', 'handle/reset/reset', 'handle/reset/target', 'store/store-writer'],
       settings: ['config/'],
       checks: ['drivers/runtime-checks', 'drivers/diagnostics'],
       jobs: ['drivers/side-cluster'],
@@ -155,6 +157,7 @@ export const layers: Readonly<Record<string, Layer>> = {
         'chaos',
         'trace',
         'cluster:topology',
+        'cluster:reset',
         'controllers:definitions',
         'controllers:loader',
         'raft:messages',
@@ -163,7 +166,7 @@ export const layers: Readonly<Record<string, Layer>> = {
       ],
       ...['store:protocol', 'apiserver:protocol', 'node:protocol'],
       ...['store:actors', 'apiserver:actors', 'controllers:actors', 'scheduler:actors', 'node:actors', 'addons:metrics'],
-      ...['store:disk', 'store:local', 'apiserver:ports', 'http:listener', 'node:simulated'],
+      ...['store:disk', 'store:local', 'store:restore', 'apiserver:ports', 'http:listener', 'node:simulated'],
     ],
     parts: {
       runs: ['run', 'seeds', 'exhaustive', 'tally', 'crash-watch', 'simulation'],
