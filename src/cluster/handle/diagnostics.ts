@@ -11,6 +11,7 @@ import type { Supervisor } from '../../kernel/supervision/supervisor.js'
 import { describeActors } from './actor-info.js'
 import type { Connection } from './connection.js'
 import type { ActorCrash } from './crashes.js'
+import { isReady } from './is-ready.js'
 import type { Unstructured } from './kinds.js'
 import { listAll } from './list-watch.js'
 import { readLog } from './pod-streams.js'
@@ -103,9 +104,6 @@ export async function describeCluster(
     'All actors, nodes and pods are healthy, and there are no events.'
   )
 }
-
-export const isReady = ({ status }: Unstructured): boolean =>
-  status?.conditions?.some((one: { type: string; status: string }) => one.type === 'Ready' && one.status === 'True') === true
 
 const unreadyContainers = ({ status }: Pod) =>
   [...(status?.initContainerStatuses ?? []), ...(status?.containerStatuses ?? [])].filter(({ ready }) => !ready)

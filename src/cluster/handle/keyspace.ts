@@ -1,12 +1,12 @@
 /** Reads and writes the API server's keys directly in the store, where no finalizer, webhook or policy applies. */
 import { exactJson, parseExact } from '../../api/codec/exact-json.js'
 import { defined } from '../../base/assert.js'
-import { sleep } from '../../base/clock.js'
+import { latin1, sameBytes } from '../../base/bytes.js'
+import { type Clock, sleep } from '../../base/clock.js'
 import { codeOf } from '../../base/errors.js'
-import type { ActorRef, CallOptions } from '../../kernel/context.js'
+import type { ActorRef, CallOptions, Context } from '../../kernel/context.js'
 import { isOutcomeUnknown } from '../../kernel/protocol.js'
 import type { Compare, KeyValue, Operation, RangeParams, StoreProtocol, TxnParams, TxnResult } from '../../store/protocol.js'
-import type { Connection } from './connection.js'
 import type { Unstructured } from './kinds.js'
 
 /** In order of key. */
@@ -33,6 +33,8 @@ const failoverMs = 2_500
 const callTimeoutMs = 10_000
 const retryMs = 25
 const retried = ['NoLeader', 'LeaderChanged', 'ActorNotRunning', 'Overloaded']
+const encoder = new TextEncoder()
+const decoder = new TextDecoder()
 const fence = { type: 'put', key: '/troupe/reset-fence', value: new Uint8Array() } as const
 
 /** `bytes` counts the values that the operation writes and replaces, which watchers receive in one message. */
@@ -44,6 +46,11 @@ export interface Write {
 }
 
 type Request<T> = (replica: ActorRef<StoreProtocol>, options: CallOptions) => Promise<T>
+
+interface Connection {
+  readonly context: Context
+  readonly clock: Clock
+}
 
 export class Keyspace {
   readonly #connection: Connection
@@ -198,19 +205,19 @@ export function deletions(current: Snapshot, kept: Snapshot, isChosen: (item: Ke
 /** The store orders keys by their UTF-8 bytes. JavaScript's order differs from that only for surrogate pairs. */
 function sortsBefore(a: string | undefined, b: string): boolean {
   if (a === undefined) return false
-  return surrogate.test(a) || surrogate.test(b) ? Buffer.compare(Buffer.from(a), Buffer.from(b)) < 0 : a < b
+  return surrogate.test(a) || surrogate.test(b) ? latin1(encoder.encode(a)) < latin1(encoder.encode(b)) : a < b
 }
 
 const surrogate = /[\ud800-\udfff]/
 
 /** Values that did not change between two reads are the same object. */
-export const isSameValue = (a: Uint8Array, b: Uint8Array): boolean => a === b || Buffer.compare(a, b) === 0
+export const isSameValue = (a: Uint8Array, b: Uint8Array): boolean => a === b || sameBytes(a, b)
 
 /** Undefined for an absent key, an allocation record or an encrypted value. */
 export function decode(item: KeyValue | undefined): Unstructured | undefined {
   if (item?.value[0] !== '{'.charCodeAt(0)) return undefined
-  const object = parseExact(Buffer.from(item.value).toString()) as Unstructured
+  const object = parseExact(decoder.decode(item.value)) as Unstructured
   return object.metadata ? object : undefined
 }
 
-export const encode = (object: Unstructured): Uint8Array => Buffer.from(exactJson(object))
+export const encode = (object: Unstructured): Uint8Array => encoder.encode(exactJson(object))

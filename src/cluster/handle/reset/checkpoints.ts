@@ -3,21 +3,57 @@
 import { semanticallyEqual } from '../../../api/meta/equality.js'
 import { CodedError } from '../../../base/errors.js'
 import type { BarrierResult } from '../../../client/barrier.js'
+import { pods } from '../../../client/resources.js'
+import type { Started } from '../../lifecycle.js'
 import { createStoreWriter } from '../../store/store-writer.js'
 import { replicaNames } from '../../topology/topology.js'
+import type { Connection } from '../connection.js'
 import type { InjectedFaults } from '../injected-faults.js'
+import type { Keyspace } from '../keyspace.js'
+import type { NodePool, PoolNode } from '../node-pool.js'
 import type { CallOptions } from '../options.js'
-import { hasFaults, namingBusyActors, restingKinds, trySettling } from '../settle.js'
+import { hasFaults, namingBusyActors, patienceOf, restingKinds, trySettling } from '../settle.js'
 import type { Checkpoint } from '../types.js'
+import { watchUntil } from '../wait.js'
 import { askKubelets } from './kubelet-reports.js'
 import { Phases } from './phases.js'
-import { Reset, type ResetParts, type Saved } from './reset.js'
+import { Reset, type ResetParts, type Saved as SavedWith } from './reset.js'
+import type { ResetTarget } from './target.js'
 
 /** A start has more to wait for than a later checkpoint: every controller loads, and every node is set up. */
 const startPatienceMs = 20_000
 
+type Saved = SavedWith<PoolNode>
+
+interface Parts {
+  readonly cluster: Started
+  readonly connection: Connection
+  readonly keyspace: Keyspace
+  readonly pool: NodePool
+}
+
+function resetTargetOf({ cluster, connection, pool }: Parts): ResetTarget<PoolNode> {
+  return {
+    context: cluster.context,
+    supervisor: cluster.supervisor,
+    clock: connection.clock,
+    stopping: connection.stopping,
+    nodes: pool,
+    endsContainersWithKubelet: cluster.settings.runtime === 'sim',
+    isHub: Boolean(cluster.options.federation),
+    restingKinds: restingKinds(cluster),
+    hasFaults: () => hasFaults(cluster),
+    patienceMs: () => patienceOf(cluster),
+    clockOffsetMs: () => cluster.time.offsetMs,
+    newUid: () => crypto.randomUUID(),
+    onRestored: () => connection.mapper.invalidate(),
+    untilPod: (namespace, name, check, signal) => watchUntil(connection, { resource: pods, name, namespace }, signal, check),
+  }
+}
+
 export class Checkpoints {
-  readonly #parts: ResetParts
+  readonly #parts: Parts & Omit<ResetParts<PoolNode>, 'cluster'>
+  readonly #target: ResetTarget<PoolNode>
   readonly #faults: InjectedFaults
   readonly #saved = new WeakMap<Checkpoint, Saved>()
   #initial: Saved | undefined
@@ -25,10 +61,11 @@ export class Checkpoints {
   /** The checkpoint that was last taken or restored, until something happens that the store does not show. */
   #current: Saved | undefined
 
-  constructor(parts: Omit<ResetParts, 'phases' | 'changedPods'>, faults: InjectedFaults) {
+  constructor(parts: Parts, faults: InjectedFaults) {
     const { supervisor, context, settings } = parts.cluster
     const phases = new Phases(supervisor, parts.connection.clock, createStoreWriter(context, replicaNames(settings.replicas)))
     this.#parts = { ...parts, phases, changedPods: new Map() }
+    this.#target = resetTargetOf(parts)
     this.#faults = faults
   }
 
@@ -81,7 +118,7 @@ export class Checkpoints {
     const { cluster, keyspace, phases, pool } = this.#parts
     const isQuiet = !hasFaults(cluster) && this.#faults.ids().length === 0 && semanticallyEqual(pool.list(), saved.nodes)
     if (saved !== this.#current || !saved.isSettled || !isQuiet || (await keyspace.revision(signal)) !== saved.revision) return false
-    if ((await askKubelets(cluster, pool, saved.snapshot, signal)).lost.size > 0) return false
+    if ((await askKubelets(this.#target, saved.snapshot, signal)).lost.size > 0) return false
     if ((await phases.fence(signal)) !== saved.revision + 1) return false
     saved.revision++
     return true
@@ -105,7 +142,8 @@ export class Checkpoints {
         await this.#faults.healAllBut(saved.faults)
         onStep('ending chaos plans')
         await cluster.chaosRuns.aroundReset(async () => {
-          if (!isUntouched) await this.#parts.pool.exclusive(() => new Reset(this.#parts, saved, { signal, onStep, onBusy }).run())
+          const parts = { ...this.#parts, cluster: this.#target }
+          if (!isUntouched) await this.#parts.pool.exclusive(() => new Reset(parts, saved, { signal, onStep, onBusy }).run())
         })
         this.#current = saved
       }),

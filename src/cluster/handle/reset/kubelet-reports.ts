@@ -1,12 +1,10 @@
 /** Asks the kubelets what they really run. A pod's status can be out of date, because its kubelet has restarted or could not write. */
 import type { ContainerStatus } from '../../../api/types/core-v1.js'
 import type { KubeletProtocol, ResetReport } from '../../../node/kubelet/protocol.js'
-import type { Started } from '../../lifecycle.js'
-import { isReady } from '../diagnostics.js'
+import { isReady } from '../is-ready.js'
 import { decode, prefixes, type Snapshot } from '../keyspace.js'
 import type { Unstructured } from '../kinds.js'
-import type { NodePool } from '../node-pool.js'
-import { hasFaults } from '../settle.js'
+import type { ResetNode, ResetTarget } from './target.js'
 
 export interface KubeletReports {
   /** The UIDs of the checkpoint's Ready pods of which a container has ended since. */
@@ -16,14 +14,17 @@ export interface KubeletReports {
 }
 
 /** Asks the running nodes that have a Ready pod in the checkpoint. */
-export async function askKubelets(cluster: Started, pool: NodePool, checkpoint: Snapshot, signal: AbortSignal): Promise<KubeletReports> {
-  const { context, supervisor, settings } = cluster
+export async function askKubelets<Node extends ResetNode>(
+  cluster: ResetTarget<Node>,
+  checkpoint: Snapshot,
+  signal: AbortSignal,
+): Promise<KubeletReports> {
+  const { context, supervisor } = cluster
   const pods = [...checkpoint].flatMap(([key, item]) => (key.startsWith(prefixes.pods) && decode(item)) || []).filter(isReady)
   const used = new Set(pods.map(({ spec }) => spec.nodeName))
   // A fault of the checkpoint could keep a kubelet from responding.
-  const nodes = hasFaults(cluster) ? [] : pool.list().filter(({ name, running }) => running && used.has(name))
-  // Simulated containers end with their kubelet, and real ones outlive it.
-  const withoutKubelet = settings.runtime === 'sim' ? { running: [], isHeld: false } : undefined
+  const nodes = cluster.hasFaults() ? [] : cluster.nodes.list().filter(({ name, running }) => running && used.has(name))
+  const withoutKubelet = cluster.endsContainersWithKubelet ? { running: [], isHeld: false } : undefined
   const byNode = new Map<string, ResetReport>()
   async function ask(node: string): Promise<void> {
     const name = `kubelet-${node}`

@@ -6,28 +6,23 @@ import { eitherSignal } from '../../../base/abort.js'
 import { sleep } from '../../../base/clock.js'
 import { CodedError } from '../../../base/errors.js'
 import { type BarrierOptions, type BarrierResult, barrier, describeBusy, participants } from '../../../client/barrier.js'
-import { pods } from '../../../client/resources.js'
-import type { Started } from '../../lifecycle.js'
-import type { Connection } from '../connection.js'
-import { isReady } from '../diagnostics.js'
+import { isReady } from '../is-ready.js'
 import { decode, encode, type Keyspace, prefixes, type Snapshot } from '../keyspace.js'
 import type { Unstructured } from '../kinds.js'
-import type { NodePool, PoolNode } from '../node-pool.js'
-import { hasFaults, patienceOf, restingKinds } from '../settle.js'
-import { watchUntil } from '../wait.js'
 import { type Changed, compare, differenceOf, isEndpointsKey, type ResetDifference } from './compare.js'
 import { askKubelets, type KubeletReports } from './kubelet-reports.js'
 import { isJoined } from './live-keys.js'
 import { isServer, type Phases } from './phases.js'
 import { isTerminal, type PodFacts, type PodsByKey, planRestore, type RestorePlan } from './restore-plan.js'
+import type { ResetNode, ResetTarget } from './target.js'
 
-export interface Saved {
+export interface Saved<Node> {
   snapshot: Snapshot
   /** The latest revision at which the store was known to match the snapshot. */
   revision: number
   /** The actors had no work, and no fault kept them from it. */
   readonly isSettled: boolean
-  readonly nodes: readonly PoolNode[]
+  readonly nodes: readonly Node[]
   readonly faults: readonly string[]
   /** The number of changes to pods before it. */
   readonly podChanges: number
@@ -35,11 +30,9 @@ export interface Saved {
   readonly clockOffsetMs: number
 }
 
-export interface ResetParts {
-  readonly cluster: Started
-  readonly connection: Connection
+export interface ResetParts<Node extends ResetNode> {
+  readonly cluster: ResetTarget<Node>
   readonly keyspace: Keyspace
-  readonly pool: NodePool
   readonly phases: Phases
   /** By UID, the number of each pod's last change through cluster.pods. */
   readonly changedPods: Map<string, number>
@@ -61,12 +54,12 @@ const namedMax = 10
 
 const writesWhenRestored = (role: string): boolean => role === 'kubelet' || isServer(role)
 
-export class Reset {
-  readonly #parts: ResetParts
-  readonly #saved: Saved
+export class Reset<Node extends ResetNode> {
+  readonly #parts: ResetParts<Node>
+  readonly #saved: Saved<Node>
   readonly #call: ResetCall
 
-  constructor(parts: ResetParts, saved: Saved, call: ResetCall) {
+  constructor(parts: ResetParts<Node>, saved: Saved<Node>, call: ResetCall) {
     this.#parts = parts
     this.#saved = saved
     this.#call = call
@@ -76,7 +69,7 @@ export class Reset {
     const { signal, onStep } = this.#call
     signal.throwIfAborted()
     onStep('restoring nodes')
-    const rebooted = await this.#parts.pool.stopOthers(this.#saved.nodes)
+    const rebooted = await this.#parts.cluster.nodes.stopOthers(this.#saved.nodes)
     signal.throwIfAborted()
     const starting = await this.#restore(rebooted, new Map())
     if (starting.size === 0) return
@@ -87,15 +80,15 @@ export class Reset {
 
   /** Returns the pods that run again if it has stopped before the comparison because of them. It does not stop for `started` pods. */
   #restore(rebooted: readonly string[], started: PodsByKey): Promise<PodsByKey> {
-    const { phases, keyspace, connection } = this.#parts
+    const { phases, keyspace, cluster } = this.#parts
     return this.#whileHeld(rebooted, started).finally(async () => {
       await phases.release()
-      await keyspace.fenceAborted(connection.stopping)
+      await keyspace.fenceAborted(cluster.stopping)
     })
   }
 
   async #whileHeld(rebooted: readonly string[], started: PodsByKey): Promise<PodsByKey> {
-    const { cluster, connection, keyspace, phases, pool, changedPods } = this.#parts
+    const { cluster, keyspace, phases, changedPods } = this.#parts
     const { signal, onStep } = this.#call
     const saved = this.#saved
     onStep('waiting for the writes in flight')
@@ -104,31 +97,31 @@ export class Reset {
     onStep('writing to the store')
     const [{ snapshot: before, revision: heldAt }, reports] = await Promise.all([
       keyspace.read(signal),
-      askKubelets(cluster, pool, saved.snapshot, signal),
+      askKubelets(cluster, saved.snapshot, signal),
     ])
     const plan = planRestore(saved.snapshot, before, this.#podFacts(before, rebooted, reports), started)
     const written = Math.max(heldAt, await keyspace.write(plan.writes, signal))
-    const restoredAt = connection.clock.monotonic()
+    const restoredAt = cluster.clock.monotonic()
     saved.snapshot = plan.saved
     // These pods have been removed or replaced, and their UIDs never return.
     for (const [uid, change] of changedPods) if (change > saved.podChanges) changedPods.delete(uid)
-    connection.mapper.invalidate()
+    cluster.onRestored()
 
     // An API server has controllers of its own, which must not act on the objects from before the reset.
     await this.#barrier('updating the API servers', { revision: written, includes: isServer, kinds: ['cache'] })
     await phases.open('restored')
     onStep('restoring nodes')
-    for (const node of saved.nodes) if (node.running) await pool.start(node)
+    for (const node of saved.nodes) if (node.running) await cluster.nodes.start(node)
     const restored = await this.#barrier('restoring pods', { revision: written, includes: writesWhenRestored })
     if (!(await this.#awaitRerunPods(plan.rerun, started.size === 0))) return plan.rerun
 
     await phases.open('restarted')
     const { watchedRevision } = await this.#barrier('waiting for controllers', {
       revision: plan.rerun.size === 0 ? Number(restored.resourceVersion) : undefined,
-      ...(!saved.isSettled && { patienceMs: patienceOf(cluster) }),
+      ...(!saved.isSettled && { patienceMs: cluster.patienceMs() }),
     })
-    const graceMs = restoredAt + watcherGraceMs - connection.clock.monotonic()
-    if (watchedRevision > saved.revision && graceMs > 0) await sleep(connection.clock, graceMs, signal)
+    const graceMs = restoredAt + watcherGraceMs - cluster.clock.monotonic()
+    if (watchedRevision > saved.revision && graceMs > 0) await sleep(cluster.clock, graceMs, signal)
 
     onStep('comparing with the checkpoint')
     const { snapshot, revision } = await keyspace.read(signal)
@@ -140,13 +133,13 @@ export class Reset {
 
   /** Waits until the call's time-out, unless the checkpoint's own faults may keep the actors from finishing. */
   async #barrier(step: string, options: Partial<BarrierOptions> = {}): Promise<BarrierResult> {
-    const { cluster, connection, phases } = this.#parts
+    const { cluster, phases } = this.#parts
     const { context, supervisor } = cluster
     const { signal, onStep, onBusy } = this.#call
     onStep(step)
-    const patienceMs = hasFaults(cluster) ? patienceOf(cluster) : Number.POSITIVE_INFINITY
-    const defaults = { kinds: restingKinds(cluster), reset: phases.state, patienceMs, signal, onBusy }
-    const result = await barrier({ context, supervisor, clock: connection.clock }, { ...defaults, ...options })
+    const patienceMs = cluster.hasFaults() ? cluster.patienceMs() : Number.POSITIVE_INFINITY
+    const defaults = { kinds: cluster.restingKinds, reset: phases.state, patienceMs, signal, onBusy }
+    const result = await barrier({ context, supervisor, clock: cluster.clock }, { ...defaults, ...options })
     if (result.busy.length > 0)
       context.log.warn('reset() went on before the cluster had settled', { step, busy: describeBusy(result.busy) })
     return result
@@ -175,7 +168,7 @@ export class Reset {
       canResume: (pod) =>
         this.#isSimulated(pod) &&
         (reports.byNode.get(pod.spec.nodeName)?.isHeld ?? cluster.supervisor.incarnation(`kubelet-${pod.spec.nodeName}`)?.isReady === true),
-      newUid: () => crypto.randomUUID(),
+      newUid: () => cluster.newUid(),
     }
   }
 
@@ -190,7 +183,7 @@ export class Reset {
     const late = new AbortController()
     const areSimulated = [...rerun.values()].every((pod) => this.#isSimulated(pod))
     const heldMs = Math.min(heldMsMax, heldStartMs + Math.max(...[...rerun.values()].map(probeDelayMsOf)))
-    const timer = mayGiveWay && !areSimulated ? this.#parts.connection.clock.after(heldMs, () => late.abort()) : undefined
+    const timer = mayGiveWay && !areSimulated ? this.#parts.cluster.clock.after(heldMs, () => late.abort()) : undefined
     try {
       await this.#untilPodsReady(rerun, eitherSignal(this.#call.signal, late.signal))
     } catch (error) {
@@ -208,12 +201,7 @@ export class Reset {
     for (const { metadata } of [...rerun.values()].filter(isReady)) {
       const { name, namespace = '' } = metadata
       this.#call.onStep(`waiting for pod ${namespace}/${name} to be ready again`)
-      await watchUntil(
-        this.#parts.connection,
-        { resource: pods, name, namespace },
-        signal,
-        (pod) => !pod || isReady(pod) || isTerminal(pod),
-      )
+      await this.#parts.cluster.untilPod(namespace, name, (pod) => !pod || isReady(pod) || isTerminal(pod), signal)
     }
   }
 
@@ -232,22 +220,24 @@ export class Reset {
   /** Throws 'ResetIncomplete'. */
   async #verify(changed: readonly Changed[]): Promise<void> {
     if (changed.length === 0) return
-    const { context, supervisor, options, time } = this.#parts.cluster
+    const { cluster } = this.#parts
+    const { context, supervisor } = cluster
     const { snapshot, isSettled, clockOffsetMs } = this.#saved
     const params = { keys: changed.map(({ key }) => key) }
     const servers = participants(supervisor, isServer).map(({ spec }) => context.actor<ApiServerProtocol>(spec.start.name))
     const writers = await Promise.all(
       servers.map((server) => server.call('writers', params, { signal: this.#call.signal }).catch(() => [])),
     )
-    // Otherwise it is unknown what the actors still had to do. A hub's objects follow its members.
-    const wasAtRest =
-      isSettled && !options.federation && ![...snapshot].some(([key, item]) => key.startsWith(prefixes.pods) && !decode(item))
+    // Otherwise it is unknown what the actors still had to do.
+    const wasAtRest = isSettled && !cluster.isHub && ![...snapshot].some(([key, item]) => key.startsWith(prefixes.pods) && !decode(item))
     const differences = changed.flatMap((one, i) => {
       const own = writers.flatMap((known) => known[i] ?? [])
       return own.length > 0 && !wasAtRest ? [] : differenceOf(one, own)
     })
     if (differences.length === 0) return
-    throw new CodedError('ResetIncomplete', describeDifferences(differences, time.offsetMs - clockOffsetMs), { details: { differences } })
+    throw new CodedError('ResetIncomplete', describeDifferences(differences, cluster.clockOffsetMs() - clockOffsetMs), {
+      details: { differences },
+    })
   }
 }
 

@@ -1,6 +1,7 @@
 /** Computes the writes that take the store from its current state back to a checkpoint. */
 import { semanticallyEqual } from '../../../api/meta/equality.js'
-import { isReady } from '../diagnostics.js'
+import { latin1 } from '../../../base/bytes.js'
+import { isReady } from '../is-ready.js'
 import { decode, deletions, encode, isSameValue, prefixes, type Snapshot, type Write } from '../keyspace.js'
 import type { Unstructured } from '../kinds.js'
 import { liveKeys } from './live-keys.js'
@@ -98,9 +99,9 @@ function pendingStatus({ spec, status: { qosClass, resourceClaimStatuses, condit
 /** Also rewrites owner references and endpoints. Latin-1 preserves every other byte. */
 function withUids(snapshot: Snapshot, uids: ReadonlyMap<string, string>): Snapshot {
   const rewrite = (value: Uint8Array): Uint8Array => {
-    const text = Buffer.from(value.buffer, value.byteOffset, value.length).toString('latin1')
+    const text = latin1(value)
     const rewritten = text.replace(uidPattern, (uid) => uids.get(uid) ?? uid)
-    return rewritten === text ? value : Buffer.from(rewritten, 'latin1')
+    return rewritten === text ? value : Uint8Array.from(rewritten, (character) => character.charCodeAt(0))
   }
   return new Map([...snapshot].map(([key, item]) => [key, { ...item, value: rewrite(item.value) }]))
 }

@@ -1,5 +1,5 @@
 /** Finds the objects that were not at rest in a checkpoint. Their controllers rightly carry on with them after a reset. */
-import { isReady } from '../diagnostics.js'
+import { isReady } from '../is-ready.js'
 import { decode, type Snapshot } from '../keyspace.js'
 import type { Unstructured } from '../kinds.js'
 import { isSteady, isTerminal } from './restore-plan.js'

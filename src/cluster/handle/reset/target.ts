@@ -1,0 +1,41 @@
+/** What a reset needs from its cluster, which runs on threads (checkpoints.ts) or in the simulator. */
+import type { Clock, TaskKind } from '../../../base/clock.js'
+import type { Context } from '../../../kernel/context.js'
+import type { Supervisor } from '../../../kernel/supervision/supervisor.js'
+import type { Unstructured } from '../kinds.js'
+
+export interface ResetNode {
+  readonly name: string
+  readonly running: boolean
+}
+
+/** `Node` describes a node well enough to start it again. */
+export interface ResetTarget<Node extends ResetNode> {
+  readonly context: Context
+  readonly supervisor: Supervisor
+  readonly clock: Clock
+  /** Aborted when the cluster stops. */
+  readonly stopping: AbortSignal
+  readonly nodes: {
+    list(): Node[]
+    /** Stops the nodes that must not run as they are. Resolves with the names of those whose containers are lost. */
+    stopOthers(wanted: readonly Node[]): Promise<string[]>
+    start(node: Node): Promise<unknown>
+  }
+  /** Whether containers end with their kubelet, as simulated ones do on threads. */
+  readonly endsContainersWithKubelet: boolean
+  /** Whether it is a federation's hub, whose objects follow its members. */
+  readonly isHub: boolean
+  /** The tasks that an actor at rest does not have. */
+  readonly restingKinds: readonly TaskKind[]
+  hasFaults(): boolean
+  /** How long to wait for actors that may never come to rest. */
+  patienceMs(): number
+  /** The sum of the clock's advances. */
+  clockOffsetMs(): number
+  newUid(): string
+  /** Called when the store has the checkpoint's objects again. */
+  onRestored(): void
+  /** Resolves when `check` holds for the pod, which is undefined if it does not exist. */
+  untilPod(namespace: string, name: string, check: (pod: Unstructured | undefined) => boolean, signal: AbortSignal): Promise<unknown>
+}
