@@ -223,6 +223,7 @@ function resourceSettings(
     ...(config.nameServer ? { nameServer: config.nameServer } : {}),
     authenticationConfig: authenticationConfig(clientCa, frontProxy ?? frontProxyOf(proxyClient), config),
     ...(config.eventTtlMs === undefined ? {} : { eventTtlMs: config.eventTtlMs }),
+    cacheHistory: config.cacheHistory,
     ...(config.compactionMs === undefined ? {} : { compactionMs: config.compactionMs }),
     ...(config.tokenSecondsMax === undefined ? {} : { tokenSecondsMax: config.tokenSecondsMax }),
     ...(config.garbageCollectionOff ? { garbageCollectionOff: true } : {}),

@@ -19,6 +19,7 @@ import type { AuthorizerSettings } from './authz/protocol.js'
 import type { EncryptionSettings } from './encryption/protocol.js'
 import type { FlowControlSettings } from './flowcontrol/protocol.js'
 import type { KubeletClientSettings } from './kubelets/protocol.js'
+import type { HistoryLimits } from './watch-cache/limits.js'
 
 /** An HTTP request. Header names are lower-case. */
 export interface ApiRequest {
@@ -155,6 +156,8 @@ export interface ApiServerSettings extends Versioned {
   readonly eventTtlMs?: number
   /** The interval at which the store is compacted to the previous round's revision. 0 disables it. Default: five minutes. */
   readonly compactionMs?: number
+  /** No flag sets this. Simulations make the history tiny. */
+  readonly cacheHistory?: HistoryLimits
   /** Group-versions to serve beyond the defaults, such as 'resource.k8s.io/v1beta1'. */
   readonly apisOn?: readonly string[]
   /** Group-versions not to serve, such as 'policy/v1'. */

@@ -1,5 +1,6 @@
 /** A replica's configuration and its defaults. It is plain data, because the supervisor sends it to the replica's thread. */
 import { assert } from '../base/assert.js'
+import type { RaftOptions } from '../raft/config.js'
 import type { ReplicaId } from './peers.js'
 
 export interface StoreReplicaConfig {
@@ -36,6 +37,8 @@ export interface StoreReplicaConfig {
   readonly snapshotBytes?: number
   /** Entries kept in memory after a snapshot, for slightly lagging followers. They may use up to half of snapshotBytes. Default: 5,000. */
   readonly catchUpEntries?: number
+  /** The sizes of Raft's messages and of its window. Simulations make them tiny. Default: Raft's. */
+  readonly windows?: Pick<RaftOptions, 'messageBytesMax' | 'inflightMessagesMax'>
   /** Default: 16 MiB. */
   readonly segmentBytesMax?: number
   /** The interval of progress notifications to idle watches. Default: 1,000. */
@@ -90,6 +93,7 @@ export function replicaSettings(config: StoreReplicaConfig): ReplicaSettings {
     snapshotEntries: 10_000,
     snapshotBytes: 64 * 1024 * 1024,
     catchUpEntries: 5_000,
+    windows: {},
     segmentBytesMax: 16 * 1024 * 1024,
     progressMs: 1_000,
     noLeaderMs: 3 * electionTicks * tickMs,

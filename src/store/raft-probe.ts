@@ -7,6 +7,7 @@ import type { RaftNode } from '../raft/node.js'
 import type { LogStorage } from '../raft/storage.js'
 import type { Entry } from '../raft/types.js'
 import { crc32c } from './crc32c.js'
+import type { History } from './mvcc/history.js'
 
 /** The state of one member after a round. */
 interface RaftView {
@@ -39,13 +40,15 @@ export interface RaftProbe {
   readonly watched: boolean
   /** Receives each changed view, in order. */
   observe(view: RaftView): void
+  /** Called after every round with the replica's history of changes, which may have grown. */
+  applied?(history: Pick<History, 'first' | 'last' | 'after' | 'at'>): void
 }
 
 interface AppliedView {
   readonly applied: number
   /** The entries just appended to the log, without gaps. */
   readonly entries: readonly Entry[]
-  readonly keyspace: { readonly revision: number; readonly hash: number }
+  readonly keyspace: { readonly revision: number; readonly hash: number; readonly history: History }
 }
 
 export interface RaftReporter {
@@ -60,6 +63,7 @@ export function createRaftReporter(probe: RaftProbe, node: RaftNode, storage: Lo
   return {
     opened: (id, change) => probe.opened(id, change, node.status().id),
     report(current) {
+      probe.applied?.(current.keyspace.history)
       if (!probe.watched) return
       const fingerprint = fingerprintOf(node, storage, current)
       if (current.entries.length === 0 && fingerprint.length === last.length && fingerprint.every((value, i) => value === last[i])) return

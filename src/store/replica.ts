@@ -140,6 +140,7 @@ export class Replica {
         stepDownOnRemoval: true,
         applied: this.#applied.index,
         leaderLossHint: settings.leaderLossHint,
+        ...settings.windows,
       },
       storage,
       context.random.fork('raft'),

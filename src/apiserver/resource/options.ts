@@ -5,6 +5,7 @@ import type { ProxyClient } from '../aggregation/extension-server.js'
 import type { Prefill } from '../config.js'
 import type { User } from '../pipeline/request.js'
 import type { TolerationSeconds } from '../protocol.js'
+import type { HistoryLimits } from '../watch-cache/limits.js'
 
 /** The input of the service account token signer. */
 export interface TokenClaims {
@@ -50,6 +51,7 @@ export interface ResourceSettings {
   readonly eventTtlMs?: number
   /** The interval between compactions of the store. 0 disables them. Default: five minutes. */
   readonly compactionMs?: number
+  readonly cacheHistory?: HistoryLimits | undefined
   /** A watch without timeoutSeconds ends after a random time between this and twice this. Default: 1800. */
   readonly watchSecondsMin?: number
   /** Whether a deletion ignores propagationPolicy, and so adds no finalizer for the garbage collector. */

@@ -192,7 +192,7 @@ function createRequestScope(options: ResourcesOptions, failures: RecentFailures)
   const { context, registry, settings = {} } = options
   const store = withDistinctVersions(options.store)
   const freeze = settings.freeze ?? false
-  const watchCache = createWatchCache({ context, store, formOf: storageForms(registry, freeze) })
+  const watchCache = createWatchCache({ context, store, formOf: storageForms(registry, freeze), history: settings.cacheHistory })
   // Breaks a cycle: the webhook client looks up Services through the reader, which needs the converter.
   const call: CallWebhook = (request) => callWebhook(request)
   const converter = createConverter({ call, ids: context.ids, onFailure: (from, message) => failures.recordConversion(from, message) })

@@ -15,3 +15,29 @@ export const cacheLimits = {
   /** Objects processed in one turn of the event loop. */
   turnBytesMax: 16 * MiB,
 } as const
+
+/** How much history the watch cache keeps for watchers that resume. */
+export interface HistoryLimits {
+  /** How far below the current revision the first list is taken. */
+  readonly revisionsAtStart: number
+  /** The minimum age before events are trimmed. */
+  readonly keptMs: number
+  /** The interval between age-based trims. */
+  readonly trimEveryMs: number
+  /** The events of one resource that are kept whatever their age. */
+  readonly eventsMin: number
+  /** The events of one resource that are kept at most. Its log is cut when it has twice as many. */
+  readonly eventsMax: number
+}
+
+/**
+ * The age is that of upstream's watch cache. Bookmarks are sent every minute, so a reconnecting watcher is rarely further behind. Old object
+ * versions take most of a busy server's memory.
+ */
+export const defaultHistory: HistoryLimits = {
+  revisionsAtStart: 5_000,
+  keptMs: 75_000,
+  trimEveryMs: 15_000,
+  eventsMin: 100,
+  eventsMax: 4_096,
+}

@@ -11,6 +11,7 @@
 
 import type { StorageOf } from '../resource/keys.js'
 import type { Form } from '../resource/wire-form.js'
+import { defaultHistory, type HistoryLimits } from './limits.js'
 import type { StoredItem } from './stored-item.js'
 import type { Unreadable } from './unreadable.js'
 import { type IndexKey, WatcherIndex } from './watcher-index.js'
@@ -35,11 +36,6 @@ export interface Follower {
   readonly confirm?: (() => void) | undefined
 }
 
-/** The log is cut back to this many events when it reaches twice this length, however recent they are. */
-const historyEventsMax = 4_096
-/** Age-based trimming keeps at least this many events, like upstream's watch cache. */
-const historyEventsMin = 100
-
 const byKey = (a: { key: string }, b: { key: string }): number => (a.key < b.key ? -1 : a.key > b.key ? 1 : 0)
 
 function releaseReplaced({ type, item, previous }: CacheEvent): void {
@@ -55,6 +51,7 @@ export class ResourceCache {
   generation = 0
   /** Bytes of the replaced and deleted versions in the log. */
   historyBytes = 0
+  readonly #limits: HistoryLimits
   /** By key. */
   readonly unreadable = new Map<string, Unreadable>()
   #start = 0
@@ -67,7 +64,8 @@ export class ResourceCache {
   readonly #listeners = new Set<(event: CacheEvent) => void>()
   readonly #retired = new WeakSet<object>()
 
-  constructor({ storage, namespaced }: StorageOf, form: Form, start: number) {
+  constructor({ storage, namespaced }: StorageOf, form: Form, start: number, limits: HistoryLimits = defaultHistory) {
+    this.#limits = limits
     this.storage = storage
     this.namespaced = namespaced
     this.form = form
@@ -189,9 +187,9 @@ export class ResourceCache {
     this.#append({ type: 'DELETED', revision, item: previous.at(revision), previous })
   }
 
-  /** Trims the events up to `revision`, but keeps at least historyEventsMin. */
+  /** Trims the events up to `revision`, but keeps at least `eventsMin`. */
   trim(revision: number): void {
-    const count = Math.min(this.positionAfter(revision) - this.#first, this.#log.length - historyEventsMin)
+    const count = Math.min(this.positionAfter(revision) - this.#first, this.#log.length - this.#limits.eventsMin)
     if (count > 0) this.#cut(count)
   }
 
@@ -275,7 +273,7 @@ export class ResourceCache {
     this.#log.push(event)
     this.historyBytes += event.previous?.size ?? 0
     // Trimming half at a time keeps the amortized cost per event constant.
-    if (this.#log.length >= historyEventsMax * 2) this.#cut(historyEventsMax)
+    if (this.#log.length >= this.#limits.eventsMax * 2) this.#cut(this.#limits.eventsMax)
     this.publish(event)
   }
 

@@ -19,23 +19,14 @@ import { prefixEnd } from '../../store/client.js'
 import { gapAround, gapRevisionsMin, type KeyValue, type RevisionGap, type StoreEvent, type WatchItem } from '../../store/protocol.js'
 import { prefixOf, registryPrefix, type StorageOf, splitKey } from '../resource/keys.js'
 import type { Form } from '../resource/wire-form.js'
-import { cacheLimits } from './limits.js'
+import { cacheLimits, defaultHistory, type HistoryLimits } from './limits.js'
 import { createPacer } from './pacer.js'
 import { ResourceCache } from './resource-cache.js'
 import { StoredItem } from './stored-item.js'
 import { findUnreadable } from './unreadable.js'
 
-/** How far below the current revision the first list is taken. */
-const historyRevisions = 5_000
 const listPageKeys = 2_000
 const retryMs = 100
-/**
- * The minimum age before events are trimmed, as in upstream's watch cache. Bookmarks are sent every minute, so a reconnecting watcher is
- * rarely further behind. Old object versions take most of a busy server's memory.
- */
-const historyMs = 75_000
-/** The interval between age-based trims. */
-const trimEveryMs = 15_000
 /** The number of unclaimed events kept individually. Older ones are folded into #unclaimed. */
 const unclaimedEventsMax = 4_096
 
@@ -73,12 +64,20 @@ interface Waiter {
   readonly settle: (reached: boolean) => void
 }
 
-export function createWatchCache(options: { context: Context; store: StoreClient; formOf: (kind: StorageOf) => Form }): WatchCache {
+interface WatchCacheOptions {
+  readonly context: Context
+  readonly store: StoreClient
+  readonly formOf: (kind: StorageOf) => Form
+  readonly history?: HistoryLimits | undefined
+}
+
+export function createWatchCache(options: WatchCacheOptions): WatchCache {
   return new StoreWatchCache(options)
 }
 
 class StoreWatchCache implements WatchCache {
   readonly #context: Context
+  readonly #history: HistoryLimits
   readonly #store: StoreClient
   readonly #formOf: (kind: StorageOf) => Form
   readonly #resources = new Map<string, ResourceCache>()
@@ -101,7 +100,8 @@ class StoreWatchCache implements WatchCache {
   readonly filled: Promise<void>
   #markFilled: () => void = () => {}
 
-  constructor({ context, store, formOf }: { context: Context; store: StoreClient; formOf: (kind: StorageOf) => Form }) {
+  constructor({ context, store, formOf, history = defaultHistory }: WatchCacheOptions) {
+    this.#history = history
     this.#context = context
     this.#store = store
     this.#formOf = formOf
@@ -119,7 +119,7 @@ class StoreWatchCache implements WatchCache {
   resource(kind: StorageOf): ResourceCache {
     const known = this.#resources.get(kind.storage)
     if (known) return known
-    const resourceCache = new ResourceCache(kind, this.#formOf(kind), this.#start)
+    const resourceCache = new ResourceCache(kind, this.#formOf(kind), this.#start, this.#history)
     this.#resources.set(kind.storage, resourceCache)
     this.#claim(resourceCache)
     return resourceCache
@@ -199,7 +199,7 @@ class StoreWatchCache implements WatchCache {
     if (current < this.revision)
       this.#context.log.warn("The store's revision went backwards; rebuilding the watch cache", { from: this.revision, to: current })
     const again = this.revision > 0
-    let at = Math.max(1, again ? current : current - historyRevisions)
+    let at = Math.max(1, again ? current : current - this.#history.revisionsAtStart)
     let items: Listed[] | undefined
     while (!items)
       try {
@@ -309,9 +309,9 @@ class StoreWatchCache implements WatchCache {
   #trimHistory(): void {
     const now = this.#context.clock.monotonic()
     const last = this.#samples.at(-1)
-    if (last && now < last.atMs + trimEveryMs) return
+    if (last && now < last.atMs + this.#history.trimEveryMs) return
     this.#samples.push({ atMs: now, revision: this.revision })
-    const old = this.#samples.findLastIndex(({ atMs }) => atMs <= now - historyMs)
+    const old = this.#samples.findLastIndex(({ atMs }) => atMs <= now - this.#history.keptMs)
     const sample = this.#samples[old]
     if (!sample) return
     this.#samples = this.#samples.slice(old + 1)
