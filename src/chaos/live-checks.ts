@@ -7,6 +7,7 @@ import { convergenceProblems } from '../checks/invariants/converged.js'
 import { type Aftereffect, FaultAftermath } from '../checks/invariants/fault-aftermath.js'
 import { defaultBounds } from '../checks/invariants/invariant.js'
 import { ofKind } from '../checks/invariants/kinds.js'
+import { createsOnce } from '../checks/invariants/kubernetes/creates-once.js'
 import { createMonitor, type Monitor } from '../checks/invariants/monitor.js'
 import { PodLog, type WorkloadLog } from '../checks/invariants/pod-log.js'
 import { registryEvents, registryWatch } from '../checks/invariants/registry-events.js'
@@ -81,6 +82,9 @@ const reportDelayMs = { idle: 2_000, max: 6_000 }
 
 const keyOf = ({ invariant, objects }: Pick<Violation, 'invariant' | 'objects'>): string => `${invariant} ${objects.join(', ')}`
 
+const isOfReplicaContest = ({ kind, metadata }: KubeObject): boolean =>
+  metadata.labels?.[workloadLabel] !== undefined && (kind === 'ReplicaSet' || metadata.generateName !== undefined)
+
 export interface MonitorSource {
   readonly store: StoreReader
   readonly clock: Clock
@@ -106,6 +110,8 @@ class LiveMonitor implements ClusterMonitor {
   readonly #began: number
   readonly #meter: LoadMeter
   readonly #monitor: Monitor
+  /** The ReplicaSets of the competing clients never become ready, so only this invariant applies to them. */
+  readonly #ofContests = createMonitor({ invariants: [createsOnce] })
   readonly #health: WorkloadHealth
   readonly #aftermath: FaultAftermath
   readonly #podLog: PodLog
@@ -195,7 +201,8 @@ class LiveMonitor implements ClusterMonitor {
 
   violations(): Violation[] {
     const known = new Set([...this.#expected, ...this.preexisting.map(keyOf)])
-    return this.#monitor.violations.filter((violation) => !known.has(keyOf(violation)) && !this.#health.excuses(violation))
+    const found = this.#monitor.violations.filter((violation) => !known.has(keyOf(violation)) && !this.#health.excuses(violation))
+    return [...found, ...this.#ofContests.violations]
   }
 
   objects(): KubeObject[] {
@@ -203,7 +210,7 @@ class LiveMonitor implements ClusterMonitor {
   }
 
   fault(id: string, phase: 'begin' | 'end'): void {
-    this.#monitor.observe({ type: 'FAULT', id, phase, timeMs: this.#now() })
+    for (const monitor of [this.#monitor, this.#ofContests]) monitor.observe({ type: 'FAULT', id, phase, timeMs: this.#now() })
     this.#aftermath.fault(id, phase)
   }
 
@@ -251,6 +258,10 @@ class LiveMonitor implements ClusterMonitor {
     for (const event of registryEvents(changes, this.#now())) {
       const { object } = event
       if (groupKindOf(object) === 'ConfigMap' && object.metadata.labels?.[workloadLabel]) continue
+      if (isOfReplicaContest(object)) {
+        this.#ofContests.observe({ ...event, isInitial })
+        continue
+      }
       this.#onObject?.(object)
       const previous = this.#monitor.cluster.get(groupKindOf(object), object.metadata.namespace, object.metadata.name)
       this.#monitor.observe({ ...event, isInitial })

@@ -1,10 +1,10 @@
 /** Contests for what the cluster hands out only once. */
 
 import type { ApiInput } from '../../checks/invariants/models/api-operations.js'
-import { persistentVolumes, podDisruptionBudgets, pods, resourceQuotas } from '../../client/resources.js'
+import { type ApiObject, persistentVolumes, podDisruptionBudgets, pods, resourceQuotas } from '../../client/resources.js'
 import { workloadLabel } from '../vocabulary.js'
-import { type ContestedKind, claimVolume, clusterAddress, leaseHolder, nodePort, podNode, revisionNumber } from './kinds.js'
-import { manifestOf, nameOf } from './requests.js'
+import { type ContestedKind, claimVolume, clusterAddress, leaseHolder, nodePort, podNode, replicaCount, revisionNumber } from './kinds.js'
+import { manifestOf, nameOf, selectorOf } from './requests.js'
 import type { Contest, Round } from './round.js'
 
 const names = ['a', 'b', 'c', 'd']
@@ -41,9 +41,9 @@ const evictions: Contest = {
       await client.patch(pods, nameOf(scope, name), 'merge', { status }, { ...scope.options, subresource: 'status' })
     const spec = { minAvailable: availableMin, selector: { matchLabels: { [workloadLabel]: scope.id } } }
     await client.create(podDisruptionBudgets, manifestOf(scope, podDisruptionBudgets, 'budget', { spec }), scope.options)
-    await round.until('the disruption budget allows an eviction', async () => {
+    await round.until('the disruption budget has counted the pods', async () => {
       const budget = await client.get(podDisruptionBudgets, nameOf(scope, 'budget'), scope.options)
-      return Boolean(budget.status?.disruptionsAllowed)
+      return budget.status?.disruptionsAllowed === names.length - availableMin
     })
     return () => (random.chance(0.2) ? list : { type: 'evict', name: random.pick(names) })
   },
@@ -57,6 +57,7 @@ function takeOrFree({ random }: Round, value: string): ApiInput {
 }
 
 const countMax = 2
+const counted = 'count/controllerrevisions.apps'
 
 const quotas: Contest = {
   name: 'quotas',
@@ -66,12 +67,13 @@ const quotas: Contest = {
   async begin(round) {
     const { scope, client } = round
     // A quota counts the whole namespace, where a fault may have left the objects of an earlier round.
-    await client.deleteCollection(revisionNumber.resource, { ...scope.options, labelSelector: `${workloadLabel}!=${scope.id}` })
-    const spec = { hard: { 'count/controllerrevisions.apps': String(countMax) } }
+    for (const resource of [revisionNumber.resource, resourceQuotas])
+      await client.deleteCollection(resource, { ...scope.options, labelSelector: `${workloadLabel}!=${scope.id}` })
+    const spec = { hard: { [counted]: String(countMax) } }
     await client.create(resourceQuotas, manifestOf(scope, resourceQuotas, 'quota', { spec }), scope.options)
     await round.until('the quota is enforced', async () => {
       const quota = await client.get(resourceQuotas, nameOf(scope, 'quota'), scope.options)
-      return quota.status?.used !== undefined
+      return quota.status?.used?.[counted] === '0'
     })
     return () => takeOrFree(round, '1')
   },
@@ -91,9 +93,42 @@ const serviceContest = (name: string, kind: ContestedKind): Contest => ({
       scope.options,
     )
     await client.delete(kind.resource, first.metadata.name, scope.options)
+    round.hadOtherHolder = () => hadOtherHolder(round, kind, first).catch(() => true)
     return () => takeOrFree(round, kind.readValue(first))
   },
 })
+
+/** Replays the changes of all Services since `first` was created, and looks for one outside the round that was given the same value. */
+async function hadOtherHolder({ client, scope }: Round, kind: ContestedKind, first: ApiObject): Promise<boolean> {
+  const { signal } = scope.options
+  const now = Number((await client.list(kind.resource, { signal, limit: 1 })).resourceVersion)
+  const since = { signal, resourceVersion: first.metadata.resourceVersion ?? '', allowWatchBookmarks: true, timeoutSeconds: 3 }
+  for await (const { type, object } of await client.watch(kind.resource, since)) {
+    const { uid, labels, resourceVersion } = object.metadata
+    const isOutside = type !== 'BOOKMARK' && uid !== first.metadata.uid && labels?.[workloadLabel] !== scope.id
+    if (isOutside && kind.readValue(object) === kind.readValue(first)) return true
+    if (Number(resourceVersion) >= now) return false
+  }
+  return true
+}
+
+/** The model checks only the scaling requests. The invariants check the pods that the controller creates for them. */
+const replicas: Contest = {
+  name: 'replicas',
+  kind: replicaCount,
+  rules: { hasOtherWriters: true },
+  alsoCreates: pods,
+  async begin(round) {
+    const { random, scope, client } = round
+    const name = 'a'
+    await round.require({ type: 'create', name, value: '2' })
+    await round.until('the ReplicaSet has its pods', async () => {
+      const { items } = await client.list(pods, { ...scope.options, labelSelector: selectorOf(scope) })
+      return items.length === 2
+    })
+    return () => (random.chance(0.6) ? { type: 'get', name } : { type: 'update', name, value: String(random.between(1, 3)) })
+  },
+}
 
 const volumes: Contest = {
   name: 'volumes',
@@ -133,5 +168,6 @@ export const allocationContests: readonly Contest[] = [
   serviceContest('node ports', nodePort),
   serviceContest('cluster addresses', clusterAddress),
   volumes,
+  replicas,
   leases,
 ]

@@ -11,8 +11,10 @@ export interface Arena {
   connect(): Client
   /** The average pause between the bursts of one contest. */
   readonly pauseMs: number
-  /** Whether a fault responds with 409 at random, so that such a response shows only that the request had no effect. */
-  readonly hasFalseConflicts?: boolean
+  /** Whether a fault or a user's policy can respond with this error. Such a response shows only that the request had no effect. */
+  isExcused?(code: number, reason: string): boolean
+  /** Whether nothing disturbs or delays the cluster now. Only the simulator can know that. */
+  isUndisturbed?(): boolean
   /** Cancels all requests. */
   readonly signal: AbortSignal
   /** Called with each stored version of an object that a response shows. */

@@ -3,13 +3,15 @@ import { messageOf } from '../../base/errors.js'
 import { matchesGlob } from '../../base/glob.js'
 import { outOfScope, type Problem } from '../../base/obligations.js'
 import type { Random } from '../../base/random.js'
-import { clientOf } from '../fault-target.js'
-import { injectsConflicts, type Plan } from '../plan/plan.js'
+import { resourceType } from '../../client/resources.js'
+import { ignoreNotFound } from '../../client/status-error.js'
+import { clientOf, type FaultTarget } from '../fault-target.js'
+import { injectedCodes, type Plan } from '../plan/plan.js'
 import { refusePlan } from '../plan/plan-reader.js'
 import type { RecoveryContext } from '../recovery.js'
 import { allContests, Contention } from './contention.js'
 import { type ContentionResult, failuresOf, obligationsOfContention } from './result.js'
-import type { Contest } from './round.js'
+import { type Contest, usualRefusals } from './round.js'
 import type { Route } from './routes.js'
 
 /** With all contests, this makes a few hundred requests a second. */
@@ -19,6 +21,16 @@ const simulatedContests = 3
 /** The checks after the recovery get at least this long, and the removal of the namespace at most. */
 const endingMs = 20_000
 const cancelledCleanUpMs = 3_000
+/** An API server gets most requests for this long after it has restarted. */
+const recoveringMs = 1_500
+
+/** With one of these, the cluster may refuse requests by rules that the model does not know. */
+const admissionResources = ['mutatingwebhookconfigurations', 'validatingwebhookconfigurations', 'validatingadmissionpolicybindings'].map(
+  (resource) => resourceType('admissionregistration.k8s.io/v1', resource, '', false),
+)
+
+const hasActiveFault = (cluster: FaultTarget): boolean =>
+  cluster.actors().some(({ name, running }) => !running || cluster.faults.faultsOf?.(name).length)
 
 export class ContentionRunner {
   result: ContentionResult | undefined
@@ -26,6 +38,9 @@ export class ContentionRunner {
   readonly #context: RecoveryContext
   readonly #random: Random
   #contention: Contention | undefined
+  #restarts: { cancel(): void } | undefined
+  /** Whether the plan has no faults, or the cluster has recovered from them. */
+  #isCalm = false
 
   /** Throws code 'InvalidPlan'. */
   constructor(plan: Plan, context: RecoveryContext, random: Random) {
@@ -49,10 +64,17 @@ export class ContentionRunner {
     ]
     const giveUp = (reason: string): void => findings.doubt({ kind: 'store' }, `cannot start the competing clients: ${reason}`)
     if (servers.length === 0) return giveUp('the cluster has no API server')
-    const hasFalseConflicts = injectsConflicts(this.#plan)
-    if (hasFalseConflicts) findings.obligations.push(outOfScope('whether a response of 409 was justified: the plan injects such responses'))
+    let restarted = { name: '', atMs: Number.NEGATIVE_INFINITY }
+    this.#restarts = cluster.onEvent(({ type, actor }) => {
+      if (type === 'running' && servers.some(({ name }) => name === actor)) restarted = { name: actor, atMs: clock.monotonic() }
+    })
     try {
-      this.#contention = await Contention.start({ clock, random, routes, signal, pauseMs, hasFalseConflicts, contests: this.#contests() })
+      this.#contention = await Contention.start({
+        ...{ clock, random, routes, signal, pauseMs, contests: this.#contests(), isExcused: await this.#excuses() },
+        isUndisturbed: () => this.#isCalm && cluster.name === 'sim' && !hasActiveFault(cluster),
+        preferredRoute: () => (clock.monotonic() - restarted.atMs < recoveringMs ? restarted.name : undefined),
+      })
+      this.#isCalm = this.#plan.steps.length === 0
       if (this.#contention.whyNotStarted && !signal.aborted) giveUp(this.#contention.whyNotStarted)
     } catch (error) {
       giveUp(messageOf(error))
@@ -63,6 +85,7 @@ export class ContentionRunner {
   async finish(leftMs: number, hasRecovered: boolean): Promise<Problem[]> {
     if (!this.#contention || this.result) return []
     const { findings, meter } = this.#context
+    this.#isCalm = hasRecovered
     this.result = await this.#contention.finish(Math.max(leftMs, endingMs) * meter.slowdown(), hasRecovered)
     findings.failures.push(...failuresOf(this.result))
     const obligations = obligationsOfContention(this.result, this.#plan.optionalContests)
@@ -74,9 +97,24 @@ export class ContentionRunner {
   async close(): Promise<void> {
     const { cluster, findings, signal } = this.#context
     await this.finish(0, false)
+    this.#restarts?.cancel()
     const limitMs = signal.aborted ? cancelledCleanUpMs : endingMs
     const warning = await this.#contention?.cleanUp(cluster.signal?.aborted ? 1 : limitMs)
     if (warning) findings.warnings.push(warning)
+  }
+
+  /** Finds the errors that need no justification in this run, and lists them as not checked. */
+  async #excuses(): Promise<(code: number, reason: string) => boolean> {
+    const { cluster, findings } = this.#context
+    const codes = injectedCodes(this.#plan)
+    const lists = await Promise.all(
+      admissionResources.map((resource) => clientOf(cluster).list(resource, { limit: 1 }).catch(ignoreNotFound)),
+    )
+    const hasPolicies = lists.some((list) => list?.items.length)
+    for (const code of codes.filter((one) => one < 500))
+      findings.obligations.push(outOfScope(`whether a response of ${code} was justified: the plan injects such responses`))
+    if (hasPolicies) findings.obligations.push(outOfScope('whether a denial was justified: the cluster has admission webhooks or policies'))
+    return (code, reason) => codes.includes(code) || (hasPolicies && !usualRefusals.includes(reason))
   }
 
   /** Chooses the contests of this run, and lists the others as not checked. */

@@ -25,10 +25,20 @@ import { writeContests } from './write-contests.js'
 
 export const allContests: readonly Contest[] = [...writeContests, ...allocationContests]
 
+/** The controllers that the contests keep busy. */
+export const contestedControllers: readonly string[] = [
+  'disruption-controller',
+  'resourcequota-controller',
+  'persistentvolume-binder-controller',
+  'replicaset-controller',
+]
+
 export interface ContentionOptions extends Omit<Arena, 'namespace' | 'connect' | 'onSeen'> {
   readonly random: Random
   readonly routes: readonly Route[]
   readonly contests: readonly Contest[]
+  /** The name of a route that should get most requests now, because its server is recovering. */
+  preferredRoute?(): string | undefined
 }
 
 /** A contest and its counts so far. */
@@ -66,7 +76,11 @@ export class Contention {
 
   /** Resolves when the clients are at work, or have given up. Either way, call finish() and then cleanUp() on the result. */
   static async start(options: ContentionOptions): Promise<Contention> {
-    const connect = (): Client => options.random.pick(options.routes).connect()
+    const { random, routes } = options
+    const connect = (): Client => {
+      const name = options.preferredRoute?.()
+      return ((name && random.chance(0.6) && routes.find((route) => route.name === name)) || random.pick(routes)).connect()
+    }
     const contention = new Contention(options, connect, await createNamespace(connect()))
     contention.whyNotStarted = await contention.#withLimit(trialMs, () => contention.#begin())
     return contention
@@ -128,7 +142,7 @@ export class Contention {
   async #begin(): Promise<string | undefined> {
     const [problems, hasWon] = await Promise.all([
       checkRoutes(this.#arena, this.#options.routes, this.#watchers, requestTimeoutMs),
-      Promise.all(this.#tallies.map((tally) => this.#playUntilWon(tally, trialRoundsMax))),
+      Promise.all(this.#tallies.map((tally) => this.#playUntilWon(tally, trialRoundsMax, true))),
     ])
     if (problems[0]) return problems[0].message
     const playable = this.#tallies.filter((_, i) => hasWon[i])
@@ -158,10 +172,10 @@ export class Contention {
   }
 
   /** Plays new rounds, each only until it has a winner. Resolves with whether one had. */
-  async #playUntilWon(tally: Tally, roundsMax: number): Promise<boolean> {
+  async #playUntilWon(tally: Tally, roundsMax: number, isTrial = false): Promise<boolean> {
     const { signal } = this.#arena
     for (let round = 0; round < roundsMax && !signal.aborted; round++)
-      if (await this.#play(tally, { isEnding: () => signal.aborted, endsWithWinner: true })) return true
+      if (await this.#play(tally, { isEnding: () => signal.aborted, endsWithWinner: true, isTrial })) return true
     return false
   }
 

@@ -1,4 +1,5 @@
 /** The kinds of objects for which clients compete, and the field of each that holds the model's value. */
+import type { ReplicaSet } from '../../api/types/apps-v1.js'
 import type { ConfigMap, PersistentVolumeClaim, Pod, PodTemplate, Service } from '../../api/types/core-v1.js'
 import {
   type ApiObject,
@@ -8,9 +9,11 @@ import {
   persistentVolumeClaims,
   pods,
   type ResourceType,
+  replicaSets,
   resourceType,
   services,
 } from '../../client/resources.js'
+import { workloadLabel } from '../vocabulary.js'
 
 export interface ContestedKind<T extends ApiObject = ApiObject> {
   readonly resource: ResourceType<T>
@@ -81,6 +84,17 @@ export const clusterAddress = kind<Service>({
   resource: services,
   fieldsOf: (clusterIP) => ({ spec: { clusterIP, ports: [{ port: 80 }] } }),
   readValue: ({ spec }) => spec?.clusterIP ?? '',
+})
+
+/** Its pods are those of `podNode`, so they are never scheduled. */
+export const replicaCount = kind<ReplicaSet>({
+  resource: replicaSets,
+  fieldsOf: (value, round) => {
+    const labels = { [workloadLabel]: round }
+    const template = { metadata: { labels }, ...podNode.fieldsOf('', round) }
+    return { spec: { replicas: Number(value), selector: { matchLabels: labels }, template } }
+  },
+  readValue: ({ spec }) => String(spec?.replicas),
 })
 
 export const claimVolume = kind<PersistentVolumeClaim>({

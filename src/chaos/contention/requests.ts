@@ -4,6 +4,7 @@ import { sleep } from '../../base/clock.js'
 import type { ApiInput, ApiOutput, ObjectView } from '../../checks/invariants/models/api-operations.js'
 import type { Client, ListOptions, ListResult } from '../../client/client.js'
 import type { ApiObject, ResourceType } from '../../client/resources.js'
+import { ignoreNotFound } from '../../client/status-error.js'
 import { workloadLabel } from '../vocabulary.js'
 import type { Arena, RoundScope } from './arena.js'
 
@@ -103,5 +104,5 @@ export async function removeAll(client: Client, resource: ResourceType, given: L
   await client.deleteCollection(resource, options)
   for (const { metadata } of (await client.list(resource, options)).items)
     if (metadata.finalizers?.some((one) => one.startsWith(finalizerPrefix)))
-      await client.patch(resource, metadata.name, 'merge', { metadata: { finalizers: null } }, options)
+      await client.patch(resource, metadata.name, 'merge', { metadata: { finalizers: null } }, options).catch(ignoreNotFound)
 }

@@ -10,10 +10,10 @@ import { createHistoryRecorder, type HistoryRecorder, type Operation } from '../
 import { checkLinearizable, describeCounterexample } from '../../checks/invariants/linearizable.js'
 import { type ApiRules, apiModel } from '../../checks/invariants/models/api.js'
 import type { ApiInput, ApiOutput, ObjectView } from '../../checks/invariants/models/api-operations.js'
+import { excuseRefusals } from '../../checks/invariants/models/api-refusals.js'
 import type { Violation } from '../../checks/invariants/violation.js'
 import type { Client } from '../../client/client.js'
 import type { ResourceType } from '../../client/resources.js'
-import { reasonOf } from '../../client/status-error.js'
 import type { Arena, RoundScope } from './arena.js'
 import type { ContestedKind } from './kinds.js'
 import { removeAll, requestTimeoutMs, selectorOf, send } from './requests.js'
@@ -36,6 +36,8 @@ export interface RoundOptions {
   isEnding(): boolean
   /** Whether it also does so as soon as a client has won. */
   readonly endsWithWinner?: boolean
+  /** Whether the round only finds out if the cluster allows the contest, so that a policy's refusal is no violation. */
+  readonly isTrial?: boolean
   /** Called when the set-up has succeeded or failed. */
   readonly onSetUp?: () => void
 }
@@ -58,11 +60,16 @@ const undecidedMax = 4
 const retryMs = 100
 const setUpMsMax = 10_000
 
+/** The refusals that competing for any object brings. */
+export const usualRefusals: readonly string[] = ['NotFound', 'AlreadyExists', 'Conflict']
+
 const isRead = ({ type }: ApiInput): boolean => type === 'get' || type === 'list'
 
 export class Round {
   readonly random: Random
   readonly scope: RoundScope
+  /** Set by a contest whose value an object outside the round can take. Resolves with whether one may have. */
+  hadOtherHolder: (() => Promise<boolean>) | undefined
   readonly #arena: Arena
   readonly #contest: Contest
   readonly #options: RoundOptions
@@ -71,6 +78,7 @@ export class Round {
   /** The writes that are in flight, or whose outcome is unknown. */
   readonly #undecided = new Set<object>()
   #hasWritten = false
+  #wasUndisturbed = true
   #lastError: string | undefined
 
   constructor(arena: Arena, contest: Contest, id: string, random: Random, options: RoundOptions) {
@@ -110,12 +118,24 @@ export class Round {
     const draw = await this.#contest.begin(this).catch((error: unknown) => this.#noteError(error))
     this.#options.onSetUp?.()
     if (draw) await this.#compete(draw)
-    const result = this.#check(await this.#readFinalState())
+    const hasFinalRead = await this.#readFinalState()
+    const strict = this.#check(hasFinalRead, false)
+    const result = strict.violation && (await this.hadOtherHolder?.()) ? this.#check(hasFinalRead, true) : strict
     const { kind, alsoCreates } = this.#contest
-    // What a fault leaves behind here is removed at the end of the run.
-    for (const resource of alsoCreates ? [kind.resource, alsoCreates] : [kind.resource])
-      await removeAll(this.client, resource, { ...this.scope.options, labelSelector: selectorOf(this.scope) }).catch(() => {})
+    for (const resource of alsoCreates ? [kind.resource, alsoCreates] : [kind.resource]) await this.#removeAll(resource)
     return result
+  }
+
+  /** Outlasts the faults, because a pod that kept its finalizer would look like a cluster that does not converge. */
+  async #removeAll(resource: ResourceType): Promise<void> {
+    const { clock, signal } = this.#arena
+    for (; !signal.aborted; await sleep(clock, retryMs))
+      try {
+        return await removeAll(this.client, resource, { ...this.scope.options, labelSelector: selectorOf(this.scope) })
+      } catch (error) {
+        // A policy's refusal is final. The end of the run tries again, and reports what is left.
+        if (error instanceof ApiError && [400, 403, 404, 422].includes(error.status.code ?? 0)) return
+      }
   }
 
   async #compete(draw: () => ApiInput): Promise<void> {
@@ -124,7 +144,9 @@ export class Round {
     const pending: Promise<void>[] = []
     for (let burst = 0; burst < burstsMax && !isEnding(); burst++) {
       const common = draw()
-      for (const client of clients) pending.push(this.#contend(client, this.random.chance(0.5) ? common : draw()))
+      // A request that is alone has no competitor that could excuse its refusal.
+      for (const client of clients.slice(this.random.chance(0.25) ? -1 : 0))
+        pending.push(this.#contend(client, this.random.chance(0.5) ? common : draw()))
       await sleep(clock, this.random.between(1, 2 * pauseMs))
       if (this.#undecided.size >= undecidedMax) await Promise.all(pending)
       if (this.#undecided.size >= undecidedMax || (endsWithWinner && this.#hasWinner)) break
@@ -146,6 +168,7 @@ export class Round {
   async #perform(client: string, input: ApiInput): Promise<boolean> {
     const operation = this.#recorder.called(client, input)
     if (!isRead(input)) this.#undecided.add(operation)
+    this.#wasUndisturbed &&= this.#arena.isUndisturbed?.() === true
     try {
       const output = await send(this.#arena, this.scope, input)
       operation.ok(output)
@@ -153,16 +176,27 @@ export class Round {
       if (output.type === 'objects') for (const view of output.objects) this.#remember(view)
       return true
     } catch (error) {
-      const reason = reasonOf(error)
-      const isModelled = reason === 'NotFound' || ((reason === 'AlreadyExists' || reason === 'Conflict') && !this.#arena.hasFalseConflicts)
-      if (!isModelled) this.#noteError(error)
-      if (!isRead(input) && !(error instanceof ApiError && (error.status.code ?? 500) < 500)) return false
+      const reason = this.#reasonToJustify(input, error)
+      if (!reason || !usualRefusals.includes(reason)) this.#noteError(error)
+      if (!reason && !isRead(input) && !(error instanceof ApiError && (error.status.code ?? 500) < 500)) return false
       this.#undecided.delete(operation)
-      if (isModelled) operation.ok({ type: 'refused', reason })
-      // A quota, a budget or an allocator may refuse more than it must. The model checks only that the request had no effect.
+      if (reason) operation.ok({ type: 'refused', reason })
       else operation.failed()
       return false
     }
+  }
+
+  /** Returns the reason of an error that the model must justify. Any other error has a cause outside the model. */
+  #reasonToJustify(input: ApiInput, error: unknown): string | undefined {
+    if (!(error instanceof ApiError)) return undefined
+    const { code = 500, details } = error.status
+    const reason = error.status.reason || `status ${code}`
+    if (this.#arena.isExcused?.(code, reason) || (this.#options.isTrial && !usualRefusals.includes(reason))) return undefined
+    if (this.#wasUndisturbed && this.#arena.isUndisturbed?.() && code !== 410) return reason
+    if (code >= 500) return undefined
+    // The store may be compacted between the pages of a list, and a server that is overloaded rejects any request.
+    if (code === 410) return input.type === 'list' ? undefined : reason
+    return code === 429 && !details?.causes?.some((cause) => cause.reason === 'DisruptionBudget') ? undefined : reason
   }
 
   /** A cancelled request says nothing about the cluster. */
@@ -182,12 +216,14 @@ export class Round {
     this.#arena.onSeen?.(this.scope, view)
   }
 
-  #check(hasFinalRead: boolean): RoundResult {
+  #check(hasFinalRead: boolean, hadOtherHolder: boolean): RoundResult {
     const { name, kind, rules } = this.#contest
     const model = apiModel(rules)
     const { operations } = this.#recorder.history()
     const result = { operations, hasWinner: this.#hasWinner, hasFinalRead, lastError: this.#lastError }
-    const found = checkLinearizable(model, operations, { stepsMax: 200_000 })
+    const found = checkLinearizable(model, excuseRefusals(operations, rules, { hadOtherHolder, mayLag: !this.#wasUndisturbed }), {
+      stepsMax: 200_000,
+    })
     if (found.verdict === 'unknown') return { ...result, doubt: `the check of a history of ${name} gave up after ${found.steps} steps` }
     if (found.verdict === 'ok')
       return hasFinalRead ? result : { ...result, doubt: 'the competing clients could not make their final reads' }

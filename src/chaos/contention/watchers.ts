@@ -24,8 +24,17 @@ interface Watcher {
   readonly name: string
   connect(): Client
   /** Draws the pause before the next connection, and how long that lasts. Without `forMs`, it lasts until the server ends it. */
-  nextConnection(): { readonly afterMs: number; readonly forMs?: number }
+  nextConnection(): Connection
 }
+
+interface Connection {
+  readonly afterMs: number
+  readonly forMs?: number
+  readonly timeoutSeconds?: number
+}
+
+/** A server sends a bookmark two seconds before a watch's timeout, so this connection ends soon after it has had one. */
+const untilBookmark = { timeoutSeconds: 3, forMs: 1_300 }
 
 /** A watcher lists again after this many connections or events. */
 const perList = { connections: 8, events: 10_000 }
@@ -71,7 +80,10 @@ export class Watchers {
   /** Runs a watcher that often disconnects, and resumes on any API server. */
   run(name: string, random: Random): Promise<void> {
     const { connect, pauseMs } = this.#arena
-    const nextConnection = () => ({ afterMs: random.between(1, pauseMs), forMs: random.between(pauseMs, 6 * pauseMs) })
+    const nextConnection = () => ({
+      afterMs: random.between(1, pauseMs),
+      ...(random.chance(0.25) ? untilBookmark : { forMs: random.between(pauseMs, 6 * pauseMs) }),
+    })
     return this.#run({ name, connect, nextConnection })
   }
 
@@ -98,9 +110,9 @@ export class Watchers {
     this.#open.add(watch)
     try {
       for (let connection = 0; connection < perList.connections; connection++) {
-        const { afterMs, forMs } = watcher.nextConnection()
-        await sleep(clock, afterMs, signal)
-        for await (const event of this.#connect(watcher, batches.at(-1)?.revision ?? Number(resourceVersion), forMs)) {
+        const next = watcher.nextConnection()
+        await sleep(clock, next.afterMs, signal)
+        for await (const event of this.#connect(watcher, batches.at(-1)?.revision ?? Number(resourceVersion), next)) {
           const revision = Number(event.resourceVersion)
           batches.push({ instant: clock.monotonic(), revision, events: [event] })
           if (event.type === 'BOOKMARK') continue
@@ -117,13 +129,19 @@ export class Watchers {
   }
 
   /** The events of one connection. Throws only if the version has expired. */
-  async *#connect({ connect }: Watcher, after: number, forMs: number | undefined): AsyncGenerator<ObjectWatchEvent> {
+  async *#connect({ connect }: Watcher, after: number, { forMs, timeoutSeconds }: Connection): AsyncGenerator<ObjectWatchEvent> {
     const { clock, namespace } = this.#arena
     const disconnect = new AbortController()
     const timer = forMs === undefined ? undefined : clock.after(forMs, () => disconnect.abort())
     const signal = AbortSignal.any([this.#arena.signal, disconnect.signal])
     try {
-      const options = { namespace, signal, resourceVersion: String(after), allowWatchBookmarks: true }
+      const options = {
+        namespace,
+        signal,
+        resourceVersion: String(after),
+        allowWatchBookmarks: true,
+        ...(timeoutSeconds && { timeoutSeconds }),
+      }
       for await (const { type, object } of await connect().watch(this.#kind.resource, options))
         yield type === 'BOOKMARK' ? { type, resourceVersion: object.metadata.resourceVersion ?? '' } : { type, ...this.versionOf(object) }
     } catch (error) {

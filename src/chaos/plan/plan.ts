@@ -153,8 +153,10 @@ export type Check =
 
 export const cutsPower = ({ steps }: Plan): boolean => steps.some(({ fault }) => fault.type === 'power-loss')
 
-export const injectsConflicts = ({ steps }: Plan): boolean =>
-  steps.some(({ fault }) => fault.type === 'api-error' && Number(fault.code) === 409)
+/** The status codes with which the plan rejects requests. */
+export const injectedCodes = ({ steps }: Plan): number[] => [
+  ...new Set(steps.flatMap(({ fault }) => (fault.type === 'api-error' ? Number(fault.code) : []))),
+]
 
 /** Formats a plan as JSON that parsePlan() reads back unchanged. */
 export function formatPlan(plan: Plan): string {

@@ -15,12 +15,23 @@ export function describeObject({ kind, metadata }: Pick<KubeObject, 'kind' | 'me
 
 const idOf = (namespace: string | undefined, name: string): string => `${namespace ?? ''}/${name}`
 
+/** The id of the fault that lasts from an actor's exit until it runs again. */
+export const downtimeOf = (actor: string): string => `down/${actor}`
+
+interface FaultPeriod {
+  readonly id: string
+  readonly beganMs: number
+  readonly endedMs: number
+}
+
 export class ClusterState {
   readonly #kinds = new Map<string, Map<string, KubeObject>>()
   readonly #byUid = new Map<string, KubeObject>()
   readonly #dependents = new Map<string, Map<string, KubeObject>>()
   readonly #gone = new Map<string, number>()
-  readonly #faults = new Set<string>()
+  /** When each active fault began. */
+  readonly #faults = new Map<string, number>()
+  readonly #endedFaults = new Map<string, FaultPeriod>()
   /** The time of the latest event, in milliseconds on the run's clock. */
   timeMs = Number.NEGATIVE_INFINITY
   /** The time of the last fault event, or of the first event if there was no fault. */
@@ -31,6 +42,11 @@ export class ClusterState {
   /** The number of active faults. */
   get faults(): number {
     return this.#faults.size
+  }
+
+  /** The latest period of each fault. That of an active fault ends now. */
+  faultPeriods(): FaultPeriod[] {
+    return [...this.#endedFaults.values(), ...[...this.#faults].map(([id, beganMs]) => ({ id, beganMs, endedMs: this.timeMs }))]
   }
 
   /** Looks an object up by its kind, namespace and name. */
@@ -75,12 +91,20 @@ export class ClusterState {
         this.quietSinceMs = event.timeMs
         return undefined
       case 'FAULT':
-        if (event.phase === 'begin') this.#faults.add(event.id)
-        else this.#faults.delete(event.id)
+        this.#faultChanged(event.id, event.phase)
         this.calmSinceMs = event.timeMs
         return undefined
       default:
         return this.#change(event)
+    }
+  }
+
+  #faultChanged(id: string, phase: 'begin' | 'end'): void {
+    const beganMs = this.#faults.get(id)
+    if (phase === 'begin') this.#faults.set(id, beganMs ?? this.timeMs)
+    else if (beganMs !== undefined) {
+      this.#faults.delete(id)
+      this.#endedFaults.set(id, { id, beganMs, endedMs: this.timeMs })
     }
   }
 

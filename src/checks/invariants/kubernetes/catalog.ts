@@ -4,6 +4,7 @@
  */
 import type { Invariant } from '../invariant.js'
 import { convergence } from './convergence.js'
+import { createsOnce } from './creates-once.js'
 import { daemonSetPerNode } from './daemon-set-per-node.js'
 import { deploymentRollout } from './deployment-rollout.js'
 import { endpointsReady } from './endpoints-ready.js'
@@ -46,3 +47,6 @@ export const kubernetesInvariants: readonly Invariant[] = [
   podChurn,
   idempotence,
 ]
+
+/** For runs that test Troupe itself. In other runs, a user's code may create pods for any owner. */
+export const selfTestInvariants: readonly Invariant[] = [...kubernetesInvariants, createsOnce]

@@ -17,12 +17,11 @@ export const daemonSetPerNode: Invariant = {
       const key = `${uid} ${node}`
       if (!set || set.metadata.deletionTimestamp) return overdue.restart(key)
       const pods = cluster.dependents<Pod>(uid, 'Pod').filter((pod) => isActive(pod) && nodeOf(pod) === node)
-      const surges = ![undefined, 0, '0', '0%'].includes(set.spec?.updateStrategy?.rollingUpdate?.maxSurge)
       const objects = [describeObject(set), `Node ${node}`]
       overdue.mark(
         key,
         cluster,
-        pods.length > (surges ? 2 : 1) ? { objects, message: `${pods.length} active pods on one node` } : undefined,
+        pods.length > podsPerNodeOf(set) ? { objects, message: `${pods.length} active pods on one node` } : undefined,
       )
     }
     return {
@@ -41,8 +40,11 @@ export const daemonSetPerNode: Invariant = {
   },
 }
 
+export const podsPerNodeOf = ({ spec }: DaemonSet): number =>
+  [undefined, 0, '0', '0%'].includes(spec?.updateStrategy?.rollingUpdate?.maxSurge) ? 1 : 2
+
 /** Returns the node that a pod is bound to, or else the node in the affinity that the DaemonSet controller sets. */
-function nodeOf({ spec }: Pod): string | undefined {
+export function nodeOf({ spec }: Pod): string | undefined {
   if (spec?.nodeName) return spec.nodeName
   const terms = spec?.affinity?.nodeAffinity?.requiredDuringSchedulingIgnoredDuringExecution?.nodeSelectorTerms ?? []
   return terms[0]?.matchFields?.find(({ key }) => key === 'metadata.name')?.values?.[0]

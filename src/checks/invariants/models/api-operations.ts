@@ -30,13 +30,13 @@ export type ApiInput =
   | (Target & { readonly type: 'finalize'; readonly finalizers: readonly string[] })
   | (Target & { readonly type: 'delete' | 'evict' })
 
-/** The reason of an error Status. */
+/** The reasons of an error Status that the model can give. */
 export type Refusal = 'NotFound' | 'AlreadyExists' | 'Conflict' | 'Invalid' | 'Forbidden' | 'TooManyRequests'
 
 export type ApiOutput =
   | { readonly type: 'objects'; readonly objects: readonly ObjectView[] }
   | { readonly type: 'done' }
-  | { readonly type: 'refused'; readonly reason: Refusal }
+  | { readonly type: 'refused'; readonly reason: string }
 
 const words = (...parts: readonly (string | false | undefined)[]): string => parts.filter(Boolean).join(' ')
 const shortUid = (uid: string): string => `uid ${uid.slice(0, 8)}`

@@ -47,9 +47,9 @@ export function apiModel(rules: ApiRules = {}): Model<State, ApiInput, ApiOutput
     name: 'the Kubernetes API',
     initial: { objects: [], version: 0 },
     apply(state, input, seen) {
-      const shown = seen?.type === 'objects' ? seen.objects : []
+      const shown = objectsIn(seen)
       if (input.type === 'list') return read(rules, state, shown)
-      return input.type === 'get' ? read(rules, state, shown, input.name) : write(rules, state, input, shown)
+      return input.type === 'get' ? read(rules, state, shown, input.name) : write(rules, state, input, seen)
     },
     accepts: (expected, seen) => matches(rules, expected, seen),
     changesNothing: (input, output) => input.type === 'get' || input.type === 'list' || output.type === 'refused',
@@ -59,6 +59,8 @@ export function apiModel(rules: ApiRules = {}): Model<State, ApiInput, ApiOutput
     describeOutput,
   }
 }
+
+const objectsIn = (seen: ApiOutput | undefined): readonly ObjectView[] => (seen?.type === 'objects' ? seen.objects : [])
 
 function matches({ hasOtherWriters }: ApiRules, expected: ApiOutput, seen: ApiOutput): boolean {
   // A patch that removes an object also returns it, in a state that was never stored.
@@ -105,9 +107,12 @@ function learn(rules: ApiRules, state: State, view: ObjectView): State {
   return replace(state, view.name, { ...object, uid, version, value })
 }
 
-/** Applies a write. `shown` has the object in the real response, if there was one. */
-function write(rules: ApiRules, before: State, input: Write, shown: readonly ObjectView[]): Step<State, ApiOutput> {
+/** Applies a write. `seen` is the real response, if there was one. */
+function write(rules: ApiRules, before: State, input: Write, seen: ApiOutput | undefined): Step<State, ApiOutput> {
   const { name } = input
+  // A create may have both a name and a value that are taken, and then either refusal is right.
+  const isValueRefused = input.type === 'create' && seen?.type === 'refused' && seen.reason === 'Invalid'
+  if (isValueRefused && rules.hasUniqueValues && isTaken(before, input.value)) return { state: before, output: seen }
   const old = find(before, name)
   const effect = old ? effectOnExisting(rules, before, old, input) : effectOnAbsent(rules, before, input)
   if (effect === 'remove') return { state: replace(before, name, undefined), output: { type: 'done' } }
@@ -116,7 +121,7 @@ function write(rules: ApiRules, before: State, input: Write, shown: readonly Obj
   const state =
     effect === 'nothing' ? before : replace(before, name, { ...base, ...effect, version: undefined, versionBefore: before.version })
   const returnsObject = input.type !== 'delete' && input.type !== 'bind' && input.type !== 'evict'
-  return returnsObject ? read(rules, state, shown, name) : { state, output: { type: 'done' } }
+  return returnsObject ? read(rules, state, objectsIn(seen), name) : { state, output: { type: 'done' } }
 }
 
 function effectOnAbsent({ countMax, hasUniqueValues }: ApiRules, state: State, input: Write): Effect {
