@@ -15,6 +15,7 @@ import { decide, type Obligation, outOfScope, type Problem, problemWith, stateme
 import { createRandom, type Random } from '../base/random.js'
 import type { LocalLogs } from '../checks/diagnostics/log-source.js'
 import { DiagnosticsRecorder } from '../checks/diagnostics/recorder.js'
+import { formatDuration } from '../checks/duration.js'
 import { hiddenLine } from '../checks/hidden.js'
 import type { SecretValues } from '../checks/secrets.js'
 import { applicationOf } from './application.js'
@@ -73,6 +74,8 @@ export async function runPlan(cluster: FaultTarget, given: Plan, options: OwnRun
 
 /** Reading back the writes, and each `after` probe, gets at least this long. */
 const lastCheckMsMin = 1_000
+/** Longer than the delay of a restart, and than the timeout of a request that a fault has swallowed. */
+const slowRecoveryMs = 15_000
 const probePhases: readonly ProbePhase[] = ['before', 'during', 'after']
 
 const messagesOf = (all: readonly Doubt[]): string[] => all.map(({ message }) => message)
@@ -103,6 +106,7 @@ class Run {
   readonly #aborted: Doubt[] = []
   #observation: Observation | undefined
   #awaitedRecovery = false
+  #unrecovered: string | undefined
   #reads = 0
 
   constructor(cluster: FaultTarget, plan: Plan, safety: PlanSafety, options: OwnRunOptions) {
@@ -215,7 +219,15 @@ class Run {
         ? { outcome: 'aborted', within, reasons: messagesOf(this.#aborted) }
         : { outcome: assessment.outcome, within, reasons }
     this.#log.emit({ type: 'ended', verdict })
-    return { ...observed, lengthMs: this.#log.now(), verdict, ...assessment, statements: statementsOf(failures, obligations) }
+    const unrecovered = assessment.outcome === 'inconclusive' && this.#unrecovered ? { unrecovered: this.#unrecovered } : {}
+    return {
+      ...observed,
+      ...unrecovered,
+      lengthMs: this.#log.now(),
+      verdict,
+      ...assessment,
+      statements: statementsOf(failures, obligations),
+    }
   }
 
   #obligations(observed: Omit<ChaosResult, 'verdict'>): Obligation[] {
@@ -317,9 +329,17 @@ class Run {
     const { failures } = this.#findings
     const healedAt = this.#cluster.clock.monotonic()
     const leftMs = await this.#awaitRecovery(() => workload?.acknowledgedSince(healedAt) !== false)
+    const noteUnrecovered = ([first]: readonly Problem[]): void => {
+      const sinceMs = this.#cluster.clock.monotonic() - healedAt
+      if (first && sinceMs >= slowRecoveryMs)
+        this.#unrecovered ??= `${formatDuration(Math.round(sinceMs))} after the faults: ${first.message}`
+    }
+    noteUnrecovered(this.#recovery.lastProblems)
     await workload?.stop()
     if (this.#cluster.signal?.aborted) return undefined
-    this.#blame((await this.#contention?.finish(leftMs, failures.length === 0)) ?? [])
+    const stalls = (await this.#contention?.finish(leftMs, failures.length === 0)) ?? []
+    noteUnrecovered(stalls)
+    this.#blame(stalls)
     const result = await workload?.verify(leftMs * this.#meter.slowdown()).catch((error: unknown) => {
       this.#blame([problemWith({ kind: 'store' }, "cannot read back the workload's writes", messageOf(error))])
       return undefined

@@ -5,6 +5,7 @@ import { sleep } from '../base/clock.js'
 import { messageOf } from '../base/errors.js'
 import { outOfScope, type Problem, problemWith, unmeasured } from '../base/obligations.js'
 import { formatDuration } from '../checks/duration.js'
+import { downtimeOf } from '../checks/invariants/cluster-state.js'
 import { describeViolation, type Violation } from '../checks/invariants/violation.js'
 import { some } from '../checks/report/parts.js'
 import { type BusyActor, describeBusy } from '../client/barrier.js'
@@ -68,7 +69,9 @@ export class RecoveryCheck {
   /** The workloads whose latest Job the plan ended. */
   #endedJobs = new Set<string>()
   #killReported: Deadline | undefined
-  /** What the last check found. */
+  /** What the last check found, unless a workload has had no chance to recover yet. */
+  lastProblems: readonly Problem[] = []
+  /** The violations among the problems of the last check. */
   #unconverged: readonly Violation[] = []
 
   constructor(plan: Plan, context: RecoveryContext) {
@@ -103,7 +106,7 @@ export class RecoveryCheck {
     if (event.type === 'healed') this.#healed(event.id)
     if (event.type !== 'actor') return
     if (event.event === 'running') this.#downBefore.delete(event.actor)
-    this.#monitor?.fault(`down/${event.actor}`, event.event === 'running' ? 'end' : 'begin')
+    this.#monitor?.fault(downtimeOf(event.actor), event.event === 'running' ? 'end' : 'begin')
   }
 
   wasDown(actor: string): boolean {
@@ -127,7 +130,9 @@ export class RecoveryCheck {
       const [isLate, isOver] = [deadline.isLate(), deadline.isOver()]
       const { problems, isOnProbation, unknown } = await this.#state(canWrite, isLate)
       if (signal.aborted) break
+      this.lastProblems = unknown ? [...problems, problemWith({ kind: 'convergence' }, unknown)] : problems
       if (this.#isHeldBack()) {
+        this.lastProblems = []
         settle = new Deadline(meter, settleMs)
         leftMs = undefined
         isExtended = false

@@ -172,6 +172,8 @@ export interface ChaosResult {
   readonly causes?: readonly Explanation[]
   /** If a run on a live cluster did not pass: the containers' logs, the Events and the pods' states. */
   readonly diagnostics?: Diagnostics
+  /** In a run that has no verdict: what had still not recovered long after the faults were healed. */
+  readonly unrecovered?: string
   /** What the checks excused. */
   readonly hidden?: readonly HiddenCount[]
   /** What was already broken before the plan. It does not affect the verdict. */

@@ -59,8 +59,12 @@ export interface FaultTraits {
   readonly needs?: 'oci' | 'pod-network'
 }
 
-/** The traits of a fault of Troupe's own components. */
-export const ofComponents = (group: 'actors' | 'none'): FaultTraits => ({ group, kills: 'nothing', rights: 'administrator' })
+/** The traits of a fault of Troupe's own components. A search draws every such fault that the cluster must survive. */
+export const ofComponents = (within: FaultSafety): FaultTraits => ({
+  group: within === 'unsafe' ? 'none' : 'actors',
+  kills: 'nothing',
+  rights: 'administrator',
+})
 
 export interface FaultKind extends FaultTraits {
   readonly layer: FaultLayer | 'node' | 'operation'

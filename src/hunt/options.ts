@@ -17,6 +17,7 @@ import {
   strings,
   where,
 } from '../base/schema.js'
+import { isShard, shardFormat } from '../checks/search/shard.js'
 import type { Unstructured } from '../cluster/handle/kinds.js'
 import { type HuntOptions, harms, huntFaults } from './types.js'
 
@@ -53,7 +54,6 @@ const source = custom('a path, an object or a list', (value) => isText(value) ||
 const command = custom('a list with the program and its arguments', isCommand)
 const count = (max: number): Schema<number> =>
   where(number, `a whole number from 1 to ${max}`, (n) => Number.isInteger(n) && n >= 1 && n <= max)
-const isShard = (text: string): boolean => /^[1-9]\d{0,3}\/\d{1,4}$/.test(text) && Number(text.split('/')[0]) <= Number(text.split('/')[1])
 const isFault = (name: string): boolean => huntFaults.some((fault) => fault === name)
 
 const schema = object<Record<keyof HuntOptions, Schema<unknown>>>({
@@ -92,7 +92,7 @@ const schema = object<Record<keyof HuntOptions, Schema<unknown>>>({
   seed: where(number, 'a whole number', Number.isSafeInteger),
   shrink: boolean,
   jobs: count(16),
-  shard: where(string, 'I/N with I from 1 to N, such as 2/4', isShard),
+  shard: where(string, shardFormat, isShard),
   resume: source,
   resetTimeoutMs: duration,
   budgetMs: duration,

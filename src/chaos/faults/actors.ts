@@ -20,7 +20,7 @@ export type ActorFault = OnActors &
 
 const target = { actors: actorsParameter, pick: pickParameter }
 const kind = (about: string, hit: string, more: Partial<FaultKind> = {}): FaultKind => ({
-  ...ofComponents('none'),
+  ...ofComponents('safe'),
   layer: 'actor',
   about,
   hit,
@@ -32,7 +32,7 @@ const kind = (about: string, hit: string, more: Partial<FaultKind> = {}): FaultK
 })
 
 export const actorFaults: Readonly<Record<ActorFault['type'], FaultKind>> = {
-  kill: kind('Terminates the actor immediately, like a crash. Its supervisor restarts it.', 'running actor killed', { group: 'actors' }),
+  kill: kind('Terminates the actor immediately, like a crash. Its supervisor restarts it.', 'running actor killed'),
   'restart-storm': kind('Kills the actor repeatedly, as soon as it has restarted.', 'running actor killed', {
     parameters: {
       ...target,
@@ -44,14 +44,13 @@ export const actorFaults: Readonly<Record<ActorFault['type'], FaultKind>> = {
     "Blocks the actor's event loop until the watchdog terminates it. In the simulator the actor stops responding.",
     'running actor blocked',
     {
-      group: 'actors',
       parameters: {
         ...target,
         forMs: { type: 'duration', about: 'Time after which the actor recovers by itself (default: never)', min: 1 },
       },
     },
   ),
-  pause: kind("Suspends the actor's message handling and timers.", 'message or timer held', { group: 'actors', lasts: true }),
+  pause: kind("Suspends the actor's message handling and timers.", 'message or timer held', { lasts: true }),
   slow: kind('Slows the handling of every message.', 'message delayed', {
     lasts: true,
     parameters: {

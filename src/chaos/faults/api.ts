@@ -52,7 +52,7 @@ const scope: Parameter = {
   default: 'allowed',
 }
 const kind = (about: string, hit: string, parameters: FaultKind['parameters'] = {}, within: FaultSafety = 'safe'): FaultKind => ({
-  ...ofComponents('none'),
+  ...ofComponents(within),
   layer: 'api',
   about,
   hit,

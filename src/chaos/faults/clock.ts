@@ -16,7 +16,7 @@ export type ClockFault = OnActors &
 const target = { actors: actorsParameter, pick: pickParameter }
 const yearMs = 365 * 86_400_000
 const kind = (about: string, hit: string, parameters: FaultKind['parameters'], lasts = true): FaultKind => ({
-  ...ofComponents('none'),
+  ...ofComponents('safe'),
   layer: 'clock',
   about,
   hit,

@@ -34,7 +34,7 @@ export type DiskFault = OnReplicas &
 const target = { actors: { ...actorsParameter, about: 'Store replicas, by name or role' }, pick: pickParameter }
 const some = { probability: { ...probabilityParameter, about: 'Probability that an append is affected', default: 1 } }
 const kind = (about: string, hit: string, within: FaultSafety, parameters: FaultKind['parameters'] = {}): FaultKind => ({
-  ...ofComponents('none'),
+  ...ofComponents(within),
   layer: 'disk',
   about,
   hit,

@@ -38,7 +38,7 @@ const way = {
 }
 const ms = (about: string, more: Partial<Parameter> = {}): Parameter => ({ type: 'duration', about, ...more })
 const kind = (about: string, hit: string, parameters: FaultKind['parameters']): FaultKind => ({
-  ...ofComponents('actors'),
+  ...ofComponents('safe'),
   layer: 'message',
   about,
   hit,

@@ -10,8 +10,9 @@ import { actorGlobs, type Fault, faultCatalog, withinOf } from '../catalog.js'
 import { refuseRoles } from '../faults/pods.js'
 import { nodeNames } from '../pods/inject.js'
 import type { ExecutionMode, TargetActor } from '../vocabulary.js'
-import type { Plan } from './plan.js'
+import type { Plan, Step } from './plan.js'
 import { refusePlan } from './plan-reader.js'
+import { namesWithRole } from './random-faults.js'
 
 export interface PlanSafety {
   /** 'unsafe' if any fault is outside the system's guarantees, so that data may be lost. The verdict repeats it. */
@@ -38,8 +39,25 @@ export function checkPlan(plan: Plan, mode: ExecutionMode, actors: readonly Targ
       )
   }
   if (mode === 'sim' && plan.clients) refusePlan('clients', 'is not supported in the simulator: it cannot run programs')
-  const unsafeSteps = plan.steps.filter(({ fault }) => withinOf(fault, actors) === 'unsafe').map(({ name }) => name)
+  const ofMinority = plan.steps.filter(({ fault }) => faultCatalog[fault.type].within === 'minority')
+  // Each may be safe alone, but together they can affect a majority.
+  const areTooMany = ofMinority.length > 1 && 2 * replicasHitAtMost(ofMinority, actors) >= namesWithRole(actors, 'store-replica').length
+  const isUnsafe = (step: Step): boolean => withinOf(step.fault, actors) === 'unsafe' || (areTooMany && ofMinority.includes(step))
+  const unsafeSteps = plan.steps.filter(isUnsafe).map(({ name }) => name)
   return { within: unsafeSteps.length > 0 ? 'unsafe' : 'safe', unsafeSteps }
+}
+
+/** A step that picks among several replicas may pick one that no other step has. */
+function replicasHitAtMost(steps: readonly Step[], actors: readonly TargetActor[]): number {
+  const named = new Set<string>()
+  let picked = 0
+  for (const { fault } of steps) {
+    if (!('actors' in fault)) continue
+    const matching = actors.filter((actor) => matchesActor(fault.actors, actor))
+    if (fault.pick === 'all' || matching.length === 1) for (const { name } of matching) named.add(name)
+    else picked += typeof fault.pick === 'number' ? fault.pick : 1
+  }
+  return named.size + picked
 }
 
 /** Validates a single fault, as checkPlan does. */

@@ -8,6 +8,7 @@ import { type FaultType, faultCatalog } from '../catalog.js'
 import type { ExecutionMode, TargetActor } from '../vocabulary.js'
 import { parsePlan } from './parse-plan.js'
 import type { Plan, Step } from './plan.js'
+import { castKinds, randomFault } from './random-faults.js'
 
 export interface RandomPlanOptions {
   readonly seed: string
@@ -25,99 +26,15 @@ export interface RandomPlanOptions {
   readonly endsMax?: number
 }
 
-interface Draw {
-  readonly random: Random
-  readonly replicas: readonly string[]
-  readonly others: readonly string[]
-  readonly roles: ReadonlySet<string>
-}
-
-/** The fault types that are safe with any of the parameters generated here. */
-type SafeKind = Extract<
-  FaultType,
-  | 'kill'
-  | 'hang'
-  | 'pause'
-  | 'slow'
-  | 'restart-storm'
-  | 'delay'
-  | 'reorder'
-  | 'drop'
-  | 'duplicate'
-  | 'clog'
-  | 'partition'
-  | 'api-error'
-  | 'api-latency'
-  | 'api-response-lost'
-  | 'api-watch-cut'
-  | 'api-bookmark-withheld'
-  | 'view-lagging'
-  | 'disk-torn-write'
-  | 'disk-slow'
-  | 'clock-skew'
-  | 'clock-drift'
->
-
-const randomActor = ({ random, replicas, others }: Draw): string =>
-  random.pick(others.length === 0 || (random.chance(0.4) && replicas.length > 0) ? replicas : others)
-const randomPartition = ({ random, replicas }: Draw): { a: string[]; b: string[] } => {
-  const [alone = '', ...rest] = random.shuffle(replicas)
-  return { a: [alone], b: rest.length > 0 ? rest.sort() : ['apiserver'] }
-}
-/** A link between replicas or, if there is only one, a link of the API server. */
-const randomLink = ({ random, replicas, roles }: Draw): { from: string[]; to: string[] } => {
-  if (replicas.length > 1 || !roles.has('apiserver')) return { from: [random.pick(replicas)], to: ['store-replica'] }
-  const peer = [random.pick(['store-replica', 'controller', 'scheduler', 'kubelet'].filter((role) => roles.has(role)))]
-  return random.chance(0.5) ? { from: ['apiserver'], to: peer } : { from: peer, to: ['apiserver'] }
-}
-/** These act only on casts, which the replicas send to each other. */
-const castKinds: readonly SafeKind[] = ['drop', 'duplicate', 'reorder']
 /** A watch gets a bookmark this often. */
 const bookmarkEveryMs = 60_000
-const randomRequests = ({ random, roles }: Draw): object => {
-  const clients = ['controller', 'kubelet'].filter((role) => roles.has(role)).map((role) => ({ actor: [role] }))
-  return random.pick([{}, { verb: ['write'] }, { verb: ['read'] }, ...clients, { resource: ['pods'] }])
-}
-/** A fault of watches finds nothing among the writes. */
-const randomWatches = (draw: Draw): object => {
-  const requests = randomRequests(draw)
-  return 'verb' in requests ? { verb: ['read'] } : requests
-}
-const randomProbability = (random: Random): number => random.pick([0.05, 0.2, 0.5])
 
-const generators: Readonly<Record<SafeKind, (draw: Draw) => object>> = {
-  kill: (draw) => ({ actors: randomActor(draw) }),
-  hang: (draw) => ({ actors: randomActor(draw) }),
-  pause: (draw) => ({ actors: randomActor(draw) }),
-  slow: (draw) => ({ actors: randomActor(draw), perMessageMs: draw.random.between(1, 20) }),
-  'restart-storm': (draw) => ({ actors: randomActor(draw), kills: draw.random.between(2, 4), everyMs: 300 }),
-  delay: (draw) => ({ ...randomLink(draw), delayMs: draw.random.between(1, 200), jitterMs: draw.random.between(0, 50), probability: 1 }),
-  reorder: (draw) => ({ ...randomLink(draw), windowMs: draw.random.between(5, 100), probability: randomProbability(draw.random) }),
-  drop: (draw) => ({ ...randomLink(draw), probability: randomProbability(draw.random) }),
-  duplicate: (draw) => ({ ...randomLink(draw), probability: randomProbability(draw.random) }),
-  clog: (draw) => randomLink(draw),
-  partition: (draw) => ({ ...randomPartition(draw), direction: draw.random.pick(['both', 'a-to-b', 'b-to-a']) }),
-  'api-error': (draw) => ({
-    requests: randomRequests(draw),
-    code: draw.random.pick([409, 410, 429, 500, 503, 504]),
-    probability: randomProbability(draw.random),
-  }),
-  'api-latency': (draw) => ({
-    requests: randomRequests(draw),
-    delayMs: draw.random.between(1, 500),
-    jitterMs: draw.random.between(0, 500),
-  }),
-  'api-response-lost': (draw) => ({ requests: randomRequests(draw), probability: randomProbability(draw.random) }),
-  'api-watch-cut': (draw) => ({ requests: randomWatches(draw), afterMs: draw.random.between(50, 2_000) }),
-  'api-bookmark-withheld': (draw) => ({ requests: randomWatches(draw) }),
-  'view-lagging': (draw) => ({ requests: randomWatches(draw), lagMs: draw.random.between(50, 2_000) }),
-  'disk-torn-write': (draw) => ({ actors: draw.random.pick(draw.replicas), probability: 0.05 }),
-  'disk-slow': (draw) => ({ actors: draw.random.pick(draw.replicas), delayMs: draw.random.between(1, 100) }),
-  'clock-skew': (draw) => ({ actors: randomActor(draw), offsetMs: draw.random.between(-3_600_000, 3_600_000) }),
-  'clock-drift': (draw) => ({ actors: randomActor(draw), rate: draw.random.pick([0.9, 0.99, 1.01, 1.1]) }),
-}
-
-export const safeKinds = Object.keys(generators) as readonly SafeKind[]
+/** The types of a plan whose steps are independent. Any mix of them is safe, and none stops a node or ends a pod. */
+export const safeKinds: readonly FaultType[] = [
+  ...(['kill', 'hang', 'pause', 'slow', 'restart-storm', 'delay', 'reorder', 'drop', 'duplicate', 'clog', 'partition'] as const),
+  ...(['api-error', 'api-latency', 'api-response-lost', 'api-watch-cut', 'api-bookmark-withheld', 'view-lagging'] as const),
+  ...(['disk-torn-write', 'disk-slow', 'clock-skew', 'clock-drift'] as const),
+]
 
 /** Generates a safe plan. The same options always give the same plan. */
 export function randomPlan(options: RandomPlanOptions): Plan {
@@ -128,15 +45,9 @@ export function randomPlan(options: RandomPlanOptions): Plan {
   const effective = wanted.filter((kind) => replicas.length > 1 || !castKinds.includes(kind))
   const allowed = effective.length > 0 ? effective : wanted
   const drawn = options.everyKind ? allowed : swarm(random, allowed)
-  const hasTime = (kind: SafeKind): boolean => kind !== 'api-bookmark-withheld' || durationMs >= bookmarkEveryMs
+  const hasTime = (kind: FaultType): boolean => kind !== 'api-bookmark-withheld' || durationMs >= bookmarkEveryMs
   const kinds = [drawn.filter(hasTime), allowed.filter(hasTime)].find(({ length }) => length > 0) ?? drawn
-  const draw: Draw = {
-    random,
-    replicas,
-    others: actors.filter(({ role }) => role !== 'store-replica').map(({ name }) => name),
-    roles: new Set(actors.map(({ role }) => role)),
-  }
-  const steps = randomSteps(random, { durationMs, stepsMax, forMsMin: 100 }, kinds, (type) => ({ type, ...generators[type](draw) }))
+  const steps = randomSteps(random, { durationMs, stepsMax, forMsMin: 100 }, kinds, (type) => randomFault(type, { random, actors, stage }))
   let ends = 0
   const tolerated = steps.filter(({ fault }) => (ends += exitsOf(fault)) <= endsMax)
   return parsePlan({ name: `random-${seed}`, stage, seed, duration: durationMs, steps: tolerated })
@@ -172,7 +83,7 @@ export function randomSteps<Kind extends string, Drawn extends { readonly type: 
 }
 
 /** Returns the number of actor exits that a generated fault causes. */
-function exitsOf(fault: { readonly type: SafeKind; readonly kills?: number }): number {
+function exitsOf(fault: { readonly type: FaultType; readonly kills?: number }): number {
   if (fault.type === 'restart-storm') return fault.kills ?? 0
   return fault.type === 'kill' || fault.type === 'hang' ? 1 : 0
 }

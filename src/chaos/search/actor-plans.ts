@@ -1,39 +1,60 @@
-/** Turns the faults of Troupe's own components into plans of a few seconds, alone and in pairs, with the competing clients at work. */
+/** The plans of a search of Troupe's own actors. Each has several episodes (plan/episodes.ts), with the competing clients at work. */
 import { CodedError } from '../../base/errors.js'
-import { alternate } from '../../base/lists.js'
 import { createRandom, type Random } from '../../base/random.js'
 import type { FaultType } from '../catalog.js'
+import { contestedControllers } from '../contention/contention.js'
+import { type DrawnStep, drawEpisodes, type Episode } from '../plan/episodes.js'
 import { parsePlan } from '../plan/parse-plan.js'
 import type { Plan } from '../plan/plan.js'
+import { canAim, namesWithRole } from '../plan/random-faults.js'
+import { swarm } from '../plan/random-plan.js'
 import type { TargetActor } from '../vocabulary.js'
-import { actorDisruptions, isInControlPlane } from './actor-disruptions.js'
 import type { Candidate, SearchPlans } from './candidate.js'
-import { type Disruption, inSequence, type Timed, typeOf } from './disruptions.js'
 
 /** Lets the first rounds of the competing clients get under way. */
 const leadMs = 500
+/** The time in which a plan's episodes start. */
+const episodesMs = 5_000
+/** The election timeout of the default Raft profile. */
+const electionMs = 500
 /** Enough for a restart and an election. */
 const gapMs = 1_500
 /** Troupe's actors can say when they have recovered, so an application's clients need only a short observation. */
 const observeMsDefault = 3_000
-const pairsMax = 40
+const faultsPerPlan = 7
+const optionalPlans = 40
+
+const controlPlaneRoles = ['store-replica', 'store-proxy', 'apiserver', 'scheduler', 'controller', 'activator', 'elector']
 
 /** The same seed and the same actors give the same plans. Throws code 'InvalidPlan'. */
 export function actorPlans(all: readonly TargetActor[], base: Plan, types: readonly FaultType[]): SearchPlans {
   const random = createRandom(`search/actors/${base.seed}`)
   const sparesNodes = base.clients !== undefined || base.probes.some(({ phases }) => phases.includes('during'))
-  const actors = all.filter((actor) => actor.running && (!sparesNodes || isInControlPlane(actor)))
-  const usable = actorDisruptions(actors, random).filter((one) => types.includes(typeOf(one)))
-  const unusable = types.filter((type) => !usable.some((one) => typeOf(one) === type)).map((type) => `${type}: it needs several replicas`)
+  const actors = all.filter(({ running, role }) => running && (!sparesNodes || controlPlaneRoles.includes(role)))
+  const usable = types.filter((type) => actors.some((actor) => canAim(type, actor, actors)))
+  const unusable = types.filter((type) => !usable.includes(type)).map((type) => `${type}: it needs more replicas of Troupe's own store`)
   if (usable.length === 0) throw new CodedError('InvalidPlan', `Cannot search the actors: ${unusable.join('; ')}`)
-  const singles = usable.map((one) => ({
-    title: one.title,
-    plan: planOf(base, inSequence(one, leadMs, gapMs)),
-    required: one.threatens !== undefined,
-  }))
-  const others = random.shuffle(singles.filter(({ required }) => !required))
+  const combined = (chosen: readonly FaultType[]): Episode[] =>
+    drawEpisodes({
+      random,
+      actors,
+      types: chosen,
+      stage: 'threads',
+      durationMs: episodesMs,
+      electionMs,
+      busy: contestedControllers,
+    })
+  const optional = Array.from({ length: optionalPlans }, () => {
+    const subset = swarm(random, usable)
+    return combined(Array.from({ length: faultsPerPlan }, () => random.pick(subset)))
+  })
+  const candidates = [
+    ...[failovers(actors, usable), ...coveringSets(usable, random).map(combined)].map((episodes) => candidateOf(base, episodes, true)),
+    ...optional.map((episodes) => candidateOf(base, episodes, false)),
+  ]
   return {
-    candidates: [...singles.filter(({ required }) => required), ...alternate([pairsOf(base, usable, random), others])],
+    // A search knows a plan by its title.
+    candidates: candidates.filter((one) => one.plan.steps.length > 0 && one === candidates.find(({ title }) => title === one.title)),
     skipped: [
       ...unusable,
       ...all.filter(({ running }) => !running).map(({ name }) => `faults of ${name}: it is not running`),
@@ -42,22 +63,39 @@ export function actorPlans(all: readonly TargetActor[], base: Plan, types: reado
   }
 }
 
-/** A second fault strikes at a random moment of the first. */
-function pairsOf(base: Plan, usable: readonly Disruption[], random: Random): Candidate[] {
-  const firsts = usable.filter(({ role }) => role === 'background')
-  const pairs = firsts.flatMap((first) => usable.filter((second) => second !== first).map((second) => ({ first, second })))
-  const shuffled = random.shuffle(pairs)
-  // Every other pair has a strong fault. Most of the rest act on parts that have little to do with each other.
-  const drawn = alternate([shuffled.filter(({ second }) => second.threatens), shuffled.filter(({ second }) => !second.threatens)])
-  return drawn.slice(0, pairsMax).map(({ first, second }) => {
-    const meanwhile = { ...second.actions[0], atMs: leadMs + random.between(100, (first.actions[0].forMs ?? 0) - 100) }
-    const plan = planOf(base, [...inSequence(first, leadMs, gapMs), meanwhile])
-    return { title: `${first.title}, and meanwhile ${second.title}`, plan, required: false }
-  })
+/** Splits the types into as few plans as hold them. A disk that ignores fsync gets its own, because it rules out faults of other replicas. */
+function coveringSets(types: readonly FaultType[], random: Random): FaultType[][] {
+  const others = random.shuffle(types.filter((type) => type !== 'disk-lost-fsync'))
+  const count = Math.ceil(others.length / faultsPerPlan)
+  const sets = Array.from({ length: count }, (_, set) => others.filter((_, i) => i % count === set))
+  const ofLiar = (['disk-lost-fsync', 'kill', 'kill', 'kill', 'disk-slow'] as const).filter((type) => types.includes(type))
+  return types.includes('disk-lost-fsync') ? [...sets, ofLiar] : sets
 }
 
-function planOf(base: Plan, actions: readonly Timed[]): Plan {
-  const durationMs = Math.max(base.durationMs, ...actions.map(({ atMs, forMs }) => atMs + (forMs === undefined ? gapMs : forMs + 100)))
+/** The first plan leaves nothing to chance: it ends each part that every write passes through, while writes are in flight. */
+function failovers(actors: readonly TargetActor[], types: readonly FaultType[]): Episode[] {
+  const [store, servers] = [namesWithRole(actors, 'store-replica', 'store-proxy'), namesWithRole(actors, 'apiserver')]
+  const leader = { actors: store, pick: 'leader' }
+  const episode = (title: string, ...steps: readonly Omit<DrawnStep, 'optional'>[]): Episode => ({
+    title,
+    steps: steps.map((step) => ({ ...step, optional: true })),
+  })
+  const ofLeader = [
+    episode("kill the store's leader", { at: 0, fault: { type: 'kill', ...leader } }),
+    // Longer than the 2.5 s after which a client leaves a silent replica.
+    episode("pause the store's leader", { at: gapMs, for: 3_000, fault: { type: 'pause', ...leader } }),
+  ]
+  return [
+    ...(store.length > 1 ? ofLeader : []),
+    episode('kill the whole store', { at: 4 * gapMs, fault: { type: 'kill', actors: store } }),
+    episode('hold its responses before that', { at: 3.5 * gapMs, for: gapMs / 2, fault: { type: 'clog', from: store, to: servers } }),
+    episode('kill an API server', { at: 5 * gapMs, fault: { type: 'kill', actors: servers, pick: 'one' } }),
+  ].filter(({ steps }) => store.length > 0 && servers.length > 0 && steps.every(({ fault }) => types.includes(fault.type)))
+}
+
+function candidateOf(base: Plan, episodes: readonly Episode[], required: boolean): Candidate {
+  const steps = episodes.flatMap((episode) => episode.steps).map((step) => (step.when ? step : { ...step, at: step.at + leadMs }))
+  const durationMs = Math.max(base.durationMs, leadMs + episodesMs + gapMs, ...steps.map(({ at }) => at + gapMs))
   const defaults = { contention: true, ...(base.clients && { observeMs: observeMsDefault }) }
-  return parsePlan({ ...defaults, ...base, durationMs, steps: actions.map((action) => ({ ...action, optional: true })) })
+  return { title: episodes.map(({ title }) => title).join('; '), plan: parsePlan({ ...defaults, ...base, durationMs, steps }), required }
 }

@@ -1,7 +1,14 @@
 /** Hands out the plans of a search, each to one job. When all have had their turn, the next round draws them again. */
+import { tally } from '../../base/lists.js'
+import { createRandom } from '../../base/random.js'
+import { isInShard } from '../../checks/search/shard.js'
 import type { Plan } from '../plan/plan.js'
 import type { Candidate, OfferedPlans } from './candidate.js'
 import type { Job } from './job-pool.js'
+
+/** By title and not by position, because each shard has its own cluster, and its list of plans may differ. */
+export const inShard = (candidates: readonly Candidate[], shard: string | undefined): Candidate[] =>
+  candidates.filter(({ title }) => shard === undefined || isInShard(createRandom(title).uint32(), shard))
 
 export class Rounds {
   readonly #base: Plan
@@ -12,8 +19,14 @@ export class Rounds {
   #offered: readonly Candidate[] = []
   #first: OfferedPlans | undefined
 
-  /** `first` are the plans of the job that takes the first one. */
-  constructor(base: Plan, first: OfferedPlans) {
+  readonly #shard: string | undefined
+  /** By title, how many more rounds skip a plan because an earlier search has tried it. */
+  readonly #done: Map<string, number>
+
+  /** `first` are the plans of the job that takes the first one. `done` has a title for each try of an earlier search that counts. */
+  constructor(base: Plan, first: OfferedPlans, shard?: string, done: readonly string[] = []) {
+    this.#shard = shard
+    this.#done = tally(done)
     this.#base = base
     this.#first = first
   }
@@ -30,8 +43,12 @@ export class Rounds {
       const { candidates } = this.#first ?? (await job.plansFor({ ...this.#base, seed }))
       this.#first = undefined
       if (round !== this.#round) continue
-      this.#offered = candidates
-      const next = candidates.find(({ title }) => !this.#taken.has(title))
+      this.#offered = inShard(candidates, this.#shard)
+      for (const { title } of this.#offered) {
+        const times = this.#taken.has(title) ? 0 : (this.#done.get(title) ?? 0)
+        if (times > 0 && this.#taken.add(title)) this.#done.set(title, times - 1)
+      }
+      const next = this.#offered.find(({ title }) => !this.#taken.has(title))
       if (next) {
         this.#taken.add(next.title)
         return next

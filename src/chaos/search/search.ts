@@ -1,5 +1,5 @@
 /** Tries generated plans on a live cluster until one fails or the time is up. */
-import { messageOf } from '../../base/errors.js'
+import { CodedError, messageOf } from '../../base/errors.js'
 import type { Decision, HiddenCount } from '../../base/obligations.js'
 import { highestCounts } from '../../checks/hidden.js'
 import { type SearchLimits, SearchLoop } from '../../checks/search/loop.js'
@@ -10,7 +10,7 @@ import type { ChaosResult } from '../result.js'
 import type { Candidate, OfferedPlans } from './candidate.js'
 import { type Conditions, type Job, JobPool, type SideJobs } from './job-pool.js'
 import type { MachineLoad } from './overload.js'
-import { Rounds } from './rounds.js'
+import { inShard, Rounds } from './rounds.js'
 import { hasHostCommands } from './sharing.js'
 import { assessSearch, describeFailure, hasResult, type Try } from './verdict.js'
 
@@ -26,11 +26,23 @@ export interface SearchOptions extends SearchLimits, Job {
   readonly faults?: readonly string[]
   readonly allowPartial: boolean
   readonly signal: AbortSignal
+  /** Tries only this part of the plans, such as '2/4'. */
+  readonly shard?: string | undefined
+  /** Continues after these tries of a search with the same plans. Those that failed or have no result are made again. */
+  readonly earlier?: SearchProgress | undefined
+  /** Called after each try with what a later search needs to continue. */
+  readonly onProgress?: (progress: SearchProgress) => Promise<void>
   /** Called when a try has failed, and again if that is confirmed. It gets the result so far. */
   readonly onFailure?: (result: SearchResult) => Promise<void>
   /** Called when the verdict of a try's run does not count. Its plan is tried again. */
   readonly onVoid?: (number: number, reason: string) => void
   readonly onFinding?: (title: string) => void
+}
+
+export interface SearchProgress {
+  readonly tries: readonly Try[]
+  readonly contention: readonly ContentionResult[]
+  readonly hidden: readonly HiddenCount[]
 }
 
 export interface SearchResult extends Decision {
@@ -55,11 +67,16 @@ interface Disturbance {
 const confirmationsMax = 2
 const controlMs = 2_000
 
-/** Rejects only if the first plans cannot be generated, or `sideJobs` rejects. */
+/** Rejects only if the first plans cannot be generated, none of them is in the shard, or `sideJobs` rejects. */
 export async function search(base: Plan, options: SearchOptions): Promise<SearchResult> {
   const first = await options
     .plansFor(base)
     .catch((error: unknown) => (options.deadline?.aborted ? { candidates: [], skipped: [] } : Promise.reject(error)))
+  if (first.candidates.length > 0 && inShard(first.candidates, options.shard).length === 0)
+    throw new CodedError(
+      'InvalidOption',
+      `Cannot search shard ${options.shard}: it has none of the ${first.candidates.length} plans. Use fewer shards`,
+    )
   const side = options.deadline?.aborted ? undefined : await options.sideJobs?.()
   return new Search(base, options, first, side).execute()
 }
@@ -67,6 +84,8 @@ export async function search(base: Plan, options: SearchOptions): Promise<Search
 /** A contest needs a winner in only one try, which the search's own verdict checks. */
 const withOptionalContests = (plan: Plan): Plan =>
   plan.contention ? { ...plan, optionalContests: [...(plan.optionalContests ?? []), '*'] } : plan
+
+const isFailure = ({ outcome }: Try): boolean => outcome === 'failed' || outcome === 'unconfirmed'
 
 class Search {
   readonly #base: Plan
@@ -85,8 +104,11 @@ class Search {
   /** Those of them that failed, until their plans have a result. */
   readonly #unexplained = new Set<string>()
   readonly #contention: ContentionResult[] = []
-  #hidden: HiddenCount[] = []
-  #begun = 0
+  /** The failures of an earlier search, until their plans have a new result. */
+  #earlierFailures: Try[]
+  readonly #earlierTries: number
+  #hidden: HiddenCount[]
+  #begun: number
   /** The tries of required plans that run now. */
   #requiredRunning = 0
   /** Whether the last try may have left damage, and the run that looks for it has not ended. */
@@ -101,11 +123,23 @@ class Search {
     this.#base = base
     this.#options = options
     this.#first = first
-    this.#rounds = new Rounds(base, first)
+    const { tries = [], contention = [], hidden = [] } = options.earlier ?? {}
+    const done = tries.filter((one) => hasResult(one) && !isFailure(one))
+    this.#rounds = new Rounds(
+      base,
+      first,
+      options.shard,
+      done.map(({ title }) => title),
+    )
+    this.#earlierFailures = tries.filter(isFailure)
+    for (const one of tries) if (!isFailure(one)) this.#tries.set(one.number, one)
+    this.#earlierTries = this.#begun = Math.max(0, ...tries.map(({ number }) => number))
+    this.#contention.push(...contention)
+    this.#hidden = [...hidden]
     this.#pool = new JobPool(options, side, options.load)
     const limits = { ...options, onFirstResult: () => void (this.#suspects.length === 0 && options.onFirstResult?.()) }
     this.#loop = new SearchLoop(limits, {
-      save: () => this.#saveFailure(),
+      save: () => this.#save(),
       findings: () => this.#failures().map((one) => ({ id: one.title, title: describeFailure(one) })),
       announce: (title) => options.onFinding?.(title),
     })
@@ -128,6 +162,8 @@ class Search {
     }
     if (this.#isUnchecked && !signal.aborted) return this.#result('the time budget ended the check for damage after an inconclusive try')
     if (signal.aborted) return this.#result('the search was interrupted')
+    const [earlier] = this.#earlierFailures
+    if (earlier) return this.#result(`a try of the earlier search failed, and has no new result: ${earlier.title}`)
     const [unexplained] = this.#unexplained
     if (unexplained) return this.#result(`a try failed without the machine's network, and was not repeated with it: ${unexplained}`)
     return this.#result(this.#tries.size === 0 ? 'the time budget ran out before the first try. Raise --budget' : undefined)
@@ -141,7 +177,9 @@ class Search {
     return this.#failures().length > 0 || this.#options.signal.aborted || this.#options.deadline?.aborted === true
   }
 
-  async #saveFailure(): Promise<void> {
+  async #save(): Promise<void> {
+    const tries = [...this.#earlierFailures, ...this.#tries.values()]
+    await this.#options.onProgress?.({ tries, contention: this.#contention, hidden: this.#hidden })
     if (!this.#hasUnsavedFailure) return
     this.#hasUnsavedFailure = false
     await this.#options.onFailure?.(this.#result())
@@ -150,12 +188,14 @@ class Search {
   #result(stopped?: string): SearchResult {
     const others = [...this.#tries.values()].filter(({ outcome }) => outcome !== 'failed').sort((a, b) => a.number - b.number)
     const [base, tries] = [this.#base, [...others, ...this.#failures()]]
+    const candidates = inShard(this.#first.candidates, this.#options.shard)
     const decision = assessSearch({
       ...this.#options,
       base,
       tries,
       stopped,
-      plans: this.#first,
+      plans: { ...this.#first, candidates },
+      inOtherShards: this.#first.candidates.length - candidates.length,
       contention: this.#contention,
       hidden: this.#hidden,
     })
@@ -165,7 +205,7 @@ class Search {
   #work(job: Job): Promise<void> {
     // A job can choose its plan only when its cluster is up, so the loop's candidate is the job itself.
     return this.#loop.work<Job, Attempt | undefined>({
-      owed: () => (this.#begun === 0 ? job : undefined),
+      owed: () => (this.#begun === this.#earlierTries ? job : undefined),
       next: () => job,
       test: () => this.#tryNext(job),
       record: (_, attempt) => attempt && this.#record(attempt),
@@ -212,6 +252,7 @@ class Search {
       idleSteps,
       lengthMs,
       ...observed,
+      ...(run.unrecovered && { unrecovered: run.unrecovered }),
     }
     const disturbance = verdict.outcome === 'aborted' && this.#isOver() ? undefined : disturbanceOf(job, run, ran)
     if (disturbance) {
@@ -244,7 +285,10 @@ class Search {
     this.#latest = attempt
     if (isVoid && run.verdict.outcome === 'failed') this.#unexplained.add(tried.title)
     if (isVoid) return
-    if (hasResult(tried)) this.#unexplained.delete(tried.title)
+    if (hasResult(tried)) {
+      this.#unexplained.delete(tried.title)
+      this.#earlierFailures = this.#earlierFailures.filter(({ title }) => title !== tried.title)
+    }
     this.#hasUnsavedFailure ||= run.verdict.outcome === 'failed'
     this.#hidden = highestCounts([...this.#hidden, ...(run.hidden ?? [])])
     if (!earlier || tried.outcome === 'failed' || (earlier.verdict.outcome !== 'failed' && !this.#isCutShort(run)))

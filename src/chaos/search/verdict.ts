@@ -25,6 +25,8 @@ export interface Try {
   readonly repeated?: boolean
   /** That symptom. */
   readonly symptom?: string
+  /** For an inconclusive try: what had not recovered long after its faults were healed. */
+  readonly unrecovered?: string
 }
 
 interface SearchFacts {
@@ -38,10 +40,12 @@ interface SearchFacts {
   readonly hidden: readonly HiddenCount[]
   readonly faults?: readonly string[]
   readonly allowPartial: boolean
+  /** The number of the first round's plans that belong to other shards. */
+  readonly inOtherShards?: number
 }
 
 export function assessSearch(facts: SearchFacts): Decision {
-  const { base, plans, tries, contention, stopped, allowPartial } = facts
+  const { base, plans, tries, contention, stopped, allowPartial, inOtherShards } = facts
   const open = plans.candidates.filter(({ title }) => !tries.some((one) => one.title === title && hasResult(one)))
   const typesOf = (all: readonly { readonly plan: Plan }[]): string[] =>
     all.flatMap(({ plan }) => plan.steps.map(({ fault }) => fault.type))
@@ -55,6 +59,12 @@ export function assessSearch(facts: SearchFacts): Decision {
   const waivable = (one: Obligation): Obligation => ({ ...one, optional: one.optional || allowPartial })
   return decide(tries.filter(({ outcome }) => outcome === 'failed').map(describeFailure), [
     ...(stopped ? [unmeasured(stopped)] : []),
+    // This may be a hang, so only a later result of the same plan makes up for it.
+    ...tries
+      .filter(
+        (one) => one.unrecovered && !tries.some((other) => other.title === one.title && other.number > one.number && hasResult(other)),
+      )
+      .map(({ title, unrecovered }) => unmeasured(`a try had not recovered ${unrecovered} (${title}). Raise --budget to let it finish`)),
     ...ofFaults(facts),
     ...(plans.doubt ? [waivable(unmeasured(plans.doubt))] : []),
     { measured: tries.filter(isEffective).length, unmet: 'no try passed' },
@@ -65,6 +75,7 @@ export function assessSearch(facts: SearchFacts): Decision {
     ...tries.flatMap(obligationOf),
     ...(isBlind ? [outOfScope(`your application under the faults: add a client, or a probe with the phase "during"`)] : []),
     ...(open.length > 0 ? [outOfScope(`${open.length} of ${count(plans.candidates.length, 'plan')}`)] : []),
+    ...(inOtherShards ? [outOfScope(`${count(inOtherShards, 'plan')} of other shards`)] : []),
     ...(untried.length > 0 ? [outOfScope(`faults that were never tried: ${untried.join(', ')}`)] : []),
     ...hiddenLine(facts.hidden),
     ...plans.skipped.map((line) => outOfScope(`left out: ${line}`)),
@@ -85,7 +96,7 @@ export function hasResult({ outcome, plan, idleSteps }: Try): boolean {
 }
 
 /** A strong fault must be able to run, and a named one must also have had an effect. */
-function ofFaults({ plans: { candidates, missing = [] }, tries, faults, allowPartial }: SearchFacts): Obligation[] {
+function ofFaults({ plans: { candidates, missing = [] }, tries, faults, allowPartial, inOtherShards }: SearchFacts): Obligation[] {
   const named = namedFaults(faults)
   const ofMissing = missing.map(({ fault, reason }) =>
     named.includes(fault)
@@ -103,6 +114,8 @@ function ofFaults({ plans: { candidates, missing = [] }, tries, faults, allowPar
   const idle = named.filter(
     (name) =>
       candidates.length > 0 &&
+      // The plan that has to try it may belong to another shard.
+      (!inOtherShards || candidates.some(({ plan, required }) => required && hasFault(plan, name))) &&
       !missing.some(({ fault }) => fault === name) &&
       !isWaiting(name) &&
       !acted.some((one) => hasFault(one, name)),

@@ -1,6 +1,7 @@
 /** The flags of `troupe chaos run`, and the combinations that it refuses. */
 import { CodedError } from '../../base/errors.js'
 import { actorTypes, faultTypesOf } from '../../chaos/search/fault-groups.js'
+import { isShard, shardFormat } from '../../checks/search/shard.js'
 import type { EphemeralOptions } from './chaos-clusters.js'
 import { whyNoPowerLoss } from './chaos-deploy.js'
 
@@ -16,6 +17,8 @@ export interface RunOptions extends EphemeralOptions {
   readonly random?: boolean
   readonly budget?: number
   readonly jobs?: number
+  readonly shard?: string
+  readonly resume?: string
   readonly faults?: readonly string[]
   readonly allowPartial?: boolean
   readonly deleteData?: boolean
@@ -42,7 +45,7 @@ export function searchesActors({ budget, ephemeral, manifests = [], faults = [] 
 export const mayHaveJobs = (options: RunOptions): boolean => options.ephemeral === true && searchesActors(options) === 'no'
 
 export function checkFlags(options: RunOptions, path: string | undefined): void {
-  const { random, budget, jobs, faults = [], allowPartial, namespace, dryRun } = options
+  const { random, budget, jobs, faults = [], allowPartial, namespace, dryRun, shard, resume, seed } = options
   const { ephemeral, deleteData, manifests = [], runtime, powerLoss, clientNode } = options
   const obstacle = powerLoss && whyNoPowerLoss(runtimeOf(options))
   const needsWorkload = random && searchesActors(options) !== 'only'
@@ -51,6 +54,10 @@ export function checkFlags(options: RunOptions, path: string | undefined): void 
     [budget === 0, '--budget must be greater than 0'],
     [budget && !random, '--budget needs --random'],
     [!budget && (faults.length > 0 || allowPartial || deleteData), '--faults, --allow-partial and --delete-data need --budget'],
+    [(shard ?? resume) !== undefined && !budget, '--shard and --resume need --budget'],
+    [shard !== undefined && !isShard(shard), `--shard must be ${shardFormat}`],
+    [shard && seed === undefined, '--shard needs --seed, so that all shards divide the same plans'],
+    [resume !== undefined && dryRun, '--resume cannot be combined with --dry-run'],
     [jobs !== undefined && jobs < 1, '--jobs must be at least 1'],
     [jobs && !budget, '--jobs needs --budget'],
     [jobs && jobs > 1 && !mayHaveJobs(options), '--jobs above 1 needs --ephemeral and --manifests, and no faults of actors'],

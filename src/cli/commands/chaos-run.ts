@@ -13,6 +13,7 @@ import { ephemeralCluster, type PlanCluster, runningCluster } from './chaos-clus
 import { checkFlags, type RunOptions } from './chaos-options.js'
 import { note, printProgress } from './chaos-progress.js'
 import { checkOutputs, failedStartKeeper, jsonOf, shrink, writeReports } from './chaos-results.js'
+import { readSavedSearch } from './chaos-resume.js'
 import { runSearch } from './chaos-search.js'
 
 const randomDurationMs = 30_000
@@ -47,8 +48,9 @@ export async function run(options: RunOptions, path: string | undefined): Promis
   }
 }
 
-async function basePlan({ seed, duration, random }: RunOptions, path: string | undefined): Promise<Plan> {
-  const chosen = seed ?? (random ? String(randomInt(1e9)) : undefined)
+async function basePlan({ seed, duration, random, resume }: RunOptions, path: string | undefined): Promise<Plan> {
+  const saved = resume === undefined ? undefined : await readSavedSearch(resume)
+  const chosen = seed ?? saved?.seed ?? (random ? String(randomInt(1e9)) : undefined)
   const plan = path ? await readPlan(path, chosen) : parsePlan({ name: `random-${chosen}`, seed: chosen, duration: randomDurationMs })
   if (random && plan.steps.length > 0) note("Warning: --random replaces the plan's own steps")
   const steps = random ? [] : plan.steps

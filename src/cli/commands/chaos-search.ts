@@ -8,6 +8,7 @@ import type { ChaosEvent, ChaosResult } from '../../chaos/result.js'
 import type { SearchPlans } from '../../chaos/search/candidate.js'
 import { actorTypes, faultTypesOf } from '../../chaos/search/fault-groups.js'
 import type { Job } from '../../chaos/search/job-pool.js'
+import { inShard } from '../../chaos/search/rounds.js'
 import { type SearchOptions, type SearchResult, search } from '../../chaos/search/search.js'
 import type { SearchScope } from '../../chaos/search/search-plans.js'
 import { formatSections } from '../../checks/report/parts.js'
@@ -25,6 +26,7 @@ import { sideJobs } from './chaos-jobs.js'
 import { mayHaveJobs, type RunOptions, runtimeOf, searchesActors } from './chaos-options.js'
 import { note, printProgress } from './chaos-progress.js'
 import { failedStartKeeper, jsonOf, keepReport, shrink, writeReports } from './chaos-results.js'
+import { keepSearch, readSavedSearch } from './chaos-resume.js'
 
 const earlierRelease =
   'an earlier release of Troupe started the cluster, and does not report the strong faults that cannot run. Restart it with "troupe down" and "troupe up", or use --allow-partial'
@@ -54,9 +56,12 @@ async function searchCluster(given: RunOptions, base: Plan, podTryMsMin: number,
   const powerLoss = faultTypesOf(faults).includes('power-loss') && !whyNoPowerLoss(runtime, objects)
   // Without faults of the store, its other replicas and its test client would only take CPU time from the application.
   const replicas = searchesActors(given) === 'no' ? 1 : 3
+  const apiServers = searchesActors(given) === 'no' ? 1 : 2
   const options = ephemeral
-    ? { nodes: 3, replicas, sharesThreads: replicas === 1, runtime, powerLoss, clientNode: manifests.length > 0, ...given }
+    ? { nodes: 3, replicas, apiServers, sharesThreads: replicas === 1, runtime, powerLoss, clientNode: manifests.length > 0, ...given }
     : given
+  const earlier = given.resume === undefined ? undefined : await readSavedSearch(given.resume)
+  const onProgress = given.resume === undefined ? undefined : await keepSearch(given.resume, earlier, { base, options, objects })
   const placed = objects.filter(({ kind, metadata, spec }) => metadata.namespace || kind === 'Pod' || spec?.template)
   const scope = { namespaces: namespace ? [namespace] : placed.map(namespaceOf).filter((name) => name !== 'kube-system') }
   const temporary = (until: AbortSignal, isSide: boolean) =>
@@ -72,13 +77,20 @@ async function searchCluster(given: RunOptions, base: Plan, podTryMsMin: number,
     const side = temporary(AbortSignal.any([signal, cancelled]), true)
     return { ...side, ...jobOf(searchable(side, given, podTryMsMin)) }
   })
-  const jobs = { ...jobOf(cluster), sideJobs: first && mayHaveJobs(given) ? () => first.reasonForOneJob().then(jobsUnless) : undefined }
+  const jobs = {
+    ...jobOf(cluster),
+    earlier,
+    ...(onProgress && { onProgress }),
+    sideJobs: first && mayHaveJobs(given) ? () => first.reasonForOneJob().then(jobsUnless) : undefined,
+  }
   try {
     note(`Seed ${base.seed}`)
+    if (earlier) note(`Resuming the search in ${given.resume}, after try ${earlier.tries.length}`)
     if (namespace && searchesActors(given) === 'only')
       note('Warning: --namespace has no effect, because faults of actors affect the whole cluster')
     if (!dryRun) return await searchAndReport(options, cluster, base, jobs, limits)
-    const plans = await cluster.searchPlans(base, scope)
+    const all = await cluster.searchPlans(base, scope)
+    const plans = { ...all, candidates: inShard(all.candidates, given.shard) }
     print(plans, given.json ?? false, () =>
       formatSections({ Plans: plans.candidates.map(({ title }) => title), 'Left out': plans.skipped }),
     )
@@ -159,16 +171,16 @@ async function searchAndReport(
   options: RunOptions,
   cluster: PlanCluster,
   base: Plan,
-  jobs: Job & Pick<SearchOptions, 'sideJobs'>,
+  jobs: Job & Pick<SearchOptions, 'sideJobs' | 'earlier' | 'onProgress'>,
   { budget, interrupt, signal }: Limits,
 ): Promise<number> {
-  const { allowPartial = false, faults = [], json } = options
+  const { allowPartial = false, faults = [], shard, json } = options
   const { isOutOfTime, deadline, onFirstResult } = budget
   const spent = (): string => spentOf(options, budget)
   const progress = (line: string): void => note(`[${spent()}] ${line}`)
   if (!cluster.isFresh) note('The data is kept between tries. To start each from empty data, use --ephemeral or --delete-data.')
   const found = await search(base, {
-    ...{ isOutOfTime, deadline, onFirstResult, signal: interrupt, faults, allowPartial, isFresh: cluster.isFresh },
+    ...{ isOutOfTime, deadline, onFirstResult, signal: interrupt, faults, shard, allowPartial, isFresh: cluster.isFresh },
     ...jobs,
     load: { clock: createSystemClock(), slowdown: measureRunQueue() },
     onVoid: (number, reason) => progress(`(try ${number}) does not count, because ${reason}`),

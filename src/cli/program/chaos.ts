@@ -14,7 +14,7 @@ export function addChaos(program: Command, run: Run): void {
     .addOption(clusterName())
     .option('--ephemeral', 'Run on a temporary cluster')
     .option('--nodes <n>', 'With --ephemeral: number of nodes (default: 1, or 3 with --budget)', integer)
-    .option('--api-servers <n>', 'With --ephemeral: number of API servers (default: 1)', integer)
+    .option('--api-servers <n>', 'With --ephemeral: number of API servers (default: 1, or 2 in a search of actor faults)', integer)
     .option(
       '--runtime <runtime>',
       'With --ephemeral: container runtime. Unlike in troupe up, the default is sim, whose pods run nothing; with --budget and --manifests it is oci',
@@ -49,6 +49,8 @@ export function addChaos(program: Command, run: Run): void {
       'With --budget, --ephemeral and --manifests: number of tries at once (default: by idle cores and memory)',
       integer,
     )
+    .option('--shard <i/n>', 'With --budget and --seed: try only the Ith of N parts of the plans')
+    .option('--resume <file>', 'With --budget: save the search to this file after each try, and continue it if the file exists')
     .option('--allow-partial', 'With --budget: exit with 0 even if some strong faults were not tried')
     .option('--delete-data', 'With --budget on a running cluster: before each try, delete the objects of --manifests and their claims')
     .option(

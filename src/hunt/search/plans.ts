@@ -1,10 +1,12 @@
 /** Plans as data: their ids, the workload that they run, and reading them from a file. */
+
 import { listAt, sketchesOf } from '../../api/codec/yaml-skim.js'
 import { CodedError } from '../../base/errors.js'
 import { isRecord } from '../../base/records.js'
 import { checkPlanSize, parsePlan } from '../../chaos/plan/parse-plan.js'
 import type { Plan } from '../../chaos/plan/plan.js'
 import { inPlanFile } from '../../chaos/plan/plan-reader.js'
+import { isInShard as isHashInShard } from '../../checks/search/shard.js'
 import { digestOf } from '../digest.js'
 import { type ExplorePoint, explorePointProblem, sampleChangesProblem } from '../explore/point.js'
 import { faults } from '../faults/catalog.js'
@@ -37,8 +39,7 @@ export function titleOf(plan: AnyPlan): Title {
 
 /** By id and not by position, because each machine derives the points itself and the lists can differ slightly. */
 export function isInShard(plan: AnyPlan, shard: string): boolean {
-  const [index = 1, count = 1] = shard.split('/').map(Number)
-  return Number.parseInt(titleOf(plan).id, 16) % count === index - 1
+  return isHashInShard(Number.parseInt(titleOf(plan).id, 16), shard)
 }
 
 /** A change that is left out stays as an empty step, so that the others keep their numbers. */

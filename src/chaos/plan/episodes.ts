@@ -1,0 +1,187 @@
+/**
+ * Combines faults into episodes, for the simulator's scenario `everything` and for the live search of actor faults. An episode is one or
+ * two faults around one actor. The second is aimed at a moment that the first creates, such as that actor's recovery.
+ */
+import type { Random } from '../../base/random.js'
+import { matchesActor } from '../../kernel/faults.js'
+import { type FaultType, faultCatalog } from '../catalog.js'
+import type { ExecutionMode, TargetActor } from '../vocabulary.js'
+import { canAim, type DrawnFault, namesWithRole, randomFault } from './random-faults.js'
+
+export interface EpisodeOptions {
+  readonly random: Random
+  readonly stage: ExecutionMode
+  readonly actors: readonly TargetActor[]
+  /** One fault is drawn for each entry, so a type may occur several times. A type without a target is left out. */
+  readonly types: readonly FaultType[]
+  /** The episodes start at even intervals within this time. */
+  readonly durationMs: number
+  /** The store's election timeout, which sets how long a fault must last to cause a failover. */
+  readonly electionMs: number
+  /** The names or roles of the actors that have work in this run, beside the store and the API servers. */
+  readonly busy: readonly string[]
+}
+
+/** A step as a plan file has it. */
+export interface DrawnStep {
+  readonly fault: DrawnFault
+  readonly at: number
+  readonly for?: number
+  readonly every?: number
+  readonly times?: number
+  readonly when?: object
+  readonly optional: true
+}
+
+export interface Episode {
+  readonly title: string
+  readonly steps: readonly DrawnStep[]
+}
+
+/** How often each role is the target, among those that a fault can hit. Other roles have weight 1. */
+const weights: Readonly<Record<string, number>> = { 'store-replica': 5, apiserver: 4, controller: 4 }
+/** These end the actor, so that it restarts. */
+const endingKinds: readonly FaultType[] = ['kill', 'hang', 'out-of-memory', 'restart-storm', 'disk-full', 'disk-torn-write']
+/** These can hit the store's leader, or all replicas at once, without naming them. */
+const pickingKinds: readonly FaultType[] = ['kill', 'pause']
+
+/** The replica whose disk ignores fsync in these steps. */
+export function lyingReplicaOf(steps: readonly { readonly fault: { readonly type: string } }[]): string | undefined {
+  const { fault } = steps.find((step) => step.fault.type === 'disk-lost-fsync') ?? {}
+  return fault && 'actors' in fault ? [fault.actors].flat().join() : undefined
+}
+
+/** Whether a fault of a replica is still safe while the disk of `liar` ignores fsync. A restarting liar must reach all the others. */
+export const isSafeBeside = (liar: string | undefined, type: FaultType, { name, role }: TargetActor): boolean =>
+  liar === undefined || role !== 'store-replica' || (name === liar && faultCatalog[type].layer !== 'message')
+
+export function drawEpisodes(options: EpisodeOptions): Episode[] {
+  return new Episodes(options).draw()
+}
+
+class Episodes {
+  readonly #options: EpisodeOptions
+  readonly #random: Random
+  readonly #liar: TargetActor | undefined
+
+  constructor(options: EpisodeOptions) {
+    const { random, actors, types } = options
+    this.#options = options
+    this.#random = random
+    const candidates = types.includes('disk-lost-fsync') ? actors.filter((actor) => canAim('disk-lost-fsync', actor, actors)) : []
+    this.#liar = candidates.length > 0 ? random.pick(candidates) : undefined
+  }
+
+  draw(): Episode[] {
+    const { types, durationMs } = this.#options
+    const left = this.#random.shuffle(types.filter((type) => type !== 'disk-lost-fsync' && this.#targetsOf(type).length > 0))
+    const starters: ((atMs: number) => Episode)[] = []
+    for (let first = left.shift(); first; first = left.shift()) {
+      const [type, target] = [first, this.#pickTarget(first, this.#targetsOf(first))]
+      const related = (other: FaultType): TargetActor[] => this.#targetsOf(other).filter((one) => areRelated(target, one))
+      const at = this.#random.chance(0.8) ? left.findIndex((other) => related(other).length > 0) : -1
+      const [second] = at < 0 ? [] : left.splice(at, 1)
+      if (!second) starters.push((atMs) => this.#alone(type, target, atMs))
+      else {
+        const isSame = related(second).includes(target) && this.#random.chance(0.5)
+        const other = isSame ? target : this.#pickTarget(second, related(second))
+        starters.push((atMs) => this.#pair([type, target], [second, other], atMs))
+      }
+    }
+    const slotMs = (0.85 * durationMs) / starters.length
+    const episodes = starters.map((start, i) => start(Math.floor((i + this.#random.float()) * slotMs)))
+    if (!this.#liar) return episodes
+    const lying: DrawnStep = { fault: this.#fault('disk-lost-fsync', this.#liar), at: 0, optional: true }
+    return [{ title: `disk-lost-fsync ${this.#liar.name}`, steps: [lying] }, ...episodes]
+  }
+
+  #isBusy(actor: TargetActor): boolean {
+    return matchesActor(['store-*', 'apiserver', ...this.#options.busy], actor)
+  }
+
+  /** An idle actor is a target only of the faults that end it, because no other would have an effect. */
+  #targetsOf(type: FaultType): TargetActor[] {
+    const { actors } = this.#options
+    const possible = actors.filter((actor) => canAim(type, actor, actors) && isSafeBeside(this.#liar?.name, type, actor))
+    return possible.filter((actor) => endingKinds.includes(type) || this.#isBusy(actor))
+  }
+
+  #pickTarget(type: FaultType, targets: readonly TargetActor[]): TargetActor {
+    const random = this.#random
+    // A disk loses what it has not synced only when its replica ends.
+    if (this.#liar && targets.includes(this.#liar) && endingKinds.includes(type) && random.chance(0.8)) return this.#liar
+    const busy = targets.filter((target) => this.#isBusy(target))
+    const candidates = busy.length > 0 && random.chance(0.8) ? busy : targets
+    const role = random.pick([...new Set(candidates.map((one) => one.role))].flatMap((one) => Array<string>(weights[one] ?? 1).fill(one)))
+    return random.pick(candidates.filter((target) => target.role === role))
+  }
+
+  #fault(type: FaultType, target: TargetActor): DrawnFault {
+    const { random, actors, stage } = this.#options
+    const fault = randomFault(type, { random, actors, stage, target })
+    const replicas = namesWithRole(actors, 'store-replica')
+    if (this.#liar || target.role !== 'store-replica' || replicas.length < 2 || !pickingKinds.includes(type)) return fault
+    return random.pick([fault, fault, { ...fault, actors: replicas, pick: 'leader' }, { ...fault, actors: replicas }])
+  }
+
+  /** A third of the faults end before an election, a third cause one, and a third also make clients give up on a replica. */
+  #outageMs(): number {
+    const [low, high] = this.#random.pick([
+      [0.2, 1],
+      [1, 3],
+      [3, 8],
+    ] as const)
+    return Math.round(this.#options.electionMs * (low + this.#random.float() * (high - low)))
+  }
+
+  #step(type: FaultType, target: TargetActor, at: number): DrawnStep {
+    const step: DrawnStep = { fault: this.#fault(type, target), at, optional: true }
+    if (!faultCatalog[type].lasts) return step
+    // These do little harm, and need time to meet something.
+    const isMild = !['actor', 'message'].includes(faultCatalog[type].layer) && type !== 'disk-full'
+    return { ...step, for: this.#outageMs() + (isMild ? 3 * this.#options.electionMs : 0) }
+  }
+
+  #alone(type: FaultType, target: TargetActor, atMs: number): Episode {
+    const step = this.#step(type, target, atMs)
+    if (this.#random.chance(0.4)) return { title: titleOf(step, target), steps: [step] }
+    const again = { every: (step.for ?? 0) + this.#outageMs(), times: this.#random.between(2, 3) }
+    return { title: `${titleOf(step, target)} repeatedly`, steps: [{ ...step, ...again }] }
+  }
+
+  #pair(one: readonly [FaultType, TargetActor], other: readonly [FaultType, TargetActor], atMs: number): Episode {
+    const random = this.#random
+    const [[type, target], [secondType, secondTarget]] = random.shuffle([one, other]) as [typeof one, typeof one]
+    const [first, second] = [this.#step(type, target, atMs), this.#step(secondType, secondTarget, atMs)]
+    const joined = (moment: string, timing: Partial<DrawnStep>): Episode => ({
+      title: `${titleOf(first, target)} and ${moment} ${titleOf(second, secondTarget)}`,
+      steps: [first, { ...second, ...timing }],
+    })
+    const soonMs = random.below(random.pick([10, 100]))
+    if (endingKinds.includes(type) && !('pick' in first.fault) && random.chance(0.7))
+      return joined('as it starts', { at: soonMs, when: { actors: [target.name], event: 'running' }, times: random.between(1, 2) })
+    const hasApi = namesWithRole(this.#options.actors, 'apiserver').length > 0
+    if (hasApi && second.for === undefined && random.chance(0.5)) {
+      const writer = ['controller', 'scheduler'].includes(secondTarget.role) ? { actor: [secondTarget.name] } : undefined
+      const when = { requests: { verb: ['write'], ...writer }, count: random.between(1, writer ? 4 : 60), moment: 'after' }
+      return joined("before a write's response", { at: 0, when, times: random.between(1, 2) })
+    }
+    if (first.for === undefined)
+      return joined('then', { at: atMs + random.below(Math.min(this.#options.electionMs, this.#options.durationMs - atMs)) })
+    const [healedMs, { durationMs }] = [atMs + first.for + soonMs, this.#options]
+    return healedMs < durationMs && random.chance(0.5)
+      ? joined('as it catches up', { at: healedMs })
+      : joined('meanwhile', { at: atMs + random.below(Math.min(first.for, durationMs - atMs)) })
+  }
+}
+
+/** Whether two actors have the same role or exchange messages, so that their faults can interact. */
+function areRelated(one: TargetActor, other: TargetActor): boolean {
+  const isStore = ({ role }: TargetActor): boolean => role.startsWith('store-')
+  return one === other || one.role === 'apiserver' || other.role === 'apiserver' || (isStore(one) && isStore(other))
+}
+
+function titleOf({ fault }: DrawnStep, { name }: TargetActor): string {
+  const group = fault['pick'] === 'leader' ? "the store's leader" : 'the whole store'
+  return `${fault.type} ${Array.isArray(fault['actors']) ? group : name}`
+}

@@ -1,0 +1,12 @@
+/** A shard such as '2/4' is the second of four parts of a search, which can run on different machines. */
+
+export const shardFormat = 'I/N with I from 1 to N, such as 2/4'
+
+export const isShard = (text: string): boolean =>
+  /^[1-9]\d{0,3}\/\d{1,4}$/.test(text) && Number(text.split('/')[0]) <= Number(text.split('/')[1])
+
+/** Each hash belongs to exactly one of the N shards. */
+export function isInShard(hash: number, shard: string): boolean {
+  const [index = 1, count = 1] = shard.split('/').map(Number)
+  return hash % count === index - 1
+}
