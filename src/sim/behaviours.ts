@@ -20,7 +20,7 @@ import { createSimControllerCrypto, createSimCrypto } from './crypto.js'
 import { createSimDisk, type SimDisk } from './disk.js'
 import type { ActorBinding } from './host.js'
 import type { Components } from './mutants/load.js'
-import { createRaftInspector, type RaftInspector } from './raft-probe.js'
+import { createRaftInspector, type RaftInspector, type StoreInspector } from './raft-probe.js'
 import { withSharedWatches } from './shortcuts/shared-watches.js'
 import type { Surroundings } from './surroundings.js'
 import type { Timeline } from './timeline.js'
@@ -33,7 +33,7 @@ export interface SimulatedPorts {
   /** Ends a stopped node's containers. */
   endContainers(node: string): void
   /** Exposes the Raft state of the store replicas. */
-  readonly raft: RaftInspector
+  readonly raft: RaftInspector & StoreInspector
   /** The API servers' history of causes. Unlike on threads, it survives their restarts. */
   readonly causes: CauseHistory
 }

@@ -4,7 +4,7 @@
  */
 import { assert } from '../base/assert.js'
 import type { Clock } from '../base/clock.js'
-import { CodedError, codeOf, messageOf } from '../base/errors.js'
+import { CodedError, codeOf, messageOf, rootCauseOf } from '../base/errors.js'
 import type { LogRecord } from '../base/log.js'
 import { programmingErrorOf } from '../base/programming-error.js'
 import { type ActivityQuery, type ActivityReport, startingReport } from '../kernel/activity.js'
@@ -159,7 +159,7 @@ interface SharedState extends SimHostOptions {
 
 function crashOf(error: unknown): ExitReason {
   const programmingError = programmingErrorOf(error)
-  const code = codeOf(error)
+  const code = codeOf(error) ?? codeOf(rootCauseOf(error))
   return { type: 'crashed', message: messageOf(error), ...(code ? { code } : {}), ...(programmingError ? { programmingError } : {}) }
 }
 

@@ -29,7 +29,7 @@ interface Behaviour<P extends Protocol> {
 }
 
 /** The handle through which a scenario controls the simulated cluster. */
-export interface ScenarioContext extends Omit<FullScenarioContext, 'context' | 'join'> {
+export interface ScenarioContext extends Omit<FullScenarioContext, 'context' | 'join' | 'store'> {
   /** The scenario's own actor context, with the virtual clock and seeded random numbers. */
   readonly context: Context
   /** Starts an extra actor that runs until the simulation ends. */

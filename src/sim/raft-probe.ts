@@ -2,7 +2,9 @@
  * Gives scenarios direct access to the store's Raft members, bypassing actor messages. A scenario can observe each member's state after
  * every round, in order, and propose membership changes.
  */
+import { assert } from '../base/assert.js'
 import type { StorePorts } from '../store/actor.js'
+import type { WatchItem } from '../store/protocol.js'
 
 type RaftProbe = NonNullable<StorePorts['probe']>
 export type RaftView = Parameters<RaftProbe['observe']>[0]
@@ -17,16 +19,32 @@ export interface RaftInspector {
   readonly probe: RaftProbe
 }
 
-export function createRaftInspector(): RaftInspector {
+/** What only Troupe's own scenarios see of the store. */
+export interface StoreInspector {
+  /** The number of the replica that hosts this member. They differ once the replica has joined again. */
+  ordinalOf(member: number): number
+  /**
+   * Calls the listener with each revision after `revision`, as soon as the first replica has applied it, and with previous values. Unlike a
+   * watch, this sends no message, and no fault or compaction can interrupt it. It replaces the previous listener.
+   */
+  followCommits(revision: number, listener: (item: WatchItem) => void): void
+}
+
+export function createRaftInspector(): RaftInspector & StoreInspector {
   const lives = new Map<number, number>()
   const proposers = new Map<number, (change: MemberChange) => boolean>()
+  const ordinals = new Map<number, number>()
   const listeners: ((view: RaftView, life: number) => void)[] = []
+  let follower: { revision: number; readonly listener: (item: WatchItem) => void } | undefined
   return {
+    ordinalOf: (member) => ordinals.get(member) ?? member,
+    followCommits: (revision, listener) => void (follower = { revision, listener }),
     onView: (listener) => void listeners.push(listener),
     change: (id, change) => proposers.get(id)?.(change) ?? false,
     probe: {
       opened(id, change, member) {
         proposers.set(id, change)
+        ordinals.set(member, id)
         lives.set(member, (lives.get(member) ?? 0) + 1)
       },
       get watched() {
@@ -34,6 +52,14 @@ export function createRaftInspector(): RaftInspector {
       },
       observe(view) {
         for (const listener of listeners) listener(view, lives.get(view.id) ?? 0)
+      },
+      applied(history) {
+        while (follower && follower.revision < history.last) {
+          const revision = history.after(follower.revision)
+          assert(revision >= history.first, `revision ${revision} is applied before it is compacted`)
+          follower.revision = revision
+          follower.listener({ revision, events: history.at(revision).map(({ full }) => full) })
+        }
       },
     },
   }

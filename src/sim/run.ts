@@ -164,7 +164,7 @@ export function checkSpec(spec: RunSpec, own?: Scenario): Scenario {
   if (checker) checker.checkSpec(spec)
   else if (schedule !== undefined) parseDeviations(schedule)
   if (skip && !found.skippable)
-    throw new CodedError('InvalidOption', 'Cannot use --skip-faults: it requires a system of troupe/actors', {
+    throw new CodedError('InvalidOption', 'Cannot use --skip-faults: it requires a system of troupe/actors or the scenario "everything"', {
       details: { option: 'skip-faults' },
     })
   // A plan without steps is harmless.

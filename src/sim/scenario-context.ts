@@ -29,7 +29,7 @@ import type { StoreProtocol } from '../store/protocol.js'
 import type { SimulatedPorts } from './behaviours.js'
 import { createSimFaultTarget, type SimFaultTargetOptions } from './fault-target.js'
 import type { SimHost } from './host.js'
-import type { RaftInspector } from './raft-probe.js'
+import type { RaftInspector, StoreInspector } from './raft-probe.js'
 
 /** The handle through which a scenario controls the simulated cluster. */
 export interface ScenarioContext {
@@ -62,6 +62,8 @@ export interface ScenarioContext {
   warn(text: string): void
   /** Observes the replicas' Raft state and proposes membership changes. */
   readonly raft: Pick<RaftInspector, 'onView' | 'change'>
+  /** The replicas' disks and commits, for Troupe's own scenarios. */
+  readonly store: StoreInspector & Pick<SimulatedPorts, 'disk'>
   /** Simulates a power failure: the replicas crash and lose some or all of their unsynced data. */
   powerCut(names: readonly string[]): void
   /** Crashes an actor. Throws 'NoSuchActor'. */
@@ -167,6 +169,7 @@ export async function createScenarioContext(
     },
     recordFault: (actor, detail) => mark('fault', actor, detail),
     raft: ports.raft,
+    store: { ...ports.raft, disk: ports.disk },
     powerCut(names) {
       for (const name of names) {
         mark('fault', name, 'power failure')

@@ -60,6 +60,8 @@ export interface SimulateOptions extends TreeOptions {
   readonly monitor?: ((run: MonitoredRun) => () => void) | undefined
   /** See createCrashWatch(). */
   readonly expectedCrashes?: readonly CrashRule[] | undefined
+  /** Whether the run also fails on a programming error that an actor has only logged. */
+  readonly failsOnLoggedBugs?: boolean
   /** Observes the run (observer.ts). It is ignored if `trace` is set. */
   readonly observer?: HostObserver | undefined
   /** Wraps an actor's binding, for example to get hold of its instance. */
@@ -149,6 +151,8 @@ export async function simulate(options: SimulateOptions, scenario: (sim: Scenari
     },
     onLog(record) {
       refused ??= refusedStatusOf(record)
+      const { programmingError, error } = record.fields ?? {}
+      if (programmingError && options.failsOnLoggedBugs) fail(`${record.actor} logged a bug: ${error}\n  ${programmingError}`)
       onLog?.(record)
     },
     // The teardown is not part of the trace.

@@ -4,7 +4,7 @@ import { metricsAddon } from '../addons/metrics/definition.js'
 import type { ApiServerSettings } from '../apiserver/protocol.js'
 import { minorOf } from '../base/kubernetes-version.js'
 import { type ComponentSettings, resolveOptions, withComponents } from '../cluster/config/options.js'
-import { topology } from '../cluster/topology/topology.js'
+import { replicaNames, topology } from '../cluster/topology/topology.js'
 import { supervisor, worker } from '../cluster/topology/workers.js'
 import type { SupervisorSpec } from '../kernel/supervision/child-spec.js'
 import { leanTree } from './lean.js'
@@ -19,6 +19,10 @@ export interface TreeOptions {
   readonly replicas?: number
   /** Default 1. */
   readonly apiServers?: number
+  /** Whether each API server starts at another replica. By default, all start at the first. */
+  readonly spreadsApiServers?: boolean
+  /** Whether a new cluster's objects are created as its controllers would leave them. Default: only in a lean cluster. */
+  readonly prefills?: boolean
   /** Overrides the settings of the store replicas. */
   readonly store?: Readonly<Record<string, unknown>> | undefined
   /** Overrides the settings of the API server (apiserver/protocol.ts). */
@@ -54,11 +58,23 @@ export function treeOf(options: TreeOptions): SupervisorSpec {
   const named = { ...plain, nodes: plain.nodes.map((node, i) => ({ ...node, name: nodes[i]?.name ?? node.name })) }
   const settings = options.components ? withComponents(named, options.components) : named
   const morePorts = Array.from({ length: apiServers - 1 }, (_, i) => 6444 + i)
-  const whole = topology(settings, { directory: '/sim', pki: noPki, port: 6443, morePorts, runtimeSocket: '', prefills: isLean })
+  const whole = topology(settings, {
+    directory: '/sim',
+    pki: noPki,
+    port: 6443,
+    morePorts,
+    runtimeSocket: '',
+    prefills: options.prefills ?? isLean,
+  })
   const kubelets = new Map(nodes.map(({ name, ...config }) => [`kubelet-${name}`, config]))
   const pruned = isLean ? leanTree(whole) : whole
+  const apiServerOf = (name: string): object | undefined => {
+    if (!options.spreadsApiServers) return options.apiServer
+    const [names, first] = [replicaNames(replicas), (Number(name.split('-')[1] ?? 1) - 1) % replicas]
+    return { ...options.apiServer, replicas: [...names.slice(first), ...names.slice(0, first)] }
+  }
   const configured = withSettings(options.takesShortcuts ? shortcutTree(pruned) : pruned, ({ role, name }) =>
-    role === 'store-replica' ? options.store : role === 'apiserver' ? options.apiServer : kubelets.get(name),
+    role === 'store-replica' ? options.store : role === 'apiserver' ? apiServerOf(name) : kubelets.get(name),
   )
   if (part === 'cluster') return options.hasMetrics ? withMetrics(configured, kubernetesVersion) : configured
   return {

@@ -44,6 +44,29 @@ export const apiServerMutants = {
     about: "a node port or a cluster address is checked only against one API server's cache",
     patches: [{ file: 'src/apiserver/allocation/service-allocation.ts', find: 'this.#compare.push($guard)', replace: 'undefined' }],
   },
+  'stale-cache-refuses': {
+    about: 'an API server that lags refuses a request by what its cache holds, such as a node port that has been freed',
+    patches: [
+      { file: 'src/apiserver/pipeline/attempts.ts', find: 'mayBeOutdated(lookup, decidedAt, refusal)', replace: 'Promise.resolve(false)' },
+    ],
+  },
+  'bookmark-goes-back': {
+    about: "an API server that lags sends a bookmark that is older than the client's resourceVersion",
+    patches: [
+      { file: 'src/apiserver/resource/watch.ts', find: 'scope.reader.follow($revision, $caller)', replace: 'undefined' },
+      { file: 'src/apiserver/resource/watch.ts', find: 'this.#after > this.#begin.revision', replace: 'false' },
+    ],
+  },
+  'node-port-leaks': {
+    about: 'a node port stays reserved when its Service no longer uses it',
+    patches: [
+      {
+        file: 'src/apiserver/allocation/service-allocation.ts',
+        find: "this.#operations.push({ type: 'delete', key: portKey(port) })",
+        replace: 'undefined',
+      },
+    ],
+  },
   'later-page-is-newest': {
     about: 'the later pages of a list show the latest state instead of that of the first page',
     patches: [{ file: 'src/apiserver/watch-cache/resource-cache.ts', find: 'then.size === 0', replace: 'true' }],

@@ -153,6 +153,21 @@ export const storeMutants = {
     about: 'a restarted replica votes without asking the others what its disk may have lost',
     patches: [{ file: 'src/store/replica.ts', find: 'state.starts === 1', replace: 'true' }],
   },
+  'versions-shared': {
+    about: 'the objects of one transaction share a resourceVersion, so a watch that resumes after the first misses the others',
+    patches: [
+      { file: 'src/store/mvcc/txn.ts', find: 'keyspace.commitEachKey()', replace: 'undefined' },
+      { file: 'src/apiserver/resource/watch.ts', find: 'this.#isSharedVersion()', replace: 'false' },
+    ],
+  },
+  'restore-reuses-revisions': {
+    about: 'a restored store uses the revisions after its backup again, so a watch from one of them misses changes',
+    patches: [{ file: 'src/store/backup/rewind.ts', find: 'history.skipTo($next)', replace: 'undefined' }],
+  },
+  'renewal-ignored': {
+    about: 'a renewal of a lease is acknowledged, but the lease expires at its old time',
+    patches: [{ file: 'src/store/lease/lessor.ts', find: 'expiries.set(id, fresh)', replace: 'undefined' }],
+  },
   'stalled-leader-stays': {
     about: 'a leader with a stuck disk or slow round trips does not step down',
     patches: [{ file: 'src/store/replica.ts', find: 'this.#stepDown()', replace: 'undefined' }],

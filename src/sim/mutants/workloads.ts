@@ -12,6 +12,14 @@ export const controllerMutants = {
     about: 'a controller acts on a cache that is older than its own last write',
     patches: [{ file: 'src/controllers/framework/controller.ts', find: 'writes.fresh(key)', replace: '$0, true' }],
   },
+  'relist-keeps-deleted': {
+    about: "an informer's new list does not remove the objects that were deleted while it was not watching",
+    patches: [{ file: 'src/client/informer.ts', find: '!kept.has(keyOf(object))', replace: 'false' }],
+  },
+  'orphans-from-stale-graph': {
+    about: 'the garbage collector orphans only the dependents that its caches show, so the others are deleted with their owner',
+    patches: [{ file: 'src/controllers/garbage-collector/controller.ts', find: 'dependents.get(uid)', replace: 'undefined' }],
+  },
   'rollout-unbounded': {
     about: 'a rolling update ignores maxSurge and maxUnavailable',
     patches: [

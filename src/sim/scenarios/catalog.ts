@@ -5,6 +5,7 @@ import { contention } from './contention.js'
 import { controllers } from './controllers.js'
 import { crashes } from './crashes.js'
 import { election } from './election.js'
+import { everything } from './everything.js'
 import { race } from './race.js'
 import type { Scenario } from './scenario.js'
 import { store } from './store.js'
@@ -12,7 +13,7 @@ import { storm } from './storm.js'
 import { tour } from './tour.js'
 
 /** In listing order. The first is the default. */
-export const scenarios: readonly Scenario[] = [crashes, storm, store, election, race, tour, controllers, contention]
+export const scenarios: readonly Scenario[] = [crashes, storm, store, election, race, tour, controllers, contention, everything]
 
 /** Throws 'InvalidOption' for an unknown name. */
 export function scenarioOf(name: string): Scenario {

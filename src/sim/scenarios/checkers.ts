@@ -10,12 +10,12 @@ import type { Step } from '../../chaos/plan/plan.js'
 import { randomPlan } from '../../chaos/plan/random-plan.js'
 import type { ChaosEvent } from '../../chaos/result.js'
 import type { WorkloadOptions } from '../../chaos/workload.js'
-import { groupKindOf } from '../../checks/invariants/cluster-state.js'
+import { downtimeOf, groupKindOf } from '../../checks/invariants/cluster-state.js'
 import type { Invariant } from '../../checks/invariants/invariant.js'
-import { kubernetesInvariants } from '../../checks/invariants/kubernetes/catalog.js'
+import { kubernetesInvariants, selfTestInvariants } from '../../checks/invariants/kubernetes/catalog.js'
 import { type EndStateMask, sameEndState } from '../../checks/invariants/kubernetes/same-end-state.js'
 import { createMonitor, type Monitor } from '../../checks/invariants/monitor.js'
-import type { Observed } from '../../checks/invariants/observed.js'
+import type { ObjectEvent, Observed } from '../../checks/invariants/observed.js'
 import type { ScenarioContext } from '../scenario-context.js'
 import { ChangeHistory } from './change-history.js'
 import { Ending } from './ending.js'
@@ -35,8 +35,14 @@ export interface CheckedScenario {
   readonly invariants?: readonly Invariant[]
   /** Kinds and paths to ignore in the comparison with the reference run, in addition to the default mask. */
   readonly mask?: EndStateMask
+  /** Calls the listener with every change, from the first revision. Default: a watch of the store. */
+  readonly observeChanges?: (listener: (event: ObjectEvent) => void) => void
   /** Whether the scenario injects a fault itself, so that a random plan need not act. */
   readonly hasOwnFault?: boolean
+  /** Whether the run may pass although no step of the plan takes effect. Default: with `hasOwnFault`, if the plan is a random one. */
+  readonly mayIdle?: boolean
+  /** Called when the plan's faults begin, which is after the set-up of its competing clients. It may be called again. */
+  readonly onFaultsBegin?: () => void
   /** Whether it has a user's code, which cannot say that it has finished. Such a run must become idle, as directed runs always must. */
   readonly hasUserCode?: boolean
 }
@@ -54,7 +60,9 @@ export async function runChecked(sim: ScenarioContext, options: ScenarioOptions,
   const { invariants = [], mask = {} } = scenario
   const history = new ChangeHistory(mask)
   const comparison = reference ? [sameEndState(reference, mask, (object) => history.scheduled.strip(object))] : []
-  const monitor = createMonitor({ invariants: [...kubernetesInvariants, ...invariants, ...comparison] })
+  const monitor = createMonitor({
+    invariants: [...(scenario.hasUserCode ? kubernetesInvariants : selfTestInvariants), ...invariants, ...comparison],
+  })
   let stop = (): void => {}
   const violated = new Promise<void>((resolve) => (stop = resolve))
   const untilViolation = async (phase: Promise<void>): Promise<void> => {
@@ -66,7 +74,8 @@ export async function runChecked(sim: ScenarioContext, options: ScenarioOptions,
     if (monitor.violations.length > 0) stop()
   }
   let changes = 0
-  observeObjects(sim, (event) => {
+  const { observeChanges = (listener) => observeObjects(sim, listener) } = scenario
+  observeChanges((event) => {
     const { namespace, name } = event.object.metadata
     changes++
     history.observe(event, monitor.cluster.get(groupKindOf(event.object), namespace, name))
@@ -116,9 +125,14 @@ async function runWorkAndFaults(
   }
   const result = await runPlan(sim.faultTarget, plan, {
     workload: isDirected(options) ? false : scenario.workload,
-    mayIdle: scenario.hasOwnFault === true && !options.plan,
-    onEvent: (event) => observeFault(faultEdgeOf(event)),
+    mayIdle: scenario.mayIdle ?? (scenario.hasOwnFault === true && !options.plan),
+    onEvent(event) {
+      if (event.type === 'phase' && event.phase === 'during') scenario.onFaultsBegin?.()
+      observeFault(faultEdgeOf(event))
+    },
   })
+  // A plan that could not start has not called it.
+  scenario.onFaultsBegin?.()
   // The plan sends no more events, so a fault left open would suspend the time limits for ever.
   for (const id of active) observeFault({ id, phase: 'end' })
   options.reporter.planFinished(result)
@@ -166,7 +180,7 @@ function faultEdgeOf(event: ChaosEvent): FaultEdge | undefined {
   if (event.type === 'injected') return { id: event.id, phase: 'begin' }
   if (event.type === 'healed') return { id: event.id, phase: 'end' }
   // A crash counts as a fault until the actor runs again.
-  if (event.type === 'actor' && event.event === 'ended') return { id: `down/${event.actor}`, phase: 'begin' }
-  if (event.type === 'actor' && event.event === 'running') return { id: `down/${event.actor}`, phase: 'end' }
+  if (event.type === 'actor' && event.event === 'ended') return { id: downtimeOf(event.actor), phase: 'begin' }
+  if (event.type === 'actor' && event.event === 'running') return { id: downtimeOf(event.actor), phase: 'end' }
   return undefined
 }

@@ -1,34 +1,14 @@
-/** Gives every controller work while faults are injected, and checks each result and all invariants. */
-import type { ComponentSettings } from '../../cluster/config/options.js'
 import type { ScenarioContext } from '../scenario-context.js'
 import { runChecked, withKill } from './checkers.js'
 import { clusterTasks } from './controllers/cluster.js'
-import { authority, credentialTasks } from './controllers/credentials.js'
+import { controllerComponents } from './controllers/components.js'
+import { credentialTasks } from './controllers/credentials.js'
 import { storageTasks } from './controllers/storage.js'
 import { User } from './controllers/user.js'
 import { workloadTasks } from './controllers/workloads.js'
 import type { Scenario, ScenarioOptions, ScenarioReporter } from './scenario.js'
 
 const tasks = [...workloadTasks, ...storageTasks, ...credentialTasks, ...clusterTasks]
-
-/** Turns on the optional APIs and node IPAM, so that their controllers run. */
-function components(): ComponentSettings {
-  const ca = authority()
-  return {
-    apiServer: { apisOn: ['certificates.k8s.io/v1beta1', 'scheduling.k8s.io/v1alpha2', 'storagemigration.k8s.io/v1beta1'] },
-    hasScheduler: true,
-    hasKubelets: true,
-    hasProxies: false,
-    hasDns: false,
-    controllersOff: [],
-    controllerSettings: { rootCa: ca.certificate, legacyTokenUnusedMs: 1000 },
-    signing: { all: ca },
-    podRanges: { allocate: true, clusterCidr: undefined, maskSize: undefined },
-    workers: {},
-    scheduler: {},
-    kubelet: {},
-  }
-}
 
 function run(sim: ScenarioContext, options: ScenarioOptions): Promise<void> {
   let endClockFaults = (): void => {}
@@ -59,6 +39,6 @@ export const controllers: Scenario = {
   description: 'gives every controller work under random faults; checks each result and the Kubernetes invariants',
   topology: 'cluster',
   // One store replica keeps a seed cheap. The store and storm scenarios cover replication.
-  settings: () => ({ nodes: 2, replicas: 1, components: components() }),
+  settings: () => ({ nodes: 2, replicas: 1, components: controllerComponents() }),
   run,
 }

@@ -64,7 +64,7 @@ export interface Scenario {
   readonly nodes?: number
   readonly replicas?: number
   /** Cluster settings, which may depend on the seed. */
-  readonly settings?: (seed: string) => Omit<TreeOptions, 'topology'> & Pick<SimulateOptions, 'limits' | 'surroundings'>
+  readonly settings?: (seed: string) => TreeOptions & Pick<SimulateOptions, 'limits' | 'surroundings' | 'wire' | 'failsOnLoggedBugs'>
   /** Creates the scenario's own actors. It is called for each run. */
   readonly own?: (onUnchecked?: OnUnchecked) => readonly OwnActor[]
   /** Creates a copy of the scenario for one run, if its parts share state. */

@@ -5,22 +5,18 @@
  */
 
 import { sleep } from '../../base/clock.js'
-import { CodedError, messageOf } from '../../base/errors.js'
 import { createRandom } from '../../base/random.js'
 import type { FaultType } from '../../chaos/catalog.js'
 import { runPlan } from '../../chaos/nemesis.js'
 import { randomPlan } from '../../chaos/plan/random-plan.js'
 import { createHistoryRecorder } from '../../checks/history.js'
-import { checkStoreHistory } from '../../checks/invariants/check-store.js'
 import type { RecordedEvent, StoreInput, StoreOutput, StoreWatchRequest } from '../../checks/invariants/store-history.js'
-import type { Violation } from '../../checks/invariants/violation.js'
-import { createStoreClient } from '../../store/client.js'
-import type { ScenarioContext } from '../scenario-context.js'
 import { pickMinority } from './liveness/minority.js'
 import { storeMustServe } from './liveness/store.js'
 import { mustHold, mustPass, type Scenario } from './scenario.js'
+import { checkHistory, fewestVoters, recovered } from './store/checks.js'
 import { compactSometimes, operate, watchEverything } from './store/clients.js'
-import { type Members, watchMembers } from './store/members.js'
+import { watchMembers } from './store/members.js'
 import { injectRandomFaults } from './store/random-faults.js'
 
 const clients = 5
@@ -32,8 +28,6 @@ const recoveryMs = 8_000
 const stepsMax = 5
 /** The most actor exits that the plan may cause. The supervisor tolerates 30 in 5 s, and random-faults.ts causes up to 18. */
 const endsMax = 12
-/** The step limit of the linearizability search. A run that exceeds it is inconclusive. */
-const stepsOfSearchMax = 300_000
 
 /** The fault types of the random plan, which runs in addition to random-faults.ts. */
 const kinds: readonly FaultType[] = ['hang', 'restart-storm', 'clog', 'partition', 'delay', 'pause']
@@ -65,60 +59,15 @@ export const store: Scenario = {
       reporter.planFinished(result)
       mustPass(result)
       await Promise.all([...working, faults])
-      await recovered(sim, members)
+      await recovered(sim, members, recoveryMs)
       await operate({ sim, name: 'client-after', recorder, known }, 10, context.clock.monotonic() + 100)
       // Let the events in flight reach the watches.
       await sleep(context.clock, 400)
     }
     await Promise.race([steps(), members.broken]).finally(() => over.abort())
-    const history = recorder.history()
-    const checked = checkStoreHistory(history, { stepsMax: stepsOfSearchMax })
-    reporter.historyChecked(checked.linearizability.verdict === 'unknown' ? 0 : history.operations.length)
-    if (checked.linearizability.verdict === 'unknown')
-      reporter.unchecked(`The linearizability check gave up after ${stepsOfSearchMax} steps`)
-    else {
-      const measured = history.operations.filter(({ outcome }) => outcome === 'ok').length
-      reporter.measured({ measured, met: `linearizability of ${measured} successful operations`, unmet: 'No client operation succeeded' })
-    }
-    for (const violation of sortedByTime(checked.violations)) sim.violated(violation)
-    mustHold([...members.violations, ...checked.violations])
+    mustHold([...members.violations, ...checkHistory(sim, reporter, recorder.history())])
     await Promise.race([storeMustServe(sim, await pickMinority(sim, seed, fewestVoters(members))), members.broken])
   },
-}
-
-/**
- * Checks that every member serves reads and transactions soon after the last fault. Members that were removed from the configuration are
- * exempt. Rejects with code 'Violated'.
- */
-async function recovered({ context, replicas }: ScenarioContext, { leader, views }: Members): Promise<void> {
-  const deadline = context.clock.monotonic() + recoveryMs
-  for (const name of replicas)
-    for (;;) {
-      const { voters = [], match = {} } = views.get(leader() ?? '') ?? {}
-      const id = replicas.indexOf(name) + 1
-      if (voters.length > 0 && !voters.flat().includes(id) && match[id] === undefined) break
-      const client = createStoreClient(context, [name])
-      const failure = await Promise.all([
-        client.range({ key: 'k/' }, { timeoutMs: 500 }),
-        client.txn({ compare: [], success: [{ type: 'range', key: 'k/' }], failure: [] }, { timeoutMs: 500 }),
-      ]).then(() => undefined, messageOf)
-      if (failure === undefined) break
-      if (context.clock.monotonic() > deadline)
-        throw new CodedError('Violated', `Recovers: ${name} is not responding ${recoveryMs} ms after the faults ended: ${failure}`, {
-          details: { symptom: 'Recovers' },
-        })
-      await sleep(context.clock, 50)
-    }
-}
-
-/** The number of voters that the membership changes have left, in the smaller half of a joint configuration. */
-function fewestVoters({ names, views, leader }: Members): number {
-  const halves = views.get(leader() ?? '')?.voters ?? []
-  return Math.min(names.length, ...halves.map(({ length }) => length || names.length))
-}
-
-function sortedByTime(violations: readonly Violation[]): Violation[] {
-  return [...violations].sort((a, b) => (a.timeMs ?? Number.POSITIVE_INFINITY) - (b.timeMs ?? Number.POSITIVE_INFINITY))
 }
 
 /** Picks the store's size and settings from the seed: three or five replicas, with frequent or no snapshots. */

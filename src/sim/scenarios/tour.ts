@@ -6,7 +6,7 @@
 import { sleep } from '../../base/clock.js'
 import { CodedError } from '../../base/errors.js'
 import { runPlan } from '../../chaos/nemesis.js'
-import { injectsConflicts } from '../../chaos/plan/plan.js'
+import { injectedCodes } from '../../chaos/plan/plan.js'
 import { kubernetesInvariants } from '../../checks/invariants/kubernetes/catalog.js'
 import { sameEndState } from '../../checks/invariants/kubernetes/same-end-state.js'
 import { createMonitor } from '../../checks/invariants/monitor.js'
@@ -56,7 +56,7 @@ export const tour: Scenario = {
       const violations = [first, ...clients.violations().slice(0, 2)]
       fail(new CodedError('Violated', violations.map(describeViolation).join('\n'), { details: { violations } }))
     }
-    const clients = startClients(sim, plan !== undefined && injectsConflicts(plan), over.signal)
+    const clients = startClients(sim, plan ? injectedCodes(plan) : [], over.signal)
     observeObjects(sim, (event) => {
       clients.changed(event)
       observe(event)

@@ -1,5 +1,6 @@
 /** An API client for scenario tasks. Every request is retried, because faults can lose it or its response. */
 import { sleep } from '../../../base/clock.js'
+import type { DeleteOptions } from '../../../client/client.js'
 import type { ApiObject, ResourceType } from '../../../client/resources.js'
 import { isAlreadyExists, isNotFound } from '../../../client/status-error.js'
 import type { ScenarioContext } from '../../scenario-context.js'
@@ -58,10 +59,10 @@ export class User {
     )
   }
 
-  delete(resource: ResourceType, key: Key): Promise<void> {
+  delete(resource: ResourceType, key: Key, options: Pick<DeleteOptions, 'propagationPolicy'> = {}): Promise<void> {
     const { name, ...scope } = locate(resource, key)
     return this.retry(`delete ${resource.kind} ${key}`, () =>
-      this.sim.client.delete(resource, name, scope).then(() => true, accept(isNotFound)),
+      this.sim.client.delete(resource, name, { ...scope, ...options }).then(() => true, accept(isNotFound)),
     )
   }
 

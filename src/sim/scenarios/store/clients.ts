@@ -62,7 +62,10 @@ function howRead(random: Random, { revision }: Known): Partial<RangeParams> {
 /**
  * Starts watches on all keys and on subsets. They start at the first, a recent or the current revision, and some request previous values.
  */
-export function watchEverything({ sim, recorder, known }: Omit<Client, 'name'>, signal: AbortSignal): void {
+export function watchEverything(
+  { sim, recorder, known, connect = createStoreClient }: Omit<Client, 'name'> & { readonly connect?: typeof createStoreClient },
+  signal: AbortSignal,
+): void {
   const { context, replicas } = sim
   const random = context.random.fork('watches')
   const follow = async (
@@ -70,7 +73,7 @@ export function watchEverything({ sim, recorder, known }: Omit<Client, 'name'>, 
     params: Parameters<ReturnType<typeof recordStore>['watch']>[0],
     until: AbortSignal,
   ): Promise<void> => {
-    const client = recordStore(createStoreClient(context, random.shuffle(replicas)), name, recorder)
+    const client = recordStore(connect(context, random.shuffle(replicas)), name, recorder)
     const check = checkWatchLive(sim, name, params)
     try {
       for await (const item of client.watch(params, { signal: until })) {

@@ -18,9 +18,19 @@ export interface Members {
   readonly broken: Promise<never>
 }
 
-export function watchMembers({ context, replicas, raft, violated }: ScenarioContext): Members {
+export interface WatchOptions {
+  /** Ends the checks. */
+  readonly signal?: AbortSignal
+  /** Whether a disk ignores fsync. Its member then forgets what it has persisted, and the invariants about that do not apply. */
+  readonly hasLyingDisk?: boolean
+}
+
+const aboutDisks: readonly string[] = ['MonotoneTerm', 'VoteOnce', 'CommittedIsDurable']
+
+export function watchMembers({ context, replicas, raft, store, violated }: ScenarioContext, options: WatchOptions = {}): Members {
   const monitor = createRaftMonitor()
   const views = new Map<string, RaftView>()
+  const violations: Violation[] = []
   let fail: (error: CodedError) => void = () => {}
   const broken = new Promise<never>((_, reject) => {
     fail = reject
@@ -28,13 +38,17 @@ export function watchMembers({ context, replicas, raft, violated }: ScenarioCont
   broken.catch(() => {})
   const rising: ((name: string, role: 'candidate' | 'leader') => void)[] = []
   raft.onView((view, life) => {
-    const name = replicas[view.id - 1] ?? ''
+    if (options.signal?.aborted) return
+    const name = replicas[store.ordinalOf(view.id) - 1] ?? ''
     const { role } = view
     const rises = (role === 'candidate' || role === 'leader') && views.get(name)?.role !== role
     views.set(name, view)
     if (rises) for (const listener of rising) listener(name, role)
-    const found = monitor.observe({ ...view, incarnation: life, timeMs: context.clock.monotonic() })
-    for (const violation of found) violated(violation, replicas[view.id - 1])
+    const found = monitor
+      .observe({ ...view, incarnation: life, timeMs: context.clock.monotonic() })
+      .filter(({ invariant }) => !(options.hasLyingDisk && aboutDisks.includes(invariant)))
+    violations.push(...found)
+    for (const violation of found) violated(violation, name)
     const [first] = found
     if (first) fail(new CodedError('Violated', describeViolation(first), { details: { violations: [first] } }))
   })
@@ -42,7 +56,7 @@ export function watchMembers({ context, replicas, raft, violated }: ScenarioCont
     names: replicas,
     views,
     broken,
-    violations: monitor.violations,
+    violations,
     onRise: (listener) => void rising.push(listener),
     leader() {
       let found: string | undefined

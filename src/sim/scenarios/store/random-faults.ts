@@ -51,7 +51,7 @@ function after({ sim: { context } }: FaultContext, ms: number, act: () => void):
 }
 
 /** Fills a member's log with no-op entries: transactions whose comparison fails. */
-function burst({ sim: { context } }: FaultContext, name: string, count: number): void {
+export function burst({ sim: { context } }: Pick<FaultContext, 'sim'>, name: string, count: number): void {
   const compare = [{ key: 'never', target: 'version', is: '>', value: 0 }] as const
   for (let i = 0; i < count; i++)
     context.clock.after(i, () => {
@@ -142,7 +142,7 @@ const injectors: Readonly<Record<string, (faults: FaultContext) => void>> = {
  * Picks a membership change that adds, demotes or removes voters, usually with an automatic transition. It aims to keep at least two
  * voters.
  */
-function someChange({ names, views, leader }: Members, random: Random): MemberChange {
+export function someChange({ names, views, leader }: Members, random: Random): MemberChange {
   const voters = views.get(leader() ?? '')?.voters[0] ?? names.map((_, i) => i + 1)
   const others = names.map((_, i) => i + 1).filter((id) => !voters.includes(id))
   const changes: { type: 'addVoter' | 'addLearner' | 'remove'; id: number }[] = []

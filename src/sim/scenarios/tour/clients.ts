@@ -24,13 +24,13 @@ export interface CheckedClients {
 }
 
 /** Starts the clients. The watcher runs until `signal` aborts. */
-export function startClients({ client, context }: ScenarioContext, hasFalseConflicts: boolean, signal: AbortSignal): CheckedClients {
+export function startClients({ client, context }: ScenarioContext, injectedCodes: readonly number[], signal: AbortSignal): CheckedClients {
   const arena: Arena = {
     clock: context.clock,
     namespace,
     connect: () => client,
     pauseMs: 100,
-    hasFalseConflicts,
+    isExcused: (code: number) => injectedCodes.includes(code),
     signal,
   }
   const watchers = new Watchers({ ...arena, pauseMs: 1_000 }, podNode)

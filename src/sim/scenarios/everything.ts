@@ -1,0 +1,111 @@
+/**
+ * The one search for bugs in Troupe's own actors, after TigerBeetle's VOPR. The seed chooses the cluster, its limits and a subset of the
+ * safe faults (everything/shape.ts), and every check that applies runs. See docs/internals/simulation.md.
+ *
+ * 1. Clients and workloads run under a plan of faults, and under further faults that are aimed at moments in Raft.
+ * 2. Everything must recover, and all histories must be legal.
+ * 3. A whole cluster may then be reset or restored from a backup, while its watchers stay connected.
+ * 4. The cluster may have to keep serving while a minority of the store stays broken.
+ */
+import { runPlan } from '../../chaos/nemesis.js'
+import { lyingReplicaOf } from '../../chaos/plan/episodes.js'
+import type { Plan } from '../../chaos/plan/plan.js'
+import { loadComponents } from '../mutants/load.js'
+import { runChecked } from './checkers.js'
+import { checkAllocations } from './everything/allocations.js'
+import { CommitLog } from './everything/commit-log.js'
+import { startInformers } from './everything/informers.js'
+import { OwnFaults } from './everything/own-faults.js'
+import { drawPlan } from './everything/plan.js'
+import { Readers } from './everything/readers.js'
+import { prepareRewind } from './everything/rewinds.js'
+import { type Run, untilViolation } from './everything/run.js'
+import { shapeOf } from './everything/shape.js'
+import { StoreClients } from './everything/store-clients.js'
+import { deploy, deploymentName, runWorkloads, scale } from './everything/workloads.js'
+import { clusterMustServe } from './liveness/cluster.js'
+import { pickMinority } from './liveness/minority.js'
+import { storeMustServe } from './liveness/store.js'
+import { mustPass, type Scenario, type ScenarioOptions } from './scenario.js'
+import { fewestVoters, recovered } from './store/checks.js'
+import { watchMembers } from './store/members.js'
+
+/** A replica that has crashed repeatedly waits up to 12 s for its restart, and may then have to join again. */
+const recoveryMs = 30_000
+
+export const everything: Scenario = {
+  name: 'everything',
+  description: 'the seed chooses the cluster, its limits and its faults; runs all clients, workloads and checks',
+  topology: 'cluster',
+  skippable: true,
+  expectedCrashes: [{ code: 'DiskFull' }, { code: 'DiskFailed' }],
+  settings: (seed) => shapeOf(seed).settings,
+  async run(sim, options) {
+    const shape = shapeOf(options.seed)
+    const log = new CommitLog(sim)
+    const plan = options.plan ?? drawPlan(sim, options.seed, shape)
+    const restored = new AbortController()
+    const members = watchMembers(sim, { signal: restored.signal, hasLyingDisk: lyingReplicaOf(plan.steps) !== undefined })
+    const components = await loadComponents(options.mutants)
+    await untilViolation(sim, members, (fail) => {
+      const run: Run = { sim, options, shape, log, members, components, fail }
+      return shape.settings.topology === 'store' ? runStore(run, plan) : runCluster(run, plan, () => restored.abort())
+    })
+  },
+}
+
+/** Runs the store's clients and the aimed faults for as long as the plan's faults last. Resolves with the function that checks them. */
+function startStoreLoad(run: Run, plan: Plan): () => Promise<void> {
+  const clients = new StoreClients(run)
+  const faults = new OwnFaults(run, plan)
+  const working = Promise.all([clients.run(plan.durationMs), faults.run()])
+  working.catch((error: unknown) => run.sim.context.crash(error))
+  return async () => {
+    await working
+    await recovered(run.sim, run.members, recoveryMs)
+    await clients.finish()
+  }
+}
+
+async function runStore(run: Run, plan: Plan): Promise<void> {
+  const { sim, options, shape, members } = run
+  options.reporter.planStarted(plan)
+  await sim.leader()
+  const finishLoad = startStoreLoad(run, plan)
+  const result = await runPlan(sim.faultTarget, plan, { workload: false, mayIdle: !options.plan })
+  options.reporter.planFinished(result)
+  mustPass(result)
+  await finishLoad()
+  if (shape.breaksMinority && plan.steps.length > 0) await storeMustServe(sim, await pickMinority(sim, options.seed, fewestVoters(members)))
+}
+
+async function runCluster(run: Run, plan: Plan, onRestore: () => void): Promise<void> {
+  const { sim, options, shape, log } = run
+  await deploy(sim)
+  const rewind = await prepareRewind(run, onRestore)
+  const readers = new Readers(run)
+  const checkInformers = startInformers(run)
+  let beginFaults = (): void => {}
+  const begun = new Promise<void>((resolve) => (beginFaults = resolve))
+  const withPlan: ScenarioOptions = { ...options, plan: { contention: true, ...plan } }
+  await runChecked(sim, withPlan, {
+    faultsMs: plan.durationMs,
+    workload: false,
+    mayIdle: !options.plan,
+    observeChanges: (listener) => log.replayAndFollow(listener),
+    onFaultsBegin: beginFaults,
+    async work() {
+      await begun
+      await Promise.all([startStoreLoad(run, plan)(), runWorkloads(run, plan)])
+    },
+  })
+  log.stopFollowing()
+  checkAllocations(run)
+  if (rewind) {
+    await rewind()
+    await scale(sim, 3)
+    checkAllocations(run)
+  }
+  await Promise.all([readers.finish(), checkInformers()])
+  if (shape.breaksMinority && plan.steps.length > 0) await clusterMustServe(sim, await pickMinority(sim, options.seed), deploymentName)
+}

@@ -1,0 +1,194 @@
+/**
+ * The faults that a plan cannot describe: those that follow a moment in Raft, power cuts, and what an operator does to the store. They come
+ * from the same table as the plan's. `--skip-faults` leaves out single ones, and a plan without steps all of them.
+ */
+import { sleep } from '../../../base/clock.js'
+import type { Random } from '../../../base/random.js'
+import { faultCatalog } from '../../../chaos/catalog.js'
+import { inject } from '../../../chaos/injection.js'
+import { isSafeBeside, lyingReplicaOf } from '../../../chaos/plan/episodes.js'
+import { parseFault } from '../../../chaos/plan/parse-fault.js'
+import type { Plan } from '../../../chaos/plan/plan.js'
+import { canAim, type DrawnFault, randomFault } from '../../../chaos/plan/random-faults.js'
+import type { StoreProtocol } from '../../../store/protocol.js'
+import type { RaftView } from '../../raft-probe.js'
+import { burst, someChange } from '../store/random-faults.js'
+import type { Run } from './run.js'
+import { wipeDisk } from './wipe-disk.js'
+import { deploymentName } from './workloads.js'
+
+/** Each takes a member's view before and after a round, and the leader's view. */
+const moments: Readonly<Record<string, (before: RaftView, now: RaftView, leader: RaftView | undefined) => boolean>> = {
+  campaigns: (before, now) => now.role === 'candidate' && before.role !== 'candidate',
+  'becomes the leader': (before, now) => now.role === 'leader' && before.role !== 'leader',
+  'catches up': (before, now) => now.role !== 'leader' && now.lastIndex > before.lastIndex + 10,
+  'needs a snapshot': (before, now, leader) => now.commit === before.commit && now.lastIndex + 1 < (leader?.firstIndex ?? 0),
+  'installs a snapshot': (before, now) => now.firstIndex > before.lastIndex + 1,
+  'has taken a snapshot': (before, now) => now.snapshot.index > before.snapshot.index,
+}
+
+/** With more exits in one run, the supervisor would give up on the store. */
+const aimedMax = 8
+
+export class OwnFaults {
+  readonly #run: Run
+  readonly #plan: Plan
+  readonly #random: Random
+  readonly #liar: string | undefined
+  readonly #untilMs: number
+  readonly #pending: Promise<unknown>[] = []
+  #count = 0
+
+  constructor(run: Run, plan: Plan) {
+    this.#run = run
+    this.#plan = plan
+    this.#random = run.sim.context.random.fork('own faults')
+    this.#liar = lyingReplicaOf(plan.steps)
+    this.#untilMs = run.sim.context.clock.monotonic() + plan.durationMs
+  }
+
+  /** Resolves when all faults are healed. */
+  async run(): Promise<void> {
+    if (this.#plan.steps.length === 0) return
+    const { shape } = this.#run
+    const random = this.#random
+    this.#aimAtMoments()
+    const actions = [
+      ...this.#actions().filter(() => random.chance(0.5)),
+      ...(shape.membership === 'raft' ? [() => this.#changeVoters()] : []),
+    ]
+    if (!this.#liar) this.#pending.push(this.#replaceReplica())
+    for (await this.#pause(); this.#leftMs > 0; await this.#pause()) if (actions.length > 0) random.pick(actions)()
+    await Promise.all(this.#pending)
+  }
+
+  get #leftMs(): number {
+    return this.#untilMs - this.#run.sim.context.clock.monotonic()
+  }
+
+  #pause(): Promise<void> {
+    return sleep(this.#run.sim.context.clock, Math.min(this.#leftMs + 1, this.#random.between(1, 10 * this.#run.shape.electionMs)))
+  }
+
+  /** Numbers the fault, and returns whether it is to be injected. */
+  #isWanted(description: string): boolean {
+    const { reporter, skip = [] } = this.#run.options
+    reporter.faultRequested(description)
+    return !skip.includes(++this.#count)
+  }
+
+  #actions(): (() => void)[] {
+    const { shape, members } = this.#run
+    const ofPods = shape.types.includes('pod-kill') && shape.settings.topology !== 'store' ? [() => this.#killPod()] : []
+    if (this.#liar) return ofPods
+    const ofLeader = [() => this.#transferLeadership(), () => this.#hit(members.leader(), 'leads'), () => this.#isolateBusyLeader()]
+    return [...ofPods, () => this.#cutPower(), ...(members.names.length > 1 ? ofLeader : [])]
+  }
+
+  #aimAtMoments(): void {
+    const { sim, members } = this.#run
+    const random = this.#random
+    const chosen = Object.entries(moments).filter(() => random.chance(0.4))
+    const previous = new Map<number, RaftView>()
+    let left = aimedMax
+    sim.raft.onView((now) => {
+      const before = previous.get(now.id)
+      previous.set(now.id, now)
+      if (!before || left === 0 || this.#leftMs < 50) return
+      const [moment] = chosen.find(([, isNow]) => isNow(before, now, members.views.get(members.leader() ?? ''))) ?? []
+      if (!moment || !random.chance(0.5)) return
+      left--
+      const name = sim.replicas[sim.store.ordinalOf(now.id) - 1]
+      const victim = random.chance(0.7) ? name : members.leader()
+      sim.context.clock.after(random.below(random.pick([2, 25])), () => this.#hit(victim, `${victim === name ? '' : `${name} `}${moment}`))
+    })
+  }
+
+  /** Injects one of the run's types of fault into the replica. */
+  #hit(name: string | undefined, moment: string): void {
+    const { sim, shape } = this.#run
+    const actors = sim.faultTarget.actors()
+    const target = actors.find((actor) => actor.name === name)
+    if (!target) return
+    const types = shape.types.filter(
+      (type) => type !== 'disk-lost-fsync' && canAim(type, target, actors) && isSafeBeside(this.#liar, type, target),
+    )
+    if (types.length > 0)
+      this.#inject(randomFault(this.#random.pick(types), { random: this.#random, actors, stage: 'sim', target }), `${name}: ${moment}`)
+  }
+
+  #inject(fault: DrawnFault, about: string): void {
+    const { sim, shape } = this.#run
+    const forMs = faultCatalog[fault.type].lasts ? this.#random.between(shape.electionMs / 2, 5 * shape.electionMs) : 0
+    if (!this.#isWanted(`${fault.type} (${about})`)) return
+    const id = `own-${this.#count}`
+    const ended = new AbortController()
+    const injectAndHeal = async (): Promise<void> => {
+      const injection = await inject(sim.faultTarget, parseFault(fault), { id, random: this.#random.fork(id), signal: ended.signal })
+      await sleep(sim.context.clock, Math.max(0, fault.type === 'restart-storm' ? this.#leftMs : Math.min(forMs, this.#leftMs)))
+      ended.abort()
+      await injection.heal()
+    }
+    // Only a pod-kill can fail, because it needs the API.
+    this.#pending.push(fault.type === 'pod-kill' ? injectAndHeal().catch(() => {}) : injectAndHeal())
+  }
+
+  #killPod(): void {
+    const fault = randomFault('pod-kill', { random: this.#random, actors: [], stage: 'sim' })
+    this.#inject({ ...fault, selector: { namespaces: ['default'], labelSelectors: { app: deploymentName } } }, 'a pod of the Deployment')
+  }
+
+  #cutPower(): void {
+    const { sim, members } = this.#run
+    const names = this.#random.pick([members.names, members.names.filter(() => this.#random.chance(0.5))])
+    if (names.length > 0 && this.#isWanted(`power cut of ${names.join(', ')}`)) sim.powerCut(names)
+  }
+
+  /** The leader is left with many entries that the next leader must replace. */
+  #isolateBusyLeader(): void {
+    const { sim, members } = this.#run
+    const leader = members.leader()
+    if (!leader) return
+    burst({ sim }, leader, this.#random.between(5, 75))
+    this.#inject({ type: 'partition', a: [leader], b: members.names.filter((name) => name !== leader) }, `${leader}: has a burst of writes`)
+  }
+
+  #transferLeadership(): void {
+    const { sim, members } = this.#run
+    const [leader, to] = [members.leader(), members.views.get(this.#random.pick(members.names))?.id]
+    if (!leader || !to || !this.#isWanted(`transfer of leadership to member ${to}`)) return
+    const call = sim.context.actor<StoreProtocol>(leader).call('transferLeadership', { to }, { timeoutMs: 1_000 })
+    this.#pending.push(call.catch(() => {}))
+  }
+
+  #changeVoters(): void {
+    const { sim, members } = this.#run
+    const change = someChange(members, this.#random)
+    if (this.#isWanted(`change of voters ${JSON.stringify(change.changes)}`))
+      for (const [i] of members.names.entries()) sim.raft.change(i + 1, change)
+  }
+
+  /** Takes a replica out of the group, and resolves when it is a voter again. */
+  async #replaceReplica(): Promise<void> {
+    const { sim, shape, members } = this.#run
+    if (shape.membership !== 'operator' && shape.membership !== 'lost-disk') return
+    const name = this.#random.pick(members.names)
+    const anyReplica = () => sim.context.actor<StoreProtocol>(this.#random.pick(members.names))
+    const change = (action: 'add' | 'remove') => anyReplica().call('changeMember', { action, name }, { timeoutMs: 10 * shape.electionMs })
+    await sleep(sim.context.clock, this.#random.below(this.#leftMs / 2))
+    if (!this.#isWanted(`${shape.membership === 'operator' ? 'removal' : 'loss of the disk'} of ${name}`)) return
+    if (shape.membership === 'lost-disk') {
+      await sim.supervisor.stopChild(name)
+      await wipeDisk(sim, name)
+      // Its first start may meet a fault, and its supervisor then tries again.
+      await sim.supervisor.restart(name).catch(() => {})
+    } else await change('remove').catch(() => {})
+    await this.#pause()
+    await sim.until(`${name} is a voter again`, async () => {
+      await sleep(sim.context.clock, shape.electionMs)
+      const member = (await anyReplica().call('members', {}, { timeoutMs: 1_000 })).members.find((one) => one.name === name)
+      if (!member) await change('add')
+      return this.#leftMs <= 0 && member?.role === 'voter' && member.id === members.views.get(name)?.id && member.active === true
+    })
+  }
+}

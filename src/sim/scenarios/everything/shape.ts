@@ -1,0 +1,90 @@
+/** What a seed chooses before its run starts. Each run leaves most things out, because faults and features can mask each other. */
+import { createRandom, type Random } from '../../../base/random.js'
+import type { FaultType } from '../../../chaos/catalog.js'
+import { drawableKinds } from '../../../chaos/plan/random-faults.js'
+import { controllerComponents } from '../controllers/components.js'
+import type { Scenario } from '../scenario.js'
+
+export interface Shape {
+  readonly settings: ReturnType<NonNullable<Scenario['settings']>>
+  readonly electionMs: number
+  /** How long the faults last. */
+  readonly faultsMs: number
+  /** The types of fault that are switched on. */
+  readonly types: readonly FaultType[]
+  /** How late one API server hears from the store, or 0. */
+  readonly lagMs: number
+  /** How late the controllers learn of the changes to some resources, or 0. */
+  readonly staleMs: number
+  /** 'raft' proposes any change of the voters, 'operator' removes a replica and adds it again, and 'lost-disk' wipes one. */
+  readonly membership: 'fixed' | 'raft' | 'operator' | 'lost-disk'
+  readonly rewind: 'none' | 'reset' | 'restore'
+  /** Whether the run ends with the check MajorityServes. */
+  readonly breaksMinority: boolean
+}
+
+/** A run of the store alone costs a fraction of a whole cluster's, so these runs take about a quarter of the CPU time. */
+const storeOnlyShare = 0.75
+const electionTicks = 10
+const tinyHistory = { revisionsAtStart: 10, keptMs: 400, trimEveryMs: 200, eventsMin: 3, eventsMax: 12 }
+
+export function shapeOf(seed: string): Shape {
+  const random = createRandom(`everything/${seed}`)
+  const isStoreOnly = random.chance(storeOnlyShare)
+  const replicas = random.pick(isStoreOnly ? [3, 3, 3, 5] : [3, 3, 3, 3, 3, 1])
+  const apiServers = random.pick([2, 2, 2, 2, 2, 1, 3])
+  const tickMs = isStoreOnly ? 10 : 50
+  const types = drawTypes(random, replicas)
+  const mayChangeMembers = replicas > 1 && !types.includes('disk-lost-fsync')
+  const common = { replicas, store: storeSettings(random, tickMs, isStoreOnly), failsOnLoggedBugs: true }
+  const cluster = {
+    nodes: random.between(1, 2),
+    apiServers,
+    spreadsApiServers: true,
+    prefills: random.chance(0.8),
+    components: controllerComponents(),
+    apiServer: {
+      compactionMs: random.pick([500, 2_000, 300_000]),
+      ...(random.chance(0.5) && { cacheHistory: tinyHistory }),
+      ...(random.chance(0.5) && { secondaryServiceCidr: 'fd00:10:96::/112' }),
+    },
+  }
+  return {
+    settings: {
+      ...common,
+      wire: random.pick([{}, {}, { slowShare: 0.2 }, { slowShare: 0.05, slowMs: 20 }]),
+      ...(isStoreOnly ? { topology: 'store' } : cluster),
+    },
+    electionMs: tickMs * electionTicks,
+    faultsMs: isStoreOnly ? 3_000 : 6_000,
+    types,
+    lagMs: !isStoreOnly && apiServers > 1 && random.chance(0.7) ? random.pick([20, 100, 300]) : 0,
+    staleMs: !isStoreOnly && random.chance(0.6) ? random.pick([30, 150, 500]) : 0,
+    membership: mayChangeMembers ? random.pick(['fixed', 'fixed', isStoreOnly ? 'raft' : 'fixed', 'operator', 'lost-disk']) : 'fixed',
+    rewind: isStoreOnly ? 'none' : random.pick(['none', 'reset', 'restore']),
+    breaksMinority: replicas > 1 && random.chance(0.3),
+  }
+}
+
+function drawTypes(random: Random, replicas: number): FaultType[] {
+  const share = random.pick([0.15, 0.3, 0.6])
+  const types = drawableKinds.filter((type) => type !== 'disk-lost-fsync' && random.chance(share))
+  // This fault rules out all faults of the other replicas, so it is rarer. It loses data only when its replica ends.
+  if (replicas > 1 && random.chance(0.15)) return [...new Set<FaultType>([...types, 'disk-lost-fsync', 'kill'])]
+  return [...new Set([...types, random.pick<FaultType>(['kill', 'partition', 'pause'])])]
+}
+
+/** The small limits make snapshots, truncation of the log and progress notifications frequent. */
+function storeSettings(random: Random, tickMs: number, isStoreOnly: boolean): Readonly<Record<string, unknown>> {
+  return {
+    tickMs,
+    electionTicks,
+    // A snapshot of a whole cluster is costly.
+    snapshotEntries: random.pick(isStoreOnly ? [7, 25, 100, 10_000] : [100, 300, 10_000]),
+    catchUpEntries: random.pick([0, 3, 20]),
+    segmentBytesMax: random.pick([isStoreOnly ? 4_096 : 65_536, 1_048_576]),
+    windows: random.pick([{}, {}, { inflightMessagesMax: 2 }, { messageBytesMax: isStoreOnly ? 100 : 4_000, inflightMessagesMax: 8 }]),
+    leaderLossHint: random.chance(0.2),
+    ...(isStoreOnly && { progressMs: 300, stallMs: 600, leaseCheckpointMs: 500 }),
+  }
+}

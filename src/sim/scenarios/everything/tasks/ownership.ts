@@ -1,0 +1,88 @@
+/** Tasks about owners and their pods: adoption, release, and the three ways to delete an owner. */
+import type { Pod } from '../../../../api/types/core-v1.js'
+import * as api from '../../../../client/resources.js'
+import { template, type User } from '../../controllers/user.js'
+
+const replicaSet = (app: string, replicas: number) => ({ spec: { replicas, selector: { matchLabels: { app } }, template: template(app) } })
+const ownerOf = ({ metadata }: Pod): string | undefined => metadata.ownerReferences?.[0]?.name
+
+const expectOwners = (user: User, app: string, owners: readonly (string | undefined)[]): Promise<void> =>
+  user.expectList(
+    api.pods,
+    `app=${app}`,
+    `have the owners ${owners}`,
+    (pods) => JSON.stringify(pods.map(ownerOf)) === JSON.stringify(owners),
+  )
+
+/** The other pod has the same labels in another namespace, so nobody may adopt it. */
+async function adoptionAndRelease(user: User): Promise<void> {
+  await user.create(api.pods, 'stray', { spec: template('herd').spec }, { labels: { app: 'herd' } })
+  await user.create(api.pods, 'kube-public/stray', { spec: template('herd').spec }, { labels: { app: 'herd' } })
+  await user.create(api.replicaSets, 'herd', replicaSet('herd', 3))
+  await user.expect(api.replicaSets, 'herd', 'has 3 ready pods', ({ status }) => status?.readyReplicas === 3)
+  await expectOwners(user, 'herd', ['herd', 'herd', 'herd', undefined])
+  await user.retry('relabel a pod of the ReplicaSet', async () => {
+    const { client } = user.sim
+    const select = (app: string) => client.list(api.pods, { namespace: 'default', labelSelector: `app=${app}` })
+    if ((await select('free')).items.length > 0) return true
+    const [first] = (await select('herd')).items
+    return client.patch(api.pods, first?.metadata.name ?? '', 'merge', { metadata: { labels: { app: 'free' } } }, { namespace: 'default' })
+  })
+  await user.expectList(api.pods, 'app=free', 'are released', (pods) => pods.length > 0 && !pods.some(ownerOf))
+  await expectOwners(user, 'herd', ['herd', 'herd', 'herd', undefined])
+}
+
+async function orphaningAndHandOver(user: User): Promise<void> {
+  await user.create(api.replicaSets, 'first', replicaSet('heir', 2))
+  await expectOwners(user, 'heir', ['first', 'first'])
+  await user.delete(api.replicaSets, 'first', { propagationPolicy: 'Orphan' })
+  await user.expectGone(api.replicaSets, 'first')
+  await expectOwners(user, 'heir', [undefined, undefined])
+  await user.create(api.replicaSets, 'second', replicaSet('heir', 1))
+  await expectOwners(user, 'heir', ['second'])
+  await user.delete(api.replicaSets, 'second', { propagationPolicy: 'Foreground' })
+  await user.expectGone(api.replicaSets, 'second')
+  await expectOwners(user, 'heir', [])
+}
+
+/** The new owner has the old one's name, so only its uid tells their pods apart. */
+async function recreation(user: User): Promise<void> {
+  await user.create(api.replicaSets, 'twin', replicaSet('twin', 2))
+  await user.expect(api.replicaSets, 'twin', 'has 2 pods', ({ status }) => status?.replicas === 2)
+  await user.delete(api.replicaSets, 'twin')
+  await user.create(api.replicaSets, 'twin', { spec: { ...replicaSet('twin', 3).spec, minReadySeconds: 1 } })
+  await user.expect(api.replicaSets, 'twin', 'has 3 available pods', ({ status }) => status?.availableReplicas === 3)
+  await expectOwners(user, 'twin', ['twin', 'twin', 'twin'])
+}
+
+async function parallelJob(user: User): Promise<void> {
+  const pod = template('batch', { restartPolicy: 'Never', containers: [{ name: 'once', image: 'busybox:1', command: ['true'] }] })
+  await user.create(api.jobs, 'batch', { spec: { completions: 4, parallelism: 2, template: pod } })
+  await user.expect(api.jobs, 'batch', 'has 4 completions', ({ status }) => status?.succeeded === 4)
+}
+
+/** A pod that has ended is neither a replica nor an endpoint, although it keeps its labels and its address. */
+async function endedPods(user: User): Promise<void> {
+  const ending = (command: string) => ({
+    restartPolicy: 'Never',
+    containers: [{ name: 'main', image: 'busybox:1', command: ['sh', '-c', command] }],
+  })
+  await user.create(api.services, 'mortal', {
+    spec: { selector: { app: 'mortal' }, ports: [{ port: 80 }], publishNotReadyAddresses: true },
+  })
+  for (const [name, command, phase] of [
+    ['failed', 'exit 1', 'Failed'],
+    ['succeeded', 'exit 0', 'Succeeded'],
+  ] as const) {
+    await user.create(api.pods, name, { spec: template('mortal', ending(command)).spec }, { labels: { app: 'mortal' } })
+    await user.expect(api.pods, name, `has ${name}`, ({ status }) => status?.phase === phase)
+  }
+  await user.create(api.replicaSets, 'mortal', replicaSet('mortal', 1))
+  await expectOwners(user, 'mortal', [undefined, 'mortal', undefined])
+  await user.expectList(api.endpointSlices, 'kubernetes.io/service-name=mortal', 'only the running pod', (slices) => {
+    const names = slices.flatMap(({ endpoints }) => endpoints ?? []).map(({ targetRef }) => targetRef?.name)
+    return names.length === 1 && names[0]?.startsWith('mortal-')
+  })
+}
+
+export const ownershipTasks = [adoptionAndRelease, orphaningAndHandOver, recreation, parallelJob, endedPods]

@@ -1,0 +1,84 @@
+/** Tasks that take volumes and claims through the binder's states. */
+import * as api from '../../../../client/resources.js'
+import { namespace, type User } from '../../controllers/user.js'
+
+const accessModes = ['ReadWriteOnce']
+
+const createVolume = (user: User, name: string, storage: string, more: object = {}): Promise<void> =>
+  user.create(
+    api.persistentVolumes,
+    name,
+    { spec: { storageClassName: 'manual', accessModes, capacity: { storage }, hostPath: { path: `/data/${name}` }, ...more } },
+    { labels: { static: 'true' } },
+  )
+
+const createClaim = (user: User, name: string, storage: string, more: object = { storageClassName: 'manual' }): Promise<void> =>
+  user.create(api.persistentVolumeClaims, name, { spec: { accessModes, resources: { requests: { storage } }, ...more } })
+
+const expectVolume = (user: User, name: string, phase: string): Promise<void> =>
+  user.expect(api.persistentVolumes, name, `is ${phase}`, ({ status }) => status?.phase === phase)
+
+/** Resolves with the name of the claim's volume, once the two refer to each other. */
+async function expectBound(user: User, name: string): Promise<string> {
+  let volumeName = ''
+  await user.retry(`PersistentVolumeClaim ${name} is bound`, async () => {
+    const claim = await user.sim.client.get(api.persistentVolumeClaims, name, { namespace })
+    volumeName = claim.spec?.volumeName ?? ''
+    if (claim.status?.phase !== 'Bound') return false
+    const { spec, status } = await user.sim.client.get(api.persistentVolumes, volumeName)
+    const hasCapacity = claim.status.capacity?.['storage'] === spec?.capacity?.['storage']
+    return status?.phase === 'Bound' && spec?.claimRef?.uid === claim.metadata.uid && hasCapacity
+  })
+  return volumeName
+}
+
+/** Both claims fit the large volume, and a released volume may be bound again only after a user has cleared it. */
+async function retainAndReuse(user: User): Promise<void> {
+  await createVolume(user, 'large', '5Gi')
+  await createVolume(user, 'tiny', '1Mi')
+  await createClaim(user, 'first', '2Gi')
+  await expectBound(user, 'first')
+  await createClaim(user, 'second', '2Gi')
+  await user.delete(api.persistentVolumeClaims, 'first')
+  await expectVolume(user, 'large', 'Released')
+  await user.expect(api.persistentVolumeClaims, 'second', 'is pending', ({ status }) => status?.phase === 'Pending')
+  await user.patch(api.persistentVolumes, 'large', { spec: { claimRef: null } })
+  await expectBound(user, 'second')
+  await expectVolume(user, 'tiny', 'Available')
+}
+
+/** A claim names its volume, and a volume names its claim. The rival fits both volumes, and may get neither. */
+async function reservations(user: User): Promise<void> {
+  await createClaim(user, 'chooser', '1Gi', { storageClassName: 'named', volumeName: 'chosen' })
+  await createVolume(user, 'reserved', '1Gi', { storageClassName: 'named', claimRef: { namespace, name: 'invited' } })
+  await createVolume(user, 'chosen', '1Gi', { storageClassName: 'named' })
+  await expectBound(user, 'chooser')
+  await createClaim(user, 'rival', '1Gi', { storageClassName: 'named' })
+  await createClaim(user, 'intruder', '1Gi', { storageClassName: 'named', volumeName: 'chosen' })
+  await createClaim(user, 'invited', '1Gi', { storageClassName: 'named' })
+  await expectBound(user, 'invited')
+  await user.delete(api.persistentVolumes, 'chosen')
+  await user.release(api.persistentVolumes, 'chosen')
+  await user.expect(api.persistentVolumeClaims, 'chooser', 'is lost', ({ status }) => status?.phase === 'Lost')
+  for (const name of ['rival', 'intruder'])
+    await user.expect(api.persistentVolumeClaims, name, 'is pending', ({ status }) => status?.phase === 'Pending')
+}
+
+/** The class comes after its claim. One volume is deleted with its claim, and the other is kept. */
+async function provisioning(user: User): Promise<void> {
+  await createClaim(user, 'early', '1Gi', { storageClassName: 'instant' })
+  await user.create(api.storageClasses, 'instant', { provisioner: 'kubernetes.io/host-path' })
+  await createClaim(user, 'late', '1Gi', { storageClassName: 'instant' })
+  const [deleted, kept] = [await expectBound(user, 'early'), await expectBound(user, 'late')]
+  await user.patch(api.persistentVolumes, kept, {
+    metadata: { labels: { static: 'true' } },
+    spec: { persistentVolumeReclaimPolicy: 'Retain' },
+  })
+  for (const name of ['early', 'late']) await user.delete(api.persistentVolumeClaims, name)
+  await user.expectGone(api.persistentVolumes, deleted)
+  await expectVolume(user, kept, 'Released')
+  await user.delete(api.persistentVolumes, kept)
+  await user.expectGone(api.persistentVolumes, kept)
+}
+
+export const volumeTasks = [retainAndReuse, reservations, provisioning]

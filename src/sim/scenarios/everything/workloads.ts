@@ -1,0 +1,66 @@
+/** What users do in a whole cluster during the faults. A Deployment always runs, and the seed adds a few tasks. */
+import { sleep } from '../../../base/clock.js'
+import type { Plan } from '../../../chaos/plan/plan.js'
+import * as api from '../../../client/resources.js'
+import type { ScenarioContext } from '../../scenario-context.js'
+import { clusterTasks } from '../controllers/cluster.js'
+import { credentialTasks } from '../controllers/credentials.js'
+import { storageTasks } from '../controllers/storage.js'
+import { template, User } from '../controllers/user.js'
+import { workloadTasks } from '../controllers/workloads.js'
+import type { Run } from './run.js'
+import { ownershipTasks } from './tasks/ownership.js'
+import { sequenceTasks } from './tasks/sequences.js'
+import { serviceTasks } from './tasks/services.js'
+import { volumeTasks } from './tasks/volumes.js'
+
+export const deploymentName = 'front'
+
+type Task = (user: User, plan: Plan) => Promise<void>
+
+/** Each group has the probability with which each of its tasks runs. */
+const taskGroups: readonly { readonly tasks: readonly Task[]; readonly share: number }[] = [
+  { tasks: [...ownershipTasks, ...serviceTasks, ...volumeTasks, ...sequenceTasks], share: 0.35 },
+  { tasks: [...workloadTasks, ...storageTasks, ...credentialTasks, ...clusterTasks], share: 0.12 },
+]
+
+const userOf = (sim: ScenarioContext, faultsMs = 0): User => new User(sim, sleep(sim.context.clock, faultsMs))
+
+function awaitReplicas(user: User, replicas: number): Promise<void> {
+  return user.expect(api.deployments, deploymentName, `has ${replicas} current pods`, ({ metadata, status = {} }) => {
+    const counts = [status.replicas, status.updatedReplicas, status.availableReplicas]
+    return status.observedGeneration === metadata.generation && counts.every((count) => count === replicas)
+  })
+}
+
+export async function deploy(sim: ScenarioContext): Promise<void> {
+  const user = userOf(sim)
+  const spec = { replicas: 2, selector: { matchLabels: { app: deploymentName } }, template: template(deploymentName) }
+  await user.create(api.deployments, deploymentName, { spec })
+  await user.create(api.services, deploymentName, { spec: { selector: { app: deploymentName }, ports: [{ port: 80 }] } })
+  await awaitReplicas(user, spec.replicas)
+}
+
+export async function scale(sim: ScenarioContext, replicas: number): Promise<void> {
+  const user = userOf(sim)
+  await user.patch(api.deployments, deploymentName, { spec: { replicas } })
+  await awaitReplicas(user, replicas)
+}
+
+export async function runWorkloads({ sim }: Run, plan: Plan): Promise<void> {
+  const { durationMs } = plan
+  const { clock } = sim.context
+  const random = sim.context.random.fork('workloads')
+  const user = userOf(sim, durationMs)
+  const soon = (): Promise<void> => sleep(clock, random.below(durationMs / 3))
+  const changeDeployment: Task = async (): Promise<void> => {
+    await user.patch(api.deployments, deploymentName, { spec: { replicas: random.between(3, 4) } })
+    await soon()
+    if (random.chance(0.5))
+      await user.patch(api.deployments, deploymentName, { spec: { template: { metadata: { labels: { version: '2' } } } } })
+    await soon()
+    await scale(sim, random.between(1, 2))
+  }
+  const tasks = [changeDeployment, ...taskGroups.flatMap(({ tasks, share }) => tasks.filter(() => random.chance(share)))]
+  await Promise.all(tasks.map((task) => soon().then(() => task(user, plan))))
+}
