@@ -79,7 +79,8 @@ t.test('on a running cluster', { timeout }, async (t) => {
     ]
     const probed = await plans({ probes }, { faults: ['actors'] })
     t.notMatch(JSON.stringify(stepsOf(probed)), /kubelet|proxy-|dns/)
-    const { verdict } = await cluster.chaos.run(probed.candidates.find(({ title }) => title === 'pause the whole store').plan).result
+    const pausing = (await plans({ probes }, { faults: ['pause'] })).candidates.find(({ title }) => title.includes('pause the whole store'))
+    const { verdict } = await cluster.chaos.run(pausing.plan).result
     t.match(verdict.reasons.join(), 'needs-the-api')
   })
 
@@ -96,12 +97,30 @@ t.test('on a running cluster', { timeout }, async (t) => {
 t.test('the command', { timeout }, async (t) => {
   const { sh } = docExamples(t, 'README.md')
   const search = 'troupe chaos run --random --budget 1s'
-  const partial = JSON.parse((await sh(`${search} --ephemeral --api-servers 2 --save-plan last.json --json`, 7)).stdout)
-  t.match(partial.search, { tries: [{ title: "kill the store's leader", outcome: 'passed' }] })
+  const partial = JSON.parse((await sh(`${search} --ephemeral --save-plan last.json --resume search.json --json`, 7)).stdout)
+  t.match(partial.search, { tries: [{ title: /^kill the store's leader/, outcome: 'passed' }] })
   t.match(partial.search.reasons.join(), 'no result for a strong fault')
   t.ok(partial.plan.durationMs < 10_000)
   t.match((await sh('troupe chaos run last.json --ephemeral')).stdout, 'requests of competing clients')
-  t.match((await sh(`${search} --ephemeral --api-servers 2 --dry-run`)).stdout, 'kill all API servers')
-  for (const flags of ['--ephemeral --faults default,actors', '--ephemeral --namespace shop', '--api-servers 2'])
+  t.match(JSON.stringify(partial.plan), 'apiserver-2', 'two API servers are the default')
+  t.notMatch((await sh(`${search} --ephemeral --api-servers 1 --dry-run`)).stdout, 'apiserver-2')
+
+  const resumed = JSON.parse((await sh(`${search} --ephemeral --resume search.json --allow-partial --json`)).stdout).search
+  t.strictSame([resumed.seed, resumed.tries[0]], [partial.search.seed, partial.search.tries[0]])
+  t.match(resumed.tries[1], { number: 2, outcome: 'passed' })
+  t.not(resumed.tries[1].title, resumed.tries[0].title)
+  t.match(
+    (await sh(`${search} --ephemeral --resume search.json --faults kill`, 2)).stderr,
+    /Cannot resume "search.json": its search had another/,
+  )
+  t.match((await sh(`${search} --ephemeral --resume last.json`, 2)).stderr, /not a file that --resume has written/)
+  t.match((await sh('cat last.json')).stdout, '"steps"', 'that file is left alone')
+  for (const flags of [
+    '--ephemeral --faults default,actors',
+    '--ephemeral --namespace shop',
+    '--api-servers 2',
+    '--ephemeral --shard 1/2',
+    '--ephemeral --seed 1 --shard 3/2',
+  ])
     t.match((await sh(`${search} ${flags}`, 2)).stderr, /Cannot run a plan: --/, flags)
 })

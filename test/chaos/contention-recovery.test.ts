@@ -76,7 +76,8 @@ for (const [code, reason] of [
     const { text, notChecked } = await runWith(t, {
       respond: (one) => (one.hasStruck && isContested(one) ? status(code, reason) : undefined),
     })
-    t.match(text, /^failed: after the recovery, no client succeeds in the contention for [\w -]+: planted/)
+    t.match(text, /^failed: invariant violated: Linearizable/, 'no fault or policy justifies it')
+    t.match(text, /after the recovery, no client succeeds in the contention for [\w -]+: planted/)
     t.match(notChecked.join(), 'the watches were not checked', 'the contests used up the time')
   })
 
@@ -94,6 +95,25 @@ t.test('one forbidden contest prevents a pass, unless the plan names it', async 
   const excused = await runWith(t, { respond, optionalContests })
   t.equal(excused.text, 'passed: ')
   t.match(excused.notChecked.join(), `contention for ${optionalContests[0]}: no client succeeded`)
+})
+
+t.test('a run that is cancelled long after its faults says what had not recovered', async (t) => {
+  const unrecoveredAfter = async (cancelMs) => {
+    let result: Loose
+    await simulate({ seed: '1', turn: nextTurn, nodes: 0, replicas: 1 }, async ({ faultTarget, context }) => {
+      const cancel = new AbortController()
+      const onEvent = ({ phase }) => {
+        if (phase !== 'healed') return
+        context.clock.after(cancelMs, () => cancel.abort())
+      }
+      const actors = () => faultTarget.actors().map((one) => ({ ...one, running: one.running && one.name !== 'scheduler' }))
+      result = await runPlan({ ...faultTarget, actors }, { ...plan, settleMs: 60_000 }, { workload: false, signal: cancel.signal, onEvent })
+    })
+    t.equal(result.verdict.outcome, 'aborted')
+    return result.unrecovered
+  }
+  t.match(await unrecoveredAfter(20_000), /^20.* after the faults: actors did not recover.*scheduler/)
+  t.equal(await unrecoveredAfter(5_000), undefined)
 })
 
 t.test('optionalContests is never ignored', async (t) => {

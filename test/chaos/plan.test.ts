@@ -145,6 +145,15 @@ t.test('a plan is validated against the cluster before it starts', async (t) => 
   const safetyOf = (fault: unknown) => checkPlan(parsePlan(step(fault)), 'threads', actors).within
   t.equal(safetyOf({ type: 'disk-lost-fsync', actors: ['store-1'] }), 'safe', 'a minority')
   t.equal(safetyOf({ type: 'disk-lost-fsync', actors: ['store-*'] }), 'unsafe', 'all')
+  const safetyOfLiars = (...targets) =>
+    checkPlan(
+      parsePlan({ name: 'p', duration: 1, steps: targets.map((one) => ({ fault: { type: 'disk-lost-fsync', ...one } })) }),
+      'sim',
+      actors,
+    )
+  t.equal(safetyOfLiars({ actors: 'store-1' }, { actors: 'store-1' }).within, 'safe', 'the same replica twice')
+  t.equal(safetyOfLiars({ actors: 'store-1' }, { actors: 'store-2' }).unsafeSteps.length, 2, 'a majority in two steps')
+  t.equal(safetyOfLiars({ actors: 'store-1' }, { actors: 'store-*', pick: 'one' }).within, 'unsafe', 'the second may be another')
   t.equal(safetyOf({ type: 'view-frozen', requests: {}, scope: 'all' }), 'unsafe')
   t.equal(safetyOf({ type: 'view-frozen', requests: {} }), 'safe')
 })

@@ -162,6 +162,47 @@ t.test('what the deadline cuts short has neither passed nor been confirmed', asy
   t.match(early, { summary: /^ inconclusive/, reasons: [/before the first try/] })
 })
 
+t.test('a try that had not recovered prevents a pass, until its plan has a result', async (t) => {
+  const deadline = new AbortController()
+  const stuck = (outcome) => result(outcome, 'cancelled', { unrecovered: '20s after the faults: a pod is missing' })
+  const cut = await searchWith((runs) => runs === 'abc' && (deadline.abort() ?? stuck('aborted')), {
+    deadline: deadline.signal,
+    allowPartial: true,
+  })
+  t.match(cut, { summary: 'abc inconclusive', reasons: [/had not recovered 20s after the faults: a pod is missing \(c\)/] })
+  t.equal(await summaryOf((runs) => runs === 'abc' && stuck('inconclusive'), { runsMax: 5 }), 'abcab inconclusive')
+  t.equal(await summaryOf((runs) => runs === 'abc' && stuck('inconclusive')), 'abcabca passed')
+})
+
+t.test('the shards divide the plans', async (t) => {
+  const many = [...'abcdefghij'].map((title) => ({
+    title,
+    required: true,
+    plan: { ...base, steps: [{ ...candidates[0].plan.steps[0], name: title }] },
+  }))
+  const plansFor = async () => ({ candidates: many, skipped: [] })
+  const shards = await Promise.all(['1/2', '2/2'].map((shard) => searchWith(() => false, { plansFor, shard, runsMax: 10 })))
+  const titles = shards.map(({ tries }) => [...new Set(tries.map(({ title }) => title))])
+  t.equal(titles.flat().sort().join(''), 'abcdefghij')
+  for (const [i, { outcome, notChecked }] of shards.entries())
+    t.strictSame([outcome, notChecked], ['passed', [`${titles[1 - i].length} plans of other shards`]])
+  await t.rejects(
+    searchWith(() => false, { shard: '1/9999' }),
+    { code: 'InvalidOption', message: /none of the 3 plans/ },
+  )
+})
+
+t.test('a resumed search keeps the results, and tries the other plans and the failures again', async (t) => {
+  let earlier: unknown
+  const onProgress = async (progress) => void (earlier = structuredClone(progress))
+  t.equal(await summaryOf(() => false, { runsMax: 1, onProgress }), 'a inconclusive')
+  const second = await searchWith(() => false, { runsMax: 3, earlier, onProgress })
+  t.strictSame([second.summary, second.tries.map(({ number }) => number)], ['bca passed', [1, 2, 3, 4]])
+  t.equal(await summaryOf(() => failure, { earlier, onProgress }), 'bb failed')
+  t.match(await searchWith(() => result('inconclusive', 'load'), { runsMax: 1, earlier }), { reasons: [/earlier search failed.*: b/] })
+  t.equal(await summaryOf(() => false, { runsMax: 1, earlier }), 'b passed')
+})
+
 t.test('the summary of a long search fits on a screen, and counts what it leaves out', async (t) => {
   const many = Array.from({ length: 60 }, (_, i) => ({ ...candidates[2], title: `plan ${i}` }))
   const text = searchText(

@@ -2,9 +2,15 @@
 import t from 'tap'
 import { createRandom } from '../../src/base/random.js'
 import { allContests, Contention } from '../../src/chaos/contention/contention.js'
+import { createNamespace } from '../../src/chaos/contention/namespace.js'
 import { obligationsOfContention } from '../../src/chaos/contention/result.js'
+import { Round } from '../../src/chaos/contention/round.js'
 import { clientOf } from '../../src/chaos/fault-target.js'
+import { createsOnce } from '../../src/checks/invariants/kubernetes/creates-once.js'
+import { excuseRefusals } from '../../src/checks/invariants/models/api-refusals.js'
+import { createMonitor, inOrder } from '../../src/checks/invariants/monitor.js'
 import { describeViolation } from '../../src/checks/invariants/violation.js'
+import { pods, replicaSets } from '../../src/client/resources.js'
 import { createSystemClock } from '../../src/nodejs/system-clock.js'
 import { until } from '../support/cluster.js'
 import { noOracle, Servers } from './servers.js'
@@ -33,6 +39,9 @@ t.test("upstream's histories are legal", { skip: noOracle, timeout }, async (t) 
     return client
   }
   const contests = allContests.filter(({ name }) => !weakerUpstream.includes(name))
+  const stopped = new AbortController()
+  t.teardown(() => stopped.abort())
+  const changes = await Promise.all([replicaSets, pods].map((resource) => record(client, resource, stopped.signal)))
   const contention = await Contention.start({
     clock,
     random: createRandom(1),
@@ -49,4 +58,45 @@ t.test("upstream's histories are legal", { skip: noOracle, timeout }, async (t) 
     obligationsOfContention(result).filter(({ measured }) => measured === 0),
     [],
   )
+
+  const monitor = createMonitor({ invariants: [createsOnce] })
+  for (const event of inOrder(changes.flat())) monitor.observe(event)
+  t.ok(changes[1].filter(({ type, object }) => type === 'ADDED' && object.metadata.ownerReferences).length > 10, 'ReplicaSets created pods')
+  t.strictSame(monitor.violations, [])
 })
+
+t.test('upstream refuses by quota only what the model excuses', { skip: noOracle, timeout }, async (t) => {
+  const servers = new Servers()
+  t.teardown(() => servers.stop())
+  await servers.start({}, {})
+  const clock = createSystemClock()
+  const client = clientOf({ clock, transport: servers.upstreamTransport() })
+  const contest = allContests.find(({ name }) => name === 'quotas')
+  let refusals = 0
+  // Each round has a new namespace, so that its quota counts nothing older.
+  for (let i = 0; refusals < 20 && i < 20; i++) {
+    const arena = {
+      clock,
+      namespace: await createNamespace(client),
+      connect: () => client,
+      pauseMs: 50,
+      signal: new AbortController().signal,
+    }
+    const { operations } = await new Round(arena, contest, 'round', createRandom(i), { isEnding: () => false }).run()
+    const isForbidden = ({ output }) => output?.reason === 'Forbidden'
+    refusals += operations.filter(isForbidden).length
+    t.strictSame(excuseRefusals(operations, contest.rules, { mayLag: false }).filter(isForbidden), [])
+  }
+  t.ok(refusals > 0)
+})
+
+/** Resolves with a list that grows with each change of the resource. */
+async function record(client, resource, signal) {
+  const changes = []
+  const { resourceVersion } = await client.list(resource)
+  const events = await client.watch(resource, { resourceVersion, signal })
+  void (async () => {
+    for await (const { type, object } of events) changes.push({ type, object, timeMs: 0 })
+  })().catch((error) => signal.aborted || t.error(error))
+  return changes
+}

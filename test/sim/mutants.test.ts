@@ -14,7 +14,7 @@ import t from 'tap'
 import type { KubeObject } from '../../src/api/meta/object.js'
 import { parsePlan } from '../../src/chaos/plan/parse-plan.js'
 import { storeInvariants } from '../../src/checks/invariants/check-store.js'
-import { kubernetesInvariants } from '../../src/checks/invariants/kubernetes/catalog.js'
+import { selfTestInvariants } from '../../src/checks/invariants/kubernetes/catalog.js'
 import { objectWatchGuarantees } from '../../src/checks/invariants/object-watch.js'
 import { raftInvariants } from '../../src/checks/invariants/raft.js'
 import { watchGuarantees } from '../../src/checks/invariants/watch-guarantees.js'
@@ -24,6 +24,7 @@ import { mutants } from '../../src/sim/mutants/catalog.js'
 import { executeRun, type RunSpec } from '../../src/sim/run.js'
 import { runScenario } from '../../src/sim/run-scenario.js'
 import { scenarioOf } from '../../src/sim/scenarios/catalog.js'
+import { commitLogInvariants } from '../../src/sim/scenarios/everything/invariants.js'
 
 /** The result of seeds-to-find.ts for one mutant. */
 interface Found {
@@ -45,7 +46,14 @@ interface Found {
 const found = JSON.parse(readFileSync('test/sim/mutants.json', 'utf8')) as readonly Found[]
 const known = new Map(found.map((one) => [one.mutant, one]))
 const checkers = [
-  ...[...storeInvariants, ...watchGuarantees, ...raftInvariants, ...objectWatchGuarantees, ...kubernetesInvariants].map(({ name }) => name),
+  ...[
+    ...storeInvariants,
+    ...watchGuarantees,
+    ...raftInvariants,
+    ...objectWatchGuarantees,
+    ...selfTestInvariants,
+    ...commitLogInvariants,
+  ].map(({ name }) => name),
   'SameEndState',
   'MajorityServes',
 ]

@@ -17,7 +17,7 @@ export function addSim(program: Command, run: Run): void {
     .option('--seeds <n>', 'Run this many consecutive seeds, starting at --seed, on all cores (default: 1; for manifests 2 or 4)', integer)
     .option(
       '--scenario <name>',
-      'Built-in scenario: crashes, storm, store, election, race, tour, controllers or contention (default: crashes)',
+      'Built-in scenario: everything, crashes, storm, store, election, race, tour, controllers or contention (default: crashes)',
     )
     .option('--scenario-file <file>', 'JavaScript module that exports your own scenario, or a system of actors as for troupe study check')
     .option(

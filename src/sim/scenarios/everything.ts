@@ -20,7 +20,7 @@ import { drawPlan } from './everything/plan.js'
 import { Readers } from './everything/readers.js'
 import { prepareRewind } from './everything/rewinds.js'
 import { type Run, untilViolation } from './everything/run.js'
-import { shapeOf } from './everything/shape.js'
+import { shapeOf, usualCompactionMs } from './everything/shape.js'
 import { StoreClients } from './everything/store-clients.js'
 import { deploy, deploymentName, runWorkloads, scale } from './everything/workloads.js'
 import { clusterMustServe } from './liveness/cluster.js'
@@ -107,5 +107,7 @@ async function runCluster(run: Run, plan: Plan, onRestore: () => void): Promise<
     checkAllocations(run)
   }
   await Promise.all([readers.finish(), checkInformers()])
-  if (shape.breaksMinority && plan.steps.length > 0) await clusterMustServe(sim, await pickMinority(sim, options.seed), deploymentName)
+  if (!shape.breaksMinority || plan.steps.length === 0) return
+  const watchMayEnd = shape.settings.apiServer?.compactionMs !== usualCompactionMs
+  await clusterMustServe(sim, await pickMinority(sim, options.seed), deploymentName, { watchMayEnd })
 }

@@ -7,7 +7,7 @@ import { buildWithChange, extract } from './copy.js'
 export function searchLive(revision, folder, site) {
   extract(revision, folder)
   buildWithChange(folder, site)
-  const words = ['chaos', 'run', '--search', '--faults', 'actors', '--budget', '2m', '--seed', '1', '--json']
+  const words = ['chaos', 'run', '--random', '--faults', 'actors', '--budget', '2m', '--ephemeral', '--seed', '1', '--json']
   const began = performance.now()
   const { stdout, stderr } = spawnSync(process.execPath, [join(folder, 'dist/src/cli/main.js'), ...words], {
     cwd: folder,
@@ -15,6 +15,6 @@ export function searchLive(revision, folder, site) {
     maxBuffer: 2 ** 28,
   })
   rmSync(folder, { recursive: true })
-  const { outcome, summary } = stdout ? JSON.parse(stdout) : { outcome: 'error', summary: stderr.slice(-400) }
-  return { outcome, message: summary?.slice(0, 400), seconds: (performance.now() - began) / 1000 }
+  const { outcome, reasons } = stdout ? JSON.parse(stdout).search : { outcome: 'error', reasons: [stderr.slice(-400)] }
+  return { outcome, message: reasons?.join('; ').slice(0, 400), seconds: (performance.now() - began) / 1000 }
 }

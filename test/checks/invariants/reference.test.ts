@@ -3,11 +3,12 @@ import { readdirSync, readFileSync, writeFileSync } from 'node:fs'
 import { join, resolve } from 'node:path'
 import t from 'tap'
 import { storeInvariants } from '../../../src/checks/invariants/check-store.js'
-import { kubernetesInvariants } from '../../../src/checks/invariants/kubernetes/catalog.js'
+import { selfTestInvariants } from '../../../src/checks/invariants/kubernetes/catalog.js'
 import { sameEndState } from '../../../src/checks/invariants/kubernetes/same-end-state.js'
 import { objectWatchGuarantees } from '../../../src/checks/invariants/object-watch.js'
 import { raftInvariants } from '../../../src/checks/invariants/raft.js'
 import { watchGuarantees } from '../../../src/checks/invariants/watch-guarantees.js'
+import { commitLogInvariants } from '../../../src/sim/scenarios/everything/invariants.js'
 
 const root = resolve(import.meta.dirname, '../../../..')
 const page = join(root, 'docs/reference/invariants.md')
@@ -23,7 +24,8 @@ const lists: Readonly<Record<string, readonly Row[]>> = {
   'Store watches': watchGuarantees,
   Raft: raftInvariants,
   'API watches': objectWatchGuarantees,
-  Kubernetes: [...kubernetesInvariants, sameEndState([])],
+  Kubernetes: [...selfTestInvariants, sameEndState([])],
+  'Against the commit log': commitLogInvariants,
 }
 
 /** A source that all rules share is stated once. */

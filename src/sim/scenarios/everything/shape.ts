@@ -26,6 +26,7 @@ export interface Shape {
 /** A run of the store alone costs a fraction of a whole cluster's, so these runs take about a quarter of the CPU time. */
 const storeOnlyShare = 0.75
 const electionTicks = 10
+export const usualCompactionMs = 300_000
 const tinyHistory = { revisionsAtStart: 10, keptMs: 400, trimEveryMs: 200, eventsMin: 3, eventsMax: 12 }
 
 export function shapeOf(seed: string): Shape {
@@ -44,7 +45,7 @@ export function shapeOf(seed: string): Shape {
     prefills: random.chance(0.8),
     components: controllerComponents(),
     apiServer: {
-      compactionMs: random.pick([500, 2_000, 300_000]),
+      compactionMs: random.pick([500, 2_000, usualCompactionMs]),
       ...(random.chance(0.5) && { cacheHistory: tinyHistory }),
       ...(random.chance(0.5) && { secondaryServiceCidr: 'fd00:10:96::/112' }),
     },

@@ -9,11 +9,21 @@ import { mustServe, notServed, type Round, readUntil } from './progress.js'
 
 const namespace = 'default'
 
+interface Allowances {
+  /** Lets the open watch end, and opens another. An API server ends its watches if the store compacts past it during a failover. */
+  readonly watchMayEnd?: boolean
+}
+
 /** Also scales up `deployment`, which must exist in the default namespace. */
-export async function clusterMustServe(sim: ScenarioContext, minority: Minority, deployment: string): Promise<void> {
+export async function clusterMustServe(
+  sim: ScenarioContext,
+  minority: Minority,
+  deployment: string,
+  allowances?: Allowances,
+): Promise<void> {
   const { client, until } = sim
   const replicas = ((await client.get(deployments, deployment, { namespace })).spec?.replicas ?? 0) + 1
-  await apiMustServe(sim, minority)
+  await apiMustServe(sim, minority, allowances)
   await until('the Deployment is scaled up', async () => {
     const { spec, status } = await client.get(deployments, deployment, { namespace })
     if (spec?.replicas !== replicas) await client.patch(deployments, deployment, 'merge', { spec: { replicas } }, { namespace })
@@ -23,16 +33,16 @@ export async function clusterMustServe(sim: ScenarioContext, minority: Minority,
   })
 }
 
-export async function apiMustServe(sim: ScenarioContext, minority: Minority): Promise<void> {
-  const round = await prepareRound(sim)
+export async function apiMustServe(sim: ScenarioContext, minority: Minority, allowances: Allowances = {}): Promise<void> {
+  const round = await prepareRound(sim, allowances)
   await breakMinority(sim, minority)
   await mustServe(sim, minority, round)
 }
 
-async function prepareRound({ client, faultTarget }: ScenarioContext): Promise<Round> {
+async function prepareRound({ client, faultTarget }: ScenarioContext, { watchMayEnd }: Allowances): Promise<Round> {
   const selection = { namespace, labelSelector: 'check=liveness' }
   const watch = async () => (await client.watch(configMaps, selection))[Symbol.asyncIterator]()
-  const open = await watch()
+  let open = await watch()
   let count = 0
   let name = ''
   const hasWrite = ({ object }: WatchEvent<ConfigMap>): boolean => object.metadata.name === name
@@ -47,7 +57,11 @@ async function prepareRound({ client, faultTarget }: ScenarioContext): Promise<R
     },
     'a get': () => client.get(configMaps, name, { namespace }),
     'a list': () => client.list(configMaps, selection),
-    'an open watch': () => readUntil(open, hasWrite),
+    'an open watch': () =>
+      readUntil(open, hasWrite).catch(async (error: unknown) => {
+        if (watchMayEnd) open = await watch()
+        throw error
+      }),
     async 'a new watch'() {
       const events = await watch()
       await readUntil(events, hasWrite)

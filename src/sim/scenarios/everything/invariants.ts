@@ -1,0 +1,37 @@
+/** The rules that only this scenario checks, because they need the commit log. docs/reference/invariants.md lists them. */
+
+const concepts = 'Kubernetes API concepts, resource versions'
+
+export const commitLogInvariants = [
+  {
+    name: 'ListMatchesStore',
+    description: "A list, over all its pages, is the store's state at its resourceVersion, and is as recent as its request demands.",
+    source: concepts,
+  },
+  {
+    name: 'WatchMatchesStore',
+    description:
+      "Each event of a watch is the store's next change that its selectors match. A bookmark skips no such change, and is not older than the watch.",
+    source: concepts,
+  },
+  {
+    name: 'InformerMatchesStore',
+    description: "An informer's cache, its indexes and the calls of its handlers agree with the store at the informer's resourceVersion.",
+    source: 'client-go, tools/cache/shared_informer.go',
+  },
+  {
+    name: 'AllocationsMatchServices',
+    description: 'A cluster address or a node port is reserved exactly if one Service uses it.',
+    source: 'Kubernetes docs, "Service ClusterIP allocation"',
+  },
+  {
+    name: 'ResponseIsJustified',
+    description: 'A client that sends one request at a time gets the one right response, whichever API server it reaches.',
+    source: 'Kubernetes API conventions, "HTTP Status codes"',
+  },
+  {
+    name: 'LeaseLastsItsTtl',
+    description: "A key with one of the store's leases is not deleted before the TTL has passed since the last renewal.",
+    source: 'etcd API guarantees, lease APIs',
+  },
+] as const
