@@ -71,3 +71,9 @@ export function sleep(clock: Clock, delayMs: number, signal?: AbortSignal, purpo
     signal?.addEventListener('abort', abort, { once: true })
   })
 }
+
+/**
+ * Rounds a positive delay up to a microsecond. In virtual time a smaller one can vanish when it is added to the current time, and code that
+ * waits for the rest of a period would then run again at the same instant for ever.
+ */
+export const effectiveDelayMs = (delayMs: number): number => (delayMs > 0 ? Math.max(delayMs, 0.001) : 0)

@@ -3,7 +3,7 @@
  * permanent, and time continues from wherever a drift left it. Timers set before the actor's first clock fault are unaffected. A periodic
  * timer follows the faulty clock from its next tick.
  */
-import type { Clock, Timer } from '../base/clock.js'
+import { type Clock, effectiveDelayMs, type Timer } from '../base/clock.js'
 import type { Faults } from './faults.js'
 
 interface PendingTimer {
@@ -67,7 +67,7 @@ export function createFaultyClock(clock: Clock, faults: Faults): Clock {
   function after(delayMs: number, run: () => void): Timer {
     if (!wasFaulted) return clock.after(delayMs, run)
     countUse(false)
-    const entry: PendingTimer = { run, dueAt: monotonic() + delayMs, timer: noTimer }
+    const entry: PendingTimer = { run, dueAt: monotonic() + effectiveDelayMs(delayMs), timer: noTimer }
     pending.add(entry)
     arm(entry)
     return {

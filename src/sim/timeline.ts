@@ -4,7 +4,7 @@
  *
  * The timeline hashes every event in order, with its time and any frame. Equal hashes mean equal runs.
  */
-import type { Clock, Timer } from '../base/clock.js'
+import { type Clock, effectiveDelayMs, type Timer } from '../base/clock.js'
 import { createRandom, type Random } from '../base/random.js'
 import { createEventQueue, type ScheduledEvent } from './event-queue.js'
 import type { Candidate, Schedule } from './schedule/strategy.js'
@@ -78,7 +78,7 @@ export function createTimeline({ seed, turn, schedule }: TimelineOptions): Timel
 
   const after = (delayMs: number, label: string, run: () => void, owner?: EventOwner): Timer => {
     const event: ScheduledEvent = {
-      at: now + Math.max(0, delayMs),
+      at: now + effectiveDelayMs(delayMs),
       tie: order.uint32(),
       sequence: sequence++,
       label,

@@ -152,3 +152,17 @@ t.test('shrinking keeps the needed items and respects its trial limit', async (t
   t.equal(trials, 10)
   t.ok(left.length >= 60)
 })
+
+t.test('time passes during any positive delay, however small', async (t) => {
+  const timeline = createTimeline({ seed: 1, turn: nextTurn })
+  const { clock } = timeline
+  const times = []
+  clock.after(8_000, () => {
+    for (const delayMs of [1e-13, 0]) clock.after(delayMs, () => times.push([delayMs, clock.monotonic() > 8_000]))
+  })
+  await timeline.run(() => times.length === 2, { virtualMs: 9_000 })
+  t.strictSame(times, [
+    [0, false],
+    [1e-13, true],
+  ])
+})
