@@ -29,6 +29,8 @@ const moments: Readonly<Record<string, (before: RaftView, now: RaftView, leader:
 
 /** With more exits in one run, the supervisor would give up on the store. */
 const aimedMax = 8
+/** An id that no member of the store has. */
+const unknownMember = 999
 
 export class OwnFaults {
   readonly #run: Run
@@ -155,7 +157,8 @@ export class OwnFaults {
 
   #transferLeadership(): void {
     const { sim, members } = this.#run
-    const [leader, to] = [members.leader(), members.views.get(this.#random.pick(members.names))?.id]
+    const leader = members.leader()
+    const to = this.#random.chance(0.2) ? unknownMember : members.views.get(this.#random.pick(members.names))?.id
     if (!leader || !to || !this.#isWanted(`transfer of leadership to member ${to}`)) return
     const call = sim.context.actor<StoreProtocol>(leader).call('transferLeadership', { to }, { timeoutMs: 1_000 })
     this.#pending.push(call.catch(() => {}))

@@ -63,7 +63,7 @@ export function shapeOf(seed: string): Shape {
     staleMs: !isStoreOnly && random.chance(0.6) ? random.pick([30, 150, 500]) : 0,
     membership: mayChangeMembers ? random.pick(['fixed', 'fixed', isStoreOnly ? 'raft' : 'fixed', 'operator', 'lost-disk']) : 'fixed',
     rewind: isStoreOnly ? 'none' : random.pick(['none', 'reset', 'restore']),
-    breaksMinority: replicas > 1 && random.chance(0.3),
+    breaksMinority: replicas > 1 && random.chance(isStoreOnly ? 0.6 : 0.3),
   }
 }
 

@@ -130,4 +130,28 @@ async function newKind(step: Step, name: string, user: User): Promise<void> {
   for (let i = 0; i < 3; i++) await step('get the object', (client) => client.get(widgets, name, { namespace }))
 }
 
-export const sequenceTasks = [sequence(handOver, 'port'), sequence(newNamespace, 'new'), sequence(newKind, 'kind')]
+/** Does a scheduler's work for one pod. */
+async function ownScheduler(step: Step, name: string): Promise<void> {
+  const spec = template(name, { schedulerName: 'none', schedulingGates: [{ name: 'example.com/gate' }] }).spec
+  const pod = { apiVersion: 'v1', kind: 'Pod', metadata: { name, namespace, annotations: { by: 'user', kept: 'yes' } }, spec } as Pod
+  const metadata = { name, namespace, annotations: { by: 'scheduler' } }
+  const binding = { apiVersion: 'v1', kind: 'Binding', metadata, target: { kind: 'Node', name: 'node-1' } }
+  const bind = (client: Client) => client.create(api.pods, binding, { namespace, name, subresource: 'binding' })
+  await step('bind a pod before it exists', bind, 404)
+  await step('create the pod', (client) => client.create(api.pods, pod))
+  await step('bind the pod while it has a gate', bind, 409)
+  await step('remove the gate', (client) => client.patch(api.pods, name, 'merge', { spec: { schedulingGates: null } }, { namespace }))
+  await step('bind the pod', bind)
+  const bound = await step('get the pod', (client) => client.get(api.pods, name, { namespace }))
+  const seen = JSON.stringify([bound.spec?.nodeName, bound.metadata.annotations?.['by'], bound.metadata.annotations?.['kept']])
+  if (seen !== JSON.stringify(['node-1', 'scheduler', 'yes']))
+    mustHold([{ invariant: 'ResponseIsJustified', objects: ['get the pod'], message: `its node and annotations are ${seen}` }])
+  await step('bind the pod again', bind, 409)
+}
+
+export const sequenceTasks = [
+  sequence(ownScheduler, 'bound'),
+  sequence(handOver, 'port'),
+  sequence(newNamespace, 'new'),
+  sequence(newKind, 'kind'),
+]

@@ -81,4 +81,27 @@ async function provisioning(user: User): Promise<void> {
   await user.expectGone(api.persistentVolumes, kept)
 }
 
-export const volumeTasks = [retainAndReuse, reservations, provisioning]
+const csi = { hostPath: undefined, csi: { driver: 'disks.example.com', volumeHandle: 'handle' } }
+
+/** What becomes of a user's own volume after its claim is deleted. Nothing here can delete or recycle one, and no CSI driver runs. */
+const reclaims = [
+  { policy: 'Retain', source: csi, phase: 'Released' },
+  { policy: 'Delete', source: csi, phase: 'Released' },
+  { policy: 'Recycle', source: csi, phase: 'Failed' },
+  { policy: 'Delete', source: {}, phase: 'Failed' },
+  { policy: 'Recycle', source: {}, phase: 'Failed' },
+]
+
+async function reclaiming(user: User): Promise<void> {
+  const useAndRelease = async ({ policy, source, phase }: (typeof reclaims)[number], i: number): Promise<void> => {
+    const name = `reclaimed-${i}`
+    await createVolume(user, name, '1Gi', { storageClassName: name, persistentVolumeReclaimPolicy: policy, ...source })
+    await createClaim(user, name, '1Gi', { storageClassName: name })
+    await expectBound(user, name)
+    await user.delete(api.persistentVolumeClaims, name)
+    await expectVolume(user, name, phase)
+  }
+  await Promise.all(reclaims.map(useAndRelease))
+}
+
+export const volumeTasks = [retainAndReuse, reservations, provisioning, reclaiming]
