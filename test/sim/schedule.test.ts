@@ -154,7 +154,7 @@ t.test('shrinking keeps the needed items and respects its trial limit', async (t
 })
 
 t.test('time passes during any positive delay, however small', async (t) => {
-  const timeline = createTimeline({ seed: 1, turn: nextTurn })
+  const timeline = createTimeline({ seed: 1, turn })
   const { clock } = timeline
   const times = []
   clock.after(8_000, () => {
