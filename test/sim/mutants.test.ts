@@ -174,7 +174,7 @@ t.test('without the bugs the same runs pass', { timeout: 1_800_000 }, async (t) 
   }
 })
 
-/** Maps each mutant to the scripts that guard against it: Raft's scripts, and the store's tests that script a sequence of faults. */
+/** Maps each mutant to the scripts that guard against it: Raft's scripts, and other tests that script a sequence of faults. */
 function scriptsOf(): ReadonlyMap<string, readonly string[]> {
   const scripts = new Map<string, string[]>()
   const directory = 'test/raft/scripts'
@@ -183,6 +183,7 @@ function scriptsOf(): ReadonlyMap<string, readonly string[]> {
       .sort()
       .map((file) => join(directory, file)),
     'test/store/lying-disk.test.ts',
+    'test/controllers/lagging-collector.test.ts',
   ]
   for (const path of paths) {
     const guards = /^(?: \* )?Guards against: (.*)$/m.exec(readFileSync(path, 'utf8'))?.[1] ?? ''
