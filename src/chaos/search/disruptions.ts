@@ -8,7 +8,7 @@ import { whyNoRollout } from '../operations/rollout.js'
 import type { PodTarget } from '../pods/selector.js'
 import { byName, claimsOf, type Subject, type Survey } from './survey.js'
 
-export interface Action {
+interface Action {
   /** As in a plan file. */
   readonly fault: { readonly type: FaultType } & Readonly<Record<string, unknown>>
   readonly forMs?: number

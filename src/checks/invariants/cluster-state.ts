@@ -18,9 +18,13 @@ const idOf = (namespace: string | undefined, name: string): string => `${namespa
 /** The id of the fault that lasts from an actor's exit until it runs again. */
 export const downtimeOf = (actor: string): string => `down/${actor}`
 
+/** The time for which one fault was active. */
 interface FaultPeriod {
+  /** The fault's id, or `down/NAME` for the time from an actor's exit until it runs again. */
   readonly id: string
+  /** When it began, on the scale of `timeMs`. */
   readonly beganMs: number
+  /** When it ended, on the scale of `timeMs`. */
   readonly endedMs: number
 }
 

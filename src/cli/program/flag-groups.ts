@@ -44,7 +44,7 @@ export const flagGroups: Readonly<Record<string, Readonly<Record<string, string>
   },
   'chaos run': {
     'Common options:': 'name ephemeral manifests seed duration',
-    'Generated faults:': 'random budget jobs faults namespace dry-run allow-partial',
+    'Generated faults:': 'random budget jobs faults namespace dry-run allow-partial shard resume',
     'Temporary cluster:': 'runtime nodes api-servers start-timeout power-loss no-power-loss client-node',
     'Output:': 'report junit histories save-plan json help',
     'Advanced:': 'shrink-runs delete-data',
