@@ -73,7 +73,7 @@ export function sleep(clock: Clock, delayMs: number, signal?: AbortSignal, purpo
 }
 
 /**
- * Rounds a positive delay up to a microsecond. In virtual time a smaller one can vanish when it is added to the current time, and code that
- * waits for the rest of a period would then run again at the same instant for ever.
+ * Raises a positive delay to at least a microsecond. In virtual time a smaller one can vanish when it is added to the current time, and
+ * code that waits for the rest of a period would then run again at the same instant for ever.
  */
 export const effectiveDelayMs = (delayMs: number): number => (delayMs > 0 ? Math.max(delayMs, 0.001) : 0)

@@ -30,7 +30,7 @@ function classOf(error: Partial<Error>): string | undefined {
   // Jest's and Playwright's `expect` set matcherResult. The message is that of tiny-invariant and of most hand-written helpers.
   if ('matcherResult' in error || /^(assertion|invariant) failed/i.test(String(error.message))) return 'AssertionError'
   const names = [error.name]
-  // A prototype's `name` is read without its getter, because that of DOMException throws there.
+  // Read `name` from the descriptor, because DOMException's getter throws when it is called on the prototype.
   for (let level = error; level !== null; level = Object.getPrototypeOf(level))
     names.push(Object.getOwnPropertyDescriptor(level, 'name')?.value, level.constructor?.name)
   return names.find((name) => errorClass.test(String(name)))

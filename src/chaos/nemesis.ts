@@ -74,7 +74,7 @@ export async function runPlan(cluster: FaultTarget, given: Plan, options: OwnRun
 
 /** Reading back the writes, and each `after` probe, gets at least this long. */
 const lastCheckMsMin = 1_000
-/** Longer than the delay of a restart, and than the timeout of a request that a fault has swallowed. */
+/** A problem that remains this long after the faults is reported as `unrecovered`. It exceeds a restart's delay and a request's timeout. */
 const slowRecoveryMs = 15_000
 const probePhases: readonly ProbePhase[] = ['before', 'during', 'after']
 

@@ -21,7 +21,7 @@ export interface RaftInspector {
 
 /** What only Troupe's own scenarios see of the store. */
 export interface StoreInspector {
-  /** The number of the replica that hosts this member. They differ once the replica has joined again. */
+  /** The ordinal of the replica with this member id. A replica gets a new member id when it joins again. */
   ordinalOf(member: number): number
   /**
    * Calls the listener with each revision after `revision`, as soon as the first replica has applied it, and with previous values. Unlike a

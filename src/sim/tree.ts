@@ -19,7 +19,7 @@ export interface TreeOptions {
   readonly replicas?: number
   /** Default 1. */
   readonly apiServers?: number
-  /** Whether each API server starts at another replica. By default, all start at the first. */
+  /** Whether each API server first connects to a different replica. By default, all use the first. */
   readonly spreadsApiServers?: boolean
   /** Whether a new cluster's objects are created as its controllers would leave them. Default: only in a lean cluster. */
   readonly prefills?: boolean

@@ -41,7 +41,7 @@ t.test('the simulator draws every safe fault that it supports', async (t) => {
   )
 })
 
-t.test('its faults repeat, and are aimed at restarts and at responses', async (t) => {
+t.test("the simulator's plans have repeated faults, and faults that restarts and responses trigger", async (t) => {
   const steps = simulated.flatMap(({ plan }) => plan.steps)
   t.ok(steps.some(({ times }) => times > 1))
   t.ok(steps.some(({ when }) => when?.event === 'running' && when.actors[0].endsWith('-controller')))
@@ -69,7 +69,7 @@ t.test('a live search draws only the chosen types, and names those that the clus
   t.strictSame(skipped.map((line) => line.split(':')[0]).sort(), ['disk-lost-fsync', 'drop', 'duplicate', 'reorder'])
 })
 
-t.test('beside a disk that ignores fsync, no other replica has a fault, and no message between replicas', async (t) => {
+t.test('with disk-lost-fsync, plans have no faults on other replicas or on the links between replicas', async (t) => {
   const plans = [
     ...simulated.map(({ plan }) => plan),
     ...seeds.slice(0, 20).flatMap((seed) => live(seed).candidates.map(({ plan }) => plan)),

@@ -201,6 +201,8 @@ t.test('a resumed search keeps the results, and tries the other plans and the fa
   t.equal(await summaryOf(() => failure, { earlier, onProgress }), 'bb failed')
   t.match(await searchWith(() => result('inconclusive', 'load'), { runsMax: 1, earlier }), { reasons: [/earlier search failed.*: b/] })
   t.equal(await summaryOf(() => false, { runsMax: 1, earlier }), 'b passed')
+  const unexplained = await searchWith(() => false, { runsMax: 1, earlier: { ...earlier, unexplained: ['c'] } })
+  t.match(unexplained, { summary: 'b inconclusive', reasons: [/was not repeated with it: c/] })
 })
 
 t.test('the summary of a long search fits on a screen, and counts what it leaves out', async (t) => {

@@ -65,7 +65,7 @@ t.test("upstream's histories are legal", { skip: noOracle, timeout }, async (t) 
   t.strictSame(monitor.violations, [])
 })
 
-t.test('upstream refuses by quota only what the model excuses', { skip: noOracle, timeout }, async (t) => {
+t.test('the model accepts every refusal by a quota that upstream gives', { skip: noOracle, timeout }, async (t) => {
   const servers = new Servers()
   t.teardown(() => servers.stop())
   await servers.start({}, {})

@@ -30,7 +30,7 @@ interface HandlingAttempt extends Attempt {
   readonly spentMs: number
   /** The attempt has returned a refusal instead of throwing it. */
   isRefused: boolean
-  /** Set once it is read, which is possible only once. */
+  /** Kept for the next attempt, because a body can be read only once. */
   body: Uint8Array | undefined
 }
 

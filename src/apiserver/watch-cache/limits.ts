@@ -26,7 +26,7 @@ export interface HistoryLimits {
   readonly trimEveryMs: number
   /** The events of one resource that are kept whatever their age. */
   readonly eventsMin: number
-  /** The events of one resource that are kept at most. Its log is cut when it has twice as many. */
+  /** When a resource's log reaches twice this many events, it is trimmed to this many. */
   readonly eventsMax: number
 }
 

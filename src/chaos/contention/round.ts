@@ -60,7 +60,7 @@ const undecidedMax = 4
 const retryMs = 100
 const setUpMsMax = 10_000
 
-/** The refusals that competing for any object brings. */
+/** The reasons of the errors that are expected in any contest. */
 export const usualRefusals: readonly string[] = ['NotFound', 'AlreadyExists', 'Conflict']
 
 const isRead = ({ type }: ApiInput): boolean => type === 'get' || type === 'list'
@@ -68,7 +68,7 @@ const isRead = ({ type }: ApiInput): boolean => type === 'get' || type === 'list
 export class Round {
   readonly random: Random
   readonly scope: RoundScope
-  /** Set by a contest whose value an object outside the round can take. Resolves with whether one may have. */
+  /** Resolves with whether an object outside this round may have held the contested value, such as a node port. Some contests set it. */
   hadOtherHolder: (() => Promise<boolean>) | undefined
   readonly #arena: Arena
   readonly #contest: Contest
@@ -126,7 +126,7 @@ export class Round {
     return result
   }
 
-  /** Outlasts the faults, because a pod that kept its finalizer would look like a cluster that does not converge. */
+  /** Retries until the objects are removed, because a pod that kept its finalizer would fail the check of convergence. */
   async #removeAll(resource: ResourceType): Promise<void> {
     const { clock, signal } = this.#arena
     for (; !signal.aborted; await sleep(clock, retryMs))
@@ -144,7 +144,7 @@ export class Round {
     const pending: Promise<void>[] = []
     for (let burst = 0; burst < burstsMax && !isEnding(); burst++) {
       const common = draw()
-      // A request that is alone has no competitor that could excuse its refusal.
+      // A quarter of the bursts have only one request, so that a wrong refusal cannot be blamed on a concurrent one.
       for (const client of clients.slice(this.random.chance(0.25) ? -1 : 0))
         pending.push(this.#contend(client, this.random.chance(0.5) ? common : draw()))
       await sleep(clock, this.random.between(1, 2 * pauseMs))

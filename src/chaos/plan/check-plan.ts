@@ -47,7 +47,7 @@ export function checkPlan(plan: Plan, mode: ExecutionMode, actors: readonly Targ
   return { within: unsafeSteps.length > 0 ? 'unsafe' : 'safe', unsafeSteps }
 }
 
-/** A step that picks among several replicas may pick one that no other step has. */
+/** An upper bound on the replicas that the steps affect. Each step that picks among several is assumed to hit another one. */
 function replicasHitAtMost(steps: readonly Step[], actors: readonly TargetActor[]): number {
   const named = new Set<string>()
   let picked = 0

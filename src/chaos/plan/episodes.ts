@@ -14,7 +14,7 @@ export interface EpisodeOptions {
   readonly actors: readonly TargetActor[]
   /** One fault is drawn for each entry, so a type may occur several times. A type without a target is left out. */
   readonly types: readonly FaultType[]
-  /** The episodes start at even intervals within this time. */
+  /** The first 85% of this time is split into equal slots. Each episode starts at a random point in its slot. */
   readonly durationMs: number
   /** The store's election timeout, which sets how long a fault must last to cause a failover. */
   readonly electionMs: number
@@ -51,7 +51,10 @@ export function lyingReplicaOf(steps: readonly { readonly fault: { readonly type
   return fault && 'actors' in fault ? [fault.actors].flat().join() : undefined
 }
 
-/** Whether a fault of a replica is still safe while the disk of `liar` ignores fsync. A restarting liar must reach all the others. */
+/**
+ * Whether a fault is still safe while the disk of the replica `liar` ignores fsync. After a restart, that replica must ask all the others
+ * what it has lost. So they get no faults, and it gets no message faults.
+ */
 export const isSafeBeside = (liar: string | undefined, type: FaultType, { name, role }: TargetActor): boolean =>
   liar === undefined || role !== 'store-replica' || (name === liar && faultCatalog[type].layer !== 'message')
 
@@ -137,7 +140,7 @@ class Episodes {
   #step(type: FaultType, target: TargetActor, at: number): DrawnStep {
     const step: DrawnStep = { fault: this.#fault(type, target), at, optional: true }
     if (!faultCatalog[type].lasts) return step
-    // These do little harm, and need time to meet something.
+    // Mild faults last longer, so that they are likely to affect a request, a write or a timer.
     const isMild = !['actor', 'message'].includes(faultCatalog[type].layer) && type !== 'disk-full'
     return { ...step, for: this.#outageMs() + (isMild ? 3 * this.#options.electionMs : 0) }
   }
@@ -175,7 +178,7 @@ class Episodes {
   }
 }
 
-/** Whether two actors have the same role or exchange messages, so that their faults can interact. */
+/** Whether faults of the two can interact: they are the same actor, one is an API server, or both belong to the store. */
 function areRelated(one: TargetActor, other: TargetActor): boolean {
   const isStore = ({ role }: TargetActor): boolean => role.startsWith('store-')
   return one === other || one.role === 'apiserver' || other.role === 'apiserver' || (isStore(one) && isStore(other))

@@ -72,7 +72,7 @@ function randomRequests({ random, roles, target }: Draw): object {
   return random.pick([{}, { verb: ['write'] }, { verb: ['read'] }, ...clients, { resource: ['pods'] }])
 }
 
-/** A fault of watches finds nothing among the writes. */
+/** A fault of watches never matches a write, so any filter by verb becomes 'read'. */
 function randomWatches(draw: Draw): object {
   const requests = randomRequests(draw)
   return 'verb' in requests ? { verb: ['read'] } : requests
@@ -131,7 +131,7 @@ const generators: Readonly<Partial<Record<FaultType, Generator>>> = {
   })),
   'api-response-lost': ofRequests((draw) => ({ requests: randomRequests(draw), probability: randomProbability(draw.random) })),
   'api-watch-cut': ofRequests((draw) => ({ requests: randomWatches(draw), afterMs: draw.random.between(50, 2_000) })),
-  // Only the competing clients' watches are short enough to get a bookmark during a fault.
+  // It targets the API server, to cover the competing clients' short watches. Other watches rarely get a bookmark during a fault.
   'api-bookmark-withheld': { roles: ['apiserver'], draw: (draw) => ({ requests: randomWatches(draw) }) },
   'view-lagging': ofRequests((draw) => ({ requests: randomWatches(draw), lagMs: draw.random.between(50, 2_000) })),
   'view-frozen': ofRequests((draw) => ({ requests: randomWatches(draw) })),

@@ -29,7 +29,7 @@ export interface RandomPlanOptions {
 /** A watch gets a bookmark this often. */
 const bookmarkEveryMs = 60_000
 
-/** The types of a plan whose steps are independent. Any mix of them is safe, and none stops a node or ends a pod. */
+/** The fault types that randomPlan() uses. Any mix of them is safe, and none stops a node or ends a pod. */
 export const safeKinds: readonly FaultType[] = [
   ...(['kill', 'hang', 'pause', 'slow', 'restart-storm', 'delay', 'reorder', 'drop', 'duplicate', 'clog', 'partition'] as const),
   ...(['api-error', 'api-latency', 'api-response-lost', 'api-watch-cut', 'api-bookmark-withheld', 'view-lagging'] as const),

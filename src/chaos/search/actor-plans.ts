@@ -24,6 +24,8 @@ const observeMsDefault = 3_000
 const faultsPerPlan = 7
 const optionalPlans = 40
 
+const lossNeedsKill = 'the loss of data under disk-lost-fsync: it happens when the replica ends, so add kill to --faults'
+
 const controlPlaneRoles = ['store-replica', 'store-proxy', 'apiserver', 'scheduler', 'controller', 'activator', 'elector']
 
 /** The same seed and the same actors give the same plans. Throws code 'InvalidPlan'. */
@@ -57,13 +59,14 @@ export function actorPlans(all: readonly TargetActor[], base: Plan, types: reado
     candidates: candidates.filter((one) => one.plan.steps.length > 0 && one === candidates.find(({ title }) => title === one.title)),
     skipped: [
       ...unusable,
+      ...(usable.includes('disk-lost-fsync') && !usable.includes('kill') ? [lossNeedsKill] : []),
       ...all.filter(({ running }) => !running).map(({ name }) => `faults of ${name}: it is not running`),
       ...(sparesNodes ? ["faults of the nodes' actors, DNS and add-ons: they carry the traffic of clients and probes"] : []),
     ],
   }
 }
 
-/** Splits the types into as few plans as hold them. A disk that ignores fsync gets its own, because it rules out faults of other replicas. */
+/** Splits the types into as few plans as possible. `disk-lost-fsync` gets its own plan, because it rules out faults of other replicas. */
 function coveringSets(types: readonly FaultType[], random: Random): FaultType[][] {
   const others = random.shuffle(types.filter((type) => type !== 'disk-lost-fsync'))
   const count = Math.ceil(others.length / faultsPerPlan)
@@ -72,7 +75,7 @@ function coveringSets(types: readonly FaultType[], random: Random): FaultType[][
   return types.includes('disk-lost-fsync') ? [...sets, ofLiar] : sets
 }
 
-/** The first plan leaves nothing to chance: it ends each part that every write passes through, while writes are in flight. */
+/** A fixed first plan. While writes are in flight, it kills and pauses the store's leader, and kills the whole store and an API server. */
 function failovers(actors: readonly TargetActor[], types: readonly FaultType[]): Episode[] {
   const [store, servers] = [namesWithRole(actors, 'store-replica', 'store-proxy'), namesWithRole(actors, 'apiserver')]
   const leader = { actors: store, pick: 'leader' }
@@ -88,7 +91,7 @@ function failovers(actors: readonly TargetActor[], types: readonly FaultType[]):
   return [
     ...(store.length > 1 ? ofLeader : []),
     episode('kill the whole store', { at: 4 * gapMs, fault: { type: 'kill', actors: store } }),
-    episode('hold its responses before that', { at: 3.5 * gapMs, for: gapMs / 2, fault: { type: 'clog', from: store, to: servers } }),
+    episode("hold the store's responses", { at: 3.5 * gapMs, for: gapMs / 2, fault: { type: 'clog', from: store, to: servers } }),
     episode('kill an API server', { at: 5 * gapMs, fault: { type: 'kill', actors: servers, pick: 'one' } }),
   ].filter(({ steps }) => store.length > 0 && servers.length > 0 && steps.every(({ fault }) => types.includes(fault.type)))
 }

@@ -23,7 +23,7 @@ export class Rounds {
   /** By title, how many more rounds skip a plan because an earlier search has tried it. */
   readonly #done: Map<string, number>
 
-  /** `first` are the plans of the job that takes the first one. `done` has a title for each try of an earlier search that counts. */
+  /** `first` has the plans that are already generated. `done` has one title for each try that a resumed search need not repeat. */
   constructor(base: Plan, first: OfferedPlans, shard?: string, done: readonly string[] = []) {
     this.#shard = shard
     this.#done = tally(done)

@@ -43,6 +43,8 @@ export interface SearchProgress {
   readonly tries: readonly Try[]
   readonly contention: readonly ContentionResult[]
   readonly hidden: readonly HiddenCount[]
+  /** The titles of the plans that failed in a try that did not count, and have no result yet. */
+  readonly unexplained: readonly string[]
 }
 
 export interface SearchResult extends Decision {
@@ -102,7 +104,7 @@ class Search {
   /** The titles of the tries that did not count. */
   readonly #discarded = new Set<string>()
   /** Those of them that failed, until their plans have a result. */
-  readonly #unexplained = new Set<string>()
+  readonly #unexplained: Set<string>
   readonly #contention: ContentionResult[] = []
   /** The failures of an earlier search, until their plans have a new result. */
   #earlierFailures: Try[]
@@ -123,7 +125,7 @@ class Search {
     this.#base = base
     this.#options = options
     this.#first = first
-    const { tries = [], contention = [], hidden = [] } = options.earlier ?? {}
+    const { tries = [], contention = [], hidden = [], unexplained = [] } = options.earlier ?? {}
     const done = tries.filter((one) => hasResult(one) && !isFailure(one))
     this.#rounds = new Rounds(
       base,
@@ -136,6 +138,7 @@ class Search {
     this.#earlierTries = this.#begun = Math.max(0, ...tries.map(({ number }) => number))
     this.#contention.push(...contention)
     this.#hidden = [...hidden]
+    this.#unexplained = new Set(unexplained)
     this.#pool = new JobPool(options, side, options.load)
     const limits = { ...options, onFirstResult: () => void (this.#suspects.length === 0 && options.onFirstResult?.()) }
     this.#loop = new SearchLoop(limits, {
@@ -179,7 +182,7 @@ class Search {
 
   async #save(): Promise<void> {
     const tries = [...this.#earlierFailures, ...this.#tries.values()]
-    await this.#options.onProgress?.({ tries, contention: this.#contention, hidden: this.#hidden })
+    await this.#options.onProgress?.({ tries, contention: this.#contention, hidden: this.#hidden, unexplained: [...this.#unexplained] })
     if (!this.#hasUnsavedFailure) return
     this.#hasUnsavedFailure = false
     await this.#options.onFailure?.(this.#result())

@@ -48,7 +48,7 @@ export class ClusterState {
     return this.#faults.size
   }
 
-  /** The latest period of each fault. That of an active fault ends now. */
+  /** Each fault's last completed period, and a period up to now for each active fault. */
   faultPeriods(): FaultPeriod[] {
     return [...this.#endedFaults.values(), ...[...this.#faults].map(([id, beganMs]) => ({ id, beganMs, endedMs: this.timeMs }))]
   }

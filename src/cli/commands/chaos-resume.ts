@@ -14,13 +14,16 @@ export interface SavedSearch extends SearchProgress {
   readonly troupeChaosSearch: 1
   readonly troupeVersion: string
   readonly seed: string
-  /** A hash of everything else that decides what the tries mean. */
+  /** A hash of the other settings that must match for the search to continue. */
   readonly settings: string
 }
 
 const cannotResume = (file: string, problem: string): CodedError => new CodedError('InvalidOption', `Cannot resume "${file}": ${problem}`)
 
-/** Resolves with undefined if the file does not exist. Throws code 'InvalidOption' for any other file, which must not be overwritten. */
+/**
+ * Resolves with undefined if the file does not exist. Throws code 'InvalidOption' if it is unreadable or is not a saved search, so that it
+ * is not overwritten.
+ */
 export async function readSavedSearch(file: string): Promise<SavedSearch | undefined> {
   let saved: unknown
   try {
@@ -30,15 +33,15 @@ export async function readSavedSearch(file: string): Promise<SavedSearch | undef
     throw cannotResume(file, messageOf(error))
   }
   const isSearch = isRecord(saved) && saved['troupeChaosSearch'] === 1 && typeof saved['seed'] === 'string'
-  const { tries, contention, hidden } = Object(saved) as SavedSearch
-  if (!isSearch || ![tries, contention, hidden].every((list) => Array.isArray(list) && list.every(isRecord)))
+  const { tries, contention, hidden, unexplained } = Object(saved) as SavedSearch
+  if (!isSearch || !Array.isArray(unexplained) || ![tries, contention, hidden].every((list) => Array.isArray(list) && list.every(isRecord)))
     throw cannotResume(file, 'it is not a file that --resume has written')
   return saved as SavedSearch
 }
 
 /**
- * Checks that `saved` is the same search, and writes the file at once, so that a path which cannot be written costs no try. Resolves with
- * the function that saves later progress. `objects` are those of the manifests.
+ * Checks that `saved` is the same search, and writes the file at once, so that an unwritable path fails before the first try. Resolves
+ * with the function that saves later progress. `objects` are those of the manifests.
  */
 export async function keepSearch(
   file: string,
@@ -54,10 +57,10 @@ export async function keepSearch(
     throw cannotResume(file, `Troupe ${saved.troupeVersion} wrote it, and a seed gives other plans in ${troupeVersion}. ${startOver}`)
   if (saved && saved.settings !== head.settings)
     throw cannotResume(file, `its search had another seed, plan, shard, choice of faults, cluster or application. ${startOver}`)
-  const save = ({ tries, contention, hidden }: SearchProgress): Promise<void> =>
-    writeAtomically(file, `${JSON.stringify({ ...head, tries, contention, hidden })}\n`).catch((error: unknown) => {
+  const save = ({ tries, contention, hidden, unexplained }: SearchProgress): Promise<void> =>
+    writeAtomically(file, `${JSON.stringify({ ...head, tries, contention, hidden, unexplained })}\n`).catch((error: unknown) => {
       throw new CodedError('FileUnusable', `Cannot write the search to "${file}": ${messageOf(error)}`)
     })
-  await save(saved ?? { tries: [], contention: [], hidden: [] })
+  await save(saved ?? { tries: [], contention: [], hidden: [], unexplained: [] })
   return save
 }

@@ -85,7 +85,7 @@ async function searchCluster(given: RunOptions, base: Plan, podTryMsMin: number,
   }
   try {
     note(`Seed ${base.seed}`)
-    if (earlier) note(`Resuming the search in ${given.resume}, after try ${earlier.tries.length}`)
+    if (earlier) note(`Resuming the search in ${given.resume}, after try ${Math.max(0, ...earlier.tries.map(({ number }) => number))}`)
     if (namespace && searchesActors(given) === 'only')
       note('Warning: --namespace has no effect, because faults of actors affect the whole cluster')
     if (!dryRun) return await searchAndReport(options, cluster, base, jobs, limits)

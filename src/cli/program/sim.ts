@@ -36,7 +36,7 @@ export function addSim(program: Command, run: Run): void {
     .option('--states <n>', 'With exhaustive, if the system declares its faults: maximum number of states (default: 200000)', integer)
     .option('--coverage [file]', 'Report message and fault coverage; with a file, write it there as JSON')
     .option('--schedule <decisions>', 'Replay the scheduling decisions printed by a failed run')
-    .option('--skip-faults <numbers>', "Leave out these of the scenario's own faults, as printed by --shrink", integers)
+    .option('--skip-faults <numbers>', "Skip the scenario's faults with these numbers, as printed by --shrink", integers)
     .option('--plan <file>', 'Fault plan (a file or inline JSON) to use instead of random faults')
     .option('--mutant <names...>', 'Enable planted bugs, to test the checkers')
     .option('--until-fail', 'Run seeds until one fails, up to --seeds')

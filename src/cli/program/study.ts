@@ -14,7 +14,7 @@ export function addStudy(program: Command, run: Run): void {
     .option('--scenario-file <file>', 'JavaScript module that exports your own scenario')
     .option('--strategy <name>', 'Order events with this strategy, as in troupe sim')
     .option('--schedule <decisions>', 'Replay the scheduling decisions printed by a failed run')
-    .option('--skip-faults <numbers>', "Leave out these of the scenario's own faults, as printed by troupe sim --shrink", integers)
+    .option('--skip-faults <numbers>', "Skip the scenario's faults with these numbers, as printed by troupe sim --shrink", integers)
     .option('--plan <file>', 'Fault plan (a file or inline JSON) to use instead of random faults')
     .option('--mutant <names...>', 'Enable planted bugs, to test the checkers')
     .option('--lesson <name>', 'Step through a lesson from troupe study list')

@@ -19,7 +19,7 @@ export function addTrace(program: Command, run: Run): void {
     .option('--mutant <names...>', 'With --seed: enable planted bugs, as in troupe sim')
     .option('--strategy <name>', 'With --seed: search strategy, as in troupe sim')
     .option('--schedule <decisions>', 'With --seed: replay the scheduling decisions printed by a failed run')
-    .option('--skip-faults <numbers>', "Leave out these of the scenario's own faults, as printed by troupe sim --shrink", integers)
+    .option('--skip-faults <numbers>', "Skip the scenario's faults with these numbers, as printed by troupe sim --shrink", integers)
     .option('--input <file>', 'Read a trace exported as ndjson')
     .option('--name <name>', 'Record the running cluster with this name', registeredName)
     .addOption(new Option('--duration <time>', 'With --name: recording time').argParser(duration).default(5_000, '5s'))

@@ -49,7 +49,10 @@ const syncTimeoutMs = 30_000
  */
 const absentOwnersMax = 2000
 
-/** With the queue's back-off, these take about 20 s. An aggregated API that stays down must not block every orphaning deletion. */
+/**
+ * After this many failed scans, which take about 20 s, only the dependents that were found are orphaned. Otherwise an aggregated API that
+ * stays down would block every orphaning deletion.
+ */
 const scanAttemptsMax = 12
 
 /** High-churn resources that have no owners or dependents. */

@@ -39,7 +39,7 @@ export interface CheckedScenario {
   readonly observeChanges?: (listener: (event: ObjectEvent) => void) => void
   /** Whether the scenario injects a fault itself, so that a random plan need not act. */
   readonly hasOwnFault?: boolean
-  /** Whether the run may pass although no step of the plan takes effect. Default: with `hasOwnFault`, if the plan is a random one. */
+  /** Whether the run may pass although no step of the plan takes effect. Default: true if `hasOwnFault` is set and no plan was given. */
   readonly mayIdle?: boolean
   /** Called when the plan's faults begin, which is after the set-up of its competing clients. It may be called again. */
   readonly onFaultsBegin?: () => void
@@ -131,7 +131,7 @@ async function runWorkAndFaults(
       observeFault(faultEdgeOf(event))
     },
   })
-  // A plan that could not start has not called it.
+  // If the plan failed to start, the callback has not run yet, and the workload would wait for ever.
   scenario.onFaultsBegin?.()
   // The plan sends no more events, so a fault left open would suspend the time limits for ever.
   for (const id of active) observeFault({ id, phase: 'end' })

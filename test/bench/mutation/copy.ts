@@ -40,7 +40,7 @@ export function buildWithMutants(folder, sites) {
 /** A cluster on threads has no switches for mutants, so this changes the source itself. */
 export function buildWithChange(folder, { file, span: [start, end], find, replace }) {
   const faulty = replace.replace('$0', () => `(${find})`)
-  // It starts with a word, because a parenthesis would continue the previous line.
+  // The expression is wrapped in Array.of(), because a leading parenthesis would continue the previous statement.
   edit(join(folder, file), (text) => `${text.slice(0, start)}Array.of(${faulty})[0]${text.slice(end)}`)
   build(folder)
 }

@@ -31,7 +31,7 @@ const noFaults = { name: 'none', stage: 'sim', seed: '1', duration: 5_000, steps
 /** Runs the commit without a mutant, and records the cost of each run and the sites that it reaches. */
 export async function reference(folder) {
   const hasOneSearch = existsSync(join(folder, 'src/sim/scenarios/everything.ts'))
-  // Before there was one scenario for every bug, a user had to try these in turn.
+  // A commit without the scenario `everything` runs its other scenarios in turn.
   const scenarios = hasOneSearch ? ['everything'] : ['store', 'contention', 'storm', 'store', 'contention', 'controllers', 'tour']
   const calm = [
     { scenario: 'storm', seed: '1', strategy: 'directed:0' },
@@ -47,8 +47,8 @@ export async function reference(folder) {
 }
 
 /**
- * A run that does not reach the site is the same with the mutant, so it is charged but not repeated. The same goes for a run that fails
- * without the mutant, because its failure says nothing.
+ * A run that does not reach the site is the same with the mutant, so it is skipped, but its CPU time counts. The same goes for a run that
+ * fails without the mutant, because its failure says nothing.
  */
 function runsThatReach({ id }, recorded) {
   let secondsBefore = 0

@@ -1,6 +1,6 @@
 /**
  * Runs simulations of a copy in a process of their own, because a mutant can loop or exhaust the memory. It gets one message from its
- * parent, sends one for each run, and stops after a failed run if it has a mutant.
+ * parent, sends one for each run, and stops after a failed run unless the mutant is the probe that only records reached sites.
  */
 import { setMaxListeners } from 'node:events'
 import { join } from 'node:path'

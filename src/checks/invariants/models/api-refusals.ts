@@ -41,7 +41,7 @@ function isExcused(
     const releases = begun.filter((other) => other.input.type === 'delete' && reasonOf(other) === undefined)
     return hadOtherHolder || [...rivals, ...releases].some((other) => (other.return ?? Number.POSITIVE_INFINITY) > refused.call)
   }
-  // A controller corrects these two counts, at a time that the history does not show.
+  // Controllers update a quota's usage and a budget's allowed disruptions later, at a time that the history does not show.
   if (type === 'create' && reason === 'Forbidden' && countMax !== undefined) return mayLag || rivals.length >= countMax
   if (type !== 'evict' || reason !== 'TooManyRequests' || availableMin === undefined) return false
   const pods = all.filter((other) => other.input.type === 'create').length

@@ -228,7 +228,8 @@ export class Reset<Node extends ResetNode> {
     const writers = await Promise.all(
       servers.map((server) => server.call('writers', params, { signal: this.#call.signal }).catch(() => [])),
     )
-    // Otherwise it is unknown what the actors still had to do.
+    // The actors' own writes count as differences only if they had no work left at the checkpoint. That is unknown if the cluster had not
+    // settled, follows a federation's members, or has pods that cannot be decoded.
     const wasAtRest = isSettled && !cluster.isHub && ![...snapshot].some(([key, item]) => key.startsWith(prefixes.pods) && !decode(item))
     const differences = changed.flatMap((one, i) => {
       const own = writers.flatMap((known) => known[i] ?? [])

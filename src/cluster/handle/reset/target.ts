@@ -18,7 +18,10 @@ export interface ResetTarget<Node extends ResetNode> {
   readonly stopping: AbortSignal
   readonly nodes: {
     list(): Node[]
-    /** Stops the nodes that must not run as they are. Resolves with the names of those whose containers are lost. */
+    /**
+     * Stops the nodes that are not in `wanted`, differ from their entry, or are stopped there. Resolves with the names of the wanted nodes
+     * that must start again, and so have lost their containers.
+     */
     stopOthers(wanted: readonly Node[]): Promise<string[]>
     start(node: Node): Promise<unknown>
   }
@@ -26,7 +29,7 @@ export interface ResetTarget<Node extends ResetNode> {
   readonly endsContainersWithKubelet: boolean
   /** Whether it is a federation's hub, whose objects follow its members. */
   readonly isHub: boolean
-  /** The tasks that an actor at rest does not have. */
+  /** An actor is at rest when it has no pending task of these kinds. */
   readonly restingKinds: readonly TaskKind[]
   hasFaults(): boolean
   /** How long to wait for actors that may never come to rest. */

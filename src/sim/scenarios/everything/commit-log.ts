@@ -20,7 +20,7 @@ export interface KeyChange extends StoreEvent {
 export class CommitLog {
   /** The latest revision. */
   revision = 1
-  /** How often a restore has taken the log back. */
+  /** The number of restores so far. */
   restores = 0
   /** The changes of all keys, in order. */
   keys: KeyChange[] = []

@@ -18,7 +18,7 @@ function startInformer({ sim, log, components, fail }: Run, view: View): () => P
   const { context, client } = sim
   const random = context.random.fork(`informer/${describeView(view)}`)
   const stopped = new AbortController()
-  // The index changes with every version, so that each update moves the object.
+  // The index is the parity of the resourceVersion, so that about half of the updates move the object.
   const bucketOf = ({ metadata }: ApiObject): string => String(Number(metadata.resourceVersion) % 2)
   const options = {
     select: view.select,

@@ -21,7 +21,7 @@ export const commitLogInvariants = [
   },
   {
     name: 'AllocationsMatchServices',
-    description: 'A cluster address or a node port is reserved exactly if one Service uses it.',
+    description: 'A cluster address or a node port is reserved if and only if exactly one Service uses it.',
     source: 'Kubernetes docs, "Service ClusterIP allocation"',
   },
   {

@@ -1,6 +1,6 @@
 /**
- * The faults that a plan cannot describe: those that follow a moment in Raft, power cuts, and what an operator does to the store. They come
- * from the same table as the plan's. `--skip-faults` leaves out single ones, and a plan without steps all of them.
+ * The faults that a plan cannot describe: those that follow a moment in Raft, power cuts, and what an operator does to the store. The
+ * first kind is drawn with randomFault(). `--skip-faults` skips single faults, and a plan without steps disables all of them.
  */
 import { sleep } from '../../../base/clock.js'
 import type { Random } from '../../../base/random.js'

@@ -12,7 +12,7 @@ export interface Shape {
   readonly faultsMs: number
   /** The types of fault that are switched on. */
   readonly types: readonly FaultType[]
-  /** How late one API server hears from the store, or 0. */
+  /** The delay of the store's messages to one API server, or 0. */
   readonly lagMs: number
   /** How late the controllers learn of the changes to some resources, or 0. */
   readonly staleMs: number
@@ -23,7 +23,7 @@ export interface Shape {
   readonly breaksMinority: boolean
 }
 
-/** A run of the store alone costs a fraction of a whole cluster's, so these runs take about a quarter of the CPU time. */
+/** The share of seeds that run only the store. They are cheap, so together they take only about a quarter of the CPU time. */
 const storeOnlyShare = 0.75
 const electionTicks = 10
 export const usualCompactionMs = 300_000

@@ -1,6 +1,6 @@
 /**
- * Clients of the store itself. They use a few keys of their own, also beside an API server, and send most requests to the replica that has
- * restarted last. Their history must be linearizable.
+ * Clients of the store itself. They use a few keys of their own, even if API servers share the store, and send most requests to the
+ * replica that has restarted last. Their history must be linearizable.
  */
 import { sleep } from '../../../base/clock.js'
 import { bisect } from '../../../base/lists.js'
@@ -81,7 +81,7 @@ export class StoreClients {
   #connect(): StoreClient {
     const { sim, components } = this.#run
     const first = this.#recovering && this.#random.chance(0.5) ? this.#recovering : this.#random.pick(sim.replicas)
-    // A client moves on when its replica fails, so it is replaced now and then.
+    // A client fails over to another replica, so it is sometimes created again to return to this one.
     const known = this.#random.chance(0.9) ? this.#clients.get(first) : undefined
     const client = known ?? components.createStoreClient(sim.context, [first, ...sim.replicas.filter((name) => name !== first)])
     this.#clients.set(first, client)
@@ -156,7 +156,7 @@ function renumbered(history: StoreHistory, own: readonly number[]): StoreHistory
     if (!isRecord(value)) return value
     const isRevision = (name: string): boolean => /^(r|modR|createR)evision$/.test(name === 'value' ? String(value['target']) : name)
     const fields = Object.entries(value).map(([name, field]) => {
-      // A watch starts at the first own revision from there on.
+      // A watch's start becomes the first revision in `own` that is at or after it.
       if (name === 'startRevision') return [name, Number(field) > 1 ? numberOf(Number(field) - 1) + 1 : field]
       return [name, isRevision(name) ? numberOf(Number(field)) : convert(field)]
     })

@@ -10,7 +10,10 @@ import { mustServe, notServed, type Round, readUntil } from './progress.js'
 const namespace = 'default'
 
 interface Allowances {
-  /** Lets the open watch end, and opens another. An API server ends its watches if the store compacts past it during a failover. */
+  /**
+   * If the open watch ends, the next round uses a new one. An API server ends its watches if the store is compacted past the revision of
+   * its cache during a failover.
+   */
   readonly watchMayEnd?: boolean
 }
 

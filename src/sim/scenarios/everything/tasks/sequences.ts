@@ -1,5 +1,5 @@
 /**
- * Tasks of one careful user, whose every request depends on the one before and goes to the next API server. Each has one right response,
+ * Sequences of requests that each depend on the one before, and go to the API servers in turn. Each has one right response,
  * so a refusal is not retried: it can only come from a server that has not seen the previous write.
  */
 import { ApiError } from '../../../../api/meta/status.js'
@@ -19,7 +19,7 @@ const namespace = 'default'
 /** Sends one request. It must succeed, or else be refused with `code`. */
 type Step = <T>(what: string, request: (client: Client) => Promise<T>, code?: number) => Promise<T>
 
-/** A request whose outcome is unknown, or that a fault has refused, leaves the state open. The sequence then starts over. */
+/** A request whose outcome is unknown, or that a fault has refused, leaves the state unknown. The sequence then starts over. */
 class Interrupted extends Error {}
 
 /** `steps` gets a name that no earlier attempt has used. */
@@ -110,7 +110,7 @@ async function newNamespace(step: Step, name: string, user: User): Promise<void>
   await step('delete the namespace', (client) => client.delete(api.namespaces, name))
 }
 
-/** The objects must also survive the restart of a server, which learns of their kind only after it has read them. */
+/** If a fault restarts an API server, that server loads the custom object before it knows the CRD, and must still serve it. */
 async function newKind(step: Step, name: string, user: User): Promise<void> {
   const group = `${name}.example.com`
   const widgets = api.resourceType<api.ApiObject & { size?: number }>(`${group}/v1`, 'widgets', 'Widget')
