@@ -5,6 +5,7 @@
  */
 import { unmeasured } from '../../base/obligations.js'
 import { programmingErrorOf } from '../../base/programming-error.js'
+import { summaryOf } from '../../chaos/contention/result.js'
 import { runPlan } from '../../chaos/nemesis.js'
 import type { Step } from '../../chaos/plan/plan.js'
 import { randomPlan } from '../../chaos/plan/random-plan.js'
@@ -136,6 +137,7 @@ async function runWorkAndFaults(
   // The plan sends no more events, so a fault left open would suspend the time limits for ever.
   for (const id of active) observeFault({ id, phase: 'end' })
   options.reporter.planFinished(result)
+  if (plan.contention) options.reporter.measured(summaryOf(result.contention ? [result.contention] : []))
   mustPass(result)
   await working
   await scenario.converged?.(sim)

@@ -4,7 +4,6 @@
  */
 import { createRandom } from '../../base/random.js'
 import { allContests } from '../../chaos/contention/contention.js'
-import { summaryOf } from '../../chaos/contention/result.js'
 import { parsePlan } from '../../chaos/plan/parse-plan.js'
 import type { Plan } from '../../chaos/plan/plan.js'
 import { type RandomPlanOptions, randomPlan } from '../../chaos/plan/random-plan.js'
@@ -30,7 +29,6 @@ export const contention: Scenario = {
   run(sim, options) {
     const planFinished = (result: ChaosResult): void => {
       options.reporter.planFinished(result)
-      options.reporter.measured(summaryOf(result.contention ? [result.contention] : []))
       // A search over seeds lists what none of them has checked.
       for (const { name } of allContests) {
         const measured = result.contention?.contests.find((one) => one.name === name)?.rounds ?? 0
