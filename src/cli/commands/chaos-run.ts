@@ -28,7 +28,7 @@ export async function run(options: RunOptions, path: string | undefined): Promis
   const hasDuration = path !== undefined || options.duration !== undefined
   if (options.budget) return runSearch(options, hasDuration ? given : { ...given, durationMs: 1 }, given.durationMs, interrupt)
   const cluster = options.ephemeral
-    ? ephemeralCluster(options, given, interrupt, failedStartKeeper(options, given))
+    ? ephemeralCluster({ apiServers: apiServersFor(given), ...options }, given, interrupt, failedStartKeeper(options, given))
     : await runningCluster(options.name, interrupt)
   try {
     const plan = options.random ? await generate(cluster, given, options.namespace ?? '') : given
@@ -46,6 +46,12 @@ export async function run(options: RunOptions, path: string | undefined): Promis
   } finally {
     await cluster.close()
   }
+}
+
+/** A search of actor faults has two API servers, and the plans that it saves must run without further flags. */
+function apiServersFor({ steps }: Plan): number {
+  const values = steps.flatMap(({ fault, when = {} }) => [...Object.values(fault), ...Object.values(when)]).flat()
+  return values.includes('apiserver-2') ? 2 : 1
 }
 
 async function basePlan({ seed, duration, random, resume }: RunOptions, path: string | undefined): Promise<Plan> {

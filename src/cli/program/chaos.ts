@@ -14,7 +14,11 @@ export function addChaos(program: Command, run: Run): void {
     .addOption(clusterName())
     .option('--ephemeral', 'Run on a temporary cluster')
     .option('--nodes <n>', 'With --ephemeral: number of nodes (default: 1, or 3 with --budget)', integer)
-    .option('--api-servers <n>', 'With --ephemeral: number of API servers (default: 1, or 2 in a search of actor faults)', integer)
+    .option(
+      '--api-servers <n>',
+      'With --ephemeral: number of API servers (default: 1, or 2 in a search of actor faults or for a plan that names apiserver-2)',
+      integer,
+    )
     .option(
       '--runtime <runtime>',
       'With --ephemeral: container runtime. Unlike in troupe up, the default is sim, whose pods run nothing; with --budget and --manifests it is oci',
