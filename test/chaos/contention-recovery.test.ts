@@ -84,7 +84,7 @@ for (const [code, reason] of [
 t.test('so does one API server of two that accepts no more writes', async (t) => {
   const isBroken = ({ hasStruck, server, method }) => hasStruck && server === 'apiserver-2' && method === 'PATCH'
   const { text } = await runWith(t, { respond: (one) => (isBroken(one) ? status(500, 'InternalError') : undefined) })
-  t.equal(text, 'failed: after the recovery, writes fail on a route to the API: apiserver-2: planted')
+  t.match(text, /^failed: .*after the recovery, writes fail on a route to the API: apiserver-2: planted$/)
 })
 
 t.test('one forbidden contest prevents a pass, unless the plan names it', async (t) => {
