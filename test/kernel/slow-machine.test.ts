@@ -16,6 +16,17 @@ t.test('work that blocks the event loop is not a hang, but an injected hang is',
   })
 })
 
+t.test('an injected hang of a starting actor does not last until its start timeout', async (t) => {
+  await onThreads(tree([worker('a')]), {}, async (harness) => {
+    const late = worker('late', { startMs: 20_000, restart: 'temporary' }, { config: { initTakesMs: 10_000 } })
+    harness.supervisor.startChild('root', late).catch(() => {})
+    await harness.until('it is starting', () => harness.events.some(({ type, name }) => type === 'starting' && name === 'late'))
+    await harness.host.fault('late', { id: 'hang', layer: 'actor', type: 'hang' })
+    await harness.until('it is ended', () => exits(harness).length > 0)
+    t.same(exits(harness), ['hung'])
+  })
+})
+
 t.test('suspended time counts against neither the watchdog nor a start deadline', { skip: noSignals }, async (t) => {
   await onThreads(tree([worker('busy')]), { hangMs: 1_000 }, async (harness) => {
     await harness.echo('busy').call('echo', {})

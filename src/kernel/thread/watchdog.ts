@@ -1,7 +1,8 @@
 /**
  * Detects hangs from outside. A thread is stalled while its event loop is busy and its heartbeat does not advance: a busy loop that makes
  * progress keeps beating, and an idle loop is not busy. A stall is measured in the thread's own time (thread-time.ts), so a thread that
- * waits for a core, or whose machine was suspended, is not hung. A starting thread is covered by its start timeout instead.
+ * waits for a core, or whose machine was suspended, is not hung. A starting thread is covered by its start timeout instead, unless its hang
+ * was injected.
  *
  * The watchdog also limits memory outside the heap (ArrayBuffers), which V8's heap limit does not cover.
  */
@@ -98,8 +99,9 @@ export function createWatchdog({ hangMs, externalMiBMax = 4_096 }: WatchdogOptio
       const signs = readVitalSigns(buffer)
       loop.measure(signs, ms, ms > periodMs * 2)
       checkMemory(loop, signs, ms)
-      if (limitMs === 0 || !incarnation?.isReady) loop.stall = undefined
-      else nextMs = Math.min(nextMs, checkStall(loop, now < loop.injectedUntil))
+      const isInjected = now < loop.injectedUntil
+      if (limitMs === 0 || !(incarnation?.isReady || isInjected)) loop.stall = undefined
+      else nextMs = Math.min(nextMs, checkStall(loop, isInjected))
     }
     timer = setTimeout(check, nextMs).unref()
   }

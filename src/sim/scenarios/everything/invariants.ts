@@ -35,3 +35,5 @@ export const commitLogInvariants = [
     source: 'etcd API guarantees, lease APIs',
   },
 ] as const
+
+export type CommitLogInvariant = (typeof commitLogInvariants)[number]['name']

@@ -5,6 +5,7 @@ import type { ScenarioContext } from '../../scenario-context.js'
 import { mustHold, type ScenarioOptions } from '../scenario.js'
 import type { Members } from '../store/members.js'
 import type { CommitLog } from './commit-log.js'
+import type { CommitLogInvariant } from './invariants.js'
 import type { Shape } from './shape.js'
 
 export interface Run {
@@ -16,7 +17,7 @@ export interface Run {
   /** Troupe's code that the scenario calls directly, with the run's mutants. */
   readonly components: Components
   /** Ends the run with this violation. */
-  fail(violation: Violation): void
+  fail(violation: Violation & { readonly invariant: CommitLogInvariant }): void
 }
 
 /** Runs `work`, and rejects with code 'Violated' as soon as it calls `fail` or a member breaks an invariant of Raft. */
