@@ -1,6 +1,9 @@
 /** Checks that the records of cluster addresses and node ports are exactly what the Services use. */
 import type { Service } from '../../../api/types/core-v1.js'
+import type { CommitLogInvariant } from './invariants.js'
 import type { Run } from './run.js'
+
+const invariant: CommitLogInvariant = 'AllocationsMatchServices'
 
 export function checkAllocations({ log, fail }: Run): void {
   const services = log.objectsAt('Service', log.revision) as Service[]
@@ -12,7 +15,7 @@ export function checkAllocations({ log, fail }: Run): void {
     log.objectsAt(kind, log.revision).map(({ metadata }) => metadata.name),
   )
   const report = (values: readonly string[], message: string): void => {
-    if (values.length > 0) fail({ invariant: 'AllocationsMatchServices', objects: values, message })
+    if (values.length > 0) fail({ invariant, objects: values, message })
   }
   report(
     used.filter((value, i) => used.indexOf(value) !== i),

@@ -1,9 +1,11 @@
 /** Runs the informer that controllers use, and compares its cache, its index and its notifications with the commit log. */
 
 import { type ApiObject, configMaps, keyOf, pods, type ResourceType } from '../../../client/resources.js'
+import type { CommitLogInvariant } from './invariants.js'
 import type { Run } from './run.js'
 import { describeView, differenceAt, drawView, type View } from './views.js'
 
+const invariant: CommitLogInvariant = 'InformerMatchesStore'
 const checkEveryMs = 250
 
 /** Returns the function that waits until the informers have caught up, and stops them. */
@@ -27,7 +29,7 @@ function startInformer({ sim, log, components, fail }: Run, view: View): () => P
     indexes: { bucket: (object: ApiObject) => [bucketOf(object)] },
   }
   const informer = components.createInformer(context, client, view.resource, options)
-  const report = (message: string): void => fail({ invariant: 'InformerMatchesStore', objects: [describeView(view)], message })
+  const report = (message: string): void => fail({ invariant, objects: [describeView(view)], message })
 
   /** The objects as the handler has been told of them. */
   const notified = new Map<string, ApiObject>()

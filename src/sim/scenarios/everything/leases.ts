@@ -1,8 +1,10 @@
 /** A client of the store's leases. A key must not disappear before its lease is due, and must disappear once nobody renews it. */
 import { sleep } from '../../../base/clock.js'
 import type { StoreProtocol } from '../../../store/protocol.js'
+import type { CommitLogInvariant } from './invariants.js'
 import type { Run } from './run.js'
 
+const invariant: CommitLogInvariant = 'LeaseLastsItsTtl'
 const ttl = 2
 /** Faults may run a replica's clock 10 % fast. */
 const clockRateMax = 1.1
@@ -42,7 +44,7 @@ export function holdLeases({ sim, log, shape, fail }: Run, forMs: number): () =>
     const livedMs = Math.round((lastChange()?.timeMs ?? Number.POSITIVE_INFINITY) - renewedMs)
     if (livedMs * clockRateMax < 1000 * ttl && !shape.types.includes('clock-jump'))
       fail({
-        invariant: 'LeaseLastsItsTtl',
+        invariant,
         objects: [`key ${key}`],
         message: `was deleted ${livedMs} ms after its lease of ${ttl} s was renewed`,
       })

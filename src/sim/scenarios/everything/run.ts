@@ -5,7 +5,6 @@ import type { ScenarioContext } from '../../scenario-context.js'
 import { mustHold, type ScenarioOptions } from '../scenario.js'
 import type { Members } from '../store/members.js'
 import type { CommitLog } from './commit-log.js'
-import type { CommitLogInvariant } from './invariants.js'
 import type { Shape } from './shape.js'
 
 export interface Run {
@@ -17,7 +16,7 @@ export interface Run {
   /** Troupe's code that the scenario calls directly, with the run's mutants. */
   readonly components: Components
   /** Ends the run with this violation. */
-  fail(violation: Violation & { readonly invariant: CommitLogInvariant }): void
+  fail(violation: Violation): void
 }
 
 /** Runs `work`, and rejects with code 'Violated' as soon as it calls `fail` or a member breaks an invariant of Raft. */
