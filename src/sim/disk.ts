@@ -6,6 +6,7 @@
  * settle, and may or may not take effect. A kill keeps written data, as the page cache would. Only `crash` simulates a power cut.
  */
 
+import { assert } from '../base/assert.js'
 import { joinBytes } from '../base/bytes.js'
 import type { Clock } from '../base/clock.js'
 import { CodedError } from '../base/errors.js'
@@ -89,7 +90,7 @@ export function createSimDisk(random: Random): SimDisk {
             }
           })
         })
-      return createMount({ files, faults, random, perform })
+      return createMount({ files, faults, random, perform, open: new Set() })
     },
     detach,
     crash() {
@@ -112,11 +113,15 @@ export function createSimDisk(random: Random): SimDisk {
 /** Runs an effect after the call's latency. The promise never settles if the incarnation dies first. */
 type Perform = <T>(call: 'read' | 'write' | 'sync', effect: () => T) => Promise<T>
 
+/** A replica needs a few files for its log and its snapshots. More are a leak. */
+const openFilesMax = 8
+
 interface Mount {
   readonly files: Map<string, File>
   readonly faults: DiskFaults
   readonly random: Random
   readonly perform: Perform
+  readonly open: Set<DiskFile>
 }
 
 function createMount(mount: Mount): Disk {
@@ -143,8 +148,9 @@ function createMount(mount: Mount): Disk {
   }
 }
 
-function createFile(file: File, { files, faults, random, perform }: Mount): DiskFile {
-  return {
+function createFile(file: File, { files, faults, random, perform, open }: Mount): DiskFile {
+  assert(open.size < openFilesMax, `a replica keeps fewer than ${openFilesMax} files open`)
+  const handle: DiskFile = {
     get size() {
       return file.bytes.length
     },
@@ -172,8 +178,10 @@ function createFile(file: File, { files, faults, random, perform }: Mount): Disk
         file.bytes = file.bytes.slice(0, size)
         file.synced = Math.min(file.synced, size)
       }),
-    close: () => Promise.resolve(),
+    close: async () => void open.delete(handle),
   }
+  open.add(handle)
+  return handle
 }
 
 /** Applies a power cut to a file: a prefix of the unsynced bytes survives, and some of its sectors may be zeroed. */

@@ -48,7 +48,7 @@ interface AppliedView {
   readonly applied: number
   /** The entries just appended to the log, without gaps. */
   readonly entries: readonly Entry[]
-  readonly keyspace: { readonly revision: number; readonly hash: number; readonly history: History }
+  readonly keyspace: { readonly revision: number; readonly hash: number; readonly history: History; check(): void }
 }
 
 export interface RaftReporter {
@@ -60,6 +60,7 @@ export interface RaftReporter {
 /** Reports `node` to the probe whenever its state changes. `storage` is its durable log. */
 export function createRaftReporter(probe: RaftProbe, node: RaftNode, storage: LogStorage): RaftReporter {
   let last: readonly unknown[] = []
+  let checkedAt: ReturnType<LogStorage['snapshot']> | null = null
   return {
     opened: (id, change) => probe.opened(id, change, node.status().id),
     report(current) {
@@ -68,6 +69,10 @@ export function createRaftReporter(probe: RaftProbe, node: RaftNode, storage: Lo
       const fingerprint = fingerprintOf(node, storage, current)
       if (current.entries.length === 0 && fingerprint.length === last.length && fingerprint.every((value, i) => value === last[i])) return
       last = fingerprint
+      node.check()
+      // This check reads every key, so it runs only after a start or a snapshot.
+      if (storage.snapshot() !== checkedAt) current.keyspace.check()
+      checkedAt = storage.snapshot()
       probe.observe(raftViewOf(node, storage, current))
     },
   }

@@ -12,13 +12,14 @@ import { lyingReplicaOf } from '../../chaos/plan/episodes.js'
 import type { Plan } from '../../chaos/plan/plan.js'
 import { loadComponents } from '../mutants/load.js'
 import { runChecked } from './checkers.js'
+import { administer } from './everything/administration.js'
 import { checkAllocations } from './everything/allocations.js'
 import { CommitLog } from './everything/commit-log.js'
 import { startInformers } from './everything/informers.js'
 import { OwnFaults } from './everything/own-faults.js'
 import { drawPlan } from './everything/plan.js'
 import { Readers } from './everything/readers.js'
-import { prepareRewind } from './everything/rewinds.js'
+import { mustSettle, prepareRewind } from './everything/rewinds.js'
 import { type Run, untilViolation } from './everything/run.js'
 import { shapeOf, usualCompactionMs } from './everything/shape.js'
 import { StoreClients } from './everything/store-clients.js'
@@ -76,6 +77,7 @@ async function runStore(run: Run, plan: Plan): Promise<void> {
   options.reporter.planFinished(result)
   mustPass(result)
   await finishLoad()
+  if (shape.membership !== 'raft') await administer(run)
   if (shape.breaksMinority && plan.steps.length > 0) await storeMustServe(sim, await pickMinority(sim, options.seed, fewestVoters(members)))
 }
 
@@ -100,6 +102,7 @@ async function runCluster(run: Run, plan: Plan, onRestore: () => void): Promise<
     },
   })
   log.stopFollowing()
+  await mustSettle(sim)
   checkAllocations(run)
   if (rewind) {
     await rewind()

@@ -67,10 +67,12 @@ async function bootstrapTokens(user: User): Promise<void> {
       stringData: { 'token-id': id, 'token-secret': '0'.repeat(16), ...fields },
     })
   await createToken('signer', { 'usage-bootstrap-signing': 'true' })
+  await createToken('future', { expiration: '2036-01-01T00:00:00Z' })
   await createToken('lapsed', { expiration: longAgo })
   await user.create(api.configMaps, 'kube-public/cluster-info', { data: { kubeconfig: 'kind: Config' } })
   await user.expect(api.configMaps, 'kube-public/cluster-info', 'is signed', ({ data }) => data?.['jws-kubeconfig-signer'])
   await user.expectGone(api.secrets, 'kube-system/bootstrap-token-lapsed')
+  for (const id of ['signer', 'future']) await user.expect(api.secrets, `kube-system/bootstrap-token-${id}`, 'still exists')
 }
 
 async function legacyToken(user: User): Promise<void> {

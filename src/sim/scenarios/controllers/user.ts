@@ -59,7 +59,7 @@ export class User {
     )
   }
 
-  delete(resource: ResourceType, key: Key, options: Pick<DeleteOptions, 'propagationPolicy'> = {}): Promise<void> {
+  delete(resource: ResourceType, key: Key, options: Pick<DeleteOptions, 'propagationPolicy' | 'gracePeriodSeconds'> = {}): Promise<void> {
     const { name, ...scope } = locate(resource, key)
     return this.retry(`delete ${resource.kind} ${key}`, () =>
       this.sim.client.delete(resource, name, { ...scope, ...options }).then(() => true, accept(isNotFound)),

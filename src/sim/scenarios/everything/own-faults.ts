@@ -59,9 +59,9 @@ export class OwnFaults {
       ...this.#actions().filter(() => random.chance(0.5)),
       ...(shape.membership === 'raft' ? [() => this.#changeVoters()] : []),
     ]
-    if (!this.#liar) this.#pending.push(this.#replaceReplica())
+    this.#pending.push(this.#liar ? this.#relyOnLiar(this.#liar) : this.#replaceReplica())
     for (await this.#pause(); this.#leftMs > 0; await this.#pause()) if (actions.length > 0) random.pick(actions)()
-    await Promise.all(this.#pending)
+    while (this.#pending.length > 0) await Promise.all(this.#pending.splice(0))
   }
 
   get #leftMs(): number {
@@ -153,6 +153,18 @@ export class OwnFaults {
     if (!leader) return
     burst({ sim }, leader, this.#random.between(5, 75))
     this.#inject({ type: 'partition', a: [leader], b: members.names.filter((name) => name !== leader) }, `${leader}: has a burst of writes`)
+  }
+
+  /** Separates one sound replica from the other sound ones, so that commits depend on the replica whose disk lies. Then restarts that one. */
+  async #relyOnLiar(liar: string): Promise<void> {
+    const { members } = this.#run
+    const sound = members.names.filter((name) => name !== liar)
+    for (await this.#pause(); this.#leftMs > 0; await this.#pause()) {
+      const lagging = this.#random.pick(sound.filter((name) => name !== members.leader()))
+      this.#inject({ type: 'partition', a: [lagging], b: sound.filter((name) => name !== lagging) }, `${lagging}: falls behind`)
+      await sleep(this.#run.sim.context.clock, this.#random.below(3 * this.#run.shape.electionMs))
+      if (this.#leftMs > 0) this.#inject({ type: 'kill', actors: liar }, `${liar}: its disk lies`)
+    }
   }
 
   #transferLeadership(): void {

@@ -1,5 +1,5 @@
 /** Draws the plan of a run from its shape. */
-import { createRandom } from '../../../base/random.js'
+import { createRandom, type Random } from '../../../base/random.js'
 import { contestedControllers } from '../../../chaos/contention/contention.js'
 import { type DrawnStep, drawEpisodes } from '../../../chaos/plan/episodes.js'
 import { parsePlan } from '../../../chaos/plan/parse-plan.js'
@@ -8,19 +8,24 @@ import { canAim } from '../../../chaos/plan/random-faults.js'
 import type { ScenarioContext } from '../../scenario-context.js'
 import type { Shape } from './shape.js'
 
-const busy = [
-  'scheduler',
-  'kubelet',
-  ...contestedControllers,
-  'deployment-controller',
-  'garbage-collector-controller',
-  'endpointslice-controller',
-]
+const busyControllers = [...contestedControllers, 'deployment-controller', 'garbage-collector-controller', 'endpointslice-controller']
+const busy = ['scheduler', 'kubelet', ...busyControllers]
 
 const watchedResources = ['pods', 'replicasets', 'persistentvolumes', 'persistentvolumeclaims', 'jobs']
 
+/** Kills the controllers as if they shared a process. Each of their new lists takes a random time, so the caches fill in any order. */
+function restartOfControllers(random: Random, durationMs: number): DrawnStep[] {
+  const at = random.between(durationMs / 4, durationMs - 1_000)
+  const slow = { type: 'api-latency', requests: { actor: ['controller'], verb: ['read'] }, delayMs: 1, jitterMs: 400 } as const
+  const actors = [...new Set([...busyControllers, 'persistentvolume-binder-controller', 'job-controller'])]
+  return [
+    { at, for: 1_000, fault: slow, optional: true },
+    { at, fault: { type: 'kill', actors }, optional: true },
+  ]
+}
+
 export function drawPlan({ faultTarget }: ScenarioContext, seed: string, shape: Shape): Plan {
-  const { faultsMs: durationMs, electionMs, lagMs, staleMs } = shape
+  const { faultsMs: durationMs, electionMs, lagMs, staleMs, lostShare } = shape
   const random = createRandom(`everything/plan/${seed}`)
   const actors = faultTarget.actors()
   // A plan gives up if it cannot list the pods of a pod-kill, so own-faults.ts injects that one.
@@ -32,9 +37,11 @@ export function drawPlan({ faultTarget }: ScenarioContext, seed: string, shape: 
   // A controller's caches then disagree with each other, and with its own writes.
   const resource = random.shuffle(watchedResources).slice(0, 3)
   const stale = { type: 'view-lagging', requests: { actor: ['controller'], resource }, lagMs: staleMs } as const
-  const throughout = [...(lagMs > 0 ? [lag] : []), ...(staleMs > 0 ? [stale] : [])]
+  const lost = { type: 'api-response-lost', requests: { actor: ['controller'], verb: ['write'] }, probability: lostShare } as const
+  const throughout = [...(lagMs > 0 ? [lag] : []), ...(staleMs > 0 ? [stale] : []), ...(lostShare > 0 ? [lost] : [])]
   const steps = [
     ...throughout.map((fault): DrawnStep => ({ at: 0, fault, optional: true })),
+    ...(shape.restartsControllers ? restartOfControllers(random, durationMs) : []),
     ...episodes.flatMap((episode) => episode.steps),
   ]
   return parsePlan({ name: `everything-${seed}`, stage: 'sim', seed, duration: durationMs, steps })

@@ -11,6 +11,7 @@ import type { ResetNode, ResetTarget } from '../../../cluster/handle/reset/targe
 import { createStoreWriter } from '../../../cluster/store/store-writer.js'
 import type { StoreProtocol } from '../../../store/protocol.js'
 import type { ScenarioContext } from '../../scenario-context.js'
+import { mustHold } from '../scenario.js'
 import type { Run } from './run.js'
 import { wipeDisk } from './wipe-disk.js'
 
@@ -23,6 +24,14 @@ const resetMsMax = 120_000
 export async function prepareRewind(run: Run, onRestore: () => void): Promise<Rewind | undefined> {
   if (run.shape.rewind === 'none') return undefined
   return run.shape.rewind === 'reset' ? takeCheckpoint(run) : takeBackup(run, onRestore)
+}
+
+/** Resolves with a resourceVersion that every actor has seen and has no more work for. A checkpoint needs one. */
+export async function mustSettle({ context, supervisor }: ScenarioContext): Promise<string> {
+  const { clock, signal } = context
+  const { resourceVersion, busy } = await barrier({ context, supervisor, clock }, { kinds: restingKinds, signal, patienceMs: resetMsMax })
+  mustHold(busy.map(({ actor, what }) => ({ invariant: 'Converges', objects: [actor], message: `is still busy with ${what}` })))
+  return resourceVersion
 }
 
 const nodesOf = ({ faultTarget }: ScenarioContext): ResetNode[] =>
@@ -55,7 +64,7 @@ async function takeCheckpoint({ sim, components }: Run): Promise<Rewind> {
   const { clock, signal } = context
   const keyspace = new components.RegistryKeyspace({ context, clock }, replicas)
   const phases = new Phases(supervisor, clock, createStoreWriter(context, replicas))
-  const { resourceVersion } = await barrier({ context, supervisor, clock }, { kinds: restingKinds, signal })
+  const resourceVersion = await mustSettle(sim)
   const [read] = await Promise.all([keyspace.read(signal, Number(resourceVersion)), phases.announceCheckpoint()])
   const saved = { ...read, isSettled: true, nodes: nodesOf(sim), faults: [], podChanges: 0, clockOffsetMs: 0 }
   return async () => {

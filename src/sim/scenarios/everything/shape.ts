@@ -16,6 +16,10 @@ export interface Shape {
   readonly lagMs: number
   /** How late the controllers learn of the changes to some resources, or 0. */
   readonly staleMs: number
+  /** The probability that a controller gets no response to a write. */
+  readonly lostShare: number
+  /** Whether the controllers are killed together, and fill their caches at different speeds. */
+  readonly restartsControllers: boolean
   /** 'raft' proposes any change of the voters, 'operator' removes a replica and adds it again, and 'lost-disk' wipes one. */
   readonly membership: 'fixed' | 'raft' | 'operator' | 'lost-disk'
   readonly rewind: 'none' | 'reset' | 'restore'
@@ -61,6 +65,8 @@ export function shapeOf(seed: string): Shape {
     types,
     lagMs: !isStoreOnly && apiServers > 1 && random.chance(0.7) ? random.pick([20, 100, 300]) : 0,
     staleMs: !isStoreOnly && random.chance(0.6) ? random.pick([30, 150, 500]) : 0,
+    lostShare: isStoreOnly ? 0 : random.pick([0, 0.1, 0.3]),
+    restartsControllers: !isStoreOnly && random.chance(0.6),
     membership: mayChangeMembers ? random.pick(['fixed', 'fixed', isStoreOnly ? 'raft' : 'fixed', 'operator', 'lost-disk']) : 'fixed',
     rewind: isStoreOnly ? 'none' : random.pick(['none', 'reset', 'restore']),
     breaksMinority: replicas > 1 && random.chance(isStoreOnly ? 0.6 : 0.3),

@@ -131,6 +131,7 @@ export class StoreClients {
       { key, target: 'modRevision', is, value: lastSeen.get(key) ?? 0 },
       { key, target: 'createRevision', is, value: lastSeen.get(key) ?? 0 },
       { key, target: 'version', is, value: random.below(3) },
+      { key, target: 'value', is, value: encoder.encode(value) },
     ])
     return { compare: [compare], success, failure: [random.chance(0.7) ? { type: 'range', key } : put(other)] }
   }

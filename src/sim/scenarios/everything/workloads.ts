@@ -9,7 +9,9 @@ import { storageTasks } from '../controllers/storage.js'
 import { template, User } from '../controllers/user.js'
 import { workloadTasks } from '../controllers/workloads.js'
 import type { Run } from './run.js'
+import { lifecycleTasks } from './tasks/lifecycles.js'
 import { ownershipTasks } from './tasks/ownership.js'
+import { requestTasks } from './tasks/requests.js'
 import { sequenceTasks } from './tasks/sequences.js'
 import { serviceTasks } from './tasks/services.js'
 import { volumeTasks } from './tasks/volumes.js'
@@ -20,8 +22,8 @@ type Task = (user: User, plan: Plan) => Promise<void>
 
 /** Each group has the probability with which each of its tasks runs. */
 const taskGroups: readonly { readonly tasks: readonly Task[]; readonly share: number }[] = [
-  { tasks: [...ownershipTasks, ...serviceTasks, ...volumeTasks, ...sequenceTasks], share: 0.35 },
-  { tasks: [...workloadTasks, ...storageTasks, ...credentialTasks, ...clusterTasks], share: 0.12 },
+  { tasks: [...ownershipTasks, ...lifecycleTasks, ...serviceTasks, ...volumeTasks, ...sequenceTasks, ...requestTasks], share: 0.4 },
+  { tasks: [...workloadTasks, ...storageTasks, ...credentialTasks, ...clusterTasks], share: 0.25 },
 ]
 
 const userOf = (sim: ScenarioContext, faultsMs = 0): User => new User(sim, sleep(sim.context.clock, faultsMs))

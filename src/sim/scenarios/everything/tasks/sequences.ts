@@ -1,65 +1,9 @@
-/**
- * Sequences of requests that each depend on the one before, and go to the API servers in turn. Each has one right response,
- * so a refusal is not retried: it can only come from a server that has not seen the previous write.
- */
-import { ApiError } from '../../../../api/meta/status.js'
+/** Sequences (sequence.ts) in which one object depends on another: a namespace, a quota, a CRD, or a Service that holds a port. */
 import type { Pod, Service } from '../../../../api/types/core-v1.js'
-import { sleep } from '../../../../base/clock.js'
-import { messageOf } from '../../../../base/errors.js'
-import { clientOf } from '../../../../chaos/fault-target.js'
-import { injectedCodes, type Plan } from '../../../../chaos/plan/plan.js'
-import { namesWithRole } from '../../../../chaos/plan/random-faults.js'
 import type { Client } from '../../../../client/client.js'
 import * as api from '../../../../client/resources.js'
-import { template, type User } from '../../controllers/user.js'
-import { mustHold } from '../../scenario.js'
-
-const namespace = 'default'
-
-/** Sends one request. It must succeed, or else be refused with `code`. */
-type Step = <T>(what: string, request: (client: Client) => Promise<T>, code?: number) => Promise<T>
-
-/** A request whose outcome is unknown, or that a fault has refused, leaves the state unknown. The sequence then starts over. */
-class Interrupted extends Error {}
-
-/** `steps` gets a name that no earlier attempt has used. */
-const sequence =
-  (steps: (step: Step, name: string, user: User) => Promise<void>, prefix: string) =>
-  async (user: User, plan: Plan): Promise<void> => {
-    const { faultTarget, context } = user.sim
-    const servers = namesWithRole(faultTarget.actors(), 'apiserver')
-    let turn = context.random.below(servers.length)
-    const step: Step = async (what, request, code) => {
-      const server = servers[turn++ % servers.length] ?? ''
-      const wrong = (response: string) =>
-        mustHold([{ invariant: 'ResponseIsJustified', objects: [what], message: `${server} ${response}` }])
-      const client = clientOf({ clock: context.clock, transport: faultTarget.transportTo?.(server) ?? faultTarget.transport })
-      const outcome = await request(client).then(
-        (value) => ({ value }),
-        (error: unknown) => ({ error }),
-      )
-      if ('value' in outcome) {
-        if (code) wrong(`accepted the request, but must refuse it with ${code}`)
-        return outcome.value
-      }
-      const seen = outcome.error instanceof ApiError ? (outcome.error.status.code ?? 500) : 500
-      if (seen !== code && (seen >= 500 || injectedCodes(plan).includes(seen)))
-        throw new Interrupted(`${what}: ${messageOf(outcome.error)}`)
-      if (seen !== code) wrong(`refused the request with ${seen}: ${messageOf(outcome.error)}`)
-      return undefined as never
-    }
-    const end = context.clock.monotonic() + plan.durationMs + attemptsMsMax
-    for (let attempt = 1; ; attempt++)
-      try {
-        return await steps(step, `${prefix}-${attempt}`, user)
-      } catch (error) {
-        if (!(error instanceof Interrupted) || context.clock.monotonic() > end) throw error
-        await sleep(context.clock, context.random.between(100, 1_000))
-      }
-  }
-
-/** How long after the faults a sequence may still be interrupted. */
-const attemptsMsMax = 60_000
+import { namespace, template, type User } from '../../controllers/user.js'
+import { mustBe, type Step, sequence } from './sequence.js'
 
 const service = (name: string, spec: Service['spec']): Service => ({
   apiVersion: 'v1',
@@ -85,6 +29,56 @@ async function handOver(step: Step, name: string, { sim }: User): Promise<void> 
   }
 }
 
+/** Like handOver(), it asks for ports that the server does not pick by itself. */
+async function specialPorts(step: Step, name: string): Promise<void> {
+  const free = 30_080 + (Number(name.split('-').at(-1)) % 6)
+  const create =
+    (spec: Service['spec'], suffix = '') =>
+    (client: Client) =>
+      client.create(api.services, service(name + suffix, spec))
+  await step('take a port outside the range', create({ ports: [{ port: 80, nodePort: 29_999 }] }), 422)
+  await step('take an address outside the range', create({ clusterIP: '192.0.2.1' }), 422)
+  await step('take an address of the wrong family', create({ ipFamilies: ['IPv6'], clusterIP: '10.96.0.9' }), 422)
+  const ports = ['TCP', 'UDP'].map((protocol) => ({ name: protocol.toLowerCase(), port: 53, protocol }))
+  const local = { type: 'LoadBalancer', externalTrafficPolicy: 'Local', healthCheckNodePort: free, ports }
+  const { spec } = await step('take a health check port', create(local))
+  const nodePorts = new Set(spec?.ports?.map(({ nodePort }) => nodePort))
+  mustBe('the health check port, and the number of node ports', [spec?.healthCheckNodePort, nodePorts.size], [free, 1])
+  await step('take that port as a node port', create({ ports: [{ port: 80, nodePort: free }] }, '-rival'), 422)
+  const dual = await step('ask for every family', create({ ipFamilyPolicy: 'PreferDualStack' }, '-dual'))
+  for (const [ipFamilyPolicy, count] of [
+    ['PreferDualStack', dual.spec?.clusterIPs?.length],
+    ['SingleStack', 1],
+  ] as const) {
+    const changed = await step(`change to ${ipFamilyPolicy}`, (client) =>
+      client.patch(api.services, name, 'merge', { spec: { ipFamilyPolicy } }, { namespace }),
+    )
+    mustBe(
+      'the first address, and the number of addresses',
+      [changed.spec?.clusterIP, changed.spec?.clusterIPs?.length],
+      [spec?.clusterIP, count],
+    )
+  }
+  await step('delete the holder', (client) => client.delete(api.services, name, { namespace }))
+}
+
+/** Only the pods with a deadline are in the quota's scope. */
+async function scopedQuota(step: Step, name: string, user: User): Promise<void> {
+  const create = (pod: string, cpu: string | undefined, more: object = { activeDeadlineSeconds: 36_000 }) => {
+    const containers = [{ name: 'main', image: 'busybox:1', ...(cpu && { resources: { requests: { cpu } } }) }]
+    const spec = { containers, schedulerName: 'none', ...more }
+    return (client: Client) => client.create(api.pods, { apiVersion: 'v1', kind: 'Pod', metadata: { name: pod, namespace: name }, spec })
+  }
+  await user.create(api.namespaces, name)
+  await user.expect(api.serviceAccounts, `${name}/default`, 'exists')
+  await user.create(api.resourceQuotas, `${name}/cpu`, { spec: { hard: { 'requests.cpu': '1' }, scopes: ['Terminating'] } })
+  await user.expect(api.resourceQuotas, `${name}/cpu`, 'is enforced', ({ status }) => status?.used?.['requests.cpu'] === '0')
+  await step('create a pod without a request', create('vague', undefined), 403)
+  await step('create a pod above the quota', create('large', '1001m'), 403)
+  await step('create a pod outside the scope', create('lasting', '2', {}))
+  await step('create a pod that fills the quota', create('exact', '1'))
+}
+
 async function newNamespace(step: Step, name: string, user: User): Promise<void> {
   const metadata = { name, namespace: name }
   const pod = {
@@ -105,7 +99,7 @@ async function newNamespace(step: Step, name: string, user: User): Promise<void>
   await step('get the pod of a dry run', (client) => client.get(api.pods, name, { namespace: name }), 404)
   await step('create the pod', (client) => client.create(api.pods, pod))
   await step('delete the pod as a dry run', (client) => client.delete(api.pods, name, { namespace: name, dryRun: true }))
-  await step('create the pod again', (client) => client.create(api.pods, pod), 409)
+  await step('get the pod after that dry run', (client) => client.get(api.pods, name, { namespace: name }))
   await step('use up the quota', (client) => client.create(api.pods, { ...pod, metadata: { ...metadata, name: 'second' } }))
   await step('delete the namespace', (client) => client.delete(api.namespaces, name))
 }
@@ -115,7 +109,7 @@ async function newKind(step: Step, name: string, user: User): Promise<void> {
   const group = `${name}.example.com`
   const widgets = api.resourceType<api.ApiObject & { size?: number }>(`${group}/v1`, 'widgets', 'Widget')
   const schema = { openAPIV3Schema: { type: 'object', properties: { size: { type: 'integer', minimum: 0 } } } }
-  const versions = [{ name: 'v1', served: true, storage: true, schema }]
+  const versions = ['v1', 'v2'].map((version) => ({ name: version, served: true, storage: version === 'v1', schema }))
   const spec = { group, scope: 'Namespaced', names: { plural: 'widgets', kind: 'Widget' }, versions }
   await user.create(api.customResourceDefinitions, `widgets.${group}`, { spec })
   await user.expect(api.customResourceDefinitions, `widgets.${group}`, 'is established', ({ status }) =>
@@ -128,6 +122,12 @@ async function newKind(step: Step, name: string, user: User): Promise<void> {
   await step('update it from an old version', (client) => client.update(widgets, { ...created, size: 3 }), 409)
   await user.clockFaultsEnded
   for (let i = 0; i < 3; i++) await step('get the object', (client) => client.get(widgets, name, { namespace }))
+  const { items } = await step('list in the other version', (client) => client.list({ ...widgets, version: 'v2' }))
+  const [{ apiVersion, size } = widget(0)] = items
+  mustBe('the object in the other version', [items.length, apiVersion, size], [1, `${group}/v2`, 2])
+  await user.delete(api.customResourceDefinitions, `widgets.${group}`)
+  await user.expectGone(api.customResourceDefinitions, `widgets.${group}`)
+  await step('get the object after its CRD', (client) => client.get(widgets, name, { namespace }), 404)
 }
 
 /** Does a scheduler's work for one pod. */
@@ -136,16 +136,19 @@ async function ownScheduler(step: Step, name: string): Promise<void> {
   const pod = { apiVersion: 'v1', kind: 'Pod', metadata: { name, namespace, annotations: { by: 'user', kept: 'yes' } }, spec } as Pod
   const metadata = { name, namespace, annotations: { by: 'scheduler' } }
   const binding = { apiVersion: 'v1', kind: 'Binding', metadata, target: { kind: 'Node', name: 'node-1' } }
-  const bind = (client: Client) => client.create(api.pods, binding, { namespace, name, subresource: 'binding' })
+  const bind = (client: Client, change: object = {}) =>
+    client.create(api.pods, { ...binding, ...change }, { namespace, name, subresource: 'binding' })
   await step('bind a pod before it exists', bind, 404)
   await step('create the pod', (client) => client.create(api.pods, pod))
   await step('bind the pod while it has a gate', bind, 409)
   await step('remove the gate', (client) => client.patch(api.pods, name, 'merge', { spec: { schedulingGates: null } }, { namespace }))
+  await step('bind under another name', (client) => bind(client, { metadata: { name: 'other' } }), 400)
+  await step('bind an earlier pod of that name', (client) => bind(client, { metadata: { ...metadata, uid: 'earlier' } }), 409)
+  await step('bind an earlier version', (client) => bind(client, { metadata: { ...metadata, resourceVersion: '1' } }), 409)
   await step('bind the pod', bind)
   const bound = await step('get the pod', (client) => client.get(api.pods, name, { namespace }))
-  const seen = JSON.stringify([bound.spec?.nodeName, bound.metadata.annotations?.['by'], bound.metadata.annotations?.['kept']])
-  if (seen !== JSON.stringify(['node-1', 'scheduler', 'yes']))
-    mustHold([{ invariant: 'ResponseIsJustified', objects: ['get the pod'], message: `its node and annotations are ${seen}` }])
+  const { by, kept } = bound.metadata.annotations ?? {}
+  mustBe("the bound pod's node and annotations", [bound.spec?.nodeName, by, kept], ['node-1', 'scheduler', 'yes'])
   await step('bind the pod again', bind, 409)
 }
 
@@ -154,4 +157,6 @@ export const sequenceTasks = [
   sequence(handOver, 'port'),
   sequence(newNamespace, 'new'),
   sequence(newKind, 'kind'),
+  sequence(specialPorts, 'special'),
+  sequence(scopedQuota, 'scoped'),
 ]

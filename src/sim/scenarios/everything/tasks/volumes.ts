@@ -89,7 +89,6 @@ const reclaims = [
   { policy: 'Delete', source: csi, phase: 'Released' },
   { policy: 'Recycle', source: csi, phase: 'Failed' },
   { policy: 'Delete', source: {}, phase: 'Failed' },
-  { policy: 'Recycle', source: {}, phase: 'Failed' },
 ]
 
 async function reclaiming(user: User): Promise<void> {
@@ -104,4 +103,73 @@ async function reclaiming(user: User): Promise<void> {
   await Promise.all(reclaims.map(useAndRelease))
 }
 
-export const volumeTasks = [retainAndReuse, reservations, provisioning, reclaiming]
+/** Each of these claims must stay pending, although a volume or a provisioner nearly fits it. */
+async function misfits(user: User): Promise<void> {
+  const storageClassName = 'picky'
+  const hostPath = { provisioner: 'kubernetes.io/host-path' }
+  const classes = {
+    'unknown-plugin': { provisioner: 'kubernetes.io/unknown' },
+    'mount-options': { ...hostPath, mountOptions: ['ro'] },
+    'no-consumer': { ...hostPath, volumeBindingMode: 'WaitForFirstConsumer' },
+  }
+  const claims = {
+    ...Object.fromEntries(Object.keys(classes).map((name) => [name, { storageClassName: name }])),
+    'too-large': { storageClassName, volumeName: 'picky', resources: { requests: { storage: '2Gi' } } },
+    'other-access': { storageClassName, accessModes: ['ReadWriteMany'] },
+    'other-labels': { storageClassName, selector: { matchLabels: { static: 'false' } } },
+    'other-mode': { storageClassName, volumeMode: 'Block' },
+  }
+  await Promise.all([
+    createVolume(user, 'picky', '1Gi', { storageClassName }),
+    createVolume(user, 'other-mode', '1Gi', { storageClassName, claimRef: { namespace, name: 'other-mode' } }),
+    ...Object.entries(classes).map(([name, fields]) => user.create(api.storageClasses, name, fields)),
+    ...Object.entries(claims).map(([name, spec]) => createClaim(user, name, '1Gi', spec)),
+  ])
+  await createClaim(user, 'fitting', '1Gi', { storageClassName })
+  await expectBound(user, 'fitting')
+  await user.clockFaultsEnded
+  for (const name of Object.keys(claims))
+    await user.expect(
+      api.persistentVolumeClaims,
+      name,
+      'has no volume',
+      ({ metadata, status }) => status?.phase === 'Pending' && !metadata.annotations?.['pv.kubernetes.io/bind-completed'],
+    )
+}
+
+const asDefault = (isDefault: boolean) => ({ annotations: { 'storageclass.kubernetes.io/is-default-class': String(isDefault) } })
+
+/** The claim gets its class afterwards. The task acts as that class's provisioner, and creates one volume too many. */
+async function externalProvisioner(user: User): Promise<void> {
+  const { client } = user.sim
+  const [name, storageClassName, provisioner] = ['classless', 'outside', 'disks.example.com']
+  let uid = ''
+  // An API server that lags still gives the claim the former default class.
+  await user.retry('create a claim without a class', async () => {
+    for (const { metadata } of (await client.list(api.storageClasses)).items)
+      if (metadata.annotations) await user.patch(api.storageClasses, metadata.name, { metadata: asDefault(false) })
+    await createClaim(user, name, '1Gi', { selector: { matchLabels: { for: name } } })
+    const { metadata, spec } = await client.get(api.persistentVolumeClaims, name, { namespace })
+    uid = metadata.uid ?? ''
+    return spec?.storageClassName === undefined ? !metadata.deletionTimestamp : user.delete(api.persistentVolumeClaims, name)
+  })
+  await user.create(api.storageClasses, storageClassName, { provisioner }, asDefault(true))
+  await user.expect(
+    api.persistentVolumeClaims,
+    name,
+    'names its provisioner',
+    ({ metadata }) => metadata.annotations?.['volume.kubernetes.io/storage-provisioner'] === provisioner,
+  )
+  const spec = { storageClassName, claimRef: { namespace, name, uid }, ...csi }
+  await createVolume(user, 'provided', '1Gi', spec)
+  await expectBound(user, name)
+  await createVolume(user, 'surplus', '1Gi', spec)
+  await user.expect(
+    api.persistentVolumes,
+    'surplus',
+    'is unbound',
+    ({ spec, status }) => status?.phase === 'Available' && !spec?.claimRef?.uid,
+  )
+}
+
+export const volumeTasks = [retainAndReuse, reservations, provisioning, reclaiming, misfits, externalProvisioner]

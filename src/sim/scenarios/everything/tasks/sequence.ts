@@ -1,0 +1,64 @@
+/**
+ * Runs a sequence of requests that each depend on the one before, and go to the API servers in turn. Each has one right response,
+ * so a refusal is not retried: it can only come from a server that has not seen the previous write.
+ */
+import { ApiError } from '../../../../api/meta/status.js'
+import { sleep } from '../../../../base/clock.js'
+import { messageOf } from '../../../../base/errors.js'
+import { clientOf } from '../../../../chaos/fault-target.js'
+import { injectedCodes, type Plan } from '../../../../chaos/plan/plan.js'
+import { namesWithRole } from '../../../../chaos/plan/random-faults.js'
+import type { Client } from '../../../../client/client.js'
+import type { User } from '../../controllers/user.js'
+import { mustHold } from '../../scenario.js'
+
+/** Sends one request. It must succeed, or else be refused with `code`. */
+export type Step = <T>(what: string, request: (client: Client) => Promise<T>, code?: number) => Promise<T>
+
+/** A request whose outcome is unknown, or that a fault has refused, leaves the state unknown. The sequence then starts over. */
+class Interrupted extends Error {}
+
+/** `steps` gets a name that no earlier attempt has used. */
+export const sequence =
+  (steps: (step: Step, name: string, user: User) => Promise<void>, prefix: string) =>
+  async (user: User, plan: Plan): Promise<void> => {
+    const { faultTarget, context } = user.sim
+    const servers = namesWithRole(faultTarget.actors(), 'apiserver')
+    let turn = context.random.below(servers.length)
+    const step: Step = async (what, request, code) => {
+      const server = servers[turn++ % servers.length] ?? ''
+      const wrong = (response: string) =>
+        mustHold([{ invariant: 'ResponseIsJustified', objects: [what], message: `${server} ${response}` }])
+      const client = clientOf({ clock: context.clock, transport: faultTarget.transportTo?.(server) ?? faultTarget.transport })
+      const outcome = await request(client).then(
+        (value) => ({ value }),
+        (error: unknown) => ({ error }),
+      )
+      if ('value' in outcome) {
+        if (code) wrong(`accepted the request, but must refuse it with ${code}`)
+        return outcome.value
+      }
+      const seen = outcome.error instanceof ApiError ? (outcome.error.status.code ?? 500) : 500
+      if (seen !== code && (seen >= 500 || injectedCodes(plan).includes(seen)))
+        throw new Interrupted(`${what}: ${messageOf(outcome.error)}`)
+      if (seen !== code) wrong(`refused the request with ${seen}: ${messageOf(outcome.error)}`)
+      return undefined as never
+    }
+    const end = context.clock.monotonic() + plan.durationMs + attemptsMsMax
+    for (let attempt = 1; ; attempt++)
+      try {
+        return await steps(step, `${prefix}-${attempt}`, user)
+      } catch (error) {
+        if (!(error instanceof Interrupted) || context.clock.monotonic() > end) throw error
+        await sleep(context.clock, context.random.between(100, 1_000))
+      }
+  }
+
+/** How long after the faults a sequence may still be interrupted. */
+const attemptsMsMax = 60_000
+
+/** Compares a part of a response with its one right value, as JSON. */
+export function mustBe(what: string, seen: unknown, wanted: unknown): void {
+  const [is, right] = [JSON.stringify(seen), JSON.stringify(wanted)]
+  if (is !== right) mustHold([{ invariant: 'ResponseIsJustified', objects: [what], message: `is ${is}, but must be ${right}` }])
+}
