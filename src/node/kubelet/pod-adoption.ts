@@ -28,6 +28,8 @@ export function adopt(state: PodState, found: RuntimeState, addresses: AddressPo
     state.sandboxAttempt = sandbox.config.attempt
     if (!sandbox.config.hostNetwork) addresses.take(sandbox.config.ip)
   } else if (terminal && status?.podIP) state.ip = status.podIP
+  // The pod has lost its sandbox, but its status and its Services still name the old address. No other pod must get that traffic.
+  else if (status?.podIP) addresses.postpone(status.podIP)
   if (state.allocated && status?.resources && sandbox) adoptPodResources(state, status.resources)
   const before = [
     ...(status?.initContainerStatuses ?? []),

@@ -65,6 +65,8 @@ export interface AddressPool {
   /** Marks an address as taken. It may lie outside the range. */
   take(address: string): void
   release(address: string): void
+  /** Makes the allocation pass over a free address once, so that it is not used before the next round. */
+  postpone(address: string): void
   /** Makes the allocation go on after the highest address that is taken, whatever was allocated and released before. */
   rewind(): void
 }
@@ -72,25 +74,29 @@ export interface AddressPool {
 /** Creates a pool of a range's addresses, without the first `reserved` ones and the last one. */
 export function createAddressPool(cidr: Ipv4Range, reserved: number): AddressPool {
   const taken = new Set<string>()
+  const postponed = new Set<string>()
   let next = reserved
   const usable = cidr.size - 1
   return {
     allocate() {
-      for (let tried = reserved; tried < usable; tried++) {
+      // The second round finds the addresses that the first one passed over.
+      for (let tried = 0; tried < 2 * (usable - reserved); tried++) {
         const address = addressAt(cidr, next)
         next = next + 1 >= usable ? reserved : next + 1
-        if (taken.has(address)) continue
+        if (postponed.delete(address) || taken.has(address)) continue
         taken.add(address)
         return address
       }
       return undefined
     },
     rewind() {
+      postponed.clear()
       const indexes = [...taken].filter((address) => contains(cidr, address)).map((address) => (parseAddress(address) ?? 0) - cidr.base)
       const after = indexes.reduce((highest, index) => Math.max(highest, index + 1), reserved)
       next = after >= usable ? reserved : after
     },
     take: (address) => void taken.add(address),
     release: (address) => void taken.delete(address),
+    postpone: (address) => void postponed.add(address),
   }
 }

@@ -4,7 +4,12 @@ import { ResetTracker } from '../../../src/kernel/resets.js'
 import { type KubeletPorts, kubeletActor } from '../../../src/node/kubelet/actor.js'
 import { createSimulatedProber, createSimulatedVolumes } from '../../../src/node/kubelet/simulated.js'
 import { createSimulatedForwarder } from '../../../src/node/network/forwarder.js'
-import { createSimulatedMachine, createSimulatedRuntime, type SimulatedMachine } from '../../../src/node/runtime/simulated.js'
+import {
+  createSimulatedMachine,
+  createSimulatedRuntime,
+  powerOffMachine,
+  type SimulatedMachine,
+} from '../../../src/node/runtime/simulated.js'
 import { planCommand } from '../../../src/node/runtime/simulated-commands.js'
 import { createControllerHarness } from '../../support/controller-harness.js'
 import type { Loose } from '../../support/resource-harness.js'
@@ -70,6 +75,28 @@ t.test('pods start, finish and are deleted identically for the same seed', async
   )
   t.same(await manyPods(3), first)
   t.notSame(await manyPods(4), first)
+})
+
+t.test('after a reboot, no pod gets an address that the status of another pod still shows', async (t) => {
+  await simulate(5, async (harness, start, machine) => {
+    const addresses = () => harness.api.all('pods').flatMap(({ status }) => status?.podIP ?? [])
+    const kill = await start()
+    for (const name of ['b', 'c']) harness.api.put('pods', pod(name, {}))
+    await harness.until('both run', () => phases(harness, 'Running').length === 2)
+    const before = addresses()
+    kill()
+    powerOffMachine(machine, harness.clock.now())
+    harness.api.put('pods', pod('a', {}))
+    const seen = new Set<string>()
+    harness.api.onChange(({ object }) => void (object.metadata.name === 'a' && seen.add((object as Loose).status?.podIP)))
+    await start()
+    await harness.until('all run', () => [...machine.runs.values()].filter(({ state }) => state.type === 'running').length === 3)
+    await harness.until('the new pod has an address', () => addresses().length === 3)
+    t.same(
+      before.filter((address) => seen.has(address)),
+      [],
+    )
+  })
 })
 
 t.test('the kubelet restores a status that another writer has changed', async (t) => {
