@@ -32,8 +32,8 @@ interface RaftView {
 
 export interface RaftProbe {
   /**
-   * Called when a replica starts. `change` proposes a membership change, and returns false if the replica is not the leader. `member` is
-   * the id in its views, which differs from `id` once the replica has rejoined.
+   * Called when a replica starts. `change` proposes a membership change, and returns false if the replica is not the leader. `id` is the
+   * replica's fixed ordinal, and `member` its id in Raft. They differ once the replica has been removed and added again.
    */
   opened(id: number, change: (change: ConfigChange) => boolean, member: number): void
   /** Whether views are wanted. */

@@ -1,4 +1,7 @@
-/** What the tasks of the scenario `everything` expect must also hold on upstream. Tasks that need a kubelet or a provisioner are left out. */
+/**
+ * What the tasks of the scenario `everything` expect must also hold on upstream. Upstream runs here without a kubelet or a provisioner, so
+ * the tasks of ownership.ts and those in `needNodes` are left out.
+ */
 import t from 'tap'
 import { createRandom } from '../../src/base/random.js'
 import { clientOf } from '../../src/chaos/fault-target.js'

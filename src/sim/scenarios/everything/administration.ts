@@ -106,7 +106,7 @@ async function sortAndFilter(run: Run): Promise<void> {
   }
 }
 
-/** Stops the store, restores two states from its disks, defragments them, and starts it again. */
+/** Stops the store, rebuilds two revisions from a disk and compares them with the commit log. Then it defragments the disks and restarts. */
 async function inspectDisks(run: Run): Promise<void> {
   const { sim, components, members } = run
   const { context, replicas, supervisor } = sim

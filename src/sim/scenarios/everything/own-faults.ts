@@ -1,6 +1,6 @@
 /**
- * The faults that a plan cannot describe: those that follow a moment in Raft, power cuts, and what an operator does to the store. The
- * first kind is drawn with randomFault(). `--skip-faults` skips single faults, and a plan without steps disables all of them.
+ * Injects the faults that a plan cannot describe: random ones that an event in Raft triggers, such as an election, and also power cuts
+ * and what an operator does to the store. `--skip-faults` skips single faults, and a plan without steps disables all of them.
  */
 import { sleep } from '../../../base/clock.js'
 import type { Random } from '../../../base/random.js'
@@ -17,7 +17,7 @@ import type { Run } from './run.js'
 import { wipeDisk } from './wipe-disk.js'
 import { deploymentName } from './workloads.js'
 
-/** Each takes a member's view before and after a round, and the leader's view. */
+/** The events in Raft that can trigger a fault. Each predicate gets a member's previous state, its current one and the leader's. */
 const moments: Readonly<Record<string, (before: RaftView, now: RaftView, leader: RaftView | undefined) => boolean>> = {
   campaigns: (before, now) => now.role === 'candidate' && before.role !== 'candidate',
   'becomes the leader': (before, now) => now.role === 'leader' && before.role !== 'leader',
@@ -27,7 +27,7 @@ const moments: Readonly<Record<string, (before: RaftView, now: RaftView, leader:
   'has taken a snapshot': (before, now) => now.snapshot.index > before.snapshot.index,
 }
 
-/** With more exits in one run, the supervisor would give up on the store. */
+/** How many faults those events trigger in one run. Each may crash a replica, and the supervisor gives up after too many crashes. */
 const aimedMax = 8
 /** An id that no member of the store has. */
 const unknownMember = 999
@@ -59,8 +59,10 @@ export class OwnFaults {
       ...this.#actions().filter(() => random.chance(0.5)),
       ...(shape.membership === 'raft' ? [() => this.#changeVoters()] : []),
     ]
-    this.#pending.push(this.#liar ? this.#relyOnLiar(this.#liar) : this.#replaceReplica())
-    for (await this.#pause(); this.#leftMs > 0; await this.#pause()) if (actions.length > 0) random.pick(actions)()
+    const act = async (): Promise<void> => {
+      for (await this.#pause(); this.#leftMs > 0; await this.#pause()) if (actions.length > 0) random.pick(actions)()
+    }
+    await Promise.all([this.#liar ? this.#relyOnLiar(this.#liar) : this.#replaceReplica(), act()])
     while (this.#pending.length > 0) await Promise.all(this.#pending.splice(0))
   }
 
@@ -155,7 +157,10 @@ export class OwnFaults {
     this.#inject({ type: 'partition', a: [leader], b: members.names.filter((name) => name !== leader) }, `${leader}: has a burst of writes`)
   }
 
-  /** Separates one sound replica from the other sound ones, so that commits depend on the replica whose disk lies. Then restarts that one. */
+  /**
+   * Repeatedly separates a healthy follower from the other healthy replicas, and then kills the replica whose disk ignores fsync. In a
+   * group of three, every commit during that partition depends on that disk.
+   */
   async #relyOnLiar(liar: string): Promise<void> {
     const { members } = this.#run
     const sound = members.names.filter((name) => name !== liar)

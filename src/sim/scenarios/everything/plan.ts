@@ -34,7 +34,7 @@ export function drawPlan({ faultTarget }: ScenarioContext, seed: string, shape: 
   const types = shape.types.includes('disk-lost-fsync') ? ([...drawn, 'disk-lost-fsync', 'kill', 'kill', 'kill'] as const) : drawn
   const episodes = drawEpisodes({ random, actors, types, stage: 'sim', durationMs, electionMs, busy })
   const lag = { type: 'delay', from: 'store-replica', to: 'apiserver-2', delayMs: lagMs } as const
-  // A controller's caches then disagree with each other, and with its own writes.
+  // Only three resources lag, so a controller's caches disagree with each other and with its own writes.
   const resource = random.shuffle(watchedResources).slice(0, 3)
   const stale = { type: 'view-lagging', requests: { actor: ['controller'], resource }, lagMs: staleMs } as const
   const lost = { type: 'api-response-lost', requests: { actor: ['controller'], verb: ['write'] }, probability: lostShare } as const

@@ -23,7 +23,7 @@ export interface Shape {
   /** 'raft' proposes any change of the voters, 'operator' removes a replica and adds it again, and 'lost-disk' wipes one. */
   readonly membership: 'fixed' | 'raft' | 'operator' | 'lost-disk'
   readonly rewind: 'none' | 'reset' | 'restore'
-  /** Whether the run ends with the check MajorityServes. */
+  /** Whether the run ends by breaking a minority of the replicas for good, and checks that the others serve (MajorityServes). */
   readonly breaksMinority: boolean
 }
 
@@ -76,7 +76,7 @@ export function shapeOf(seed: string): Shape {
 function drawTypes(random: Random, replicas: number): FaultType[] {
   const share = random.pick([0.15, 0.3, 0.6])
   const types = drawableKinds.filter((type) => type !== 'disk-lost-fsync' && random.chance(share))
-  // This fault rules out all faults of the other replicas, so it is rarer. It loses data only when its replica ends.
+  // This fault is rarer, because it limits the faults that other replicas may get. It loses data only when its replica is killed.
   if (replicas > 1 && random.chance(0.15)) return [...new Set<FaultType>([...types, 'disk-lost-fsync', 'kill'])]
   return [...new Set([...types, random.pick<FaultType>(['kill', 'partition', 'pause'])])]
 }

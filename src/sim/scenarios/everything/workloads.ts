@@ -26,7 +26,7 @@ const taskGroups: readonly { readonly tasks: readonly Task[]; readonly share: nu
   { tasks: [...workloadTasks, ...storageTasks, ...credentialTasks, ...clusterTasks], share: 0.25 },
 ]
 
-const userOf = (sim: ScenarioContext, faultsMs = 0): User => new User(sim, sleep(sim.context.clock, faultsMs))
+const userOf = (sim: ScenarioContext, clockFaultsMs = 0): User => new User(sim, sleep(sim.context.clock, clockFaultsMs))
 
 function awaitReplicas(user: User, replicas: number): Promise<void> {
   return user.expect(api.deployments, deploymentName, `has ${replicas} current pods`, ({ metadata, status = {} }) => {
@@ -49,11 +49,12 @@ export async function scale(sim: ScenarioContext, replicas: number): Promise<voi
   await awaitReplicas(user, replicas)
 }
 
-export async function runWorkloads({ sim }: Run, plan: Plan): Promise<void> {
+export async function runWorkloads({ sim, shape }: Run, plan: Plan): Promise<void> {
   const { durationMs } = plan
   const { clock } = sim.context
   const random = sim.context.random.fork('workloads')
-  const user = userOf(sim, durationMs)
+  const types = [...shape.types, ...plan.steps.map(({ fault }) => fault.type)]
+  const user = userOf(sim, types.some((type) => type.startsWith('clock-')) ? durationMs : 0)
   const soon = (): Promise<void> => sleep(clock, random.below(durationMs / 3))
   const changeDeployment: Task = async (): Promise<void> => {
     await user.patch(api.deployments, deploymentName, { spec: { replicas: random.between(3, 4) } })

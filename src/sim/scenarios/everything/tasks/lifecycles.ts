@@ -14,6 +14,7 @@ async function rollback(user: User): Promise<void> {
       ({ metadata, status }) =>
         status?.observedGeneration === metadata.generation && status?.updatedReplicas === 1 && status.availableReplicas === 1,
     )
+  await user.clockFaultsEnded
   await user.create(api.statefulSets, 'undone', { spec })
   for (const version of ['2', null]) {
     await expectCurrent()
@@ -59,6 +60,7 @@ async function refusedPods(user: User): Promise<void> {
 async function tolerations(user: User): Promise<void> {
   const taint = { key: 'example.com/closing', effect: 'NoExecute' }
   const pods = { hasty: { tolerationSeconds: 1 }, patient: { tolerationSeconds: 36_000 }, lasting: {} }
+  await user.clockFaultsEnded
   await user.create(api.nodes, 'closing', { spec: { taints: [taint] } })
   for (const [name, limit] of Object.entries(pods))
     await user.create(api.pods, name, { spec: template(name, { nodeName: 'closing', tolerations: [{ ...taint, ...limit }] }).spec })

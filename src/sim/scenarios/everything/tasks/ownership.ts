@@ -14,7 +14,7 @@ const expectOwners = (user: User, app: string, owners: readonly (string | undefi
     (pods) => JSON.stringify(pods.map(ownerOf)) === JSON.stringify(owners),
   )
 
-/** The other pod has the same labels in another namespace, so nobody may adopt it. */
+/** A ReplicaSet adopts a pod that matches and releases one that is relabelled. It must not adopt a pod of another namespace. */
 async function adoptionAndRelease(user: User): Promise<void> {
   await user.create(api.pods, 'stray', { spec: template('herd').spec }, { labels: { app: 'herd' } })
   await user.create(api.pods, 'kube-public/stray', { spec: template('herd').spec }, { labels: { app: 'herd' } })

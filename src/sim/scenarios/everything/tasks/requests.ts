@@ -143,8 +143,8 @@ async function evictions(step: Step, name: string, user: User): Promise<void> {
 }
 
 export const requestTasks = [
-  sequence(preconditions, 'guarded'),
+  sequence(preconditions, 'guarded', (user, name) => user.release(api.configMaps, name)),
   sequence(patches, 'patched'),
-  sequence(gracePeriods, 'graceful'),
-  sequence(evictions, 'evicted'),
+  sequence(gracePeriods, 'graceful', (user, name) => user.delete(api.pods, name, { gracePeriodSeconds: 0 })),
+  sequence(evictions, 'evicted', (user, name) => user.release(api.pods, name)),
 ]

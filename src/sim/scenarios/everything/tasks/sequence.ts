@@ -1,6 +1,6 @@
 /**
- * Runs a sequence of requests that each depend on the one before, and go to the API servers in turn. Each has one right response,
- * so a refusal is not retried: it can only come from a server that has not seen the previous write.
+ * Sends requests that each depend on the one before to the API servers in turn. Each has one right response. A wrong one is a violation
+ * and is not retried, because a retry would hide a server that has missed the previous write.
  */
 import { ApiError } from '../../../../api/meta/status.js'
 import { sleep } from '../../../../base/clock.js'
@@ -12,24 +12,33 @@ import type { Client } from '../../../../client/client.js'
 import type { User } from '../../controllers/user.js'
 import { mustHold } from '../../scenario.js'
 
-/** Sends one request. It must succeed, or else be refused with `code`. */
+/** Sends one request. Without `code` it must succeed. With `code` it must fail with that HTTP status, and the result is undefined. */
 export type Step = <T>(what: string, request: (client: Client) => Promise<T>, code?: number) => Promise<T>
 
 /** A request whose outcome is unknown, or that a fault has refused, leaves the state unknown. The sequence then starts over. */
 class Interrupted extends Error {}
 
-/** `steps` gets a name that no earlier attempt has used. */
+/** A name and a client for each API server. */
+export function serversOf({ sim: { faultTarget, context } }: User): { server: string; client: Client }[] {
+  return namesWithRole(faultTarget.actors(), 'apiserver').map((server) => ({
+    server,
+    client: clientOf({ clock: context.clock, transport: faultTarget.transportTo?.(server) ?? faultTarget.transport }),
+  }))
+}
+
+type Steps = (step: Step, name: string, user: User) => Promise<void>
+
+/** `steps` gets a name that no earlier attempt has used. `cleanUp` gets the name of an attempt that was interrupted. */
 export const sequence =
-  (steps: (step: Step, name: string, user: User) => Promise<void>, prefix: string) =>
+  (steps: Steps, prefix: string, cleanUp?: (user: User, name: string) => Promise<void>) =>
   async (user: User, plan: Plan): Promise<void> => {
-    const { faultTarget, context } = user.sim
-    const servers = namesWithRole(faultTarget.actors(), 'apiserver')
+    const { context } = user.sim
+    const servers = serversOf(user)
     let turn = context.random.below(servers.length)
     const step: Step = async (what, request, code) => {
-      const server = servers[turn++ % servers.length] ?? ''
+      const { server, client } = servers[turn++ % servers.length] as (typeof servers)[number]
       const wrong = (response: string) =>
         mustHold([{ invariant: 'ResponseIsJustified', objects: [what], message: `${server} ${response}` }])
-      const client = clientOf({ clock: context.clock, transport: faultTarget.transportTo?.(server) ?? faultTarget.transport })
       const outcome = await request(client).then(
         (value) => ({ value }),
         (error: unknown) => ({ error }),
@@ -50,6 +59,7 @@ export const sequence =
         return await steps(step, `${prefix}-${attempt}`, user)
       } catch (error) {
         if (!(error instanceof Interrupted) || context.clock.monotonic() > end) throw error
+        await cleanUp?.(user, `${prefix}-${attempt}`)
         await sleep(context.clock, context.random.between(100, 1_000))
       }
   }

@@ -2,8 +2,9 @@
 import type { Pod, Service } from '../../../../api/types/core-v1.js'
 import type { Client } from '../../../../client/client.js'
 import * as api from '../../../../client/resources.js'
+import { reasonOf } from '../../../../client/status-error.js'
 import { namespace, template, type User } from '../../controllers/user.js'
-import { mustBe, type Step, sequence } from './sequence.js'
+import { mustBe, type Step, sequence, serversOf } from './sequence.js'
 
 const service = (name: string, spec: Service['spec']): Service => ({
   apiVersion: 'v1',
@@ -12,7 +13,7 @@ const service = (name: string, spec: Service['spec']): Service => ({
   spec: { type: 'NodePort', ports: [{ port: 80 }], ...spec },
 })
 
-/** The values are outside the ranges that the server picks from, so no other Service can get them. */
+/** The port and the address are in the low bands that are reserved for explicit requests, so no other Service is given them. */
 async function handOver(step: Step, name: string, { sim }: User): Promise<void> {
   const attempt = Number(name.split('-').at(-1))
   const { spec: first } = await step('get the first Service', (client) => client.get(api.services, 'kubernetes', { namespace }))
@@ -29,9 +30,11 @@ async function handOver(step: Step, name: string, { sim }: User): Promise<void> 
   }
 }
 
-/** Like handOver(), it asks for ports that the server does not pick by itself. */
-async function specialPorts(step: Step, name: string): Promise<void> {
-  const free = 30_080 + (Number(name.split('-').at(-1)) % 6)
+/** It uses the six reserved ports that handOver() leaves free, so it first deletes the Service that last had its port. */
+async function specialPorts(step: Step, name: string, user: User): Promise<void> {
+  const attempt = Number(name.split('-').at(-1))
+  const free = 30_080 + (attempt % 6)
+  if (attempt > 6) await user.delete(api.services, name.replace(/\d+$/, String(attempt - 6)))
   const create =
     (spec: Service['spec'], suffix = '') =>
     (client: Client) =>
@@ -67,12 +70,21 @@ async function scopedQuota(step: Step, name: string, user: User): Promise<void> 
   const create = (pod: string, cpu: string | undefined, more: object = { activeDeadlineSeconds: 36_000 }) => {
     const containers = [{ name: 'main', image: 'busybox:1', ...(cpu && { resources: { requests: { cpu } } }) }]
     const spec = { containers, schedulerName: 'none', ...more }
-    return (client: Client) => client.create(api.pods, { apiVersion: 'v1', kind: 'Pod', metadata: { name: pod, namespace: name }, spec })
+    return (client: Client, dryRun = false) =>
+      client.create(api.pods, { apiVersion: 'v1', kind: 'Pod', metadata: { name: pod, namespace: name }, spec }, { dryRun })
   }
   await user.create(api.namespaces, name)
   await user.expect(api.serviceAccounts, `${name}/default`, 'exists')
   await user.create(api.resourceQuotas, `${name}/cpu`, { spec: { hard: { 'requests.cpu': '1' }, scopes: ['Terminating'] } })
   await user.expect(api.resourceQuotas, `${name}/cpu`, 'is enforced', ({ status }) => status?.used?.['requests.cpu'] === '0')
+  // As upstream, each API server learns of a new quota through its own cache.
+  for (const { server, client } of serversOf(user))
+    await user.retry(`${server} enforces the quota`, () =>
+      create('large', '2')(client, true).then(
+        () => false,
+        (error: unknown) => reasonOf(error) === 'Forbidden',
+      ),
+    )
   await step('create a pod without a request', create('vague', undefined), 403)
   await step('create a pod above the quota', create('large', '1001m'), 403)
   await step('create a pod outside the scope', create('lasting', '2', {}))
@@ -104,7 +116,7 @@ async function newNamespace(step: Step, name: string, user: User): Promise<void>
   await step('delete the namespace', (client) => client.delete(api.namespaces, name))
 }
 
-/** If a fault restarts an API server, that server loads the custom object before it knows the CRD, and must still serve it. */
+/** The life of a CRD. Its object is read repeatedly, because an API server that a fault restarts may load the object before the CRD. */
 async function newKind(step: Step, name: string, user: User): Promise<void> {
   const group = `${name}.example.com`
   const widgets = api.resourceType<api.ApiObject & { size?: number }>(`${group}/v1`, 'widgets', 'Widget')
@@ -120,7 +132,7 @@ async function newKind(step: Step, name: string, user: User): Promise<void> {
   const created = await step('create an object', (client) => client.create(widgets, widget(1)))
   await step('update the object', (client) => client.update(widgets, { ...created, size: 2 }))
   await step('update it from an old version', (client) => client.update(widgets, { ...created, size: 3 }), 409)
-  await user.clockFaultsEnded
+  await user.pause(6_000)
   for (let i = 0; i < 3; i++) await step('get the object', (client) => client.get(widgets, name, { namespace }))
   const { items } = await step('list in the other version', (client) => client.list({ ...widgets, version: 'v2' }))
   const [{ apiVersion, size } = widget(0)] = items

@@ -1,4 +1,4 @@
-/** Tasks that make the API server allocate and release. allocations.ts checks its records afterwards. */
+/** Tasks that make the API server allocate and release addresses, ports and quota. allocations.ts checks its records afterwards. */
 import type { ServiceSpec } from '../../../../api/types/core-v1.js'
 import * as api from '../../../../client/resources.js'
 import { namespace, type User } from '../../controllers/user.js'

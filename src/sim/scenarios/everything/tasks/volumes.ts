@@ -83,7 +83,7 @@ async function provisioning(user: User): Promise<void> {
 
 const csi = { hostPath: undefined, csi: { driver: 'disks.example.com', volumeHandle: 'handle' } }
 
-/** What becomes of a user's own volume after its claim is deleted. Nothing here can delete or recycle one, and no CSI driver runs. */
+/** The phase of a static volume after its claim is deleted. No built-in plugin can delete or recycle these, and no CSI driver runs. */
 const reclaims = [
   { policy: 'Retain', source: csi, phase: 'Released' },
   { policy: 'Delete', source: csi, phase: 'Released' },
@@ -127,7 +127,7 @@ async function misfits(user: User): Promise<void> {
   ])
   await createClaim(user, 'fitting', '1Gi', { storageClassName })
   await expectBound(user, 'fitting')
-  await user.clockFaultsEnded
+  await user.pause(6_000)
   for (const name of Object.keys(claims))
     await user.expect(
       api.persistentVolumeClaims,
@@ -139,7 +139,7 @@ async function misfits(user: User): Promise<void> {
 
 const asDefault = (isDefault: boolean) => ({ annotations: { 'storageclass.kubernetes.io/is-default-class': String(isDefault) } })
 
-/** The claim gets its class afterwards. The task acts as that class's provisioner, and creates one volume too many. */
+/** A claim without a class gets a default class that is created later. The task provisions two volumes for it, and one must be freed. */
 async function externalProvisioner(user: User): Promise<void> {
   const { client } = user.sim
   const [name, storageClassName, provisioner] = ['classless', 'outside', 'disks.example.com']
