@@ -18,7 +18,7 @@ function locate({ namespaced }: ResourceType, key: Key): { name: string; namespa
 
 export class User {
   readonly sim: ScenarioContext
-  /** Resolves at once if the plan has no clock fault. */
+  /** A task that depends on stored timestamps waits for this. It resolves at once if the plan has no clock fault. */
   readonly clockFaultsEnded: Promise<void>
 
   constructor(sim: ScenarioContext, clockFaultsEnded: Promise<void>) {

@@ -47,6 +47,7 @@ async function orphaningAndHandOver(user: User): Promise<void> {
 
 /** The new owner has the old one's name, so only its uid tells their pods apart. */
 async function recreation(user: User): Promise<void> {
+  await user.clockFaultsEnded
   await user.create(api.replicaSets, 'twin', replicaSet('twin', 2))
   await user.expect(api.replicaSets, 'twin', 'has 2 pods', ({ status }) => status?.replicas === 2)
   await user.delete(api.replicaSets, 'twin')

@@ -144,16 +144,20 @@ async function externalProvisioner(user: User): Promise<void> {
   const { client } = user.sim
   const [name, storageClassName, provisioner] = ['classless', 'outside', 'disks.example.com']
   let uid = ''
-  // An API server that lags still gives the claim the former default class.
-  await user.retry('create a claim without a class', async () => {
+  await user.retry('have no default class', async () => {
     for (const { metadata } of (await client.list(api.storageClasses)).items)
       if (metadata.annotations) await user.patch(api.storageClasses, metadata.name, { metadata: asDefault(false) })
+    return true
+  })
+  // An API server or a binder that lags still gives the claim the former default class. The claim is then created again.
+  await user.retry(`PersistentVolumeClaim ${name} has the new default class`, async () => {
     await createClaim(user, name, '1Gi', { selector: { matchLabels: { for: name } } })
+    await user.create(api.storageClasses, storageClassName, { provisioner }, asDefault(true))
     const { metadata, spec } = await client.get(api.persistentVolumeClaims, name, { namespace })
     uid = metadata.uid ?? ''
-    return spec?.storageClassName === undefined ? !metadata.deletionTimestamp : user.delete(api.persistentVolumeClaims, name)
+    if (spec?.storageClassName && spec.storageClassName !== storageClassName) await user.delete(api.persistentVolumeClaims, name)
+    return spec?.storageClassName === storageClassName
   })
-  await user.create(api.storageClasses, storageClassName, { provisioner }, asDefault(true))
   await user.expect(
     api.persistentVolumeClaims,
     name,
