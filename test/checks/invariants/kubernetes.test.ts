@@ -48,6 +48,23 @@ t.test('a controller is not blamed for a spec that it has not observed', async (
   t.match(checkScript(script), [/DeploymentWithinBounds.*scaled up to 7 replicas in total; the maximum is 2/])
 })
 
+t.test('after a fault, one write for an outdated spec may still arrive', async (t) => {
+  const scaleLate = (hasFault) => {
+    const script = new Script()
+    deployment(script, 5)
+    set(script, 'old', 1)
+    if (hasFault) script.fault('delay', 'begin').fault('delay', 'end')
+    deployment(script, 1, { observedGeneration: 2 })
+    set(script, 'old', 4)
+    return script
+  }
+  t.match(checkScript(scaleLate(false)), [/scaled up to 4 replicas in total; the maximum is 2/])
+  const script = scaleLate(true)
+  t.same(checkScript(script), [])
+  set(script, 'old', 5)
+  t.match(checkScript(script), [/scaled up to 5 replicas in total; the maximum is 2/])
+})
+
 /** Generates a random history of a ReplicaSet's pods, as a kubelet, a scheduler and a controller would write it. */
 function randomHistory(random: Random): Script {
   const script = new Script()

@@ -26,7 +26,10 @@ export const deploymentRollout: Invariant = {
         const scaled = ofKind('apps/ReplicaSet', object)
         if (type === 'DELETED' || !scaled) return undefined
         const owner = controllerOf(object)
-        const versions = specs.of(owner?.uid ?? '').filter(({ spec }) => spec?.strategy?.type !== 'Recreate' && !spec?.paused)
+        const uid = owner?.uid ?? ''
+        // A fault can delay a write until after its controller has timed out and moved on. It still applies if the ReplicaSet is unchanged.
+        const late = cluster.faultPeriods().length > 0 ? specs.outdatedAfter(uid, Number(previous?.metadata.resourceVersion ?? 0)) : []
+        const versions = [...late, ...specs.of(uid)].filter(({ spec }) => spec?.strategy?.type !== 'Recreate' && !spec?.paused)
         if (!owner || versions.length === 0) return undefined
         const replicas = scaled.spec?.replicas ?? 0
         const before = ofKind('apps/ReplicaSet', previous)?.spec?.replicas ?? 0

@@ -7,9 +7,14 @@ import type { KubeObject } from '../../../api/meta/object.js'
 import { uidOf } from '../cluster-state.js'
 import { type Kinds, ofKind } from '../kinds.js'
 
+/** How many outdated versions of one object are remembered. */
+const outdatedMax = 10
+
 export class Specs<K extends keyof Kinds> {
   readonly #groupKind: K
   readonly #versions = new Map<string, (KubeObject & Kinds[K])[]>()
+  /** `until` is the resourceVersion at which the controller reported that it had seen a later generation. */
+  readonly #outdated = new Map<string, { readonly version: KubeObject & Kinds[K]; readonly until: number }[]>()
 
   constructor(groupKind: K) {
     this.#groupKind = groupKind
@@ -25,16 +30,26 @@ export class Specs<K extends keyof Kinds> {
       ({ metadata }) => (metadata.generation ?? 0) >= observed && metadata.generation !== object.metadata.generation,
     )
     this.#versions.set(uidOf(object), [...relevant, version])
+    const until = Number(object.metadata.resourceVersion)
+    const outdated = versions.filter(({ metadata }) => (metadata.generation ?? 0) < observed).map((old) => ({ version: old, until }))
+    if (outdated.length > 0)
+      this.#outdated.set(uidOf(object), [...(this.#outdated.get(uidOf(object)) ?? []), ...outdated].slice(-outdatedMax))
     return true
   }
 
   forget(object: KubeObject): void {
     this.#versions.delete(uidOf(object))
+    this.#outdated.delete(uidOf(object))
   }
 
   /** Returns one version for each generation that the controller may be acting on, oldest first. */
   of(uid: string): readonly Kinds[K][] {
     return this.#versions.get(uid) ?? []
+  }
+
+  /** Returns the versions that the controller has moved on from after that resourceVersion. */
+  outdatedAfter(uid: string, resourceVersion: number): readonly Kinds[K][] {
+    return (this.#outdated.get(uid) ?? []).filter(({ until }) => until > resourceVersion).map(({ version }) => version)
   }
 }
 
