@@ -5,7 +5,7 @@ import { existsSync } from 'node:fs'
 import { join } from 'node:path'
 import { mutantName, reachProbe } from './copy.js'
 
-export const budgetSeconds = 60
+const budgetSeconds = 60
 /** A process that finishes no run for this long is taken to be in an endless loop. */
 const silenceMsMax = 120_000
 
