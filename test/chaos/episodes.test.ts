@@ -1,6 +1,7 @@
 /** The one generator of actor faults: what the simulator's search and the live search draw from it. */
 import t from 'tap'
 import { faultCatalog, faultTypes } from '../../src/chaos/catalog.js'
+import { contestedControllers } from '../../src/chaos/contention/contention.js'
 import { checkPlan } from '../../src/chaos/plan/check-plan.js'
 import { lyingReplicaOf } from '../../src/chaos/plan/episodes.js'
 import { parsePlan } from '../../src/chaos/plan/parse-plan.js'
@@ -15,7 +16,15 @@ const clusterOf = ({ replicas = 3, apiServers = 2 } = {}) => [
   ...replicasOf(replicas),
   ...named('apiserver', ...['apiserver', 'apiserver-2', 'apiserver-3'].slice(0, apiServers)),
   ...named('scheduler', 'scheduler'),
-  ...named('controller', 'replicaset-controller', 'ttl-controller'),
+  ...named(
+    'controller',
+    ...contestedControllers,
+    'deployment-controller',
+    'garbage-collector-controller',
+    'endpointslice-controller',
+    'job-controller',
+    'ttl-controller',
+  ),
   ...named('kubelet', 'kubelet-node-1'),
 ]
 const seeds = Array.from({ length: 400 }, (_, i) => String(i + 1))
