@@ -55,7 +55,7 @@ export const layers: Readonly<Record<string, Layer>> = {
       disk: ['disk'],
       local: ['local-store'],
       files: ['backup/', 'drivers/disk', 'wal', 'snapshot-file'],
-      restore: ['backup/rewind', 'backup/write-replica', 'snapshot-file'],
+      restore: ['backup/replica-copy', 'backup/rewind', 'backup/write-replica', 'snapshot-file'],
     },
   },
   etcd: {
