@@ -1,0 +1,20 @@
+/** What a component reports to the barrier when a reset starts it again. */
+import t from 'tap'
+import { barrier } from '../../src/client/barrier.js'
+import { beforeAnyReset } from '../../src/kernel/resets.js'
+import { playScenarios } from '../support/simulated-cluster.js'
+
+t.test('a component is not idle in the report that starts it again', async (t) => {
+  await playScenarios('1', [
+    async ({ hand: { context, supervisor } }) => {
+      const kinds = ['cache', 'work']
+      await barrier({ context, supervisor, clock: context.clock }, { kinds })
+      const controller = supervisor.incarnation('serviceaccount-controller')
+      const enter = (phase) => controller.activity({ kinds, goals: {}, reset: { ...beforeAnyReset, resets: 1, phase } })
+      t.strictSame((await enter('held')).tasks, [])
+      t.match((await enter('restarted')).tasks, [{ kind: 'work' }])
+      await barrier({ context, supervisor, clock: context.clock }, { kinds, reset: { ...beforeAnyReset, resets: 1 } })
+      t.strictSame((await enter('running')).tasks, [])
+    },
+  ])
+})
