@@ -54,6 +54,8 @@ export interface InformerOptions<T extends ApiObject> {
   readonly trim?: (object: T) => void
   /** Normally only this controller writes these objects, so `troupe why` prefers any other event as the cause of a reconcile. */
   readonly isOutput?: boolean
+  /** Called when a list is in the cache. No handler hears of an object that was created and deleted since the previous event. */
+  readonly onListed?: () => void
   /** Stops this informer before its actor stops. */
   readonly signal?: AbortSignal
   /** The client is that of another cluster, to which this one's barrier and resets do not apply. */
@@ -113,6 +115,7 @@ export function createInformer<T extends ApiObject>(
         put(object, list, trimmed?.has(object))
     }
     for (const resolve of waiting.splice(0)) resolve()
+    options.onListed?.()
   }
   const reader: WatchReader<T> = {
     resource,

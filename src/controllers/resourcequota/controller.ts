@@ -160,6 +160,10 @@ async function monitor(kit: ControllerKit, state: State, wanted: GroupResource):
     select: { metadataOnly: !isMeasured(wanted) },
     trim: (object) => trimToUsage(kit, wanted, object),
     signal: stop.signal,
+    // An object that was counted or charged may have been deleted before this informer saw it.
+    onListed: () => {
+      for (const quota of state.quotas.cache.list()) if (countsResource(quota, name)) kit.queue.add(keyOf(quota))
+    },
   })
   const changed = ({ metadata }: Counted) => enqueueAffected(kit, state, wanted, metadata.namespace ?? '')
   // Admission has already charged new objects.
@@ -170,10 +174,6 @@ async function monitor(kit: ControllerKit, state: State, wanted: GroupResource):
     delete: changed,
   })
   kit.context.spawn(`monitor ${name}`, () => informer.run())
-  // Recalculate after the first sync, because a deletion between the last count and the informer's list causes no event.
-  void informer.synced().then(() => {
-    for (const quota of state.quotas.cache.list()) enqueueAffected(kit, state, wanted, quota.metadata.namespace ?? '')
-  })
   return resource
 }
 
