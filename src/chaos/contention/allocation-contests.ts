@@ -1,6 +1,7 @@
 /** Contests for what the cluster hands out only once. */
 
 import type { ApiInput } from '../../checks/invariants/models/api-operations.js'
+import type { Client } from '../../client/client.js'
 import { type ApiObject, persistentVolumes, podDisruptionBudgets, pods, resourceQuotas } from '../../client/resources.js'
 import { workloadLabel } from '../vocabulary.js'
 import { type ContestedKind, claimVolume, clusterAddress, leaseHolder, nodePort, podNode, replicaCount, revisionNumber } from './kinds.js'
@@ -72,8 +73,9 @@ const quotas: Contest = {
     const spec = { hard: { [counted]: String(countMax) } }
     await client.create(resourceQuotas, manifestOf(scope, resourceQuotas, 'quota', { spec }), scope.options)
     await round.until('the quota is enforced', async () => {
-      const quota = await client.get(resourceQuotas, nameOf(scope, 'quota'), scope.options)
-      return quota.status?.used?.[counted] === '0'
+      // As on upstream, an API server enforces a quota only once its own cache has it. A read makes it catch up.
+      const read = (one: Client) => one.get(resourceQuotas, nameOf(scope, 'quota'), scope.options)
+      return (await Promise.all(round.clientOfEachRoute.map(read))).every(({ status }) => status?.used?.[counted] === '0')
     })
     return () => takeOrFree(round, '1')
   },

@@ -9,6 +9,8 @@ export interface Arena {
   readonly namespace: string
   /** Returns a connection to one of the API servers. */
   connect(): Client
+  /** Every way to reach an API server. It may be omitted if there is only one server. */
+  readonly routes?: readonly { connect(): Client }[]
   /** The average pause between the bursts of one contest. */
   readonly pauseMs: number
   /** Whether a fault or a user's policy can respond with this error. Such a response shows only that the request had no effect. */

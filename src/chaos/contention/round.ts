@@ -96,6 +96,11 @@ export class Round {
     return this.#arena.connect()
   }
 
+  /** For requests outside the history that each API server must get. */
+  get clientOfEachRoute(): Client[] {
+    return this.#arena.routes?.map((route) => route.connect()) ?? [this.client]
+  }
+
   /** The newest version that a response has shown. The clients share it, so that their writes collide. */
   latest(name: string): ObjectView | undefined {
     return this.#latest.get(name)

@@ -1,6 +1,7 @@
 /**
  * What an administrator does with a store that has recovered from the faults: leases, alarms, hashes, and reading and defragmenting the
- * disks of stopped replicas. No fault is active, so each call has one right result.
+ * disks of stopped replicas. No fault is active, so each call has one right result, unless the store says that a write's outcome is
+ * unknown. A follower does so if it catches up by a snapshot.
  */
 import { defined } from '../../../base/assert.js'
 import { codeOf } from '../../../base/errors.js'
@@ -12,14 +13,26 @@ import { mustBe } from './tasks/sequence.js'
 const allKeys = { key: 'a', end: 'z' }
 const recoveryMs = 30_000
 
-const mustRefuse = async (what: string, call: Promise<unknown>, code: string): Promise<void> =>
-  mustBe(what, await call.then(() => 'a success', codeOf), code)
+const isOutcomeUnknown = (error: unknown): boolean => codeOf(error) === 'LeaderChanged'
+
+async function mustRefuse(what: string, call: Promise<unknown>, code: string): Promise<void> {
+  const result = await call.then(
+    () => 'a success',
+    (error: unknown) => (isOutcomeUnknown(error) ? Promise.reject(error) : codeOf(error)),
+  )
+  mustBe(what, result, code)
+}
 
 const versionsOf = (items: readonly KeyValue[]): string[] => items.map(({ key, modRevision }) => `${key} at ${modRevision}`).sort()
 
 export async function administer(run: Run): Promise<void> {
   const random = run.sim.context.random.fork('administration')
-  await random.pick([useLease, raiseAlarm, sortAndFilter, inspectDisks])(run)
+  try {
+    await random.pick([useLease, raiseAlarm, sortAndFilter, inspectDisks])(run)
+  } catch (error) {
+    if (!isOutcomeUnknown(error)) throw error
+    await connect(run).call('alarm', { action: 'disarm' })
+  }
   await compareHashes(run)
 }
 

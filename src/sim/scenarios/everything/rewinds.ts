@@ -1,6 +1,7 @@
 /** The two ways in which a cluster goes back to an earlier state: a reset to a checkpoint, and a restore of the store from a backup. */
 import { defined } from '../../../base/assert.js'
 import { sleep, type TaskKind } from '../../../base/clock.js'
+import { codeOf } from '../../../base/errors.js'
 import { namesWithRole } from '../../../chaos/plan/random-faults.js'
 import { barrier } from '../../../client/barrier.js'
 import { pods } from '../../../client/resources.js'
@@ -64,8 +65,14 @@ async function takeCheckpoint({ sim, components }: Run): Promise<Rewind> {
   const { clock, signal } = context
   const keyspace = new components.RegistryKeyspace({ context, clock }, replicas)
   const phases = new Phases(supervisor, clock, createStoreWriter(context, replicas))
-  const resourceVersion = await mustSettle(sim)
-  const [read] = await Promise.all([keyspace.read(signal, Number(resourceVersion)), phases.announceCheckpoint()])
+  // With frequent compaction, the revision at which the cluster settled can be gone before it is read.
+  const readSettled = async (attemptsLeft: number): ReturnType<typeof keyspace.read> =>
+    keyspace.read(signal, Number(await mustSettle(sim))).catch((error: unknown) => {
+      if (codeOf(error) !== 'Compacted' || attemptsLeft === 0) throw error
+      return readSettled(attemptsLeft - 1)
+    })
+  const read = await readSettled(5)
+  await phases.announceCheckpoint()
   const saved = { ...read, isSettled: true, nodes: nodesOf(sim), faults: [], podChanges: 0, clockOffsetMs: 0 }
   return async () => {
     sim.recordFault('cluster', 'reset')

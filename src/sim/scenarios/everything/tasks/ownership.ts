@@ -37,7 +37,8 @@ async function orphaningAndHandOver(user: User): Promise<void> {
   await expectOwners(user, 'heir', ['first', 'first'])
   await user.delete(api.replicaSets, 'first', { propagationPolicy: 'Orphan' })
   await user.expectGone(api.replicaSets, 'first')
-  await expectOwners(user, 'heir', [undefined, undefined])
+  // A controller whose cache still lacks the deletion may replace the orphans, and those pods can be orphaned too.
+  await user.expectList(api.pods, 'app=heir', 'are orphans', (pods) => pods.length >= 2 && !pods.some(ownerOf))
   await user.create(api.replicaSets, 'second', replicaSet('heir', 1))
   await expectOwners(user, 'heir', ['second'])
   await user.delete(api.replicaSets, 'second', { propagationPolicy: 'Foreground' })
