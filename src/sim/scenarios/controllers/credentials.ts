@@ -78,18 +78,21 @@ async function bootstrapTokens(user: User): Promise<void> {
 async function legacyToken(user: User): Promise<void> {
   await user.patch(api.configMaps, `kube-system/${trackingConfigMap}`, { data: { since: longAgo.slice(0, 10) } })
   await user.create(api.serviceAccounts, 'robot')
-  // A skewed API server can date the token in the future, and it would not get old within the run.
+  // A skewed API server can date the token so late that it would not get old within the run. A clock that has jumped stays a little ahead.
+  const aheadMsMax = 60_000
+  let aheadMs = 0
   await user.retry('create a token with a current date', async () => {
     const annotations = { 'kubernetes.io/service-account.name': 'robot' }
     await user.create(api.secrets, 'robot', { type: 'kubernetes.io/service-account-token' }, { annotations })
     const { metadata } = await user.sim.client.get(api.secrets, 'robot', { namespace })
-    return Date.parse(metadata.creationTimestamp ?? '') <= user.sim.context.clock.now() || user.delete(api.secrets, 'robot')
+    aheadMs = Date.parse(metadata.creationTimestamp ?? '') - user.sim.context.clock.now()
+    return aheadMs <= aheadMsMax || user.delete(api.secrets, 'robot')
   })
   await user.expect(api.secrets, 'robot', 'has a token', ({ data }) => data?.['token'])
   await user.patch(api.serviceAccounts, 'robot', { secrets: [{ name: 'robot' }] })
   // To a cleaner whose clock is behind, the token is new.
   await user.clockFaultsEnded
-  await sleep(user.sim.context.clock, 2000)
+  await sleep(user.sim.context.clock, 2000 + Math.max(0, aheadMs))
   // The cleaner sweeps at start and then daily. The token is old enough now, so a restart brings the next sweep forward.
   await user.retry('restart the token cleaner', async () => {
     user.sim.kill('legacy-serviceaccount-token-cleaner-controller')
