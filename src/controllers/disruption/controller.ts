@@ -37,7 +37,10 @@ export const disruptionController: Controller = {
   workers: 1,
   start(kit) {
     const caches: Caches = {
-      owners: watchOwners(kit),
+      // The pods' events can all arrive before the owner's, and the budget would then keep the old scale.
+      owners: watchOwners(kit, (namespace) => {
+        for (const budget of caches.budgets.cache.byIndex('namespace', namespace)) if (needsScale(budget)) kit.queue.add(keyOf(budget))
+      }),
       budgets: kit.watch(podDisruptionBudgets, { indexes: namespaceIndexes }),
       pods: kit.watch(podsResource, {
         indexes: namespaceIndexes,
@@ -69,7 +72,7 @@ async function reconcile(kit: ControllerKit, caches: Caches, key: string): Promi
     kit.writes.forget(key)
     return undefined
   }
-  // A pod that stops matching, or an owner that is scaled, changes the status without queueing the budget.
+  // A pod that stops matching, or a custom owner that is scaled, changes the status without queueing the budget.
   kit.queue.mayWriteAgain(key)
   try {
     return await syncBudget(kit, caches, budget)

@@ -22,13 +22,18 @@ type Scalable = ApiObject & { spec?: { readonly replicas?: number | undefined } 
 /** Finds a built-in controller without a request. */
 export type CachedOwner = (reference: OwnerReference, namespace: string) => Scalable | undefined
 
-export function watchOwners(kit: ControllerKit): CachedOwner {
+/** Calls `onScaled` when the cache shows an owner's new number of replicas. */
+export function watchOwners(kit: ControllerKit, onScaled: (namespace: string) => void): CachedOwner {
   const trim = (owner: Scalable): void => {
     owner.spec = { replicas: owner.spec?.replicas }
     delete owner.status
   }
   const types: readonly ResourceType[] = [deployments, replicaSets, statefulSets]
   const informers = new Map(types.map((type) => [type.kind, kit.watch(type as ResourceType<Scalable>, { trim })]))
+  const update = (old: Scalable, owner: Scalable): void => {
+    if (old.spec?.replicas !== owner.spec?.replicas) onScaled(owner.metadata.namespace ?? '')
+  }
+  for (const informer of informers.values()) informer.addHandler({ update })
   return ({ kind, name, uid }, namespace) => {
     const found = informers.get(kind)?.cache.get(`${namespace}/${name}`)
     return found?.metadata.uid === uid ? found : undefined
