@@ -160,7 +160,16 @@ export class Replica {
     const others = settings.peers.map((peer) => peer.id).filter((ordinal) => ordinal !== id)
     // At the first start of a log there is nothing that the disk could have lost.
     const asked = state.starts === 1 ? [] : others
-    this.#guard = new RestartGuard({ life, node: this.#node, peers: this.#peers, asked, electionTicks, log: context.log })
+    this.#guard = new RestartGuard({
+      life,
+      node: this.#node,
+      peers: this.#peers,
+      asked,
+      electionTicks,
+      tickMs: settings.tickMs,
+      clock: context.clock,
+      log: context.log,
+    })
     this.#admissions = createAdmissions({
       node: this.#node,
       peers: this.#peers,

@@ -13,6 +13,7 @@
  * Raft tolerates late and lost messages, so the guard can only delay an election. It must not prevent one while a majority is healthy, so
  * it waits only one election timeout for a response, and lifts its rules if no leader emerges under them.
  */
+import type { Clock } from '../base/clock.js'
 import type { Logger } from '../base/log.js'
 import type { RaftNode } from '../raft/node.js'
 import { type Message, noNode } from '../raft/types.js'
@@ -27,6 +28,8 @@ export interface RestartGuardOptions {
   /** The ordinals of the replicas to ask. Without any, the guard passes every message. */
   readonly asked: readonly number[]
   readonly electionTicks: number
+  readonly tickMs: number
+  readonly clock: Pick<Clock, 'monotonic'>
   readonly log: Logger
 }
 
@@ -50,6 +53,7 @@ export class RestartGuard {
   #term = 0
   #newestLog: LogEnd = { lastTerm: 0, lastIndex: 0 }
   #ticks = 0
+  #lastTickMs = Number.NEGATIVE_INFINITY
   #leaderlessTicks = 0
   #hasDropped = false
 
@@ -89,7 +93,10 @@ export class RestartGuard {
   }
 
   tick(): void {
-    const { node, electionTicks, log } = this.#options
+    const { node, electionTicks, tickMs, clock, log } = this.#options
+    // After this replica was paused, its overdue ticks arrive together. They count as one, because the others had no time to respond.
+    if (clock.monotonic() - this.#lastTickMs < tickMs / 2) return
+    this.#lastTickMs = clock.monotonic()
     if (this.#awaited.size > 0) {
       if (++this.#ticks >= electionTicks) {
         log.info('Continuing without the log positions of some replicas', { replicas: [...this.#awaited].join() })

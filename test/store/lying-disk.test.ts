@@ -130,6 +130,28 @@ t.test('a leader that has lost a write does not elect the follower that never ha
   t.strictSame((await lostWrites({ mutants: [trustsDisk] }, scenario)).lost, ['kept'])
 })
 
+t.test("a restarted replica's own pause does not end its wait for the others", async (t) => {
+  const scenario = async ({ leader, followers: [holder, lagging], lie, cut, restart, write, inject, clock }) => {
+    await lie(leader)
+    const heal = await cut(leader, lagging)
+    await write(leader, 'kept')
+    // The only replica that still has the write does not campaign, and responds only shortly after the pause.
+    await inject(holder, { layer: 'clock', type: 'drift', rate: 0.2 })
+    await cut(holder, lagging)
+    const healHolder = await cut(holder, leader)
+    await restart(leader)
+    await heal()
+    const resume = await inject(leader, { layer: 'actor', type: 'pause' })
+    await sleep(clock, 1_500)
+    await resume()
+    await sleep(clock, 100)
+    await healHolder()
+    await sleep(clock, 1_000)
+  }
+  t.strictSame(await lostWrites({}, scenario), { lost: [], acknowledged: 1 })
+  t.strictSame((await lostWrites({ mutants: [trustsDisk] }, scenario)).lost, ['kept'])
+})
+
 t.test('a write survives a crash of all replicas, although its only holder starts last', async (t) => {
   const scenario = async ({ leader, followers: [liar, lagging], names, lie, cut, kill, start, write, clock }) => {
     await lie(liar)
