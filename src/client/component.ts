@@ -43,7 +43,8 @@ export function runComponent<T>(
       const context: InformerContext = { ...scope.context, watches }
       const client = createClient({ transport: scoped(transport, context.signal), clock: context.clock, userAgent, fieldManager })
       running = { scope, result: start(context, client) }
-      // The barrier's query that ends a reset's hold is answered in this turn, before the informers have queued any work.
+      // The barrier (barrier.ts) waits until all actors are idle. One of its queries can restart this component and get its report at once.
+      // The informers have queued nothing by then, so this brief task keeps the component from looking idle.
       actor.activity.during({ kind: 'work', what: 'starting' }, Promise.resolve(), context.signal)
     }
     actor.resets.onPhase(follow, actor.signal)

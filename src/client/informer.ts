@@ -54,7 +54,10 @@ export interface InformerOptions<T extends ApiObject> {
   readonly trim?: (object: T) => void
   /** Normally only this controller writes these objects, so `troupe why` prefers any other event as the cause of a reconcile. */
   readonly isOutput?: boolean
-  /** Called when a list is in the cache. No handler hears of an object that was created and deleted since the previous event. */
+  /**
+   * Called after each list has been applied to the cache. Use it to account for objects that were created and deleted while the informer
+   * was not watching, because no handler is called for them.
+   */
   readonly onListed?: () => void
   /** Stops this informer before its actor stops. */
   readonly signal?: AbortSignal

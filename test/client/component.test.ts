@@ -4,7 +4,7 @@ import { barrier } from '../../src/client/barrier.js'
 import { beforeAnyReset } from '../../src/kernel/resets.js'
 import { playScenarios } from '../support/simulated-cluster.js'
 
-t.test('a component is not idle in the report that starts it again', async (t) => {
+t.test('a component reports work in its response to the query that restarts it', async (t) => {
   await playScenarios('1', [
     async ({ hand: { context, supervisor } }) => {
       const kinds = ['cache', 'work']

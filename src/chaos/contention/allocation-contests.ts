@@ -73,7 +73,7 @@ const quotas: Contest = {
     const spec = { hard: { [counted]: String(countMax) } }
     await client.create(resourceQuotas, manifestOf(scope, resourceQuotas, 'quota', { spec }), scope.options)
     await round.until('the quota is enforced', async () => {
-      // As on upstream, an API server enforces a quota only once its own cache has it. A read makes it catch up.
+      // As on upstream, an API server enforces only the quotas in its own cache. A read through a server brings that cache up to date.
       const read = (one: Client) => one.get(resourceQuotas, nameOf(scope, 'quota'), scope.options)
       return (await Promise.all(round.clientOfEachRoute.map(read))).every(({ status }) => status?.used?.[counted] === '0')
     })

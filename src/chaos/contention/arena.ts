@@ -9,7 +9,7 @@ export interface Arena {
   readonly namespace: string
   /** Returns a connection to one of the API servers. */
   connect(): Client
-  /** Every way to reach an API server. It may be omitted if there is only one server. */
+  /** Connections that together reach every API server. The field may be omitted if there is only one server. */
   readonly routes?: readonly { connect(): Client }[]
   /** The average pause between the bursts of one contest. */
   readonly pauseMs: number

@@ -72,7 +72,7 @@ async function reconcile(kit: ControllerKit, caches: Caches, key: string): Promi
     kit.writes.forget(key)
     return undefined
   }
-  // A pod that stops matching, or a custom owner that is scaled, changes the status without queueing the budget.
+  // The budget is not queued when a pod stops matching, or when a custom resource that owns its pods is scaled. Both change the status.
   kit.queue.mayWriteAgain(key)
   try {
     return await syncBudget(kit, caches, budget)

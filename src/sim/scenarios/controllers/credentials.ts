@@ -78,7 +78,8 @@ async function bootstrapTokens(user: User): Promise<void> {
 async function legacyToken(user: User): Promise<void> {
   await user.patch(api.configMaps, `kube-system/${trackingConfigMap}`, { data: { since: longAgo.slice(0, 10) } })
   await user.create(api.serviceAccounts, 'robot')
-  // A skewed API server can date the token so late that it would not get old within the run. A clock that has jumped stays a little ahead.
+  // An API server whose clock is ahead can date the token so late that it would not get old within the run. After a jump, a clock stays a
+  // little ahead for good, so the task accepts up to a minute and waits that much longer.
   const aheadMsMax = 60_000
   let aheadMs = 0
   await user.retry('create a token with a current date', async () => {

@@ -1,7 +1,7 @@
 /**
  * What an administrator does with a store that has recovered from the faults: leases, alarms, hashes, and reading and defragmenting the
- * disks of stopped replicas. No fault is active, so each call has one right result, unless the store says that a write's outcome is
- * unknown. A follower does so if it catches up by a snapshot.
+ * disks of stopped replicas. No fault is active, so each call has one right result. The exception is a write whose outcome is
+ * unknown, as on a follower that catches up by a snapshot. The remaining steps are then skipped, but the hashes are still compared.
  */
 import { defined } from '../../../base/assert.js'
 import { codeOf } from '../../../base/errors.js'
@@ -31,7 +31,7 @@ export async function administer(run: Run): Promise<void> {
     await random.pick([useLease, raiseAlarm, sortAndFilter, inspectDisks])(run)
   } catch (error) {
     if (!isOutcomeUnknown(error)) throw error
-    await connect(run).call('alarm', { action: 'disarm' })
+    await run.sim.until('no alarm is raised', async () => Boolean(await connect(run).call('alarm', { action: 'disarm' })))
   }
   await compareHashes(run)
 }

@@ -66,10 +66,10 @@ async function takeCheckpoint({ sim, components }: Run): Promise<Rewind> {
   const keyspace = new components.RegistryKeyspace({ context, clock }, replicas)
   const phases = new Phases(supervisor, clock, createStoreWriter(context, replicas))
   // With frequent compaction, the revision at which the cluster settled can be gone before it is read.
-  const readSettled = async (attemptsLeft: number): ReturnType<typeof keyspace.read> =>
+  const readSettled = async (retriesLeft: number): ReturnType<typeof keyspace.read> =>
     keyspace.read(signal, Number(await mustSettle(sim))).catch((error: unknown) => {
-      if (codeOf(error) !== 'Compacted' || attemptsLeft === 0) throw error
-      return readSettled(attemptsLeft - 1)
+      if (codeOf(error) !== 'Compacted' || retriesLeft === 0) throw error
+      return readSettled(retriesLeft - 1)
     })
   const read = await readSettled(5)
   await phases.announceCheckpoint()
