@@ -23,6 +23,8 @@ export interface RaftInspector {
 export interface StoreInspector {
   /** The ordinal of the replica with this member id. A replica gets a new member id when it joins again. */
   ordinalOf(member: number): number
+  /** Turns off the replicas' own assertions. Call it on a violation, so that a crash from the same bug does not replace that report. */
+  stopAssertions(): void
   /**
    * Calls the listener with each revision after `revision`, as soon as the first replica has applied it, and with previous values. Unlike a
    * watch, this sends no message, and no fault or compaction can interrupt it. It replaces the previous listener.
@@ -35,9 +37,11 @@ export function createRaftInspector(): RaftInspector & StoreInspector {
   const proposers = new Map<number, (change: MemberChange) => boolean>()
   const ordinals = new Map<number, number>()
   const listeners: ((view: RaftView, life: number) => void)[] = []
+  let wantsAssertions = true
   let follower: { revision: number; readonly listener: (item: WatchItem) => void } | undefined
   return {
     ordinalOf: (member) => ordinals.get(member) ?? member,
+    stopAssertions: () => void (wantsAssertions = false),
     followCommits: (revision, listener) => void (follower = { revision, listener }),
     onView: (listener) => void listeners.push(listener),
     change: (id, change) => proposers.get(id)?.(change) ?? false,
@@ -49,6 +53,9 @@ export function createRaftInspector(): RaftInspector & StoreInspector {
       },
       get watched() {
         return listeners.length > 0
+      },
+      get wantsAssertions() {
+        return wantsAssertions
       },
       observe(view) {
         for (const listener of listeners) listener(view, lives.get(view.id) ?? 0)

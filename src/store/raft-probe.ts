@@ -38,6 +38,8 @@ export interface RaftProbe {
   opened(id: number, change: (change: ConfigChange) => boolean, member: number): void
   /** Whether views are wanted. */
   readonly watched: boolean
+  /** Whether the replica should assert its own invariants after each view that it reports. */
+  readonly wantsAssertions?: boolean
   /** Receives each changed view, in order. */
   observe(view: RaftView): void
   /** Called after every round with the replica's history of changes, which may have grown. */
@@ -69,11 +71,12 @@ export function createRaftReporter(probe: RaftProbe, node: RaftNode, storage: Lo
       const fingerprint = fingerprintOf(node, storage, current)
       if (current.entries.length === 0 && fingerprint.length === last.length && fingerprint.every((value, i) => value === last[i])) return
       last = fingerprint
+      probe.observe(raftViewOf(node, storage, current))
+      if (!probe.wantsAssertions) return
       node.check()
       // This check reads every key, so it runs only after a start or a snapshot.
       if (storage.snapshot() !== checkedAt) current.keyspace.check()
       checkedAt = storage.snapshot()
-      probe.observe(raftViewOf(node, storage, current))
     },
   }
 }

@@ -50,7 +50,9 @@ export function watchMembers({ context, replicas, raft, store, violated }: Scena
     violations.push(...found)
     for (const violation of found) violated(violation, name)
     const [first] = found
-    if (first) fail(new CodedError('Violated', describeViolation(first), { details: { violations: [first] } }))
+    if (!first) return
+    store.stopAssertions()
+    fail(new CodedError('Violated', describeViolation(first), { details: { violations: [first] } }))
   })
   return {
     names: replicas,
