@@ -49,10 +49,14 @@ export const disruptionController: Controller = {
         },
       }),
     }
-    const changed = (pod: Pod) => {
-      const { namespace = '', name, labels } = pod.metadata
+    const queueBudgets = ({ metadata: { namespace = '', labels } }: Pod): PodDisruptionBudget[] => {
       const budgets = caches.budgets.cache.byIndex('namespace', namespace).filter(({ spec }) => matcherOf(spec?.selector)(labels))
       for (const budget of budgets) kit.queue.add(keyOf(budget))
+      return budgets
+    }
+    const changed = (pod: Pod) => {
+      const { namespace = '', name } = pod.metadata
+      const budgets = queueBudgets(pod)
       if (budgets.length > 1) {
         const message = `Pod "${namespace}"/"${name}" matches multiple PodDisruptionBudgets.  Chose "${budgets[0]?.metadata.name}" arbitrarily.`
         kit.events.event(pod, 'Warning', 'MultiplePodDisruptionBudgets', message)
@@ -60,8 +64,12 @@ export const disruptionController: Controller = {
       if (staleDisruptionMs(pod, kit.now()) !== undefined) kit.queue.add(podPrefix + keyOf(pod))
     }
     caches.budgets.addHandler(enqueueSelf(kit.queue))
-    // As upstream, a budget does not notice that a pod's labels have stopped matching until something else changes.
-    caches.pods.addHandler({ add: changed, update: (_old, pod) => changed(pod), delete: changed })
+    const update = (old: Pod, pod: Pod): void => {
+      // Unlike upstream, a budget stops counting a pod as soon as the pod's labels no longer match.
+      if (!semanticallyEqual(old.metadata.labels, pod.metadata.labels)) queueBudgets(old)
+      changed(pod)
+    }
+    caches.pods.addHandler({ add: changed, update, delete: changed })
     return (key, kit) => (key.startsWith(podPrefix) ? clearStaleDisruption(kit, caches, key) : reconcile(kit, caches, key))
   },
 }
@@ -72,7 +80,7 @@ async function reconcile(kit: ControllerKit, caches: Caches, key: string): Promi
     kit.writes.forget(key)
     return undefined
   }
-  // The budget is not queued when a pod stops matching, or when a custom resource that owns its pods is scaled. Both change the status.
+  // As upstream, the budget is not queued when a custom resource that owns its pods is scaled, although that changes the status.
   kit.queue.mayWriteAgain(key)
   try {
     return await syncBudget(kit, caches, budget)
