@@ -75,14 +75,15 @@ await Promise.all(Array.from({ length: jobs }, work))
 
 const sample = kept().slice(0, count)
 const missed = sample.filter(({ outcome }) => outcome !== 'found')
-const harmful = sample.filter(({ outcome, label }) => outcome === 'found' || label === 'harmful' || label === 'unreached')
+// A failure with a harmless mutant is a false alarm, so it counts neither as harmful nor as found.
+const harmful = sample.filter(({ outcome, label }) => label !== 'harmless' && (outcome === 'found' || label))
 const score = {
   ...wanted,
   runs: recorded.search.length,
   easy: results.slice(0, results.indexOf(sample.at(-1))).filter(({ outcome }) => outcome === 'easy').length,
   kept: sample.length,
   harmful: harmful.length,
-  found: sample.length - missed.length,
+  found: harmful.filter(({ outcome }) => outcome === 'found').length,
   unlabelled: missed.filter(({ label }) => !label).map(({ site }) => site.id),
 }
 process.stdout.write(`${JSON.stringify(score)}\n`)

@@ -34,11 +34,20 @@ async function adoptionAndRelease(user: User): Promise<void> {
 
 async function orphaningAndHandOver(user: User): Promise<void> {
   await user.create(api.replicaSets, 'first', replicaSet('heir', 2))
-  await expectOwners(user, 'heir', ['first', 'first'])
+  let uids: (string | undefined)[] = []
+  await user.expectList(api.pods, 'app=heir', 'are two pods of the ReplicaSet', (pods) => {
+    uids = pods.map(({ metadata }) => metadata.uid)
+    return pods.length === 2 && pods.every((pod) => ownerOf(pod) === 'first')
+  })
   await user.delete(api.replicaSets, 'first', { propagationPolicy: 'Orphan' })
   await user.expectGone(api.replicaSets, 'first')
   // A controller whose cache still lacks the deletion may replace the orphans, and those pods can be orphaned too.
-  await user.expectList(api.pods, 'app=heir', 'are orphans', (pods) => pods.length >= 2 && !pods.some(ownerOf))
+  await user.expectList(
+    api.pods,
+    'app=heir',
+    'have survived as orphans',
+    (pods) => uids.every((uid) => pods.some(({ metadata }) => metadata.uid === uid)) && !pods.some(ownerOf),
+  )
   await user.create(api.replicaSets, 'second', replicaSet('heir', 1))
   await expectOwners(user, 'heir', ['second'])
   await user.delete(api.replicaSets, 'second', { propagationPolicy: 'Foreground' })
