@@ -3,7 +3,7 @@
 import { listAt, sketchesOf } from '../api/codec/yaml-skim.js'
 import { limits } from '../base/limits.js'
 import { readTextFile, readTextStream } from '../client/drivers/user-file.js'
-import { type ConfigFile, readConfigFile } from '../cluster/config/config-file.js'
+import { type ConfigFile, readConfigFile } from '../config/config-file.js'
 import { fileError, readDocument } from '../flags/document.js'
 import { isBackgroundProcess } from './detach.js'
 import { topLevelOptionsOf, withListsOf } from './program/cluster-flags.js'
@@ -34,7 +34,7 @@ export async function readConfig<Flags extends object>(path: string, flags: Flag
   checkNodeCount(name, text)
   const fields = readDocument(name, text, 'text')
   if (!('kind' in fields || 'apiVersion' in fields)) return { file: readConfigFile(name, text), flags, text }
-  const { translateKindFile } = await import('./kind/translate.js')
+  const { translateKindFile } = await import('../kind/translate.js')
   const { options, warnings } = translateKindFile(name, text, await topLevelOptionsOf(flags))
   if (!isBackgroundProcess()) for (const warning of warnings) process.stderr.write(`Warning: ${warning}\n`)
   return { file: options, flags: withListsOf(options, flags), text }

@@ -1,13 +1,13 @@
 /** `troupe up --detach`: the command that waits, and the background process that runs the cluster. */
 import { spawn } from 'node:child_process'
 import { closeSync, existsSync, openSync, readFileSync, renameSync } from 'node:fs'
-import { dirname, join, resolve } from 'node:path'
+import { dirname } from 'node:path'
 import { setTimeout as sleep } from 'node:timers/promises'
 import { CodedError, messageOf } from '../base/errors.js'
+import { find, type Registration } from '../local-clusters/registry.js'
 import { makeDirectory } from '../machine/make-directory.js'
 import { exitCodes } from './exit-codes.js'
 import { onInterrupt } from './interrupt.js'
-import { defaultDataDir, find, type Registration } from './registry.js'
 
 /** Marks the background process, whose command line is the same. */
 const detachedVariable = 'TROUPE_DETACHED'
@@ -17,10 +17,6 @@ const detachedVariable = 'TROUPE_DETACHED'
  * prevents that. glibc reads it when a process begins.
  */
 const allocation = { MALLOC_MMAP_THRESHOLD_: '131072' }
-
-/** A temporary cluster has no `dataDir`. */
-export const detachedLogOf = (name: string, dataDir: string | undefined): string =>
-  join(`${resolve(dataDir || defaultDataDir(name))}.log`, 'up.log')
 
 async function openLog(path: string): Promise<number> {
   try {

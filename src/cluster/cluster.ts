@@ -3,13 +3,13 @@
 import { onAbort } from '../base/abort.js'
 import { CodedError, messageOf } from '../base/errors.js'
 import type { KubernetesVersion } from '../base/kubernetes-version.js'
+import { readArgumentFile } from '../config/drivers/argument-files.js'
+import { checkOptions } from '../config/drivers/check-options.js'
+import { requestedVersion } from '../config/kubernetes-version.js'
+import { type ClusterOptions, type ClusterSettings, resolveOptions, saysComponents, withComponents } from '../config/options.js'
 import { controllerNames } from '../controllers/catalog.js'
 import { requireRealTimers } from '../kernel/thread/real-time.js'
 import { requireThreads } from '../nodejs/environment.js'
-import { readArgumentFile } from './config/drivers/argument-files.js'
-import { checkOptions } from './config/drivers/check-options.js'
-import { requestedVersion } from './config/kubernetes-version.js'
-import { type ClusterOptions, type ClusterSettings, resolveOptions, saysComponents, withComponents } from './config/options.js'
 import { peekHasStore, peekState } from './drivers/data-dir.js'
 import { chooseRuntime, type RuntimeChoice, RuntimeStartError, type StartFailure } from './drivers/runtime.js'
 import { clusterFederation, withHubOptions } from './federation.js'
@@ -130,8 +130,8 @@ function versionOf(options: ClusterOptions): KubernetesVersion {
 /** Applies upstream's component flags. The flag tables are loaded only when a flag is given. */
 async function withArguments(settings: ClusterSettings, options: ClusterOptions): Promise<ClusterSettings> {
   if (!saysComponents(options)) return settings
-  const { componentSettings } = await import('./config/settings.js')
-  const { withNodeKubelets } = await import('./config/node-kubelets.js')
+  const { componentSettings } = await import('../config/settings.js')
+  const { withNodeKubelets } = await import('../config/node-kubelets.js')
   const simulated = settings.runtime !== 'process' || settings.advertiseAddress !== undefined
   const around = { read: readArgumentFile, simulated, controllers: controllerNames, kubernetesVersion: settings.kubernetesVersion }
   return withComponents(settings, withNodeKubelets(componentSettings(options, around), options, settings))

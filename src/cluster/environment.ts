@@ -2,12 +2,12 @@
 
 import { parseIp } from '../api/validation/ip.js'
 import { CodedError } from '../base/errors.js'
+import { servingPairIn } from '../config/drivers/argument-files.js'
+import { holdsVolumes } from '../config/node-mounts.js'
+import { namesToRecord } from '../config/node-names.js'
+import type { ClusterOptions, ClusterSettings } from '../config/options.js'
 import { loopObstacle } from '../machine/loop-support.js'
 import { randomSeed } from '../nodejs/random-seed.js'
-import { servingPairIn } from './config/drivers/argument-files.js'
-import { holdsVolumes } from './config/node-mounts.js'
-import { namesToRecord } from './config/node-names.js'
-import type { ClusterOptions, ClusterSettings } from './config/options.js'
 import { type DataDir, writePrivateFile } from './drivers/data-dir.js'
 import { placeNameServer } from './drivers/network.js'
 import { probePort, probePorts } from './drivers/port.js'
@@ -127,7 +127,7 @@ export async function loadPki(settings: ClusterSettings, dataDir: DataDir, warn:
   const { components } = settings
   const pki = await keptPki(dataDir, pkiRequest(settings, [...domainNames(settings), ...podNetworkNames(settings)]), warn)
   if (!components) return pki
-  const { withCertificates } = await import('./config/certificates.js')
+  const { withCertificates } = await import('./pki/certificates.js')
   const { certDir, serving } = components
   const own = { certificate: pki.serverCertificate, key: pki.serverKey }
   return withCertificates(pki, components, serving ?? (certDir === undefined ? undefined : await servingPairIn(certDir, own)))

@@ -1,10 +1,10 @@
 /** Makes a cluster a federation hub. The federation's own code is loaded on first use. */
 import { CodedError } from '../base/errors.js'
+import { type ClusterOptions, federationOptions } from '../config/cluster-options.js'
+import type { ManifestSource } from '../config/manifest-source.js'
+import { withDefaults } from '../config/option-table.js'
 import { controllerCatalog } from '../controllers/catalog.js'
 import type { Federation } from '../federation/protocol.js'
-import { type ClusterOptions, federationOptions } from './config/cluster-options.js'
-import { withDefaults } from './config/option-table.js'
-import type { ManifestSource } from './handle/options.js'
 import type { Started } from './lifecycle.js'
 import { electionOf } from './topology/leader-election.js'
 import { withPlacement } from './topology/placement.js'

@@ -1,5 +1,5 @@
 /** The API objects that let nodes join. cluster-info and those named kubeadm:* are the ones that `kubeadm init` creates. */
-import type { ClusterSettings } from './config/options.js'
+import type { ClusterSettings } from '../config/options.js'
 import type { Unstructured } from './handle/kinds.js'
 import { nodeLocalDnsOf, podRangesOf } from './topology/pod-network.js'
 import { type ClusterEnvironment, namesFor } from './topology/topology.js'

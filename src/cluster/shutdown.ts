@@ -1,8 +1,8 @@
 /** The first step of a cluster's stop: its containers end while the API, DNS and Services still work. */
 
+import type { ClusterOptions, ClusterSettings } from '../config/options.js'
 import type { Context } from '../kernel/context.js'
 import type { KubeletProtocol } from '../node/kubelet/protocol.js'
-import type { ClusterOptions, ClusterSettings } from './config/options.js'
 import type { DataDir } from './drivers/data-dir.js'
 
 interface Stopping {

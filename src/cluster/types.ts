@@ -2,10 +2,10 @@
 
 import type { KubernetesVersion } from '../base/kubernetes-version.js'
 import type { PublishedPort } from '../base/node-mappings.js'
+import type { ClusterRuntime } from '../config/runtime-preference.js'
 import type { Federation } from '../federation/protocol.js'
 import type { HostEvent } from '../kernel/host-diagnostics.js'
 import type { SupervisionEvent } from '../kernel/supervision/supervisor.js'
-import type { ClusterRuntime } from './config/runtime-preference.js'
 import type { ActorInfo } from './handle/actor-info.js'
 import type { ClusterChaos } from './handle/chaos.js'
 import type { ActorCrash } from './handle/crashes.js'

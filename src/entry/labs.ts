@@ -1,4 +1,4 @@
-/** `troupe/labs`: define a graded lab. See docs/guides/teach.md. study-site/worker/modules.ts offers the same names in a browser. */
+/** `troupe/labs`: define a graded lab. See docs/guides/teach.md. study/site/worker/modules.ts offers the same names in a browser. */
 import '../nodejs/guard-load.js'
 import { runWithEchoes as echoes } from '../study/labs/echoes.js'
 import { runWithOldCopies as oldCopies } from '../study/labs/old-copies.js'

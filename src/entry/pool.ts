@@ -36,7 +36,7 @@ function startPool(size: string): string {
   const temporary = resolve(process.getBuiltinModule('node:os').tmpdir())
   const parent = process.platform === 'win32' || Buffer.byteLength(temporary) <= parentBytesMax ? temporary : '/tmp'
   const directory = mkdtempSync(resolve(parent, 'troupe-'))
-  const main = process.getBuiltinModule('node:url').fileURLToPath(new URL('../cli/pool/main.js', import.meta.url))
+  const main = process.getBuiltinModule('node:url').fileURLToPath(new URL('../pool/main.js', import.meta.url))
   // Detached, because Ctrl-C only cancels a run in watch mode, and Windows kills other children with their parent.
   const child = process.getBuiltinModule('node:child_process').spawn(process.execPath, [...pnpFlags(process), main, directory, size], {
     detached: true,

@@ -7,6 +7,7 @@
  * ```
  */
 
+import type { RehearsalResult } from '../manifests/rehearsal-spec.js'
 import '../nodejs/guard-unbundled.js'
 import { setMaxListeners } from 'node:events'
 import { availableParallelism } from 'node:os'
@@ -16,24 +17,24 @@ import type { LogRecord } from '../base/log.js'
 import type { Assessment } from '../base/obligations.js'
 import { signal as abortSignal, anyArray, anyObject, anything, boolean, callback, either, number, string, strings } from '../base/schema.js'
 import { parsePlan } from '../chaos/plan/parse-plan.js'
-import type { ManifestSource } from '../cluster/handle/options.js'
 import { jobsEntry } from '../cluster/topology/entries.js'
-import { type CheckManifestsOptions, checkManifestSource } from '../jobs/drivers/manifest-check.js'
-import { loadScenario } from '../jobs/drivers/scenario-file.js'
+import type { ManifestSource } from '../config/manifest-source.js'
+import { type CheckManifestsOptions, checkManifestSource } from '../manifests/drivers/manifest-check.js'
+import type { ManifestResult } from '../manifests/types.js'
 import { checkCall } from '../nodejs/check-options.js'
 import { requireNodeGlobals } from '../nodejs/environment.js'
 import { nextTurn } from '../nodejs/event-loop.js'
 import { createJobPool } from '../nodejs/job-pool.js'
 import { rejectionScope } from '../nodejs/rejection-scope.js'
 import { type Exhausted, exhaust } from '../sim/exhaustive.js'
-import type { ManifestResult } from '../sim/manifests/types.js'
 import { type OwnScenario, ownScenario } from '../sim/own-scenario.js'
 import type { ScenarioContext } from '../sim/public-context.js'
-import { directedPoints, executeRun, type RunResult, type RunSpec } from '../sim/run.js'
+import { directedPoints, executeRun, type RunSpec, type RunResult as Simulated } from '../sim/run.js'
 import { scenarioOf } from '../sim/scenarios/catalog.js'
 import type { Scenario } from '../sim/scenarios/scenario.js'
 import { seedAt } from '../sim/seeds.js'
 import { DirectedTally, groupRuns, isNotable, Tally } from '../sim/tally.js'
+import { loadScenario } from '../thread-tasks/drivers/scenario-file.js'
 import { check, checkSignal, positiveInteger } from '../user-actors/definition.js'
 
 export type { Blocker, CauseStep, Explanation } from '../api/causes/explanation.js'
@@ -63,17 +64,16 @@ export {
   statefulSets,
 } from '../client/resources.js'
 
-import { library } from '../jobs/drivers/library-caller.js'
+import { library } from '../manifests/drivers/library-caller.js'
 
+export { manifestReportHtml } from '../manifests/report/html.js'
+export { manifestReportJunit } from '../manifests/report/junit.js'
+export { type ManifestReportOptions, manifestReportText } from '../manifests/report/text.js'
+export type { AcceptedManifestFinding, ManifestFinding, ManifestRule, PodTimeline, SourceLocation } from '../manifests/types.js'
 export type { Crash, ExpectedCrash } from '../sim/crash-watch.js'
 export type { Exhausted } from '../sim/exhaustive.js'
-export { manifestReportHtml } from '../sim/manifests/report/html.js'
-export { manifestReportJunit } from '../sim/manifests/report/junit.js'
-export { type ManifestReportOptions, manifestReportText } from '../sim/manifests/report/text.js'
-export type { AcceptedManifestFinding, ManifestFinding, ManifestRule, PodTimeline, SourceLocation } from '../sim/manifests/types.js'
 export type { CachedReader, OwnController, Reconcile, ReconcileRequest, ReconcileResult } from '../sim/own-controller.js'
 export type { OwnScenario } from '../sim/own-scenario.js'
-export type { RunResult } from '../sim/run.js'
 export type { CheckManifestsOptions, ManifestResult, ManifestSource, ScenarioContext }
 
 /** @deprecated Use ScenarioContext. */
@@ -98,6 +98,9 @@ export interface SimOptions {
   /** Records which messages and faults the run exercised, in the result's `coverage`. */
   readonly coverage?: boolean
 }
+
+/** The result of one simulated run. */
+export interface RunResult extends Simulated, Pick<RehearsalResult, 'rehearsal'> {}
 
 export interface SimRun extends RunResult {
   /** Pass these options to simulate() to reproduce the run. */

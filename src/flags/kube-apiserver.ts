@@ -1,6 +1,6 @@
 /**
  * kube-apiserver's flags (1.36). Names, types and meanings are upstream's, unless a flag's `means` says otherwise.
- * src/cluster/config/api-server-settings.ts applies them.
+ * src/config/api-server-settings.ts applies them.
  */
 
 import { type ArgumentsOf, component, emulatedVersion, flag, processFlags, type SupportedFlag, type ValuesOf } from './flag.js'

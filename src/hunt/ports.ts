@@ -3,9 +3,9 @@
 import type { ObjectCounter } from '../client/manifest-skim.js'
 import type { ApiGateway, GatewayOptions } from '../cluster/gateway.js'
 import type { Unstructured } from '../cluster/handle/kinds.js'
-import type { ManifestSource } from '../cluster/handle/options.js'
 import type { Started } from '../cluster/lifecycle.js'
 import type { RunningStandIns } from '../cluster/stand-ins/types.js'
+import type { ManifestSource } from '../config/manifest-source.js'
 import type { ClusterView } from './operator/cluster-view.js'
 
 export interface Files {

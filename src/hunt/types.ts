@@ -2,9 +2,9 @@
 import type { Explanation } from '../api/causes/explanation.js'
 import type { Assessment } from '../base/obligations.js'
 import type { Diagnostics } from '../checks/diagnostics/types.js'
-import type { ClusterOptions } from '../cluster/config/options.js'
-import type { ManifestSource } from '../cluster/handle/options.js'
 import type { Cluster } from '../cluster/types.js'
+import type { ManifestSource } from '../config/manifest-source.js'
+import type { ClusterOptions } from '../config/options.js'
 
 export const huntFaults = [
   'crash-after',

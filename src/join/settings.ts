@@ -7,7 +7,7 @@ import { isDns1123Subdomain, isLabelValue } from '../api/validation/names.js'
 import { CodedError } from '../base/errors.js'
 import { defaultKubernetesVersion, type KubernetesVersion, kubernetesVersions } from '../base/kubernetes-version.js'
 import { anyArray, callback, custom, formatPath, integer, object, parse, type Schema, string, where } from '../base/schema.js'
-import type { KubeletSettings } from '../cluster/config/kubelet-settings.js'
+import type { KubeletSettings } from '../config/kubelet-settings.js'
 import type { JoinOptions, NodeOptions } from './types.js'
 
 /** The `node` field of the data directory's state.json. It is written just before the Node is created. */
@@ -118,8 +118,8 @@ export async function readKubeletFlags(
   warn?: (message: string) => void,
 ): Promise<KubeletSettings> {
   if (!kubelet) return {}
-  const { componentSettings } = await import('../cluster/config/settings.js')
-  const { readArgumentFile } = await import('../cluster/config/drivers/argument-files.js')
+  const { componentSettings } = await import('../config/settings.js')
+  const { readArgumentFile } = await import('../config/drivers/argument-files.js')
   const settings = componentSettings({ kubelet }, { read: readArgumentFile, simulated: true, controllers: [], kubernetesVersion })
   for (const message of settings.warnings ?? []) warn?.(message)
   return settings.kubelet

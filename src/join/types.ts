@@ -1,6 +1,7 @@
 /** The public types of `troupe/join`. */
-import type { ClusterOptions } from '../cluster/config/options.js'
+
 import type { Cluster } from '../cluster/types.js'
+import type { ClusterOptions } from '../config/options.js'
 
 /** Options that the data directory remembers, so that a restart needs none of them. */
 export interface NodeOptions extends Pick<ClusterOptions, 'kubelet'> {

@@ -38,7 +38,7 @@ export interface ScenarioRun {
   readonly settings?: Pick<SimulateOptions, 'nodes' | 'wire'> | undefined
   readonly options?: Partial<Omit<ScenarioOptions, 'reporter'>> | undefined
   /** Receives these reports of the scenario as they happen. */
-  readonly listener?: Partial<Pick<ScenarioReporter, 'planStarted' | 'faultRequested' | 'finalObjects' | 'rehearsalStarted'>>
+  readonly listener?: Partial<Pick<ScenarioReporter, 'planStarted' | 'faultRequested' | 'finalObjects'>>
 }
 
 export interface ScenarioOutcome {
@@ -118,7 +118,6 @@ function reporterInto(reported: Reported, listener: ScenarioRun['listener'] = {}
     unchecked: (reason, topic) => void obligations.push(unmeasured(reason, topic)),
     faultRequested: (description) => listener.faultRequested?.(description),
     finalObjects: (objects) => listener.finalObjects?.(objects),
-    rehearsalStarted: (report) => listener.rehearsalStarted?.(report),
   }
 }
 

@@ -9,8 +9,6 @@ import { byVariety } from '../checks/search/variety.js'
 import { type Coverage, recordCoverage } from './coverage.js'
 import { injectionPoints, runPoint } from './directed/explore.js'
 import type { Prepared } from './directed/prepare.js'
-import type { RehearsalReport, RehearsalSpec } from './manifests/rehearsal-spec.js'
-import { manifestsScenario } from './manifests/scenario.js'
 import { mutantOf } from './mutants/catalog.js'
 import { type RunEnvironment, runScenario, type ScenarioOutcome, type ScenarioRun } from './run-scenario.js'
 import { scenarioOf } from './scenarios/catalog.js'
@@ -30,8 +28,6 @@ export interface RunSpec {
   readonly scenario?: string | undefined
   /** The path of a user's scenario module, instead of `scenario`. The caller loads it and passes it in RunEnvironment.scenario. */
   readonly scenarioFile?: string | undefined
-  /** Manifests to rehearse, instead of `scenario`. */
-  readonly rehearsal?: RehearsalSpec | undefined
   /** Default 'random'. */
   readonly strategy?: string | undefined
   /** A schedule in the format of formatDeviations(). It overrides the strategy's decisions. */
@@ -71,8 +67,6 @@ export interface RunResult extends SimulationResult, RunAssessment {
   readonly steps?: readonly string[]
   /** Those steps as lines for a reader: folded, and with the values that they changed. */
   readonly explanation?: readonly string[]
-  /** What a rehearsal of manifests found. `ok` then only says that it reached its end. */
-  readonly rehearsal?: RehearsalReport
 }
 
 /** A scenario that a model checker runs in place of the timeline. Its schedules have the checker's own format. */
@@ -115,10 +109,8 @@ export async function executeRun(spec: RunSpec, environment: RunEnvironment): Pr
   const checker = checkerOf(scenario)
   if (checker) return checker.execute(spec, environment)
   const injected: string[] = []
-  let rehearsal: (() => RehearsalReport) | undefined
   const listener: ScenarioRun['listener'] = {
     faultRequested: (description) => void injected.push(description),
-    rehearsalStarted: (report) => void (rehearsal = report),
   }
   const recorder = spec.coverage ? recordCoverage() : undefined
   const number = pointOf(spec.strategy)
@@ -149,7 +141,6 @@ export async function executeRun(spec: RunSpec, environment: RunEnvironment): Pr
     ...(judged === undefined ? {} : { judged }),
     ...(outcome.plan ? { plan: outcome.plan, faults: summarize(outcome.plan) } : {}),
     ...(injected.length > 0 && { injected }),
-    ...(rehearsal && { rehearsal: rehearsal() }),
     deviations: formatDeviations(schedule?.deviations ?? []),
     ...(recorder ? { coverage: recorder.coverage(chaos) } : {}),
   }
@@ -158,7 +149,7 @@ export async function executeRun(spec: RunSpec, environment: RunEnvironment): Pr
 /** Validates a spec and returns its scenario. Throws 'InvalidOption'. */
 export function checkSpec(spec: RunSpec, own?: Scenario): Scenario {
   const { seed, scenario, strategy = 'random', schedule, plan, mutants = [], skip } = spec
-  const found = own ?? (spec.rehearsal ? manifestsScenario(spec.rehearsal) : scenarioOf(scenario ?? 'crashes'))
+  const found = own ?? scenarioOf(scenario ?? 'crashes')
   for (const name of mutants) mutantOf(name)
   const checker = checkerOf(found)
   if (checker) checker.checkSpec(spec)

@@ -3,9 +3,9 @@ import { actorOf } from '../addons/framework/definition.js'
 import { metricsAddon } from '../addons/metrics/definition.js'
 import type { ApiServerSettings } from '../apiserver/protocol.js'
 import { minorOf } from '../base/kubernetes-version.js'
-import { type ComponentSettings, resolveOptions, withComponents } from '../cluster/config/options.js'
 import { replicaNames, topology } from '../cluster/topology/topology.js'
 import { supervisor, worker } from '../cluster/topology/workers.js'
+import { type ComponentSettings, resolveOptions, withComponents } from '../config/options.js'
 import type { SupervisorSpec } from '../kernel/supervision/child-spec.js'
 import { leanTree } from './lean.js'
 import { defaultNodes, type SimNode } from './nodes.js'
@@ -27,7 +27,7 @@ export interface TreeOptions {
   readonly store?: Readonly<Record<string, unknown>> | undefined
   /** Overrides the settings of the API server (apiserver/protocol.ts). */
   readonly apiServer?: ApiServerSettings | undefined
-  /** The settings that upstream's component flags control (cluster/config/settings.ts). */
+  /** The settings that upstream's component flags control (config/settings.ts). */
   readonly components?: ComponentSettings | undefined
   /**
    * The part of the cluster to start: all of it (the default), the store and an API server, only the store, or only the scenario's own

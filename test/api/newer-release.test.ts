@@ -5,7 +5,7 @@ import { storageVersionHash } from '../../src/api/discovery/storage-version-hash
 import { compileOpenApi } from '../../src/api/openapi/compile.js'
 import { builtinRegistry } from '../../src/api/registry.js'
 import { isExempt } from '../../src/apiserver/admission/webhook/match.js'
-import { servedApis } from '../../src/cluster/config/runtime-config.js'
+import { servedApis } from '../../src/config/runtime-config.js'
 import { podCertificates } from '../support/certificates.js'
 import { deployment, podSpec, widgetCrd } from '../support/manifests.js'
 import { newerSamples } from '../support/newer-samples.js'

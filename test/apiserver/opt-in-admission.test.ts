@@ -1,6 +1,6 @@
 /** The admission plugins that are off by default, and other flags that envtest suites pass. */
 import t from 'tap'
-import { optInPlugins } from '../../src/cluster/config/admission-plugins.js'
+import { optInPlugins } from '../../src/config/admission-plugins.js'
 import { kubeApiServer } from '../../src/flags/kube-apiserver.js'
 import { createCluster } from '../../src/index.js'
 import { apiOf, startCluster, until } from '../support/cluster.js'

@@ -1,6 +1,6 @@
 /** Compares the responses about an undecryptable Secret, and to unsafe deletes, with those of upstream's kube-apiserver. */
 import t from 'tap'
-import { readEncryptionConfiguration } from '../../src/cluster/config/encryption-configuration.js'
+import { readEncryptionConfiguration } from '../../src/config/encryption-configuration.js'
 import { noOracle, Servers } from '../oracle/servers.js'
 import { createServerHarness } from '../support/server-harness.js'
 import { until } from '../support/until.js'

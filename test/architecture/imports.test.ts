@@ -1,7 +1,7 @@
 /** Checks the import policy. Each kind of rule is also shown to catch a violation planted in a copy of the sources. */
 import { cpSync, mkdtempSync, readdirSync, rmSync, symlinkSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
-import { join, resolve } from 'node:path'
+import { dirname, join, resolve } from 'node:path'
 import { cruise, type ICruiseResult } from 'dependency-cruiser'
 import extractTsConfig from 'dependency-cruiser/config-utl/extract-ts-config'
 import t from 'tap'
@@ -55,7 +55,8 @@ const sources = ['src', 'actors']
 t.test('every folder of src/ is a layer, and no layer may import one above it', async (t) => {
   const names = Object.keys(layers)
   const entries = readdirSync(join(root, 'src/entry')).flatMap((file) => (file.endsWith('.ts') ? [`entry/${file}`] : []))
-  t.same(names.toSorted(), [...readdirSync(join(root, 'src')).filter((name) => name !== 'entry'), ...entries].sort())
+  const outermost = names.filter((name) => !names.includes(dirname(name)))
+  t.same(outermost.toSorted(), [...readdirSync(join(root, 'src')).filter((name) => name !== 'entry'), ...entries].sort())
   const upward = names.flatMap((name, i) =>
     layers[name].may.filter((permission) => !names.slice(0, i).includes(permission.split(':')[0])).map((one) => `${name}: ${one}`),
   )
@@ -86,6 +87,8 @@ const plantedImports: readonly (readonly [rule: string, folder: string, text: st
   ['layer-base', 'src/base', "import type { Link } from '../kernel/link.js'\nexport type Planted = Link\n"],
   ['layer-raft', 'src/raft', "export * from '../api/meta/duration.js'\n"],
   ['layer-store', 'src/store', "import type { Pod } from '../api/types/core-v1.js'\nexport type Planted = Pod\n"],
+  ['layer-study', 'src/study', "export * from './playground/run.js'\n"],
+  ['layer-manifests/helm', 'src/manifests/helm', "export * from '../rehearsal.js'\n"],
   ['layer-client', 'src/client', "export const planted = () => import('../apiserver/pipeline/router.js')\n"],
   ['peers-only-in-runners', 'src/cli', "export { test } from 'vitest'\n"],
   ['layer-controllers', 'src/controllers', "export type { StoreProtocol } from '../store/protocol.js'\n"],
@@ -110,8 +113,8 @@ const plantedImports: readonly (readonly [rule: string, folder: string, text: st
 ]
 /** A violation of a load rule is appended to an existing module. */
 const plantedLoads: readonly (readonly [rule: string, file: string, text: string])[] = [
-  ['helm-loads-no-component', 'src/helm/drivers/server.ts', "export * from '../../scheduler/actor.js'\n"],
-  ['main-thread-loads-no-component', 'src/cluster/config/options.ts', "export * from '../../scheduler/actor.js'\n"],
+  ['helm-loads-no-component', 'src/manifests/helm/drivers/server.ts', "export * from '../../scheduler/actor.js'\n"],
+  ['main-thread-loads-no-component', 'src/config/options.ts', "export * from '../../scheduler/actor.js'\n"],
   ['behaviours-reach-no-driver', 'src/store/mvcc/keyspace.ts', "export * from '../drivers/disk.js'\n"],
   ['simulation-touches-nothing', 'src/sim/timeline.ts', "export * from '../nodejs/system-clock.js'\n"],
   ['components-know-only-the-api', 'src/client/client.ts', "export * from '../store/mvcc/keyspace.js'\n"],

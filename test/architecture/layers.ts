@@ -3,6 +3,7 @@
  *
  * The folders of src/ are layers, listed from the bottom up. A layer imports only from layers below it, and only what its `may` lists:
  * a whole layer ('kernel') or a named part of one ('store:protocol'). A layer that runs in another thread is used by its parts alone.
+ * A subfolder that is listed, such as 'study/site', is a layer of its own and no part of its parent.
  */
 export interface Layer {
   readonly may: readonly string[]
@@ -106,13 +107,20 @@ export const layers: Readonly<Record<string, Layer>> = {
   },
   chaos: { may: [...apiClient, 'checks', 'apiserver:protocol', 'store:protocol'] },
 
-  // The two ways to run the components: on threads, and in the simulator.
+  // The options of a cluster, and the two ways to run the components: on threads, and in the simulator.
+  config: {
+    may: [
+      ...['base', 'api', 'client', 'machine', 'nodejs', 'pki', 'flags', 'stand-ins'],
+      ...['apiserver:protocol', 'addons:definitions', 'controllers:definitions'],
+    ],
+    parts: { topology: ['options', 'node-config'], manifests: ['manifest-source'] },
+  },
   cluster: {
     may: [
       ...apiClient,
       'machine',
       'nodejs',
-      ...['pki', 'flags', 'images', 'checks', 'chaos', 'trace'],
+      ...['pki', 'flags', 'images', 'checks', 'chaos', 'trace', 'config'],
       ...['store:protocol', 'apiserver:protocol', 'node:protocol', 'addons:protocol', 'kubelet-api:protocol'],
       ...['store:config', 'etcd:config', 'apiserver:config', 'controllers:config', 'scheduler:config', 'node:config', 'federation:config'],
       ...[
@@ -127,18 +135,17 @@ export const layers: Readonly<Record<string, Layer>> = {
       ],
     ],
     parts: {
-      topology: ['topology/topology', 'topology/workers', 'config/options', 'config/node-config'],
+      topology: ['topology/topology', 'topology/workers'],
       entries: ['topology/entries'],
       reset: ['handle/keyspace', 'handle/reset/phases', 'handle/reset/reset', 'handle/reset/target', 'store/store-writer'],
-      settings: ['config/'],
       checks: ['drivers/runtime-checks', 'drivers/diagnostics'],
-      jobs: ['drivers/side-cluster'],
       files: [
         'drivers/data-dir',
         'drivers/delete-data-dir',
         'drivers/directory-lock',
         'drivers/mount-sources',
         'drivers/process-identity',
+        'drivers/relocation',
         'pki/drivers/kubeconfig-file',
         'pki/drivers/merged-kubeconfigs',
       ],
@@ -156,6 +163,7 @@ export const layers: Readonly<Record<string, Layer>> = {
         'checks',
         'chaos',
         'trace',
+        'config:topology',
         'cluster:topology',
         'cluster:reset',
         'controllers:definitions',
@@ -172,8 +180,6 @@ export const layers: Readonly<Record<string, Layer>> = {
       runs: ['run', 'seeds', 'exhaustive', 'tally', 'crash-watch', 'simulation'],
       scenarios: ['own-scenario', 'own-controller', 'scenario-context', 'public-context', 'scenarios/scenario', 'scenarios/catalog'],
       tools: ['stepper/', 'coverage', 'minimize', 'replay-line'],
-      recordings: ['manifests/recording', 'manifests/refusal', 'manifests/objects', 'manifests/service-ranges', 'manifests/types'],
-      manifests: ['manifests/check', 'manifests/types', 'manifests/finding-id', 'manifests/report/'],
     },
   },
 
@@ -183,28 +189,28 @@ export const layers: Readonly<Record<string, Layer>> = {
     parts: { scenarios: ['definition', 'simulation', 'drivers/model-scope'] },
   },
   study: { may: [...apiClient, 'nodejs', 'raft', 'chaos', 'trace', 'sim', 'user-actors', 'store:protocol'] },
-  playground: { may: [...apiClient, 'raft', 'checks', 'chaos', 'trace', 'sim'] },
-  helm: {
-    may: ['base', 'api', 'client', 'checks', 'cluster', 'apiserver:protocol', 'sim:recordings'],
+  manifests: {
+    may: [...apiClient, 'checks', 'chaos', 'sim', 'config:topology', 'store:protocol', 'store:local'],
+    parts: {
+      recordings: ['recording', 'refusal', 'objects', 'service-ranges', 'types'],
+      check: ['check', 'types', 'finding-id', 'rehearsal-spec', 'report/'],
+      scenario: ['scenario', 'rehearsal-spec'],
+    },
+  },
+  'manifests/helm': {
+    may: ['base', 'api', 'client', 'checks', 'config', 'cluster', 'apiserver:protocol', 'manifests:recordings'],
     parts: { charts: ['drivers/load', 'drivers/templates'] },
   },
-  jobs: {
+  'manifests/drivers': {
     may: [
-      'base',
-      'api',
-      'nodejs',
-      'kernel:bundles',
-      'checks:masking',
-      'sim:runs',
-      'sim:scenarios',
-      'user-actors:scenarios',
-      ...['client:files', 'cluster:entries', 'cluster:manifests', 'sim:manifests'],
-      'helm:charts',
+      ...['base', 'api', 'nodejs', 'checks:masking', 'client:files', 'config:manifests', 'cluster:entries', 'cluster:manifests'],
+      ...['manifests:check', 'manifests/helm:charts'],
     ],
-    parts: {
-      scenarios: ['drivers/scenario-file'],
-      manifests: ['drivers/manifest-check', 'drivers/manifest-input', 'drivers/library-caller'],
-    },
+  },
+  'study/playground': { may: [...apiClient, 'raft', 'checks', 'chaos', 'trace', 'sim', 'manifests'] },
+  'thread-tasks': {
+    may: ['base', 'api', 'nodejs', 'kernel:bundles', 'sim:runs', 'sim:scenarios', 'user-actors:scenarios', 'manifests:scenario'],
+    parts: { scenarios: ['drivers/scenario-file'] },
   },
   hunt: {
     may: [
@@ -214,6 +220,7 @@ export const layers: Readonly<Record<string, Layer>> = {
       'api',
       'checks',
       'chaos',
+      'config',
       'cluster',
       'store:protocol',
       'apiserver:protocol',
@@ -222,15 +229,31 @@ export const layers: Readonly<Record<string, Layer>> = {
       'stand-ins',
       'client:files',
     ],
+    parts: { machine: ['drivers/machine', 'drivers/operator/loopback'] },
+  },
+  'chaos-search': {
+    may: ['base', 'api', 'client', 'machine:files', 'nodejs', 'checks', 'chaos', 'config', 'cluster', 'hunt:machine'],
+    parts: { deployment: ['deploy', 'rollout', 'plan-cluster'] },
   },
   dashboard: {
     may: [...apiClient, 'chaos', 'cluster', 'trace', 'store:protocol', 'scheduler:protocol', 'addons:protocol', 'study:protocol'],
     parts: { ui: ['ui/'], serving: ['drivers/access', 'drivers/assets'] },
   },
-  'study-site': {
-    may: [...apiClient, 'machine:files', 'trace', 'sim', 'user-actors', 'study', 'playground', 'dashboard:ui', 'dashboard:serving'],
+  'study/site': {
+    may: [
+      ...apiClient,
+      'machine:files',
+      'trace',
+      'sim',
+      'user-actors',
+      'manifests',
+      'study',
+      'study/playground',
+      'dashboard:ui',
+      'dashboard:serving',
+    ],
   },
-  join: { may: [...apiClient, 'machine', 'nodejs', 'pki', 'cluster', 'node:host-setup'] },
+  join: { may: [...apiClient, 'machine', 'nodejs', 'pki', 'config', 'cluster', 'node:host-setup'] },
 
   // What users load. Each file of entry/ is a subpath of the package, and index.ts is its root.
   'entry/sim.ts': {
@@ -244,8 +267,8 @@ export const layers: Readonly<Record<string, Layer>> = {
       'cluster:entries',
       'sim:runs',
       'sim:scenarios',
-      'jobs:scenarios',
-      ...['cluster:manifests', 'sim:manifests', 'jobs:manifests'],
+      'thread-tasks:scenarios',
+      ...['config:manifests', 'manifests:check', 'manifests/drivers'],
       'user-actors:scenarios',
     ],
   },
@@ -254,61 +277,73 @@ export const layers: Readonly<Record<string, Layer>> = {
   'entry/hunt.ts': { may: ['base', 'nodejs', 'api', 'checks', 'chaos', 'cluster', 'hunt', 'client:files'] },
   'entry/dashboard.ts': { may: ['base', 'nodejs', 'cluster', 'dashboard'] },
   'entry/join.ts': { may: ['base', 'machine', 'nodejs', 'kernel', 'api:status', 'cluster', 'join'] },
-  'index.ts': { may: ['base', 'nodejs:guards', 'kernel', 'images', 'chaos', 'trace', 'cluster', 'addons:protocol', 'federation:protocol'] },
+  'index.ts': {
+    may: [
+      'base',
+      'nodejs:guards',
+      'kernel',
+      'images',
+      'chaos',
+      'trace',
+      'config',
+      'cluster',
+      'chaos-search',
+      'addons:protocol',
+      'federation:protocol',
+    ],
+  },
   runners: { may: ['base', 'nodejs:guards', 'api', 'index.ts', 'cluster:control', 'cluster:pool'], parts: { leases: ['lease'] } },
   'entry/node-test.ts': { may: ['base', 'nodejs:guards', 'index.ts', 'runners'] },
   'entry/pool.ts': { may: ['base', 'nodejs:guards', 'cluster:pool'] },
+
+  // The command, and the programs behind it.
+  'local-clusters': {
+    may: [
+      ...['base', 'api', 'client', 'images', 'chaos', 'trace', 'config', 'join', 'index.ts', 'entry/dashboard.ts'],
+      ...['machine:files', 'machine:commands', 'nodejs', 'store:files', 'chaos-search:deployment'],
+      ...['cluster:checks', 'cluster:files', 'cluster:backups', 'cluster:manifests', 'cluster:control'],
+    ],
+  },
+  kind: { may: ['base', 'api', 'client', 'flags', 'config', 'local-clusters'] },
+  container: {
+    may: [
+      ...['base', 'api', 'client', 'flags', 'images', 'nodejs', 'machine:commands', 'config', 'index.ts', 'local-clusters'],
+      ...['cluster:files', 'cluster:manifests'],
+    ],
+  },
+  envtest: { may: ['base', 'api', 'flags', 'nodejs', 'machine:files', 'machine:cache', 'config', 'index.ts', 'local-clusters'] },
+  pool: { may: ['base', 'api', 'index.ts', 'cluster:control', 'cluster:pool', 'runners:leases', 'local-clusters'] },
   cli: {
     may: [
+      ...['base', 'api', 'flags', 'client', 'images', 'checks', 'chaos', 'trace', 'config', 'nodejs', 'federation:hub', 'store:files'],
+      ...['machine:files', 'machine:cache', 'machine:commands'],
+      ...['cluster:checks', 'cluster:files', 'cluster:backups', 'cluster:manifests', 'cluster:control', 'cluster:pool', 'cluster:entries'],
       ...[
-        'base',
-        'api',
-        'flags',
-        'client',
-        'images',
-        'checks',
-        'chaos',
-        'trace',
-        'study',
-        'playground',
-        'study-site',
-        'hunt',
-        'dashboard',
-        'join',
-        'index.ts',
+        'sim:runs',
+        'sim:scenarios',
+        'sim:tools',
+        'thread-tasks:scenarios',
+        'manifests:check',
+        'manifests/drivers',
+        'manifests/helm:charts',
       ],
-      ...['entry/hunt.ts', 'entry/dashboard.ts', 'entry/join.ts'],
-      ...[
-        'cluster:settings',
-        'cluster:checks',
-        'cluster:jobs',
-        'cluster:files',
-        'cluster:backups',
-        'cluster:manifests',
-        'cluster:control',
-        'cluster:pool',
-        'runners:leases',
-        'cluster:entries',
-        'federation:hub',
-        'store:files',
-        'nodejs',
-        'machine:files',
-        'machine:cache',
-        'machine:commands',
-      ],
-      ...['sim:runs', 'sim:scenarios', 'sim:tools', 'sim:manifests', 'jobs:scenarios', 'jobs:manifests', 'helm:charts'],
+      ...['study', 'study/playground', 'study/site', 'hunt', 'chaos-search', 'dashboard', 'join'],
+      ...['index.ts', 'entry/hunt.ts', 'entry/dashboard.ts', 'entry/join.ts', 'local-clusters', 'kind', 'container', 'envtest'],
     ],
   },
 }
+
+/** The layers that assemble a program on the caller's thread. They may use Node and choose drivers. */
+export const programs = 'join|entry|chaos-search|local-clusters|kind|container|envtest|pool|cli'
 
 /** Layers that import nothing from Node and only the packages listed below, so that they are deterministic for a given seed. */
 export const pure = ['base', 'pki(?!/drivers/)', 'raft', 'api', 'flags', 'checks', 'chaos']
 
 /** Where Node may be used: the real implementations of ports, the threads themselves, and programs that run on the caller's thread. */
-export const outside = '(/drivers/|^src/(machine|nodejs|kernel/thread|jobs|join|entry|cli)/)'
+export const outside = `(/drivers/|^src/(machine|nodejs|kernel/thread|thread-tasks|${programs})/)`
 
 /** Code for browsers. The package has it only as bundles, so its libraries are development dependencies. */
-export const browserOnly = '^src/(dashboard/ui|study-site/(ui|worker|cluster))/'
+export const browserOnly = '^src/(dashboard/ui|study/site/(ui|worker|cluster))/'
 
 /** Every dependency, and the modules that may import it. A new dependency starts here. */
 export const packages: Readonly<Record<string, string>> = {
@@ -328,7 +363,7 @@ export const packages: Readonly<Record<string, string>> = {
   '@noble/hashes': '^src/api/(discovery/storage-version-hash|volumes/attachment)[.]ts$',
   protobufjs: '^src/(api/(codec/protobuf|openapi/gnostic)[^/]*|etcd/codec|node/runtime/drivers/grpc)[.]ts$',
   'tar-stream': '^src/images/drivers/(tar|shell-image)[.]ts$',
-  'smol-toml': '^src/cli/kind/containerd[.]ts$',
+  'smol-toml': '^src/kind/containerd[.]ts$',
   fzstd: '^src/images/drivers/tar[.]ts$',
   koffi: '^src/node/(faults/drivers/packet-socket|runtime/drivers/oci/tracer/ptrace)[.]ts$',
   httpxy: '^src/addons/ingress/drivers/proxy[.]ts$',
@@ -336,15 +371,15 @@ export const packages: Readonly<Record<string, string>> = {
   'https-proxy-agent': '^src/images/drivers/connections[.]ts$',
   vitest: '^src/runners/vitest[.]ts$',
   'jest-environment-node': '^src/runners/jest-environment[.]ts$',
-  preact: '^src/(dashboard/ui|study-site/(ui|cluster))/',
+  preact: '^src/(dashboard/ui|study/site/(ui|cluster))/',
   uplot: '^src/dashboard/ui/',
-  diff: '^src/(dashboard/ui|study-site/(ui|cluster))/',
-  '@codemirror': '^src/study-site/ui/',
-  '@lezer/highlight': '^src/study-site/ui/',
-  marked: '^src/study-site/ui/',
-  acorn: '^src/study-site/worker/',
-  'acorn-walk': '^src/study-site/worker/',
-  assert: '^src/study-site/worker/',
+  diff: '^src/(dashboard/ui|study/site/(ui|cluster))/',
+  '@codemirror': '^src/study/site/ui/',
+  '@lezer/highlight': '^src/study/site/ui/',
+  marked: '^src/study/site/ui/',
+  acorn: '^src/study/site/worker/',
+  'acorn-walk': '^src/study/site/worker/',
+  assert: '^src/study/site/worker/',
   '@xterm/xterm': '^src/dashboard/ui/',
   '@xterm/addon-fit': '^src/dashboard/ui/',
   picocolors: '^src/cli/',

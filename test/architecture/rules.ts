@@ -4,7 +4,7 @@
  */
 
 import { readFileSync } from 'node:fs'
-import { browserOnly, islands, layers, outside, packages, pure, standardParts } from './layers.js'
+import { browserOnly, islands, layers, outside, packages, programs, pure, standardParts } from './layers.js'
 
 interface Restriction {
   readonly [key: string]: unknown
@@ -22,7 +22,11 @@ const rule = (name: string, comment: string, from: Restriction, to: Restriction)
 const { peerDependenciesMeta } = JSON.parse(readFileSync(new URL('../../../package.json', import.meta.url), 'utf8'))
 const peers = `(^|/)node_modules/(${Object.keys(peerDependenciesMeta).join('|')})/`
 
-const patternOf = (layer: string): string => (layer.endsWith('.ts') ? `^src/${layer}$` : `^src/${layer}/`)
+function patternOf(layer: string): string {
+  if (layer.endsWith('.ts')) return `^src/${layer}$`
+  const nested = Object.keys(layers).flatMap((name) => (name.startsWith(`${layer}/`) ? [name.slice(layer.length + 1)] : []))
+  return `^src/${layer}/${nested.map((name) => `(?!${name}/)`).join('')}`
+}
 
 /** The regular expressions for an entry of `may`. */
 export function patternsOf(permission: string): string[] {
@@ -62,7 +66,7 @@ const effects = [
   ),
   rule(
     'node-only-outside',
-    'only drivers/, machine/, nodejs/, kernel/thread/, jobs/, join/, entry/ and cli/ use Node',
+    'only drivers/, machine/, nodejs/, kernel/thread/, thread-tasks/ and the programs use Node',
     { path: '^(src|actors)/', pathNot: outside },
     { dependencyTypes: ['core'] },
   ),
@@ -82,14 +86,14 @@ const effects = [
   ),
   rule(
     'drivers-are-chosen-by-composition-roots',
-    'a component imports ports; actors/, cluster/, join/, entry/ and cli/ choose drivers',
-    { path: '^src/', pathNot: ['/drivers/', '^src/(cluster|join|entry|cli)/'] },
+    'a component imports ports; actors/, cluster/ and the programs choose drivers',
+    { path: '^src/', pathNot: ['/drivers/', `^src/(cluster|${programs})/`] },
     { path: '/drivers/' },
   ),
   rule(
     'machine-is-for-drivers',
     'only drivers, the thread host and the composition roots use machine/',
-    { path: '^src/', pathNot: ['/drivers/', '^src/(machine|kernel/thread|cluster|join|entry|cli)/'] },
+    { path: '^src/', pathNot: ['/drivers/', `^src/(machine|kernel/thread|cluster|${programs})/`] },
     { path: '^src/machine/' },
   ),
 ]
@@ -101,7 +105,12 @@ const threads = [
     { path: '^actors/', pathNot: '^actors/jobs[.]ts$' },
     { path: '.', pathNot: ['^src/kernel/thread/entry[.]ts$', '^src/.+/actor[.]ts$', '/drivers/'] },
   ),
-  rule('jobs-entry-is-thin', 'the pool entry re-exports jobs', { path: '^actors/jobs[.]ts$' }, { path: '.', pathNot: '^src/jobs/' }),
+  rule(
+    'jobs-entry-is-thin',
+    'the pool entry re-exports jobs',
+    { path: '^actors/jobs[.]ts$' },
+    { path: '.', pathNot: '^src/thread-tasks/' },
+  ),
   rule('entries-are-started-not-imported', 'threads are started by URL', { pathNot: '^actors/' }, { path: '^actors/' }),
   rule(
     'behaviours-enter-from-outside',
@@ -162,7 +171,7 @@ export const loads: readonly Separation[] = [
     'main-thread-loads-no-component',
     'the embedding API starts threads; it does not load what runs in them',
     /^src\/index[.]ts$/,
-    /^src\/(raft|jobs|store|apiserver|controllers\/(?!(catalog|[^/]+\/definition)[.]ts$)|scheduler|sim|node\/(?!runtime\/drivers\/(keep-server|stragglers|process\/launch|oci\/(launch|probe|programs))))/,
+    /^src\/(raft|thread-tasks|manifests|store|apiserver|controllers\/(?!(catalog|[^/]+\/definition)[.]ts$)|scheduler|sim|node\/(?!runtime\/drivers\/(keep-server|stragglers|process\/launch|oci\/(launch|probe|programs))))/,
   ),
   never(
     'manifest-command-loads-no-component',
@@ -173,7 +182,7 @@ export const loads: readonly Separation[] = [
   never(
     'helm-loads-no-component',
     "its cluster's components have their own threads",
-    /^src\/helm\//,
+    /^src\/manifests\/helm\//,
     /^src\/((raft|store|apiserver|scheduler)\/|sim\/(run|simulation)[.]ts$)/,
   ),
   never(
@@ -185,7 +194,7 @@ export const loads: readonly Separation[] = [
   never(
     'simulation-touches-nothing',
     'the simulated cluster has no threads, sockets or files',
-    /^src\/sim\//,
+    /^src\/(sim\/|manifests\/(?!drivers\/|helm\/))/,
     /(\/drivers\/|^src\/(machine|nodejs|kernel\/thread)\/)/,
   ),
   never(

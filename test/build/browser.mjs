@@ -38,8 +38,8 @@ export const bundleDashboard = () =>
 
 /** Each is one classic script. The assert package reads `process.env`. The planted bugs are left out of the cluster. */
 const studySiteWorkers = {
-  'lesson-worker.js': { entryPoints: ['src/study-site/worker/main.ts'], define: { process: '{ "env": {} }' } },
-  'cluster-worker.js': { entryPoints: ['src/study-site/cluster/worker.ts'], external: ['./patched.mjs'] },
+  'lesson-worker.js': { entryPoints: ['src/study/site/worker/main.ts'], define: { process: '{ "env": {} }' } },
+  'cluster-worker.js': { entryPoints: ['src/study/site/cluster/worker.ts'], external: ['./patched.mjs'] },
 }
 
 /** Its scripts end in .js, because some file servers send the wrong type for .mjs. */
@@ -48,7 +48,7 @@ export const bundleStudySite = () =>
     build({
       ...asPage,
       entryPoints: [
-        ...['main.tsx', 'index.html', 'sandbox.html'].map((file) => `src/study-site/ui/${file}`),
+        ...['main.tsx', 'index.html', 'sandbox.html'].map((file) => `src/study/site/ui/${file}`),
         join(dashboardUi, 'icon.svg'),
       ],
       entryNames: '[name]',

@@ -27,6 +27,6 @@ export async function writeBootstrapTemplates() {
 
 /** `troupe up --in` builds its image from this file. */
 export function copyContainerfile() {
-  const source = 'src/cli/container/Containerfile'
+  const source = 'src/container/Containerfile'
   if (modifiedAt(outputOf(source)) < modifiedAt(source)) write(outputOf(source), readFileSync(source, 'utf8').replaceAll('\r\n', '\n'))
 }

@@ -5,8 +5,9 @@ import { entryPoints, existing, outputOf } from './project.mjs'
 export const startRoots = [
   ...entryPoints.map(({ source }) => source).filter((source) => !source.startsWith('src/entry/')),
   'src/entry/node-test.ts',
-  ...['handle/test-api', 'config/settings'].map((name) => `src/cluster/${name}.ts`),
-  ...['main', 'envtest/main', 'envtest/etcd', 'envtest/kube-apiserver'].map((name) => `src/cli/${name}.ts`),
+  ...['cluster/handle/test-api', 'config/settings', 'cli/main', 'cli/envtest/main', 'envtest/etcd', 'envtest/kube-apiserver'].map(
+    (name) => `src/${name}.ts`,
+  ),
   ...['oci', 'process'].map((name) => `src/node/runtime/drivers/${name}/server.ts`),
 ].map((source) => outputOf(existing(source)))
 

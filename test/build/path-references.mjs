@@ -35,7 +35,7 @@ export function pathsIn(file, code) {
 /** Each `path` that the file `from` names. Call it before the modules are merged. */
 export function readPathReferences() {
   const modules = sources.filter((source) => !source.startsWith('test/')).map((source) => outputOf(source))
-  const containerfile = 'src/cli/container/Containerfile'
+  const containerfile = 'src/container/Containerfile'
   const named = [
     ...modules.map((file) => [file, pathsIn(file, readFileSync(file, 'utf8'))]),
     [containerfile, readFileSync(containerfile, 'utf8').match(/dist\/[\w/-]+\.js/g)],

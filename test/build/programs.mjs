@@ -21,7 +21,7 @@ import {
   write,
 } from './project.mjs'
 
-export const simulator = existing('src/jobs/simulator.ts')
+export const simulator = existing('src/thread-tasks/simulator.ts')
 
 // Piscina loads actors/jobs.ts by its exports' names, so that one is not bundled.
 export const programs = [

@@ -10,8 +10,8 @@ export const filesIn = (dir) =>
   existsSync(dir) ? readdirSync(dir, { recursive: true }).map((file) => join(dir, file.replaceAll('\\', '/'))) : []
 export const dashboardUi = 'src/dashboard/ui'
 /** Code that only runs in a browser is bundled, and not compiled file by file. */
-export const browserFolders = [dashboardUi, ...['ui', 'worker', 'cluster'].map((name) => `src/study-site/${name}`)]
-export const studySiteAssets = 'dist/src/study-site/assets'
+export const browserFolders = [dashboardUi, ...['ui', 'worker', 'cluster'].map((name) => `src/study/site/${name}`)]
+export const studySiteAssets = 'dist/src/study/site/assets'
 export const sources = ['src', 'actors', ...(forPackage ? [] : ['test'])]
   .flatMap(filesIn)
   .filter((file) => /(?<!\.d)\.ts$/.test(file) && !browserFolders.some((folder) => file.startsWith(`${folder}/`)))

@@ -1,7 +1,7 @@
 /** The search for faults of Troupe's own actors: its plans, and the command as typed. */
 import t from 'tap'
 import { actorTypes } from '../../src/chaos/search/fault-groups.js'
-import { keepingFaults } from '../../src/cli/commands/chaos-search.js'
+import { keepingFaults } from '../../src/chaos-search/searchable.js'
 import { startCluster } from '../support/cluster.js'
 import { docExamples } from '../support/doc-examples.js'
 

@@ -1,6 +1,6 @@
 /** The installation of an application before a chaos run. */
 import t from 'tap'
-import { deploy } from '../../src/cli/commands/chaos-deploy.js'
+import { deploy } from '../../src/chaos-search/deploy.js'
 import { startCluster } from '../support/cluster.js'
 
 t.setTimeout(600_000)

@@ -3,7 +3,7 @@ import { readFileSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import t from 'tap'
 import { parsePlan } from '../../src/chaos/plan/parse-plan.js'
-import { deploy, separateClients } from '../../src/cli/commands/chaos-deploy.js'
+import { deploy, separateClients } from '../../src/chaos-search/deploy.js'
 import { startCluster } from '../support/cluster.js'
 import { docExamples } from '../support/doc-examples.js'
 

@@ -4,7 +4,7 @@ import { writeFileSync } from 'node:fs'
 import { createServer } from 'node:http'
 import t from 'tap'
 import { parsePlan } from '../../src/chaos/plan/parse-plan.js'
-import { ephemeralCluster } from '../../src/cli/commands/chaos-clusters.js'
+import { ephemeralCluster } from '../../src/chaos-search/temporary-cluster.js'
 import { openImageStore } from '../../src/index.js'
 
 await (await openImageStore()).import(process.env.ARCHIVE)
@@ -32,7 +32,7 @@ const planOf = (script) =>
   })
 const options = { runtime: 'oci', replicas: 1, sharesThreads: true, manifests: ['web.yaml'] }
 const [first, side] = [false, true].map((isSide) =>
-  ephemeralCluster({ ...options, isSide }, planOf(':'), new AbortController().signal, async () => {}),
+  ephemeralCluster({ ...options, isSide }, planOf(':'), new AbortController().signal, { onNotice() {} }),
 )
 t.teardown(() => Promise.all([first.close(), side.close()]))
 const run = async (cluster, script) => (await cluster.run(planOf(script), { mayIdle: true, workload: false, onEvent() {} })).verdict

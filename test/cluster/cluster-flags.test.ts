@@ -3,8 +3,8 @@ import { resolve } from 'node:path'
 import { Command } from 'commander'
 import t from 'tap'
 import { applyClusterFlags, clusterFlags } from '../../src/cli/program/cluster-flags.js'
-import { readConfigFile } from '../../src/cluster/config/config-file.js'
-import { resolveOptions } from '../../src/cluster/config/options.js'
+import { readConfigFile } from '../../src/config/config-file.js'
+import { resolveOptions } from '../../src/config/options.js'
 
 function optionsOf(line, yaml = '') {
   const command = new Command().exitOverride()

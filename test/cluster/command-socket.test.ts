@@ -2,7 +2,7 @@
 import { chmodSync, chownSync, lstatSync, mkdirSync, mkdtempSync, rmSync, symlinkSync, writeFileSync } from 'node:fs'
 import { dirname, join } from 'node:path'
 import t from 'tap'
-import { commandSocket } from '../../src/cli/registry.js'
+import { commandSocket } from '../../src/local-clusters/registry.js'
 
 const uid = process.getuid?.()
 const skip = uid === undefined && 'Windows has named pipes'

@@ -12,7 +12,7 @@ import {
   resourceSlices,
   serviceAccounts,
 } from '../../src/client/resources.js'
-import { componentSettings } from '../../src/cluster/config/settings.js'
+import { componentSettings } from '../../src/config/settings.js'
 import { controllerNames } from '../../src/controllers/catalog.js'
 import { rankForDeletion } from '../../src/controllers/framework/replicas.js'
 import { permissionFor } from '../../src/kubelet-api/permissions.js'

@@ -1,9 +1,9 @@
 /** The translation of kind's configuration files, and the options that it needs. docs/from-kind starts clusters from such files. */
 import { join, resolve } from 'node:path'
 import t from 'tap'
-import { translateKindFile } from '../../src/cli/kind/translate.js'
-import { namesToRecord } from '../../src/cluster/config/node-names.js'
-import { resolveOptions } from '../../src/cluster/config/options.js'
+import { namesToRecord } from '../../src/config/node-names.js'
+import { resolveOptions } from '../../src/config/options.js'
+import { translateKindFile } from '../../src/kind/translate.js'
 
 const header = { kind: 'Cluster', apiVersion: 'kind.x-k8s.io/v1alpha4' }
 const role = 'node-role.kubernetes.io/control-plane'

@@ -2,8 +2,8 @@
 import { join } from 'node:path'
 import t from 'tap'
 import { readDocument, readTextFile } from '../../src/client/drivers/user-file.js'
-import { readConfigFile } from '../../src/cluster/config/config-file.js'
 import { readManifests } from '../../src/cluster/handle/drivers/manifests.js'
+import { readConfigFile } from '../../src/config/config-file.js'
 import { readPlan } from '../../src/hunt/search/plans.js'
 import { noKubectl } from '../support/kubectl.js'
 

@@ -6,13 +6,13 @@ import { createServer } from 'node:net'
 import { join, resolve } from 'node:path'
 import t from 'tap'
 import { recall } from '../../src/cli/remembered.js'
-import { readConfigFile } from '../../src/cluster/config/config-file.js'
-import { withAbsolutePaths } from '../../src/cluster/config/drivers/absolute-paths.js'
-import { parseNodeMount } from '../../src/cluster/config/node-mounts.js'
-import { resolveOptions } from '../../src/cluster/config/options.js'
-import { describePorts, mergePublish, parsePublish } from '../../src/cluster/config/published-ports.js'
 import { openMountSources } from '../../src/cluster/drivers/mount-sources.js'
 import { probePublished } from '../../src/cluster/drivers/probe-published.js'
+import { readConfigFile } from '../../src/config/config-file.js'
+import { withAbsolutePaths } from '../../src/config/drivers/absolute-paths.js'
+import { parseNodeMount } from '../../src/config/node-mounts.js'
+import { resolveOptions } from '../../src/config/options.js'
+import { describePorts, mergePublish, parsePublish } from '../../src/config/published-ports.js'
 
 t.test('ports and mounts are parsed', async (t) => {
   const ports = {

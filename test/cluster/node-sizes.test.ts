@@ -1,6 +1,6 @@
 /** Node sizes, reservations and the kubelet flags of single nodes. */
 import t from 'tap'
-import { readConfigFile } from '../../src/cluster/config/config-file.js'
+import { readConfigFile } from '../../src/config/config-file.js'
 import { createCluster } from '../../src/index.js'
 
 t.setTimeout(300_000)

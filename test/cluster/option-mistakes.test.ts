@@ -2,8 +2,8 @@
 import { join } from 'node:path'
 import t from 'tap'
 import { parseYaml } from '../../src/api/codec/yaml.js'
-import { readConfigFile } from '../../src/cluster/config/config-file.js'
-import { readArgumentFile } from '../../src/cluster/config/drivers/argument-files.js'
+import { readConfigFile } from '../../src/config/config-file.js'
+import { readArgumentFile } from '../../src/config/drivers/argument-files.js'
 import { createCluster, createStore } from '../../src/index.js'
 
 const signal = AbortSignal.abort()

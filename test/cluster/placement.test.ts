@@ -1,9 +1,9 @@
 /** Tests the placement of actors on threads, and the spare threads that a cluster keeps. */
 import { isIPv4 } from 'node:net'
 import t from 'tap'
-import { resolveOptions } from '../../src/cluster/config/options.js'
 import { earlySparesOf, sparesOf, withPlacement } from '../../src/cluster/topology/placement.js'
 import { topology } from '../../src/cluster/topology/topology.js'
+import { resolveOptions } from '../../src/config/options.js'
 import { tree, worker } from '../kernel/harness.js'
 
 const actors = (...entries: string[]) => tree(entries.map((entry, i) => worker(`${entry}-${i}`, {}, { entry })))

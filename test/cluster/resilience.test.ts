@@ -3,10 +3,10 @@ import { mkdtemp, rm } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import t from 'tap'
-import { send } from '../../src/cli/socket/client.js'
-import { serveCommands } from '../../src/cli/socket/server.js'
-import type { ClusterStatus } from '../../src/cli/socket/status.js'
 import type { ClusterEvent } from '../../src/index.js'
+import { send } from '../../src/local-clusters/socket/client.js'
+import { serveCommands } from '../../src/local-clusters/socket/server.js'
+import type { ClusterStatus } from '../../src/local-clusters/socket/status.js'
 import { apiOf, startCluster, until } from '../support/cluster.js'
 
 t.setTimeout(280_000)

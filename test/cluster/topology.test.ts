@@ -1,11 +1,11 @@
 /** Tests that topology() turns the cluster's settings into the right configuration for each actor. */
 import t from 'tap'
-import { type ComponentSettings, resolveOptions, withComponents, withLoopbackShare } from '../../src/cluster/config/options.js'
-import { componentSettings } from '../../src/cluster/config/settings.js'
 import { probePorts } from '../../src/cluster/drivers/port.js'
 import type { Pki } from '../../src/cluster/pki/pki.js'
 import { nameServerOf } from '../../src/cluster/topology/name-server.js'
 import { topology, urlsOf } from '../../src/cluster/topology/topology.js'
+import { type ComponentSettings, resolveOptions, withComponents, withLoopbackShare } from '../../src/config/options.js'
+import { componentSettings } from '../../src/config/settings.js'
 import type { ChildSpec, WorkerSpec } from '../../src/kernel/supervision/child-spec.js'
 import { replicaSettings, type StoreReplicaConfig } from '../../src/store/config.js'
 

@@ -1,9 +1,9 @@
 /** How the build and the container follow what the engine reports about itself. */
 import { buffer } from 'node:stream/consumers'
 import t from 'tap'
-import { parseEngineInfo } from '../../src/cli/container/engine-info.js'
-import { buildProxy } from '../../src/cli/container/environment.js'
-import { createArguments } from '../../src/cli/container/launch.js'
+import { parseEngineInfo } from '../../src/container/engine-info.js'
+import { buildProxy } from '../../src/container/environment.js'
+import { createArguments } from '../../src/container/launch.js'
 import { readTar, writeTar } from '../../src/images/drivers/tar.js'
 
 const docker = (fields = {}, system = 'linux') => parseEngineInfo('docker', { OSType: 'linux', Architecture: 'aarch64', ...fields }, system)

@@ -3,9 +3,9 @@ import { cpSync, mkdirSync, mkdtempSync, rmSync, symlinkSync, writeFileSync } fr
 import { tmpdir } from 'node:os'
 import { dirname, join } from 'node:path'
 import t from 'tap'
-import { contentHash } from '../../src/cli/container/image.js'
-import { nativeBuildFor } from '../../src/cli/container/native-build.js'
-import { nativePackageFiles, packageFiles } from '../../src/cli/container/package-files.js'
+import { contentHash } from '../../src/container/image.js'
+import { nativeBuildFor } from '../../src/container/native-build.js'
+import { nativePackageFiles, packageFiles } from '../../src/container/package-files.js'
 import { noLinks } from '../support/platform.js'
 
 /** Outside the checkout, whose own node_modules would be found. */

@@ -5,8 +5,8 @@ import { PassThrough } from 'node:stream'
 import { buffer, text } from 'node:stream/consumers'
 import { setTimeout as sleep } from 'node:timers/promises'
 import t from 'tap'
-import { HostPorts } from '../../src/cli/container/ports.js'
-import { serveTunnel, Tunnel } from '../../src/cli/container/tunnel.js'
+import { HostPorts } from '../../src/container/ports.js'
+import { serveTunnel, Tunnel } from '../../src/container/tunnel.js'
 
 const dial = (port) => connect({ host: '127.0.0.1', port: Number(port), allowHalfOpen: true })
 

@@ -13,7 +13,7 @@ import {
   resourceSlices,
   resourceClaimTemplates as templates,
 } from '../../src/client/resources.js'
-import { componentSettings } from '../../src/cluster/config/settings.js'
+import { componentSettings } from '../../src/config/settings.js'
 import { controllerNames } from '../../src/controllers/catalog.js'
 import { deviceEviction } from '../../src/controllers/device-taint-eviction/reconcile.js'
 import type { Loose } from '../support/resource-harness.js'

@@ -1,8 +1,8 @@
 /** Pod ranges: the flags that set them, and the controller that hands them out. */
 import t from 'tap'
 import { nodes } from '../../src/client/resources.js'
-import { componentSettings } from '../../src/cluster/config/settings.js'
 import { nodeIpamOf, withPodNetwork } from '../../src/cluster/topology/pod-network.js'
+import { componentSettings } from '../../src/config/settings.js'
 import { nodeIpamController } from '../../src/controllers/node-ipam/controller.js'
 import { createControllerHarness } from '../support/controller-harness.js'
 

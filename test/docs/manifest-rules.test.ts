@@ -1,7 +1,7 @@
 /** The reference describes exactly the rules that a check of manifests has. */
 import { readFileSync } from 'node:fs'
 import t from 'tap'
-import { manifestRules } from '../../src/sim/manifests/rules.js'
+import { manifestRules } from '../../src/manifests/rules.js'
 
 const page = readFileSync(new URL('../../../docs/reference/manifests.md', import.meta.url), 'utf8')
 const tables = page.split(/\r?\n\r?\n/).filter((block) => block.startsWith('| Rule |'))

@@ -1,7 +1,7 @@
 import t from 'tap'
 import { kubernetesVersions } from '../../src/base/kubernetes-version.js'
-import { openApiResponse } from '../../src/helm/drivers/open-api.js'
-import { startServer } from '../../src/helm/drivers/server.js'
+import { openApiResponse } from '../../src/manifests/helm/drivers/open-api.js'
+import { startServer } from '../../src/manifests/helm/drivers/server.js'
 import { widgetCrd } from '../support/manifests.js'
 
 t.setTimeout(300_000)

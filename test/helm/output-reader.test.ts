@@ -1,5 +1,5 @@
 import t from 'tap'
-import { createOutputReader, readOutput } from '../../src/helm/drivers/templates.js'
+import { createOutputReader, readOutput } from '../../src/manifests/helm/drivers/templates.js'
 
 const object = (name, kind = 'ConfigMap') => `apiVersion: v1\nkind: ${kind}\nmetadata:\n  name: ${name}\n`
 const from = (file, text) => `---\n# Source: shop/${file}.yaml\n${text}`

@@ -3,11 +3,11 @@ import { chmodSync, mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:f
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import t from 'tap'
-import { runEngine } from '../../src/cli/container/engine.js'
 import { checkKubectl } from '../../src/cli/doctor/kubectl.js'
 import { buildKustomization } from '../../src/cluster/handle/drivers/kustomize.js'
 import { renderChart } from '../../src/hunt/drivers/operator/helm.js'
 import { startProcess } from '../../src/hunt/drivers/process.js'
+import { runEngine } from '../../src/local-clusters/container-engine.js'
 import { spawnCommand } from '../../src/machine/spawn-command.js'
 
 // Root may search any folder.

@@ -1,6 +1,6 @@
 /** The cluster page of an exported site in Chromium, compared with `troupe study replay` on Node. */
 import t from 'tap'
-import { formatLink } from '../../src/playground/link.js'
+import { formatLink } from '../../src/study/playground/link.js'
 import { until } from '../support/cluster.js'
 import { withoutChromium } from '../support/dashboard.js'
 import { openSite } from '../support/study-site.js'

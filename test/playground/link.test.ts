@@ -1,6 +1,6 @@
 import t from 'tap'
-import { encodeActions, formatLink, parseLink } from '../../src/playground/link.js'
-import { readManifests } from '../../src/playground/manifests.js'
+import { encodeActions, formatLink, parseLink } from '../../src/study/playground/link.js'
+import { readManifests } from '../../src/study/playground/manifests.js'
 
 const kill = { at: 5, type: 'kill', actor: 'scheduler' }
 const withActions = (actions) => `actions=${encodeActions(actions)}`

@@ -2,9 +2,9 @@
 import t from 'tap'
 import { createRandom } from '../../src/base/random.js'
 import { createRaftMonitor } from '../../src/checks/invariants/raft.js'
-import { formatDemoLink } from '../../src/playground/demos/link.js'
-import { raftDemo } from '../../src/playground/demos/raft/demo.js'
-import { openDemo } from '../../src/playground/demos/session.js'
+import { formatDemoLink } from '../../src/study/playground/demos/link.js'
+import { raftDemo } from '../../src/study/playground/demos/raft/demo.js'
+import { openDemo } from '../../src/study/playground/demos/session.js'
 
 async function open(link: string) {
   const session = await openDemo(raftDemo, link, setImmediate)

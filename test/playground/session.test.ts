@@ -1,12 +1,12 @@
 import { setMaxListeners } from 'node:events'
 import t from 'tap'
 import { nextTurn } from '../../src/nodejs/event-loop.js'
-import { detailsOf } from '../../src/playground/details.js'
-import { examples } from '../../src/playground/examples.js'
-import { Feed } from '../../src/playground/feed.js'
-import { openSession } from '../../src/playground/session.js'
-import { viewOf } from '../../src/playground/view.js'
-import { waitsOf } from '../../src/playground/waits.js'
+import { detailsOf } from '../../src/study/playground/details.js'
+import { examples } from '../../src/study/playground/examples.js'
+import { Feed } from '../../src/study/playground/feed.js'
+import { openSession } from '../../src/study/playground/session.js'
+import { viewOf } from '../../src/study/playground/view.js'
+import { waitsOf } from '../../src/study/playground/waits.js'
 
 setMaxListeners(0)
 

@@ -1,8 +1,8 @@
 /** The logic of the study site's Supervision page. */
 import t from 'tap'
-import { formatDemoLink } from '../../src/playground/demos/link.js'
-import { openDemo } from '../../src/playground/demos/session.js'
-import { supervisionDemo } from '../../src/playground/demos/supervision/demo.js'
+import { formatDemoLink } from '../../src/study/playground/demos/link.js'
+import { openDemo } from '../../src/study/playground/demos/session.js'
+import { supervisionDemo } from '../../src/study/playground/demos/supervision/demo.js'
 
 const open = (link: string) => openDemo(supervisionDemo, link, setImmediate)
 const flat = (node) => [node, ...node.children.flatMap(flat)]

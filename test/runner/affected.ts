@@ -8,11 +8,11 @@ import { pathsIn, suites, type TestFile } from './catalog.js'
 const features: readonly (readonly [RegExp, readonly string[]])[] = [
   [/^src\/hunt\//, ['hunt', 'package']],
   [/^src\/dashboard\//, ['browser', 'cluster', 'containers', 'package']],
-  [/^(src\/(study|study-site|playground|user-actors)|docs\/study)\//, ['simulation', 'browser', 'docs', 'package']],
-  [/^src\/sim\//, ['simulation', 'browser', 'docs', 'package', 'chaos', 'hunt', 'cluster']],
+  [/^(src\/(study|user-actors)|docs\/study)\//, ['simulation', 'browser', 'docs', 'package']],
+  [/^src\/(sim|manifests(?!\/(helm|drivers)\/))\//, ['simulation', 'browser', 'docs', 'package', 'chaos', 'hunt', 'cluster']],
   [/^src\/runners\//, ['cluster', 'docs', 'package']],
   [/^src\/federation\//, ['cluster', 'upstream', 'docs']],
-  [/^src\/cli\/container\//, ['containers', 'cluster', 'package', 'stock-linux']],
+  [/^src\/container\//, ['containers', 'cluster', 'package', 'stock-linux']],
 ]
 
 /** Committed since `commit`, uncommitted or untracked. A renamed file counts under both names. */

@@ -14,7 +14,7 @@ import {
   resourceType,
   services,
 } from '../../src/client/resources.js'
-import { componentSettings } from '../../src/cluster/config/settings.js'
+import { componentSettings } from '../../src/config/settings.js'
 import type { SimulateOptions } from '../../src/sim/simulation.js'
 import { podOf } from '../support/simulated-cluster.js'
 import { type Case, directed } from './directed.js'

@@ -5,7 +5,7 @@ import { appendFileSync, existsSync, mkdirSync, readdirSync, readFileSync, rmSyn
 import { get } from 'node:http'
 import { join } from 'node:path'
 import t from 'tap'
-import { exportSite } from '../../src/study-site/drivers/export.js'
+import { exportSite } from '../../src/study/site/drivers/export.js'
 import { writeLesson } from '../support/study-site.js'
 import { startTroupe, troupe } from '../support/troupe.js'
 

@@ -1,7 +1,7 @@
 /** Stalls that need leader election, the kinds of Kubernetes 1.37, or a look inside a proxy. */
 import t from 'tap'
 import * as api from '../../src/client/resources.js'
-import { componentSettings } from '../../src/cluster/config/settings.js'
+import { componentSettings } from '../../src/config/settings.js'
 import { createSimulatedForwarder } from '../../src/node/network/forwarder.js'
 import { nextTurn } from '../../src/nodejs/event-loop.js'
 import { simulate } from '../../src/sim/simulation.js'

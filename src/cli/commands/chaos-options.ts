@@ -1,13 +1,12 @@
 /** The flags of `troupe chaos run`, and the combinations that it refuses. */
-import { CodedError } from '../../base/errors.js'
-import { actorTypes, faultTypesOf } from '../../chaos/search/fault-groups.js'
-import { isShard, shardFormat } from '../../checks/search/shard.js'
-import type { EphemeralOptions } from './chaos-clusters.js'
-import { whyNoPowerLoss } from './chaos-deploy.js'
 
-export interface RunOptions extends EphemeralOptions {
+import { CodedError } from '../../base/errors.js'
+import { whyNoPowerLoss } from '../../chaos-search/deploy.js'
+import { mayHaveJobs, runtimeOf, type SearchSettings, searchesActors } from '../../chaos-search/settings.js'
+import { isShard, shardFormat } from '../../checks/search/shard.js'
+
+export interface RunOptions extends SearchSettings {
   readonly name: string
-  readonly ephemeral?: boolean
   readonly report?: string | undefined
   readonly junit?: string | undefined
   readonly histories?: string
@@ -15,34 +14,11 @@ export interface RunOptions extends EphemeralOptions {
   readonly seed?: string
   readonly duration?: number
   readonly random?: boolean
-  readonly budget?: number
-  readonly jobs?: number
-  readonly shard?: string
-  readonly resume?: string
-  readonly faults?: readonly string[]
-  readonly allowPartial?: boolean
   readonly deleteData?: boolean
-  readonly namespace?: string
   readonly dryRun?: boolean
   readonly savePlan?: string | undefined
   readonly shrinkRuns?: number
 }
-
-/** The runtime of a temporary cluster. Only the search of an application needs real containers by default. */
-export const runtimeOf = ({ runtime, budget, manifests = [] }: RunOptions): string =>
-  runtime ?? (budget && manifests.length > 0 ? 'oci' : 'sim')
-
-/** Whether the flags alone show that a search draws faults of Troupe's actors. Throws code 'InvalidPlan' for an unknown fault. */
-export function searchesActors({ budget, ephemeral, manifests = [], faults = [] }: RunOptions): 'only' | 'also' | 'no' {
-  if (!budget) return 'no'
-  if (faults.length === 0) return ephemeral && manifests.length === 0 ? 'only' : 'no'
-  const isOfActors = faultTypesOf(faults).map((type) => actorTypes.includes(type))
-  if (!isOfActors.includes(true)) return 'no'
-  return isOfActors.includes(false) ? 'also' : 'only'
-}
-
-/** A try with faults of actors keeps the cores busy by itself. */
-export const mayHaveJobs = (options: RunOptions): boolean => options.ephemeral === true && searchesActors(options) === 'no'
 
 export function checkFlags(options: RunOptions, path: string | undefined): void {
   const { random, budget, jobs, faults = [], allowPartial, namespace, dryRun, shard, resume, seed } = options

@@ -4,16 +4,18 @@ import { describeStep } from '../../chaos/plan/describe-fault.js'
 import { parsePlan } from '../../chaos/plan/parse-plan.js'
 import { formatPlan, type Plan } from '../../chaos/plan/plan.js'
 import { reportText } from '../../chaos/report/text.js'
+import type { PlanCluster } from '../../chaos-search/plan-cluster.js'
+import { readSavedSearch } from '../../chaos-search/resume.js'
+import { ephemeralCluster } from '../../chaos-search/temporary-cluster.js'
 import { formatSections } from '../../checks/report/parts.js'
+import { runningCluster } from '../../local-clusters/running-plan-cluster.js'
 import { writeText } from '../../trace/drivers/save.js'
 import { exitCodes } from '../exit-codes.js'
 import { print } from '../output.js'
 import { exitCodeOfOutcome, readPlan } from './chaos.js'
-import { ephemeralCluster, type PlanCluster, runningCluster } from './chaos-clusters.js'
 import { checkFlags, type RunOptions } from './chaos-options.js'
 import { note, printProgress } from './chaos-progress.js'
 import { checkOutputs, failedStartKeeper, jsonOf, shrink, writeReports } from './chaos-results.js'
-import { readSavedSearch } from './chaos-resume.js'
 import { runSearch } from './chaos-search.js'
 
 const randomDurationMs = 30_000
@@ -28,7 +30,10 @@ export async function run(options: RunOptions, path: string | undefined): Promis
   const hasDuration = path !== undefined || options.duration !== undefined
   if (options.budget) return runSearch(options, hasDuration ? given : { ...given, durationMs: 1 }, given.durationMs, interrupt)
   const cluster = options.ephemeral
-    ? ephemeralCluster({ apiServers: apiServersFor(given), ...options }, given, interrupt, failedStartKeeper(options, given))
+    ? ephemeralCluster({ apiServers: apiServersFor(given), ...options }, given, interrupt, {
+        onNotice: note,
+        onFailedStart: failedStartKeeper(options, given),
+      })
     : await runningCluster(options.name, interrupt)
   try {
     const plan = options.random ? await generate(cluster, given, options.namespace ?? '') : given

@@ -20,11 +20,11 @@ import { isTransactional, type ModelName } from '../../checks/histories/signatur
 import { anomalyLines, describeCounts } from '../../checks/report/history.js'
 import { formatSections, without } from '../../checks/report/parts.js'
 import { readTextFile } from '../../client/drivers/user-file.js'
+import { registrationOf } from '../../local-clusters/registry.js'
+import { call } from '../../local-clusters/socket/call.js'
 import { writeText } from '../../trace/drivers/save.js'
 import { exitCodes } from '../exit-codes.js'
 import { print, table } from '../output.js'
-import { registrationOf } from '../registry.js'
-import { call } from '../socket/call.js'
 import { withManifests } from './plan-manifests.js'
 
 interface ChaosOptions {

@@ -2,10 +2,10 @@
 
 import type { Method } from '../../cluster/control/methods.js'
 import type { Fields } from '../../cluster/control/wire.js'
+import { registrationOf } from '../../local-clusters/registry.js'
+import { callWithin, type Result } from '../../local-clusters/socket/call.js'
 import { exitCodes } from '../exit-codes.js'
 import { print, table } from '../output.js'
-import { registrationOf } from '../registry.js'
-import { callWithin, type Result } from '../socket/call.js'
 
 export interface ControlOptions {
   readonly name: string

@@ -1,10 +1,10 @@
 /** `troupe dashboard`. The cluster's own process serves the page, so the command returns at once. */
 import { openBrowser } from '../../dashboard/drivers/browser.js'
+import { registrationOf } from '../../local-clusters/registry.js'
+import { send } from '../../local-clusters/socket/client.js'
+import type { DashboardAddress } from '../../local-clusters/socket/dashboard.js'
 import { exitCodes } from '../exit-codes.js'
 import { print } from '../output.js'
-import { registrationOf } from '../registry.js'
-import { send } from '../socket/client.js'
-import type { DashboardAddress } from '../socket/dashboard.js'
 
 interface DashboardFlags {
   readonly name: string

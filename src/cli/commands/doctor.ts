@@ -5,13 +5,13 @@ import colors from 'picocolors'
 import { CodedError } from '../../base/errors.js'
 import { troupeVersion } from '../../base/version.js'
 import { type Check, checkRuntimes } from '../../cluster/drivers/runtime-checks.js'
+import { defaultDataDir } from '../../local-clusters/registry.js'
 import { checkDisk, existingPart } from '../doctor/disk.js'
 import { checkKubectl } from '../doctor/kubectl.js'
 import { checkRegistry, registryOf } from '../doctor/registry.js'
 import { exitCodes } from '../exit-codes.js'
 import { onInterrupt } from '../interrupt.js'
 import { print, wrap } from '../output.js'
-import { defaultDataDir } from '../registry.js'
 
 interface DoctorOptions {
   readonly registry: string | false

@@ -2,9 +2,9 @@
 import { CodedError } from '../../base/errors.js'
 import { federationOf } from '../../federation/drivers/members.js'
 import type { Federation, MemberCallOptions } from '../../federation/protocol.js'
+import { ownKubeconfigOf, registrationOf } from '../../local-clusters/registry.js'
 import { exitCodes } from '../exit-codes.js'
 import { print, table } from '../output.js'
-import { ownKubeconfigOf, registrationOf } from '../registry.js'
 
 interface HubOptions {
   readonly name: string

@@ -10,14 +10,14 @@ import { shellOf } from '../../base/shell.js'
 import { failedStartHtml } from '../../checks/report/diagnostics.js'
 import { type HuntProgress, type HuntResult, htmlReport, hunt, junitReport, textReport } from '../../entry/hunt.js'
 import type { Cluster } from '../../index.js'
+import { publish } from '../../local-clusters/publish.js'
+import { find } from '../../local-clusters/registry.js'
 import { makeDirectory } from '../../machine/make-directory.js'
 import { ifRewritable, writeText } from '../../trace/drivers/save.js'
 import { exitCodes } from '../exit-codes.js'
 import { type HuntFlags, optionsOf } from '../hunt-options.js'
 import { print } from '../output.js'
 import { progressBar } from '../progress.js'
-import { publish } from '../publish.js'
-import { find } from '../registry.js'
 
 const exitCodeByVerdict = { passed: exitCodes.ok, failed: exitCodes.violated, inconclusive: exitCodes.inconclusive }
 const barWidth = 20

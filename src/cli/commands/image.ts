@@ -1,12 +1,12 @@
 /** `troupe image`: works on this machine's image store, whether or not a cluster is running, or on that of a cluster in a container. */
 import { CodedError, codeOf, messageOf } from '../../base/errors.js'
+import { imageStoreOf } from '../../container/image-store.js'
 import { storeFlag, withPullAdvice } from '../../images/advice.js'
 import type { Image, ImageRemoval, ImportOptions, TransferOptions } from '../../images/types.js'
-import { imageStoreOf } from '../container/image-store.js'
+import type { ImageCommands } from '../../local-clusters/socket/images.js'
 import { exitCodeOf, exitCodes } from '../exit-codes.js'
 import { ImageProgressView, shortId } from '../image-progress.js'
 import { megabytes, print, table } from '../output.js'
-import type { ImageCommands } from '../socket/images.js'
 
 interface Options {
   readonly name?: string

@@ -3,13 +3,13 @@ import { CodedError } from '../../base/errors.js'
 import { type JoinedNode, type JoinOptions, joinCluster, leaveCluster } from '../../entry/join.js'
 import { storedNodeName } from '../../join/lifecycle.js'
 import { defaultNodeName } from '../../join/settings.js'
+import { commandSocket, defaultDataDir, find, noteStarting, register, unregister } from '../../local-clusters/registry.js'
+import { serveCommands } from '../../local-clusters/socket/server.js'
+import { createLogWriter } from '../../nodejs/log-writer.js'
 import { mergeComponentFlags } from '../component-flags.js'
 import { exitCodes } from '../exit-codes.js'
 import { onInterrupt } from '../interrupt.js'
-import { createLogWriter } from '../log-writer.js'
 import { print } from '../output.js'
-import { commandSocket, defaultDataDir, find, noteStarting, register, unregister } from '../registry.js'
-import { serveCommands } from '../socket/server.js'
 
 const writeLog = createLogWriter(process.stderr)
 

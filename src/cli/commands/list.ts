@@ -2,9 +2,9 @@
 import { peekState } from '../../cluster/drivers/data-dir.js'
 import { contentOf } from '../../cluster/drivers/delete-data-dir.js'
 import { isLocked } from '../../cluster/drivers/directory-lock.js'
-import { containerOf } from '../container/record.js'
+import { containerOf } from '../../local-clusters/container-record.js'
+import { type KnownCluster, knownClusters } from '../../local-clusters/known-clusters.js'
 import { exitCodes } from '../exit-codes.js'
-import { type KnownCluster, knownClusters } from '../known-clusters.js'
 import { print, table } from '../output.js'
 
 /** An item of `troupe list --json`. */

@@ -10,11 +10,11 @@ import { SecretValues } from '../../checks/secrets.js'
 import { readTextStream } from '../../client/drivers/user-file.js'
 import { invalidManifest } from '../../client/manifest-objects.js'
 import { manifestMiBMax, type ReadOptions, readPath, readText, type Unparsed } from '../../cluster/handle/drivers/manifests.js'
-import { type CheckManifestsOptions, checkManifestSource } from '../../jobs/drivers/manifest-check.js'
-import type { Caller } from '../../jobs/drivers/manifest-input.js'
 import { makeDirectory } from '../../machine/make-directory.js'
-import { manifestReportText } from '../../sim/manifests/report/text.js'
-import type { ManifestFinding, ManifestResult } from '../../sim/manifests/types.js'
+import { type CheckManifestsOptions, checkManifestSource } from '../../manifests/drivers/manifest-check.js'
+import type { Caller } from '../../manifests/drivers/manifest-input.js'
+import { manifestReportText } from '../../manifests/report/text.js'
+import type { ManifestFinding, ManifestResult } from '../../manifests/types.js'
 import { simExitCodes } from '../exit-codes.js'
 import { print } from '../output.js'
 
@@ -120,9 +120,9 @@ async function writeResult(flags: ManifestFlags, result: ManifestResult): Promis
   print({ ...result, ...lists, timelines: undefined, replayHint }, json, () => manifestReportText(result, options))
   if (!junit && !report) return
   const { writeText } = await import('../../trace/drivers/save.js')
-  if (junit) await writeText(junit, (await import('../../sim/manifests/report/junit.js')).manifestReportJunit(result, options))
+  if (junit) await writeText(junit, (await import('../../manifests/report/junit.js')).manifestReportJunit(result, options))
   if (!report) return
-  await writeText(report, (await import('../../sim/manifests/report/html.js')).manifestReportHtml(result, options))
+  await writeText(report, (await import('../../manifests/report/html.js')).manifestReportHtml(result, options))
   process.stderr.write(`Report: ${printable(report)}\n`)
 }
 

@@ -73,7 +73,7 @@ async function search(options: SimOptions): Promise<number> {
   const own =
     options.scenarioFile === undefined
       ? undefined
-      : await (await import('../../jobs/drivers/scenario-file.js')).loadScenario(options.scenarioFile)
+      : await (await import('../../thread-tasks/drivers/scenario-file.js')).loadScenario(options.scenarioFile)
   const spec = specOf(options, 0, plan)
   const scenario = checkSpec(spec, own)
   if (options.strategy === 'directed') return directed(options, spec, own)

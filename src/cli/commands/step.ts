@@ -80,7 +80,7 @@ async function simulation(options: StepOptions): Promise<Stepper> {
       `Cannot step through --strategy ${strategy}: it produces several runs. Use the options of the replay command printed for the failed run.`,
     )
   const own =
-    scenarioFile === undefined ? undefined : await (await import('../../jobs/drivers/scenario-file.js')).loadScenario(scenarioFile)
+    scenarioFile === undefined ? undefined : await (await import('../../thread-tasks/drivers/scenario-file.js')).loadScenario(scenarioFile)
   const spec: RunSpec = { seed, scenario, scenarioFile, strategy, plan: await planOf(plan), mutants: mutant, skip }
   const run = steppableRun(spec, { turn: nextTurn, scenario: own, replay: (stepped) => replayLine(stepped, shellOf(process)) })
   // The model checker's seed decides the order, where the timeline's only varies latencies.

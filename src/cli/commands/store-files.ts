@@ -1,42 +1,28 @@
 /** The `troupe store` commands that work on a stopped cluster's files: verify, dump, defrag, and snapshot save, restore and status. */
-import { createReadStream } from 'node:fs'
-import { readdir, rm } from 'node:fs/promises'
-import { join, resolve } from 'node:path'
+
+import { readdir } from 'node:fs/promises'
+import { join } from 'node:path'
 import { CodedError, codeOf, messageOf } from '../../base/errors.js'
 import { openDataDir } from '../../cluster/drivers/data-dir.js'
 import { writeSnapshot } from '../../cluster/store/drivers/backup-files.js'
-import { restoreVolumes } from '../../cluster/store/drivers/restored-volumes.js'
-import { stateOfSnapshot } from '../../cluster/store/restored.js'
-import { mostUpToDate, type ReplicaCopy, readReplica, replay, type StateCopy, snapshotBytes } from '../../store/backup/replica-copy.js'
-import { skipLaterRevisions, stateAt } from '../../store/backup/rewind.js'
-import { defragment, writeReplica } from '../../store/backup/write-replica.js'
+import {
+  describeState,
+  isReplica,
+  type RestoreOptions,
+  readSnapshotFile,
+  refuseContainer,
+  restoreFile,
+} from '../../local-clusters/restore.js'
+import { mostUpToDate, type ReplicaCopy, readReplica, replay, snapshotBytes } from '../../store/backup/replica-copy.js'
+import { defragment } from '../../store/backup/write-replica.js'
 import { openDisk } from '../../store/drivers/disk.js'
-import { createSnapshotReceiver } from '../../store/snapshot-file.js'
 import { readWal } from '../../store/wal.js'
-import { containerOf } from '../container/record.js'
 import { exitCodes } from '../exit-codes.js'
 import { megabytes, print, table } from '../output.js'
 
 interface Point {
   readonly revision?: number
   readonly time?: number
-}
-
-const isReplica = (name: string): boolean => /^store-\d+$/.test(name)
-
-/** A summary of a state, for display and comparison. */
-function describe({ state, marker }: StateCopy) {
-  const { revision, compactRevision, keys, hash, bytes } = state.keyspace
-  return { index: marker.index, term: marker.term, revision, compactRevision, keys, bytes, hash, leases: state.leases.size }
-}
-
-function refuseContainer(dir: string): void {
-  const container = containerOf(dir)
-  if (container)
-    throw new CodedError(
-      'InvalidOption',
-      `Cannot use the store files of a cluster that was started with --in: they are in the ${container.engine} volume "${container.name}"`,
-    )
 }
 
 /** Locks the data directory and calls `work` with the names of the replicas' folders. */
@@ -106,7 +92,7 @@ export async function verify({ json = false }: { readonly json?: boolean }, dir:
       if ('damage' in checked) rows.push({ replica, ok: false, code: codeOf(checked.damage), message: messageOf(checked.damage) })
       else {
         checked.state.keyspace.check()
-        rows.push({ replica, ok: true, member: copy?.log.identity.member, lastIndex: copy?.lastIndex, ...describe(checked) })
+        rows.push({ replica, ok: true, member: copy?.log.identity.member, lastIndex: copy?.lastIndex, ...describeState(checked) })
       }
     }
     print(rows, json, (all) =>
@@ -163,21 +149,8 @@ export async function save({ dataDir, revision, time }: Point & { readonly dataD
   })
 }
 
-async function readFile(file: string): Promise<StateCopy> {
-  const receiver = createSnapshotReceiver()
-  try {
-    for await (const chunk of createReadStream(file, { highWaterMark: 512 * 1024 })) receiver.chunk(new Uint8Array(chunk as Buffer))
-    const state = receiver.finish()
-    if (!receiver.marker) throw new CodedError('DataCorrupt', 'Cannot read a snapshot: it is empty')
-    return { state, marker: receiver.marker }
-  } catch (error) {
-    if (error instanceof CodedError) throw error
-    throw new CodedError('FileUnusable', `Cannot read "${file}": ${messageOf(error)}`)
-  }
-}
-
 export async function snapshotStatus({ json = false }: { readonly json?: boolean }, file: string): Promise<number> {
-  print(describe(await readFile(file)), json, (all) =>
+  print(describeState(await readSnapshotFile(file)), json, (all) =>
     Object.entries(all)
       .map(([key, value]) => `${key.padEnd(16)} ${key === 'hash' ? value.toString(16) : value}`)
       .join('\n'),
@@ -185,64 +158,7 @@ export async function snapshotStatus({ json = false }: { readonly json?: boolean
   return exitCodes.ok
 }
 
-interface RestoreOptions {
-  readonly dataDir: string
-  readonly replicas: number
-  readonly revision?: number
-  /** A start follows. Until one succeeds, the same restore may be repeated, and does nothing. */
-  readonly startsNext?: boolean
-}
-
 export async function restore(options: RestoreOptions, file: string): Promise<number> {
   await restoreFile(file, options)
   return exitCodes.ok
-}
-
-/** Creates a new cluster's replicas from a snapshot. Throws 'NotEmpty' if the directory already has a store. */
-export async function restoreFile(file: string, { dataDir, replicas, revision, startsNext }: RestoreOptions): Promise<void> {
-  if (![1, 3, 5].includes(replicas)) throw new CodedError('InvalidOption', `Cannot restore: replicas must be 1, 3 or 5, got ${replicas}`)
-  refuseContainer(dataDir)
-  const whole = await readFile(file)
-  const copy = { state: revision === undefined ? whole.state : stateAt(whole.state, revision), marker: whole.marker }
-  const dir = resolve(dataDir)
-  const notEmpty = new CodedError('NotEmpty', `Cannot restore to "${dir}": the directory already contains a store`)
-  const opened = await openDataDir(dir).catch(async (error: unknown) => {
-    throw (await readdir(dir).catch(() => [])).some(isReplica) ? notEmpty : error
-  })
-  try {
-    const { restoring, restored, ...state } = await opened.readState()
-    const id = JSON.stringify({ ...describe(copy), replicas })
-    if (!restoring && (await opened.hasStore())) {
-      if (startsNext && restored === id) return void process.stderr.write(`This snapshot is already restored to "${dir}"\n`)
-      throw notEmpty
-    }
-    skipLaterRevisions(copy.state, Date.now())
-    await removeReplicas(dir)
-    await opened.writeState({ ...state, restoring: true })
-    await writeReplicas(dir, copy, replicas).catch(async (error: unknown) => {
-      await removeReplicas(dir)
-      await opened.writeState(state)
-      throw error
-    })
-    const { keyspace } = copy.state
-    const itemsUnder = (key: string) => keyspace.range({ key, end: `${key}\x7f` }).items
-    await restoreVolumes(opened, itemsUnder, (line) => process.stderr.write(`${line}\n`))
-    const first = (key: string) => keyspace.range({ key, end: `${key}\x7f`, limit: 1 }).items[0]?.value
-    await opened.writeState({ ...state, ...stateOfSnapshot(first, replicas), ...(startsNext && { restored: id }) })
-  } finally {
-    await opened.release()
-  }
-  const { revision: at, keys } = copy.state.keyspace
-  process.stderr.write(`Restored revision ${at} with ${keys} keys to "${dir}"\n`)
-}
-
-async function writeReplicas(dir: string, copy: StateCopy, replicas: number): Promise<void> {
-  for (let place = 1; place <= replicas; place++) {
-    const disk = await openDisk(join(dir, `store-${place}`))
-    await writeReplica(disk, copy, place, replicas).finally(() => disk.close())
-  }
-}
-
-async function removeReplicas(dir: string): Promise<void> {
-  for (const name of await readdir(dir)) if (isReplica(name)) await rm(join(dir, name), { recursive: true })
 }

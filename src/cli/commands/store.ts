@@ -1,11 +1,11 @@
 /** The `troupe store` commands for a running cluster: status, members, move-leader, defrag and snapshot save. See also store-files.ts. */
 import { CodedError } from '../../base/errors.js'
 import { writeSnapshot } from '../../cluster/store/drivers/backup-files.js'
+import { registrationOf } from '../../local-clusters/registry.js'
+import { call } from '../../local-clusters/socket/call.js'
+import { send } from '../../local-clusters/socket/client.js'
 import { exitCodes } from '../exit-codes.js'
 import { megabytes, print, table } from '../output.js'
-import { registrationOf } from '../registry.js'
-import { call } from '../socket/call.js'
-import { send } from '../socket/client.js'
 
 interface LiveOptions {
   readonly name: string

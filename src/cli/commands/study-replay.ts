@@ -2,9 +2,9 @@
 import { setMaxListeners } from 'node:events'
 import { CodedError } from '../../base/errors.js'
 import { nextTurn } from '../../nodejs/event-loop.js'
-import type { Entry } from '../../playground/feed.js'
-import { parseLink } from '../../playground/link.js'
-import { openSession } from '../../playground/session.js'
+import type { Entry } from '../../study/playground/feed.js'
+import { parseLink } from '../../study/playground/link.js'
+import { openSession } from '../../study/playground/session.js'
 import { exitCodes } from '../exit-codes.js'
 import { print } from '../output.js'
 

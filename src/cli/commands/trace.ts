@@ -2,6 +2,8 @@
 import { setMaxListeners } from 'node:events'
 import { readFile } from 'node:fs/promises'
 import { CodedError, messageOf } from '../../base/errors.js'
+import { find } from '../../local-clusters/registry.js'
+import { send } from '../../local-clusters/socket/client.js'
 import { nextTurn } from '../../nodejs/event-loop.js'
 import { nameCreatedObjects } from '../../trace/created.js'
 import { firstDivergence, formatDivergence } from '../../trace/difference.js'
@@ -11,8 +13,6 @@ import { parseTrace } from '../../trace/file.js'
 import { keepTrace } from '../../trace/recorder.js'
 import { exitCodes } from '../exit-codes.js'
 import { print } from '../output.js'
-import { find } from '../registry.js'
-import { send } from '../socket/client.js'
 import { planOf } from './sim.js'
 
 export interface TraceExportOptions {
@@ -77,7 +77,7 @@ async function recordSimulation(seed: string, options: Partial<TraceExportOption
   const { executeRun } = await import('../../sim/run.js')
   const { simulationHeader } = await import('../../sim/simulation.js')
   const own =
-    scenarioFile === undefined ? undefined : await (await import('../../jobs/drivers/scenario-file.js')).loadScenario(scenarioFile)
+    scenarioFile === undefined ? undefined : await (await import('../../thread-tasks/drivers/scenario-file.js')).loadScenario(scenarioFile)
   // An actor's stop signal has many listeners, and here all actors are in one thread.
   setMaxListeners(0)
   const trace = keepTrace()

@@ -8,31 +8,21 @@ import { describeCrashes } from '../../base/crash-report.js'
 import { CodedError, messageOf } from '../../base/errors.js'
 import { defaultKubernetesVersion } from '../../base/kubernetes-version.js'
 import { shellOf } from '../../base/shell.js'
-import { clusterOptions } from '../../cluster/config/cluster-options.js'
-import type { ConfigFile } from '../../cluster/config/config-file.js'
-import { withAbsolutePaths } from '../../cluster/config/drivers/absolute-paths.js'
-import { withDefaults } from '../../cluster/config/option-table.js'
-import { checkRanges } from '../../cluster/config/options.js'
-import { describePorts } from '../../cluster/config/published-ports.js'
+import { clusterOptions } from '../../config/cluster-options.js'
+import type { ConfigFile } from '../../config/config-file.js'
+import { withAbsolutePaths } from '../../config/drivers/absolute-paths.js'
+import { withDefaults } from '../../config/option-table.js'
+import { checkRanges } from '../../config/options.js'
+import { describePorts } from '../../config/published-ports.js'
 import { shellImage } from '../../images/advice.js'
 import { type Cluster, type ClusterOptions, createCluster } from '../../index.js'
-import { CommandGuard, withoutOtherClusters } from '../../machine/command-guard.js'
-import { spawnCommand, spawnProblem } from '../../machine/spawn-command.js'
-import { countCertificateRequests } from '../certificate-requests.js'
-import type { Config } from '../config.js'
-import type { ContainerCluster } from '../container/cluster.js'
-import { containerBanner, containerOf } from '../container/record.js'
-import { detachedLogOf, type Launcher, launcherOfThisProcess, startDetached } from '../detach.js'
-import { exitCodes } from '../exit-codes.js'
-import { onInterrupt } from '../interrupt.js'
-import { addToIndex, dataDirOf } from '../known-clusters.js'
-import { createLogWriter } from '../log-writer.js'
-import { print } from '../output.js'
-import { applyClusterFlags } from '../program/cluster-flags.js'
-import { createProgressView } from '../progress.js'
-import { publish } from '../publish.js'
+import type { ContainerCluster } from '../../local-clusters/container-record.js'
+import { containerBanner, containerOf } from '../../local-clusters/container-record.js'
+import { addToIndex, dataDirOf } from '../../local-clusters/known-clusters.js'
+import { publish } from '../../local-clusters/publish.js'
 import {
   defaultDataDir,
+  detachedLogOf,
   find,
   findStarting,
   noteStarting,
@@ -41,7 +31,18 @@ import {
   type StartOptions,
   stoppingStep,
   unregister,
-} from '../registry.js'
+} from '../../local-clusters/registry.js'
+import { CommandGuard, withoutOtherClusters } from '../../machine/command-guard.js'
+import { spawnCommand, spawnProblem } from '../../machine/spawn-command.js'
+import { createLogWriter } from '../../nodejs/log-writer.js'
+import { countCertificateRequests } from '../certificate-requests.js'
+import type { Config } from '../config.js'
+import { type Launcher, launcherOfThisProcess, startDetached } from '../detach.js'
+import { exitCodes } from '../exit-codes.js'
+import { onInterrupt } from '../interrupt.js'
+import { print } from '../output.js'
+import { applyClusterFlags } from '../program/cluster-flags.js'
+import { createProgressView } from '../progress.js'
 import { type Recalled, recall } from '../remembered.js'
 import { isReduced, runtimeBanner } from '../runtime-banner.js'
 import { dataDirBeside } from '../runtime-data-dir.js'
@@ -79,7 +80,8 @@ export async function up(flags: UpFlags, command: readonly string[]): Promise<nu
     flags.config === undefined ? { file: {}, flags } : await (await import('../config.js')).readConfig(flags.config, flags)
   const options = await readOptions(config, command)
   checkCombinations(options, command)
-  if (options.cluster.container) (await import('../container/options.js')).checkContainerOptions(startOptions(options, command.length > 0))
+  if (options.cluster.container)
+    (await import('../../container/options.js')).checkContainerOptions(startOptions(options, command.length > 0))
   if (command.length > 0) return runCommand(options, command)
   const running = await find(options.name)
   if (running && options.restore !== undefined)
@@ -97,7 +99,7 @@ export async function up(flags: UpFlags, command: readonly string[]): Promise<nu
   const launcher = launcherOfThisProcess()
   if (!launcher && !options.quiet) printRemembered(options)
   if (options.restore !== undefined && !launcher && !options.cluster.container) {
-    const { restoreFile } = await import('./store-files.js')
+    const { restoreFile } = await import('../../local-clusters/restore.js')
     checkRanges(options.cluster)
     const { replicas } = withDefaults(clusterOptions, options.cluster)
     await restoreFile(options.restore, { dataDir: options.cluster.dataDir ?? defaultDataDir(options.name), replicas, startsNext: true })
@@ -187,7 +189,7 @@ const printWarning: NonNullable<ClusterOptions['onLog']> = ({ level, actor, mess
 type UpCluster = Cluster | ContainerCluster
 
 async function factoryOf({ cluster: { container }, isCri, containerRuntimeEndpoint, restore, quiet }: UpOptions) {
-  if (container) return (await import('../container/cluster.js')).containerClusterFactory({ ...container, restore, quiet })
+  if (container) return (await import('../../container/cluster.js')).containerClusterFactory({ ...container, restore, quiet })
   return isCri ? (await import('../cri-cluster.js')).criClusterFactory(containerRuntimeEndpoint) : createCluster
 }
 
@@ -200,7 +202,13 @@ async function start(options: UpOptions, fresh: boolean): Promise<{ cluster: UpC
     throw error
   })
   view.end(`Cluster "${options.name}" is up`)
-  return { cluster, stopped: 'ended' in cluster ? Promise.race([stopped, cluster.ended]) : stopped }
+  return {
+    cluster,
+    stopped:
+      'ended' in cluster
+        ? Promise.race([stopped, cluster.ended.then(({ failed }) => (failed ? exitCodes.failed : exitCodes.ok))])
+        : stopped,
+  }
 }
 
 /** If the default data directory belongs to a runtime that is not wanted or does not work, starts in a directory beside it. */
@@ -290,7 +298,7 @@ async function detach(options: UpOptions, configText: string | undefined): Promi
   const { container } = options.cluster
   // A build can take minutes, so its output belongs here and not in the log.
   if (container)
-    await (await import('../container/image.js')).ensureImage({ ...container, quiet: options.quiet, signal: onInterrupt().signal })
+    await (await import('../../container/image.js')).ensureImage({ ...container, quiet: options.quiet, signal: onInterrupt().signal })
   const view = createProgressView(process.stderr, options.quiet === true)
   const outcome = await startDetached(options.name, detachedLogOf(options.name, options.cluster.dataDir), configText)
   if (typeof outcome === 'number') return outcome

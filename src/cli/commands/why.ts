@@ -2,10 +2,10 @@
 import { formatExplanation } from '../../api/causes/format.js'
 import { CodedError, codeOf, messageOf } from '../../base/errors.js'
 import type { WhyOptions } from '../../index.js'
+import { registrationOf } from '../../local-clusters/registry.js'
+import { callWithin } from '../../local-clusters/socket/call.js'
 import { exitCodes } from '../exit-codes.js'
 import { print } from '../output.js'
-import { registrationOf } from '../registry.js'
-import { callWithin } from '../socket/call.js'
 
 const timeoutMs = 30_000
 

@@ -5,7 +5,7 @@ import { dirname, resolve } from 'node:path'
 import { messageOf } from '../../base/errors.js'
 import type { Check } from '../../cluster/drivers/runtime-checks.js'
 import { readSettings } from '../../images/drivers/settings.js'
-import { stateDir } from '../registry.js'
+import { stateDir } from '../../local-clusters/registry.js'
 
 /** Below this, a start or the first pod fails. */
 const freeBytesMin = 100e6

@@ -2,7 +2,7 @@
 import { type Command, InvalidArgumentError, Option } from 'commander'
 import { CodedError } from '../../base/errors.js'
 import { defaultKubernetesVersion, kubernetesVersions } from '../../base/kubernetes-version.js'
-import { loadRecorder } from '../../helm/drivers/load.js'
+import { loadRecorder } from '../../manifests/helm/drivers/load.js'
 import { integer, integers, type Run, repeated } from './arguments.js'
 import { manifestGroup } from './flag-groups.js'
 

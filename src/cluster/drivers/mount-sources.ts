@@ -3,7 +3,7 @@ import { existsSync, mkdirSync, realpathSync, statSync } from 'node:fs'
 import { basename, dirname, join, resolve, sep } from 'node:path'
 import { messageOf } from '../../base/errors.js'
 import type { NodeMount } from '../../base/node-mappings.js'
-import { cannotMount, holdsVolumes } from '../config/node-mounts.js'
+import { cannotMount, holdsVolumes } from '../../config/node-mounts.js'
 
 type Warn = (message: string) => void
 

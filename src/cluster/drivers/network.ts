@@ -1,7 +1,7 @@
 /** The parts of a cluster's address plan that depend on this machine and on the data directory. */
 import { chmod, mkdir, rm } from 'node:fs/promises'
 import { CodedError } from '../../base/errors.js'
-import { type ClusterSettings, withLoopbackShare } from '../config/options.js'
+import { type ClusterSettings, withLoopbackShare } from '../../config/options.js'
 import { type NameServer, nameServerOf } from '../topology/name-server.js'
 import { dnsEndpointOf, podRangesOf, withPodNetwork } from '../topology/pod-network.js'
 import type { DataDir } from './data-dir.js'

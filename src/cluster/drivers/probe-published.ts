@@ -3,7 +3,7 @@ import { createSocket } from 'node:dgram'
 import { once } from 'node:events'
 import { CodedError, messageOf } from '../../base/errors.js'
 import type { PublishedPort } from '../../base/node-mappings.js'
-import { clusterSideOf, hostSideOf, overlap } from '../config/published-ports.js'
+import { clusterSideOf, hostSideOf, overlap } from '../../config/published-ports.js'
 import { probePort } from './port.js'
 
 /** Replaces each host port 0 with a free one. The cluster's own servers will listen on `reserved` of `host`. Throws 'ListenFailed'. */

@@ -1,7 +1,9 @@
 /** Notices that a data directory has been moved or copied, and keeps its record in machine/data-location.ts up to date. */
+
 import { createReadStream, existsSync, readdirSync, realpathSync } from 'node:fs'
-import { basename, dirname, join } from 'node:path'
-import { areCopies, type DataLocation, locationFile, readLocation } from '../../machine/data-location.js'
+import { basename, dirname, join, resolve } from 'node:path'
+import type { ConfigFile } from '../../config/config-file.js'
+import { areCopies, type DataLocation, locationFile, readLocation, relocate } from '../../machine/data-location.js'
 import { markUsed, volumesOf } from '../../machine/volume-folders.js'
 import { type DataDir, writePrivateFile } from './data-dir.js'
 
@@ -68,8 +70,15 @@ async function inferHistory(directory: string): Promise<History> {
 }
 
 /** The paths under which a data directory has run. It needs no lock, and writes nothing. */
-export async function formerPathsOf(directory: string): Promise<readonly string[]> {
+async function formerPathsOf(directory: string): Promise<readonly string[]> {
   return (readLocation(directory) ?? (await inferHistory(directory))).paths
+}
+
+/** For the options that a data directory remembers. The paths that were inside it follow it to where it is now. */
+export async function withRelocatedPaths(given: ConfigFile, dataDir: string): Promise<ConfigFile> {
+  const { withPaths } = await import('../../config/drivers/absolute-paths.js')
+  const formerPaths = await formerPathsOf(resolve(dataDir))
+  return withPaths(given, (path) => relocate(path, resolve(dataDir), formerPaths))
 }
 
 const volumesIn = (folder: string): string[] => (entriesOf(folder) ?? []).map((name) => `${folder}/${name}`).filter(isVolumePath)

@@ -3,12 +3,12 @@ import { existsSync } from 'node:fs'
 import { readFile } from 'node:fs/promises'
 import { join } from 'node:path'
 import { CodedError, messageOf } from '../../base/errors.js'
+import type { ClusterOptions } from '../../config/options.js'
+import { type ClusterRuntime, candidateRuntimes, parseRuntimes, type RuntimeName } from '../../config/runtime-preference.js'
 import type { PodNetworkConfig } from '../../node/network/protocol.js'
 import type { RuntimeServer, ServerProcess } from '../../node/runtime/drivers/keep-server.js'
 import type { OciSetup } from '../../node/runtime/drivers/oci/probe.js'
 import { startRuntimeServer } from '../../node/runtime/drivers/process/launch.js'
-import type { ClusterOptions } from '../config/options.js'
-import { type ClusterRuntime, candidateRuntimes, parseRuntimes, type RuntimeName } from '../config/runtime-preference.js'
 
 export interface RuntimeChoice extends ClusterRuntime {
   readonly setup?: OciSetup

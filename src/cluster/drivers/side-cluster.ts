@@ -1,9 +1,9 @@
 /** A cluster that runs beside another with the same application. Its NodePorts and hostPorts are on a loopback of its own. */
 import { assert } from '../../base/assert.js'
 import { networkSocketOf } from '../../base/network-socket.js'
+import type { ClusterOptions } from '../../config/options.js'
 import { postRequest } from '../../machine/socket-request.js'
 import { internals, startOnBestRuntime } from '../cluster.js'
-import type { ClusterOptions } from '../config/options.js'
 import type { Cluster } from '../types.js'
 
 export const createSideCluster = (options: ClusterOptions): Promise<Cluster> =>

@@ -3,7 +3,7 @@ import type { Node, Taint } from '../../api/types/core-v1.js'
 import { CodedError, messageOf } from '../../base/errors.js'
 import { nodes } from '../../client/resources.js'
 import { isConflict, isNotFound } from '../../client/status-error.js'
-import type { NodeConfig } from '../config/node-config.js'
+import type { NodeConfig } from '../../config/node-config.js'
 import type { Started } from '../lifecycle.js'
 import type { Connection } from './connection.js'
 

@@ -1,6 +1,7 @@
 /** Assembles the test API of a cluster that has started. */
 
 import type { KubeObject } from '../../api/meta/object.js'
+import type { ManifestSource } from '../../config/manifest-source.js'
 import { startHub } from '../federation.js'
 import type { Started } from '../lifecycle.js'
 import { kwokObstacle } from '../topology/kwok.js'
@@ -23,7 +24,7 @@ import type { ClusterMask } from './masked-calls.js'
 import { NodePool } from './node-pool.js'
 import { applyNodeSizes } from './node-sizes.js'
 import { createNodes } from './nodes.js'
-import type { CallOptions, ManifestSource } from './options.js'
+import type { CallOptions } from './options.js'
 import { createPods } from './pods.js'
 import { Checkpoints } from './reset/checkpoints.js'
 import { settled, trySettling } from './settle.js'

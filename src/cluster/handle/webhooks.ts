@@ -1,12 +1,12 @@
 /** cluster.webhooks: points admission and conversion webhooks at a server on this machine. */
 import { CodedError } from '../../base/errors.js'
+import type { ManifestSource } from '../../config/manifest-source.js'
 import { probePort } from '../drivers/port.js'
 import type { ClusterEnvironment } from '../topology/topology.js'
 import { type ApplyOptions, readWithin } from './apply.js'
 import type { Connection } from './connection.js'
 import { issueByClusterCa, writeCertDir } from './drivers/test-certificates.js'
 import type { Unstructured } from './kinds.js'
-import type { ManifestSource } from './options.js'
 
 /** The webhook server's address and credentials, for https.createServer() and listen(). */
 export interface WebhookServing {

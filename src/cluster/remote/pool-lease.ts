@@ -1,5 +1,5 @@
 /** Decides whether a test's cluster comes from the run's pool, and what a shared cluster depends on. */
-import type { ClusterOptions } from '../config/cluster-options.js'
+import type { ClusterOptions } from '../../config/cluster-options.js'
 import { poolVariable } from './drivers/pool-address.js'
 import { lease, type PooledCluster } from './drivers/pool-client.js'
 

@@ -1,7 +1,7 @@
 /** What a start needs to know about a store that was restored from a snapshot. A restore records it in the data directory's state. */
 
 import { CodedError } from '../../base/errors.js'
-import type { ClusterOptions, ClusterSettings } from '../config/options.js'
+import type { ClusterOptions, ClusterSettings } from '../../config/options.js'
 import type { DataDir } from '../drivers/data-dir.js'
 import { clockKey, offsetInStore } from './clock-record.js'
 import { versionKey } from './stored-version.js'

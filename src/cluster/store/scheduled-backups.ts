@@ -1,8 +1,8 @@
 /** Saves a snapshot of the store at an interval. A failure is reported, and the schedule continues. */
 import type { Clock } from '../../base/clock.js'
 import { messageOf } from '../../base/errors.js'
-import { type BackupOptions, backupOptions } from '../config/cluster-options.js'
-import { withDefaults } from '../config/option-table.js'
+import { type BackupOptions, backupOptions } from '../../config/cluster-options.js'
+import { withDefaults } from '../../config/option-table.js'
 import type { ClusterStore } from '../handle/store.js'
 import { writeNextSnapshot } from './drivers/backup-files.js'
 

@@ -2,7 +2,7 @@
 import type { Node } from '../../api/types/core-v1.js'
 import { CodedError } from '../../base/errors.js'
 import { limits } from '../../base/limits.js'
-import type { ClusterSettings } from '../config/options.js'
+import type { ClusterSettings } from '../../config/options.js'
 
 interface NodeAddresses {
   readonly podCidr: string

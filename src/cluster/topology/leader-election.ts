@@ -1,10 +1,10 @@
 /** Decides which actors take part in leader election. It is on by default with an external etcd, which other hosts may share. */
 import type { ApiServerProtocol } from '../../apiserver/protocol.js'
 import { defaultElection, type Election, electorName } from '../../client/leadership.js'
+import type { ClusterSettings } from '../../config/options.js'
 import type { Context } from '../../kernel/context.js'
 import type { WorkerSpec } from '../../kernel/supervision/child-spec.js'
 import type { Supervisor } from '../../kernel/supervision/supervisor.js'
-import type { ClusterSettings } from '../config/options.js'
 import { worker } from './workers.js'
 
 /** The `election` part of an actor's configuration. `component` is the default name of the Lease. */

@@ -1,6 +1,6 @@
 /** The settings of a control plane whose nodes run on other hosts (the `advertiseAddress` option). */
 import { CodedError } from '../../base/errors.js'
-import type { ClusterSettings } from '../config/options.js'
+import type { ClusterSettings } from '../../config/options.js'
 import { checkRanges, podRangesOf } from './pod-network.js'
 
 const octet = '(25[0-5]|2[0-4]\\d|1\\d\\d|[1-9]?\\d)'

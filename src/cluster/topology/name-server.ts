@@ -1,5 +1,5 @@
 /** Computes the addresses of the cluster's DNS. The caller checks whether port 53 is available. */
-import type { ClusterSettings } from '../config/options.js'
+import type { ClusterSettings } from '../../config/options.js'
 
 export interface NameServer {
   /** The cluster IP of the Service kube-system/kube-dns: the tenth address of the range, as in kubeadm. */

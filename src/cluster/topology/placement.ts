@@ -1,10 +1,10 @@
 /** Decides where each actor runs: in its own thread (the default), a shared thread, or its own process. */
 import { CodedError } from '../../base/errors.js'
 import { limits } from '../../base/limits.js'
+import type { ClusterOptions, ClusterSettings } from '../../config/options.js'
 import { matchesActor } from '../../kernel/faults.js'
 import type { StartSpec } from '../../kernel/host.js'
 import type { ChildSpec, SupervisorSpec, WorkerSpec } from '../../kernel/supervision/child-spec.js'
-import type { ClusterOptions, ClusterSettings } from '../config/options.js'
 
 /** A cluster with more simulated nodes than this runs them on shared threads by default. */
 const isolatedNodesMax = 10

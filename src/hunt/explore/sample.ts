@@ -4,7 +4,7 @@ import { CodedError } from '../../base/errors.js'
 import { describeObject } from '../../checks/invariants/cluster-state.js'
 import { countObjects } from '../../client/manifest-skim.js'
 import type { Unstructured } from '../../cluster/handle/kinds.js'
-import type { ManifestSource } from '../../cluster/handle/options.js'
+import type { ManifestSource } from '../../config/manifest-source.js'
 import type { Files } from '../ports.js'
 import { edited } from './edits.js'
 

@@ -1,7 +1,7 @@
 /** The addresses and DNS names of a cluster with simulated pods, as a command's own network needs them. */
 import type { Service } from '../../api/types/core-v1.js'
 import type { EndpointSlice } from '../../api/types/discovery-v1.js'
-import type { ClusterSettings } from '../../cluster/config/options.js'
+import type { ClusterSettings } from '../../config/options.js'
 import { type DnsResponse, emptyResponse, type Question } from '../../node/dns/message.js'
 import { serviceNameLabel, type ZoneSource } from '../../node/dns/targets.js'
 import { lookUp } from '../../node/dns/zone.js'

@@ -1,7 +1,7 @@
 /** Fills in the options that a kubebuilder project can supply. What the user gave always wins. */
 
 import type { Unstructured } from '../../cluster/handle/kinds.js'
-import type { ManifestSource } from '../../cluster/handle/options.js'
+import type { ManifestSource } from '../../config/manifest-source.js'
 import { readSampleObjects } from '../explore/sample.js'
 import { runsInPods } from '../operator/options.js'
 import { operatorContainer } from '../operator/pod-template.js'

@@ -9,7 +9,6 @@ import type { ChaosResult } from '../../chaos/result.js'
 import { describeViolation, type Violation } from '../../checks/invariants/violation.js'
 import type { TracePresentation } from '../../trace/event.js'
 import type { CrashRule } from '../crash-watch.js'
-import type { RehearsalReport } from '../manifests/rehearsal-spec.js'
 import type { OwnActor } from '../own-actor.js'
 import type { ScenarioContext } from '../scenario-context.js'
 import type { SimulateOptions } from '../simulation.js'
@@ -32,8 +31,6 @@ export interface ScenarioReporter {
   readonly unchecked: OnUnchecked
   /** The objects at the end of a reference run, once the cluster is idle. */
   readonly finalObjects: (objects: readonly KubeObject[]) => void
-  /** A function that returns what a rehearsal of manifests has found so far. It also works after a failed run. */
-  readonly rehearsalStarted: (report: () => RehearsalReport) => void
 }
 
 export interface ScenarioOptions {

@@ -2,7 +2,7 @@
 import t, { type Test } from 'tap'
 import { envFileValue } from '../../../src/api/pods/env-file.js'
 import { CodedError } from '../../../src/base/errors.js'
-import { kubeletSettings } from '../../../src/cluster/config/kubelet-settings.js'
+import { kubeletSettings } from '../../../src/config/kubelet-settings.js'
 import { kubeletActor } from '../../../src/node/kubelet/actor.js'
 import { createSimulatedProber, createSimulatedVolumes } from '../../../src/node/kubelet/simulated.js'
 import { createSimulatedForwarder } from '../../../src/node/network/forwarder.js'

@@ -1,7 +1,7 @@
 /** Encrypted Secrets, Flux and Argo CD in a check, and the rules that a maintainer makes it fail on. */
 import t from 'tap'
 import { parseYaml } from '../../../src/api/codec/yaml.js'
-import { manifestReportJunit } from '../../../src/sim/manifests/report/junit.js'
+import { manifestReportJunit } from '../../../src/manifests/report/junit.js'
 import { rehearse } from './rehearse.js'
 import { deployment } from './samples.js'
 

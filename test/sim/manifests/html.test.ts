@@ -1,8 +1,8 @@
 /** The HTML report of a manifest check, and its chart. */
 import t from 'tap'
-import { podChart } from '../../../src/sim/manifests/report/chart.js'
-import { manifestReportHtml } from '../../../src/sim/manifests/report/html.js'
-import { clockTime, compressedAxis } from '../../../src/sim/manifests/report/time-axis.js'
+import { podChart } from '../../../src/manifests/report/chart.js'
+import { manifestReportHtml } from '../../../src/manifests/report/html.js'
+import { clockTime, compressedAxis } from '../../../src/manifests/report/time-axis.js'
 import { madeUpFinding, madeUpResult, madeUpRun } from '../../support/manifest-results.js'
 
 const run = madeUpRun()

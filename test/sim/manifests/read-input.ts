@@ -1,5 +1,5 @@
 /** Reads the input of a check as the library does. */
-import { library } from '../../../src/jobs/drivers/library-caller.js'
-import { readInput as read } from '../../../src/jobs/drivers/manifest-input.js'
+import { library } from '../../../src/manifests/drivers/library-caller.js'
+import { readInput as read } from '../../../src/manifests/drivers/manifest-input.js'
 
 export const readInput = (source, options) => read(source, options, library)

@@ -2,9 +2,9 @@
 import { setMaxListeners } from 'node:events'
 import { readFileSync } from 'node:fs'
 import { parseManifestText } from '../../../src/client/manifest-text.js'
+import { runManifestCheck } from '../../../src/manifests/check.js'
+import { rehearse as rehearseOnce } from '../../../src/manifests/scenario.js'
 import { nextTurn } from '../../../src/nodejs/event-loop.js'
-import { runManifestCheck } from '../../../src/sim/manifests/check.js'
-import { executeRun } from '../../../src/sim/run.js'
 
 setMaxListeners(0)
 
@@ -23,7 +23,7 @@ export async function rehearse(input, { upgradeTo = undefined, takesNoShortcuts 
     upgradeTo: upgradeTo && read(upgradeTo, 'next.yaml'),
     seeds: 1,
     concurrency: 1,
-    execute: (spec) => executeRun(structuredClone({ ...spec, rehearsal: { ...spec.rehearsal, takesNoShortcuts } }), { turn: nextTurn }),
+    execute: (spec) => rehearseOnce(structuredClone({ ...spec, rehearsal: { ...spec.rehearsal, takesNoShortcuts } }), { turn: nextTurn }),
     ...options,
   })
   const [found, noted] = [result.findings, result.notes].map((all) => all.map(({ rule, object }) => `${rule} ${object.name}`).sort())

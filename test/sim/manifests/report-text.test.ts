@@ -1,9 +1,9 @@
 /** The text and JUnit reports of a check of manifests. */
 import t from 'tap'
-import { manifestReportHtml } from '../../../src/sim/manifests/report/html.js'
-import { manifestReportJunit } from '../../../src/sim/manifests/report/junit.js'
-import { findingLines, manifestReportText } from '../../../src/sim/manifests/report/text.js'
-import type { ManifestFinding, ManifestResult } from '../../../src/sim/manifests/types.js'
+import { manifestReportHtml } from '../../../src/manifests/report/html.js'
+import { manifestReportJunit } from '../../../src/manifests/report/junit.js'
+import { findingLines, manifestReportText } from '../../../src/manifests/report/text.js'
+import type { ManifestFinding, ManifestResult } from '../../../src/manifests/types.js'
 
 const object = { kind: 'Deployment', namespace: 'shop', name: 'web' }
 const blocker = { object, reason: 'Unavailable', message: 'has no ready pod', blockers: [] }

@@ -1,8 +1,8 @@
 /** A run with shortcuts has the outcome of one without. TROUPE_SEED and TROUPE_ROUNDS choose other generated inputs. */
 import t from 'tap'
 import { createRandom } from '../../../src/base/random.js'
+import { Installer } from '../../../src/manifests/installer.js'
 import { nextTurn } from '../../../src/nodejs/event-loop.js'
-import { Installer } from '../../../src/sim/manifests/installer.js'
 import { observeObjects } from '../../../src/sim/scenarios/observer.js'
 import { simulate } from '../../../src/sim/simulation.js'
 import { affinity, autoscaler, budget, host, object, service, workload, zone } from './objects.js'

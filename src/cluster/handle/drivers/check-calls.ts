@@ -15,8 +15,8 @@ import {
   strings,
   where,
 } from '../../../base/schema.js'
+import { stopGraceRange } from '../../../config/cluster-options.js'
 import { isPlainObject, type OptionSchemas, type Signatures, withCheckedOptions } from '../../../nodejs/check-options.js'
-import { stopGraceRange } from '../../config/cluster-options.js'
 import type { Cluster } from '../../types.js'
 import type { JournalQuery } from '../journal.js'
 import type { TestApi } from '../types.js'

@@ -1,6 +1,6 @@
 /** Prepares the etcd API: a free port for each replica, and the keys and certificates in the data directory's etcd/ folder. */
 import { join } from 'node:path'
-import type { ClusterSettings } from '../../config/options.js'
+import type { ClusterSettings } from '../../../config/options.js'
 import type { DataDir } from '../../drivers/data-dir.js'
 import { probePorts } from '../../drivers/port.js'
 import type { Warn } from '../../pki/drivers/kept-certificates.js'

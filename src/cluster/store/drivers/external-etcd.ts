@@ -1,7 +1,7 @@
 /** Reads etcd client certificates and checks that the endpoints respond, both for an external etcd and for Troupe's own etcd API. */
 import { readFile } from 'node:fs/promises'
 import { CodedError, messageOf } from '../../../base/errors.js'
-import type { ClusterSettings } from '../../config/options.js'
+import type { ClusterSettings } from '../../../config/options.js'
 import type { DataDir } from '../../drivers/data-dir.js'
 import type { EtcdAccess } from '../../pki/pki.js'
 import type { ClusterEnvironment } from '../../topology/topology.js'

@@ -1,11 +1,12 @@
 /** The cluster for an operator in pods: one oci node for the installation, and by default simulated nodes for the pods that it creates. */
-import { nodeNamesOf } from '../../../cluster/config/node-names.js'
-import type { ClusterOptions } from '../../../cluster/config/options.js'
+
 import { readManifests } from '../../../cluster/handle/drivers/manifests.js'
 import { NodePool } from '../../../cluster/handle/node-pool.js'
 import { openImageStore } from '../../../cluster/images.js'
 import type { Started } from '../../../cluster/lifecycle.js'
 import type { Cluster } from '../../../cluster/types.js'
+import { nodeNamesOf } from '../../../config/node-names.js'
+import type { ClusterOptions } from '../../../config/options.js'
 import { operatorNode } from '../../operator/pod-template.js'
 import { planRelease, type Release } from '../../operator/release.js'
 import { type Settings, simulatesPods } from '../../options.js'

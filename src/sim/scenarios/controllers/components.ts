@@ -1,4 +1,4 @@
-import type { ComponentSettings } from '../../../cluster/config/options.js'
+import type { ComponentSettings } from '../../../config/options.js'
 import { authority } from './credentials.js'
 
 /** Turns on the optional APIs and node IPAM, so that their controllers run. */

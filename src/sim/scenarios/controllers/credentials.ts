@@ -3,7 +3,7 @@
 import { invalidSinceLabel, trackingConfigMap } from '../../../api/meta/secret-tokens.js'
 import { sleep } from '../../../base/clock.js'
 import * as api from '../../../client/resources.js'
-import type { SigningPair } from '../../../cluster/config/options.js'
+import type { SigningPair } from '../../../config/options.js'
 import { derBits, derInteger, derOid, derSequence, derTags, derValue, pemOfDer } from '../../../pki/der.js'
 import { writeCertificate } from '../../../pki/x509.js'
 import { createStoreClient } from '../../../store/client.js'

@@ -1,0 +1,117 @@
+/** Waits for the applied workloads, pods and Jobs, and says what holds them up as soon as that shows. */
+import { setTimeout as sleep } from 'node:timers/promises'
+import type { KubeObject } from '../api/meta/object.js'
+import type { Event, Pod } from '../api/types/core-v1.js'
+import { CodedError, codeOf } from '../base/errors.js'
+import { shortLine } from '../checks/diagnostics/log-excerpt.js'
+import type { DiagnosticsRecorder } from '../checks/diagnostics/recorder.js'
+import { formatDuration } from '../checks/duration.js'
+import { containersOf, hasCompleted, isService, isUp, upForMs } from '../checks/invariants/pod-health.js'
+import { obstacleOf, refusalsIn, whyUnready } from '../checks/set-up.js'
+import { events, pods, secrets } from '../client/resources.js'
+import type { Unstructured } from '../cluster/handle/kinds.js'
+import type { CallOptions } from '../cluster/handle/options.js'
+import type { Cluster } from '../cluster/types.js'
+
+export interface RolloutOptions extends CallOptions {
+  /** Waits for the whole timeout even while nothing can start. */
+  readonly isPatient?: boolean
+  readonly onNotice?: (text: string) => void
+}
+
+export const rolloutMsDefault = 300_000
+const pollMs = 250
+/** Enough for three restarts of a container that waits for another. */
+const blockedMsMin = 45_000
+/** A container that has run for this long may be past its error. */
+const runningMsMin = 5_000
+const podsShown = 3
+const linesShown = 10
+
+export const currentOf = (cluster: Cluster, object: Unstructured, limits: CallOptions): Promise<Unstructured | undefined> =>
+  cluster.client.get(object, limits).catch((error: unknown) => (codeOf(error) === 'NotFound' ? undefined : Promise.reject(error)))
+
+/** The timeout starts again whenever an object has become ready. Rejects with code 'StartFailed' or 'WaitTimeout'. */
+export async function awaitRollout(
+  cluster: Cluster,
+  recorder: DiagnosticsRecorder,
+  applied: readonly Unstructured[],
+  options: RolloutOptions,
+): Promise<void> {
+  const { timeoutMs = rolloutMsDefault, signal = new AbortController().signal, isPatient, onNotice } = options
+  const explain = explainer(cluster, recorder, signal)
+  const isNear = ({ metadata }: Pod): boolean => applied.some((one) => one.metadata.namespace === metadata.namespace)
+  const began = performance.now()
+  const reported = new Set<string | undefined>()
+  const isNews = ({ uid }: { readonly uid?: string | undefined }): boolean => !reported.has(uid) && Boolean(reported.add(uid))
+  let [awaited, readyAt, movedAt] = [applied, began, began]
+  for (; ; await sleep(pollMs, undefined, { signal })) {
+    const current = await Promise.all(awaited.map((one) => currentOf(cluster, one, { signal })))
+    const [allPods, allEvents] = await Promise.all([recorder.list(pods, signal), recorder.list(events, signal)])
+    // A pod that runs to completion is ready while it runs, and can still fail.
+    const failed = allPods.find(
+      ({ metadata, status }) => status?.phase === 'Failed' && applied.some((one) => one.metadata.uid === metadata.uid),
+    )
+    if (failed) throw new CodedError('StartFailed', await explain('Cannot set up the application:', [failed], []))
+    const states = awaited.map((one, i) => whyUnready(one as KubeObject, current[i] as KubeObject, allEvents))
+    const unready = states.filter((state) => state !== undefined)
+    if (unready.length === 0) return
+    const now = performance.now()
+    if (unready.length < awaited.length) readyAt = now
+    awaited = awaited.filter((_, i) => states[i])
+
+    const isOwn = (pod: Pod): boolean => awaited.some((one) => belongsTo(pod, one))
+    const open = allPods.filter((pod) => isNear(pod) && !hasCompleted(pod) && (!isUp(pod) || (isOwn(pod) && !isService(pod))))
+    const blocked = open.filter(isOwn).filter(obstacleOf)
+    const refusals = refusalsIn(allEvents).filter((event) => awaited.some((one) => isAbout(event, one)))
+    const isRetrying = (pod: Pod): boolean =>
+      reported.has(pod.metadata.uid) &&
+      containersOf(pod).some(({ restartCount }) => restartCount > 0) &&
+      upForMs(pod, Date.now()) < runningMsMin
+    if (blocked.length + refusals.length === 0 || open.some((pod) => !obstacleOf(pod) && !isRetrying(pod))) movedAt = now
+
+    const final = unready.find(({ isFinal }) => isFinal)
+    const names = unready.map(({ message }) => message).join('; ')
+    if (final) throw new CodedError('StartFailed', await explain(`Cannot set up the application: ${final.message}`, blocked, refusals))
+    // A back-off doubles, so the next attempt can be as far away as the start is.
+    const isStuck = !isPatient && now - movedAt > Math.max(blockedMsMin, 2 * (movedAt - began))
+    if (isStuck || now - readyAt > timeoutMs) {
+      const title = `Cannot set up the application after ${formatDuration(Math.round(now - began))} (--start-timeout sets the limit): ${names}`
+      throw new CodedError('WaitTimeout', await explain(title, [...new Set([...blocked, ...open])], refusals))
+    }
+    // A pod often waits a moment for its claim.
+    const news = blocked.filter((pod) => (pod.spec?.nodeName || now - movedAt > runningMsMin) && isNews(pod.metadata))
+    const refused = refusals.filter(({ involvedObject }) => isNews(involvedObject))
+    if (news.length + refused.length > 0) onNotice?.(await explain('Still waiting, but:', news, refused))
+  }
+}
+
+/** A Deployment creates its pods through ReplicaSets, which are named after it. */
+function isAbout({ metadata, involvedObject: { uid, kind, name = '' } }: Event, { metadata: applied }: Unstructured): boolean {
+  const isOfReplicaSet = kind === 'ReplicaSet' && metadata.namespace === applied.namespace && name.replace(/-\w+$/, '') === applied.name
+  return uid === applied.uid || (isOfReplicaSet && Number(metadata.resourceVersion) > Number(applied.resourceVersion))
+}
+
+function belongsTo({ metadata: { uid, namespace, ownerReferences: [owner] = [] } }: Pod, { metadata }: Unstructured): boolean {
+  const isOfReplicaSet =
+    owner?.kind === 'ReplicaSet' && namespace === metadata.namespace && owner.name.replace(/-\w+$/, '') === metadata.name
+  return isOfReplicaSet || [uid, owner?.uid].includes(metadata.uid)
+}
+
+/** The function returns a title with the refusals, and with the pods' problems and last lines. Secrets are masked in it. */
+function explainer(cluster: Cluster, recorder: DiagnosticsRecorder, signal: AbortSignal) {
+  async function linesOf(pod: Pod): Promise<string[]> {
+    const all = containersOf(pod).filter(({ state }) => state?.terminated?.exitCode !== 0)
+    const { name: container = '' } = all.find(({ ready }) => !ready) ?? all[0] ?? {}
+    const read = (previous: boolean): Promise<string> =>
+      cluster.client.logs(pod, { container, previous, tailLines: linesShown, signal }).catch(() => '')
+    const log = (await read(false)) || (await read(true))
+    return [obstacleOf(pod) ?? `pod ${pod.metadata.name} is ${pod.status?.phase}`, ...(log.match(/.+/g) ?? []).map((line) => `  ${line}`)]
+  }
+  return async (title: string, troubled: readonly Pod[], refusals: readonly Event[]): Promise<string> => {
+    const ofPods = await Promise.all(troubled.slice(0, podsShown).map(linesOf))
+    await recorder.list(secrets, signal)
+    const ofRefusals = refusals.map(({ involvedObject: { kind, name }, message }) => `${kind} ${name}: ${message}`)
+    return [title, ...ofRefusals, ...ofPods.flat()].map((line) => shortLine(recorder.secrets.mask(line))).join('\n  ')
+  }
+}

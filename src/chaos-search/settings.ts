@@ -1,0 +1,31 @@
+/** The settings of a search, and what follows from them before a cluster exists. */
+import { actorTypes, faultTypesOf } from '../chaos/search/fault-groups.js'
+import type { EphemeralOptions } from './temporary-cluster.js'
+
+/** Named as the flags of `troupe chaos run`. `budget` is in milliseconds, and a single run has none. */
+export interface SearchSettings extends EphemeralOptions {
+  readonly ephemeral?: boolean
+  readonly budget?: number
+  readonly jobs?: number
+  readonly shard?: string
+  readonly resume?: string
+  readonly faults?: readonly string[]
+  readonly allowPartial?: boolean
+  readonly namespace?: string
+}
+
+/** The runtime of a temporary cluster. Only the search of an application needs real containers by default. */
+export const runtimeOf = ({ runtime, budget, manifests = [] }: SearchSettings): string =>
+  runtime ?? (budget && manifests.length > 0 ? 'oci' : 'sim')
+
+/** Whether the settings alone show that a search draws faults of Troupe's actors. Throws code 'InvalidPlan' for an unknown fault. */
+export function searchesActors({ budget, ephemeral, manifests = [], faults = [] }: SearchSettings): 'only' | 'also' | 'no' {
+  if (!budget) return 'no'
+  if (faults.length === 0) return ephemeral && manifests.length === 0 ? 'only' : 'no'
+  const isOfActors = faultTypesOf(faults).map((type) => actorTypes.includes(type))
+  if (!isOfActors.includes(true)) return 'no'
+  return isOfActors.includes(false) ? 'also' : 'only'
+}
+
+/** A try with faults of actors keeps the cores busy by itself. */
+export const mayHaveJobs = (options: SearchSettings): boolean => options.ephemeral === true && searchesActors(options) === 'no'

@@ -1,0 +1,132 @@
+/** Runs chaos plans on temporary clusters, which it starts and deploys the application to. */
+
+import type { KubeObject } from '../api/meta/object.js'
+import { onAbort } from '../base/abort.js'
+import type { Plan } from '../chaos/plan/plan.js'
+import type { ChaosResult } from '../chaos/result.js'
+import { hasHostCommands, reasonForOneJob } from '../chaos/search/sharing.js'
+import { createCluster } from '../cluster/cluster.js'
+import { createSideCluster, moveHostCommands } from '../cluster/drivers/side-cluster.js'
+import { readManifests } from '../cluster/handle/drivers/manifests.js'
+import type { Cluster } from '../cluster/types.js'
+import type { ClusterOptions } from '../config/cluster-options.js'
+import { enterLoopback } from '../hunt/drivers/operator/loopback.js'
+import { deploy, enablePowerLoss, separateClients } from './deploy.js'
+import type { DeployOptions, PlanCluster, PlanRunOptions } from './plan-cluster.js'
+import { rolloutMsDefault } from './rollout.js'
+import { startInTurn } from './starts.js'
+
+export interface EphemeralOptions extends DeployOptions {
+  readonly nodes?: number
+  readonly replicas?: number
+  readonly apiServers?: number
+  readonly runtime?: string
+  readonly powerLoss?: boolean
+  readonly clientNode?: boolean
+  /** Makes the start cheaper, for plans without faults of actors. */
+  readonly sharesThreads?: boolean
+  /** Whether it runs beside a cluster with the same application, which has the machine's ports. */
+  readonly isSide?: boolean
+}
+
+export interface StartListener {
+  onNotice(message: string): void
+  /** Called when the application does not start. `isFirst` is false for the cluster of a later run. */
+  onFailedStart?(error: unknown, isFirst: boolean): Promise<void>
+}
+
+interface EphemeralCluster extends PlanCluster {
+  reasonForOneJob(): Promise<string | undefined>
+  /** Whether a command of the last run missed the machine's network, which a side cluster's commands lack. */
+  hasMissedNetwork(): boolean
+}
+
+function startCluster(options: EphemeralOptions, signal: AbortSignal): Promise<Cluster> {
+  const { nodes = 1, replicas, apiServers = 1, runtime = 'sim', startTimeout, sharesThreads, isSide } = options
+  return startInTurn(isSide === true, signal, () => {
+    // A cancelled run still reads its logs, so the signal stops only a cluster that is starting.
+    const [cancelStart, started] = [new AbortController(), new AbortController()]
+    signal.throwIfAborted()
+    onAbort(signal, () => cancelStart.abort(), started.signal)
+    return (isSide ? createSideCluster : createCluster)({
+      ...{ name: 'chaos', nodes, apiServers, runtime, signal: cancelStart.signal },
+      ...(startTimeout !== undefined && { startTimeoutMs: startTimeout }),
+      ...(replicas && { replicas }),
+      ...(sharesThreads && { sharedThreads: ['controller', 'scheduler'], spares: 0 }),
+    } as ClusterOptions).finally(() => started.abort())
+  })
+}
+
+/** The cluster is replaced after each run that may have changed it. `base` has the clients and probes of all plans that will run. */
+export function ephemeralCluster(
+  options: EphemeralOptions,
+  base: Plan,
+  signal: AbortSignal,
+  { onNotice, onFailedStart }: StartListener,
+): EphemeralCluster {
+  const { manifests = [], startTimeout, powerLoss, clientNode, isSide } = options
+  let cluster: Cluster | undefined
+  let starts = 0
+  let hasMissedNetwork = false
+  const setUp = async (): Promise<Cluster> => {
+    const limits = { timeoutMs: startTimeout ?? rolloutMsDefault, signal }
+    const files = await Promise.all(manifests.map((path) => readManifests(path, signal)))
+    const isFirst = ++starts === 1 && !isSide
+    cluster = await startCluster(options, signal)
+    if (powerLoss) await enablePowerLoss(cluster, limits)
+    if (clientNode) await separateClients(cluster, files.flat(), base, limits)
+    for (const [i, objects] of files.entries()) {
+      onNotice(`Applying ${manifests[i]} and waiting for its pods`)
+      const warning = await deploy(cluster, objects, {
+        ...limits,
+        plan: base,
+        isPatient: startTimeout !== undefined,
+        onNotice,
+      }).catch(async (error: unknown) => {
+        // A later start that the deadline ends has not failed.
+        if (isFirst || !signal.aborted) await onFailedStart?.(error, isFirst && !signal.aborted)
+        throw error
+      })
+      if (warning) onNotice(warning)
+    }
+    return cluster
+  }
+  const close = async (): Promise<void> => {
+    await cluster?.stop()
+    cluster = undefined
+  }
+  // The search may go on after a failed set-up, and must not find its remains.
+  const start = async (): Promise<Cluster> => cluster ?? setUp().catch((error: unknown) => close().then(() => Promise.reject(error)))
+  const runOn = async (running: Cluster, plan: Plan, more: PlanRunOptions): Promise<ChaosResult> => {
+    const loopback = isSide && hasHostCommands(plan) ? await moveHostCommands(running, enterLoopback) : undefined
+    try {
+      return await running.chaos.run(plan, { ...more, signal: AbortSignal.any([signal, more.signal ?? signal]) }).result
+    } finally {
+      hasMissedNetwork = Object.values(loopback?.failedConnections() ?? {}).some(Boolean)
+      loopback?.close()
+    }
+  }
+  return {
+    isFresh: true,
+    hasMissedNetwork: () => hasMissedNetwork,
+    async reasonForOneJob() {
+      const { client, runtime } = await start()
+      const objects = [...(await readManifests(manifests)), ...(await client.list('pods', { allNamespaces: true }))]
+      return reasonForOneJob(base, runtime.name, objects as KubeObject[])
+    },
+    generate: async (plan, namespace) => (await start()).chaos.randomPlan(plan, namespace),
+    searchPlans: async (plan, scope) => (await start()).chaos.searchPlans(plan, scope),
+    async run(plan, more) {
+      let isReusable = false
+      try {
+        const result = await runOn(await start(), plan, more)
+        // Troupe's own clients remove what they have created, so a cluster without an application is as good as new after a pass.
+        isReusable = plan.contention === true && manifests.length === 0 && !plan.clients && result.verdict.outcome === 'passed'
+        return result
+      } finally {
+        if (!isReusable) await close()
+      }
+    },
+    close,
+  }
+}

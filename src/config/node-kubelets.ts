@@ -1,0 +1,40 @@
+/** The options `nodeCapacity` and `nodeKubeletArgs`, as kubelet settings. */
+import { kubelet } from '../flags/kubelet.js'
+import { readValues, refuse, splitArguments } from '../flags/parse.js'
+import type { ClusterOptions } from './cluster-options.js'
+import { flagSettings, type KubeletSettings } from './kubelet-settings.js'
+import { allNodes, itemsByNode } from './node-config.js'
+import { readCapacity } from './node-resources.js'
+import type { ClusterSettings, ComponentSettings } from './options.js'
+
+/** Other components depend on these flags, or the flags name files. */
+export const clusterWideFlags: readonly string[] = ['cluster-dns', 'cluster-domain', 'config', 'feature-gates', 'pod-manifest-path']
+
+/** Throws 'InvalidOption'. */
+export function withNodeKubelets(components: ComponentSettings, options: ClusterOptions, cluster: ClusterSettings): ComponentSettings {
+  const option = (['nodeCapacity', 'nodeKubeletArgs'] as const).find((name) => options[name]?.length)
+  if (!option) return components
+  const hasOwnKubelets = components.hasKubelets && (cluster.runtime === 'sim' || cluster.nodes.length > 0)
+  if (!hasOwnKubelets) refuse(option, `${option} applies to the nodes that the cluster starts itself, and it starts none`)
+  const names = cluster.nodes.map(({ name }) => name)
+  const sizes = itemsByNode(options, 'nodeCapacity', names)
+  const flags = itemsByNode(options, 'nodeKubeletArgs', names)
+  const capacity = readCapacity(sizes.get(allNodes) ?? [])
+  const settingsOf = (node: string): KubeletSettings => ({
+    ...readFlags(node, flags.get(node) ?? []),
+    capacity: { ...capacity, ...readCapacity(sizes.get(node) ?? []) },
+  })
+  return {
+    ...components,
+    kubelet: { ...components.kubelet, capacity },
+    nodeKubelets: Object.fromEntries(names.filter((node) => sizes.has(node) || flags.has(node)).map((node) => [node, settingsOf(node)])),
+  }
+}
+
+function readFlags(node: string, items: readonly string[]): KubeletSettings {
+  const values = readValues(kubelet, splitArguments(kubelet, items), [])
+  const invalid = (flag: string, advice: string): never => refuse('nodeKubeletArgs', `nodeKubeletArgs sets ${flag} for ${node}; ${advice}`)
+  if (values['node-labels']) invalid('node-labels', 'use nodeLabels (--node-label)')
+  for (const flag of clusterWideFlags) if (flag in values) invalid(flag, 'it can be set only for all nodes, with kubelet (--kubelet-arg)')
+  return flagSettings(values)
+}

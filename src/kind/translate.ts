@@ -1,0 +1,48 @@
+/** Translates a kind configuration file to Troupe's options. */
+import { matches } from '../base/schema.js'
+import { clusterOptions } from '../config/cluster-options.js'
+import type { ConfigFile } from '../config/config-file.js'
+import { readDocument } from '../flags/document.js'
+import { componentOptions } from './components.js'
+import { registryOptions } from './containerd.js'
+import { kubeadmOf, refuseUnreadFields } from './kubeadm.js'
+import { Mounts } from './mounts.js'
+import { networkOptions } from './networking.js'
+import { namedNodes, nodeOptions, versionOf } from './nodes.js'
+import { Report } from './report.js'
+import { kindCluster } from './schema.js'
+import type { Translation } from './translation.js'
+
+/** `overrides` has the options of the command line. Throws 'FileUnusable', with every field that cannot be honoured. */
+export function translateKindFile(path: string, text: string, overrides: ConfigFile): { options: ConfigFile; warnings: string[] } {
+  const report = new Report(path)
+  const file = report.parse('', kindCluster, readDocument(path, text, 'text'))
+  if (!file) throw report.toError()
+  const kindName = overrides.name ?? file.name ?? 'kind'
+  const { range: names } = clusterOptions.name
+  if (names && !matches(names, kindName)) report.refuse('name', `it must be ${names.expected}. Choose another with --name`)
+  const nodes = namedNodes(file, kindName, overrides.nodeNames)
+  if (!nodes.some(({ isFirst }) => isFirst)) {
+    report.refuse('nodes', 'one node must have the role control-plane')
+    throw report.toError()
+  }
+  const translation: Translation = { ...kubeadmOf(file, nodes, report), file, overrides, mounts: new Mounts(), report }
+  const kubernetesVersion = versionOf(translation)
+  const options = {
+    // Without a name this is Troupe's default cluster, so that other commands need no --name, as in kind.
+    name: file.name,
+    contextName: `kind-${kindName}`,
+    runtime: 'oci',
+    kubernetesVersion,
+    ...nodeOptions(translation),
+    ...networkOptions(translation),
+    ...componentOptions(translation, kubernetesVersion),
+    ...registryOptions(translation),
+    nodeMounts: translation.mounts.toOption(nodes, report),
+  }
+  refuseUnreadFields(translation)
+  if (report.hasErrors) throw report.toError()
+  return { options: Object.fromEntries(Object.entries(options).filter(([, value]) => !isEmpty(value))), warnings: report.warnings }
+}
+
+const isEmpty = (value: unknown): boolean => value === undefined || (typeof value === 'object' && Object.keys(value ?? {}).length === 0)

@@ -1,0 +1,140 @@
+/**
+ * Checks manifests. It runs the scenario once for each seed, merges the findings of these runs, and looks for the fewest steps that
+ * reproduce each finding. README.md in this folder defines the terms.
+ */
+
+import type { KubeObject } from '../api/meta/object.js'
+import { CodedError } from '../base/errors.js'
+import { isKubernetesVersion, kubernetesVersions } from '../base/kubernetes-version.js'
+import { createLimiter } from '../base/limiter.js'
+import { grouped } from '../base/lists.js'
+import { count } from '../checks/report/parts.js'
+import { seedAt } from '../sim/seeds.js'
+import { accepts, findingId } from './finding-id.js'
+import { asDelivered, type CheckInput } from './input/gitops.js'
+import { type Prepared, prepare } from './input/prepare.js'
+import { isWorkload, itemsOf, podSpecOf } from './objects.js'
+import type { RehearsalReport, RehearsalResult, RehearsalRun } from './rehearsal-spec.js'
+import { resultOf } from './result.js'
+import { type Attempt, shorten, type Trial, type Witness } from './shorten.js'
+import { selectSteps } from './steps.js'
+import type { AcceptedManifestFinding, ManifestCheckOptions, ManifestResult } from './types.js'
+
+export { type CheckInput, decrypted } from './input/gitops.js'
+export { ReleaseSize } from './input/size.js'
+export { checkFailOn } from './rules.js'
+
+export interface ManifestCheck extends ManifestCheckOptions, CheckInput {
+  readonly accepted?: readonly AcceptedManifestFinding[] | undefined
+  /** Calls rehearse() on some thread. A rejection ends the check. */
+  readonly execute: (run: RehearsalRun) => Promise<RehearsalResult>
+  /** How many runs may be executed at once. */
+  readonly concurrency: number
+  readonly onProgress?: ((message: string) => void) | undefined
+}
+
+/** Above this many pods a run is slow, so by default the check uses two seeds and does not shorten its findings. */
+const smallPodsMax = 100
+/** Up to this many pods, a new thread spends much of its run on compiling, which keeps a second core busy. */
+const tinyPodsMax = 5
+const seedsMax = 1_000
+
+/** Runs a whole check. Rejects with code 'InvalidOption' or 'InvalidManifest'. */
+export async function runManifestCheck(check: ManifestCheck): Promise<ManifestResult> {
+  checkOptions(check)
+  const { manifests, upgradeTo, remarks } = asDelivered(check)
+  const prepared = prepare({ manifests, upgradeTo, recording: check.recording }, check)
+  const { spec, pods } = prepared
+  const defaultSeeds = defaultSeedsOf(prepared)
+  const { seed = '1', seeds = defaultSeeds, onProgress } = check
+  const steps = check.steps ? selectSteps(spec.steps, check.steps) : spec.steps
+  const attempt = cachedAttempts(check, prepared)
+
+  onProgress?.(`Rehearsing ${count(pods, 'pod')} on ${count(spec.nodes.length, 'node')} under ${count(seeds, 'seed')}`)
+  let finished = 0
+  const trials = await Promise.all(
+    Array.from({ length: seeds }, async (_, i) => {
+      // Validation does not depend on the seed, so only the first run does it.
+      const trial = await attempt(seedAt(seed, i), i === 0 ? steps : steps.filter((step) => step !== 'validate'))
+      onProgress?.(`Finished ${++finished} of ${count(seeds, 'seed')}`)
+      return trial
+    }),
+  )
+
+  const mayRerun = check.shrink || pods <= smallPodsMax
+  return resultOf({
+    prepared,
+    trials,
+    witnesses: await chooseWitnesses(check, trials, mayRerun ? attempt : undefined),
+    accepted: check.accepted ?? [],
+    remarks,
+    failOn: check.failOn ?? [],
+    named: check.steps ?? [],
+    isDefaultSearch: seed === '1' && seeds >= defaultSeeds,
+  })
+}
+
+/** Chooses one run to show for each finding or note. The run of a finding that fails the check is shortened. */
+function chooseWitnesses(check: ManifestCheck, trials: readonly Trial[], attempt: Attempt | undefined): Promise<Witness[]> {
+  const { shrink = false, accepted = [], onProgress } = check
+  const isFinding = ({ sighting }: Witness): boolean => !sighting.isNote
+  const all = trials.flatMap((trial) => trial.report.sightings.map((sighting): Witness => ({ trial, sighting })))
+  if (all.some(isFinding)) onProgress?.('Shortening the stories')
+  const byId = grouped(all, ({ sighting }) => findingId(sighting))
+  const chosen = [...byId].map(([id, candidates]) => {
+    const witness = candidates.find(isFinding) ?? (candidates[0] as Witness)
+    const isAccepted = accepted.some((entry) => accepts(entry.id, id))
+    return isFinding(witness) && !isAccepted ? shorten(witness, attempt, shrink) : witness
+  })
+  return Promise.all(chosen)
+}
+
+function defaultSeedsOf({ pods, after }: Prepared): number {
+  const isWorthMore = pods <= smallPodsMax && after.some(({ object }) => dependsOnTies(object))
+  return isWorthMore ? 4 : 2
+}
+
+/** Whether the scheduler's random choice among equal nodes can decide a finding. */
+function dependsOnTies(object: KubeObject): boolean {
+  const constraints = isWorkload(object) ? itemsOf(podSpecOf(object).topologySpreadConstraints) : []
+  return object.kind === 'PriorityClass' || constraints.some(({ whenUnsatisfiable }) => whenUnsatisfiable === 'DoNotSchedule')
+}
+
+function checkOptions({ seeds = 1, namespace = 'default', kubernetesVersion, steps }: ManifestCheckOptions): void {
+  const refuse = (option: string, value: unknown, expected: string): never => {
+    throw new CodedError('InvalidOption', `Cannot check the manifests: ${option} is ${JSON.stringify(value)}, but must be ${expected}`, {
+      details: { option },
+    })
+  }
+  if (!Number.isInteger(seeds) || seeds < 1 || seeds > seedsMax) refuse('seeds', seeds, `an integer from 1 to ${seedsMax}`)
+  if (!/^[a-z0-9]([-a-z0-9]{0,61}[a-z0-9])?$/.test(namespace)) refuse('namespace', namespace, 'a DNS label in lower case')
+  if (kubernetesVersion !== undefined && !isKubernetesVersion(kubernetesVersion))
+    refuse('kubernetesVersion', kubernetesVersion, `one of ${kubernetesVersions.join(', ')}`)
+  if (steps?.length === 0) refuse('steps', steps, 'a list with at least one step')
+}
+
+/** Returns the function that executes runs. It limits their concurrency, and runs each combination of seed and steps only once. */
+function cachedAttempts({ execute, concurrency, seeds = 2 }: ManifestCheck, { spec, pods }: Prepared): Attempt {
+  const isMostlyCompiling = pods <= tinyPodsMax && seeds <= 2
+  const limited = createLimiter(isMostlyCompiling ? Math.ceil(concurrency / 2) : concurrency)
+  const trials = new Map<string, Promise<Trial>>()
+  // Once a run has rejected, the queued ones reject with the same error instead of starting.
+  let rejected: Promise<RehearsalResult> | undefined
+  const run: Attempt = async (seed, steps) => {
+    const running = rejected ?? execute({ seed, rehearsal: { ...spec, steps } })
+    running.catch(() => void (rejected = running))
+    const { ok, message, rehearsal = emptyReport(seed) } = await running
+    const doubts = ok ? rehearsal.doubts : [`seed ${seed} did not finish: ${message}`, ...rehearsal.doubts]
+    return { seed, steps, report: { ...rehearsal, doubts } }
+  }
+  return (seed, steps) => {
+    const key = JSON.stringify([seed, steps])
+    const trial = trials.get(key) ?? limited(() => run(seed, steps))
+    trials.set(key, trial)
+    return trial
+  }
+}
+
+function emptyReport(seed: string): RehearsalReport {
+  return { sightings: [], timeline: { seed, phases: [], nodes: [], pods: [] }, hits: {}, assumed: [], broken: [], skipped: [], doubts: [] }
+}

@@ -1,0 +1,101 @@
+/** Checks that each Service, disruption budget and autoscaler refers to something that exists, and that each autoscaler can work. */
+import { findCondition } from '../../api/meta/conditions.js'
+import type { KubeObject } from '../../api/meta/object.js'
+import type { MetricSpec } from '../../api/types/autoscaling-v2.js'
+import type { PodSpec, Service } from '../../api/types/core-v1.js'
+import { describeObject } from '../../checks/invariants/cluster-state.js'
+import { containersIn, podMetadataOf, podSpecOf, scales } from '../objects.js'
+import type { TrackedPod } from '../pod-tracker.js'
+import type { Autoscaler, Rehearsal } from '../rehearsal.js'
+import { budgetKind, hasSelector, selectorOf } from './groups.js'
+
+const targetField = ['spec', 'scaleTargetRef']
+
+export async function checkSelectors(run: Rehearsal): Promise<void> {
+  for (const autoscaler of run.autoscalers()) await checkAutoscaler(run, autoscaler)
+  const services = run.cluster.all<KubeObject & Service>('Service').filter(hasSelector)
+  for (const service of services) checkPorts(run, service)
+  // Pod templates count too, because a workload may have no replicas at the moment.
+  const candidates = [...[...run.applied.values()].map(templateAsPod), ...run.pods.all]
+  for (const object of [...services, ...run.cluster.all(budgetKind)]) {
+    if (candidates.some(selectorOf(object))) continue
+    const remedy = 'Correct the selector, unless another program creates or labels its pods.'
+    const message = `${describeObject(object)} selects no pod of the input.`
+    run.ledger.add({ rule: 'selects-nothing', isNote: true, object, field: ['spec', 'selector'], message, remedy })
+  }
+}
+
+/** A workload's pod template, with as much of a pod as a selector reads: the namespace and the labels. */
+const templateAsPod = (workload: KubeObject): TrackedPod =>
+  ({ pod: { metadata: { ...workload.metadata, labels: podMetadataOf(workload).labels } } }) as TrackedPod
+
+/** Notes a Service's named targetPort that none of its pods has. */
+function checkPorts({ pods, ledger }: Rehearsal, object: KubeObject & Service): void {
+  const containers = pods
+    .present()
+    .filter(selectorOf(object))
+    .flatMap(({ pod }) => containersIn(podSpecOf(pod)))
+  if (containers.length === 0) return
+  const names = containers.flatMap(({ ports = [] }) => ports.map(({ name }) => name))
+  for (const [i, { port, targetPort }] of (object.spec?.ports ?? []).entries()) {
+    if (typeof targetPort !== 'string' || names.includes(targetPort)) continue
+    const message = `Port ${port} of ${describeObject(object)} has no endpoints, because none of its pods has a port named ${targetPort}.`
+    const remedy = 'Correct the name, unless an injected container has that port.'
+    ledger.add({ rule: 'selects-nothing', isNote: true, object, field: ['spec', 'ports', i, 'targetPort'], message, remedy })
+  }
+}
+
+async function checkAutoscaler(run: Rehearsal, autoscaler: Autoscaler): Promise<void> {
+  const target = [...run.applied.values()].find((one) => scales(autoscaler, one))
+  if (!target) return noteMissingTarget(run, autoscaler)
+  const active = findCondition(autoscaler.status?.conditions, 'ScalingActive')
+  if (active?.reason === 'AmbiguousSelector') return reportConflict(run, autoscaler, target)
+  const hasCustomMetrics = autoscaler.spec.metrics?.some(({ type }) => type !== 'Resource' && type !== 'ContainerResource')
+  if (hasCustomMetrics)
+    run.ledger.assumed.add('The custom and external metrics of these autoscalers ask for no change', describeObject(autoscaler))
+  if (active?.status === 'False') noteMissingRequest(run, autoscaler, describeObject(target))
+}
+
+function noteMissingTarget({ ledger }: Rehearsal, object: Autoscaler): void {
+  const { kind, name } = object.spec.scaleTargetRef
+  const message = `${describeObject(object)} scales ${kind} ${name}, which is no workload of the input.`
+  const remedy = 'Correct the name, unless it is made elsewhere.'
+  ledger.add({ rule: 'selects-nothing', isNote: true, object, field: targetField, message, remedy })
+}
+
+/** Reports autoscalers that select the same pods. Those of one workload share a finding. */
+async function reportConflict(run: Rehearsal, object: Autoscaler, target: KubeObject): Promise<void> {
+  const { ledger } = run
+  const isReported = (autoscaler: Autoscaler): boolean => ledger.has('autoscaler-conflict', autoscaler)
+  // An earlier report of this same autoscaler may be a note from before the upgrade, which the finding must replace.
+  const isReportedForRival = !isReported(object) && run.autoscalers(target).some(isReported)
+  if (isReportedForRival) return
+  const workloads = [describeObject(target)]
+  const message = `${describeObject(object)} never acts on its metrics, because another autoscaler selects the same pods.`
+  const remedy = 'Give each workload one autoscaler, and a selector that matches only its own pods.'
+  ledger.add({ rule: 'autoscaler-conflict', object, field: targetField, workloads, message, remedy, why: await ledger.why(object) })
+}
+
+/**
+ * Returns the resource of a utilization metric if a measured container does not request it. An autoscaler measures sidecars, but no other
+ * init containers. A request of the whole pod is enough, unless the metric names one container.
+ */
+function missingRequestOf({ resource, containerResource }: MetricSpec, pod: PodSpec): string | undefined {
+  const metric = resource ?? containerResource
+  if (metric?.target.type !== 'Utilization') return undefined
+  if (resource && pod.resources?.requests?.[metric.name]) return undefined
+  const sidecars = (pod.initContainers ?? []).filter(({ restartPolicy }) => restartPolicy === 'Always')
+  const measured = [...pod.containers, ...sidecars].filter(({ name }) => !containerResource || name === containerResource.container)
+  return measured.some(({ resources }) => !resources?.requests?.[metric.name]) ? metric.name : undefined
+}
+
+/** Notes a utilization target for a resource that some container does not request. Utilization is usage divided by the request. */
+function noteMissingRequest({ pods, ledger }: Rehearsal, object: Autoscaler, workload: string): void {
+  const [sample] = pods.present(workload)
+  if (!sample) return
+  const [unrequested] = (object.spec.metrics ?? []).flatMap((metric) => missingRequestOf(metric, podSpecOf(sample.pod)) ?? [])
+  if (!unrequested) return
+  const message = `${describeObject(object)} cannot compute a utilization, because a container of ${workload} has no ${unrequested} request.`
+  const remedy = 'Set the request on every container, unless a LimitRange does.'
+  ledger.add({ rule: 'autoscaler-inactive', isNote: true, object, field: ['spec', 'metrics'], workloads: [workload], message, remedy })
+}

@@ -1,0 +1,63 @@
+/** Decides which paths a check of manifests excludes, and records all that it skips. */
+import { relative, resolve, sep } from 'node:path'
+import { CodedError } from '../../base/errors.js'
+import { type FileFilter, matchesPath, type SkipReason } from '../../cluster/handle/drivers/manifests.js'
+import type { ManifestCheck } from '../check.js'
+
+export class ManifestFilter implements FileFilter {
+  readonly hint: string
+  readonly #patterns: readonly string[]
+  readonly #unmatched: Set<string>
+  readonly #nameOf: (option: string) => string
+  readonly #used = new Set<string>()
+  readonly #skipped = new Map<string, SkipReason>()
+
+  /** `nameOf` names an option in messages. Throws 'InvalidOption'. */
+  constructor(patterns: readonly string[], nameOf: (option: string) => string) {
+    if (patterns.includes(''))
+      throw new CodedError('InvalidOption', `Cannot use ${nameOf('exclude')}: a pattern is empty`, { details: { option: 'exclude' } })
+    this.hint = `To leave out a file or folder, use ${nameOf('exclude')}.`
+    this.#patterns = patterns
+    this.#unmatched = new Set(patterns)
+    this.#nameOf = nameOf
+  }
+
+  excludes(path: string): boolean {
+    const matching = this.#patterns.filter((pattern) => matchesPath(pattern, path))
+    for (const pattern of matching) this.#unmatched.delete(pattern)
+    if (matching.length > 0) this.skip(path, 'excluded')
+    return matching.length > 0
+  }
+
+  skip(path: string, reason: SkipReason): void {
+    this.#skipped.set(path, reason)
+  }
+
+  use(path: string): void {
+    this.#used.add(resolve(path))
+  }
+
+  hasSkippedIn(folder: string): boolean {
+    return [...this.#skipped.keys()].some((path) => relative(folder, path).split(sep)[0] !== '..')
+  }
+
+  /** Call it after everything has been read. */
+  remarks(): ManifestCheck['remarks'] {
+    const titles: Record<SkipReason, string> = {
+      excluded: `paths that match ${this.#nameOf('exclude')}`,
+      foreign: 'files that are not Kubernetes objects',
+      ksops: 'the Secrets of these KSOPS generators',
+      inflated: 'kustomizations with helmCharts (pass the output of kustomize build --enable-helm)',
+      chart: `Helm charts, which need ${this.#nameOf('chart')}`,
+      unused: 'paths that no kustomization uses',
+    }
+    const skipped = [...this.#skipped].filter(([path, reason]) => reason !== 'unused' || !this.#used.has(resolve(path)))
+    return {
+      hasExclusions: [...this.#skipped.values()].includes('excluded'),
+      assumed: [...this.#unmatched].map(
+        (pattern) => `The pattern "${pattern}" of ${this.#nameOf('exclude')} matches nothing in the input.`,
+      ),
+      skipped: skipped.map(([path, reason]) => [titles[reason], path]),
+    }
+  }
+}

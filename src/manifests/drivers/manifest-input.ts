@@ -1,0 +1,137 @@
+/** Reads the manifests of a check, and has Helm install its charts. */
+import { existsSync } from 'node:fs'
+import { join } from 'node:path'
+import { fileURLToPath } from 'node:url'
+import { CodedError } from '../../base/errors.js'
+import { defaultKubernetesVersion, isKubernetesVersion, kubernetesVersions } from '../../base/kubernetes-version.js'
+import { unreadable } from '../../client/drivers/user-file.js'
+import { skimManifests } from '../../client/manifest-skim.js'
+import type { HelmRelease } from '../../cluster/handle/drivers/helm.js'
+import { parseAll, partsOf, pathOf, type readPart, type Unparsed } from '../../cluster/handle/drivers/manifests.js'
+import type { ManifestSource } from '../../config/manifest-source.js'
+import { type CheckInput, decrypted, ReleaseSize } from '../check.js'
+import type { loadRecorder } from '../helm/drivers/load.js'
+import { emptyChart, outputOrigin, renderChart } from '../helm/drivers/templates.js'
+import type { Manifest, ManifestCheckOptions } from '../types.js'
+import { ManifestFilter } from './manifest-filter.js'
+
+export interface ManifestInputOptions extends ManifestCheckOptions {
+  /** Files and folders to leave out, as patterns such as `tests` or `*.dev.yaml`. */
+  readonly exclude?: readonly string[] | undefined
+  /** A Helm chart to check with the source: a folder, an archive or a reference. It needs `helm` on the PATH. */
+  readonly chart?: string | undefined
+  /** Values files for the chart. */
+  readonly values?: readonly string[] | undefined
+  /** Values for the chart, each as `key=value`. */
+  readonly set?: readonly string[] | undefined
+  /** The chart's release name. Default 'release-name'. */
+  readonly release?: string | undefined
+  /** The manifests of the next release, or its chart, which gets the same values. */
+  readonly upgradeTo?: ManifestSource | undefined
+  /** Receives a line of text as the check advances. */
+  readonly onProgress?: ((message: string) => void) | undefined
+  /** Ends the call, which then rejects with code 'Aborted'. */
+  readonly signal?: AbortSignal | undefined
+}
+
+/** What the command line or the library supplies. */
+export interface Caller {
+  readonly read: typeof readPart
+  /** Names an option in errors. */
+  readonly nameOf: (option: string) => string
+  readonly loadRecorder: typeof loadRecorder
+}
+
+const helmTimeoutMs = 120_000
+
+export async function readInput(
+  source: ManifestSource,
+  options: ManifestInputOptions,
+  { read, nameOf, loadRecorder }: Caller,
+): Promise<CheckInput> {
+  checkCharts(source, options, nameOf)
+  const { chart, upgradeTo, namespace = 'default', kubernetesVersion = defaultKubernetesVersion, onProgress, signal } = options
+  const filter = new ManifestFilter(options.exclude ?? [], nameOf)
+  const readPlain = async (given: ManifestSource, event: 'install' | 'upgrade'): Promise<Unparsed[]> => {
+    const counter = new ReleaseSize()
+    const parts: Unparsed[] = []
+    for (const part of partsOf(given)) if (chartOf(part) === undefined) parts.push(await read(part, { signal, filter, counter }))
+    counter.checkPodsAndNodes(namespace, event)
+    return parts
+  }
+  const first = await readPlain(source, 'install')
+  const second = upgradeTo === undefined ? undefined : await readPlain(upgradeTo, 'upgrade')
+  const [plain, next] = [parseAll(first), second && parseAll(second)]
+  const remarks = filter.remarks()
+  const [nextChart] = chartsIn(upgradeTo ?? [])
+  const install = chart === undefined ? undefined : releaseOf(chart, options, plain, false)
+  const upgrade = nextChart === undefined ? undefined : releaseOf(nextChart, options, [...plain, ...(next ?? [])], true)
+  if (install && (upgrade || !next)) {
+    onProgress?.(`Helm is installing ${upgrade ? 'and upgrading ' : ''}the chart`)
+    const recordChart = await loadRecorder()
+    return { manifests: plain, upgradeTo: next, remarks, recording: await recordChart(install, upgrade, kubernetesVersion) }
+  }
+  // Helm cannot upgrade from manifests or to them, so a chart on one side is only rendered.
+  if (upgrade) return { manifests: plain, upgradeTo: [...(next ?? []), ...(await render(upgrade))], remarks }
+  if (!install) return { manifests: plain, upgradeTo: next, remarks }
+  // The manifests beside the chart are not part of its release, so the upgrade must not remove them.
+  return { manifests: [...plain.map(({ helm: _, ...one }) => one), ...(await render(install))], upgradeTo: next, remarks }
+}
+
+function checkCharts(source: ManifestSource, options: ManifestInputOptions, nameOf: Caller['nameOf']): void {
+  const refuse = (option: string, why: string): never => {
+    throw new CodedError('InvalidOption', `Cannot use ${nameOf(option)}: ${why}`, { details: { option } })
+  }
+  const { chart, upgradeTo = [], values = [], kubernetesVersion = defaultKubernetesVersion } = options
+  const [misplaced] = chartsIn(source)
+  if (misplaced)
+    throw new CodedError('InvalidOption', `Cannot read "${misplaced}" as manifests: it is a Helm chart. Use ${nameOf('chart')}`)
+  const [next, another] = chartsIn(upgradeTo)
+  if (another) refuse('upgradeTo', 'it takes only one chart')
+  if (chart === '') refuse('chart', 'it is empty')
+  if (values.some((file) => file.split(',').includes('-'))) refuse('values', 'it needs a file, and cannot read standard input')
+  if ((chart ?? next) === undefined) {
+    for (const option of ['values', 'set', 'release'] as const) if (options[option]?.length) refuse(option, 'it requires a chart')
+  } else if (!isKubernetesVersion(kubernetesVersion)) refuse('kubernetesVersion', `it must be one of ${kubernetesVersions.join(', ')}`)
+}
+
+const chartsIn = (source: ManifestSource): string[] => partsOf(source).flatMap((part) => chartOf(part) ?? [])
+
+/** The chart folder, archive or OCI reference that a part of a source names. */
+function chartOf(part: unknown): string | undefined {
+  const given = pathOf(part)
+  if (given === undefined) return undefined
+  try {
+    const path = given.startsWith('file:') ? fileURLToPath(given) : given
+    return /^oci:\/\/|\.(tgz|tar\.gz)$/.test(path) || existsSync(join(path, 'Chart.yaml')) ? path : undefined
+  } catch (error) {
+    throw unreadable(given, error)
+  }
+}
+
+function releaseOf(chart: string, options: ManifestInputOptions, others: readonly Manifest[], isUpgrade: boolean): HelmRelease {
+  const { release: name = 'release-name', namespace = 'default', values, set, signal } = options
+  return {
+    ...{ chart, name, namespace, values, set, isUpgrade, signal },
+    kubeVersion: `v${options.kubernetesVersion ?? defaultKubernetesVersion}.0`,
+    installed: decrypted(others).map(({ object }) => object),
+    checkSize(output) {
+      const counter = new ReleaseSize()
+      if (!isUpgrade)
+        counter.add(
+          others.map(({ object }) => object),
+          true,
+        )
+      skimManifests(output, outputOrigin(chart), counter)
+      counter.checkPodsAndNodes(namespace, isUpgrade ? 'upgrade' : 'install')
+    },
+    timeoutMs: helmTimeoutMs,
+    wording: { timeout: `${helmTimeoutMs / 1_000} s`, instead: 'rendered manifests' },
+  }
+}
+
+async function render(release: HelmRelease): Promise<Manifest[]> {
+  const manifests = await renderChart(release)
+  if (manifests.length === 0) throw emptyChart(release.chart)
+  return manifests
+}

@@ -1,0 +1,145 @@
+/** Passes the requests of one Helm command to the API server, and keeps its writes, waits and refusals. */
+import { exactJson } from '../../../api/codec/exact-json.js'
+import { ordered, parseJson } from '../../../api/codec/json-text.js'
+import type { KubeObject } from '../../../api/meta/object.js'
+import type { Status } from '../../../api/meta/status.js'
+import type { ApiFrame, ApiRequest, ApiResponse } from '../../../apiserver/protocol.js'
+import type { Transport } from '../../../client/transport.js'
+import type { Cluster } from '../../../cluster/types.js'
+import { annotationOf, isDefinition, isKind } from '../../objects.js'
+import type { HelmRequest, HelmWrite } from '../../recording.js'
+import { rangeOf, withoutIpv6 } from '../../service-ranges.js'
+import { openApiResponse } from './open-api.js'
+import { completeHook, ignoreRefusal, withoutCallbacks } from './server.js'
+
+export interface RefusedRequest {
+  /** Only its kind and metadata are those of the request. */
+  readonly object: KubeObject
+  readonly exists: boolean
+  readonly status: Status
+}
+
+const decode = <T = KubeObject>(body: Uint8Array | undefined): T => ordered(parseJson(new TextDecoder().decode(body)).value) as T
+const isOk = ({ status }: ApiResponse): boolean => status < 300
+const isHelmHook = (object: KubeObject): boolean => annotationOf(object, 'helm.sh/hook') !== ''
+const pathOf = ({ path }: ApiRequest): string => path.split('?', 1)[0] ?? ''
+
+export class Recorder {
+  readonly refused: RefusedRequest[] = []
+  /** Whether Helm has stored this revision of the release, which it does after it has rendered the chart. */
+  hasRevision = false
+  readonly #requests: HelmRequest[] = []
+  readonly #cluster: Cluster
+  readonly #transport: Transport
+  #unfinishedHooks: KubeObject[] = []
+
+  constructor(cluster: Cluster, transport: Transport) {
+    this.#cluster = cluster
+    this.#transport = transport
+  }
+
+  /** Helm sends the objects of one kind at once. They are sorted, so that a seed gives the same run each time. */
+  requests(): HelmRequest[] {
+    const batches: HelmRequest[][] = []
+    for (const request of this.#requests) {
+      const batch = batches.at(-1)
+      const isConcurrent = ({ type, object }: HelmRequest): boolean =>
+        type === request.type && object.kind === request.object.kind && !isHelmHook(object) && !isHelmHook(request.object)
+      if (batch?.[0] && isConcurrent(batch[0])) batch.push(request)
+      else batches.push([request])
+    }
+    const keyOf = ({ object: { metadata } }: HelmRequest): string => `${metadata.namespace}/${metadata.name}`
+    return batches.flatMap((batch) => batch.sort((a, b) => Number(keyOf(a) > keyOf(b)) - Number(keyOf(a) < keyOf(b))))
+  }
+
+  async *serve(request: ApiRequest, signal: AbortSignal): AsyncGenerator<ApiFrame> {
+    const response = await this.#intercept(request)
+    if (response) {
+      const { body: bytes, ...head } = response
+      return yield* [{ head }, { bytes }]
+    }
+    const { chunks, ...head } = await this.#transport.open(request, { signal })
+    yield { head }
+    for await (const bytes of chunks) yield { bytes }
+  }
+
+  /** Undefined if the request goes to the API server as it is. */
+  async #intercept(request: ApiRequest): Promise<ApiResponse | undefined> {
+    if (request.method === 'GET') {
+      await this.#beforeRead(request)
+      return openApiResponse(this.#cluster, pathOf(request))
+    }
+    const query = new URLSearchParams(request.path.slice(pathOf(request).length))
+    if (isReleaseRecord(request)) this.hasRevision = true
+    else if (!query.has('dryRun')) return request.method === 'DELETE' ? this.#delete(request) : this.#write(request)
+    return undefined
+  }
+
+  /** Helm waits for a hook by listing and watching it. The hook succeeds at once here, and the runs find out whether it can. */
+  async #beforeRead(request: ApiRequest): Promise<void> {
+    if (!/\/(jobs|pods)$/.test(pathOf(request))) return
+    for (const object of this.#unfinishedHooks.splice(0)) {
+      this.#requests.push({ type: 'wait', object })
+      await completeHook(this.#cluster, object)
+    }
+  }
+
+  async #read(request: ApiRequest): Promise<KubeObject | undefined> {
+    const response = await this.#transport.request({ method: 'GET', path: pathOf(request) })
+    return isOk(response) ? decode(response.body) : undefined
+  }
+
+  async #delete(request: ApiRequest): Promise<ApiResponse> {
+    const object = await this.#read(request)
+    // The controllers that would remove them do not run.
+    if (object?.metadata.finalizers) await this.#cluster.client.patch(object, { metadata: { finalizers: null } }).catch(ignoreRefusal)
+    const response = await this.#transport.request(request)
+    if (object && isOk(response)) this.#requests.push({ type: 'delete', object })
+    return response
+  }
+
+  async #write(request: ApiRequest): Promise<ApiResponse> {
+    const isApply = request.headers?.['content-type']?.startsWith('application/apply-patch')
+    const type: HelmWrite['type'] = request.method === 'POST' ? 'create' : isApply ? 'apply' : 'patch'
+    const sent = decode(request.body)
+    const existing = type === 'create' ? undefined : await this.#read(request)
+    const target = existing ?? sent
+    const response = await this.#send(request, target, sent)
+    if (!isOk(response)) {
+      this.refused.push({ object: target, exists: existing !== undefined, status: decode<Status>(response.body) })
+      return response
+    }
+    const stored = decode(response.body)
+    this.#requests.push({ type, object: isApply ? sent : stored })
+    if (isHelmHook(stored) && isKind(stored, 'batch/Job', 'Pod')) this.#unfinishedHooks.push(stored)
+    // Otherwise Helm's next request would race with the server, which is about to serve the new kind.
+    if (isDefinition(stored)) await this.#cluster.waitFor(stored, ({ status }) => status?.conditions?.length)
+    return response
+  }
+
+  async #send(request: ApiRequest, target: KubeObject, sent: object): Promise<ApiResponse> {
+    const { 'content-length': _, ...headers } = request.headers ?? {}
+    const sendInstead = (body: object): Promise<ApiResponse> =>
+      this.#transport.request({ ...request, headers, body: new TextEncoder().encode(exactJson(body)) })
+    if (isKind(target, 'Service')) {
+      await this.#cluster.apply(rangeOf(sent) ?? []).catch(ignoreRefusal)
+      return sendInstead(withoutIpv6(sent))
+    }
+    const harmless = withoutCallbacks(target.kind, sent)
+    if (!harmless) return this.#transport.request(request)
+    const asWritten = await this.#transport.request({
+      ...request,
+      path: `${request.path}${request.path.includes('?') ? '&' : '?'}dryRun=All`,
+    })
+    return isOk(asWritten) ? sendInstead(harmless) : asWritten
+  }
+}
+
+/**
+ * Helm stores each revision in a Secret, or in a ConfigMap if a wrapper script sets HELM_DRIVER=configmap. No other object is sent as
+ * protobuf, so the content type identifies it. Older Helm versions send JSON, and there the name identifies it.
+ */
+const isReleaseRecord = ({ method, path, headers, body }: ApiRequest): boolean =>
+  /^\/api\/v1\/namespaces\/[^/]+\/(secrets|configmaps)\b/.test(path) &&
+  method !== 'DELETE' &&
+  (Boolean(headers?.['content-type']?.includes('protobuf')) || Boolean(decode(body).metadata?.name?.startsWith('sh.helm.release.v1.')))

@@ -1,0 +1,107 @@
+/**
+ * The cluster that Helm installs into. It validates and stores objects as they are written. Whatever depends on pods, or on objects that
+ * may be made elsewhere, is left to the simulated runs.
+ */
+import type { KubeObject } from '../../../api/meta/object.js'
+import { mergePatch } from '../../../api/patch/merge-patch.js'
+import { CodedError } from '../../../base/errors.js'
+import { inApplyOrder } from '../../../client/apply-order.js'
+import { createCluster } from '../../../cluster/cluster.js'
+import type { Cluster } from '../../../cluster/types.js'
+import { groupOf, isKind, isTemporary, valueAt } from '../../objects.js'
+
+/** These write objects that a chart can read with `lookup`, or can conflict with. */
+const controllers = [
+  'clusterrole-aggregation-controller',
+  'namespace-controller',
+  'root-ca-certificate-publisher-controller',
+  'serviceaccount-controller',
+  'serviceaccount-token-controller',
+]
+
+const disabledAdmission = [
+  ...['MutatingAdmissionWebhook', 'ValidatingAdmissionWebhook', 'MutatingAdmissionPolicy', 'ValidatingAdmissionPolicy'],
+  ...['NamespaceLifecycle', 'ServiceAccount', 'Priority', 'RuntimeClass', 'ResourceQuota', 'LimitRanger', 'PodSecurity'],
+  ...['DefaultStorageClass', 'PersistentVolumeClaimResize', 'StorageObjectInUseProtection'],
+]
+
+export const startServer = (kubernetesVersion: string): Promise<Cluster> =>
+  createCluster({
+    name: 'helm',
+    kubernetesVersion,
+    runtime: 'sim',
+    nodes: 0,
+    replicas: 1,
+    spares: 0,
+    whyHistory: 0,
+    hangMs: 0,
+    seed: 'helm',
+    disable: ['scheduler', 'dns'],
+    sharedThreads: [...controllers, 'activator'],
+    kubeControllerManager: { controllers },
+    kubeApiServer: { 'disable-admission-plugins': disabledAdmission, 'enable-priority-and-fairness': false },
+  })
+
+/** For writes that only prepare the cluster. The simulated runs report an object of the input that is invalid. */
+export function ignoreRefusal(error: unknown): undefined {
+  if (error instanceof CodedError && (valueAt(error.details, 'kind') === 'Status' || error.code === 'UnknownResource')) return undefined
+  throw error
+}
+
+/** An object, or a patch of one, without the fields that would make the API server call a program. Undefined if it has none. */
+export function withoutCallbacks(kind: string, body: object): object | undefined {
+  if (kind === 'CustomResourceDefinition' && valueAt(body, 'spec', 'conversion', 'webhook'))
+    return mergePatch(body, { spec: { conversion: null } }) as object
+  if (kind === 'APIService' && valueAt(body, 'spec', 'service'))
+    return mergePatch(body, { spec: { service: null, caBundle: null, insecureSkipTLSVerify: null } }) as object
+  return undefined
+}
+
+/** Applies the manifests that surround the release, so that the chart can look them up. */
+export async function applySurroundings(cluster: Cluster, objects: readonly KubeObject[], namespace: string): Promise<void> {
+  for (const [, object] of inApplyOrder(objects)) {
+    const options = { namespace: object.metadata.namespace || namespace, fieldManager: 'kubectl' }
+    await cluster.apply(withoutCallbacks(object.kind, object) ?? object, options).catch(ignoreRefusal)
+  }
+}
+
+export type KindRef = Pick<KubeObject, 'apiVersion' | 'kind'>
+
+/** A CRD that accepts any content. `uses` have one group and kind. */
+export function assumedDefinition(uses: readonly KindRef[]): KubeObject {
+  const first = uses[0] as KindRef
+  const [group, plural] = [groupOf(first), `${first.kind.toLowerCase()}s`]
+  const schema = { openAPIV3Schema: { type: 'object', 'x-kubernetes-preserve-unknown-fields': true } }
+  const versions = [...new Set(uses.map(({ apiVersion }) => apiVersion.slice(group.length + 1)))]
+  return {
+    apiVersion: 'apiextensions.k8s.io/v1',
+    kind: 'CustomResourceDefinition',
+    metadata: { name: `${plural}.${group}`, annotations: { 'api-approved.kubernetes.io': 'unapproved, assumed' } },
+    spec: {
+      group,
+      scope: 'Namespaced',
+      names: { kind: first.kind, plural },
+      versions: versions.map((name, i) => ({ name, served: true, storage: i === 0, schema })),
+    },
+  }
+}
+
+/** Gives a hook Job or Pod the status that Helm waits for. */
+export async function completeHook({ client }: Cluster, hook: KubeObject): Promise<void> {
+  const now = hook.metadata.creationTimestamp
+  const conditions = ['SuccessCriteriaMet', 'Complete'].map((type) => ({ type, status: 'True' }))
+  const status = isKind(hook, 'Pod') ? { phase: 'Succeeded' } : { startTime: now, completionTime: now, conditions }
+  await client.patch(hook, { status }, { subresource: 'status' })
+}
+
+/** What happens between an installation and its upgrade: claims are bound, and Jobs with a time to live are deleted. */
+export async function ageRelease(cluster: Cluster): Promise<void> {
+  const { client } = cluster
+  for (const claim of await client.list<KubeObject>('persistentvolumeclaims', { allNamespaces: true })) {
+    const status = { phase: 'Bound', capacity: valueAt(claim, 'spec', 'resources', 'requests') }
+    await client.patch(claim, { status }, { subresource: 'status' })
+  }
+  for (const job of await client.list<KubeObject>('jobs.batch', { allNamespaces: true }))
+    if (isTemporary(job)) await client.delete(job, { propagationPolicy: 'Background' })
+  await cluster.settled()
+}

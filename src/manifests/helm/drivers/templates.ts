@@ -1,0 +1,65 @@
+/** Reads Helm's output, and finds the template of each object in it. */
+import { existsSync } from 'node:fs'
+import { join } from 'node:path'
+import { CodedError } from '../../../base/errors.js'
+import { type HelmRelease, helmTemplate } from '../../../cluster/handle/drivers/helm.js'
+import { readText } from '../../../cluster/handle/drivers/manifests.js'
+import type { Manifest } from '../../types.js'
+
+/** Helm starts a template's path with the chart's name, which need not be its folder. */
+export function templateFile(chart: string, template: string): string {
+  const onDisk = join(chart, template.replace(/^[^/]+\/(?=(templates|charts|crds)\/)/, ''))
+  return existsSync(onDisk) ? onDisk : template
+}
+
+export const outputOrigin = (chart: string): string => `the output of the chart "${chart}"`
+
+const parse = async (chart: string, text: string): Promise<Manifest[]> => (await readText(text, chart, { origin: outputOrigin(chart) }))()
+
+function inChart(chart: string, manifest: Manifest, linesBefore = 0): Manifest {
+  return {
+    object: { ...manifest.object },
+    helm: 'output',
+    locate(field) {
+      const { file, line = 1, renderedBy } = manifest.locate(field)
+      return { file: templateFile(chart, renderedBy ? file : chart), line: linesBefore + line, renderedBy: 'helm' }
+    },
+  }
+}
+
+export const readOutput = async (chart: string, output: string): Promise<Manifest[]> =>
+  (await parse(chart, output)).map((manifest) => inChart(chart, manifest))
+
+function mayHaveAlias(text: string): boolean {
+  const marked = new Set(text.match(/[&*][^\s,:[\]{}]+/g))
+  return [...marked].some((word) => word.startsWith('&') && marked.has(`*${word.slice(1)}`))
+}
+
+/** A readOutput() that parses each document once. Most are the same in `helm template`, in the stored release, and after an upgrade. */
+export function createOutputReader(): typeof readOutput {
+  const parsed = new Map<string, Promise<Manifest[]>>()
+  async function readParts(chart: string, output: string): Promise<Manifest[]> {
+    const manifests: Manifest[] = []
+    let linesBefore = 0
+    for (const part of output.split(/(?<=\n)(?=---\n# Source: )/)) {
+      const parsing = parsed.get(part) ?? parse(chart, part)
+      parsed.set(part, parsing)
+      for (const manifest of await parsing) manifests.push(inChart(chart, manifest, linesBefore))
+      linesBefore += part.match(/\r\n?|\n/g)?.length ?? 0
+    }
+    return manifests
+  }
+  // The limit on expanded aliases, and the place of an error, are those of the whole output.
+  return (chart, output) =>
+    mayHaveAlias(output) ? readOutput(chart, output) : readParts(chart, output).catch(() => readOutput(chart, output))
+}
+
+/** The objects of `helm template`. Throws 'InvalidManifest'. */
+export async function renderChart(release: HelmRelease): Promise<Manifest[]> {
+  const output = await helmTemplate(release)
+  release.checkSize?.(output)
+  return readOutput(release.chart, output)
+}
+
+export const emptyChart = (chart: string): CodedError =>
+  new CodedError('InvalidManifest', `The chart "${chart}" renders no Kubernetes object with these values`)

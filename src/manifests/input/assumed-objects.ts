@@ -1,0 +1,104 @@
+/**
+ * Adds the objects that pods need and the input lacks. If a Deployment mounts a Secret that no manifest defines, the check assumes that
+ * the Secret is made elsewhere, and creates one with the keys in use. contradictions.ts has the exceptions.
+ */
+import { matchesLabels } from '../../api/meta/labels.js'
+import type { KubeObject } from '../../api/meta/object.js'
+import { queryOf } from '../../api/scheduling/pod-info.js'
+import { grouped } from '../../base/lists.js'
+import { describeObject } from '../../checks/invariants/cluster-state.js'
+import { keysOf, needsOf } from '../needs.js'
+import { containersIn, identityOf, isKind, isWorkload, itemsOf, namespaceObject, podMetadataOf, podSpecOf } from '../objects.js'
+import type { Assumptions } from './assumptions.js'
+import type { Entry } from './entries.js'
+import { objectsOf } from './plan.js'
+import { neededStorage } from './storage.js'
+
+export const assumedLabel = 'troupe.dev/assumed'
+
+const builtInNamespaces = ['default', 'kube-system', 'kube-public', 'kube-node-lease']
+
+export interface Supply {
+  readonly assumedObjects: readonly KubeObject[]
+  /** By identityOf(), why a missing object is not assumed. */
+  readonly absent: Readonly<Record<string, string>>
+}
+
+/**
+ * Returns the objects to assume, and removes from the entries what depends on outside controllers. `contradictionOf` says why an object
+ * cannot be made elsewhere.
+ */
+export function assumeMissingObjects(
+  entries: readonly Entry[],
+  contradictionOf: (wanted: KubeObject) => string | undefined,
+  assumed: Assumptions,
+): Supply {
+  const all = objectsOf(entries)
+  const known = grouped(all, identityOf)
+  const assumedObjects: KubeObject[] = []
+  const absent: Record<string, string> = {}
+  /** Returns the input's own definitions of the object, or else an assumed one, or none if that is contradicted. */
+  const need = (wanted: KubeObject): readonly KubeObject[] => {
+    const found = known.get(identityOf(wanted))
+    if (found) return found
+    const contradiction = contradictionOf(wanted)
+    known.set(identityOf(wanted), contradiction ? [] : [wanted])
+    if (contradiction) {
+      absent[identityOf(wanted)] = contradiction
+      return []
+    }
+    wanted.metadata.labels = { [assumedLabel]: 'true' }
+    assumedObjects.push(wanted)
+    reportAssumed(wanted, assumed)
+    return [wanted]
+  }
+  for (const { metadata } of all)
+    if (metadata.namespace && !builtInNamespaces.includes(metadata.namespace)) need(namespaceObject(metadata.namespace))
+  const workloads = all.filter(isWorkload)
+  const empty = new Set(objectsOf(entries.filter(({ manifest }) => keysOf(manifest.object).length === 0)))
+  for (const { object, keys } of workloads.flatMap(needsOf).filter((one) => !isKind(one.object, 'PersistentVolumeClaim')))
+    for (const source of need(object)) {
+      const hasUnknownKeys = empty.has(source) || assumedObjects.includes(source)
+      if (keys.length === 0 || !hasUnknownKeys) continue
+      source['data'] = { ...(source['data'] as object), ...Object.fromEntries(keys.map((key) => [key, ''])) }
+      if (empty.has(source)) assumed.add('These are empty, and are filled by another program', describeObject(source))
+    }
+  for (const workload of workloads) dropOutsideNeeds(workload, workloads, assumed)
+  for (const object of neededStorage(all, assumed)) need(object)
+  return { assumedObjects, absent }
+}
+
+function reportAssumed(object: KubeObject, assumed: Assumptions): void {
+  // Only the default StorageClass has annotations, and no manifest names it.
+  if (object.metadata.annotations) return
+  if (object.kind === 'PriorityClass') assumed.add('These PriorityClasses are made elsewhere, and preempt nothing', object.metadata.name)
+  else assumed.add('These are made elsewhere', describeObject(object))
+}
+
+export const isAssumed = (object: KubeObject | undefined): boolean => object?.metadata.labels?.[assumedLabel] !== undefined
+
+/** The fields of a pod that wait for a controller which does not run here, each with what its removal assumes. */
+const outsideFields = {
+  readinessGates: 'The readiness gates of these workloads open at once',
+  schedulingGates: 'The scheduling gates of these workloads are removed at once',
+  schedulerName: 'The scheduler of these workloads behaves as the default one',
+  resourceClaims: 'Every node has the devices that these workloads claim',
+} as const
+
+/** Removes what would block the workload's pods for ever: those fields, finalizers, and affinity to pods that the input lacks. */
+function dropOutsideNeeds(workload: KubeObject, workloads: readonly KubeObject[], assumed: Assumptions): void {
+  const spec = podSpecOf(workload)
+  for (const field of Object.keys(outsideFields) as (keyof typeof outsideFields)[]) {
+    if (!spec[field]?.length || spec[field] === 'default-scheduler') continue
+    assumed.add(outsideFields[field], describeObject(workload))
+    delete spec[field]
+  }
+  for (const { resources } of containersIn(spec)) delete resources?.claims
+  delete podMetadataOf(workload).finalizers
+  const affinity = spec.affinity?.podAffinity
+  const terms = itemsOf(affinity?.requiredDuringSchedulingIgnoredDuringExecution)
+  const met = terms.filter(({ labelSelector }) => workloads.some((one) => matchesLabels(queryOf(labelSelector), podMetadataOf(one).labels)))
+  if (!affinity || met.length === terms.length) return
+  assumed.add('The pods that these workloads need beside them run on every node', describeObject(workload))
+  affinity.requiredDuringSchedulingIgnoredDuringExecution = met
+}

@@ -1,0 +1,128 @@
+/** Decides whether the input contradicts the assumption that a missing object is made elsewhere. */
+import type { KubeObject } from '../../api/meta/object.js'
+import { distance } from '../../base/nearest.js'
+import { stringsIn } from '../../base/records.js'
+import { describeObject, groupKindOf } from '../../checks/invariants/cluster-state.js'
+import { needsOf } from '../needs.js'
+import { containersIn, groupOf, identityOf, isHook, isKind, isWorkload, itemsOf, podSpecOf } from '../objects.js'
+
+export interface Evidence {
+  /** What the release writes or keeps. */
+  readonly objects: readonly KubeObject[]
+  /** By identityOf(), the objects that the input has at another time, with a clause that says when. */
+  readonly atOtherTimes: ReadonlyMap<string, string>
+  /** Whether the input was exported from a cluster. That cluster works, so a similar name is no sign of a mistake. */
+  readonly isExport: boolean
+  /** For a chart: whether it derives this name from the name of its release. */
+  readonly isOwnName: ((name: string) => boolean) | undefined
+}
+
+/**
+ * Why the missing object is probably a mistake, or undefined if it may be made elsewhere. The result is a clause that follows the object's
+ * name, such as "which the input lacks, although it has Secret shop/db-pasword".
+ */
+export function contradictionOf(wanted: KubeObject, { objects, atOtherTimes, isExport, isOwnName }: Evidence): string | undefined {
+  const { name, namespace } = wanted.metadata
+  if (typeof name !== 'string') return undefined
+  const mayCreate = objects.some((one) => allowsCreating(one, wanted))
+  const hasMaker = objects.some((one) => asksFor(one, wanted) || (mayCreate && isJobThatNames(one, name)))
+  if (hasMaker) return undefined
+  const atOtherTime = atOtherTimes.get(identityOf(wanted))
+  if (atOtherTime) return atOtherTime
+  if (isExport) return undefined
+  const sameKind = objects.filter((one) => groupKindOf(one) === groupKindOf(wanted))
+  const siblings = sameKind.filter(({ metadata }) => metadata.namespace === namespace)
+  const although = (similar: KubeObject): string => `which the input lacks, although it has ${describeObject(similar)}`
+  const misspelled = siblings.find(({ metadata }) => isMisspelling(name, metadata.name))
+  if (misspelled) return although(misspelled)
+  // An operator names what it creates after its custom resource, or after itself.
+  const hasOperator =
+    (mayCreate && !isKind(wanted, 'ServiceAccount')) || objects.some((one) => isOperated(one) && name.includes(one.metadata.name))
+  if (!namespace || hasOperator) return undefined
+  const similar = [
+    ...siblings.filter(({ metadata }) => differsByWords(name, metadata.name)),
+    ...sameKind.filter(({ metadata }) => metadata.name === name),
+  ]
+  const unused = similar.find((one) => !isUsed(one, objects))
+  if (unused) return although(unused)
+  return isOwnName?.(name) ? 'which is named after the release, but is not in the chart' : undefined
+}
+
+/** The hook Jobs that may create the object. There are none if something else in the input may. */
+export function creatingHooksOf(wanted: KubeObject, objects: readonly KubeObject[]): KubeObject[] {
+  const { name } = wanted.metadata
+  const jobs = objects.filter((one) => isJobThatNames(one, name) && !isUsed(wanted, [one]))
+  const hasOtherMaker = objects.some((one) => asksFor(one, wanted) || (isOperated(one) && name.includes(one.metadata.name)))
+  return jobs.every(isHook) && !hasOtherMaker && objects.some((one) => allowsCreating(one, wanted)) ? jobs : []
+}
+
+/** Whether it is a custom resource. The built-in groups have no dot, or end in k8s.io. */
+const isCustom = (object: KubeObject): boolean => groupOf(object).includes('.') && !groupOf(object).endsWith('.k8s.io')
+/** Whether it is a custom resource for which an operator may create objects: a database, but not a ServiceMonitor. */
+const isOperated = (object: KubeObject): boolean => isCustom(object) && !/(Monitor|Rule|Policy|Route)$/.test(object.kind)
+
+/** Whether a controller makes the Secret or ConfigMap for this object, as for a Certificate, an ExternalSecret or an annotated Service. */
+function asksFor(object: KubeObject, wanted: KubeObject): boolean {
+  if (!isKind(wanted, 'Secret', 'ConfigMap')) return false
+  const { name } = wanted.metadata
+  const annotations = Object.entries(object.metadata.annotations ?? {})
+  const hasAnnotation = (pattern: RegExp): boolean => annotations.some(([key]) => pattern.test(key))
+  // As with OpenShift's serving-cert-secret-name.
+  const isNamedByAnnotation = annotations.some(([key, value]) => value === name && /(cert|generate).*secret/.test(key))
+  if (isNamedByAnnotation) return true
+  // Reflector, kubernetes-replicator and kubed copy an object to other namespaces.
+  const isOriginal = object.kind === wanted.kind && object.metadata.name === name
+  if (isOriginal) return hasAnnotation(/reflect|replicat|kubed/)
+  const isIssued = object.kind === 'Ingress' && hasAnnotation(/cert-manager|tls-acme/)
+  const isMaker = isIssued || (isCustom(object) && /Secret|Certificate|Bundle|Password|User/.test(object.kind))
+  return isMaker && [object.metadata.name, ...stringsIn(object['spec'])].includes(name)
+}
+
+/** Whether `role` is a Role or ClusterRole that allows creating objects of this kind. */
+function allowsCreating(role: KubeObject, { kind }: KubeObject): boolean {
+  const has = (list: unknown, item: string): boolean => stringsIn(list).some((one) => one === item || one === '*')
+  const rules = groupOf(role) === 'rbac.authorization.k8s.io' ? itemsOf(role['rules'] as Record<string, unknown>[]) : []
+  return rules.some(
+    ({ apiGroups, verbs, resources }) => has(apiGroups, '') && has(verbs, 'create') && has(resources, `${kind.toLowerCase()}s`),
+  )
+}
+
+/** Whether a Job has the name in its command line or environment. */
+const isJobThatNames = (job: KubeObject, name: string): boolean =>
+  isKind(job, 'batch/Job') &&
+  containersIn(podSpecOf(job)).some(({ command, args, env }) =>
+    stringsIn([command, args, itemsOf(env).map(({ value }) => value)]).some((text) => text.split(/[^\w.-]+/).includes(name)),
+  )
+
+/** Whether one of `objects` uses the candidate. Besides a workload, a Secret can serve an Ingress, a custom resource or an image pull. */
+function isUsed(candidate: KubeObject, objects: readonly KubeObject[]): boolean {
+  const isSecret = isKind(candidate, 'Secret')
+  if (isSecret && /docker|service-account/.test(String(candidate['type']))) return true
+  return objects.some((one) => {
+    if (isWorkload(one)) return needsOf(one).some(({ object }) => identityOf(object) === identityOf(candidate))
+    const takesSecrets = one.kind === 'Ingress' || isOperated(one)
+    return isSecret && takesSecrets && stringsIn(one['spec']).includes(candidate.metadata.name)
+  })
+}
+
+const wordsOf = (name: string): string[] => name.toLowerCase().split(/[-._]/)
+
+/**
+ * Whether two names differ only in punctuation or by one typing error, as app-config and app-conifg do. Numbers and short words do not
+ * count, because db-1 and db-2, or db-ro and db-rw, are different objects.
+ */
+function isMisspelling(a: string, b: string): boolean {
+  const [left, right] = [wordsOf(a), wordsOf(b)]
+  if (left.join('') === right.join('')) return true
+  const [pair, another] = left.map((word, i) => [word, right[i] ?? ''] as const).filter(([one, other]) => one !== other)
+  if (!pair || another || left.length !== right.length) return false
+  const [one = '', other = ''] = pair.map((word) => word.replace(/\d/g, ''))
+  const isSwap = distance(one, other) === 2 && [...one].sort().join() === [...other].sort().join()
+  return Math.max(one.length, other.length) >= 4 && (distance(one, other) === 1 || isSwap)
+}
+
+/** Whether one name is the other with further words, as db and shop-db. */
+function differsByWords(a: string, b: string): boolean {
+  const [short = [], long = []] = [wordsOf(a), wordsOf(b)].sort((one, other) => one.length - other.length)
+  return short.every((word) => long.includes(word))
+}

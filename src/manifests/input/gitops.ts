@@ -1,0 +1,103 @@
+/** Adapts the manifests of a GitOps repository. Flux, Argo CD, SOPS and the operators that create Secrets do not run in a check. */
+
+import type { KubeObject } from '../../api/meta/object.js'
+import { CodedError } from '../../base/errors.js'
+import { grouped } from '../../base/lists.js'
+import { getOwn, isRecord } from '../../base/records.js'
+import { describeObject, groupKindOf } from '../../checks/invariants/cluster-state.js'
+import type { ChartRecording } from '../recording.js'
+import type { Manifest, ManifestCheckOptions } from '../types.js'
+import { Assumptions } from './assumptions.js'
+import { secretsMadeFrom } from './operator-secrets.js'
+import { type InputRemarks, listLines, type Skipped } from './remarks.js'
+import { hasVariable, isEncrypted, unknownFields, withKnownValues } from './unknown-values.js'
+
+export interface CheckInput {
+  /** The plain manifests. With a chart, they are what its cluster has already, such as Nodes and CRDs. */
+  readonly manifests: readonly Manifest[]
+  readonly upgradeTo?: readonly Manifest[] | undefined
+  /** What Helm did with the chart, if there is one. */
+  readonly recording?: ChartRecording | undefined
+  readonly remarks?: (Omit<InputRemarks, 'notChecked'> & { readonly skipped: readonly Skipped[] }) | undefined
+}
+
+/** The settings of asDelivered(), and the remarks that it collects. */
+interface Delivery {
+  readonly assumed: Assumptions
+  readonly leftOut: Skipped[]
+  readonly usesFlux: boolean
+  readonly namespace: string
+}
+
+/** The kinds that make a controller deploy other objects, each with that controller's name. */
+const deployers: Readonly<Record<string, string>> = {
+  'helm.toolkit.fluxcd.io/HelmRelease': 'Flux',
+  'helm.fluxcd.io/HelmRelease': 'Flux',
+  'kustomize.toolkit.fluxcd.io/Kustomization': 'Flux',
+  'fluxcd.controlplane.io/ResourceSet': 'Flux',
+  'fluxcd.controlplane.io/FluxInstance': 'Flux',
+  'argoproj.io/Application': 'Argo CD',
+  'argoproj.io/ApplicationSet': 'Argo CD',
+  'argoproj.io/Rollout': 'Argo Rollouts',
+  'helm.cattle.io/HelmChart': 'the Helm controller of K3s',
+}
+
+/** The input as its cluster would receive it. Throws 'InvalidManifest' if all of it was skipped. */
+export function asDelivered(
+  input: CheckInput & ManifestCheckOptions,
+): Pick<CheckInput, 'manifests' | 'upgradeTo'> & { readonly remarks: InputRemarks } {
+  const { remarks = { assumed: [], skipped: [] }, recording, namespace = 'default' } = input
+  const ofChart = [...(recording?.install.rendered ?? []), ...(recording?.upgrade?.rendered ?? [])]
+  const all = [...ofChart, ...input.manifests, ...(input.upgradeTo ?? [])].map(({ object }) => object)
+  const delivery: Delivery = { assumed: new Assumptions(), leftOut: [], usesFlux: all.some(isFluxObject), namespace }
+  for (const one of all) if (deployerOf(one)) delivery.leftOut.push([`what ${deployerOf(one)} deploys for`, describeObject(one)])
+  const deliver = (given: readonly Manifest[]): Manifest[] =>
+    withSecrets(given, ofChart, delivery).flatMap((one) => resolved(one, delivery) ?? [])
+  const [manifests, upgradeTo] = [deliver(input.manifests), input.upgradeTo && deliver(input.upgradeTo)]
+  const notChecked = listLines([...delivery.leftOut, ...remarks.skipped])
+  if (!recording && manifests.length === 0 && notChecked.length > 0)
+    throw new CodedError(
+      'InvalidManifest',
+      ['Cannot check the manifests: the input has no Kubernetes object', ...notChecked].join('\n  Skipped '),
+    )
+  return { manifests, upgradeTo, remarks: { ...remarks, assumed: [...remarks.assumed, ...delivery.assumed.lines()], notChecked } }
+}
+
+/** The manifests with placeholders for what SOPS has encrypted. */
+export const decrypted = (manifests: readonly Manifest[]): Manifest[] =>
+  manifests.flatMap((one) => resolved(one, { assumed: new Assumptions(), leftOut: [], usesFlux: false, namespace: '' }) ?? [])
+
+const deployerOf = (object: KubeObject): string | undefined => getOwn(deployers, groupKindOf(object))
+
+export const isFluxObject = (object: KubeObject): boolean => deployerOf(object) === 'Flux'
+
+/** Adds the Secrets that operators create. If a Secret has several writers, its keys count as unknown. */
+function withSecrets(manifests: readonly Manifest[], ofChart: readonly Manifest[], { assumed, namespace }: Delivery): Manifest[] {
+  const keyOf = ({ object: { kind, metadata } }: Manifest): string => `${kind} ${metadata.namespace || namespace}/${metadata.name}`
+  const written = new Set([...manifests, ...ofChart].map(keyOf))
+  const made = manifests.flatMap((source) => secretsMadeFrom(source.object).map((object): Manifest => ({ ...source, object })))
+  const added = [...grouped(made, keyOf)].flatMap(([key, [first, other]]) => {
+    if (!first || written.has(key)) return []
+    assumed.add('An operator creates these from a SealedSecret, ExternalSecret or SopsSecret', key)
+    return other ? { ...first, object: { ...first.object, data: {} } } : first
+  })
+  return [...manifests, ...added]
+}
+
+/** The manifest without unknown values, or undefined if it cannot be checked without them. */
+function resolved(manifest: Manifest, { assumed, leftOut, usesFlux }: Delivery): Manifest | undefined {
+  const { sops, ...rest } = manifest.object
+  // Without its `sops` field, nothing can decrypt an object.
+  const hasSops = isRecord(sops)
+  const given = hasSops ? (rest as KubeObject) : manifest.object
+  const fluxSubstitutes = usesFlux && manifest.helm === undefined && given.kind !== 'CustomResourceDefinition'
+  const hasVariables = fluxSubstitutes && unknownFields(given, hasVariable).length > 0
+  if (!hasSops && !hasVariables) return manifest
+  const object = withKnownValues(given, (text) => (hasSops && isEncrypted(text)) || (fluxSubstitutes && hasVariable(text)))
+  const hasEncryptedName = unknownFields([given.kind, given.metadata.name, given.metadata.namespace], isEncrypted).length > 0
+  const name = hasEncryptedName ? manifest.locate([]).file : describeObject(given)
+  if (object && hasSops) assumed.add('These are encrypted with SOPS, and are decrypted to valid values before they are applied', name)
+  if (!object && !deployerOf(given))
+    leftOut.push([`objects that depend on ${hasSops ? 'values encrypted with SOPS' : "Flux's variables"}`, name])
+  return object && { ...manifest, object }
+}

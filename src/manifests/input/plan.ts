@@ -1,0 +1,46 @@
+/**
+ * A plan is the writes, deletions and waits of an installation or an upgrade, in order. recorded-plan.ts makes one from what Helm did, and
+ * annotated-plan.ts from plain manifests.
+ */
+import type { KubeObject } from '../../api/meta/object.js'
+import { identityOf, isBatch, isHook, isWorkload } from '../objects.js'
+import type { Action } from '../rehearsal-spec.js'
+import type { Entry } from './entries.js'
+
+export interface Plan {
+  /** What the actions write. A hook that runs twice can have two entries. */
+  readonly entries: readonly Entry[]
+  readonly actions: readonly Action[]
+  /** The hooks that do not run, such as a pre-upgrade hook at an installation. */
+  readonly idleHooks: readonly KubeObject[]
+}
+
+export const objectsOf = (entries: readonly { readonly object: KubeObject }[]): KubeObject[] => entries.map(({ object }) => object)
+
+export function writtenBy(action: Action): readonly KubeObject[] {
+  if (action.type === 'sync') return action.objects
+  return action.type === 'wait' || action.type === 'fail' || action.type === 'delete' ? [] : [action.object]
+}
+
+/** By identityOf(), the objects that the actions delete and do not create again. */
+export function deletedBy(actions: readonly Action[]): Map<string, KubeObject> {
+  const deleted = new Map<string, KubeObject>()
+  for (const action of actions) {
+    if (action.type === 'delete') deleted.set(identityOf(action.object), action.object)
+    for (const object of writtenBy(action)) deleted.delete(identityOf(object))
+  }
+  return deleted
+}
+
+export const hookWait = (hook: KubeObject): Action => ({ type: 'wait', objects: [hook], description: 'Helm waits for this hook' })
+
+/** The wait of Helm's --wait, which leaves out Jobs. */
+export const releaseWait = (objects: readonly KubeObject[]): Action => ({
+  type: 'wait',
+  objects: objects.filter((object) => isWorkload(object) && !isBatch(object) && !isHook(object)),
+  description: 'With --wait, Helm waits for it before the remaining hooks',
+})
+
+/** Why a deleted object is missing, as a clause that follows its name. */
+export const deletionClause = (object: KubeObject): string =>
+  isHook(object) ? 'which is a hook that its deletion policy removes' : 'which the upgrade deletes'

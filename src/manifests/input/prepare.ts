@@ -1,0 +1,114 @@
+/** Turns the user's manifests into the spec of a rehearsal, which is one simulated run: its nodes, its releases and its steps. */
+import type { KubeObject } from '../../api/meta/object.js'
+import { CodedError } from '../../base/errors.js'
+import { describeObject } from '../../checks/invariants/cluster-state.js'
+import { annotationOf, containersIn, isKind, isManifestOf, isWorkload, itemsOf, numberAt, podMetadataOf, podSpecOf } from '../objects.js'
+import type { RehearsalSpec, Sighting } from '../rehearsal-spec.js'
+import { allSteps } from '../steps.js'
+import type { ManifestCheckOptions, SourceLocation } from '../types.js'
+import { assumedNodes } from './assumed-nodes.js'
+import { Assumptions } from './assumptions.js'
+import { affectsPods, type Entry, entriesOf, isExported } from './entries.js'
+import type { CheckInput } from './gitops.js'
+import { ownNode } from './own-nodes.js'
+import { objectsOf } from './plan.js'
+import { completeReleases, type Plans, planReleases } from './releases.js'
+import { checkSize, podCounter, podsIn } from './size.js'
+
+export interface Prepared {
+  /** The spec of a run that has every step. */
+  readonly spec: RehearsalSpec
+  /** What exists after the upgrade, or else after the installation, with the hooks that ran. */
+  readonly after: readonly Entry[]
+  /** Finds the file and line of what a run reported. */
+  readonly locate: (sighting: Sighting) => SourceLocation
+  /** The number of pods in the larger of the two releases. */
+  readonly pods: number
+  /** The report's `Assumed` lines. */
+  readonly assumed: readonly string[]
+}
+
+const isNode = ({ object }: { readonly object: KubeObject }): boolean => isKind(object, 'Node')
+
+/** Throws 'InvalidManifest'. */
+export function prepare({ manifests, upgradeTo, recording }: CheckInput, options: ManifestCheckOptions): Prepared {
+  const { namespace = 'default', kubernetesVersion } = options
+  if (!recording && manifests.length === 0) refuse('the input has no Kubernetes object')
+  if (!recording && upgradeTo?.length === 0) refuse('the upgrade has no Kubernetes object')
+  checkSize('objects', manifests.length + (recording?.install.rendered.length ?? 0))
+  checkSize('objects', (upgradeTo?.length ?? 0) + (recording?.upgrade?.rendered.length ?? 0))
+  const assumed = new Assumptions()
+  assumed.add('Every container starts within a second and passes its probes after their initial delay, and every Job succeeds')
+  const given = entriesOf(manifests, namespace, 'install', assumed)
+  const next = upgradeTo && entriesOf(upgradeTo, namespace, 'upgrade', assumed)
+  if (next?.some(isNode)) assumed.add('The nodes stay as they are, although the upgrade has Node objects')
+  const [first = [], second] = [given, next].map((entries) => entries?.filter((entry) => !isNode(entry)))
+  const plans = planReleases({ first, second, recording, namespace }, assumed)
+  const { before, after } = plans
+  const everything = objectsOf([...new Set([...before, ...after])]).filter(affectsPods)
+  const own = given.filter(isNode).map(({ manifest }) => ownNode(manifest, assumed))
+  const podsOf = podCounter(everything, own.length || 3)
+  const pods = Math.max(podsIn(objectsOf(before), podsOf), podsIn(objectsOf(after), podsOf))
+  checkSize('pods', pods)
+  const nodes = own.length > 0 ? own : assumedNodes(everything, podsOf, pods, assumed)
+  checkSize('nodes', nodes.length)
+  if (own.length > 0) assumed.add('No node is added, and the nodes run no pods but those of the input')
+  const exported = after.filter(({ manifest }) => isWorkload(manifest.object) && isExported(manifest.object))
+  // An export without any Service has probably left them out, as `kubectl get deploy -o yaml` does.
+  const exportsServices = after.some(({ manifest }) => isKind(manifest.object, 'Service') && isExported(manifest.object))
+  const served = exportsServices ? [] : exported
+  if (served.length > 0) assumed.add('Each exported workload is behind a Service')
+  if (everything.some(({ kind }) => kind === 'HorizontalPodAutoscaler')) assumed.add('Pods are idle, so autoscalers tend to their minimum')
+  const spec: RehearsalSpec = {
+    kubernetesVersion,
+    nodes,
+    hasOwnNodes: own.length > 0,
+    ...completeReleases(plans, assumed),
+    liveReplicas: objectsOf(exported)
+      .filter((one) => !appliesReplicas(one))
+      .map(describeObject),
+    served: objectsOf(served).map(describeObject),
+    longestWaitMs: 1_000 * Math.max(0, ...everything.map(waitSecondsOf)),
+    steps: allSteps(objectsOf(after), nodes, next !== undefined),
+  }
+  return { spec, after, locate: (sighting) => locate(sighting, plans), pods, assumed: assumed.lines() }
+}
+
+/** Looks in the upgrade first, unless the sighting is about the first release. */
+function locate({ object: { kind, ...metadata }, field, isOld }: Sighting, { recording, before, after, namespace }: Plans): SourceLocation {
+  const recordings = isOld ? [recording?.install] : [recording?.upgrade, recording?.install]
+  const entries = isOld ? before : [...after, ...before]
+  const matches = ({ object }: { readonly object: KubeObject }): boolean => isManifestOf(object, { kind, metadata }, namespace)
+  const manifest = recordings.flatMap((one) => one?.rendered ?? []).find(matches) ?? entries.find(matches)?.manifest
+  return manifest?.locate(field) ?? { file: 'the cluster' }
+}
+
+function refuse(problem: string): never {
+  throw new CodedError('InvalidManifest', `Cannot check the manifests: ${problem}`)
+}
+
+/** Whether the user's last `kubectl apply` set `replicas`. An export always has the field, even if an autoscaler set it. */
+function appliesReplicas(exported: KubeObject): boolean {
+  try {
+    const applied: unknown = JSON.parse(annotationOf(exported, 'kubectl.kubernetes.io/last-applied-configuration'))
+    return numberAt(applied, 'spec', 'replicas') !== undefined
+  } catch {
+    return false
+  }
+}
+
+/** The longest time for which a healthy workload or autoscaler can show no progress: the sum of its probe delays, sleeps and windows. */
+function waitSecondsOf(object: KubeObject): number {
+  if (!isWorkload(object)) return numberAt(object, 'spec', 'behavior', 'scaleDown', 'stabilizationWindowSeconds') ?? 0
+  const spec = podSpecOf(object)
+  const scripted = ['start', 'run'].map((what) => Number(podMetadataOf(object).annotations?.[`troupe.dev/${what}-seconds`]) || 0)
+  const ofContainers = containersIn(spec).flatMap(({ startupProbe, readinessProbe, lifecycle }) => [
+    ...itemsOf([startupProbe, readinessProbe]).flatMap((probe) => [
+      numberAt(probe, 'initialDelaySeconds'),
+      (numberAt(probe, 'periodSeconds') ?? 10) * (numberAt(probe, 'successThreshold') ?? 1),
+    ]),
+    ...['postStart', 'preStop'].map((hook) => numberAt(lifecycle, hook, 'sleep', 'seconds')),
+    ...scripted,
+  ])
+  return [numberAt(object, 'spec', 'minReadySeconds'), ...ofContainers].reduce((sum: number, seconds = 0) => sum + seconds, 0)
+}

@@ -1,0 +1,79 @@
+/** Turns the requests that Helm sent to a temporary cluster into a plan, which the simulated runs repeat. */
+import type { KubeObject } from '../../api/meta/object.js'
+import { isRecord } from '../../base/records.js'
+import { annotationList, identityOf, isKind, isManifestOf, isWorkload, numberAt } from '../objects.js'
+import type { HelmWrite, Recording } from '../recording.js'
+import type { Action } from '../rehearsal-spec.js'
+import type { Manifest } from '../types.js'
+import { Assumptions } from './assumptions.js'
+import { affectsPods, copyOf, dropJobSelector, type Entry, entriesOf, type ReleaseEvent } from './entries.js'
+import { hookWait, objectsOf, type Plan, releaseWait } from './plan.js'
+
+const eventsOf = (object: KubeObject): string[] => annotationList(object, 'helm.sh/hook')
+
+export function recordedPlan({ rendered, requests, failures }: Recording, event: ReleaseEvent, namespace: string): Plan {
+  const entries: Entry[] = []
+  const actions: Action[] = []
+  for (const request of requests) {
+    const object = fromHelm(request.object, namespace)
+    if (request.type === 'wait') actions.push(hookWait(object))
+    else if (request.type === 'delete') actions.push({ type: 'delete', object })
+    else {
+      const manifest = rendered.findLast((one) => isManifestOf(one.object, request.object, namespace))
+      // A Namespace that is not in the chart comes from --create-namespace.
+      if (isKind(object, 'Namespace') && !manifest) continue
+      entries.push(entryOf(object, manifest ?? { object: request.object, locate: () => ({ file: 'the chart' }) }))
+      actions.push({ type: request.type, object })
+    }
+  }
+  const postHooks = startOfPostHooks(actions, event)
+  if (postHooks !== undefined) actions.splice(postHooks, 0, releaseWait(objectsOf(entries)))
+  actions.push(
+    ...failures.map((failure): Action => ({ type: 'fail', failure: { ...failure, object: fromHelm(failure.object, namespace) } })),
+  )
+  const written = new Set(objectsOf(entries).map(identityOf))
+  const unwritten = entriesOf(rendered, namespace, event, new Assumptions()).filter(({ object }) => !written.has(identityOf(object)))
+  const isIdle = (object: KubeObject): boolean => eventsOf(object).length > 0 && !eventsOf(object).some((one) => one.endsWith(event))
+  const idleHooks = objectsOf(unwritten).filter(isIdle)
+  if (event === 'upgrade' || failures.length === 0) return { entries, actions, idleHooks }
+  // The objects that Helm did not get to are created anyway, so that the later steps can check them.
+  const isHookWorkload = (object: KubeObject): boolean => isWorkload(object) && eventsOf(object).length > 0
+  const rest = unwritten.filter(({ object }) => !isIdle(object) && !isHookWorkload(object))
+  const writes = objectsOf(rest)
+    .filter(affectsPods)
+    .map((object): HelmWrite => ({ type: 'create', object }))
+  return { entries: [...entries, ...rest.map((entry) => ({ ...entry, isValidated: true }))], actions: [...actions, ...writes], idleHooks }
+}
+
+/** A copy of an object that Helm wrote. Helm 3's have a uid from the temporary cluster, which must not make them look exported. */
+function fromHelm(given: KubeObject, namespace: string): KubeObject {
+  const { uid, resourceVersion: _, ...metadata } = given.metadata
+  const object = copyOf({ ...given, metadata }, namespace, '')
+  if (uid) dropJobSelector(object)
+  return object
+}
+
+function entryOf(object: KubeObject, manifest: Manifest): Entry {
+  const { spec } = object
+  // The server's default would count as a size that the chart asks for.
+  if (isWorkload(object) && isRecord(spec) && numberAt(manifest.object, 'spec', 'replicas') === undefined) delete spec['replicas']
+  return { object, manifest, isValidated: true }
+}
+
+/** The index of the first action for a post-install or post-upgrade hook. With --wait, Helm would wait for the release there. */
+function startOfPostHooks(actions: readonly Action[], event: ReleaseEvent): number | undefined {
+  const written = new Set<string>()
+  for (const [i, action] of actions.entries()) {
+    if (action.type !== 'apply' && action.type !== 'create') continue
+    const [events, identity] = [eventsOf(action.object), identityOf(action.object)]
+    // A hook for both events is written twice: before the release, and after it.
+    const runsAsPreHook = events.includes(`pre-${event}`) && !written.has(identity)
+    if (events.includes(`post-${event}`) && !runsAsPreHook) {
+      const previous = actions[i - 1]
+      const isDeletedFirst = previous?.type === 'delete' && eventsOf(previous.object).length > 0 && identityOf(previous.object) === identity
+      return isDeletedFirst ? i - 1 : i
+    }
+    written.add(identity)
+  }
+  return undefined
+}

@@ -1,0 +1,82 @@
+/** Reports workloads whose pods cannot start, because an object that they need does not exist at that time. */
+import type { KubeObject } from '../../api/meta/object.js'
+import { describeObject } from '../../checks/invariants/cluster-state.js'
+import { diagnose, type StuckRule } from '../checks/stuck.js'
+import { deletedBy, deletionClause, writtenBy } from '../input/plan.js'
+import { keysOf, type Need, needsOf } from '../needs.js'
+import { identityOf, isBatch, isKind } from '../objects.js'
+import type { Progress } from './progress.js'
+
+/** An object, or a key of one, that pods need and the cluster does not have. */
+interface Lack extends Need {
+  /** What is missing and why, such as 'Secret default/db, which is created only later'. */
+  readonly text: string
+  readonly remedy: string
+}
+
+/** Returns undefined if the need is met, or if the release does not explain why the object is missing. */
+function lackOf({ run, release, remaining }: Progress, need: Need): Lack | undefined {
+  const name = describeObject(need.object)
+  const identity = identityOf(need.object)
+  const found = run.live(need.object)
+  const live = found?.metadata.deletionTimestamp ? undefined : found
+  const missingKey = live && need.keys.find((key) => !keysOf(live).includes(key))
+  if (live && !missingKey) return undefined
+
+  const what = missingKey ? `the key ${missingKey} of ${name}` : name
+  const lack = (clause: string, remedy: string): Lack => ({ ...need, text: `${what}, ${clause}`, remedy })
+  const meetsNeed = (object: KubeObject): boolean => identityOf(object) === identity && (!missingKey || keysOf(object).includes(missingKey))
+  if (remaining.flatMap(writtenBy).some(meetsNeed))
+    return lack('which is created only later', `Create ${name} in an earlier hook or wave, or start the pods later.`)
+  if (missingKey) return lack('which does not have it', 'Add the key, correct its name, or make it optional.')
+  const deleted = deletedBy(release.actions).get(identity)
+  if (deleted) return lack(deletionClause(deleted), `Keep ${name} for as long as pods need it, or change the reference.`)
+  const whyAbsent = release.absent[identity]
+  if (!whyAbsent) return undefined
+  return lack(whyAbsent, `Correct the name, or create the object. If ${name} is made elsewhere, add it to the manifests of the check.`)
+}
+
+const lacksOf = (progress: Progress, workload: KubeObject): Lack[] => needsOf(workload).flatMap((need) => lackOf(progress, need) ?? [])
+
+function symptomOf(workload: KubeObject, rule: StuckRule): string {
+  if (isBatch(workload)) return 'never completes'
+  return rule === 'never-ready' ? 'never becomes ready' : 'cannot start a new pod'
+}
+
+/**
+ * Reports the first object that a stuck workload lacks, and resolves with whether there is one. `waiting` is a sentence about the wait of
+ * the release that the workload holds up.
+ */
+export async function reportMissing(progress: Progress, workload: KubeObject, rule: StuckRule, waiting?: string): Promise<boolean> {
+  const [lack] = lacksOf(progress, workload)
+  if (!lack) return false
+  const { run } = progress
+  const { why } = await diagnose(run, workload)
+  const message = `${describeObject(workload)} ${symptomOf(workload, rule)}, because it needs ${lack.text}.${waiting ? ` ${waiting}.` : ''}`
+  run.ledger.add({ rule, object: workload, field: lack.field, message, remedy: lack.remedy, why })
+  return true
+}
+
+/**
+ * Reports the workloads that lack an object at the end of the release that began at `sinceMs`. Running pods survive the deletion of a
+ * Secret, for example, so one pod of a healthy workload is replaced to see whether a new one can start.
+ */
+export async function checkNeeds(progress: Progress, sinceMs: number): Promise<void> {
+  const { run } = progress
+  const lacking = run.workloads().filter((one) => lacksOf(progress, one).length > 0)
+  if (lacking.length > 0) await run.settle()
+  for (const workload of lacking) {
+    const name = describeObject(workload)
+    const needsNewPod = !run.shortfallOf(workload) && !isBatch(workload) && !isKind(workload, 'Pod')
+    const pod = needsNewPod ? run.pods.present(name).at(-1) : undefined
+    if (pod) {
+      run.ledger.observe(`A pod of ${name} is replaced, as after an eviction`, workload)
+      await run.installer.delete(pod.pod)
+      await run.settle()
+    }
+    if (!run.shortfallOf(workload)) continue
+    const podPredatesRelease = (pod?.states[0]?.atMs ?? sinceMs) < sinceMs
+    await reportMissing(progress, workload, podPredatesRelease ? 'no-recovery' : progress.ruleOf(workload))
+    run.broken.add(name)
+  }
+}

@@ -1,0 +1,111 @@
+/** The result of a check of manifests, for a terminal or an assertion message. */
+import type { Explanation } from '../../api/causes/explanation.js'
+import { blockerLines, explanationLines, printable } from '../../api/causes/format.js'
+import { entryLine, unusedEntries } from '../../base/accepted.js'
+import { producerOf } from '../../base/version.js'
+import { count } from '../../checks/report/parts.js'
+import type { ManifestFinding, ManifestObject, ManifestResult, SourceLocation, StoryLine } from '../types.js'
+
+export interface ManifestReportOptions {
+  /** The command that repeats a finding. Default: its `replay` options. */
+  readonly replayOf?: (finding: ManifestFinding) => string
+  /** A remark below that command. */
+  readonly replayHint?: string | undefined
+}
+
+/** With these limits, a finding takes at most 25 lines. */
+const linesMax = { story: 10, blockers: 8, chain: 4 }
+const labelWidth = 'Remedy: '.length
+
+/** Formats the result of checkManifests() as text. */
+export function manifestReportText(result: ManifestResult, options: ManifestReportOptions = {}): string {
+  const { findings, outcome } = result
+  const blocks = findings.filter(isOpen).flatMap((finding) => [...findingLines(finding, options), ''])
+  const rest = [
+    ...findings.filter((finding) => !isOpen(finding)).map(acceptedLine),
+    ...scopeLines(result),
+    ...unusedEntries(result).map(entryLine),
+    `Version: ${producerOf(result)}`,
+    `Outcome: ${outcome} (${summary(result)})`,
+  ]
+  return [...blocks, ...rest.map(oneLine)].join('\n')
+}
+
+/** Whether a finding fails the check, because the user has not accepted it. */
+export const isOpen = ({ accepted }: ManifestFinding): boolean => accepted === undefined
+export const acceptedLine = ({ id, accepted = '' }: ManifestFinding): string => `Accepted: ${id} (${accepted.trim()})`
+
+export function findingLines(finding: ManifestFinding, { replayOf, replayHint }: ManifestReportOptions): string[] {
+  const { location, object, field, message, story, why, remedy, replay, id } = finding
+  return [
+    `${placeOf(location)}: ${nameOf(object)}${field && `, ${field}`}`,
+    `  ${message}`,
+    ...labelled('Story:', folded(storyLines(story), linesMax.story)),
+    ...labelled('Why:', why ? whyLines(why) : []),
+    ...labelled('Remedy:', [remedy]),
+    ...labelled('Replay:', [replayOf?.(finding) ?? JSON.stringify(replay), ...(replayHint ? [`(${replayHint})`] : [])]),
+    ...labelled('Id:', [id]),
+  ].map(oneLine)
+}
+
+/** Many workloads have one replica on purpose. Two or more such notes share a line, so that they do not hide the others. */
+export function foldNotes(notes: readonly ManifestFinding[]): { readonly separate: readonly ManifestFinding[]; readonly shared: string[] } {
+  const names = notes.filter(({ rule }) => rule === 'single-replica').map(({ object }) => nameOf(object))
+  if (names.length < 2) return { separate: notes, shared: [] }
+  return {
+    separate: notes.filter(({ rule }) => rule !== 'single-replica'),
+    shared: [`${names.length} workloads have one replica, so each has no ready pod while that is replaced: ${names.join(', ')}.`],
+  }
+}
+
+export const nameOf = ({ kind, namespace, name }: ManifestObject): string => `${kind} ${namespace && `${namespace}/`}${name}`
+
+/** The lines after the findings: the notes, and what was assumed, checked and not checked. */
+export function scopeLines({ notes, assumed, checked, notChecked }: ManifestResult): string[] {
+  const { separate, shared } = foldNotes(notes)
+  return [
+    ...separate.map(({ location, message }) => `Note: ${placeOf(location)}: ${message}`),
+    ...shared.map((line) => `Note: ${line}`),
+    ...assumed.map((line) => `Assumed: ${line}`),
+    ...checked.map((line) => `Checked: ${line}`),
+    ...notChecked.map((line) => `Not checked: ${line}`),
+  ]
+}
+
+export function summary({ findings, notes, workloads, nodes, zones, seeds }: ManifestResult): string {
+  const open = findings.filter(isOpen).length
+  const accepted = findings.length > open ? `, ${findings.length - open} accepted` : ''
+  const cluster = `${count(workloads.length, 'workload')} on ${count(nodes, 'node')}${zones > 0 ? ` in ${count(zones, 'zone')}` : ''}`
+  return `${count(open, 'finding')}${accepted}, ${count(notes.length, 'note')}; ${cluster}, ${count(seeds.length, 'seed')}`
+}
+
+/** Formats a location as `file:line`. A line of Helm's or another program's output is worded so that no editor takes it for a link. */
+export function placeOf({ file, line, renderedBy }: SourceLocation): string {
+  if (line === undefined) return file
+  return renderedBy ? `${file} (line ${line} of ${renderedBy}'s output)` : `${file}:${line}`
+}
+
+function storyLines(story: readonly StoryLine[]): string[] {
+  const times = story.map(({ atMs }) => `+${((atMs - (story[0]?.atMs ?? 0)) / 1000).toFixed(1)}s`)
+  return story.map(({ text }, i) => `${times[i]?.padStart(times.at(-1)?.length ?? 0)}  ${text}`)
+}
+
+/** Shows what blocks the object or, if nothing does, the last changes that led to its state. */
+function whyLines(why: Explanation): string[] {
+  if (!why.blockers?.length)
+    return explanationLines(why)
+      .slice(-linesMax.chain)
+      .map(({ who, what }) => (who ? `${who} ${what}` : `(${what})`))
+  const lines = blockerLines(why).map(({ depth, text }) => `${'  '.repeat(depth)}${text}`)
+  return folded(lines, linesMax.blockers, 0)
+}
+
+/** Cuts a list to `most` lines. It keeps the first lines and `last` lines from the end, with a count of the others between them. */
+function folded(lines: string[], most: number, last: number = Math.floor(most / 2)): string[] {
+  if (lines.length <= most) return lines
+  return [...lines.slice(0, most - last - 1), `(${lines.length - most + 1} more lines)`, ...lines.slice(lines.length - last)]
+}
+
+const labelled = (label: string, lines: readonly string[]): string[] =>
+  lines.map((line, i) => `  ${(i === 0 ? label : '').padEnd(labelWidth)}${line}`)
+const oneLine = (text: string): string => printable(text.replace(/[\t\r\n]+/g, ' '))

@@ -1,0 +1,166 @@
+/** Builds the result of a check of manifests from its runs, and decides its outcome. */
+
+import { zoneLabel } from '../base/cluster-names.js'
+import { decide, type Obligation, outOfScope, unmeasured } from '../base/obligations.js'
+import { formatPath } from '../base/schema.js'
+import { hiddenLine, highestCounts } from '../checks/hidden.js'
+import { describeObject } from '../checks/invariants/cluster-state.js'
+import { count, some } from '../checks/report/parts.js'
+import { accepts, findingId } from './finding-id.js'
+import type { Prepared } from './input/prepare.js'
+import type { InputRemarks } from './input/remarks.js'
+import { isWorkload } from './objects.js'
+import { byHarm, type ManifestRule } from './rules.js'
+import type { Trial, Witness } from './shorten.js'
+import { kindOfStep, nameSteps, type StepKind, selects } from './steps.js'
+import type { AcceptedManifestFinding, ManifestFinding, ManifestResult, PodTimeline } from './types.js'
+
+/** Everything that a check has run and seen. */
+interface Search {
+  readonly prepared: Prepared
+  /** One run for each seed. */
+  readonly trials: readonly Trial[]
+  /** For each finding or note, the run to show. */
+  readonly witnesses: readonly Witness[]
+  readonly accepted: readonly AcceptedManifestFinding[]
+  readonly remarks: InputRemarks
+  readonly failOn: readonly ManifestRule[]
+  /** The steps, or kinds of step, that the user asked for. */
+  readonly named: readonly string[]
+  /** Whether the seeds include all those that a check runs by default. */
+  readonly isDefaultSearch: boolean
+}
+
+export function resultOf(search: Search): ManifestResult {
+  const { prepared, trials, witnesses, remarks, failOn } = search
+  const { spec } = prepared
+  const shownTrials = [...trials.slice(0, 1), ...witnesses.map(({ trial }) => trial)]
+  const timelines = [...new Set(shownTrials.map(({ report }) => report.timeline))]
+  const isNote = ({ sighting }: Witness): boolean => sighting.isNote && !failOn.includes(sighting.rule)
+  const listOf = (chosen: readonly Witness[]): ManifestFinding[] => chosen.map((one) => findingOf(one, search, timelines)).sort(byHarm)
+  const findings = listOf(witnesses.filter((one) => !isNote(one)))
+  const notes = listOf(witnesses.filter(isNote))
+  const failures = findings.filter((one) => one.accepted === undefined).map(({ message }) => message)
+  const hidden = highestCounts(trials.flatMap(({ report }) => report.hidden ?? []))
+  const { reasons: _, ...assessment } = decide(failures, [...obligationsOf(search), ...unmetNamedSteps(search), ...hiddenLine(hidden)])
+  return {
+    ...assessment,
+    hidden,
+    findings,
+    notes,
+    assumed: [...new Set([...prepared.assumed, ...remarks.assumed, ...(trials[0]?.report.assumed ?? [])])],
+    accepted: acceptedWithStatus(search, [...findings, ...notes]),
+    workloads: prepared.after
+      .map(({ object }) => object)
+      .filter(isWorkload)
+      .map(describeObject),
+    nodes: spec.nodes.length,
+    zones: new Set(spec.nodes.flatMap(({ labels }) => labels[zoneLabel] ?? [])).size,
+    seeds: trials.map(({ seed }) => seed),
+    timelines,
+  }
+}
+
+/** Turns what one run saw into a finding or note of the result. */
+function findingOf({ trial, sighting }: Witness, search: Search, timelines: readonly PodTimeline[]): ManifestFinding {
+  const { prepared, trials, accepted } = search
+  const { isNote, isOld: _isOld, step: _step, field, ...shown } = sighting
+  const id = findingId(sighting)
+  const reason = accepted.find((entry) => accepts(entry.id, id))?.reason
+  const showsIt = ({ report }: Trial): boolean => report.sightings.some((one) => findingId(one) === id && one.isNote === isNote)
+  const omitsSteps = trial.steps.length < prepared.spec.steps.length
+  return {
+    id,
+    ...shown,
+    field: formatPath(field),
+    location: prepared.locate(sighting),
+    seeds: trials.filter(showsIt).map(({ seed }) => seed),
+    replay: { seed: trial.seed, seeds: 1, ...(omitsSteps && { steps: nameSteps(prepared.spec.steps, trial.steps) }) },
+    timeline: timelines.indexOf(trial.report.timeline),
+    ...(reason !== undefined && { accepted: reason }),
+  }
+}
+
+/** Marks each accepted finding as found or not. One that was not found is stale only if the check was complete. */
+function acceptedWithStatus(search: Search, found: readonly ManifestFinding[]): ManifestResult['accepted'] {
+  const gap = gapOf(search)
+  return search.accepted.map((entry) => {
+    if (found.some(({ id }) => accepts(entry.id, id))) return { ...entry, status: 'found' }
+    return gap ? { ...entry, status: 'untested', gap } : { ...entry, status: 'stale' }
+  })
+}
+
+/** Why the check could have missed an accepted finding. */
+function gapOf({ prepared, trials, remarks, isDefaultSearch }: Search): string | undefined {
+  if (trials[0]?.steps.length !== prepared.spec.steps.length) return 'only some steps ran'
+  if (trials.some(({ report }) => report.doubts.length > 0)) return 'a run was inconclusive'
+  if (trials.some(({ report }) => report.broken.length > 0)) return 'a workload did not recover, and missed its later steps'
+  if (remarks.hasExclusions) return 'some paths were excluded'
+  return isDefaultSearch ? undefined : 'the default seeds did not all run'
+}
+
+/** The line under "Checked" for each kind of step. `targets` counts its steps, and `hits` the pods or objects that they acted on. */
+const summaries: Readonly<Record<StepKind | 'install', (targets: number, hits: number) => string>> = {
+  install: (_, hits) => `the installation of ${count(hits, 'object')}`,
+  upgrade: (_, hits) => `the upgrade of ${count(hits, 'object')}`,
+  reapply: (targets) => `a second apply of ${count(targets, 'workload')}`,
+  restart: (targets, hits) => `the rollout of ${count(targets, 'workload')}, which replaced ${count(hits, 'pod')}`,
+  scale: (targets) => `scaling ${count(targets, 'workload')} up and back`,
+  drain: (targets, hits) => `the drain of ${count(targets, 'node')}, which evicted ${count(hits, 'pod')}`,
+  'stop-node': (_, hits) => `the loss of a node, which stopped ${count(hits, 'pod')}`,
+  'stop-zone': (_, hits) => `the loss of a zone, which stopped ${count(hits, 'pod')}`,
+  validate: (_, hits) => `the validity of ${count(hits, 'other object')}`,
+}
+
+/** Returns one obligation for each kind of step that ran. A step that acted on nothing is listed as not checked. */
+function stepObligationsOf({ report }: Trial): Obligation[] {
+  return Object.entries(summaries).flatMap(([kind, summary]): Obligation[] => {
+    const hits = Object.entries(report.hits).filter(([step]) => kindOfStep(step) === kind)
+    if (hits.length === 0) return []
+    const measured = hits.reduce((sum, [, one]) => sum + one, 0)
+    const isExplainedByFinding = report.broken.length > 0 || report.sightings.some(({ step }) => step === kind)
+    if (measured <= 0 && isExplainedByFinding) return []
+    return [{ measured, met: summary(hits.length, measured), unmet: `the step ${kind} changed no pod`, optional: true }]
+  })
+}
+
+/** Lists what a pass needs evidence for, and what was left out. The counts are those of the first seed. */
+function obligationsOf({ prepared: { spec }, trials, remarks }: Search): Obligation[] {
+  const { steps, report } = trials[0] as Trial
+  const omitted = spec.steps.filter((step) => !steps.includes(step))
+  const started = report.timeline.pods.filter(({ states }) => states.some(({ state }) => state === 'ready' || state === 'finished'))
+  return [
+    ...trials.flatMap((trial) => trial.report.doubts.map((reason) => unmeasured(reason))),
+    { measured: started.length, unmet: 'no pod of the input ever ran' },
+    ...stepObligationsOf(trials[0] as Trial),
+    ...remarks.notChecked.map(outOfScope),
+    ...(omitted.length > 0 ? [outOfScope(`the steps that were not selected: ${some(nameSteps(spec.steps, omitted))}`)] : []),
+    ...trials.flatMap((trial) => trial.report.broken.map((name) => outOfScope(`the later steps of ${name}, which did not recover`))),
+    ...trials.flatMap((trial) => trial.report.skipped.map(outOfScope)),
+  ]
+}
+
+/** What each kind of step needs in order to act. The installation, the upgrade and the validation need nothing. */
+const needs: Readonly<Record<string, string>> = {
+  reapply: 'a workload that is installed, and does not look up its own replicas',
+  restart: 'a workload that has ready pods and rolls out by itself',
+  scale: 'a workload that has ready pods and does not name its node',
+  drain: 'a pod to evict on the node',
+  'stop-node': 'two nodes, and a running pod',
+  'stop-zone': `Nodes with two values of the label ${zoneLabel}, and a running pod`,
+}
+
+/** Makes the check inconclusive if a step that the user named in --steps had nothing to act on in any run. */
+function unmetNamedSteps({ named, trials }: Search): Obligation[] {
+  return named.flatMap((name) => {
+    const need = needs[kindOfStep(name)]
+    if (!need || trials.some((trial) => hasRun(name, trial))) return []
+    return unmeasured(`the step ${name} had nothing to act on. It needs ${need}. Change the manifests, or leave it out of --steps`)
+  })
+}
+
+/** Whether a step acted on something, or ended in a finding, as a drain does that is blocked before its first eviction. */
+function hasRun(name: string, { report: { hits, sightings } }: Trial): boolean {
+  const hasFinding = sightings.some(({ step, isNote }) => step === kindOfStep(name) && !isNote)
+  return Object.entries(hits).some(([step, affected]) => selects(name, step) && (affected > 0 || hasFinding))
+}

@@ -1,0 +1,28 @@
+/** Lets an API server validate a Service, although the address ranges and families of the user's cluster are unknown. */
+import type { KubeObject } from '../api/meta/object.js'
+import { isRecord } from '../base/records.js'
+import { valueAt } from './objects.js'
+
+const addressFields = ['ipFamilies', 'ipFamilyPolicy', 'clusterIP', 'clusterIPs']
+const needsIpv6 = (value: unknown): boolean => /^(IPv6|RequireDualStack|[\da-f]*:[\da-f:]+)$/.test(String(value))
+
+/** A Service, or a patch of one, without the fields that only a cluster with IPv6 accepts. */
+export function withoutIpv6<T extends object>(service: T): T {
+  const spec = valueAt(service, 'spec')
+  if (!isRecord(spec)) return service
+  const kept = Object.entries(spec).filter(([field, value]) => !addressFields.includes(field) || ![value].flat().some(needsIpv6))
+  return { ...service, spec: Object.fromEntries(kept) }
+}
+
+/** A ServiceCIDR that contains the IPv4 address which the Service asks for. */
+export function rangeOf(service: object): KubeObject | undefined {
+  const address = valueAt(service, 'spec', 'clusterIP') ?? valueAt(service, 'spec', 'clusterIPs', 0)
+  const prefix = /^(\d+\.\d+)\.\d+\.\d+$/.exec(String(address))?.[1]
+  if (!prefix) return undefined
+  return {
+    apiVersion: 'networking.k8s.io/v1',
+    kind: 'ServiceCIDR',
+    metadata: { name: `assumed-${prefix}` },
+    spec: { cidrs: [`${prefix}.0.0/16`] },
+  }
+}

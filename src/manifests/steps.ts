@@ -1,0 +1,56 @@
+/**
+ * Names and selects the steps of a rehearsal. A name is a kind with an optional target, such as `stop-zone`, `drain:node-2` or
+ * `restart:default/deployment/web`. The installation always runs, and is not among them.
+ */
+import type { KubeObject } from '../api/meta/object.js'
+import { CodedError } from '../base/errors.js'
+import { some } from '../checks/report/parts.js'
+import { isKind } from './objects.js'
+import type { NodeModel } from './rehearsal-spec.js'
+
+/** The kinds of step, in the order in which they run. */
+export type StepKind = 'upgrade' | 'reapply' | 'restart' | 'scale' | 'drain' | 'stop-node' | 'stop-zone' | 'validate'
+
+export const kindOfStep = (step: string): string => step.split(':', 1)[0] ?? ''
+
+export const workloadStep = (step: StepKind, { kind, metadata }: KubeObject): string =>
+  `${step}:${metadata.namespace}/${kind.toLowerCase()}/${metadata.name}`
+
+/** Returns every step that applies to these objects and nodes, in order. */
+export function allSteps(objects: readonly KubeObject[], nodes: readonly NodeModel[], hasUpgrade: boolean): string[] {
+  const scalable = ['apps/Deployment', 'apps/StatefulSet']
+  const rollable = [...scalable, 'apps/DaemonSet']
+  const stepsFor = (step: StepKind, kinds: readonly string[]): string[] =>
+    objects.filter((object) => isKind(object, ...kinds)).map((object) => workloadStep(step, object))
+  return [
+    ...(hasUpgrade ? ['upgrade'] : []),
+    ...stepsFor('reapply', [...rollable, 'apps/ReplicaSet', 'ReplicationController']),
+    ...stepsFor('restart', rollable),
+    ...stepsFor('scale', scalable),
+    ...nodes.map(({ name }) => `drain:${name}`),
+    'stop-node',
+    'stop-zone',
+    'validate',
+  ]
+}
+
+/** Whether a name in --steps selects a step. Both `drain` and `drain:node-2` select `drain:node-2`. */
+export const selects = (name: string, step: string): boolean => name === step || name === kindOfStep(step)
+
+/** The steps that the names select. An upgrade always runs, because the later steps act on its objects. Throws 'InvalidOption'. */
+export function selectSteps(all: readonly string[], names: readonly string[]): string[] {
+  const unknown = names.find((name) => name !== 'install' && !all.some((step) => selects(name, step)))
+  if (unknown === undefined) return all.filter((step) => step === 'upgrade' || names.some((name) => selects(name, step)))
+  const similar = all.filter((step) => kindOfStep(step) === kindOfStep(unknown))
+  const available = similar.length > 0 ? some(similar) : ['install', ...new Set(all.map(kindOfStep))].join(', ')
+  throw new CodedError('InvalidOption', `These manifests have no step "${unknown}"; available steps: ${available}`, {
+    details: { option: 'steps' },
+  })
+}
+
+/** The inverse of selectSteps(): the fewest names that select these steps, such as `drain` for the drains of all nodes. */
+export function nameSteps(all: readonly string[], steps: readonly string[]): string[] {
+  const isWhole = (kind: string): boolean => all.every((step) => kindOfStep(step) !== kind || steps.includes(step))
+  const names = new Set(steps.map((step) => (isWhole(kindOfStep(step)) ? kindOfStep(step) : step)))
+  return names.size > 0 ? [...names] : ['install']
+}

@@ -1,0 +1,47 @@
+/** What an object waits for, as `troupe why` reports it. It reads the copy of the objects, so it cannot affect the run. */
+import { findBlockers } from '../../api/causes/blockers/find.js'
+import type { ClusterView, Type } from '../../api/causes/blockers/inquiry.js'
+import type { ObjectName } from '../../api/causes/explanation.js'
+import { type BlockerLine, blockerLines } from '../../api/causes/format.js'
+import { ObjectWrites } from '../../api/causes/writes.js'
+import { type ApiObject, parseApiVersion } from '../../api/meta/object.js'
+import { defined } from '../../base/assert.js'
+import { withComponents } from '../../chaos/why/explain.js'
+import type { ObjectRef } from './actions.js'
+import type { Session } from './session.js'
+
+export const objectNameOf = ({ apiVersion, kind, namespace = '', name }: ObjectRef): ObjectName => ({
+  group: parseApiVersion(apiVersion)?.group ?? '',
+  kind,
+  namespace,
+  name,
+})
+
+export async function waitsOf(session: Session, ref: ObjectRef): Promise<BlockerLine[]> {
+  const { objects, sim } = session.run
+  const tracked = objects.get(ref)
+  if (!tracked || tracked.isDeleted) return []
+  const [object, notChecked] = [objectNameOf(ref), new Set<string>()]
+  const blockers = await findBlockers(viewOf(session, notChecked), { object }, tracked.object)
+  const states = defined(sim.faultTarget.components, 'a simulated cluster knows its components').states()
+  return blockerLines(withComponents({ object, question: 'existence', steps: [], blockers, notChecked: [...notChecked] }, states))
+}
+
+function viewOf({ run: { objects, sim } }: Session, notChecked: Set<string>): ClusterView {
+  const all = objects.existing().map(({ ref, object }) => ({ ...objectNameOf(ref), object: object as ApiObject }))
+  const list = <T extends ApiObject>({ group, kind }: Type, namespace: string): T[] =>
+    all.flatMap((one) => (one.group === group && one.kind === kind && (!namespace || one.namespace === namespace) ? (one.object as T) : []))
+  return {
+    nowMs: sim.context.clock.now(),
+    get: async <T extends ApiObject>(object: ObjectName) =>
+      list<T>(object, object.namespace).find(({ metadata }) => metadata.name === object.name) ?? 'absent',
+    list: async (type, namespace) => list(type, namespace),
+    writes: async (object) => new ObjectWrites(object, [sim.causes.of(object)]),
+    types: () => [
+      ...new Map(all.map(({ group, kind, namespace }) => [`${group}/${kind}`, { group, kind, namespaced: namespace !== '' }])).values(),
+    ],
+    skip: (why) => void notChecked.add(why),
+    // The playground injects no API faults.
+    hitsOn: () => [],
+  }
+}

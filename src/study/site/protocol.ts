@@ -1,0 +1,27 @@
+/** What an export gives the page. */
+import type { Lesson } from '../lesson-file.js'
+
+export const siteFile = 'lessons.json'
+
+export interface LabOutline {
+  readonly name: string
+  readonly tests: readonly { readonly name: string; readonly points: number }[]
+  /** The text of a teacher's lab file. The worker contains the built-in labs. */
+  readonly source?: string | undefined
+}
+
+/** A lesson, or the page and code of a lab. */
+export interface SiteLesson extends Lesson {
+  readonly lab?: LabOutline
+}
+
+/** The contents of `siteFile`. */
+export interface Site {
+  /** The lecturer's own lessons and labs. */
+  readonly own: readonly SiteLesson[]
+  readonly lessons: readonly SiteLesson[]
+  readonly labs: readonly SiteLesson[]
+}
+
+/** In the recommended order. */
+export const pagesOf = ({ own, lessons, labs }: Site): SiteLesson[] => [...own, ...lessons, ...labs]

@@ -1,0 +1,72 @@
+/** A lab's score, and the choice of the test that the player shows. */
+import './grade.css'
+import { scoreOf } from '../../labs/score.js'
+import type { LabOutline } from '../protocol.js'
+import { outcomes } from './outcomes.js'
+import type { Session } from './session.js'
+import { NextLink } from './verdict.js'
+
+interface Props {
+  lab: LabOutline
+  session: Session
+}
+
+const sum = (numbers: readonly number[]): number => numbers.reduce((total, one) => total + one, 0)
+
+export function Grade({ lab: { tests }, session }: Props) {
+  const { busy, grade, test: shown, checkedRuns = 0 } = session.state.value
+  const results = grade?.results ?? []
+  if (busy === 'check')
+    return (
+      <div class="notice accent">
+        Test {results.length + 1} of {tests.length}: {tests[results.length]?.name}… {checkedRuns} runs so far
+      </div>
+    )
+  // A score needs every test, and says nothing about other code.
+  if (grade?.code !== session.code || results.length < tests.length) return null
+  const rows = tests.flatMap((test, i) => (results[i] ? [{ ...test, ...results[i], score: scoreOf(test.points, results[i]) }] : []))
+  const [score, maxScore] = [sum(rows.map((row) => row.score)), sum(rows.map((row) => row.points))]
+  return (
+    <section class={`grade ${score === maxScore ? 'ok' : 'warn'}`} aria-label="Grade">
+      <header>
+        <output aria-label="Score">
+          {score} of {maxScore} points
+        </output>
+        {score === maxScore ? <NextLink session={session} /> : <span class="muted small">Choose a test to see its run</span>}
+      </header>
+      {rows.map((row, index) => (
+        <button key={row.name} type="button" title={row.summary} aria-current={index === shown} onClick={() => session.showTest(index)}>
+          <span class="clip">{row.name}</span>
+          <span class={`${outcomes[row.outcome].tone} toned number`}>
+            {row.outcome} {row.score}/{row.points}
+          </span>
+          {row.messages && (
+            <span>
+              {row.messages.mean} {row.messages.mean === 1 ? 'message' : 'messages'} a run
+            </span>
+          )}
+        </button>
+      ))}
+    </section>
+  )
+}
+
+export function TestPicker({ lab: { tests }, session }: Props) {
+  const { test, grade } = session.state.value
+  const result = grade?.code === session.code ? grade.results[test] : undefined
+  return (
+    <>
+      <label class="test-picker muted">
+        Test
+        <select aria-label="Test" value={test} onChange={(event) => session.showTest(event.currentTarget.selectedIndex)}>
+          {tests.map(({ name }, index) => (
+            <option key={name} value={index}>
+              {name}
+            </option>
+          ))}
+        </select>
+      </label>
+      {result && result.outcome !== 'passed' && !result.counterexample && <div class="notice warn">{result.summary}</div>}
+    </>
+  )
+}

@@ -1,0 +1,73 @@
+/** The first page. */
+import { Badge } from '../../../dashboard/ui/components/basics.js'
+import { href } from '../../../dashboard/ui/lib/router.js'
+import type { Lesson } from '../../lesson-file.js'
+import type { Site } from '../protocol.js'
+import { readDraft } from './drafts.js'
+import { Markdown, splitLead } from './markdown.js'
+
+/** Opens the student's edit, if there is one. */
+export const lessonHref = (name: string): string => href('lesson', { name, use: readDraft(name) === undefined ? undefined : 'edited' })
+
+export function LessonList({ site: { own, lessons, labs } }: { site: Site }) {
+  return (
+    <div class="home">
+      <header>
+        <h2>Cause the bug. Then fix it.</h2>
+        <p>
+          Each lesson is a small distributed program with one mistake. You play the network: deliver messages in any order, drop them and
+          crash actors until something breaks. Then edit the code, and let the model checker try to break it again. In a lab, you write the
+          protocol and a grader plays the network.
+        </p>
+      </header>
+      {own.length > 0 && <Lessons title="Course lessons" lessons={own} />}
+      <Lessons title={own.length > 0 ? 'More lessons' : 'Lessons'} lessons={lessons} />
+      {labs.length > 0 && <Lessons title="Labs" lessons={labs} />}
+      <section aria-label="Watch Troupe's own code">
+        <h3>Watch Troupe's own code</h3>
+        <div class="tiles">
+          <a class="card tile wide" href={href('raft')}>
+            <strong>A Raft election in slow motion</strong>
+            <p>See terms, votes, timers and logs. Drop a message, cut off the leader, or force a split vote.</p>
+          </a>
+          <a class="card tile wide" href={href('supervision')}>
+            <strong>A supervisor at work</strong>
+            <p>Crash a worker, and watch its supervisor restart it, back off, and finally escalate.</p>
+          </a>
+          <a class="card tile wide" href={href('cluster')}>
+            <strong>A whole Kubernetes cluster</strong>
+            <p>Apply YAML and watch the controllers react. Kill one, ask why a pod exists, and rewind.</p>
+          </a>
+        </div>
+      </section>
+      <a class="card tile wide" href={href('check')}>
+        <strong>What will go wrong with your manifests?</strong>
+        <p>Paste YAML, and learn whether a rollout stalls, a drain blocks or a lost zone takes your service down.</p>
+      </a>
+      <footer class="muted small">
+        Everything runs in this browser. <a href="licenses.txt">Licences</a>
+      </footer>
+    </div>
+  )
+}
+
+function Lessons({ title, lessons }: { title: string; lessons: readonly Lesson[] }) {
+  return (
+    <section aria-label={title}>
+      <h3>{title}</h3>
+      <div class="tiles">
+        {lessons.map(({ name, title, question }) => {
+          const isEdited = readDraft(name) !== undefined
+          return (
+            <a key={name} class="card tile" href={lessonHref(name)}>
+              <strong>
+                {title} {isEdited && <Badge tone="accent">Edited</Badge>}
+              </strong>
+              <Markdown text={splitLead(question)[0]} />
+            </a>
+          )
+        })}
+      </div>
+    </section>
+  )
+}

@@ -1,0 +1,98 @@
+/** The frame around the pages. The address is #/ for the lessons and labs, #/lesson?name=NAME for one of them, and #/TAB for the other tabs. */
+import { useEffect, useErrorBoundary, useMemo, useState } from 'preact/hooks'
+import { messageOf } from '../../../base/errors.js'
+import { Empty } from '../../../dashboard/ui/components/basics.js'
+import { href, setParams, useRoute } from '../../../dashboard/ui/lib/router.js'
+import { useStore } from '../../../dashboard/ui/lib/store.js'
+import { theme, toggleTheme } from '../../../dashboard/ui/lib/theme.js'
+import { pagesOf, type Site, siteFile } from '../protocol.js'
+import { CheckPage } from './check.js'
+import { LessonPage } from './lesson.js'
+import { LessonList } from './lesson-list.js'
+import { fetchFile, loadWorkerScript } from './sandbox.js'
+
+const tabs = new Map([
+  ['raft', 'Raft'],
+  ['supervision', 'Supervision'],
+  ['cluster', 'Kubernetes cluster'],
+  ['check', 'Check manifests'],
+])
+
+export function Shell() {
+  const { view } = useRoute()
+  const themeLabel = `Switch to the ${useStore(theme) === 'dark' ? 'light' : 'dark'} theme`
+  return (
+    <>
+      <header class="top">
+        <h1>
+          <img src="icon.svg" alt="" width="22" height="22" /> Troupe study
+        </h1>
+        <nav class="tabs" aria-label="Pages">
+          <a href={href('')} aria-current={!tabs.has(view)}>
+            Lessons and labs
+          </a>
+          {[...tabs].map(([name, title]) => (
+            <a key={name} href={href(name)} aria-current={view === name}>
+              {title}
+            </a>
+          ))}
+        </nav>
+        <button type="button" class="quiet" aria-label={themeLabel} title={themeLabel} onClick={toggleTheme}>
+          <span class="theme-icon" />
+        </button>
+      </header>
+      <main>
+        <Page key={view} view={view} />
+      </main>
+    </>
+  )
+}
+
+function Page({ view }: { view: string }) {
+  const [error, reset] = useErrorBoundary((thrown) => reportError(thrown))
+  useEffect(reset, [useRoute()])
+  if (error) return <Empty title="This page failed">{messageOf(error)}</Empty>
+  if (view === 'check') return <CheckPage />
+  return view === 'cluster' || view === 'raft' || view === 'supervision' ? <Simulation view={view} /> : <Lessons />
+}
+
+function Lessons() {
+  const route = useRoute()
+  const { data: site, error } = useLoaded<Site>(async () => (await fetchFile(siteFile)).json())
+  const pages = site ? pagesOf(site) : []
+  const lesson = pages.find(({ name }) => route.view === 'lesson' && name === route.params['name'])
+  useEffect(() => void loadWorkerScript(), [])
+  useEffect(() => void (document.title = [lesson?.title, 'Troupe study'].filter(Boolean).join(' · ')), [lesson])
+  if (error) return <Empty title="Cannot load the lessons">{error.message}</Empty>
+  if (!site) return <div class="empty loading">Loading…</div>
+  if (route.view !== 'lesson') return <LessonList site={site} />
+  if (!lesson) return <Empty title="No such lesson">This site has no lesson named "{route.params['name']}".</Empty>
+  // Each change of the address by the user opens the lesson again.
+  return <LessonPage key={route} lesson={lesson} next={pages[pages.indexOf(lesson) + 1]} params={route.params} />
+}
+
+function useLoaded<T>(load: () => Promise<T>): { data?: T; error?: Error } {
+  const [result, setResult] = useState<{ data?: T; error?: Error }>({})
+  useEffect(() => {
+    load().then(
+      (data) => setResult({ data }),
+      (error) => setResult({ error }),
+    )
+  }, [])
+  return result
+}
+
+function Simulation({ view }: { view: keyof typeof import('./simulations.js') }) {
+  const route = useRoute()
+  const { data, error } = useLoaded(() => import('./simulations.js'))
+  useEffect(() => void (document.title = `${tabs.get(view)} · Troupe study`), [])
+  const params = useMemo(() => new URLSearchParams(route.params as Record<string, string>), [route])
+  const replaceParams = (next: URLSearchParams): void => {
+    const current = new URLSearchParams(location.hash.replace(/^[^?]*/, ''))
+    const cleared = Object.fromEntries([...current.keys()].map((name) => [name, undefined]))
+    setParams({ ...cleared, ...Object.fromEntries(next) }, { replace: true })
+  }
+  if (error) return <Empty title="Cannot load this page">{error.message}</Empty>
+  const Loaded = data?.[view]
+  return Loaded ? <Loaded params={params} setParams={replaceParams} /> : <div class="empty loading">Loading…</div>
+}

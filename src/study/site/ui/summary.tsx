@@ -1,0 +1,53 @@
+/** A failed run as the terminal prints it: folded, and with the values that changed. Each entry leads to its place in the run. */
+import { foldText, remarksAfter } from '../../../user-actors/model/explain/lines.js'
+import type { Explanation } from '../../../user-actors/model/protocol.js'
+import './summary.css'
+
+interface Props {
+  explanation: Explanation
+  /** The number of steps that have been taken. */
+  count: number
+  onJump(count: number): void
+}
+
+export function Summary({ explanation, count, onJump }: Props) {
+  const { start, steps, values, valuesTitle } = explanation
+  return (
+    <ol class="steps run-summary scroll" aria-label="Summary">
+      {start && (
+        <li>
+          <p>{start}</p>
+        </li>
+      )}
+      {steps.map((entry) => {
+        const { first, last, text, changes } = entry
+        return (
+          <li key={first}>
+            <button type="button" aria-current={first <= count && count <= last} onClick={() => onJump(last)}>
+              <span class="muted number">{first === last ? first : '…'}</span>
+              <span class={first === last ? '' : 'muted'}>
+                {first === last ? text : foldText(entry)}
+                {changes && <span class="mono">{changes}</span>}
+              </span>
+            </button>
+            {remarksAfter(last, explanation).map((remark) => (
+              <p key={remark}>{remark}</p>
+            ))}
+          </li>
+        )
+      })}
+      {values.length > 0 && (
+        <li>
+          <p>
+            {valuesTitle}:
+            {values.map((line) => (
+              <span key={line} class="mono">
+                {line}
+              </span>
+            ))}
+          </p>
+        </li>
+      )}
+    </ol>
+  )
+}
