@@ -3,6 +3,8 @@
  * `action`, and no `count` or `lastTimestamp`. Events that differ only in their note form a series, whose count is written at the second
  * event, every half hour, and when the series ends. There is no rate limit.
  */
+
+import { formatMicroTime } from '../api/meta/time.js'
 import type { Event } from '../api/types/events-v1.js'
 import { asCheck, type Timer } from '../base/clock.js'
 import type { Context } from '../kernel/context.js'
@@ -11,7 +13,6 @@ import type { Client } from './client.js'
 import { createEventSender, remember } from './event-sender.js'
 import { referenceTo } from './events.js'
 import { type ApiObject, keyOf, resourceType } from './resources.js'
-import { formatMicroTime } from './time.js'
 
 const events = resourceType<Event>('events.k8s.io/v1', 'events', 'Event')
 /** A series ends after this long without an event. */

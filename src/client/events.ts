@@ -2,13 +2,14 @@
  * Records core/v1 Events, like client-go's record package. Identical events increment a count, many similar ones are merged into "(combined
  * from similar events)", and each object's events of each type are rate limited. Recording never blocks or fails.
  */
+
+import { formatTime } from '../api/meta/time.js'
 import type { Event, ObjectReference } from '../api/types/core-v1.js'
 import type { Context } from '../kernel/context.js'
 import { forgetful } from '../kernel/resets.js'
 import type { Client } from './client.js'
 import { createEventSender, type EventSender, remember } from './event-sender.js'
 import { type ApiObject, events } from './resources.js'
-import { formatTime } from './time.js'
 
 /** The defaults of client-go's correlator (tools/record/events_cache.go). */
 const similarEventsMax = 10

@@ -1,10 +1,10 @@
 /** Probes each member and keeps its Ready condition. It also creates and removes the member's execution space. */
 
 import { setCondition } from '../api/meta/conditions.js'
+import { formatTime } from '../api/meta/time.js'
 import { asCheck } from '../base/clock.js'
 import { messageOf } from '../base/errors.js'
 import { namespaces } from '../client/resources.js'
-import { formatTime } from '../client/time.js'
 import type { ControllerKit, ReconcileResult } from '../controllers/framework/controller.js'
 import { addFinalizer, removeFinalizer } from '../controllers/framework/finalizers.js'
 import { type Connect, type Connection, Connections } from './connections.js'

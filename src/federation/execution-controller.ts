@@ -1,11 +1,11 @@
 /** Applies each Work to its member, reverts changes made there, reports the object's status, and deletes it with the Work. */
 
 import { setCondition } from '../api/meta/conditions.js'
+import { formatTime } from '../api/meta/time.js'
 import { CodedError, codeOf, messageOf } from '../base/errors.js'
 import type { Client } from '../client/client.js'
 import { createInformer, type Informer } from '../client/informer.js'
 import { keyOf, pathOf } from '../client/resources.js'
-import { formatTime } from '../client/time.js'
 import { type ControllerKit, enqueueSelf, type ReconcileResult } from '../controllers/framework/controller.js'
 import { removeFinalizer } from '../controllers/framework/finalizers.js'
 import { type Connect, type Connection, Connections } from './connections.js'

@@ -1,5 +1,5 @@
 /** Assigns a template's replicas to members. */
-import { formatTime } from '../client/time.js'
+import { formatTime } from '../api/meta/time.js'
 import type { EvictionTask, MemberCluster, Placement, Schedule, TargetCluster } from './resources.js'
 import { byName, matchesCluster } from './selection.js'
 

@@ -4,11 +4,11 @@
  * together therefore never deadlock, each with part of the cluster.
  */
 import { conditionIs, setCondition } from '../api/meta/conditions.js'
+import { formatTime } from '../api/meta/time.js'
 import { groupKeyOf, type PodInfo } from '../api/scheduling/pod-info.js'
 import type { Condition } from '../api/types/meta-v1.js'
 import type { PodGroup } from '../api/types/scheduling-v1alpha2.js'
 import { podGroups } from '../client/resources.js'
-import { formatTime } from '../client/time.js'
 import type { BindingOptions, Placement } from './binding.js'
 import type { Decision, Failure } from './cycle.js'
 import type { GroupView, Handle } from './framework/plugin.js'

@@ -3,6 +3,7 @@
  * for a pod are merged, and one that changes nothing is skipped.
  */
 
+import { formatTime } from '../api/meta/time.js'
 import type { PodInfo } from '../api/scheduling/pod-info.js'
 import type { PodCondition } from '../api/types/core-v1.js'
 import { messageOf } from '../base/errors.js'
@@ -10,7 +11,6 @@ import { versionOf, withCause } from '../client/causes.js'
 import type { Client } from '../client/client.js'
 import { pods } from '../client/resources.js'
 import { isConflict, isNotFound } from '../client/status-error.js'
-import { formatTime } from '../client/time.js'
 import { createWorkQueue } from '../client/workqueue.js'
 import type { Context } from '../kernel/context.js'
 

@@ -1,9 +1,9 @@
 /** Tests schedule arithmetic, and the behaviour of the CronJob and TTL controllers that the workload tests do not cover. */
 import t from 'tap'
 import { parseSchedule } from '../../src/api/meta/cron.js'
+import { formatTime } from '../../src/api/meta/time.js'
 import type { CronJob } from '../../src/api/types/batch-v1.js'
 import { cronJobs, events, jobs } from '../../src/client/resources.js'
-import { formatTime } from '../../src/client/time.js'
 import { mostRecentSchedule, nextStartMs } from '../../src/controllers/cronjob/schedule.js'
 import { zonedTime } from '../../src/controllers/cronjob/zoned-time.js'
 import { withWorkload } from '../support/workload-harness.js'

@@ -1,7 +1,7 @@
 /** Tests the Deployment controller's arithmetic, single plans, and whole rollouts with the ReplicaSet controller. */
 import t from 'tap'
+import { formatTime } from '../../src/api/meta/time.js'
 import type { Deployment, ReplicaSet } from '../../src/api/types/apps-v1.js'
-import { formatTime } from '../../src/client/time.js'
 import { deploymentController } from '../../src/controllers/deployment/controller.js'
 import { planDeployment } from '../../src/controllers/deployment/reconcile.js'
 import { templateKey } from '../../src/controllers/deployment/revision.js'

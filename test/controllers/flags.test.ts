@@ -1,7 +1,7 @@
 /** Tests that the controllers obey the settings that come from kube-controller-manager's flags. */
 import t from 'tap'
+import { formatTime } from '../../src/api/meta/time.js'
 import { horizontalPodAutoscalers, pods, replicaSets } from '../../src/client/resources.js'
-import { formatTime } from '../../src/client/time.js'
 import { createPki } from '../../src/cluster/pki/drivers/pki.js'
 import { certificateSigningController } from '../../src/controllers/certificatesigningrequest-signing/controller.js'
 import { controllerCrypto } from '../../src/controllers/drivers/crypto.js'

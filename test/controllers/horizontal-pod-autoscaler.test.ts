@@ -1,9 +1,9 @@
 /** Tests the HorizontalPodAutoscaler's arithmetic, and scaling against a mock metrics API. */
 import t from 'tap'
+import { formatTime } from '../../src/api/meta/time.js'
 import type { HorizontalPodAutoscaler, HorizontalPodAutoscalerSpec, MetricSpec } from '../../src/api/types/autoscaling-v2.js'
 import type { Pod } from '../../src/api/types/core-v1.js'
 import { events, horizontalPodAutoscalers, pods, replicaSets } from '../../src/client/resources.js'
-import { formatTime } from '../../src/client/time.js'
 import { normalizeReplicas, type ScaleHistory, withScaleEvent } from '../../src/controllers/horizontal-pod-autoscaler/behavior.js'
 import { meanOf, propose } from '../../src/controllers/horizontal-pod-autoscaler/calculator.js'
 import { type WorkloadHarness, withWorkload } from '../support/workload-harness.js'

@@ -1,6 +1,7 @@
 /** Tests the housekeeping controllers through the API of a whole simulated cluster. */
 import { compactVerify } from 'jose'
 import t from 'tap'
+import { formatTime } from '../../src/api/meta/time.js'
 import {
   clusterRoles,
   endpointSlices,
@@ -14,7 +15,6 @@ import {
   services,
 } from '../../src/client/resources.js'
 import { isNotFound } from '../../src/client/status-error.js'
-import { formatTime } from '../../src/client/time.js'
 import { detachedSignature } from '../../src/controllers/bootstrap-signer/controller.js'
 import { controllerCrypto } from '../../src/controllers/drivers/crypto.js'
 import { ttlStep } from '../../src/controllers/ttl/controller.js'

@@ -1,8 +1,8 @@
 /** Tests the Job controller's plans, whole Jobs, and pod counting across a crash at any write. */
 
 import t from 'tap'
+import { formatTime } from '../../src/api/meta/time.js'
 import type { Job } from '../../src/api/types/batch-v1.js'
-import { formatTime } from '../../src/client/time.js'
 import type { Transport } from '../../src/client/transport.js'
 import { jobController } from '../../src/controllers/job/controller.js'
 import { formatIndexes, parseIndexes } from '../../src/controllers/job/intervals.js'

@@ -1,8 +1,8 @@
 /** Tests the node lifecycle and taint eviction controllers, including a node that stops sending heartbeats and recovers. */
 
 import t from 'tap'
+import { formatMicroTime, formatTime } from '../../src/api/meta/time.js'
 import type { Node, Pod } from '../../src/api/types/core-v1.js'
-import { formatMicroTime, formatTime } from '../../src/client/time.js'
 import { disruptionController } from '../../src/controllers/disruption/controller.js'
 import { nodeLifecycleController } from '../../src/controllers/node-lifecycle/controller.js'
 import { outdatedLabels, unknownConditions, wantedTaints } from '../../src/controllers/node-lifecycle/reconcile.js'

@@ -1,10 +1,10 @@
 /** Tests the ReplicaSet controller's pure functions, and the controller against an API that delays events and loses responses. */
 import t from 'tap'
 import { forbidden } from '../../src/api/meta/status.js'
+import { formatTime } from '../../src/api/meta/time.js'
 import type { ReplicaSet } from '../../src/api/types/apps-v1.js'
 import type { Pod } from '../../src/api/types/core-v1.js'
 import { blindTrust } from '../../src/client/consistency.js'
-import { formatTime } from '../../src/client/time.js'
 import { planReplicas, rankForDeletion, replicaSetStatus } from '../../src/controllers/framework/replicas.js'
 import { replicaSetController } from '../../src/controllers/replicaset/controller.js'
 import { type ControllerHarness, createControllerHarness, simulateNodes } from '../support/controller-harness.js'

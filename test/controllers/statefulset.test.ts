@@ -1,9 +1,9 @@
 /** Tests StatefulSet claims, ordinals, revisions, availability and adoption, which the workload tests do not cover. */
 import t from 'tap'
+import { formatTime } from '../../src/api/meta/time.js'
 import type { StatefulSet } from '../../src/api/types/apps-v1.js'
 import type { PersistentVolumeClaim, Pod } from '../../src/api/types/core-v1.js'
 import { controllerRevisions, events, persistentVolumeClaims, pods, statefulSets } from '../../src/client/resources.js'
-import { formatTime } from '../../src/client/time.js'
 import { ownersToSet } from '../../src/controllers/statefulset/retention.js'
 import { isTestedSince } from '../support/version.js'
 import { type WorkloadHarness, withWorkload } from '../support/workload-harness.js'

@@ -1,8 +1,8 @@
 /** Cases in which a plausible controller differs from kube-controller-manager, on one simulated cluster. */
 import t from 'tap'
+import { formatTime } from '../../src/api/meta/time.js'
 import { sleep } from '../../src/base/clock.js'
 import * as api from '../../src/client/resources.js'
-import { formatTime } from '../../src/client/time.js'
 import { playScenarios, playTests, podOf } from '../support/simulated-cluster.js'
 
 const namespace = 'default'

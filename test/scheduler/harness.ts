@@ -3,8 +3,8 @@
  * subresource, and with builders for nodes and pods.
  */
 import { conflict, notFound } from '../../src/api/meta/status.js'
+import { formatTime } from '../../src/api/meta/time.js'
 import type { Node, Pod } from '../../src/api/types/core-v1.js'
-import { formatTime } from '../../src/client/time.js'
 import type { ApiRequest, Transport } from '../../src/client/transport.js'
 import type { SchedulerConfig } from '../../src/scheduler/config.js'
 import type { PluginChoice } from '../../src/scheduler/framework/runtime.js'

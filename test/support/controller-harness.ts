@@ -3,6 +3,7 @@
  * when no other work is pending, so the seed determines the run.
  */
 import { setMaxListeners } from 'node:events'
+import { formatTime } from '../../src/api/meta/time.js'
 import type { Clock, Timer } from '../../src/base/clock.js'
 import { CodedError } from '../../src/base/errors.js'
 import { createIds } from '../../src/base/ids.js'
@@ -11,7 +12,6 @@ import { createMetrics } from '../../src/base/metrics.js'
 import { createRandom, type Random } from '../../src/base/random.js'
 import { type Client, createClient } from '../../src/client/client.js'
 import type { ReadYourWrites } from '../../src/client/consistency.js'
-import { formatTime } from '../../src/client/time.js'
 import type { Transport } from '../../src/client/transport.js'
 import { type Controller, type ControllerPorts, runController } from '../../src/controllers/framework/controller.js'
 import type { Context } from '../../src/kernel/context.js'

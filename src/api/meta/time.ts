@@ -14,9 +14,9 @@ export function formatMicroTime(ms: number): string {
 
 const pattern = /^(\d{4})-(\d\d)-(\d\d)T(\d\d):(\d\d):(\d\d)(?:[.,](\d+))?(Z|[+-]\d\d:\d\d)$/
 
-/** Parses an RFC 3339 time to milliseconds since the epoch, with microseconds as a fraction. Returns undefined for invalid input. */
-export function parseTime(text: string): number | undefined {
-  const match = pattern.exec(text)
+/** Parses an RFC 3339 time to milliseconds since the epoch, with microseconds as a fraction. Returns undefined if absent or invalid. */
+export function parseTime(text: string | undefined): number | undefined {
+  const match = pattern.exec(text ?? '')
   if (match === null) return undefined
   const [, year, month, day, hour, minute, second, fraction = '', zone = 'Z'] = match
   const [y, mo, d, h, mi, s] = [year, month, day, hour, minute, second].map(Number) as [number, number, number, number, number, number]

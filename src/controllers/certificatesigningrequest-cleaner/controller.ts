@@ -1,9 +1,9 @@
 /** Deletes CertificateSigningRequests that are old or whose certificate has expired (pkg/controller/certificates/cleaner). */
 
+import { parseTime } from '../../api/meta/time.js'
 import type { CertificateSigningRequest } from '../../api/types/certificates-v1.js'
 import { certificateSigningRequests } from '../../client/resources.js'
 import { isNotFound } from '../../client/status-error.js'
-import { parseTime } from '../../client/time.js'
 import { derOfPem } from '../../pki/der.js'
 import { certificateOf } from '../../pki/parse/certificate.js'
 import { type Controller, enqueueSelf } from '../framework/controller.js'

@@ -3,9 +3,9 @@
  * alternative names come from the request. The signing policy sets the usages and validity.
  */
 
+import { formatTime } from '../../api/meta/time.js'
 import { joinBytes } from '../../base/bytes.js'
 import { CodedError } from '../../base/errors.js'
-import { formatTime } from '../../client/time.js'
 import {
   derBits,
   derBoolean,

@@ -4,9 +4,9 @@
  */
 
 import { conditionIs } from '../../api/meta/conditions.js'
+import { formatTime } from '../../api/meta/time.js'
 import type { CertificateSigningRequest } from '../../api/types/certificates-v1.js'
 import { certificateSigningRequests } from '../../client/resources.js'
-import { formatTime } from '../../client/time.js'
 import { type CertificateRequest, certificateRequestOf } from '../../pki/parse/certificate-request.js'
 import { type Controller, type ControllerKit, enqueueSelf } from '../framework/controller.js'
 import { validateKubeletClientCsr, validateKubeletServingCsr } from '../framework/kubelet-certificates.js'

@@ -3,8 +3,8 @@
  */
 
 import type { Schedule } from '../../api/meta/cron.js'
+import { parseTime } from '../../api/meta/time.js'
 import type { CronJob } from '../../api/types/batch-v1.js'
-import { parseTime } from '../../client/time.js'
 
 /** More missed starts than this indicate clock skew or a long controller outage. */
 const missedMax = 100

@@ -1,6 +1,6 @@
 /** Formats a time as RFC 3339 in the given time zone, such as '2026-07-01T12:00:00+02:00'. */
 import { isUtcAlias } from '../../api/meta/cron.js'
-import { formatTime } from '../../client/time.js'
+import { formatTime } from '../../api/meta/time.js'
 
 export function zonedTime(ms: number, timeZone?: string): string {
   if (!timeZone || isUtcAlias(timeZone)) return formatTime(ms)

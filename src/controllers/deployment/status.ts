@@ -1,6 +1,7 @@
 /** Pure functions that compute a Deployment's status and conditions (pkg/controller/deployment/sync.go, progress.go). */
+
+import { formatTime, parseTime } from '../../api/meta/time.js'
 import type { Deployment, DeploymentCondition, DeploymentStatus, ReplicaSet } from '../../api/types/apps-v1.js'
-import { formatTime, parseTime } from '../../client/time.js'
 import { maxUnavailableOf, replicasOf, totalAvailable, totalReplicas } from './rollout.js'
 
 /** As upstream, a progressDeadlineSeconds of math.MaxInt32 means no deadline. */

@@ -2,6 +2,7 @@
 import { claimNameOf, mayUse, ownershipError } from '../../api/devices/pod-claims.js'
 import { isRuleFor } from '../../api/devices/taint-rules.js'
 import { toleratesDeviceTaint } from '../../api/devices/taints.js'
+import { parseTime } from '../../api/meta/time.js'
 import type { Pod } from '../../api/types/core-v1.js'
 import type {
   Device,
@@ -12,7 +13,6 @@ import type {
   ResourceSlice,
 } from '../../api/types/resource-v1.js'
 import type { DeviceTaintRule } from '../../api/types/resource-v1alpha3.js'
-import { parseTime } from '../../client/time.js'
 
 export interface Observed {
   /** Looks up a claim by `namespace/name`. */

@@ -2,10 +2,10 @@
 
 import { conditionIs, findCondition, setCondition } from '../../api/meta/conditions.js'
 import { scaledValue } from '../../api/meta/int-or-string.js'
+import { formatTime, parseTime } from '../../api/meta/time.js'
 import type { Pod } from '../../api/types/core-v1.js'
 import type { Condition } from '../../api/types/meta-v1.js'
 import type { PodDisruptionBudget, PodDisruptionBudgetStatus } from '../../api/types/policy-v1.js'
-import { formatTime, parseTime } from '../../client/time.js'
 import { isPodReady } from '../framework/pods.js'
 
 /** An evicted pod that gets no deletion timestamp within this time counts as healthy again. */

@@ -4,13 +4,13 @@
  */
 
 import { semanticallyEqual } from '../../api/meta/equality.js'
+import { formatTime } from '../../api/meta/time.js'
 import type { Pod } from '../../api/types/core-v1.js'
 import type { PodDisruptionBudget, PodDisruptionBudgetStatus } from '../../api/types/policy-v1.js'
 import { messageOf } from '../../base/errors.js'
 import type { Informer } from '../../client/informer.js'
 import { keyOf, podDisruptionBudgets, pods as podsResource, splitKey } from '../../client/resources.js'
 import { isConflict, isNotFound } from '../../client/status-error.js'
-import { formatTime } from '../../client/time.js'
 import { type Controller, type ControllerKit, enqueueSelf, type ReconcileResult } from '../framework/controller.js'
 import { namespaceIndexes } from '../framework/dependent-handler.js'
 import { pace } from '../framework/pace.js'

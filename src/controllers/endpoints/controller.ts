@@ -1,12 +1,12 @@
 /** The Endpoints controller (pkg/controller/endpoint) maintains the Endpoints object of each Service that has a selector. */
 
 import { semanticallyEqual } from '../../api/meta/equality.js'
+import { formatTime } from '../../api/meta/time.js'
 import type { Endpoints } from '../../api/types/core-v1.js'
 import { messageOf } from '../../base/errors.js'
 import { byNamespace } from '../../client/indexer.js'
 import { endpoints as endpointsResource, keyOf, pods as podsResource, services as servicesResource } from '../../client/resources.js'
 import { isAlreadyExists, isConflict, isNamespaceTerminating } from '../../client/status-error.js'
-import { formatTime } from '../../client/time.js'
 import { type Controller, type ControllerKit, enqueueSelf } from '../framework/controller.js'
 import { deleteDependent, tryAgain } from '../framework/dependents.js'
 import { pace } from '../framework/pace.js'

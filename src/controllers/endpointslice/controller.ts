@@ -5,6 +5,7 @@
 
 import { isGateOn } from '../../api/gates/history.js'
 import { semanticallyEqual } from '../../api/meta/equality.js'
+import { formatTime } from '../../api/meta/time.js'
 import type { Node, Pod, Service } from '../../api/types/core-v1.js'
 import type { Endpoint, EndpointSlice } from '../../api/types/discovery-v1.js'
 import { messageOf } from '../../base/errors.js'
@@ -18,7 +19,6 @@ import {
   services as servicesResource,
 } from '../../client/resources.js'
 import { isNamespaceTerminating } from '../../client/status-error.js'
-import { formatTime } from '../../client/time.js'
 import { type Controller, type ControllerKit, enqueueSelf } from '../framework/controller.js'
 import { createDependent, deleteDependent } from '../framework/dependents.js'
 import { pace } from '../framework/pace.js'

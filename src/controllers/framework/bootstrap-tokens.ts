@@ -4,7 +4,6 @@ import type { Secret } from '../../api/types/core-v1.js'
 import { textOfBase64 } from '../../base/bytes.js'
 import type { Informer } from '../../client/informer.js'
 import { secrets } from '../../client/resources.js'
-import { parseTime } from '../../client/time.js'
 import type { ControllerKit } from './controller.js'
 
 export function watchBootstrapTokens(kit: ControllerKit): Informer<Secret> {
@@ -21,6 +20,7 @@ export function tokenField({ data }: Secret, name: string): string {
 export function tokenLeftMs(secret: Secret, now: number): number {
   const expiration = tokenField(secret, 'expiration')
   if (expiration === '') return Number.POSITIVE_INFINITY
-  const at = parseTime(expiration)
-  return at === undefined || Number.isNaN(at) ? 0 : at - now
+  // As lenient as the API server's authenticator, so that a token is not deleted while it is still accepted.
+  const at = Date.parse(expiration)
+  return Number.isNaN(at) ? 0 : at - now
 }

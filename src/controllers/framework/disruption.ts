@@ -2,10 +2,11 @@
  * Sets the DisruptionTarget condition on a pod before a controller deletes it, which shows Jobs and users that the pod did not fail on its
  * own.
  */
+
+import { formatTime } from '../../api/meta/time.js'
 import type { Pod } from '../../api/types/core-v1.js'
 import { pods } from '../../client/resources.js'
 import { isNotFound } from '../../client/status-error.js'
-import { formatTime } from '../../client/time.js'
 import type { ControllerKit } from './controller.js'
 import { podCondition } from './pods.js'
 

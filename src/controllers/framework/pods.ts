@@ -1,8 +1,9 @@
 /** Pod helpers that several controllers share (pkg/api/v1/pod/util.go, pkg/controller/controller_utils.go). */
+
+import { parseTime } from '../../api/meta/time.js'
 import type { ContainerStatus, Pod, PodCondition, PodTemplateSpec } from '../../api/types/core-v1.js'
 import type { OwnerReference } from '../../api/types/meta-v1.js'
 import { cloneJson } from '../../base/records.js'
-import { parseTime } from '../../client/time.js'
 import type { ControllerSettings } from './settings.js'
 
 export function podCondition(pod: Pod, type: string): PodCondition | undefined {

@@ -4,10 +4,10 @@
  */
 
 import { type Gates, isGateOn } from '../../api/gates/history.js'
+import { formatTime, parseTime } from '../../api/meta/time.js'
 import type { ReplicaSetCondition, ReplicaSetStatus } from '../../api/types/apps-v1.js'
 import type { ContainerStatus, Pod, PodTemplateSpec } from '../../api/types/core-v1.js'
 import type { ApiObject } from '../../client/resources.js'
-import { formatTime, parseTime } from '../../client/time.js'
 import { availabilityTime, isPodActive, isPodAvailable, isPodReady, isPodTerminating, podCondition, sidecarStatuses } from './pods.js'
 import { matcherOf } from './selector.js'
 import type { ControllerSettings } from './settings.js'

@@ -2,10 +2,11 @@
  * Helpers that the Endpoints and EndpointSlice controllers share: which pods back a Service, and on which ports
  * (staging/src/k8s.io/endpointslice util, pkg/api/v1/endpoints).
  */
+
+import { parseTime } from '../../api/meta/time.js'
 import type { Container, Pod, Service } from '../../api/types/core-v1.js'
 import type { Informer, InformerHandler } from '../../client/informer.js'
 import { keyOf } from '../../client/resources.js'
-import { parseTime } from '../../client/time.js'
 import type { WorkQueue } from '../../client/workqueue.js'
 import { isPodReady, podCondition } from './pods.js'
 import { matcherOfPairs } from './selector.js'

@@ -4,10 +4,10 @@
  */
 
 import { Quantity } from '../../api/meta/quantity.js'
+import { parseTime } from '../../api/meta/time.js'
 import type { Pod } from '../../api/types/core-v1.js'
 import { CodedError } from '../../base/errors.js'
 import { getOwn } from '../../base/records.js'
-import { parseTime } from '../../client/time.js'
 import { isPodReady, podCondition } from '../framework/pods.js'
 import type { AutoscalingSettings } from '../framework/settings.js'
 import type { Usages } from './metrics.js'

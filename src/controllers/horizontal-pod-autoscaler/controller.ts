@@ -7,6 +7,7 @@
 import { isGateOn } from '../../api/gates/history.js'
 import { conditionIs, setCondition } from '../../api/meta/conditions.js'
 import { semanticallyEqual } from '../../api/meta/equality.js'
+import { formatTime } from '../../api/meta/time.js'
 import type { Scale } from '../../api/types/autoscaling-v1.js'
 import type {
   HorizontalPodAutoscaler,
@@ -27,7 +28,6 @@ import {
   resourceType,
 } from '../../client/resources.js'
 import { isConflict, isNotFound } from '../../client/status-error.js'
-import { formatTime } from '../../client/time.js'
 import { type Controller, type ControllerKit, enqueueSelf, type ReconcileResult } from '../framework/controller.js'
 import { namespaceIndexes } from '../framework/dependent-handler.js'
 import { resourceOfKind } from '../framework/scale-target.js'

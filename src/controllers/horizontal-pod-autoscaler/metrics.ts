@@ -6,13 +6,13 @@
 import { parseDuration } from '../../api/meta/duration.js'
 import { formatLabelQuery, labelSelectorQuery } from '../../api/meta/labels.js'
 import { Quantity } from '../../api/meta/quantity.js'
+import { parseTime } from '../../api/meta/time.js'
 import type { CrossVersionObjectReference, MetricIdentifier } from '../../api/types/autoscaling-v2.js'
 import { CodedError, messageOf } from '../../base/errors.js'
 import { getOwn } from '../../base/records.js'
 import type { Client } from '../../client/client.js'
 import { resourceType } from '../../client/resources.js'
 import { isNotServed } from '../../client/status-error.js'
-import { parseTime } from '../../client/time.js'
 
 /** One pod's usage over the window that ended at `at`. */
 interface Usage {

@@ -2,9 +2,10 @@
  * Pure functions that decide whether a Job has succeeded or failed, and why (pkg/controller/job/job_controller.go syncJob,
  * success_policy.go).
  */
+
+import { formatTime, parseTime } from '../../api/meta/time.js'
 import type { Job, JobCondition } from '../../api/types/batch-v1.js'
 import type { Pod } from '../../api/types/core-v1.js'
-import { formatTime, parseTime } from '../../client/time.js'
 import { parseIndexes } from './intervals.js'
 import { completionsOf, failureCountOf, indexOf, isIndexed, matchFailurePolicy } from './pods.js'
 import type { Tally } from './tally.js'

@@ -1,7 +1,8 @@
 /** Helpers for a Job's pods: completion indexes, failure detection, the pod failure policy, and building new pods. */
+
+import { parseTime } from '../../api/meta/time.js'
 import type { Job, PodFailurePolicyRule } from '../../api/types/batch-v1.js'
 import type { Container, ContainerStatus, Pod } from '../../api/types/core-v1.js'
-import { parseTime } from '../../client/time.js'
 import { controllerReference } from '../framework/ownership.js'
 import { podCondition, podFromTemplate, sidecarStatuses } from '../framework/pods.js'
 

@@ -6,9 +6,9 @@
  * counted.
  */
 import { type Gates, isGateOn } from '../../api/gates/history.js'
+import { formatTime, parseTime } from '../../api/meta/time.js'
 import type { Job, JobCondition, JobStatus } from '../../api/types/batch-v1.js'
 import type { Pod } from '../../api/types/core-v1.js'
-import { formatTime, parseTime } from '../../client/time.js'
 import { isPodActive, isPodTerminal, isPodTerminating } from '../framework/pods.js'
 import { sortForDeletion } from '../framework/replicas.js'
 import { formatIndexes, parseIndexes } from './intervals.js'

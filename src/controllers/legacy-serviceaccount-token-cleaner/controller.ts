@@ -5,10 +5,10 @@
  */
 
 import { invalidSinceLabel, lastUsedLabel, trackingConfigMap } from '../../api/meta/secret-tokens.js'
+import { formatTime, parseTime } from '../../api/meta/time.js'
 import type { Pod, Secret, ServiceAccount, Volume } from '../../api/types/core-v1.js'
 import { configMaps, pods, secrets, serviceAccounts } from '../../client/resources.js'
 import { ignoreNotFound, isNotFound } from '../../client/status-error.js'
-import { formatTime, parseTime } from '../../client/time.js'
 import type { Controller, ControllerKit } from '../framework/controller.js'
 import { legacyTokenCleanerDefinition } from './definition.js'
 

@@ -1,9 +1,10 @@
 /**
  * A pure function that computes the conditions of a terminating namespace (pkg/controller/namespace/deletion/status_condition_utils.go).
  */
+
+import { formatTime } from '../../api/meta/time.js'
 import type { NamespaceCondition } from '../../api/types/core-v1.js'
 import type { Discovery } from '../../client/discovery.js'
-import { formatTime } from '../../client/time.js'
 
 /** The result of one attempt to delete a namespace's content. */
 export interface DeletionResult {

@@ -1,6 +1,7 @@
 /** Pure functions that compute the conditions, taints and labels that a node should have (pkg/controller/nodelifecycle). */
+
+import { formatTime } from '../../api/meta/time.js'
 import type { Node, NodeCondition, Taint } from '../../api/types/core-v1.js'
-import { formatTime } from '../../client/time.js'
 import { sameTaint, taintKeys } from '../framework/taints.js'
 
 /** How long a node may go without a heartbeat before it becomes Unknown (--node-monitor-grace-period, the default since 1.32). */

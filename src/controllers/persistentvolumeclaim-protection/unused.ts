@@ -1,10 +1,10 @@
 /** The Unused condition of a PersistentVolumeClaim, whose lastTransitionTime shows since when no pod has needed the claim. */
 import { conditionIs, setCondition } from '../../api/meta/conditions.js'
+import { formatTime } from '../../api/meta/time.js'
 import type { PersistentVolumeClaim, Pod } from '../../api/types/core-v1.js'
 import { isOwnClaim } from '../../api/volumes/claim-users.js'
 import type { Informer } from '../../client/informer.js'
 import { keyOf, persistentVolumeClaims } from '../../client/resources.js'
-import { formatTime } from '../../client/time.js'
 import type { ControllerKit } from '../framework/controller.js'
 
 const used = { type: 'Unused', status: 'False', reason: 'PodUsingPVC', message: 'A pod is currently referencing this PVC' } as const

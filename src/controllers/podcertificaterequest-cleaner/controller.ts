@@ -1,9 +1,9 @@
 /** Deletes PodCertificateRequests after 15 minutes, by which time the kubelet has read the result (pkg/controller/certificates/cleaner). */
 
 import { inRelease } from '../../api/meta/promoted.js'
+import { parseTime } from '../../api/meta/time.js'
 import { podCertificateRequests, splitKey } from '../../client/resources.js'
 import { isNotFound } from '../../client/status-error.js'
-import { parseTime } from '../../client/time.js'
 import { type Controller, enqueueSelf } from '../framework/controller.js'
 import { podCertificateCleanerDefinition } from './definition.js'
 

@@ -5,11 +5,11 @@
 
 import { findCondition } from '../../api/meta/conditions.js'
 import { serviceCidrFinalizer } from '../../api/meta/controller-defaults.js'
+import { formatTime, parseTime } from '../../api/meta/time.js'
 import type { IPAddress, ServiceCIDR } from '../../api/types/networking-v1.js'
 import { type Cidr, cidrContainsHost, parseCidr, parseIp } from '../../api/validation/ip.js'
 import { ipAddresses, serviceCidrs } from '../../client/resources.js'
 import { ignoreNotFound } from '../../client/status-error.js'
-import { formatTime, parseTime } from '../../client/time.js'
 import { type Controller, type ControllerKit, enqueueSelf, type ReconcileResult } from '../framework/controller.js'
 import { addFinalizer, removeFinalizer } from '../framework/finalizers.js'
 import { serviceCidrDefinition } from './definition.js'

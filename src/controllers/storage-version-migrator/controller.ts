@@ -7,12 +7,12 @@
 
 import { conditionIs, setCondition } from '../../api/meta/conditions.js'
 import { inRelease } from '../../api/meta/promoted.js'
+import { formatTime, parseTime } from '../../api/meta/time.js'
 import type { Condition } from '../../api/types/meta-v1.js'
 import type { StorageVersionMigration } from '../../api/types/storagemigration-v1beta1.js'
 import { type DiscoveredResource, discover } from '../../client/discovery.js'
 import type { Informer } from '../../client/informer.js'
 import { customResourceDefinitions, storageVersionMigrations } from '../../client/resources.js'
-import { formatTime, parseTime } from '../../client/time.js'
 import type { Controller, ControllerKit, ReconcileResult } from '../framework/controller.js'
 import { recordMigrationEnd, recordMigrationStart } from './crd-status.js'
 import { storageVersionMigratorDefinition } from './definition.js'

@@ -3,12 +3,12 @@
  * storedVersions (pkg/controller/storageversionmigrator/migrationrunner.go).
  */
 import { findCondition } from '../../api/meta/conditions.js'
+import { formatTime } from '../../api/meta/time.js'
 import type { CustomResourceDefinition } from '../../api/types/apiextensions-v1.js'
 import type { GroupResource } from '../../api/types/meta-v1.js'
 import type { Client } from '../../client/client.js'
 import { customResourceDefinitions } from '../../client/resources.js'
 import { isNotFound } from '../../client/status-error.js'
-import { formatTime } from '../../client/time.js'
 
 const fieldManager = 'migration-runner-controller'
 const migrating = 'StorageMigrating'

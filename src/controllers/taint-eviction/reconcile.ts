@@ -1,8 +1,8 @@
 /** Pure functions that decide whether and when NoExecute taints evict a pod (pkg/controller/tainteviction). */
 
+import { parseTime } from '../../api/meta/time.js'
 import { tolerates } from '../../api/meta/tolerations.js'
 import type { Pod, Taint } from '../../api/types/core-v1.js'
-import { parseTime } from '../../client/time.js'
 import { podCondition } from '../framework/pods.js'
 
 export const disruption = { reason: 'DeletionByTaintManager', message: 'Taint manager: deleting due to NoExecute taint' }

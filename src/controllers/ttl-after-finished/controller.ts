@@ -1,10 +1,10 @@
 /** Deletes a finished Job once spec.ttlSecondsAfterFinished has passed (pkg/controller/ttlafterfinished). */
 
+import { parseTime } from '../../api/meta/time.js'
 import type { Job } from '../../api/types/batch-v1.js'
 import { dueTo, versionOf } from '../../client/causes.js'
 import { jobs as jobsResource, splitKey } from '../../client/resources.js'
 import { isNotFound } from '../../client/status-error.js'
-import { parseTime } from '../../client/time.js'
 import { type Controller, enqueueSelf } from '../framework/controller.js'
 import { finishedCondition } from '../framework/jobs.js'
 import { ttlAfterFinishedDefinition } from './definition.js'

@@ -1,7 +1,7 @@
 /** A node's usage in the formats of /metrics/resource and /stats/summary. */
 
+import { formatTime } from '../../api/meta/time.js'
 import { createMetrics, type Labels, type Metrics } from '../../base/metrics.js'
-import { formatTime } from '../../client/time.js'
 import type { ContainerMeasurement, InterfaceCounters } from '../runtime/measurements.js'
 import { capacityOf } from './allocatable.js'
 import { storageUsage } from './eviction.js'

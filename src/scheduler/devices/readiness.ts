@@ -1,6 +1,7 @@
 /** Device binding conditions (KEP-5007), with which a driver reports that a device is ready before its pod is bound. */
+
+import { parseTime } from '../../api/meta/time.js'
 import type { DeviceRequestAllocationResult, ResourceClaim } from '../../api/types/resource-v1.js'
-import { parseTime } from '../../client/time.js'
 
 /** How long to wait for a device's binding conditions (bindingTimeout). */
 export const bindingTimeoutMs = 600_000

@@ -1,12 +1,12 @@
 /** The scheduler's writes to ResourceClaims: allocating, reserving, deallocating and unreserving. */
 import { isReservedFor } from '../../api/devices/pod-claims.js'
 import { semanticallyEqual } from '../../api/meta/equality.js'
+import { formatTime } from '../../api/meta/time.js'
 import type { AllocationResult, ResourceClaim, ResourceClaimConsumerReference } from '../../api/types/resource-v1.js'
 import { sleep } from '../../base/clock.js'
 import { messageOf } from '../../base/errors.js'
 import { keyOf, resourceClaims } from '../../client/resources.js'
 import { isConflict, isNotFound, mayHaveApplied } from '../../client/status-error.js'
-import { formatTime } from '../../client/time.js'
 import type { Handle } from '../framework/plugin.js'
 import { usesBindingConditions } from './gated-features.js'
 

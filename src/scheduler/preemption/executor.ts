@@ -3,12 +3,12 @@
  * and is activated if no further event would requeue it.
  */
 
+import { formatTime } from '../../api/meta/time.js'
 import { isTerminating, type PodInfo } from '../../api/scheduling/pod-info.js'
 import { messageOf } from '../../base/errors.js'
 import { versionOf, withCause } from '../../client/causes.js'
 import { type ApiObject, pods } from '../../client/resources.js'
 import { isNotFound } from '../../client/status-error.js'
-import { formatTime } from '../../client/time.js'
 import type { Handle } from '../framework/plugin.js'
 
 /** The reason in a victim's DisruptionTarget condition. */

@@ -6,13 +6,13 @@
  */
 
 import type { LeaseTerm } from '../../../api/meta/lease-term.js'
+import { formatMicroTime } from '../../../api/meta/time.js'
 import type { Lease, LeaseSpec } from '../../../api/types/coordination-v1.js'
 import { asHeartbeat, type Clock, type Timer } from '../../../base/clock.js'
 import type { CallOptions, Client } from '../../../client/client.js'
 import type { Election } from '../../../client/leadership.js'
 import { leases } from '../../../client/resources.js'
 import { isAlreadyExists, isConflict, isNotFound } from '../../../client/status-error.js'
-import { formatMicroTime } from '../../../client/time.js'
 
 export interface CandidateOptions {
   readonly client: Client

@@ -1,8 +1,9 @@
 /** The tour's leader election. No component of the simulated cluster competes for a Lease, so the scenario acts as both candidates. */
+
+import { formatMicroTime } from '../../../api/meta/time.js'
 import { type Clock, sleep } from '../../../base/clock.js'
 import type { Client } from '../../../client/client.js'
 import { leases } from '../../../client/resources.js'
-import { formatMicroTime } from '../../../client/time.js'
 import { namespace } from './objects.js'
 
 /** The first candidate renews the Lease three times. The second acquires it after it has expired. */
