@@ -3,11 +3,11 @@
 import { setTimeout as sleep } from 'node:timers/promises'
 import { conditionIs, findCondition } from '../api/meta/conditions.js'
 import type { KubeObject } from '../api/meta/object.js'
+import { isPodTerminal } from '../api/pods/phase.js'
 import type { PersistentVolumeClaimSpec, Pod, Service } from '../api/types/core-v1.js'
 import { CodedError, codeOf, messageOf } from '../base/errors.js'
 import type { Plan } from '../chaos/plan/plan.js'
 import { mayHaveTraffic, testPodRefs } from '../chaos/plan/workloads.js'
-import { isTerminal } from '../checks/invariants/kubernetes/pods.js'
 import { describeProblem, isUp } from '../checks/invariants/pod-health.js'
 import { isAwaited, whyUnready } from '../checks/set-up.js'
 import { recordDiagnostics } from '../cluster/drivers/diagnostics.js'
@@ -83,7 +83,7 @@ async function awaitOperators(cluster: Cluster, resources: readonly Unstructured
     const pods = (await cluster.client.list('pods', { ...limits, allNamespaces: true })).filter((pod) =>
       namespaces.has(pod.metadata.namespace ?? ''),
     )
-    const unready = pods.find((pod) => !isUp(pod) && !isTerminal(pod))
+    const unready = pods.find((pod) => !isUp(pod) && !isPodTerminal(pod))
     // An operator may delete a resource that it has carried out.
     const current = await Promise.all(resources.map((one) => currentOf(cluster, one, limits)))
     const isTheirs = ({ metadata }: Unstructured): boolean =>

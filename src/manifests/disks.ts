@@ -2,12 +2,13 @@
  * Simulates the attachment of disks. A disk is attached to one node for as long as a pod on that node uses it, and pods on other nodes
  * wait. For example, a Deployment's rollout stalls if its new pod lands on another node than the old pod that has the disk.
  */
+
 import type { KubeObject } from '../api/meta/object.js'
 import { controllerOf } from '../api/meta/owner-references.js'
+import { isPodTerminal } from '../api/pods/phase.js'
 import type { PersistentVolume, PersistentVolumeClaim, Pod, Volume } from '../api/types/core-v1.js'
 import { classOfClaim } from '../api/volumes/matching.js'
 import { type ClusterState, describeObject } from '../checks/invariants/cluster-state.js'
-import { isTerminal } from '../checks/invariants/kubernetes/pods.js'
 import { inlineDiskOf, isDiskDriver, isInTreeDisk, provisionerAnnotation, zonalDrivers } from './disk-drivers.js'
 import { annotationOf, containersIn, isBatch, isKind, podSpecOf, replicasOf, valueAt } from './objects.js'
 import { nodeOf, type PodTracker, type TrackedPod } from './pod-tracker.js'
@@ -70,7 +71,7 @@ export class Disks {
   }
 
   isUsedBy(pod: Pod, { id }: Disk): boolean {
-    return !isTerminal(pod) && this.of(pod).some((disk) => disk.id === id)
+    return !isPodTerminal(pod) && this.of(pod).some((disk) => disk.id === id)
   }
 
   /** Called by the kubelet before it mounts a volume. Throws if the pod must wait, and the kubelet then retries. */

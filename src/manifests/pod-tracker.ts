@@ -1,11 +1,13 @@
 /** Records the states that each pod and node goes through in a rehearsal. The checks, the stories and the charts read this history. */
+
 import { findCondition } from '../api/meta/conditions.js'
 import type { KubeObject } from '../api/meta/object.js'
 import { controllerOf } from '../api/meta/owner-references.js'
+import { isPodTerminal } from '../api/pods/phase.js'
 import type { Node, Pod } from '../api/types/core-v1.js'
 import { zoneLabel } from '../base/cluster-names.js'
 import { type ClusterState, describeObject, uidOf } from '../checks/invariants/cluster-state.js'
-import { isReady, isTerminal } from '../checks/invariants/kubernetes/pods.js'
+import { isReady } from '../checks/invariants/kubernetes/pods.js'
 import { restartsOf } from '../checks/invariants/pod-health.js'
 import type { NodeState, PodState, PodTimeline } from './types.js'
 
@@ -104,7 +106,7 @@ export class PodTracker {
   }
 
   #stateOf({ pod, state, staleRestarts }: TrackedPod): PodState {
-    if (isTerminal(pod)) return state === 'terminating' ? state : 'finished'
+    if (isPodTerminal(pod)) return state === 'terminating' ? state : 'finished'
     if (this.nodes.get(pod.spec?.nodeName ?? '')?.isStopped) return 'down'
     if (pod.metadata.deletionTimestamp) return 'terminating'
     if (!pod.spec?.nodeName) return 'pending'

@@ -7,6 +7,7 @@ import { podFieldRemover } from '../api/gates/drop.js'
 import { type Gates, isGateOn } from '../api/gates/history.js'
 import { semanticallyEqual } from '../api/meta/equality.js'
 import { inRelease } from '../api/meta/promoted.js'
+import { isPodTerminal } from '../api/pods/phase.js'
 import { groupKeyOf, type PodInfo, podInfoOf } from '../api/scheduling/pod-info.js'
 import type { ReplicaSet, StatefulSet } from '../api/types/apps-v1.js'
 import type { Namespace, Node, PersistentVolume, PersistentVolumeClaim, Pod, ReplicationController, Service } from '../api/types/core-v1.js'
@@ -190,7 +191,7 @@ function addPodHandlers(informer: Informer<Pod>, { cache, queue, nominator, isOu
     if (groupKeyOf(info.pod) !== undefined) queue.move({ type: 'UnscheduledPod', action: 'Add', pod: info.pod }, info.uid)
   }
   function put(old: Pod | undefined, pod: Pod): void {
-    if (pod.status?.phase === 'Succeeded' || pod.status?.phase === 'Failed') return remove(pod)
+    if (isPodTerminal(pod)) return remove(pod)
     const info = podInfoOf(pod)
     infos.set(info.key, info)
     if (pod.spec?.nodeName) putAssigned(old, info, pod.spec.nodeName)

@@ -2,7 +2,9 @@
  * The Table row of a Pod (printPod in pkg/printers/internalversion). STATUS is derived from the phase, the conditions and the states of all
  * containers.
  */
+
 import { parseTime } from '../meta/time.js'
+import { isTerminalPhase } from '../pods/phase.js'
 import type { Container, ContainerState, ContainerStatus, Pod } from '../types/core-v1.js'
 import { ageOf, createdAgo } from './cells.js'
 
@@ -44,7 +46,7 @@ function summarize(pod: Pod): Summary {
     summary.restartedAt = lastRestart((status?.initContainerStatuses ?? []).slice(0, initializing))
   if (metadata.deletionTimestamp) {
     if (status?.reason === 'NodeLost') summary.reason = 'Unknown'
-    else if (status?.phase !== 'Failed' && status?.phase !== 'Succeeded') summary.reason = 'Terminating'
+    else if (!isTerminalPhase(status?.phase)) summary.reason = 'Terminating'
   }
   return summary
 }

@@ -1,7 +1,9 @@
 /** Computes an object's ResourceQuota usage, and whether it matches a quota's scopes (pkg/quota/v1/evaluator/core). */
+
 import type { ApiObject } from '../meta/object.js'
 import { Quantity } from '../meta/quantity.js'
 import { needsNodePorts } from '../meta/service-ports.js'
+import { isTerminalPhase } from '../pods/phase.js'
 import type { PersistentVolumeClaim, Pod, PodSpec, ResourceQuota, ScopedResourceSelectorRequirement, Service } from '../types/core-v1.js'
 import { classOfClaim } from '../volumes/matching.js'
 import { deviceAmounts } from './device-amounts.js'
@@ -45,7 +47,7 @@ export function quotaUsage({ group, plural }: CountedResource, object: ApiObject
 function isTerminated({ metadata, status }: Pod, now: number): boolean {
   const { deletionTimestamp, deletionGracePeriodSeconds: grace = 0 } = metadata
   const isStuck = deletionTimestamp !== undefined && now > Date.parse(deletionTimestamp) + Number(grace) * 1000
-  return isStuck || status?.phase === 'Succeeded' || status?.phase === 'Failed'
+  return isStuck || isTerminalPhase(status?.phase)
 }
 
 function podUsage({ spec, status }: Pod, usage: Amounts): Amounts {

@@ -1,5 +1,7 @@
 /** Which pods a drain evicts, and which evictions a PodDisruptionBudget has no say in. */
+
 import { controllerOf } from '../meta/owner-references.js'
+import { isTerminalPhase } from '../pods/phase.js'
 import type { Pod } from '../types/core-v1.js'
 import type { PodDisruptionBudget } from '../types/policy-v1.js'
 
@@ -9,7 +11,7 @@ export const belongsToNode = (pod: Pod): boolean =>
 
 /** Evicting a finished, pending or terminating Pod is not a disruption (canIgnorePDB). */
 export function ignoresBudgets({ metadata, status }: Pod): boolean {
-  return status?.phase === 'Succeeded' || status?.phase === 'Failed' || status?.phase === 'Pending' || Boolean(metadata.deletionTimestamp)
+  return isTerminalPhase(status?.phase) || status?.phase === 'Pending' || Boolean(metadata.deletionTimestamp)
 }
 
 /** Applies spec.unhealthyPodEvictionPolicy: an unready Pod can be evicted under AlwaysAllow, or while the budget is met. */

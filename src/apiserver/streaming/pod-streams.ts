@@ -2,6 +2,7 @@
 
 import { type Gates, isGateOn } from '../../api/gates/history.js'
 import { ApiError, badRequest } from '../../api/meta/status.js'
+import { isTerminalPhase } from '../../api/pods/phase.js'
 import { toBase64 } from '../../base/bytes.js'
 import type { HttpRequest, HttpResponse, MessageSocket } from '../../http/listener.js'
 import { offeredProtocols } from '../../http/negotiate.js'
@@ -62,8 +63,7 @@ export async function podExec(call: ApiCall, incoming: HttpRequest, { kubelets, 
     tty: flag(call, 'tty', false),
   })
   const { phase } = (object.status ?? {}) as { phase?: string }
-  if (phase === 'Succeeded' || phase === 'Failed')
-    throw badRequest(`cannot exec into a container in a completed pod; current phase is ${phase}`)
+  if (isTerminalPhase(phase)) throw badRequest(`cannot exec into a container in a completed pod; current phase is ${phase}`)
   const request = isGateOn('TranslateStreamCloseWebsocketRequests', gates) ? incoming : withoutProtocol(incoming, 'v5.channel.k8s.io')
   return kubelets(node).exec(method, params, request)
 }

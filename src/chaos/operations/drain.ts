@@ -1,8 +1,9 @@
 /** Drains nodes through the Eviction API, with the pod filters and the retry delay of kubectl (pkg/drain). */
+
 import { controllerOf } from '../../api/meta/owner-references.js'
 import type { Status } from '../../api/meta/status.js'
+import { isPodTerminal } from '../../api/pods/phase.js'
 import type { Pod } from '../../api/types/core-v1.js'
-import { isTerminal } from '../../checks/invariants/kubernetes/pods.js'
 import { some } from '../../checks/report/parts.js'
 import type { CallOptions } from '../../client/client.js'
 import { keyOf, nodes, pathOf, pods } from '../../client/resources.js'
@@ -16,10 +17,11 @@ type Drain = OperationOf<'drain'>
 export const evictionRetryMs = 5_000
 
 export const staysOnDrainedNode = (pod: Pod): boolean =>
-  pod.metadata.annotations?.['kubernetes.io/config.mirror'] !== undefined || (controllerOf(pod)?.kind === 'DaemonSet' && !isTerminal(pod))
+  pod.metadata.annotations?.['kubernetes.io/config.mirror'] !== undefined ||
+  (controllerOf(pod)?.kind === 'DaemonSet' && !isPodTerminal(pod))
 
 function refusalOf(pod: Pod, { force, deleteEmptyDirData }: Drain): string[] {
-  if (isTerminal(pod)) return []
+  if (isPodTerminal(pod)) return []
   if (!force && !controllerOf(pod)) return [`pod ${keyOf(pod)} has no controller (set "force" to evict it)`]
   const hasData = !deleteEmptyDirData && pod.spec?.volumes?.some(({ emptyDir }) => emptyDir)
   return hasData ? [`pod ${keyOf(pod)} has an emptyDir volume (set "deleteEmptyDirData" to evict it)`] : []
@@ -55,7 +57,7 @@ async function evictAll(run: OperationRun, node: string, operation: Drain): Prom
     const left = evictions.filter(({ pod }) => present.has(pod.metadata.uid))
     for (const eviction of left.filter(({ dueMs }) => dueMs <= clock.monotonic())) {
       const refusal = await evict(run.context.cluster, eviction.pod, run.signal)
-      if (refusal === undefined && !isTerminal(eviction.pod)) run.hit()
+      if (refusal === undefined && !isPodTerminal(eviction.pod)) run.hit()
       eviction.dueMs = refusal === undefined ? Number.POSITIVE_INFINITY : clock.monotonic() + evictionRetryMs
       eviction.obstacle = `pod ${keyOf(eviction.pod)} on ${node} ${refusal === undefined ? 'is terminating' : `is not evicted: ${refusal}`}`
     }

@@ -1,13 +1,15 @@
 /** Restarts and scales workloads, and follows their rollouts. */
+
 import { formatLabelQuery, labelSelectorQuery } from '../../api/meta/labels.js'
 import type { KubeObject } from '../../api/meta/object.js'
 import { controllerOf } from '../../api/meta/owner-references.js'
+import { isPodTerminal } from '../../api/pods/phase.js'
 import type { Deployment } from '../../api/types/apps-v1.js'
 import type { Pod } from '../../api/types/core-v1.js'
 import { describeObject } from '../../checks/invariants/cluster-state.js'
 import { ofKind } from '../../checks/invariants/kinds.js'
 import { unconverged } from '../../checks/invariants/kubernetes/convergence.js'
-import { isActive, isReady, isTerminal } from '../../checks/invariants/kubernetes/pods.js'
+import { isActive, isReady } from '../../checks/invariants/kubernetes/pods.js'
 import { describeProblem } from '../../checks/invariants/pod-health.js'
 import type { CallOptions, Client } from '../../client/client.js'
 import { daemonSets, deployments, pods, type ResourceType, statefulSets } from '../../client/resources.js'
@@ -99,5 +101,5 @@ async function read(
   const object = await client.get(type, name, { ...options, namespace })
   const labelSelector = formatLabelQuery(labelSelectorQuery(object.spec?.selector ?? {}))
   const { items } = await client.list<Pod>(pods, { ...options, namespace, labelSelector })
-  return { object, members: items.filter((pod) => !isTerminal(pod) && isMemberOf(object, pod)) }
+  return { object, members: items.filter((pod) => !isPodTerminal(pod) && isMemberOf(object, pod)) }
 }

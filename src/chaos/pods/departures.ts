@@ -1,9 +1,10 @@
 /** Watches the pods of a fault, and reports each one that stops serving its workload. Its replacement does not have the fault. */
+
 import { controllerOf } from '../../api/meta/owner-references.js'
+import { isPodTerminal } from '../../api/pods/phase.js'
 import type { Pod } from '../../api/types/core-v1.js'
 import { silentLogger } from '../../base/log.js'
 import { createRandom } from '../../base/random.js'
-import { isTerminal } from '../../checks/invariants/kubernetes/pods.js'
 import { createReflector, type ReflectorSink } from '../../client/reflector.js'
 import { pods } from '../../client/resources.js'
 import { clientOf, type FaultTarget } from '../fault-target.js'
@@ -27,8 +28,8 @@ function hasEndedForGood({ spec, status }: Pod, name: string | undefined): boole
 function departureOf(fault: PodFault, before: Pod, now: Pod | undefined): Departure | undefined {
   if (!now) return 'was deleted'
   const isDeleted = now.metadata.deletionTimestamp !== undefined && before.metadata.deletionTimestamp === undefined
-  if (isDeleted && (isTerminal(now) || eagerOwners.includes(controllerOf(now)?.kind ?? ''))) return 'was deleted'
-  if (isTerminal(now)) return 'terminated'
+  if (isDeleted && (isPodTerminal(now) || eagerOwners.includes(controllerOf(now)?.kind ?? ''))) return 'was deleted'
+  if (isPodTerminal(now)) return 'terminated'
   if ('volumePath' in fault || fault.type === 'pod-clock-skew') {
     const names = fault.containerNames ?? [now.spec?.containers[0]?.name]
     if (names.every((name) => hasEndedForGood(now, name))) return 'no longer runs the container'

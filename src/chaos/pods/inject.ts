@@ -1,8 +1,9 @@
 /** Applies pod faults. Selecting pods uses the API; healing never does. */
+import { isPodTerminal } from '../../api/pods/phase.js'
 import type { Pod } from '../../api/types/core-v1.js'
 import { CodedError, codeOf, messageOf } from '../../base/errors.js'
 import type { PodEffect } from '../../base/pod-effects.js'
-import { hasRunningContainer, isTerminal } from '../../checks/invariants/kubernetes/pods.js'
+import { hasRunningContainer } from '../../checks/invariants/kubernetes/pods.js'
 import type { Client } from '../../client/client.js'
 import { keyOf, pods } from '../../client/resources.js'
 import { isConflict, isNotFound } from '../../client/status-error.js'
@@ -169,7 +170,7 @@ async function affectOnce({ cluster, details }: Context, pod: Pod, effect: PodEf
 export async function candidatesOf(client: Client, { type }: PodFault, { selector }: PodTarget): Promise<Pod[]> {
   const isEligible = (pod: Pod): boolean => {
     // A member whose container is restarting would otherwise come back connected to both sides.
-    if (type === 'pod-split') return Boolean(pod.status?.podIP) && !isTerminal(pod)
+    if (type === 'pod-split') return Boolean(pod.status?.podIP) && !isPodTerminal(pod)
     return type === 'pod-kill' || (type === 'pod-failure' ? Boolean(pod.spec?.nodeName) : hasRunningContainer(pod))
   }
   return (await matchingPods(client, selector)).filter(isEligible)

@@ -1,8 +1,9 @@
 /** What a search can act on: the application's workloads, and the nodes that run nothing else of importance. */
+
 import { controllerOf } from '../../api/meta/owner-references.js'
+import { isPodTerminal } from '../../api/pods/phase.js'
 import type { Pod } from '../../api/types/core-v1.js'
 import { isPowerLossVolume } from '../../api/volumes/power-loss.js'
-import { isTerminal } from '../../checks/invariants/kubernetes/pods.js'
 import { isService } from '../../checks/invariants/pod-health.js'
 import { horizontalPodAutoscalers, keyOf, persistentVolumes, pods, services } from '../../client/resources.js'
 import { clientOf, type FaultTarget } from '../fault-target.js'
@@ -58,7 +59,7 @@ export async function survey(cluster: FaultTarget, plan: Plan, namespaces: reado
   }
   const client = clientOf(cluster)
   const [allPods, volumes] = await Promise.all([client.list<Pod>(pods), client.list(persistentVolumes)])
-  const podsOn = (node: string): Pod[] => allPods.items.filter((pod) => pod.spec?.nodeName === node && !isTerminal(pod))
+  const podsOn = (node: string): Pod[] => allPods.items.filter((pod) => pod.spec?.nodeName === node && !isPodTerminal(pod))
   const isForeign = (pod: Pod): boolean =>
     ![...namespaces, 'kube-system'].includes(pod.metadata.namespace ?? '') && !staysOnDrainedNode(pod)
   const local = nodeNames(cluster.actors().filter(({ running }) => running))

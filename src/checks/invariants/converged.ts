@@ -1,9 +1,11 @@
 /** Checks of a cluster's current state that compare what objects report with what exists. */
+
 import { conditionIs } from '../../api/meta/conditions.js'
 import type { KubeObject } from '../../api/meta/object.js'
+import { isPodTerminal } from '../../api/pods/phase.js'
 import type { Node, Pod, ReplicationController } from '../../api/types/core-v1.js'
 import { type ClusterState, describeObject, uidOf } from './cluster-state.js'
-import { isActive, isReady, isTerminal } from './kubernetes/pods.js'
+import { isActive, isReady } from './kubernetes/pods.js'
 import type { Violation } from './violation.js'
 
 /** The status fields that count a workload's pods, and its ready pods. */
@@ -36,7 +38,7 @@ function missingReplicas(controller: ReplicationController & KubeObject): Violat
 
 function podsOf(workload: KubeObject, cluster: ClusterState): Pod[] {
   const owners = workload.kind === 'Deployment' ? cluster.dependents(uidOf(workload), 'apps/ReplicaSet') : [workload]
-  return owners.flatMap((owner) => cluster.dependents<Pod>(uidOf(owner), 'Pod')).filter((pod) => !isTerminal(pod))
+  return owners.flatMap((owner) => cluster.dependents<Pod>(uidOf(owner), 'Pod')).filter((pod) => !isPodTerminal(pod))
 }
 
 function wrongStatus(workload: KubeObject, [allField, readyField]: readonly [string, string], cluster: ClusterState): Violation[] {

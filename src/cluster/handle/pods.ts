@@ -1,4 +1,5 @@
 /** cluster.pods: changes the containers of simulated pods. The kubelet reacts as it does to real ones. */
+import { isPodTerminal } from '../../api/pods/phase.js'
 import type { Job } from '../../api/types/batch-v1.js'
 import type { ContainerStatus, Pod } from '../../api/types/core-v1.js'
 import { sleep } from '../../base/clock.js'
@@ -52,7 +53,6 @@ const statusesOf = ({ status }: Pod): ContainerStatus[] => [
   ...(status?.ephemeralContainerStatuses ?? []),
 ]
 const statusOf = (pod: Pod, container: string): ContainerStatus | undefined => statusesOf(pod).find(({ name }) => name === container)
-const hasEnded = ({ status }: Pod): boolean => status?.phase === 'Succeeded' || status?.phase === 'Failed'
 const invalid = (message: string): CodedError => new CodedError('InvalidOption', message)
 
 /** `changed` receives the UID of each pod before it is changed. */
@@ -142,7 +142,7 @@ class PodEditor {
       throw invalid(`"${container}" is an init or ephemeral container, which has no readiness`)
     let id: string | undefined
     await this.#untilPod(given, `Container "${container}" is not running.`, async (pod) => {
-      if (!pod || hasEnded(pod))
+      if (!pod || isPodTerminal(pod))
         throw new CodedError('BadRequest', pod ? `the pod has ended with the phase ${pod.status?.phase}` : 'the pod was deleted')
       const status = statusOf(pod, container)
       id = status?.containerID
@@ -160,7 +160,7 @@ class PodEditor {
     await this.#untilPod(given, 'The pod has not succeeded.', async (pod) => {
       if (!pod || pod.status?.phase === 'Failed') throw new CodedError('BadRequest', pod ? 'the pod has failed' : 'the pod was deleted')
       await this.#succeed(pod, message)
-      return hasEnded(pod)
+      return isPodTerminal(pod)
     })
   }
 
@@ -173,7 +173,7 @@ class PodEditor {
       if (hasCondition(this.last, 'Complete')) return
       if (hasCondition(this.last, 'Failed')) throw new CodedError('BadRequest', 'the Job has failed')
       for (const pod of (await listAll(this.#connection, pods, { namespace, signal })).items)
-        if (!hasEnded(pod) && pod.metadata.ownerReferences?.some((owner) => owner.uid === uid)) await this.#succeed(pod, message)
+        if (!isPodTerminal(pod) && pod.metadata.ownerReferences?.some((owner) => owner.uid === uid)) await this.#succeed(pod, message)
       await sleep(clock, pollMs, signal)
     }
   }

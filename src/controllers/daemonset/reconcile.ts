@@ -2,10 +2,12 @@
  * Pure functions that compute a DaemonSet's plan and status from observed state (pkg/controller/daemon). A plan first gives each eligible
  * node exactly one pod. The rolling update proceeds only when that needs no change.
  */
+
 import { scaledValue } from '../../api/meta/int-or-string.js'
+import { isPodTerminal } from '../../api/pods/phase.js'
 import type { DaemonSet, DaemonSetStatus } from '../../api/types/apps-v1.js'
 import type { Node, Pod } from '../../api/types/core-v1.js'
-import { isPodAvailable, isPodReady, isPodTerminal } from '../framework/pods.js'
+import { isPodAvailable, isPodReady } from '../framework/pods.js'
 import { revisionLabel } from '../framework/revisions.js'
 import { isUpToDate, nodeOf, nodeShouldRunPod } from './placement.js'
 

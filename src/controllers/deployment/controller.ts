@@ -5,6 +5,7 @@
 
 import { isGateOn } from '../../api/gates/history.js'
 import { semanticallyEqual } from '../../api/meta/equality.js'
+import { isPodTerminal } from '../../api/pods/phase.js'
 import type { Deployment, DeploymentStatus, ReplicaSet } from '../../api/types/apps-v1.js'
 import type { Pod } from '../../api/types/core-v1.js'
 import { messageOf } from '../../base/errors.js'
@@ -21,7 +22,6 @@ import { type Controller, type ControllerKit, enqueueSelf, type ReconcileResult 
 import { claimable, claimIndexes, dependentHandler, namespaceIndexes } from '../framework/dependent-handler.js'
 import { createDependent, deleteDependent, tryAgain } from '../framework/dependents.js'
 import { claim, controllerOf } from '../framework/ownership.js'
-import { isPodTerminal } from '../framework/pods.js'
 import { isEmptySelector, matcherOf } from '../framework/selector.js'
 import { trimPod } from '../framework/trim-pod.js'
 import { deploymentDefinition } from './definition.js'

@@ -3,6 +3,7 @@
 import { conditionIs, findCondition, setCondition } from '../../api/meta/conditions.js'
 import { scaledValue } from '../../api/meta/int-or-string.js'
 import { formatTime, parseTime } from '../../api/meta/time.js'
+import { isTerminalPhase } from '../../api/pods/phase.js'
 import type { Pod } from '../../api/types/core-v1.js'
 import type { Condition } from '../../api/types/meta-v1.js'
 import type { PodDisruptionBudget, PodDisruptionBudgetStatus } from '../../api/types/policy-v1.js'
@@ -101,7 +102,7 @@ function withAllowedCondition(
  * pod has no such condition or is terminating.
  */
 export function staleDisruptionMs({ metadata, status }: Pod, now: number): number | undefined {
-  if (metadata.deletionTimestamp || status?.phase === 'Succeeded' || status?.phase === 'Failed') return undefined
+  if (metadata.deletionTimestamp || isTerminalPhase(status?.phase)) return undefined
   const condition = findCondition(status?.conditions, 'DisruptionTarget')
   if (!conditionIs(status?.conditions, 'DisruptionTarget', 'True') || condition?.reason === 'TerminationByKubelet') return undefined
   return Math.max(0, (parseTime(condition?.lastTransitionTime) ?? now) + deletionTimeoutMs - now)

@@ -1,6 +1,7 @@
 /** Pod helpers that several controllers share (pkg/api/v1/pod/util.go, pkg/controller/controller_utils.go). */
 
 import { parseTime } from '../../api/meta/time.js'
+import { isPodTerminal } from '../../api/pods/phase.js'
 import type { ContainerStatus, Pod, PodCondition, PodTemplateSpec } from '../../api/types/core-v1.js'
 import type { OwnerReference } from '../../api/types/meta-v1.js'
 import { cloneJson } from '../../base/records.js'
@@ -12,11 +13,6 @@ export function podCondition(pod: Pod, type: string): PodCondition | undefined {
 
 export function isPodReady(pod: Pod): boolean {
   return podCondition(pod, 'Ready')?.status === 'True'
-}
-
-/** Reports whether the pod has succeeded or failed, so that its containers will not run again. */
-export function isPodTerminal(pod: Pod): boolean {
-  return pod.status?.phase === 'Succeeded' || pod.status?.phase === 'Failed'
 }
 
 export function isPodTerminating(pod: Pod): boolean {

@@ -4,6 +4,7 @@
  */
 
 import { parseTime } from '../../api/meta/time.js'
+import { isPodTerminal } from '../../api/pods/phase.js'
 import type { Container, Pod, Service } from '../../api/types/core-v1.js'
 import type { Informer, InformerHandler } from '../../client/informer.js'
 import { keyOf } from '../../client/resources.js'
@@ -13,7 +14,7 @@ import { matcherOfPairs } from './selector.js'
 
 /** Reports whether the pod has an IP and is not terminal. */
 export function isEndpointPod(pod: Pod, includeTerminating: boolean): boolean {
-  if (pod.status?.phase === 'Failed' || pod.status?.phase === 'Succeeded') return false
+  if (isPodTerminal(pod)) return false
   if (podIps(pod).length === 0) return false
   return includeTerminating || pod.metadata.deletionTimestamp === undefined
 }

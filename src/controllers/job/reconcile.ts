@@ -5,11 +5,13 @@
  * A Job first gets the condition FailureTarget or SuccessCriteriaMet. It gets Failed or Complete once all its pods are terminal and
  * counted.
  */
+
 import { type Gates, isGateOn } from '../../api/gates/history.js'
 import { formatTime, parseTime } from '../../api/meta/time.js'
+import { isPodTerminal } from '../../api/pods/phase.js'
 import type { Job, JobCondition, JobStatus } from '../../api/types/batch-v1.js'
 import type { Pod } from '../../api/types/core-v1.js'
-import { isPodActive, isPodTerminal, isPodTerminating } from '../framework/pods.js'
+import { isPodActive, isPodTerminating } from '../framework/pods.js'
 import { sortForDeletion } from '../framework/replicas.js'
 import { formatIndexes, parseIndexes } from './intervals.js'
 import { deadlineMs, failedIndexesOf, findCondition, jobCondition, outcomeOf } from './outcome.js'

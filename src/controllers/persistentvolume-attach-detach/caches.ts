@@ -1,5 +1,6 @@
 /** The attach-detach controller's caches, viewed by volume. Queue keys are unique volume names. */
 
+import { isPodTerminal } from '../../api/pods/phase.js'
 import type { Node, PersistentVolume, PersistentVolumeClaim, Pod } from '../../api/types/core-v1.js'
 import type { CSIDriver, VolumeAttachment } from '../../api/types/storage-v1.js'
 import { attachmentName, type CsiVolumeId, uniqueVolumeName } from '../../api/volumes/attachment.js'
@@ -67,8 +68,7 @@ export class VolumeCaches {
     for (const pod of new Set([...bound, ...earlier.flatMap((old) => this.#latest(old) ?? [])])) {
       const node = pod.spec?.nodeName ?? ''
       const isManaged = this.nodes.cache.get(node)?.metadata.annotations?.[managedAnnotation] !== undefined
-      if (isManaged && pod.status?.phase !== 'Succeeded' && pod.status?.phase !== 'Failed')
-        byNode.set(node, [...(byNode.get(node) ?? []), pod])
+      if (isManaged && !isPodTerminal(pod)) byNode.set(node, [...(byNode.get(node) ?? []), pod])
     }
     return byNode
   }

@@ -1,11 +1,11 @@
 /** Reconciles a PersistentVolumeClaim (pkg/controller/volume/persistentvolume syncUnboundClaim, syncBoundClaim). */
+import { isPodTerminal } from '../../api/pods/phase.js'
 import type { PersistentVolume, PersistentVolumeClaim } from '../../api/types/core-v1.js'
 import type { StorageClass } from '../../api/types/storage-v1.js'
 import { claimNames } from '../../api/volumes/claim-users.js'
 import { classOfClaim, findVolume, isVolumeOfClaim, selectedNodeAnnotation, volumeMismatchReason } from '../../api/volumes/matching.js'
 import type { Informer } from '../../client/informer.js'
 import { persistentVolumeClaims, pods } from '../../client/resources.js'
-import { isPodTerminal } from '../framework/pods.js'
 import { type Binder, bind, bindCompletedAnnotation, setClaimPhase } from './binding.js'
 import { provision } from './provision.js'
 

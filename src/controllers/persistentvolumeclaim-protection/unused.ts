@@ -1,6 +1,8 @@
 /** The Unused condition of a PersistentVolumeClaim, whose lastTransitionTime shows since when no pod has needed the claim. */
+
 import { conditionIs, setCondition } from '../../api/meta/conditions.js'
 import { formatTime } from '../../api/meta/time.js'
+import { isPodTerminal } from '../../api/pods/phase.js'
 import type { PersistentVolumeClaim, Pod } from '../../api/types/core-v1.js'
 import { isOwnClaim } from '../../api/volumes/claim-users.js'
 import type { Informer } from '../../client/informer.js'
@@ -30,7 +32,7 @@ export async function recordUse(
 
 /** An unscheduled pod counts, and one that has ended does not. */
 function needs(pod: Pod, claim: PersistentVolumeClaim): boolean {
-  if (pod.status?.phase === 'Succeeded' || pod.status?.phase === 'Failed') return false
+  if (isPodTerminal(pod)) return false
   const isNamed = pod.spec?.volumes?.some(({ persistentVolumeClaim }) => persistentVolumeClaim?.claimName === claim.metadata.name)
   return isNamed || isOwnClaim(pod, claim)
 }

@@ -1,6 +1,6 @@
 /** A pure function that selects the pods to garbage-collect (pkg/controller/podgc). */
+import { isPodTerminal } from '../../api/pods/phase.js'
 import type { Node, Pod } from '../../api/types/core-v1.js'
-import { isPodTerminal } from '../framework/pods.js'
 import { taintKeys } from '../framework/taints.js'
 
 export interface Sweep {

@@ -1,5 +1,6 @@
 /** Removes the finalizer of a terminating PodGroup once all its pods are terminal (pkg/controller/scheduling/podgroupprotection). */
 
+import { isTerminalPhase } from '../../api/pods/phase.js'
 import type { Pod } from '../../api/types/core-v1.js'
 import { podGroups, pods, splitKey } from '../../client/resources.js'
 import { type Controller, enqueueSelf } from '../framework/controller.js'
@@ -21,7 +22,7 @@ export const podGroupProtectionController: Controller = {
       if (!group?.metadata.deletionTimestamp || !group.metadata.finalizers?.includes(finalizer)) return undefined
       const { namespace, name } = splitKey(key)
       const isActiveMember = ({ spec, status }: Pod): boolean =>
-        spec?.schedulingGroup?.podGroupName === name && status?.phase !== 'Succeeded' && status?.phase !== 'Failed'
+        spec?.schedulingGroup?.podGroupName === name && !isTerminalPhase(status?.phase)
       if ((await kit.client.list(pods, { namespace })).items.some(isActiveMember)) return { requeueAfterMs: retryMs }
       await removeFinalizer(kit, podGroups, group, finalizer)
       return undefined

@@ -1,5 +1,7 @@
 /** Reconciles a pod's ResourceClaims: creates them from templates, and reserves them for a pod that is already bound to a node. */
+
 import { consumerOf, isShared, mayUse, ownershipError } from '../../api/devices/pod-claims.js'
+import { isPodTerminal } from '../../api/pods/phase.js'
 import type { Pod, PodResourceClaim } from '../../api/types/core-v1.js'
 import type { ResourceClaim } from '../../api/types/resource-v1.js'
 import type { PodGroup } from '../../api/types/scheduling-v1alpha2.js'
@@ -7,7 +9,7 @@ import { CodedError } from '../../base/errors.js'
 import type { Informer } from '../../client/informer.js'
 import { keyOf, pods as podsResource, resourceClaims } from '../../client/resources.js'
 import type { ControllerKit } from '../framework/controller.js'
-import { isPodTerminal, keysOfGroup } from '../framework/pods.js'
+import { keysOfGroup } from '../framework/pods.js'
 import { createClaim, ensureClaims, fieldManager, type TemplateContext } from './templates.js'
 
 /** The key and caches of one reconcile. */

@@ -10,10 +10,11 @@
 
 import { type Gates, isGateOn } from '../../api/gates/history.js'
 import { scaledValue } from '../../api/meta/int-or-string.js'
+import { isPodTerminal } from '../../api/pods/phase.js'
 import type { ControllerRevision, StatefulSet, StatefulSetStatus } from '../../api/types/apps-v1.js'
 import type { PersistentVolumeClaim, Pod } from '../../api/types/core-v1.js'
 import { minorOf } from '../../base/kubernetes-version.js'
-import { availableInMs, isPodAvailable, isPodReady, isPodTerminal } from '../framework/pods.js'
+import { availableInMs, isPodAvailable, isPodReady } from '../framework/pods.js'
 import { templateOf } from '../framework/revisions.js'
 import { claimsFor, identityPatch, isInRange, ordinalOf, podFor, replicasOf, revisionOf, startOrdinal } from './identity.js'
 import { isClaimStale, ownersToSet } from './retention.js'

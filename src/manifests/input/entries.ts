@@ -1,5 +1,7 @@
 /** Turns the input into objects that can be applied to a new cluster. */
+
 import type { KubeObject } from '../../api/meta/object.js'
+import { isTerminalPhase } from '../../api/pods/phase.js'
 import { grouped } from '../../base/lists.js'
 import { isRecord } from '../../base/records.js'
 import { describeObject } from '../../checks/invariants/cluster-state.js'
@@ -98,8 +100,7 @@ function isMadeByCluster(object: KubeObject, workloads: ByName): boolean {
   if (isKind(object, 'ConfigMap')) return name === 'kube-root-ca.crt'
   if (isKind(object, 'Event', 'events.k8s.io/Event', 'Endpoints', 'discovery.k8s.io/EndpointSlice', 'apps/ControllerRevision')) return true
   if (!isWorkload(object)) return false
-  const hasEnded =
-    ['Succeeded', 'Failed'].includes(String(valueAt(object, 'status', 'phase'))) || valueAt(object, 'status', 'completionTime')
+  const hasEnded = isTerminalPhase(valueAt(object, 'status', 'phase')) || valueAt(object, 'status', 'completionTime')
   const isStaticPod = annotationOf(object, 'kubernetes.io/config.mirror')
   return Boolean(deletionTimestamp || hasEnded || isStaticPod) || hasOwnerIn(workloads, object)
 }

@@ -5,6 +5,7 @@
 
 import { Quantity } from '../../api/meta/quantity.js'
 import { parseTime } from '../../api/meta/time.js'
+import { isTerminalPhase } from '../../api/pods/phase.js'
 import type { ContainerStatus, ResourceRequirements } from '../../api/types/core-v1.js'
 import type { AddressPool } from '../network/ipam.js'
 import type { Container, RuntimeState } from '../runtime/runtime.js'
@@ -19,7 +20,7 @@ export function adopt(state: PodState, found: RuntimeState, addresses: AddressPo
   const started = parseTime(status?.startTime ?? '')
   if (started !== undefined) state.startedAt = started
   const sandbox = found.sandboxes.filter(({ config, ready }) => config.uid === uid && ready).at(-1)
-  const terminal = status?.phase === 'Succeeded' || status?.phase === 'Failed' ? status.phase : undefined
+  const terminal = isTerminalPhase(status?.phase) ? status.phase : undefined
   if (terminal) state.terminal = { phase: terminal, reason: status?.reason ?? '', message: status?.message ?? '' }
   if (sandbox) {
     state.sandbox = 'ready'

@@ -4,7 +4,9 @@
  * Rules see forwarded packets after Service addresses are translated. Traffic between a pod and its own node is not forwarded,
  * so it is always allowed, as the API specifies. Each direction has its own base chain, and a packet must pass both.
  */
+
 import { labelSelectorQuery, matchesLabels } from '../../api/meta/labels.js'
+import { isTerminalPhase } from '../../api/pods/phase.js'
 import type { Namespace, Pod } from '../../api/types/core-v1.js'
 import type { IPBlock, NetworkPolicy, NetworkPolicyPeer, NetworkPolicyPort } from '../../api/types/networking-v1.js'
 import { canonicalCidr, canonicalIPv4 } from '../network/ipam.js'
@@ -41,7 +43,7 @@ const addressOf = ({ status }: Pod): string | undefined => canonicalIPv4(status?
 /** A static pod runs under the uid in its mirror pod's annotation. */
 const interfaceOf = ({ metadata }: Pod): string => podInterface(metadata.annotations?.['kubernetes.io/config.mirror'] ?? metadata.uid ?? '')
 /** A finished pod's address may already belong to another. */
-const hasOwnNetwork = ({ spec, status }: Pod): boolean => !spec?.hostNetwork && status?.phase !== 'Succeeded' && status?.phase !== 'Failed'
+const hasOwnNetwork = ({ spec, status }: Pod): boolean => !spec?.hostNetwork && !isTerminalPhase(status?.phase)
 
 function select<T extends Pod | Namespace>(objects: readonly T[], selector: NetworkPolicyPeer['podSelector']): T[] {
   const query = labelSelectorQuery(selector ?? {})

@@ -1,8 +1,10 @@
 /** Why the objects that grant or limit access are not in effect yet: namespaces, quotas, roles, tokens and certificates. */
+
 import { conditionIs } from '../../meta/conditions.js'
 import { rootCaConfigMap } from '../../meta/controller-defaults.js'
 import { canonicalJson, semanticallyEqual } from '../../meta/equality.js'
 import { matchesLabels } from '../../meta/labels.js'
+import { isPodTerminal } from '../../pods/phase.js'
 import { queryOf } from '../../scheduling/pod-info.js'
 import type { CertificateSigningRequest } from '../../types/certificates-v1.js'
 import type { PodCertificateRequest } from '../../types/certificates-v1beta1.js'
@@ -10,7 +12,7 @@ import type { Namespace, Pod, ResourceQuota, Secret } from '../../types/core-v1.
 import type { ClusterRole, RoleBinding } from '../../types/rbac-v1.js'
 import { workOf } from '../work.js'
 import { conditionsRule, fallbackRule } from './conditions.js'
-import { core, hasEnded, ifMissing, isOverdue, type Rule, routine, unobserved, waitingFor } from './inquiry.js'
+import { core, ifMissing, isOverdue, type Rule, routine, unobserved, waitingFor } from './inquiry.js'
 
 const kubeletSigner = 'kubernetes.io/kube-apiserver-client-kubelet'
 const builtInSigners = [
@@ -33,7 +35,7 @@ export const quotaRule: Rule<ResourceQuota> = async (inquiry, { spec, status }, 
   const awaits = workOf('resourcequota-controller', 'Pod')
   if (!semanticallyEqual(spec?.hard ?? {}, status?.hard ?? {})) return [await unobserved(inquiry, object, awaits)]
   const counted = Number(status?.used?.['pods'] ?? 0)
-  const pods = counted > 0 ? (await inquiry.list<Pod>(core('Pod'), object.namespace))?.filter((pod) => !hasEnded(pod)) : undefined
+  const pods = counted > 0 ? (await inquiry.list<Pod>(core('Pod'), object.namespace))?.filter((pod) => !isPodTerminal(pod)) : undefined
   if (!pods || pods.length >= counted) return [routine(object, 'may still count objects that are gone', awaits)]
   return [{ object, reason: 'Quota', message: `still counts ${counted} pods, although there are ${pods.length}`, awaits }]
 }

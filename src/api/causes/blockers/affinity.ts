@@ -1,9 +1,11 @@
 /** The pods whose presence or absence breaks a required pod affinity or anti-affinity. */
+
 import { formatLabelQuery, type Labels } from '../../meta/labels.js'
+import { isPodTerminal } from '../../pods/phase.js'
 import type { NodeView } from '../../scheduling/node-info.js'
 import { type AffinityTerm, meetsAll, type PodInfo, podInfoOf } from '../../scheduling/pod-info.js'
 import type { Pod, PodAffinityTerm } from '../../types/core-v1.js'
-import { core, followAll, hasEnded, type Inquiry, listed, named } from './inquiry.js'
+import { core, followAll, type Inquiry, listed, named } from './inquiry.js'
 import type { Layout, Obstacle } from './layout.js'
 import { heldBy } from './node-fit.js'
 
@@ -75,7 +77,7 @@ async function attraction(inquiry: Inquiry, pod: PodInfo, nodes: readonly NodeVi
   const wanted = terms.map((term) => `${selectorText(term)} in the same ${term.topologyKey}`).join(' and ')
   const message = `has a required affinity for a pod with ${wanted}: ${facts.filter(Boolean).join(', and ')}`
   const others = partners.length > 0 || isFirst ? [] : await inquiry.list<Pod>(core('Pod'), pod.namespace)
-  const pending = others?.find((one) => !hasEnded(one) && matches(podInfoOf(one)))
+  const pending = others?.find((one) => !isPodTerminal(one) && matches(podInfoOf(one)))
   const blockers = await followAll(inquiry, core('Pod'), pending ? [pending] : [])
   return { finding: { object: named(core('Pod'), pod.pod), reason: 'PodAffinity', message, blockers }, closed: nodes.filter(closes) }
 }

@@ -2,6 +2,7 @@
 
 import { findCondition } from '../../meta/conditions.js'
 import { matchesLabels } from '../../meta/labels.js'
+import { isPodTerminal } from '../../pods/phase.js'
 import { belongsToNode, canEvictUnhealthy, ignoresBudgets } from '../../scheduling/eviction.js'
 import { queryOf } from '../../scheduling/pod-info.js'
 import type { Node, Pod } from '../../types/core-v1.js'
@@ -12,7 +13,6 @@ import {
   core,
   type Finding,
   followAll,
-  hasEnded,
   type Inquiry,
   isReady,
   listed,
@@ -98,7 +98,7 @@ async function exhaustion(inquiry: Inquiry, budget: PodDisruptionBudget): Promis
   if (allowed?.reason === 'SyncFailed') return [{ ...finding, message: withDetail('allows no disruption', allowed.message), stuck: true }]
   if (observedGeneration < (metadata.generation ?? 0)) return [await unobserved(inquiry, object, budgetWork)]
   if (disruptionsAllowed > 0) return []
-  const pods = (await selectedPods(inquiry, object.namespace, spec?.selector)).filter((pod) => !hasEnded(pod))
+  const pods = (await selectedPods(inquiry, object.namespace, spec?.selector)).filter((pod) => !isPodTerminal(pod))
   const healthy = pods.filter((pod) => isReady(pod) && !pod.metadata.deletionTimestamp).length
   if (healthy > currentHealthy && expectedPods > 0)
     return [

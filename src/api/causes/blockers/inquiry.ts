@@ -6,6 +6,7 @@ import { matchesLabels } from '../../meta/labels.js'
 import type { ApiObject } from '../../meta/object.js'
 import { controllerOf } from '../../meta/owner-references.js'
 import { parseTime } from '../../meta/time.js'
+import { isPodTerminal } from '../../pods/phase.js'
 import { queryOf } from '../../scheduling/pod-info.js'
 import type { ReplicaSet } from '../../types/apps-v1.js'
 import type { Event, Pod } from '../../types/core-v1.js'
@@ -159,9 +160,8 @@ export async function unobserved(view: ClusterView, object: ObjectName, awaits: 
   return { object, reason: 'NotObserved', message, stuck: view.nowMs - writtenMs > patienceMs, awaits }
 }
 
-export const hasEnded = ({ status }: Pod): boolean => status?.phase === 'Succeeded' || status?.phase === 'Failed'
 export const isReady = ({ status }: Pod): boolean => conditionIs(status?.conditions, 'Ready', 'True')
-export const isActive = (pod: Pod): boolean => !hasEnded(pod) && !pod.metadata.deletionTimestamp
+export const isActive = (pod: Pod): boolean => !isPodTerminal(pod) && !pod.metadata.deletionTimestamp
 
 export async function owned<T extends ApiObject>(inquiry: Inquiry, type: Type, { metadata }: ApiObject): Promise<T[]> {
   return (await inquiry.list<T>(type, metadata.namespace ?? ''))?.filter((one) => controllerOf(one)?.uid === metadata.uid) ?? []

@@ -1,6 +1,8 @@
 /** Why a Job does not finish, and why a CronJob does not start one. */
+
 import { parseSchedule } from '../../meta/cron.js'
 import { formatTime, parseTime } from '../../meta/time.js'
+import { isPodTerminal } from '../../pods/phase.js'
 import type { CronJob, Job, JobCondition } from '../../types/batch-v1.js'
 import type { Pod } from '../../types/core-v1.js'
 import { scheduleError } from '../../validation/batch/cron-schedule.js'
@@ -10,7 +12,6 @@ import {
   core,
   type Finding,
   followAll,
-  hasEnded,
   type Inquiry,
   isActive,
   isOverdue,
@@ -47,7 +48,7 @@ export const jobRule: Rule<Job> = async (inquiry, job, object) => {
   const pods = await owned<Pod>(inquiry, core('Pod'), job)
   const found = await lastRefusal(inquiry, job, object, jobWork)
   const blockers: Finding[] = []
-  for (const pod of pods.filter((one) => !hasEnded(one))) blockers.push(...(await unfinished(inquiry, pod)))
+  for (const pod of pods.filter((one) => !isPodTerminal(one))) blockers.push(...(await unfinished(inquiry, pod)))
   const awaits = pods.filter(isActive).length === job.status?.active ? [] : jobWork
   if (blockers.length > 0)
     return [...(lacksPods(job) ? found : []), { object, reason: 'Incomplete', message: 'waits for its pods', blockers, awaits }]

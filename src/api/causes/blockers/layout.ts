@@ -1,8 +1,9 @@
 /** The nodes and their pods, in the scheduler's form, as far as the asking user may list them. */
+import { isPodTerminal } from '../../pods/phase.js'
 import { NodeInfo, type NodeView } from '../../scheduling/node-info.js'
 import { podInfoOf } from '../../scheduling/pod-info.js'
 import type { Node, Pod } from '../../types/core-v1.js'
-import { type ClusterView, core, type Finding, hasEnded } from './inquiry.js'
+import { type ClusterView, core, type Finding } from './inquiry.js'
 
 export interface Layout {
   readonly nodes: readonly NodeView[]
@@ -40,6 +41,6 @@ export async function layoutOf(view: ClusterView, namespace: string): Promise<La
 
 function place(nodes: readonly Node[], pods: readonly Pod[]): NodeView[] {
   const byName = new Map(nodes.map((node) => [node.metadata.name, new NodeInfo(node)]))
-  for (const pod of pods) if (!hasEnded(pod)) byName.get(pod.spec?.nodeName ?? '')?.add(podInfoOf(pod))
+  for (const pod of pods) if (!isPodTerminal(pod)) byName.get(pod.spec?.nodeName ?? '')?.add(podInfoOf(pod))
   return [...byName.values()]
 }

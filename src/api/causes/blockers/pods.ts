@@ -1,6 +1,7 @@
 /** Why a pod is not started or not ready. */
 
 import { conditionIs, findCondition } from '../../meta/conditions.js'
+import { isPodTerminal } from '../../pods/phase.js'
 import type { Pod, Probe } from '../../types/core-v1.js'
 import type { ObjectName } from '../explanation.js'
 import { historyKey } from '../history.js'
@@ -9,7 +10,6 @@ import { containerEvents, exitText, failingContainer, recentRestarts, sourceInEr
 import {
   type Finding,
   flatten,
-  hasEnded,
   type Inquiry,
   isOverdue,
   isReady,
@@ -28,7 +28,7 @@ import { claimsOf, unscheduledRule } from './unscheduled.js'
 import { podVolumesRule } from './volumes.js'
 
 export const podRule: Rule<Pod> = async (inquiry, pod, object) => {
-  if (hasEnded(pod) || isReady(pod)) return []
+  if (isPodTerminal(pod) || isReady(pod)) return []
   const waits = await (pod.spec?.nodeName ? scheduledRule : unscheduledRule)(inquiry, pod, object)
   const known = new Set(flatten(waits).map((one) => historyKey(one.object)))
   const sources = (await missingSources(inquiry, pod, object)).filter((one) => !known.has(historyKey(one.object)))
@@ -60,7 +60,7 @@ export const failureRule: Rule<Pod> = async (inquiry, pod, object) => {
 
 /** What a pod on a node may wait for, even if it is ready. */
 export const runningPodRule: Rule<Pod> = async (inquiry, pod, object) => {
-  if (!pod.spec?.nodeName || hasEnded(pod)) return []
+  if (!pod.spec?.nodeName || isPodTerminal(pod)) return []
   const eviction = { object, reason: 'NotDeleted', message: 'is to be evicted', awaits: workOf('taint-eviction-controller', 'Node') }
   const found = waitingFor(eviction, await evictingTaints(inquiry, pod))
   for (const { type, status, reason = type, message } of pod.status?.conditions ?? [])

@@ -2,6 +2,7 @@
 
 import { serviceCidrFinalizer } from '../../meta/controller-defaults.js'
 import type { ApiObject } from '../../meta/object.js'
+import { isPodTerminal } from '../../pods/phase.js'
 import type { Namespace, PersistentVolume, PersistentVolumeClaim, Pod } from '../../types/core-v1.js'
 import { usesClaim } from '../../volumes/claim-users.js'
 import type { ObjectName } from '../explanation.js'
@@ -10,19 +11,7 @@ import { type Work, workOf } from '../work.js'
 import { warningsOf } from './conditions.js'
 import { resourceClaimUsers } from './devices.js'
 import { apiServiceType } from './extensions.js'
-import {
-  core,
-  type Finding,
-  followAll,
-  hasEnded,
-  type Inquiry,
-  isOverdue,
-  listed,
-  named,
-  type Rule,
-  type Type,
-  withDetail,
-} from './inquiry.js'
+import { core, type Finding, followAll, type Inquiry, isOverdue, listed, named, type Rule, type Type, withDetail } from './inquiry.js'
 import { collector } from './leftovers.js'
 import { kubeletWork, nodeOf } from './nodes.js'
 
@@ -108,7 +97,7 @@ async function awaitedBy(inquiry: Inquiry, finalizer: string, target: ApiObject,
     return users(
       inquiry,
       core('Pod'),
-      (await resourceClaimUsers(inquiry, object)).filter((pod) => pod.spec?.nodeName && !hasEnded(pod)),
+      (await resourceClaimUsers(inquiry, object)).filter((pod) => pod.spec?.nodeName && !isPodTerminal(pod)),
       'uses the claim',
     )
   if (finalizer === 'kubernetes.io/pvc-protection' && isCore(object, 'PersistentVolumeClaim')) {

@@ -1,11 +1,12 @@
 /** Why a PersistentVolume is not available, reclaimed or attached. */
+import { isPodTerminal } from '../../pods/phase.js'
 import type { PersistentVolume, PersistentVolumeClaim, Pod } from '../../types/core-v1.js'
 import type { CSIDriver, VolumeAttachment } from '../../types/storage-v1.js'
 import { cloudDiskDriver } from '../../volumes/attachment.js'
 import { claimNames } from '../../volumes/claim-users.js'
 import type { ObjectName } from '../explanation.js'
 import { type Work, workOf } from '../work.js'
-import { core, type Finding, hasEnded, type Inquiry, isOverdue, named, type Rule, withDetail } from './inquiry.js'
+import { core, type Finding, type Inquiry, isOverdue, named, type Rule, withDetail } from './inquiry.js'
 
 const attachmentType = { group: 'storage.k8s.io', kind: 'VolumeAttachment' }
 export const hostPath = 'kubernetes.io/host-path'
@@ -85,7 +86,7 @@ async function unattached(inquiry: Inquiry, volume: PersistentVolume, claim: str
   if (!other) return [{ object, reason: 'NotAttached', message: `is not attached to ${pod.spec?.nodeName} yet`, awaits }]
   const blockers = await inquiry.follow(attachmentType, other)
   for (const user of (await inquiry.list<Pod>(core('Pod'), pod.metadata.namespace ?? '')) ?? [])
-    if (user.spec?.nodeName === other.spec.nodeName && !hasEnded(user) && claimNames(user).includes(claim))
+    if (user.spec?.nodeName === other.spec.nodeName && !isPodTerminal(user) && claimNames(user).includes(claim))
       blockers.push({
         object: named(core('Pod'), user),
         reason: 'InUse',

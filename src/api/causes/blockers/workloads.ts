@@ -4,6 +4,7 @@ import { findCondition } from '../../meta/conditions.js'
 import { matchesLabels } from '../../meta/labels.js'
 import type { ApiObject } from '../../meta/object.js'
 import { controllerOf } from '../../meta/owner-references.js'
+import { isPodTerminal } from '../../pods/phase.js'
 import { queryOf } from '../../scheduling/pod-info.js'
 import type { DaemonSet, Deployment, ReplicaSet, StatefulSet } from '../../types/apps-v1.js'
 import type { Pod } from '../../types/core-v1.js'
@@ -14,7 +15,6 @@ import {
   core,
   type Finding,
   followAll,
-  hasEnded,
   type Inquiry,
   isActive,
   isReady,
@@ -66,7 +66,7 @@ async function replicaSetWaits(
     if (set === current || !isObserved(set) || (set.status?.replicas ?? 0) > (set.spec?.replicas ?? 1))
       blockers.push(...(await inquiry.follow(apps('ReplicaSet'), set)))
   if (spec?.strategy?.type === 'Recreate' && !status?.updatedReplicas)
-    for (const set of sets) blockers.push(...(await podsOf(inquiry, set, (pod) => isTerminating(pod) && !hasEnded(pod))))
+    for (const set of sets) blockers.push(...(await podsOf(inquiry, set, (pod) => isTerminating(pod) && !isPodTerminal(pod))))
   const old: Pod[] = []
   for (const set of sets) if (set !== current) old.push(...(await owned<Pod>(inquiry, core('Pod'), set)))
   return [...blockers, ...deploymentStrategy(deployment, old, blockers)]
@@ -162,7 +162,7 @@ const minReadyOf = ({ spec }: ReplicaSet | StatefulSet | DaemonSet): string =>
   spec?.minReadySeconds ? ` (minReadySeconds is ${spec.minReadySeconds})` : ''
 
 async function podsOf(inquiry: Inquiry, owner: ApiObject, matters: (pod: Pod) => boolean): Promise<Finding[]> {
-  const pods = (await owned<Pod>(inquiry, core('Pod'), owner)).filter((pod) => isTerminating(pod) || !(isReady(pod) || hasEnded(pod)))
+  const pods = (await owned<Pod>(inquiry, core('Pod'), owner)).filter((pod) => isTerminating(pod) || !(isReady(pod) || isPodTerminal(pod)))
   return followAll(inquiry, core('Pod'), pods.filter(matters))
 }
 

@@ -5,6 +5,7 @@ import { cloneJson } from '../../../base/records.js'
 import { type Gates, isGateOn } from '../../gates/history.js'
 import type { Strategy, StrategyContext } from '../../kind.js'
 import { formatTime } from '../../meta/time.js'
+import { isTerminalPhase } from '../../pods/phase.js'
 import { tablePrinter } from '../../printers/cells.js'
 import { podRow } from '../../printers/pod.js'
 import type { Container, Pod, PodCondition, PodSpec, PodStatus } from '../../types/core-v1.js'
@@ -155,7 +156,7 @@ function keepObservedGenerations(status: PodStatus, before: PodStatus | undefine
 
 /** A Pod that is unscheduled or has terminated is deleted without a grace period (CheckGracefulDelete). */
 function gracePeriodSeconds({ spec, status }: Pod, requested: number | bigint | undefined): number | bigint {
-  if (!spec?.nodeName || status?.phase === 'Failed' || status?.phase === 'Succeeded') return 0
+  if (!spec?.nodeName || isTerminalPhase(status?.phase)) return 0
   const seconds = requested ?? spec.terminationGracePeriodSeconds ?? 0
   return seconds < 0 ? 1 : seconds
 }

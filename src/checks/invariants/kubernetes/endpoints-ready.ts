@@ -1,11 +1,12 @@
 /** A ready endpoint must refer to a pod that exists, is ready and is not terminating. The controller may lag by `reactionMs`. */
 
+import { isPodTerminal } from '../../../api/pods/phase.js'
 import type { Pod, Service } from '../../../api/types/core-v1.js'
 import type { Endpoint, EndpointSlice } from '../../../api/types/discovery-v1.js'
 import { type ClusterState, describeObject, groupKindOf, uidOf } from '../cluster-state.js'
 import { type Invariant, Overdue } from '../invariant.js'
 import { ofKind } from '../kinds.js'
-import { isReady, isTerminal } from './pods.js'
+import { isReady } from './pods.js'
 
 export const endpointsReady: Invariant = {
   name: 'EndpointsOnlyReady',
@@ -67,7 +68,7 @@ function problemOf({ targetRef, conditions, addresses }: Endpoint, { metadata }:
   if (targetRef?.kind !== 'Pod' || conditions?.ready === false) return undefined
   const pod = cluster.get<Pod>('Pod', targetRef.namespace ?? metadata.namespace, targetRef.name ?? '')
   if (!pod || (targetRef.uid && targetRef.uid !== pod.metadata.uid)) return 'a ready endpoint refers to a deleted pod'
-  if (isTerminal(pod)) return 'a ready endpoint refers to a terminated pod'
+  if (isPodTerminal(pod)) return 'a ready endpoint refers to a terminated pod'
   if (pod.metadata.deletionTimestamp) return 'a ready endpoint refers to a terminating pod'
   if (!isReady(pod)) return 'a ready endpoint refers to a pod that is not ready'
   const ips = (pod.status?.podIPs ?? []).map(({ ip }) => ip)

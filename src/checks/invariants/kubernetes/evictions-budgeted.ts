@@ -4,12 +4,13 @@
  */
 
 import { labelSelectorQuery, matchesLabels } from '../../../api/meta/labels.js'
+import { isPodTerminal } from '../../../api/pods/phase.js'
 import type { Pod } from '../../../api/types/core-v1.js'
 import type { PodDisruptionBudget } from '../../../api/types/policy-v1.js'
 import { type ClusterState, describeObject, uidOf } from '../cluster-state.js'
 import type { Finding, Invariant } from '../invariant.js'
 import { ofKind } from '../kinds.js'
-import { isReady, isTerminal } from './pods.js'
+import { isReady } from './pods.js'
 
 export const evictionsBudgeted: Invariant = {
   name: 'EvictionsWithinBudget',
@@ -25,7 +26,7 @@ export const evictionsBudgeted: Invariant = {
         if (budget) return checkBudget(budget, ofKind('policy/PodDisruptionBudget', previous), disrupted)
         const [pod, before] = [ofKind('Pod', object), ofKind('Pod', previous)]
         if (!pod || !before) return undefined
-        if (!isEvicted(pod) || isEvicted(before) || !isReady(before) || isTerminal(before) || before.metadata.deletionTimestamp)
+        if (!isEvicted(pod) || isEvicted(before) || !isReady(before) || isPodTerminal(before) || before.metadata.deletionTimestamp)
           return undefined
         return budgetsOf(pod, cluster)
           .filter((budget) => !disrupted.get(uidOf(budget))?.has(pod.metadata.name))

@@ -4,11 +4,11 @@
  */
 
 import { Quantity } from '../../../api/meta/quantity.js'
+import { isPodTerminal } from '../../../api/pods/phase.js'
 import type { Container, Node, Pod } from '../../../api/types/core-v1.js'
 import { type ClusterState, describeObject, uidOf } from '../cluster-state.js'
 import type { Invariant } from '../invariant.js'
 import { ofKind } from '../kinds.js'
-import { isTerminal } from './pods.js'
 
 export const nodeCapacity: Invariant = {
   name: 'NodeNotOverCapacity',
@@ -34,7 +34,7 @@ export const nodeCapacity: Invariant = {
 function overcommitted(node: string, added: Pod, cluster: ClusterState, bound: ReadonlySet<string>): string[] {
   const allocatable = cluster.get<Node>('Node', undefined, node)?.status?.allocatable
   if (!allocatable) return []
-  const pods = cluster.all<Pod>('Pod').filter((pod) => pod.spec?.nodeName === node && !isTerminal(pod) && bound.has(uidOf(pod)))
+  const pods = cluster.all<Pod>('Pod').filter((pod) => pod.spec?.nodeName === node && !isPodTerminal(pod) && bound.has(uidOf(pod)))
   const sums = new Map<string, Quantity>([['pods', Quantity.of(pods.length)]])
   for (const pod of pods)
     for (const [resource, amount] of podRequests(pod)) sums.set(resource, (sums.get(resource) ?? Quantity.zero).add(amount))

@@ -1,9 +1,9 @@
 /** No two live pods share an IP address, except pods on the host network. */
 
+import { isPodTerminal } from '../../../api/pods/phase.js'
 import { describeObject, uidOf } from '../cluster-state.js'
 import type { Invariant } from '../invariant.js'
 import { ofKind } from '../kinds.js'
-import { isTerminal } from './pods.js'
 
 export const podIpUnique: Invariant = {
   name: 'PodIpUnique',
@@ -19,7 +19,7 @@ export const podIpUnique: Invariant = {
         const uid = uidOf(pod)
         for (const ip of held.get(uid) ?? []) holders.get(ip)?.delete(uid)
         held.delete(uid)
-        if (type === 'DELETED' || isTerminal(pod) || pod.spec?.hostNetwork) return undefined
+        if (type === 'DELETED' || isPodTerminal(pod) || pod.spec?.hostNetwork) return undefined
         const ips = (pod.status?.podIPs ?? []).flatMap(({ ip }) => (ip ? [ip] : []))
         held.set(uid, ips)
         return ips.flatMap((ip) => {

@@ -1,14 +1,10 @@
 /** Pod predicates that several invariants share. */
+import { isPodTerminal } from '../../../api/pods/phase.js'
 import type { Pod } from '../../../api/types/core-v1.js'
-
-/** Reports whether the pod is Succeeded or Failed, so that its containers will not run again. */
-export function isTerminal({ status }: Pod): boolean {
-  return status?.phase === 'Succeeded' || status?.phase === 'Failed'
-}
 
 /** Reports whether the pod is neither terminal nor terminating. */
 export function isActive(pod: Pod): boolean {
-  return !isTerminal(pod) && pod.metadata.deletionTimestamp === undefined
+  return !isPodTerminal(pod) && pod.metadata.deletionTimestamp === undefined
 }
 
 export function isReady({ status }: Pod): boolean {

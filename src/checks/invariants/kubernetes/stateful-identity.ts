@@ -4,11 +4,12 @@
  */
 
 import { controllerOf } from '../../../api/meta/owner-references.js'
+import { isPodTerminal } from '../../../api/pods/phase.js'
 import type { Node } from '../../../api/types/core-v1.js'
 import { type ClusterState, describeObject, uidOf } from '../cluster-state.js'
 import type { Invariant } from '../invariant.js'
 import { ofKind } from '../kinds.js'
-import { hasRunningContainer, isTerminal } from './pods.js'
+import { hasRunningContainer } from './pods.js'
 
 export const statefulIdentity: Invariant = {
   name: 'StatefulSetAtMostOne',
@@ -25,7 +26,7 @@ export const statefulIdentity: Invariant = {
         const own = running.get(identity) ?? new Map<string, string>()
         running.set(identity, own)
         const uid = uidOf(object)
-        if (isTerminal(pod) || !hasRunningContainer(pod)) {
+        if (isPodTerminal(pod) || !hasRunningContainer(pod)) {
           // Only this branch forgets a pod. One that is deleted without reporting its containers' exit may still be running.
           own.delete(uid)
           return undefined

@@ -1,12 +1,14 @@
 /** Compares the store after a reset with the checkpoint. docs/guides/embed.md lists what may differ, and must agree with this file. */
+
 import { changedFields } from '../../../api/causes/changes.js'
 import { semanticallyEqual } from '../../../api/meta/equality.js'
 import { withoutHeartbeat } from '../../../api/meta/heartbeats.js'
 import type { KubeObject } from '../../../api/meta/object.js'
+import { isPodTerminal } from '../../../api/pods/phase.js'
 import { decode, isSameValue, prefixes, type Snapshot } from '../keyspace.js'
 import type { Unstructured } from '../kinds.js'
 import { liveKeys } from './live-keys.js'
-import { isSteady, isTerminal } from './restore-plan.js'
+import { isSteady } from './restore-plan.js'
 import { unfinishedWork } from './unfinished-work.js'
 
 /** An object that a reset could not bring back to its checkpoint. */
@@ -59,7 +61,7 @@ function isAllowed({ key, change, before, after }: Changed): boolean {
 /** The two versions of an object, without the fields that may differ. */
 function comparedParts(key: string, before: Unstructured, after: Unstructured): [object, object] {
   const ignoresStatus = key.startsWith(prefixes.pods)
-    ? !(isSteady(before) && isTerminal(after))
+    ? !(isSteady(before) && isPodTerminal(after))
     : measuredPrefixes.some((prefix) => key.startsWith(prefix))
   const compared = (object: Unstructured): object => withoutHeartbeat((ignoresStatus ? { ...object, status: {} } : object) as KubeObject)
   return [compared(before), compared(after)]

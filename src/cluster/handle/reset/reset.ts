@@ -1,6 +1,8 @@
 /** One reset: hold, restore, forget, compare. docs/internals/reset.md explains the order. */
+
 import { formatDuration } from '../../../api/meta/duration.js'
 import { transportAnnotation } from '../../../api/meta/joined-nodes.js'
+import { isPodTerminal } from '../../../api/pods/phase.js'
 import type { ApiServerProtocol } from '../../../apiserver/protocol.js'
 import { eitherSignal } from '../../../base/abort.js'
 import { sleep } from '../../../base/clock.js'
@@ -13,7 +15,7 @@ import { type Changed, compare, differenceOf, isEndpointsKey, type ResetDifferen
 import { askKubelets, type KubeletReports } from './kubelet-reports.js'
 import { isJoined } from './live-keys.js'
 import { isServer, type Phases } from './phases.js'
-import { isTerminal, type PodFacts, type PodsByKey, planRestore, type RestorePlan } from './restore-plan.js'
+import { type PodFacts, type PodsByKey, planRestore, type RestorePlan } from './restore-plan.js'
 import type { ResetNode, ResetTarget } from './target.js'
 
 export interface Saved<Node> {
@@ -201,7 +203,7 @@ export class Reset<Node extends ResetNode> {
     for (const { metadata } of [...rerun.values()].filter(isReady)) {
       const { name, namespace = '' } = metadata
       this.#call.onStep(`waiting for pod ${namespace}/${name} to be ready again`)
-      await this.#parts.cluster.untilPod(namespace, name, (pod) => !pod || isReady(pod) || isTerminal(pod), signal)
+      await this.#parts.cluster.untilPod(namespace, name, (pod) => !pod || isReady(pod) || isPodTerminal(pod), signal)
     }
   }
 

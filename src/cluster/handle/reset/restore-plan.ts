@@ -1,5 +1,7 @@
 /** Computes the writes that take the store from its current state back to a checkpoint. */
+
 import { semanticallyEqual } from '../../../api/meta/equality.js'
+import { isPodTerminal } from '../../../api/pods/phase.js'
 import { latin1 } from '../../../base/bytes.js'
 import { isReady } from '../is-ready.js'
 import { decode, deletions, encode, isSameValue, prefixes, type Snapshot, type Write } from '../keyspace.js'
@@ -28,7 +30,6 @@ export interface PodFacts {
 }
 
 const uidPattern = /[0-9a-f]{8}(-[0-9a-f]{4}){3}-[0-9a-f]{12}/g
-export const isTerminal = ({ status }: Unstructured): boolean => status?.phase === 'Succeeded' || status?.phase === 'Failed'
 
 /** `started` has the pods that this reset has already run again. */
 export function planRestore(checkpoint: Snapshot, current: Snapshot, facts: PodFacts, started: PodsByKey): RestorePlan {
@@ -38,7 +39,7 @@ export function planRestore(checkpoint: Snapshot, current: Snapshot, facts: PodF
   const statuses = new Map<string, object>()
   for (const [key, item] of checkpoint) {
     const pod = key.startsWith(prefixes.pods) ? decode(item) : undefined
-    if (!pod || isTerminal(pod) || !facts.hasKubelet(pod)) continue
+    if (!pod || isPodTerminal(pod) || !facts.hasKubelet(pod)) continue
     const now = current.get(key)
     const live = now && isSameValue(now.value, item.value) ? pod : decode(now)
     if (live && started.has(key) && isSameRun({ ...pod, status: live.status }, live)) {
@@ -79,7 +80,7 @@ const hasSameContainers = ({ status: a }: Unstructured, { status: b }: Unstructu
 
 /** A pod that was still starting at the checkpoint is expected to have moved on. One that was Ready is not. */
 function isSameRun(pod: Unstructured, live: Unstructured): boolean {
-  if (isTerminal(live) || (isReady(pod) && !hasSameContainers(pod, live))) return false
+  if (isPodTerminal(live) || (isReady(pod) && !hasSameContainers(pod, live))) return false
   const { uid, deletionTimestamp } = live.metadata
   return uid === pod.metadata.uid && deletionTimestamp === pod.metadata.deletionTimestamp && semanticallyEqual(live.spec, pod.spec)
 }

@@ -1,8 +1,9 @@
 /** Finds the objects that were not at rest in a checkpoint. Their controllers rightly carry on with them after a reset. */
+import { isPodTerminal } from '../../../api/pods/phase.js'
 import { isReady } from '../is-ready.js'
 import { decode, type Snapshot } from '../keyspace.js'
 import type { Unstructured } from '../kinds.js'
-import { isSteady, isTerminal } from './restore-plan.js'
+import { isSteady } from './restore-plan.js'
 
 /** Their state follows the pods of their namespace, or of the cluster, without an owner reference. */
 const followerKinds = [
@@ -56,9 +57,9 @@ function isUnfinished(object: Unstructured, now: Unstructured | undefined): bool
   const { kind, metadata, spec, status } = object
   if (metadata.deletionTimestamp) return true
   if (kind === 'Pod') {
-    if (!isReady(object)) return !isTerminal(object)
+    if (!isReady(object)) return !isPodTerminal(object)
     // Its containers have ended or failed a probe by themselves, or it is still starting again.
-    return now !== undefined && !now.metadata.deletionTimestamp && !isReady(now) && !(isSteady(object) && isTerminal(now))
+    return now !== undefined && !now.metadata.deletionTimestamp && !isReady(now) && !(isSteady(object) && isPodTerminal(now))
   }
   if (kind === 'Node') return !isReady(object)
   if (kind === 'PersistentVolumeClaim') return status?.phase === 'Pending'
