@@ -71,9 +71,6 @@ export const scales = (autoscaler: KubeObject, { kind, metadata }: KubeObject): 
   valueAt(autoscaler, 'spec', 'scaleTargetRef', 'kind') === kind &&
   valueAt(autoscaler, 'spec', 'scaleTargetRef', 'name') === metadata.name
 
-/** Whether the object is a hook, which Helm or Argo CD creates again for each release. */
-export const isHook = (object: KubeObject): boolean => ['helm.sh/hook', 'argocd.argoproj.io/hook'].some((key) => annotationOf(object, key))
-
 /** The items of an annotation such as helm.sh/hook, in lower case. */
 export const annotationList = (object: KubeObject, key: string): string[] =>
   annotationOf(object, key)

@@ -2,7 +2,9 @@
  * Finds the input's admission webhooks that would block new pods while their Service is down. The API server has not validated their
  * configurations yet, so any field may have the wrong type.
  */
+
 import type { KubeObject } from '../../api/meta/object.js'
+import { hookAnnotations } from '../../api/meta/release-hooks.js'
 import type { MutatingWebhook, RuleWithOperations } from '../../api/types/admissionregistration-v1.js'
 import { annotationOf, identityOf, isBatch, isKind, isTemporary, itemsOf } from '../objects.js'
 import type { TrackedPod } from '../pod-tracker.js'
@@ -58,7 +60,7 @@ export function isInstalledBefore(configuration: KubeObject, workload: KubeObjec
 const phases = { preHook: 0, main: 1, postHook: 2 }
 
 function phaseOf(object: KubeObject): number {
-  const hooks = `${annotationOf(object, 'helm.sh/hook')} ${annotationOf(object, 'argocd.argoproj.io/hook')}`
+  const hooks = hookAnnotations.map((key) => annotationOf(object, key)).join(' ')
   if (/pre-install|PreSync/.test(hooks)) return phases.preHook
   return /post-install|PostSync/.test(hooks) ? phases.postHook : phases.main
 }

@@ -1,10 +1,12 @@
 /** Decides whether the input contradicts the assumption that a missing object is made elsewhere. */
+
 import type { KubeObject } from '../../api/meta/object.js'
+import { isHook } from '../../api/meta/release-hooks.js'
 import { distance } from '../../base/nearest.js'
 import { stringsIn } from '../../base/records.js'
 import { describeObject, groupKindOf } from '../../checks/invariants/cluster-state.js'
 import { needsOf } from '../needs.js'
-import { containersIn, groupOf, identityOf, isHook, isKind, isWorkload, itemsOf, podSpecOf } from '../objects.js'
+import { containersIn, groupOf, identityOf, isKind, isWorkload, itemsOf, podSpecOf } from '../objects.js'
 
 export interface Evidence {
   /** What the release writes or keeps. */

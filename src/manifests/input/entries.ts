@@ -1,6 +1,7 @@
 /** Turns the input into objects that can be applied to a new cluster. */
 
 import type { KubeObject } from '../../api/meta/object.js'
+import { hookAnnotations } from '../../api/meta/release-hooks.js'
 import { isTerminalPhase } from '../../api/pods/phase.js'
 import { grouped } from '../../base/lists.js'
 import { isRecord } from '../../base/records.js'
@@ -62,7 +63,7 @@ export function entriesOf(manifests: readonly Manifest[], namespace: string, eve
     const object = manifest.helm === 'output' ? inServedVersion(copy, assumed) : copy
     if (!object) continue
     // A hook can have the name of an ordinary object, or of a hook for another event.
-    const key = [identityOf(object), annotationOf(object, 'helm.sh/hook'), annotationOf(object, 'argocd.argoproj.io/hook')].join(' ')
+    const key = [identityOf(object), ...hookAnnotations.map((name) => annotationOf(object, name))].join(' ')
     if (entries.has(key)) assumed.add('These are defined twice, and the last definition counts', describeObject(object))
     entries.set(key, { object, manifest })
   }

@@ -2,8 +2,10 @@
  * A plan is the writes, deletions and waits of an installation or an upgrade, in order. recorded-plan.ts makes one from what Helm did, and
  * annotated-plan.ts from plain manifests.
  */
+
 import type { KubeObject } from '../../api/meta/object.js'
-import { identityOf, isBatch, isHook, isWorkload } from '../objects.js'
+import { isHook } from '../../api/meta/release-hooks.js'
+import { identityOf, isBatch, isWorkload } from '../objects.js'
 import type { Action } from '../rehearsal-spec.js'
 import type { Entry } from './entries.js'
 

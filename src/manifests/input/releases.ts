@@ -1,8 +1,10 @@
 /** Plans the installation and the upgrade, and gives each its assumed objects. */
+
 import type { KubeObject } from '../../api/meta/object.js'
+import { isHook } from '../../api/meta/release-hooks.js'
 import { describeObject } from '../../checks/invariants/cluster-state.js'
 import { isSame } from '../../checks/invariants/kubernetes/same.js'
-import { annotationList, defines, identityOf, isDefinition, isHook, isKind } from '../objects.js'
+import { annotationList, defines, identityOf, isDefinition, isKind } from '../objects.js'
 import type { ChartRecording } from '../recording.js'
 import type { Action, RehearsalSpec, Release } from '../rehearsal-spec.js'
 import { annotatedPlan } from './annotated-plan.js'

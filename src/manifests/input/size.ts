@@ -1,9 +1,11 @@
 /** Counts the objects, pods and nodes of an input, and refuses one that is too large to simulate. */
+
 import type { KubeObject } from '../../api/meta/object.js'
+import { hookAnnotations, isHook } from '../../api/meta/release-hooks.js'
 import { CodedError } from '../../base/errors.js'
 import { grouped } from '../../base/lists.js'
 import type { ObjectCounter } from '../../client/manifest-skim.js'
-import { isBatch, isHook, isKind, isWorkload, numberAt, replicasOf, scales, valueAt } from '../objects.js'
+import { isBatch, isKind, isWorkload, numberAt, replicasOf, scales, valueAt } from '../objects.js'
 import { sizeLimits } from '../rehearsal-spec.js'
 import { Assumptions } from './assumptions.js'
 import { entriesOf, lastOfEach, type ReleaseEvent } from './entries.js'
@@ -45,7 +47,7 @@ export class ReleaseSize implements ObjectCounter {
       ...{ namespace: {}, uid: {}, resourceVersion: {}, deletionTimestamp: {} },
       ownerReferences: { kind: {}, name: {} },
       labels: { 'pod-template-hash': {} },
-      annotations: { 'helm.sh/hook': {}, 'argocd.argoproj.io/hook': {}, 'kubernetes.io/config.mirror': {} },
+      annotations: Object.fromEntries([...hookAnnotations, 'kubernetes.io/config.mirror'].map((key) => [key, {}])),
     },
     spec: { replicas: {}, ...jobSize, jobTemplate: { spec: jobSize }, minReplicas: {}, scaleTargetRef: { kind: {}, name: {} } },
     status: { phase: {}, completionTime: {} },

@@ -2,14 +2,16 @@
  * Performs the actions of an installation or upgrade in order: writes, deletions, and waits for hooks and workloads. Where Helm or Argo CD
  * would wait for ever, it reports a finding and goes on with the next action.
  */
+
 import type { KubeObject } from '../../api/meta/object.js'
+import { isHook } from '../../api/meta/release-hooks.js'
 import { describeObject } from '../../checks/invariants/cluster-state.js'
 import { some } from '../../checks/report/parts.js'
 import { reportStuck } from '../checks/stuck.js'
 import { affectsPods } from '../input/entries.js'
 import { writtenBy } from '../input/plan.js'
 import { needsOf } from '../needs.js'
-import { identityOf, isHook, isKind, podSpecOf, valueAt } from '../objects.js'
+import { identityOf, isKind, podSpecOf, valueAt } from '../objects.js'
 import type { HelmFailure } from '../recording.js'
 import { EarlyWebhooks } from './early-webhooks.js'
 import { reportMissing } from './missing.js'

@@ -1,6 +1,8 @@
 /** The steps `install` and `upgrade`. They write the objects that affect pods, and validate.ts deals with the others. */
+
 import type { KubeObject } from '../../api/meta/object.js'
 import { controllerReference } from '../../api/meta/owner-references.js'
+import { isHook } from '../../api/meta/release-hooks.js'
 import { describeObject, uidOf } from '../../checks/invariants/cluster-state.js'
 import { ofKind } from '../../checks/invariants/kinds.js'
 import { AvailabilityWatch } from '../checks/availability.js'
@@ -11,7 +13,7 @@ import { performActions } from '../install/actions.js'
 import { checkNeeds } from '../install/missing.js'
 import type { Progress } from '../install/progress.js'
 import { needsOf } from '../needs.js'
-import { identityOf, isBatch, isHook, isKind, isTemporary, numberAt, replicasOf, valueAt } from '../objects.js'
+import { identityOf, isBatch, isKind, isTemporary, numberAt, replicasOf, valueAt } from '../objects.js'
 import type { Rehearsal } from '../rehearsal.js'
 import { runPhase } from './phase.js'
 

@@ -6,12 +6,14 @@
  *
  * This step comes last, because it stops controllers and deletes objects.
  */
+
 import type { KubeObject } from '../../api/meta/object.js'
+import { isHook } from '../../api/meta/release-hooks.js'
 import { groupKindOf } from '../../checks/invariants/cluster-state.js'
 import { collectorActor } from '../../sim/lean.js'
 import { affectsPods } from '../input/entries.js'
 import { assumeInert, reportRefusal } from '../install/writes.js'
-import { defines, extendsServer, identityOf, isDefinition, isHook, isKind, isTemporary, valueAt } from '../objects.js'
+import { defines, extendsServer, identityOf, isDefinition, isKind, isTemporary, valueAt } from '../objects.js'
 import { type Refusal, withChanges } from '../refusal.js'
 import type { Rehearsal } from '../rehearsal.js'
 import { rangeOf, withoutIpv6 } from '../service-ranges.js'

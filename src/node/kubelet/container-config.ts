@@ -1,5 +1,6 @@
 /** Builds the runtime's ContainerConfig from a container spec: command, environment, mounts and security. */
 
+import { isHook } from '../../api/meta/release-hooks.js'
 import { ConfigError, type EnvironmentSources, environmentOf, expand } from '../../api/pods/environment.js'
 import type { Container, Pod, VolumeMount } from '../../api/types/core-v1.js'
 import { networkEnvironment } from '../network/loopback.js'
@@ -92,8 +93,7 @@ export function messageSourceOf(
 function runsToCompletion({ metadata, spec }: Pod, { name, restartPolicy }: Container): boolean {
   if (spec?.initContainers?.some((each) => each.name === name)) return restartPolicy !== 'Always'
   if ((restartPolicy ?? spec?.restartPolicy) === 'Always' || !spec?.containers.some((each) => each.name === name)) return false
-  const isHook = ['helm.sh/hook', 'argocd.argoproj.io/hook'].some((key) => metadata.annotations?.[key] !== undefined)
-  return metadata.ownerReferences?.some(({ kind }) => kind === 'Job') || isHook
+  return metadata.ownerReferences?.some(({ kind }) => kind === 'Job') || isHook({ metadata })
 }
 
 function volumeOf(volume: string, container: Container, { volumes }: ContainerParts): MountedVolume {
