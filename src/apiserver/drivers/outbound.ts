@@ -1,9 +1,8 @@
 /** Implements the Outbound port with node:https and node:http, using keep-alive connections. */
-import { request as httpRequest, type OutgoingHttpHeaders } from 'node:http'
-import { request as httpsRequest } from 'node:https'
-import { readAtMost } from '../../base/bytes.js'
+
+import type { OutgoingHttpHeaders } from 'node:http'
 import { CodedError, messageOf } from '../../base/errors.js'
-import { failOnAbort } from '../../pki/drivers/http-agents.js'
+import { boundedRequest, RequestTimeout } from '../../pki/drivers/bounded-request.js'
 import type { Outbound } from '../ports/outbound.js'
 import type { Agents } from './agents.js'
 import { goReason } from './network-error.js'
@@ -12,7 +11,7 @@ import { goReason } from './network-error.js'
 const responseBytesMax = 64 << 20
 
 export const createOutbound = (agents: Agents): Outbound => ({
-  request(endpoint, { method, path, body, timeoutMs, userAgent = 'kube-apiserver', headers: more, at, signal }) {
+  async request(endpoint, { method, path, body, timeoutMs, userAgent = 'kube-apiserver', headers: more, at, signal }) {
     const url = new URL(path ?? '', endpoint.url)
     const headers = {
       accept: 'application/json, */*',
@@ -22,36 +21,15 @@ export const createOutbound = (agents: Agents): Outbound => ({
       ...(endpoint.token === undefined ? {} : { authorization: `Bearer ${endpoint.token}` }),
       ...(more as OutgoingHttpHeaders),
     }
-    return new Promise((resolve, reject) => {
-      let late = false
-      const failed = (error: unknown) => {
-        const details = { reason: late ? 'context deadline exceeded' : goReason(error) }
-        reject(new CodedError('OutboundFailed', `Cannot reach ${url.origin}: ${messageOf(error)}`, { details, cause: error }))
-      }
-      const secure = url.protocol === 'https:'
-      const make = secure ? httpsRequest : httpRequest
-      const agent = secure ? agents.secure(endpoint) : agents.plain
-      const request = make(
-        url,
-        { method, headers, agent, ...(at ? { hostname: at.host, port: at.port } : {}), ...(signal ? { signal } : {}) },
-        (response) => {
-          readAtMost(response, responseBytesMax).then((body) => {
-            if (body) resolve({ status: response.statusCode ?? 0, body: Buffer.from(body.buffer).toString() })
-            else failed(new Error(`the response is larger than ${responseBytesMax} bytes`))
-          }, failed)
-        },
-      )
-      // The timeout covers the whole exchange, not only idle time.
-      const timer = setTimeout(() => {
-        late = true
-        const error = new Error(`no response within ${timeoutMs} ms`)
-        // A request that is still waiting for its socket emits nothing when destroyed.
-        failed(error)
-        request.destroy(error)
-      }, timeoutMs)
-      request.once('close', () => clearTimeout(timer))
-      failOnAbort(request, signal).on('error', failed)
-      request.end(body)
-    })
+    const agent = url.protocol === 'https:' ? agents.secure(endpoint) : agents.plain
+    const address = at ? { hostname: at.host, port: at.port } : {}
+    try {
+      const response = await boundedRequest(url, { method, headers, agent, signal, body, timeoutMs, responseBytesMax, ...address })
+      if (!response.body) throw new Error(`the response is larger than ${responseBytesMax} bytes`)
+      return { status: response.status, body: Buffer.from(response.body.buffer).toString() }
+    } catch (cause) {
+      const details = { reason: cause instanceof RequestTimeout ? 'context deadline exceeded' : goReason(cause) }
+      throw new CodedError('OutboundFailed', `Cannot reach ${url.origin}: ${messageOf(cause)}`, { details, cause })
+    }
   },
 })
