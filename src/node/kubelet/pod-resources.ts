@@ -1,6 +1,8 @@
 /** A pod's requests and limits, summed for the node and converted for the runtime (k8s.io/component-helpers/resource). */
+
 import { Quantity } from '../../api/meta/quantity.js'
-import type { Container, Pod, PodSpec, ResourceRequirements } from '../../api/types/core-v1.js'
+import { podTotal, quantities } from '../../api/pods/resource-total.js'
+import type { Pod, PodSpec, ResourceRequirements } from '../../api/types/core-v1.js'
 import type { ContainerResources } from '../runtime/runtime.js'
 
 type Amounts = Readonly<Record<string, Quantity>>
@@ -13,8 +15,9 @@ export function podRequests({ spec }: Pod): Amounts {
   if (!spec) return {}
   let requests = requestsBySpec.get(spec)
   if (!requests) {
-    const ofContainers = peakOf(spec, ({ resources }) => parse({ ...resources?.limits, ...resources?.requests }))
-    requests = merge({ ...ofContainers, ...parse(spec.resources?.requests) }, parse(spec.overhead), sum)
+    requests = Object.fromEntries(
+      podTotal(spec, { list: 'requests', arithmetic: quantities, defaultsOf: ({ resources }) => resources?.limits }),
+    )
     requestsBySpec.set(spec, requests)
   }
   return requests
@@ -22,35 +25,7 @@ export function podRequests({ spec }: Pod): Amounts {
 
 /** Like podRequests. The overhead is added only to limits that are set. */
 export function podLimits({ spec }: Pod): Amounts {
-  if (!spec) return {}
-  const limits = { ...peakOf(spec, ({ resources }) => parse(resources?.limits)), ...parse(spec.resources?.limits) }
-  return merge(limits, parse(Object.fromEntries(Object.entries(spec.overhead ?? {}).filter(([name]) => name in limits))), sum)
-}
-
-/** The most that the containers need at one time. Init containers run one by one, beside the sidecars that precede them. */
-function peakOf(spec: PodSpec, amountsOf: (container: Container) => Amounts): Amounts {
-  let running: Amounts = {}
-  let peak: Amounts = {}
-  for (const container of spec.initContainers ?? []) {
-    const together = merge(running, amountsOf(container), sum)
-    peak = merge(peak, together, larger)
-    if (container.restartPolicy === 'Always') running = together
-  }
-  for (const container of spec.containers) running = merge(running, amountsOf(container), sum)
-  return merge(peak, running, larger)
-}
-
-const sum = (a: Quantity, b: Quantity): Quantity => a.add(b)
-const larger = (a: Quantity, b: Quantity): Quantity => (a.cmp(b) < 0 ? b : a)
-
-function merge(a: Amounts, b: Amounts, combine: typeof sum): Amounts {
-  const result = { ...a }
-  for (const [name, amount] of Object.entries(b)) result[name] = a[name] ? combine(a[name], amount) : amount
-  return result
-}
-
-function parse(list: Readonly<Record<string, string>> = {}): Amounts {
-  return Object.fromEntries(Object.entries(list).map(([name, text]) => [name, Quantity.parse(text)]))
+  return spec ? Object.fromEntries(podTotal(spec, { list: 'limits', arithmetic: quantities })) : {}
 }
 
 /** The pod's totals, as PodStatus.resources shows them. */
