@@ -86,5 +86,5 @@ test('a client that hangs in its pod is killed', async (t) => {
 
 test('a random plan on oci has network faults', async (t) => {
   const { steps } = JSON.parse((await sh('troupe chaos run --random --seed 7 --namespace etcd --dry-run')).stdout)
-  t.ok(steps.some(({ fault }) => ['pod-partition', 'pod-traffic'].includes(fault.type)))
+  t.ok(steps.some(({ fault }) => ['pod-partition', 'pod-split', 'pod-traffic'].includes(fault.type)))
 })

@@ -34,7 +34,7 @@ t.test('random plans stay within the namespace and the runtime', { timeout }, as
     '{"namespaces":["shop"],"labelSelectors":{"app":"web"}}',
     '{"pods":{"shop":["db-0"]}}',
   ])
-  t.match(plans[0].skipped.join('\n'), /partition: .*needs the oci runtime/)
+  for (const type of ['pod-partition', 'pod-pause']) t.match(plans[0].skipped.join('\n'), new RegExp(`${type}.*: .*needs the oci runtime`))
   t.same(await generate(3), plans[3])
   const clients = [{ name: 'c', model: 'set', command: 'c', pod: 'shop/db-0' }]
   for (let seed = 0; seed < 4; seed++) t.notMatch(JSON.stringify((await generate(seed, { clients })).plan.steps), /db-0/)

@@ -178,11 +178,20 @@ function* ofNodes({ subjects, nodes, busyNodes, powerLossNodes, drainableNodes }
 
 const hasState = ({ pods, isStateful }: Subject): boolean => isStateful || pods.some((pod) => claimsOf(pod).length > 0)
 
+function spared({ name, runsTest }: Subject, disruptions: Iterable<Disruption>): Disruption[] {
+  const obstacle = `${name} runs a client or a probe, which needs a pod of its own`
+  return [...disruptions].map((one) => (runsTest ? { ...one, obstacle } : one))
+}
+
+/** The faults of a workload's network, processes and files. */
+export const podDisruptionsOf = (subject: Subject, random: Random): Disruption[] => [
+  ...ofNetwork(subject, random),
+  ...spared(subject, ofProcesses(subject, random)),
+]
+
 export function disruptionsOf(survey: Survey, random: Random): Disruption[] {
   const ofSubject = (subject: Subject): Disruption[] => {
-    const obstacle = `${subject.name} runs a client or a probe, which needs a pod of its own`
-    const spare = (one: Disruption): Disruption => (subject.runsTest ? { ...one, obstacle } : one)
-    const all = [...ofNetwork(subject, random), ...[...ofProcesses(subject, random), ...ofOperations(subject)].map(spare)]
+    const all = [...podDisruptionsOf(subject, random), ...spared(subject, ofOperations(subject))]
     const holdsData = hasState(subject) || !survey.subjects.some(hasState)
     return all.map((one) => (one.threatens === 'data' && !holdsData ? { ...one, threatens: undefined } : one))
   }
