@@ -30,6 +30,11 @@ export type Offer = (batch: OfferedBatch) => { readonly type: 'offered'; readonl
 export interface Proposals {
   /** Resolves when this replica has applied the command. Rejects with code 'NoLeader' (not written) or 'LeaderChanged' (unknown). */
   submit(command: Command): Promise<Outcome>
+  /**
+   * For a decision of this replica as the leader, which a later leader must not carry out. The command is offered at most once, and only
+   * while `isStillLeader` returns true. Otherwise it rejects with code 'NotLeader' (not written).
+   */
+  submitAsLeader(command: Command, isStillLeader: () => boolean): Promise<Outcome>
   /** Closes the open batch and offers the waiting batches, in order. */
   flush(offer: Offer): void
   /** Resolves the commands of an applied batch, if this replica proposed it. */
@@ -61,6 +66,8 @@ interface Batch {
   term: number | undefined
   /** When it was last sent. */
   sentAt: number
+  /** Set for the batch of submitAsLeader(). */
+  readonly isStillLeader?: (() => boolean) | undefined
 }
 
 export interface ProposalOptions {
@@ -86,12 +93,29 @@ export function createProposals({ replica, life, monotonic, noLeaderMs, lostMs, 
   const waiting = new Map<number, Batch>()
   const offered = new Map<number, Batch>()
 
-  function close(): void {
+  function close(isStillLeader?: () => boolean): void {
     if (openWaiters.length === 0) return
     const commands = writer.finish()
-    const batch: Batch = { number: ++lastNumber, commands, waiters: openWaiters, since: openSince, term: undefined, sentAt: 0 }
+    const batch: Batch = {
+      number: ++lastNumber,
+      commands,
+      waiters: openWaiters,
+      since: openSince,
+      term: undefined,
+      sentAt: 0,
+      isStillLeader,
+    }
     waiting.set(batch.number, batch)
     openWaiters = []
+  }
+
+  function submit(command: Command, isStillLeader?: () => boolean): Promise<Outcome> {
+    return new Promise((resolve, reject) => {
+      if (openWaiters.length === 0) openSince = monotonic()
+      encodeCommand(writer, command)
+      openWaiters.push({ resolve, reject })
+      if (isStillLeader || writer.size >= bounds.batchBytesMax || openWaiters.length >= bounds.batchCommandsMax) close(isStillLeader)
+    })
   }
 
   function encode({ number, commands }: Batch): Uint8Array {
@@ -105,6 +129,7 @@ export function createProposals({ replica, life, monotonic, noLeaderMs, lostMs, 
 
   /** Requeues a batch that is certain not to commit. It gets a new number, so that late messages about the old one are ignored. */
   function requeue(batch: Batch): void {
+    if (batch.isStillLeader) return fail(batch, notLeader())
     offered.delete(batch.number)
     batch.number = ++lastNumber
     batch.term = undefined
@@ -121,16 +146,18 @@ export function createProposals({ replica, life, monotonic, noLeaderMs, lostMs, 
     get pending() {
       return [...waiting.values(), ...offered.values()].reduce((sum, { waiters }) => sum + waiters.length, openWaiters.length)
     },
-    submit: (command) =>
-      new Promise((resolve, reject) => {
-        if (openWaiters.length === 0) openSince = monotonic()
-        encodeCommand(writer, command)
-        openWaiters.push({ resolve, reject })
-        if (writer.size >= bounds.batchBytesMax || openWaiters.length >= bounds.batchCommandsMax) close()
-      }),
+    submit: (command) => submit(command),
+    submitAsLeader(command, isStillLeader) {
+      close()
+      return submit(command, isStillLeader)
+    },
     flush(offer) {
       close()
       for (const batch of [...waiting.values()]) {
+        if (batch.isStillLeader?.() === false) {
+          fail(batch, notLeader())
+          continue
+        }
         const result = offer({ number: batch.number, data: encode(batch) })
         if (result.type === 'notNow') return
         batch.term = result.term
@@ -173,6 +200,8 @@ export function createProposals({ replica, life, monotonic, noLeaderMs, lostMs, 
     },
   }
 }
+
+const notLeader = (): CodedError => new CodedError('NotLeader', 'Cannot write: this replica is no longer the leader that decided it')
 
 function unknownOutcome(why: string): CodedError {
   return new CodedError('LeaderChanged', `The write's outcome is unknown: ${why}`)

@@ -183,8 +183,8 @@ export class Replica {
     this.lessor = createLessor({
       monotonic,
       leases: () => this.state.leases,
-      end: (lease) => this.submit({ type: 'leaseEnd', id: lease }),
-      checkpoint: (remaining) => this.submit({ type: 'leaseCheckpoint', remaining }),
+      end: (lease) => this.#submitAsLeader({ type: 'leaseEnd', id: lease }),
+      checkpoint: (remaining) => this.#submitAsLeader({ type: 'leaseCheckpoint', remaining }),
       extensionMs: electionTicks * tickMs,
       checkpointMs: settings.leaseCheckpointMs,
     })
@@ -287,6 +287,16 @@ export class Replica {
   submit(command: Command): Promise<Outcome> {
     this.#wake()
     return this.#proposals.submit(command)
+  }
+
+  /** The next leader may renew a lease that this one has found expired, so it must never get this one's commands about leases. */
+  #submitAsLeader(command: Command): Promise<Outcome> {
+    const { term } = this.#node.status()
+    this.#wake()
+    return this.#proposals.submitAsLeader(command, () => {
+      const now = this.#node.status()
+      return now.role === 'leader' && now.term === term
+    })
   }
 
   /** Resolves when a read of the keyspace would be linearizable. Rejects with code 'NoLeader'. */

@@ -220,3 +220,34 @@ t.test('a watch can filter out event types', async (t) => {
     t.same(await seen(['delete']), ['put', 'put'])
   })
 })
+
+for (const [what, settings] of [
+  ['expiry', {}],
+  ['checkpoint', { leaseCheckpointMs: 4_000 }],
+] as const)
+  t.test(`a deposed leader's ${what} does not shorten a lease that the next leader has renewed`, async (t) => {
+    const ttl = 6
+    const dueMs = settings.leaseCheckpointMs ?? ttl * 1_000
+    for (const earlyMs of [100, 250, 400])
+      await scenario({ seed: first, settings: { ...settings, noLeaderMs: 5_000 } }, async (harness) => {
+        const { names, clock, faults } = harness
+        const old = await harness.leader()
+        const others = names.filter((name) => name !== old)
+        const next = refOf(harness, others[0])
+        const { id } = await next.call('leaseGrant', { id: 0, ttl })
+        await next.call('txn', leased('k', id))
+        // The lease is due for a checkpoint, or expires, while the old leader is cut off and does not know it yet.
+        await sleep(clock, dueMs - earlyMs)
+        await faults.fault(old, { id: 'cut', layer: 'message', type: 'cut', peers: others })
+        for (const name of others) await faults.fault(name, { id: 'cut', layer: 'message', type: 'cut', peers: [old] })
+        await sleep(clock, 1_200)
+        const sentMs = clock.monotonic()
+        t.equal((await next.call('leaseKeepAlive', { id })).ttl, ttl)
+        for (const name of names) await faults.heal(name, 'cut')
+        await sleep(clock, 200)
+        // Only a new leader starts a lease from its checkpoint.
+        await refOf(harness, await harness.leader()).call('transferLeadership', {})
+        await gone(harness, 'k', 15_000)
+        t.ok(clock.monotonic() - sentMs >= ttl * 1_000, `cut ${earlyMs} ms before: it lasted ${clock.monotonic() - sentMs} ms`)
+      })
+  })

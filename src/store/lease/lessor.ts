@@ -28,8 +28,11 @@ export interface Lessor extends LeaseObserver {
   readonly isPrimary: boolean
   /** Revokes expired leases and writes due checkpoints. Call it periodically. */
   tick(): void
-  /** Resets a lease to its full ttl and returns that, in seconds. Throws 'LeaseNotFound' if it is expired or unknown. Leader only. */
-  renew(id: number): number
+  /**
+   * Resets a lease to its full ttl, and resolves with that in seconds once the log has no checkpoint that would shorten it. Rejects with
+   * 'LeaseNotFound' if it is expired or unknown. Leader only.
+   */
+  renew(id: number): Promise<number>
   /** Returns the milliseconds left, or undefined for an unknown lease. Leader only. */
   left(id: number): number | undefined
 }
@@ -52,6 +55,8 @@ export function createLessor(options: LessorOptions): Lessor {
   let queue = new Heap<Due>(dueFirst)
   let checkpoints = new Heap<Due>(dueFirst)
   const ending = new Set<number>()
+  /** The time of each lease's last proposed checkpoint, until a renewal has cleared it. The checkpoint may not be applied yet. */
+  const proposedAt = new Map<number, number>()
 
   function track(lease: Lease, extra: number): void {
     const at = monotonic() + (lease.remaining || lease.ttl) * 1000 + extra
@@ -92,6 +97,7 @@ export function createLessor(options: LessorOptions): Lessor {
       const left = (expiries.get(next.id) ?? 0) - now
       if (left > 0) remaining.push({ id: next.id, remaining: Math.ceil(left / 1000) })
     }
+    for (const { id } of remaining) proposedAt.set(id, now)
     if (remaining.length > 0) checkpoint(remaining).catch(() => {})
   }
 
@@ -114,15 +120,17 @@ export function createLessor(options: LessorOptions): Lessor {
       revokeExpired()
       checkpointDue()
     },
-    renew(id) {
+    async renew(id) {
       const lease = leases().get(id)
       const at = expiries.get(id)
       // An expired lease cannot be renewed, even if its revocation is not committed yet.
       if (!lease || at === undefined || at <= monotonic()) throw leaseNotFound()
-      if (lease.remaining > 0) checkpoint([{ id, remaining: 0 }]).catch(() => {})
       const fresh = monotonic() + lease.ttl * 1000
       expiries.set(id, fresh)
       queue.push({ id, at: fresh })
+      const proposed = proposedAt.get(id)
+      if (lease.remaining > 0 || proposed !== undefined) await checkpoint([{ id, remaining: 0 }])
+      if (proposedAt.get(id) === proposed) proposedAt.delete(id)
       return lease.ttl
     },
     left(id) {
@@ -134,10 +142,14 @@ export function createLessor(options: LessorOptions): Lessor {
     },
     ended(id) {
       expiries.delete(id)
+      proposedAt.delete(id)
     },
-    checkpointed({ id }) {
-      const at = expiries.get(id)
-      if (primary && at !== undefined) planCheckpoint(id, at)
+    checkpointed(lease) {
+      const at = expiries.get(lease.id)
+      if (!primary || at === undefined) return
+      // A cleared checkpoint is a renewal, which may be the last leader's.
+      if (lease.remaining === 0) track(lease, Math.max(0, at - monotonic() - lease.ttl * 1000))
+      else planCheckpoint(lease.id, at)
     },
   }
 }

@@ -76,7 +76,7 @@ export function createLeaseOperations(context: Context, settings: ReplicaSetting
   }
 }
 
-type OnLeader = <T>(local: boolean, here: () => T, there: (leader: ActorRef<StoreProtocol>) => Promise<T>) => Promise<T>
+type OnLeader = <T>(local: boolean, here: () => T | Promise<T>, there: (leader: ActorRef<StoreProtocol>) => Promise<T>) => Promise<T>
 
 /**
  * Returns a function that runs an operation on the leader: `here` if this replica leads, and otherwise `there`. It retries for up to
@@ -89,7 +89,11 @@ function createOnLeader(context: Context, replica: Replica, noLeaderMs: number):
       if (replica.lessor.isPrimary) {
         // The caller may have seen more than this leader has applied, and the leader may have been deposed.
         await replica.readBarrier()
-        if (replica.lessor.isPrimary) return here()
+        try {
+          if (replica.lessor.isPrimary) return await here()
+        } catch (error) {
+          if (codeOf(error) !== 'NotLeader') throw error
+        }
       }
       if (local) throw new CodedError('NotLeader', 'Cannot serve the request: this replica is not the leader')
       const { leader } = replica

@@ -1,0 +1,64 @@
+/** A renewal must outlast a change of leader, although a checkpoint in the log says that little time was left. */
+import { setImmediate } from 'node:timers/promises'
+import t from 'tap'
+import { Leases } from '../../src/store/lease/leases.js'
+import { createLessor } from '../../src/store/lease/lessor.js'
+
+/** A leader with one lease of 10 s. Its proposed checkpoints wait in `proposed` until the test commits or loses them. */
+function leading() {
+  const [clock, leases, proposed] = [{ now: 0 }, new Leases(), []]
+  const checkpoint = (list) =>
+    new Promise((resolve, reject) => {
+      const commit = () => resolve(list.map(({ id, remaining }) => leases.checkpoint(id, remaining)))
+      proposed.push({ commit, lose: () => reject(new Error('lost')) })
+    })
+  const lessor = createLessor({
+    monotonic: () => clock.now,
+    leases: () => leases,
+    end: async () => {},
+    checkpoint,
+    extensionMs: 0,
+    checkpointMs: 8_000,
+  })
+  leases.observer = lessor
+  lessor.promote()
+  leases.grant(1, 10)
+  clock.now = 8_000
+  lessor.tick()
+  return { clock, leases, lessor, proposed }
+}
+
+t.test('a renewal is acknowledged only after it has cleared a checkpoint, even one that is still on its way', async (t) => {
+  for (const isApplied of [true, false]) {
+    const { leases, lessor, proposed } = leading()
+    if (isApplied) proposed.shift().commit()
+    let isAcknowledged = false
+    const renewal = Promise.resolve(lessor.renew(1)).then(() => (isAcknowledged = true))
+    await setImmediate()
+    t.equal(isAcknowledged, false)
+    for (const one of proposed) one.commit()
+    await renewal
+    t.equal(leases.get(1).remaining, 0)
+  }
+})
+
+t.test('a renewal fails if the checkpoint cannot be cleared, and later ones need no write', async (t) => {
+  const { lessor, proposed } = leading()
+  proposed.shift().commit()
+  const lost = Promise.resolve(lessor.renew(1))
+  proposed.shift().lose()
+  await t.rejects(lost)
+  const second = lessor.renew(1)
+  proposed.shift().commit()
+  t.same([await second, await lessor.renew(1), proposed], [10, 10, []])
+})
+
+t.test("a new leader that applies the last leader's renewal late gives the lease its whole time", async (t) => {
+  const { leases, lessor, proposed } = leading()
+  proposed.shift().commit()
+  lessor.demote()
+  lessor.promote()
+  t.equal(lessor.left(1), 2_000)
+  leases.checkpoint(1, 0)
+  t.equal(lessor.left(1), 10_000)
+})
