@@ -1,7 +1,9 @@
 /** Clients, watches and informers under broken connections, compaction, lost responses and delayed events. */
+
 import t from 'tap'
 import { ApiError } from '../../src/api/meta/status.js'
 import type { Pod } from '../../src/api/types/core-v1.js'
+import { defaultHistory } from '../../src/apiserver/watch-cache/limits.js'
 import { createReadYourWrites } from '../../src/client/consistency.js'
 import { createSeriesRecorder } from '../../src/client/event-series.js'
 import { createEventRecorder } from '../../src/client/events.js'
@@ -10,11 +12,14 @@ import { compareResourceVersions, keyOf, pathOf, pods } from '../../src/client/r
 import { decodeWatch } from '../../src/client/watch-stream.js'
 import { type ControllerHarness, createControllerHarness } from '../support/controller-harness.js'
 
+/** Within this time, the server sends a bookmark to every watch. */
+const bookmarkMs = 61_000
+
 const pod = (name: string, labels: Record<string, string> = {}): Pod => ({
   apiVersion: 'v1',
   kind: 'Pod',
   metadata: { name, namespace: 'default', labels },
-  spec: { containers: [] },
+  spec: { containers: [{ name: 'c', image: 'i' }] },
 })
 
 function startInformer(harness: ControllerHarness) {
@@ -41,14 +46,14 @@ const agrees = ({ api }: ControllerHarness, cache: { list(): Pod[] }) => {
 
 t.test('an informer reports existing objects, then changes, and indexes them', async (t) => {
   const harness = createControllerHarness(1)
-  harness.api.put('pods', pod('a', { app: 'web' }))
+  await harness.api.put('pods', pod('a', { app: 'web' }))
   const { informer, told: handled } = startInformer(harness)
   await harness.until('synced', () => informer.hasSynced())
-  harness.api.put('pods', pod('b', { app: 'web' }))
-  harness.api.put('pods', pod('a', { app: 'db' }))
-  harness.api.remove('pods', 'default/b')
+  await harness.api.put('pods', pod('b', { app: 'web' }))
+  await harness.api.put('pods', pod('a', { app: 'db' }))
+  await harness.api.remove('pods', 'default/b')
   await harness.run(100)
-  t.strictSame(handled, ['+a', '+b', '~a', '-b'])
+  t.strictSame(handled, ['+a', '+b', '~a', '~b', '-b'], 'the server marks a pod before it removes it')
   t.strictSame(informer.cache.byIndex('app', 'db').map(keyOf), ['default/a'])
   t.strictSame(informer.cache.byIndex('app', 'web'), [])
   harness.stop()
@@ -58,11 +63,11 @@ t.test('a broken watch resumes without losing or repeating events', async (t) =>
   const harness = createControllerHarness(2)
   const { informer, told: handled } = startInformer(harness)
   await harness.until('synced', () => informer.hasSynced())
-  harness.api.put('pods', pod('a'))
+  await harness.api.put('pods', pod('a'))
   await harness.run(50)
   harness.api.cutWatches()
-  harness.api.put('pods', pod('b'))
-  harness.api.put('pods', pod('b', { v: '2' }))
+  await harness.api.put('pods', pod('b'))
+  await harness.api.put('pods', pod('b', { v: '2' }))
   await harness.until('caught up', () => agrees(harness, informer.cache))
   t.strictSame(handled, ['+a', '+b', '~b'])
   t.equal(informer.progress().listSeen, 1, 'no second list was needed')
@@ -72,35 +77,40 @@ t.test('a broken watch resumes without losing or repeating events', async (t) =>
 t.test('an expired watch relists, and reports deleted and recreated objects', async (t) => {
   const harness = createControllerHarness(3)
   const { informer, told: handled } = startInformer(harness)
-  harness.api.put('pods', pod('a'))
-  harness.api.put('pods', pod('b'))
-  harness.api.put('pods', pod('c'))
+  await harness.api.put('pods', pod('a'))
+  await harness.api.put('pods', pod('b'))
+  await harness.api.put('pods', pod('c'))
   await harness.until('synced', () => informer.hasSynced())
   handled.length = 0
   harness.api.cutWatches()
-  harness.api.remove('pods', 'default/a')
-  harness.api.remove('pods', 'default/b')
-  harness.api.put('pods', pod('b'))
-  harness.api.compact()
+  await harness.api.remove('pods', 'default/a')
+  await harness.api.remove('pods', 'default/b')
+  await harness.api.put('pods', pod('b'))
+  await harness.api.compact()
   await harness.until('caught up', () => agrees(harness, informer.cache))
   t.strictSame(handled, ['-a', '-b', '+b'])
   t.equal(informer.progress().listSeen, 2)
   harness.stop()
 })
 
-t.test('a bookmark advances an idle watch, so that it survives compaction', async (t) => {
-  const harness = createControllerHarness(4)
-  const { informer } = startInformer(harness)
-  await harness.until('synced', () => informer.hasSynced())
-  harness.api.put('configmaps', { apiVersion: 'v1', kind: 'ConfigMap', metadata: { name: 'noise', namespace: 'default' } })
-  harness.api.bookmark()
-  await harness.run(50)
-  harness.api.compact()
-  harness.api.cutWatches()
-  await harness.run(5000)
-  t.equal(informer.progress().listSeen, 1)
-  t.equal(informer.progress().resourceVersion, String(harness.api.revision()))
-  harness.stop()
+t.test('a bookmark advances an idle watch, so that it resumes after the history was trimmed', async (t) => {
+  for (const [idleMs, lists] of [
+    [bookmarkMs, 1],
+    [50, 2],
+  ]) {
+    const harness = createControllerHarness(4, { settings: { cacheHistory: { ...defaultHistory, eventsMin: 1, eventsMax: 1 } } })
+    const { context, client } = harness.actor('watcher')
+    const informer = createInformer(context, client, pods, { select: { namespace: 'default' } })
+    context.spawn('informer', () => informer.run())
+    await harness.run(5000)
+    for (const name of 'abcd') await harness.api.put('pods', { ...pod(name), metadata: { name, namespace: 'kube-system' } })
+    await harness.run(idleMs)
+    harness.api.cutWatches()
+    await harness.run(5000)
+    t.equal(informer.progress().listSeen, lists, `idle for ${idleMs} ms`)
+    t.equal(informer.progress().resourceVersion, String(harness.api.revision()))
+    harness.stop()
+  }
 })
 
 t.test('caches converge under random disconnects and compactions', async (t) => {
@@ -110,11 +120,11 @@ t.test('caches converge under random disconnects and compactions', async (t) => 
     for (let step = 0; step < 60; step++) {
       const name = `p${harness.random.below(6)}`
       const roll = harness.random.below(12)
-      if (roll < 7) harness.api.put('pods', pod(name, { step: String(step) }))
-      else if (roll < 9) harness.api.remove('pods', `default/${name}`)
+      if (roll < 7) await harness.api.put('pods', pod(name, { step: String(step) }))
+      else if (roll < 9) await harness.api.remove('pods', `default/${name}`)
       else if (roll === 9) harness.api.cutWatches()
-      else if (roll === 10) harness.api.compact()
-      else harness.api.bookmark()
+      else if (roll === 10) await harness.api.compact()
+      else await harness.run(bookmarkMs)
       await harness.run(harness.random.below(20))
     }
     await harness.until(`caches agree under seed ${seed}`, () => agrees(harness, informer.cache), 200_000)
@@ -128,7 +138,7 @@ t.test('failed lists and watches are retried until they succeed', async (t) => {
     let failing = true
     const harness = createControllerHarness(`refused ${fate}`, { fate: () => (failing ? fate : 'answer') })
     const { informer, told: handled } = startInformer(harness)
-    harness.api.put('pods', pod('a'))
+    await harness.api.put('pods', pod('a'))
     await harness.run(3000)
     t.notOk(informer.hasSynced())
     t.strictSame(handled, [], 'no handler runs before the first list')
@@ -137,8 +147,8 @@ t.test('failed lists and watches are retried until they succeed', async (t) => {
     t.strictSame(handled, ['+a'])
     failing = true
     harness.api.cutWatches()
-    harness.api.put('pods', pod('b'))
-    harness.api.compact()
+    await harness.api.put('pods', pod('b'))
+    await harness.api.compact()
     await harness.run(3000)
     failing = false
     await harness.until(`caught up (${fate})`, () => agrees(harness, informer.cache))
@@ -149,7 +159,7 @@ t.test('failed lists and watches are retried until they succeed', async (t) => {
 
 t.test('a list longer than a page is complete', async (t) => {
   const harness = createControllerHarness(5)
-  for (let i = 0; i < 1203; i++) harness.api.put('pods', pod(`p${i}`))
+  for (let i = 0; i < 1203; i++) await harness.api.put('pods', pod(`p${i}`))
   const { informer } = startInformer(harness)
   await harness.until('synced', () => informer.hasSynced())
   t.equal(informer.cache.size, 1203)
@@ -264,7 +274,7 @@ t.test('events are not muted after the clock is set back', async (t) => {
     client,
     component: 'tester',
   })
-  const subject = harness.api.put('pods', pod('a'))
+  const subject = await harness.api.put('pods', pod('a'))
   recorder.event(subject, 'Normal', 'Before', '')
   now -= 9 * 3_600_000
   recorder.event(subject, 'Normal', 'After', '')
@@ -276,7 +286,7 @@ t.test('identical events are counted, similar ones are combined, and floods are 
   const harness = createControllerHarness(8)
   const { context, client } = harness.actor('recorder')
   const recorder = createEventRecorder({ context, client, component: 'tester' })
-  const subject = harness.api.put('pods', pod('a'))
+  const subject = await harness.api.put('pods', pod('a'))
   for (let i = 0; i < 3; i++) recorder.event(subject, 'Normal', 'Pulled', 'the same')
   await harness.run(1000)
   const [one, ...others] = harness.api.all('events')
@@ -294,7 +304,7 @@ t.test('identical events are counted, similar ones are combined, and floods are 
   const failed = harness.api.all('events').filter(({ reason }) => reason === 'Failed')
   t.equal(failed.length, 10, 'nine separate events and one combined event')
   t.match(failed.at(-1), { count: 5, message: '(combined from similar events): failure 13' })
-  t.strictSame([failed[0].reportingComponent, failed.at(-1).reportingComponent], ['tester', undefined])
+  t.strictSame([failed[0].reportingComponent, failed.at(-1).reportingComponent], ['tester', ''])
   for (let i = 0; i < 100; i++) recorder.event(subject, 'Normal', `Reason${i}`, 'x')
   await harness.run(1000)
   t.equal(harness.api.all('events').length, 11 + 25 - 3, 'the burst of 25 Normal events is used up')
@@ -325,7 +335,7 @@ t.test('an informer that keeps failing reports a problem until it recovers', asy
 
 t.test('two components record events for one object in the same millisecond', async (t) => {
   const harness = createControllerHarness(1)
-  const object = harness.api.put('pods', pod('a'))
+  const object = await harness.api.put('pods', pod('a'))
   for (const component of ['scheduler', 'kubelet'])
     createEventRecorder({ ...harness.actor(component), component }).event(object, 'Normal', 'Seen', component)
   await harness.run(100)
@@ -343,9 +353,9 @@ t.test('events about one version of an object form a series, whose count is writ
   const harness = createControllerHarness(1)
   const { context, client } = harness.actor('scheduler')
   const recorder = createSeriesRecorder(context, client, 'default-scheduler')
-  const subject = harness.api.put('pods', pod('a'))
+  const subject = await harness.api.put('pods', pod('a'))
   const record = (note: string) => recorder.event(subject, { type: 'Warning', reason: 'FailedScheduling', action: 'Scheduling', note })
-  const stored = () => harness.api.all('events.events.k8s.io').map(({ note, series }) => [note, series?.count])
+  const stored = () => harness.api.all('events').map(({ message, series }) => [message, series?.count])
   for (let i = 0; i < 40; i++) record(`attempt ${i}`)
   await harness.run(1000)
   t.strictSame(stored(), [['attempt 0', 2]])

@@ -15,12 +15,12 @@ import { nextTurn } from '../../src/nodejs/event-loop.js'
 import { type ActorBinding, createSimHost } from '../../src/sim/host.js'
 import { createWire } from '../../src/sim/link.js'
 import { createTimeline, type Timeline } from '../../src/sim/timeline.js'
-import { readyPod, writePod } from '../support/controller-harness.js'
-import { createMemoryApi, type MemoryApi } from '../support/memory-api.js'
+import { ApiFixture } from '../support/api-fixture.js'
+import { simulateNodes } from '../support/controller-harness.js'
 import type { Loose } from '../support/resource-harness.js'
 
-/** The in-memory API as an actor. Its data survives a restart, as the store's would. */
-const apiActor: Behaviour<ApiServerProtocol, unknown, MemoryApi> = {
+/** The API as an actor. Its data survives a restart, as the store's would. */
+const apiActor: Behaviour<ApiServerProtocol, unknown, ApiFixture> = {
   role: 'apiserver',
   init: (_context, _config, api) => ({
     calls: { request: (request) => api.transport.request(request) },
@@ -37,7 +37,7 @@ const apiActor: Behaviour<ApiServerProtocol, unknown, MemoryApi> = {
 
 const names: readonly ControllerName[] = ['deployment-controller', 'replicaset-controller', 'garbage-collector-controller']
 
-function createTree(timeline: Timeline, api: MemoryApi) {
+function createTree(timeline: Timeline, api: ApiFixture) {
   const host = createSimHost({
     timeline,
     wire: createWire(timeline),
@@ -79,33 +79,10 @@ const deployment = (image: string): Loose => ({
   },
 })
 
-function nodes(timeline: Timeline, api: MemoryApi): void {
-  const random = timeline.random.fork('nodes')
-  api.onChange(({ collection, type, object }) => {
-    const key = `default/${object.metadata.name}`
-    if (collection !== 'pods' || type === 'DELETED') return
-    timeline.clock.after(random.below(30), () => {
-      const pod = api.get('pods', key)
-      if (pod?.metadata.uid !== object.metadata.uid) return
-      if (pod.metadata.deletionTimestamp) api.remove('pods', key)
-      else if (!pod.spec.nodeName) writePod(api, { ...pod, spec: { ...pod.spec, nodeName: 'n1' } })
-      else if (pod.status.phase === 'Pending') writePod(api, readyPod(pod, timeline.clock.now()))
-    })
-  })
-}
-
 async function run(seed: string, kills: number): Promise<{ converged: boolean; excess: number; hash: string; replicaCounts: string }> {
   const timeline = createTimeline({ seed, turn: nextTurn })
-  const api = createMemoryApi({ clock: timeline.clock, random: timeline.random.fork('api') })
-  const verbs = ['delete', 'list', 'watch']
-  const served = (resource: string, kind: string) => ({ resource, responseKind: { kind }, scope: 'Namespaced', verbs })
-  const group = (name: string, resources: unknown[]) => ({
-    kind: 'APIGroupDiscoveryList',
-    items: [{ metadata: { name }, versions: [{ version: 'v1', resources }] }],
-  })
-  api.extra.set('GET /api', () => group('', [served('pods', 'Pod')]))
-  api.extra.set('GET /apis', () => group('apps', [served('deployments', 'Deployment'), served('replicasets', 'ReplicaSet')]))
-  nodes(timeline, api)
+  const api = new ApiFixture(timeline.clock, timeline.random.fork('api'))
+  simulateNodes({ api, clock: timeline.clock, random: timeline.random }, { startMs: 30, stopMs: 30, nodes: 1 })
   // A ReplicaSet may be slow to shrink, so compare its pods with the largest size that it ever had.
   const sizes = new Map<string, number>()
   let excess = 0
@@ -123,16 +100,16 @@ async function run(seed: string, kills: number): Promise<{ converged: boolean; e
     return pods.length === 4 && pods.every(({ spec, status }: Loose) => spec.containers[0].image === image && status.phase === 'Running')
   }
   void supervisor.start()
-  api.put('deployments.apps', deployment('v1'))
+  await api.put('deployments.apps', deployment('v1'))
   let converged = await timeline.run(complete('v1'), { virtualMs: 60_000 })
   const current = api.get('deployments.apps', 'default/web')
-  api.put('deployments.apps', { ...current, spec: deployment('v2').spec })
+  await api.put('deployments.apps', { ...current, spec: deployment('v2').spec })
   for (let i = 0; i < kills; i++) {
     await timeline.run(() => false, { virtualMs: killRandom.below(60) })
     supervisor.incarnation(killRandom.pick(['apiserver', ...names]))?.kill('killed', 'test')
   }
   converged &&= await timeline.run(complete('v2'), { virtualMs: 300_000 })
-  api.put('pods', {
+  await api.put('pods', {
     apiVersion: 'v1',
     kind: 'Pod',
     metadata: {
@@ -140,8 +117,7 @@ async function run(seed: string, kills: number): Promise<{ converged: boolean; e
       namespace: 'default',
       ownerReferences: [{ apiVersion: 'apps/v1', kind: 'ReplicaSet', name: 'nobody', uid: 'x' }],
     },
-    spec: { containers: [{ image: 'v2' }], nodeName: 'n1' },
-    status: { phase: 'Running' },
+    spec: { containers: [{ name: 'c', image: 'v2' }], nodeName: 'n1' },
   })
   converged &&= await timeline.run(() => !api.get('pods', 'default/stray'), { virtualMs: 60_000 })
   const hash = timeline.hash()
@@ -156,6 +132,7 @@ async function run(seed: string, kills: number): Promise<{ converged: boolean; e
     stopped = true
   })
   await timeline.run(() => stopped, { virtualMs: 20_000 })
+  api.stop()
   return { converged, excess, hash, replicaCounts }
 }
 

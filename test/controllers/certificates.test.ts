@@ -1,6 +1,6 @@
 /** Approval, signing and cleanup of certificate requests. */
 import 'reflect-metadata'
-import { X509Certificate } from 'node:crypto'
+import { createPublicKey, sign as signBytes, X509Certificate } from 'node:crypto'
 import {
   ExtendedKeyUsage,
   ExtendedKeyUsageExtension,
@@ -10,6 +10,7 @@ import {
   SubjectAlternativeNameExtension,
 } from '@peculiar/x509'
 import t from 'tap'
+import type { Transport } from '../../src/client/transport.js'
 import { createPki } from '../../src/cluster/pki/drivers/pki.js'
 import { certificateApprovingController } from '../../src/controllers/certificatesigningrequest-approving/controller.js'
 import { certificateCleanerController } from '../../src/controllers/certificatesigningrequest-cleaner/controller.js'
@@ -17,16 +18,22 @@ import { authorityOf, issue } from '../../src/controllers/certificatesigningrequ
 import { certificateSigningController } from '../../src/controllers/certificatesigningrequest-signing/controller.js'
 import { controllerCrypto } from '../../src/controllers/drivers/crypto.js'
 import { podCertificateCleanerController } from '../../src/controllers/podcertificaterequest-cleaner/controller.js'
+import { createPodKey } from '../../src/node/kubelet/drivers/pod-keys.js'
 import { certificateRequestOf } from '../../src/pki/parse/certificate-request.js'
 import { createRequest } from '../support/certificate-request.js'
 import { createControllerHarness } from '../support/controller-harness.js'
 import type { Loose } from '../support/resource-harness.js'
+import { jsonResponse } from '../support/resource-transport.js'
+import { isTestedSince } from '../support/version.js'
 
 const collection = 'certificatesigningrequests.certificates.k8s.io'
 const pki = createPki({ clusterName: 'test', dnsNames: [], ipAddresses: [] })
 const signing = { certificate: pki.caCertificate, key: pki.caKey }
-const approved = { conditions: [{ type: 'Approved', status: 'True', lastUpdateTime: '2026-01-01T00:00:00Z' }] }
+const approved = {
+  conditions: [{ type: 'Approved', status: 'True', lastUpdateTime: '2026-01-01T00:00:00Z', lastTransitionTime: '2026-01-01T00:00:00Z' }],
+}
 const nodeName = 'O=system:nodes, CN=system:node:n1'
+const external = { request: (await createRequest('CN=client')).request, signerName: 'example.com/x', usages: ['client auth'] }
 
 const csr = (name: string, spec: Loose): Loose => ({
   apiVersion: 'certificates.k8s.io/v1',
@@ -39,8 +46,8 @@ t.test('an approved request is signed only if it is valid for its signer', async
   const harness = createControllerHarness('signing')
   harness.start(certificateSigningController, { settings: { signing }, ports: { crypto: async () => controllerCrypto } })
   const sign = async (name: string, spec: Loose): Promise<Loose> => {
-    harness.api.put(collection, csr(name, spec))
-    harness.api.putStatus(collection, { ...harness.api.get(collection, name), status: approved })
+    await harness.api.put(collection, csr(name, spec))
+    await harness.api.putStatus(collection, { ...harness.api.get(collection, name), status: approved }, 'approval')
     const status = () => harness.api.get(collection, name)?.status
     await harness.until(name, () => status().certificate || status().conditions.length > 1)
     return status()
@@ -91,8 +98,8 @@ t.test('an approved request is signed only if it is valid for its signer', async
     ['forged', { ...spec, request: forged }],
     ['foreign', { ...spec, signerName: 'example.com/x' }],
   ] as const) {
-    harness.api.put(collection, csr(name, one))
-    harness.api.putStatus(collection, { ...harness.api.get(collection, name), status: approved })
+    await harness.api.put(collection, csr(name, one))
+    await harness.api.putStatus(collection, { ...harness.api.get(collection, name), status: approved }, 'approval')
     await harness.run(1000)
     t.same(harness.api.get(collection, name)?.status, approved, `${name}: unchanged`)
   }
@@ -102,14 +109,14 @@ t.test('an approved request is signed only if it is valid for its signer', async
 t.test("a kubelet's request is approved if RBAC allows it", async (t) => {
   const harness = createControllerHarness('approving')
   const reviewed: string[] = []
-  harness.api.extra.set('POST /apis/authorization.k8s.io/v1/subjectaccessreviews', ({ body }) => {
-    const { user, resourceAttributes } = JSON.parse(new TextDecoder().decode(body)).spec
+  const review: Transport['request'] = async (request, options) => {
+    if (!request.path.endsWith('/subjectaccessreviews')) return harness.api.transport.request(request, options)
+    const { user, resourceAttributes } = JSON.parse(new TextDecoder().decode(request.body)).spec
     reviewed.push(`${user} ${resourceAttributes.subresource}`)
-    return {
-      status: { allowed: user === 'system:node:n1' ? resourceAttributes.subresource === 'selfnodeclient' : user === 'bootstrapper' },
-    }
-  })
-  harness.start(certificateApprovingController)
+    const allowed = user === 'system:node:n1' ? resourceAttributes.subresource === 'selfnodeclient' : user === 'bootstrapper'
+    return jsonResponse(201, JSON.stringify({ status: { allowed } }))
+  }
+  harness.start(certificateApprovingController, { transport: { ...harness.api.transport, request: review } })
   const { request } = await createRequest(nodeName)
   const spec = { request, signerName: 'kubernetes.io/kube-apiserver-client-kubelet', usages: ['client auth', 'digital signature'] }
   for (const [name, username] of [
@@ -117,7 +124,7 @@ t.test("a kubelet's request is approved if RBAC allows it", async (t) => {
     ['first', 'bootstrapper'],
     ['other', 'eve'],
   ] as const)
-    harness.api.put(collection, csr(name, { ...spec, username }))
+    await harness.api.put(collection, csr(name, spec), { name: username, groups: [] })
   await harness.run(1000)
   const condition = (name: string) => harness.api.get(collection, name)?.status?.conditions?.[0]
   t.match(condition('own'), { type: 'Approved', status: 'True', reason: 'AutoApproved', message: /^Auto approving self kubelet client/ })
@@ -130,14 +137,15 @@ t.test("a kubelet's request is approved if RBAC allows it", async (t) => {
 t.test('old requests are deleted', async (t) => {
   const harness = createControllerHarness('cleaning')
   harness.start(certificateCleanerController)
-  const put = (name: string, status?: Loose) => {
-    harness.api.put(collection, csr(name, { request: '', signerName: 'example.com/x' }))
-    if (status) harness.api.putStatus(collection, { ...harness.api.get(collection, name), status })
+  const put = async (name: string, status?: Loose) => {
+    await harness.api.put(collection, csr(name, external))
+    if (status) await harness.api.putStatus(collection, { metadata: { name }, status: { conditions: status.conditions } }, 'approval')
+    if (status?.certificate) await harness.api.putStatus(collection, { metadata: { name }, status })
   }
-  put('waiting')
-  put('approved', approved)
-  put('denied', { conditions: [{ ...approved.conditions[0], type: 'Denied' }] })
-  put('signed', { ...approved, certificate: btoa(pki.adminCertificate) })
+  await put('waiting')
+  await put('approved', approved)
+  await put('denied', { conditions: [{ ...approved.conditions[0], type: 'Denied' }] })
+  await put('signed', { ...approved, certificate: btoa(pki.adminCertificate) })
   const left = () => harness.api.all(collection).map(({ metadata }) => metadata.name)
   await harness.run(3_590_000)
   t.same(left(), ['waiting', 'approved', 'denied', 'signed'])
@@ -148,23 +156,36 @@ t.test('old requests are deleted', async (t) => {
   harness.stop()
 })
 
-t.test('PodCertificateRequests are deleted after 15 minutes', async (t) => {
-  const harness = createControllerHarness('cleaning pods')
-  harness.start(podCertificateCleanerController)
-  const requests = 'podcertificaterequests.certificates.k8s.io'
-  harness.api.put(requests, { apiVersion: 'certificates.k8s.io/v1beta1', metadata: { name: 'r', namespace: 'default' }, spec: {} })
-  await harness.run(14 * 60_000)
-  t.equal(harness.api.all(requests).length, 1)
-  await harness.run(61_000)
-  t.same(harness.api.all(requests), [])
-  harness.stop()
-})
+t.test(
+  'PodCertificateRequests are deleted after 15 minutes',
+  { skip: !isTestedSince(35) && 'the beta API is served from 1.35 on' },
+  async (t) => {
+    const harness = createControllerHarness('cleaning pods', { served: { apisOn: ['certificates.k8s.io/v1beta1'] } })
+    harness.start(podCertificateCleanerController)
+    const { key, request } = await createPodKey('ED25519')
+    const pkixPublicKey = createPublicKey(key).export({ type: 'spki', format: 'der' }).toString('base64')
+    const proof = isTestedSince(36)
+      ? { stubPKCS10Request: request }
+      : { pkixPublicKey, proofOfPossession: signBytes(null, Buffer.from('p'), key).toString('base64') }
+    const identity = { podName: 'p', podUID: 'p', serviceAccountName: 'a', serviceAccountUID: 'a', nodeName: 'n', nodeUID: 'n' }
+    const requests = 'podcertificaterequests.certificates.k8s.io'
+    await harness.api.put(requests, {
+      metadata: { name: 'r', namespace: 'default' },
+      spec: { ...identity, signerName: 'example.com/s', ...proof },
+    })
+    await harness.run(14 * 60_000)
+    t.equal(harness.api.all(requests).length, 1)
+    await harness.run(61_000)
+    t.same(harness.api.all(requests), [])
+    harness.stop()
+  },
+)
 
 t.test('a custom condition does not expire a request', async (t) => {
   const harness = createControllerHarness('custom condition')
   harness.start(certificateCleanerController)
-  const stored = harness.api.put(collection, csr('held', { request: '', signerName: 'example.com/x' }))
-  harness.api.putStatus(collection, { ...stored, status: { conditions: [{ ...approved.conditions[0], type: 'InReview' }] } })
+  const stored = await harness.api.put(collection, csr('held', external))
+  await harness.api.putStatus(collection, { ...stored, status: { conditions: [{ ...approved.conditions[0], type: 'InReview' }] } })
   await harness.run(2 * 3_600_000)
   t.ok(harness.api.get(collection, 'held'))
   harness.stop()

@@ -263,9 +263,7 @@ const complete = (harness: ControllerHarness, image: string, replicas: number) =
   const { status, metadata } = current(harness)
   const pods = harness.api.all('pods')
   return (
-    status?.updatedReplicas === replicas &&
-    status.availableReplicas === replicas &&
-    status.replicas === replicas &&
+    [status.updatedReplicas, status.availableReplicas, status.replicas].every((count = 0) => count === replicas) &&
     status.observedGeneration === metadata.generation &&
     pods.length === replicas &&
     pods.every(({ spec }: Loose) => spec.containers[0].image === image)
@@ -277,20 +275,20 @@ const change = (harness: ControllerHarness, spec: Loose) =>
 t.test('a rollout stays within maxSurge and maxUnavailable, and can be undone', async (t) => {
   for (let seed = 0; seed < 5; seed++) {
     const harness = start(`roll ${seed}`)
-    harness.api.put('deployments.apps', deployment(8))
+    await harness.api.put('deployments.apps', deployment(8))
     await harness.until(`v1 is out (seed ${seed})`, complete(harness, 'v1', 8))
     let fewest = 8
     let most = 8
     harness.api.onChange(() => {
       const live = harness.api.all('pods').filter(({ metadata }: Loose) => !metadata.deletionTimestamp)
       most = Math.max(most, live.length)
-      fewest = Math.min(fewest, live.filter(({ status }: Loose) => status.conditions?.length).length)
+      fewest = Math.min(fewest, live.filter(({ status }: Loose) => status.conditions?.some(({ type }: Loose) => type === 'Ready')).length)
     })
-    change(harness, { template: template('v2') })
+    await change(harness, { template: template('v2') })
     await harness.until(`v2 is out (seed ${seed})`, complete(harness, 'v2', 8))
     t.ok(fewest >= 6, `at least 6 pods were available: ${fewest} (seed ${seed})`)
     t.ok(most <= 10, `at most 10 pods existed: ${most} (seed ${seed})`)
-    change(harness, { template: template('v1') })
+    await change(harness, { template: template('v1') })
     await harness.until(`v1 is out again (seed ${seed})`, complete(harness, 'v1', 8))
     t.equal(current(harness).metadata.annotations['deployment.kubernetes.io/revision'], '3')
     const sets = harness.api.all('replicasets.apps')
@@ -314,15 +312,15 @@ t.test('a rollout stays within maxSurge and maxUnavailable, and can be undone', 
 
 t.test('a rollout can be superseded and scaled while it is in progress', async (t) => {
   const harness = start('rollover')
-  harness.api.put('deployments.apps', deployment(6))
+  await harness.api.put('deployments.apps', deployment(6))
   await harness.until('v1 is out', complete(harness, 'v1', 6))
-  change(harness, { template: template('v2') })
+  await change(harness, { template: template('v2') })
   await harness.run(60)
-  change(harness, { template: template('v3') })
+  await change(harness, { template: template('v3') })
   await harness.run(30)
-  change(harness, { replicas: 12 })
+  await change(harness, { replicas: 12 })
   await harness.until('v3 is out', complete(harness, 'v3', 12))
-  change(harness, { replicas: 0 })
+  await change(harness, { replicas: 0 })
   await harness.until('none is left', complete(harness, 'v3', 0))
   t.equal(harness.api.all('replicasets.apps').length, 3)
   harness.stop()
@@ -330,13 +328,13 @@ t.test('a rollout can be superseded and scaled while it is in progress', async (
 
 t.test('Recreate never runs two revisions at once', async (t) => {
   const harness = start('recreate')
-  harness.api.put('deployments.apps', deployment(4, { strategy: { type: 'Recreate' } }))
+  await harness.api.put('deployments.apps', deployment(4, { strategy: { type: 'Recreate' } }))
   await harness.until('v1 is out', complete(harness, 'v1', 4))
   let mixed = false
   harness.api.onChange(() => {
     mixed ||= new Set(harness.api.all('pods').map(({ spec }: Loose) => spec.containers[0].image)).size > 1
   })
-  change(harness, { template: template('v2') })
+  await change(harness, { template: template('v2') })
   await harness.until('v2 is out', complete(harness, 'v2', 4))
   t.notOk(mixed)
   harness.stop()
@@ -344,14 +342,19 @@ t.test('Recreate never runs two revisions at once', async (t) => {
 
 t.test('a name collision with another ReplicaSet causes a new hash', async (t) => {
   const harness = start('collision')
-  const name = `web-${templateHash(template('v1'), undefined)}`
-  harness.api.put('replicasets.apps', {
+  const { spec } = await harness.api.put('deployments.apps', deployment(2, { paused: true }))
+  const name = `web-${templateHash(spec.template, undefined)}`
+  await harness.api.put('replicasets.apps', {
     apiVersion: 'apps/v1',
     kind: 'ReplicaSet',
     metadata: { name, namespace: 'default' },
-    spec: { replicas: 0, selector: { matchLabels: { other: 'x' } }, template: template('other') },
+    spec: {
+      replicas: 0,
+      selector: { matchLabels: { other: 'x' } },
+      template: { ...template('other'), metadata: { labels: { other: 'x' } } },
+    },
   })
-  harness.api.put('deployments.apps', deployment(2))
+  await harness.api.put('deployments.apps', deployment(2))
   await harness.until('v1 is out', complete(harness, 'v1', 2))
   t.equal(current(harness).status.collisionCount, 1)
   harness.stop()

@@ -78,7 +78,12 @@ t.test('a large ReplicaSet merges pod events into few status writes', async (t) 
   let writes = 0
   harness.api.onChange(({ collection }) => void (writes += Number(collection === 'replicasets.apps')))
   const metadata = { name: 'web', namespace: 'default' }
-  harness.api.put('replicasets.apps', { apiVersion: 'apps/v1', kind: 'ReplicaSet', metadata, spec: workload('web', { replicas: 400 }) })
+  await harness.api.put('replicasets.apps', {
+    apiVersion: 'apps/v1',
+    kind: 'ReplicaSet',
+    metadata,
+    spec: workload('web', { replicas: 400 }),
+  })
   await harness.until('all ready', () => harness.api.get('replicasets.apps', 'default/web').status?.readyReplicas === 400)
   t.ok(writes < 40, `${writes} writes`)
 })

@@ -9,7 +9,7 @@ import { endpointSliceController } from '../../src/controllers/endpointslice/con
 import { legacyTokenCleanerController } from '../../src/controllers/legacy-serviceaccount-token-cleaner/controller.js'
 import { nodeLifecycleController } from '../../src/controllers/node-lifecycle/controller.js'
 import { createRequest } from '../support/certificate-request.js'
-import { createControllerHarness, readyPod, writePod, writeWithStatus } from '../support/controller-harness.js'
+import { createControllerHarness, readyPod, writeWithStatus } from '../support/controller-harness.js'
 import type { Loose } from '../support/resource-harness.js'
 import { withWorkload } from '../support/workload-harness.js'
 
@@ -22,16 +22,18 @@ t.test('a signer uses its own CA and the configured duration', async (t) => {
   const signing = { bySigner: { 'kubernetes.io/kube-apiserver-client': { certificate, key } }, durationMs: 3_600_000 }
   harness.start(certificateSigningController, { settings: { signing }, ports: { crypto: async () => controllerCrypto } })
   const { request } = await createRequest('CN=jane')
-  const status = { conditions: [{ type: 'Approved', status: 'True', lastUpdateTime: '2026-01-01T00:00:00Z' }] }
-  for (const signer of ['kube-apiserver-client', 'legacy-unknown']) {
+  const status = {
+    conditions: [{ type: 'Approved', status: 'True', lastUpdateTime: '2026-01-01T00:00:00Z', lastTransitionTime: '2026-01-01T00:00:00Z' }],
+  }
+  for (const signer of ['kube-apiserver-client', 'kubelet-serving']) {
     const spec = { request, signerName: `kubernetes.io/${signer}`, usages: ['client auth'] }
-    harness.api.put(collection, {
+    await harness.api.put(collection, {
       apiVersion: 'certificates.k8s.io/v1',
       kind: 'CertificateSigningRequest',
       metadata: { name: signer },
       spec,
     })
-    harness.api.putStatus(collection, { ...harness.api.get(collection, signer), status })
+    await harness.api.putStatus(collection, { ...harness.api.get(collection, signer), status }, 'approval')
   }
   await harness.until('one is signed', () => harness.api.get(collection, 'kube-apiserver-client').status.certificate)
   const { X509Certificate } = await import('node:crypto')
@@ -39,7 +41,7 @@ t.test('a signer uses its own CA and the configured duration', async (t) => {
   t.ok(signed.verify(new X509Certificate(certificate).publicKey))
   t.equal(Date.parse(signed.validTo) - harness.clock.now() <= 3_600_000, true)
   await harness.run(1_000)
-  t.same(harness.api.get(collection, 'legacy-unknown').status, status, 'a signer without a CA signs nothing')
+  t.same(harness.api.get(collection, 'kubelet-serving').status, status, 'a signer without a CA signs nothing')
   harness.stop()
 })
 
@@ -47,14 +49,19 @@ t.test('an EndpointSlice has at most the configured number of endpoints', async 
   const harness = createControllerHarness('slices')
   harness.start(endpointSliceController, { settings: { endpointsPerSliceMax: 2 } })
   const labels = { app: 'web' }
-  const spec = { selector: labels, ports: [{ port: 80 }], clusterIP: '10.0.0.1' }
-  harness.api.put('services', { apiVersion: 'v1', kind: 'Service', metadata: { name: 'web', namespace }, spec })
-  harness.api.put('nodes', { apiVersion: 'v1', kind: 'Node', metadata: { name: 'n1' } })
+  const spec = { selector: labels, ports: [{ port: 80 }], clusterIP: 'None' }
+  await harness.api.put('services', { apiVersion: 'v1', kind: 'Service', metadata: { name: 'web', namespace }, spec })
+  await harness.api.put('nodes', { apiVersion: 'v1', kind: 'Node', metadata: { name: 'n1' } })
   for (const n of [1, 2, 3]) {
     const metadata = { name: `p${n}`, namespace, labels }
-    const made = harness.api.put('pods', { apiVersion: 'v1', kind: 'Pod', metadata, spec: { containers: [], nodeName: 'n1' } })
+    const made = await harness.api.put('pods', {
+      apiVersion: 'v1',
+      kind: 'Pod',
+      metadata,
+      spec: { containers: [{ name: 'c', image: 'i' }], nodeName: 'n1' },
+    })
     const ready: Loose = readyPod(made, harness.clock.now())
-    writePod(harness.api, { ...ready, status: { ...ready.status, podIPs: [{ ip: `10.1.0.${n}` }] } })
+    await harness.api.putStatus('pods', { ...ready, status: { ...ready.status, podIP: `10.1.0.${n}`, podIPs: [{ ip: `10.1.0.${n}` }] } })
   }
   const sizes = () =>
     harness.api
@@ -77,10 +84,10 @@ t.test('an eviction rate of 0 adds no NoExecute taint', async (t) => {
   const effects = async (rate: number): Promise<string[]> => {
     const harness = createControllerHarness('rate')
     harness.start(nodeLifecycleController, { settings: { eviction: { rate } } })
-    for (const name of ['silent', 'live']) writeWithStatus(harness.api, 'nodes', node(name))
-    const beating = harness.clock.every(10_000, () => {
+    for (const name of ['silent', 'live']) await writeWithStatus(harness.api, 'nodes', node(name))
+    const beating = harness.clock.every(10_000, async () => {
       const status = { conditions: [{ type: 'Ready', status: 'True', lastHeartbeatTime: formatTime(harness.clock.now()) }] }
-      harness.api.putStatus('nodes', { ...harness.api.get('nodes', 'live'), status })
+      await harness.api.putStatus('nodes', { ...harness.api.get('nodes', 'live'), status })
     })
     await harness.run(120_000)
     beating.cancel()
@@ -99,8 +106,8 @@ t.test('an unused auto-generated token is invalidated and then deleted', async (
   const dayMs = 24 * 3_600_000
   harness.start(legacyTokenCleanerController, { settings: { legacyTokenUnusedMs: dayMs } })
   const tracking = { name: 'kube-apiserver-legacy-service-account-token-tracking', namespace: 'kube-system' }
-  harness.api.put('configmaps', { apiVersion: 'v1', kind: 'ConfigMap', metadata: tracking, data: { since: '2025-12-01' } })
-  harness.api.put('serviceaccounts', {
+  await harness.api.put('configmaps', { apiVersion: 'v1', kind: 'ConfigMap', metadata: tracking, data: { since: '2025-12-01' } })
+  await harness.api.put('serviceaccounts', {
     apiVersion: 'v1',
     kind: 'ServiceAccount',
     metadata: { name: 'a', namespace },
@@ -108,7 +115,7 @@ t.test('an unused auto-generated token is invalidated and then deleted', async (
   })
   const annotations = { 'kubernetes.io/service-account.name': 'a' }
   const type = 'kubernetes.io/service-account-token'
-  harness.api.put('secrets', { apiVersion: 'v1', kind: 'Secret', type, metadata: { name: 's', namespace, annotations } })
+  await harness.api.put('secrets', { apiVersion: 'v1', kind: 'Secret', type, metadata: { name: 's', namespace, annotations } })
   const secret = () => harness.api.get('secrets', 'default/s')
   await harness.until('it is invalid', () => secret().metadata.labels?.['kubernetes.io/legacy-token-invalid-since'], 3 * dayMs)
   await harness.until('it is gone', () => !secret(), 4 * dayMs)

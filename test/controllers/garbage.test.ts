@@ -1,8 +1,10 @@
 /** Tests the garbage collector's graph and deletion policies, and the namespace and ServiceAccount controllers. */
+
 import t from 'tap'
 import { createRandom } from '../../src/base/random.js'
 import type { ApiObject } from '../../src/client/resources.js'
-import { pathOf, pods, pods as podsResource, replicaSets } from '../../src/client/resources.js'
+import { pods, pods as podsResource, replicaSets } from '../../src/client/resources.js'
+import type { Transport } from '../../src/client/transport.js'
 import { garbageCollectorController } from '../../src/controllers/garbage-collector/controller.js'
 import { decideDeletion } from '../../src/controllers/garbage-collector/decision.js'
 import { checkGraph, createGraph } from '../../src/controllers/garbage-collector/graph.js'
@@ -13,81 +15,49 @@ import { serviceAccountTokenController } from '../../src/controllers/serviceacco
 import { type ControllerHarness, createControllerHarness } from '../support/controller-harness.js'
 import type { Loose } from '../support/resource-harness.js'
 
-const served = [
-  ['v1', 'pods', 'Pod', true],
-  ['v1', 'configmaps', 'ConfigMap', true],
-  ['v1', 'namespaces', 'Namespace', false],
-  ['apps/v1', 'replicasets', 'ReplicaSet', true],
-  ['apps/v1', 'deployments', 'Deployment', true],
-  ['example.com/v1', 'widgets', 'Widget', true],
-] as const
-type Served = readonly (readonly [string, string, string, boolean])[]
-function serveDiscovery({ api }: ControllerHarness, format: 'aggregated' | 'old' = 'aggregated', resources: Served = served): void {
-  const verbs = ['create', 'delete', 'deletecollection', 'get', 'list', 'patch', 'update', 'watch']
-  const groups = new Map<string, Loose[]>()
-  for (const [apiVersion, resource, kind, namespaced] of resources)
-    groups.set(apiVersion, [...(groups.get(apiVersion) ?? []), { resource, kind, namespaced }])
-  const aggregate = (core: boolean) => ({
-    kind: 'APIGroupDiscoveryList',
-    items: [...groups]
-      .filter(([one]) => (one === 'v1') === core)
-      .map(([apiVersion, list]) => ({
-        metadata: { name: core ? '' : apiVersion.split('/')[0] },
-        versions: [
-          {
-            version: core ? 'v1' : apiVersion.split('/')[1],
-            freshness: 'Current',
-            resources: list.map(({ resource, kind, namespaced }) => ({
-              resource,
-              responseKind: { kind },
-              scope: namespaced ? 'Namespaced' : 'Cluster',
-              verbs,
-            })),
-          },
-        ],
-      })),
+const apiVersions = { Pod: 'v1', ConfigMap: 'v1', ReplicaSet: 'apps/v1', Deployment: 'apps/v1', Widget: 'example.com/v1' }
+const podSpec = { containers: [{ name: 'c', image: 'i' }] }
+const labels = { app: 'web' }
+const workloadSpec = { selector: { matchLabels: labels }, template: { metadata: { labels }, spec: podSpec } }
+const specs = { Pod: podSpec, ReplicaSet: workloadSpec, Deployment: workloadSpec }
+
+async function define({ api, run }: ControllerHarness, group: string, kind: string): Promise<void> {
+  const plural = `${kind.toLowerCase()}s`
+  const versions = [{ name: 'v1', served: true, storage: true, schema: { openAPIV3Schema: { type: 'object' } } }]
+  await api.put('customresourcedefinitions.apiextensions.k8s.io', {
+    metadata: { name: `${plural}.${group}` },
+    spec: { group, scope: 'Namespaced', names: { plural, kind }, versions },
   })
-  api.extra.set('GET /api', () => (format === 'aggregated' ? aggregate(true) : { kind: 'APIVersions', versions: ['v1'] }))
-  api.extra.set('GET /apis', () =>
-    format === 'aggregated'
-      ? aggregate(false)
-      : {
-          kind: 'APIGroupList',
-          groups: [...groups.keys()]
-            .filter((one) => one !== 'v1')
-            .map((one) => ({ name: one.split('/')[0], versions: [{ version: one.split('/')[1] }] })),
-        },
-  )
-  for (const [apiVersion, list] of groups)
-    api.extra.set(`GET ${apiVersion === 'v1' ? '/api/v1' : `/apis/${apiVersion}`}`, () => ({
-      kind: 'APIResourceList',
-      resources: list.flatMap(({ resource, kind, namespaced }) => [
-        { name: resource, kind, namespaced, verbs },
-        { name: `${resource}/status`, kind, namespaced, verbs: ['get'] },
-      ]),
-    }))
+  await run(100)
 }
+
+/** A transport to a server that has no aggregated discovery. */
+const withOldDiscovery = ({ api }: ControllerHarness): Transport => ({
+  open: api.transport.open,
+  request: (request, options) => api.transport.request(/^\/apis?$/.test(request.path) ? { ...request, headers: {} } : request, options),
+})
+
 const object = (kind: string, name: string, owner?: Loose, more: Loose = {}): Loose => ({
-  apiVersion: served.find(([, , one]) => one === kind)?.[0],
+  apiVersion: apiVersions[kind],
   kind,
   metadata: {
     name,
     namespace: 'default',
     ...(owner
       ? {
-          ownerReferences: [owner].flat().map((one: Loose) => ({
+          ownerReferences: [owner].flat().map((one: Loose, i) => ({
             apiVersion: one.apiVersion,
             kind: one.kind,
             name: one.metadata.name,
             uid: one.metadata.uid,
-            controller: true,
+            controller: i === 0,
             blockOwnerDeletion: true,
           })),
         }
       : {}),
     ...more.metadata,
   },
-  ...(kind === 'Pod' ? { spec: {} } : {}),
+  spec: specs[kind],
 })
 async function call(harness: ControllerHarness, work: Promise<unknown>): Promise<void> {
   let done: unknown
@@ -176,11 +146,10 @@ t.test("the state of an object's owners decides whether it is deleted", (t) => {
 
 async function family(seed: string, format?: 'old'): Promise<{ harness: ControllerHarness; client: Loose }> {
   const harness = createControllerHarness(seed)
-  serveDiscovery(harness, format)
-  harness.start(garbageCollectorController)
-  const deployment = harness.api.put('deployments.apps', object('Deployment', 'web'))
-  const set = harness.api.put('replicasets.apps', object('ReplicaSet', 'web-1', deployment))
-  for (const name of ['a', 'b', 'c']) harness.api.put('pods', object('Pod', name, set))
+  harness.start(garbageCollectorController, format ? { transport: withOldDiscovery(harness) } : {})
+  const deployment = await harness.api.put('deployments.apps', object('Deployment', 'web'))
+  const set = await harness.api.put('replicasets.apps', object('ReplicaSet', 'web-1', deployment))
+  for (const name of ['a', 'b', 'c']) await harness.api.put('pods', object('Pod', name, set))
   await harness.run(500)
   return { harness, client: harness.actor('user').client }
 }
@@ -201,30 +170,30 @@ t.test('background deletion removes the owner first, then its dependents', async
 })
 
 t.test('objects of a new kind are collected as soon as it is served', async (t) => {
-  const definitions = ['apiextensions.k8s.io/v1', 'customresourcedefinitions', 'CustomResourceDefinition', false] as const
   const harness = createControllerHarness('a new kind')
-  serveDiscovery(harness, 'old', [...served.filter(([, , kind]) => kind !== 'Widget'), definitions])
-  harness.start(garbageCollectorController)
-  await harness.run(2_000)
-  const owner = harness.api.put('configmaps', object('ConfigMap', 'owner'))
-  harness.api.put('widgets.example.com', object('Widget', 'owned', owner))
-  const define = (established: boolean) =>
-    harness.api.put('customresourcedefinitions.apiextensions.k8s.io', {
-      apiVersion: definitions[0],
-      kind: definitions[2],
-      metadata: { name: 'widgets.example.com' },
-      spec: { established },
-    })
-  // The kind starts being served during discovery, between the request for the groups and those for their resources.
-  const before = harness.api.extra.get('GET /apis')
-  harness.api.extra.set('GET /apis', (...received) => {
-    const response = before?.(...received)
-    serveDiscovery(harness, 'old', [...served, definitions])
-    define(true)
+  const old = withOldDiscovery(harness)
+  let hold: Promise<void> | undefined
+  let isHeld = false
+  const request: Transport['request'] = async (given, options) => {
+    const response = await old.request(given, options)
+    if (given.path === '/apis' && hold) {
+      isHeld = true
+      await hold
+    }
     return response
-  })
-  define(false)
-  harness.api.remove('configmaps', 'default/owner')
+  }
+  harness.start(garbageCollectorController, { transport: { ...old, request } })
+  await harness.run(2_000)
+  const owner = await harness.api.put('configmaps', object('ConfigMap', 'owner'))
+  // Another definition starts a discovery. The kind is then served between the request for the groups and those for their resources.
+  let release = (): void => {}
+  hold = new Promise((resolve) => (release = resolve))
+  await define(harness, 'other.example.com', 'Gadget')
+  await harness.until('discovery has begun', () => isHeld, 5_000)
+  await define(harness, 'example.com', 'Widget')
+  await harness.api.put('widgets.example.com', object('Widget', 'owned', owner))
+  release()
+  await harness.api.remove('configmaps', 'default/owner')
   await harness.until('the dependent is collected', () => harness.api.all('widgets.example.com').length === 0, 5_000)
   harness.stop()
   t.equal(harness.api.all('configmaps').length, 0)
@@ -249,22 +218,21 @@ t.test('foreground deletion removes the dependents first, then the owner', async
 t.test('foreground deletion waits for a dependent with its own finalizer', async (t) => {
   const { harness, client } = await family('guarded')
   const a = harness.api.get('pods', 'default/a')
-  harness.api.put('pods', { ...a, metadata: { ...a.metadata, finalizers: ['example.com/guard'] } })
+  await harness.api.put('pods', { ...a, metadata: { ...a.metadata, finalizers: ['example.com/guard'] } })
   await call(harness, client.delete(replicaSets, 'web-1', { namespace: 'default', propagationPolicy: 'Foreground' }))
   await harness.run(5000)
   t.strictSame(left(harness), [1, 1, 1])
   const guarded = harness.api.get('pods', 'default/a')
-  harness.api.put('pods', { ...guarded, metadata: { ...guarded.metadata, finalizers: [] } })
+  await harness.api.put('pods', { ...guarded, metadata: { ...guarded.metadata, finalizers: [] } })
   await harness.until('both are gone', () => left(harness).join() === '1,0,0')
   harness.stop()
 })
 
 t.test('foreground deletion reaches the dependents that do not block an owner with another finalizer', async (t) => {
   const harness = createControllerHarness('held')
-  serveDiscovery(harness)
   const pod = (name, metadata) => harness.api.put('pods', { ...object('Pod', name), metadata: { name, namespace: 'default', ...metadata } })
-  const { uid } = pod('a', { finalizers: ['example.com/hold'] }).metadata
-  for (let i = 0; i < 60; i++) pod(`b${i}`, { ownerReferences: [{ apiVersion: 'v1', kind: 'Pod', name: 'a', uid }] })
+  const { uid } = (await pod('a', { finalizers: ['example.com/hold'] })).metadata
+  for (let i = 0; i < 60; i++) await pod(`b${i}`, { ownerReferences: [{ apiVersion: 'v1', kind: 'Pod', name: 'a', uid }] })
   await call(harness, harness.actor('user').client.delete(podsResource, 'a', { namespace: 'default', propagationPolicy: 'Foreground' }))
   harness.start(garbageCollectorController)
   await harness.run(10_000)
@@ -277,11 +245,10 @@ t.test('foreground deletion reaches the dependents that do not block an owner wi
 
 t.test('a dependent that does not block its owner still passes a foreground deletion on', async (t) => {
   const harness = createControllerHarness('passed on')
-  serveDiscovery(harness)
   const pod = (name, metadata) => harness.api.put('pods', { ...object('Pod', name), metadata: { name, namespace: 'default', ...metadata } })
   const ownedBy = ({ metadata: { name, uid } }) => ({ ownerReferences: [{ apiVersion: 'v1', kind: 'Pod', name, uid }] })
-  const root = pod('a')
-  for (let i = 0; i < 30; i++) pod(`c${i}`, ownedBy(pod(`b${i}`, { ...ownedBy(root), finalizers: ['example.com/hold'] })))
+  const root = await pod('a')
+  for (let i = 0; i < 30; i++) await pod(`c${i}`, ownedBy(await pod(`b${i}`, { ...ownedBy(root), finalizers: ['example.com/hold'] })))
   await call(harness, harness.actor('user').client.delete(podsResource, 'a', { namespace: 'default', propagationPolicy: 'Foreground' }))
   harness.start(garbageCollectorController)
   await harness.run(10_000)
@@ -307,18 +274,21 @@ t.test('orphan deletion keeps the dependents and removes their owner references'
 
 t.test('an owner that is missing or has another UID counts as deleted, and one existing owner keeps an object', async (t) => {
   const harness = createControllerHarness('absent')
-  serveDiscovery(harness)
+  await define(harness, 'example.com', 'Widget')
   harness.start(garbageCollectorController)
-  const real = harness.api.put('configmaps', object('ConfigMap', 'real'))
-  harness.api.put('pods', object('Pod', 'never', { apiVersion: 'v1', kind: 'ConfigMap', metadata: { name: 'nobody', uid: 'x' } }))
-  harness.api.put('pods', object('Pod', 'namesake', { ...real, metadata: { name: 'real', uid: 'y' } }))
-  harness.api.put('pods', object('Pod', 'both', [real, { apiVersion: 'v1', kind: 'ConfigMap', metadata: { name: 'nobody', uid: 'x' } }]))
-  harness.api.put('pods', object('Pod', 'owned', real))
-  harness.api.put(
+  const real = await harness.api.put('configmaps', object('ConfigMap', 'real'))
+  await harness.api.put('pods', object('Pod', 'never', { apiVersion: 'v1', kind: 'ConfigMap', metadata: { name: 'nobody', uid: 'x' } }))
+  await harness.api.put('pods', object('Pod', 'namesake', { ...real, metadata: { name: 'real', uid: 'y' } }))
+  await harness.api.put(
+    'pods',
+    object('Pod', 'both', [real, { apiVersion: 'v1', kind: 'ConfigMap', metadata: { name: 'nobody', uid: 'x' } }]),
+  )
+  await harness.api.put('pods', object('Pod', 'owned', real))
+  await harness.api.put(
     'widgets.example.com',
     object('Widget', 'custom', { apiVersion: 'v1', kind: 'ConfigMap', metadata: { name: 'nobody', uid: 'z' } }),
   )
-  harness.api.put(
+  await harness.api.put(
     'pods',
     object('Pod', 'unknown-kind', { apiVersion: 'gone.example.com/v1', kind: 'Gone', metadata: { name: 'g', uid: 'g' } }),
   )
@@ -347,12 +317,11 @@ t.test('an owner that is missing or has another UID counts as deleted, and one e
 
 t.test('foreground deletion of an ownership cycle does not deadlock', async () => {
   const harness = createControllerHarness('circle')
-  serveDiscovery(harness)
   harness.start(garbageCollectorController)
-  const a = harness.api.put('configmaps', object('ConfigMap', 'a'))
-  const b = harness.api.put('configmaps', object('ConfigMap', 'b', a))
-  const c = harness.api.put('configmaps', object('ConfigMap', 'c', b))
-  harness.api.put('configmaps', {
+  const a = await harness.api.put('configmaps', object('ConfigMap', 'a'))
+  const b = await harness.api.put('configmaps', object('ConfigMap', 'b', a))
+  const c = await harness.api.put('configmaps', object('ConfigMap', 'c', b))
+  await harness.api.put('configmaps', {
     ...a,
     metadata: { ...a.metadata, ownerReferences: object('ConfigMap', 'a', c).metadata.ownerReferences },
   })
@@ -369,19 +338,21 @@ t.test('foreground deletion of an ownership cycle does not deadlock', async () =
 
 t.test('a terminating namespace is emptied, pods first, and its conditions report what remains', async (t) => {
   const harness = createControllerHarness('namespace')
-  serveDiscovery(harness)
   harness.start(namespaceController)
-  harness.api.put('namespaces', { apiVersion: 'v1', kind: 'Namespace', metadata: { name: 'default' } })
-  harness.api.put('pods', object('Pod', 'guarded', undefined, { metadata: { finalizers: ['example.com/guard'] } }))
-  harness.api.put('pods', object('Pod', 'plain'))
-  harness.api.put('configmaps', object('ConfigMap', 'data', undefined, { metadata: { finalizers: ['example.com/guard'] } }))
-  harness.api.put('configmaps', { ...object('ConfigMap', 'elsewhere'), metadata: { name: 'elsewhere', namespace: 'other' } })
+  await harness.api.put('namespaces', { apiVersion: 'v1', kind: 'Namespace', metadata: { name: 'team' } })
+  await harness.api.put('pods', object('Pod', 'guarded', undefined, { metadata: { namespace: 'team', finalizers: ['example.com/guard'] } }))
+  await harness.api.put('pods', object('Pod', 'plain', undefined, { metadata: { namespace: 'team' } }))
+  await harness.api.put(
+    'configmaps',
+    object('ConfigMap', 'data', undefined, { metadata: { namespace: 'team', finalizers: ['example.com/guard'] } }),
+  )
+  await harness.api.put('configmaps', { ...object('ConfigMap', 'elsewhere'), metadata: { name: 'elsewhere', namespace: 'default' } })
   await harness.run(500)
   t.equal(harness.api.all('pods').length, 2, 'an active namespace is not changed')
-  await call(harness, harness.actor('user').client.delete({ ...pods, resource: 'namespaces', namespaced: false }, 'default'))
+  await call(harness, harness.actor('user').client.delete({ ...pods, resource: 'namespaces', namespaced: false }, 'team'))
   const conditions = () =>
     Object.fromEntries(
-      (harness.api.get('namespaces', 'default').status.conditions ?? []).map(({ type, status, reason, message }: Loose) => [
+      (harness.api.get('namespaces', 'team').status.conditions ?? []).map(({ type, status, reason, message }: Loose) => [
         type,
         `${status} ${reason}: ${message}`,
       ]),
@@ -396,53 +367,57 @@ t.test('a terminating namespace is emptied, pods first, and its conditions repor
     'pods are not counted',
   )
   await harness.run(5000)
-  t.notOk(harness.api.get('configmaps', 'default/data').metadata.deletionTimestamp, 'other objects wait for the pods')
-  const release = (collection: string, key: string) => {
+  t.notOk(harness.api.get('configmaps', 'team/data').metadata.deletionTimestamp, 'other objects wait for the pods')
+  const release = async (collection: string, key: string) => {
     const held = harness.api.get(collection, key)
-    harness.api.put(collection, { ...held, metadata: { ...held.metadata, finalizers: [] } })
+    await harness.api.put(collection, { ...held, metadata: { ...held.metadata, finalizers: [] } })
   }
-  release('pods', 'default/guarded')
+  await release('pods', 'team/guarded')
   await harness.until('the ConfigMap is counted', () => conditions().NamespaceContentRemaining.startsWith('True'))
   t.match(conditions(), {
     NamespaceContentRemaining: 'True SomeResourcesRemain: Some resources are remaining: configmaps. has 1 resource instances',
     NamespaceFinalizersRemaining:
       'True SomeFinalizersRemain: Some content in the namespace has finalizers remaining: example.com/guard in 1 resource instances',
   })
-  release('configmaps', 'default/data')
-  await harness.until('it is gone', () => !harness.api.get('namespaces', 'default'))
+  await release('configmaps', 'team/data')
+  await harness.until('it is gone', () => !harness.api.get('namespaces', 'team'))
   t.strictSame(
-    harness.api.all('configmaps').map(({ metadata }: Loose) => metadata.name),
+    harness.api
+      .all('configmaps')
+      .filter(({ metadata }) => metadata.namespace !== 'kube-system')
+      .map(({ metadata }: Loose) => metadata.name),
     ['elsewhere'],
   )
   harness.stop()
 })
 
 t.test('every namespace gets a ServiceAccount and the CA, and token Secrets are populated and deleted with their account', async (t) => {
-  const harness = createControllerHarness('accounts')
+  let claims: Loose
+  const harness = createControllerHarness('accounts', {
+    async signToken(given) {
+      claims = given
+      return { token: 'TOKEN', expirationMs: harness.clock.now() + 3_600_000 }
+    },
+  })
   const settings = { rootCa: 'PEM' }
   harness.start(serviceAccountController)
   harness.start(rootCaCertificatePublisherController, { settings })
   harness.start(serviceAccountTokenController, { settings })
-  harness.api.put('namespaces', { apiVersion: 'v1', kind: 'Namespace', metadata: { name: 'one' } })
+  await harness.api.put('namespaces', { apiVersion: 'v1', kind: 'Namespace', metadata: { name: 'one' } })
   await harness.until(
     'both are there',
     () => harness.api.get('serviceaccounts', 'one/default') && harness.api.get('configmaps', 'one/kube-root-ca.crt'),
   )
   t.strictSame(harness.api.get('configmaps', 'one/kube-root-ca.crt').data, { 'ca.crt': 'PEM' })
-  harness.api.remove('serviceaccounts', 'one/default')
+  await harness.api.remove('serviceaccounts', 'one/default')
   const map = harness.api.get('configmaps', 'one/kube-root-ca.crt')
-  harness.api.put('configmaps', { ...map, data: { 'ca.crt': 'forged' } })
+  await harness.api.put('configmaps', { ...map, data: { 'ca.crt': 'forged' } })
   await harness.until(
     'both are restored',
     () =>
       harness.api.get('serviceaccounts', 'one/default') && harness.api.get('configmaps', 'one/kube-root-ca.crt').data['ca.crt'] === 'PEM',
   )
-  let received: Loose
-  harness.api.extra.set(`POST ${pathOf(pods, 'one', 'default', 'token').replace('pods', 'serviceaccounts')}`, ({ body }) => {
-    received = JSON.parse(new TextDecoder().decode(body))
-    return { status: { token: 'TOKEN' } }
-  })
-  const secret = harness.api.put('secrets', {
+  const secret = await harness.api.put('secrets', {
     apiVersion: 'v1',
     kind: 'Secret',
     type: 'kubernetes.io/service-account-token',
@@ -450,16 +425,16 @@ t.test('every namespace gets a ServiceAccount and the CA, and token Secrets are 
   })
   await harness.until('it is filled', () => harness.api.get('secrets', 'one/old-style').data?.token)
   t.strictSame(harness.api.get('secrets', 'one/old-style').data, { token: btoa('TOKEN'), namespace: btoa('one'), 'ca.crt': btoa('PEM') })
-  t.match(received.spec.boundObjectRef, { kind: 'Secret', name: 'old-style', uid: secret.metadata.uid })
+  t.match(claims.boundObject, { kind: 'Secret', name: 'old-style', uid: secret.metadata.uid })
   t.equal(
     harness.api.get('secrets', 'one/old-style').metadata.annotations['kubernetes.io/service-account.uid'],
     harness.api.get('serviceaccounts', 'one/default').metadata.uid,
   )
   const filled = harness.api.get('secrets', 'one/old-style')
-  harness.api.put('secrets', { ...filled, data: { ...filled.data, namespace: btoa('other'), 'ca.crt': '' } })
+  await harness.api.put('secrets', { ...filled, data: { ...filled.data, namespace: btoa('other'), 'ca.crt': '' } })
   await harness.until('the CA is restored', () => harness.api.get('secrets', 'one/old-style').data['ca.crt'])
   t.equal(harness.api.get('secrets', 'one/old-style').data.namespace, btoa('other'), "the user's namespace stays")
-  harness.api.remove('serviceaccounts', 'one/default')
+  await harness.api.remove('serviceaccounts', 'one/default')
   await harness.until('the Secret is deleted with its account', () => !harness.api.get('secrets', 'one/old-style'))
   harness.stop()
 })
@@ -469,18 +444,21 @@ t.test('a dependent is collected when a broken watch missed both the creation an
   const harness = createControllerHarness('unseen owner', { watchDelayMs: () => delayMs })
   const { api } = harness
   t.teardown(() => harness.stop())
-  serveDiscovery(harness)
   harness.start(garbageCollectorController)
   await harness.run(1_000)
   delayMs = 1e9
-  const { name, namespace, uid } = api.put('configmaps', { metadata: { name: 'owner', namespace: 'default' } }).metadata
+  const { name, namespace, uid } = (await api.put('configmaps', { metadata: { name: 'owner', namespace: 'default' } })).metadata
+  await harness.run(0)
   delayMs = 1
-  api.put('pods', { metadata: { name: 'dependent', namespace, ownerReferences: [{ apiVersion: 'v1', kind: 'ConfigMap', name, uid }] } })
+  await api.put('pods', {
+    metadata: { name: 'dependent', namespace, ownerReferences: [{ apiVersion: 'v1', kind: 'ConfigMap', name, uid }] },
+    spec: podSpec,
+  })
   await harness.run(12_000)
   t.equal(api.all('pods').length, 1)
   api.cutWatches()
-  api.remove('configmaps', 'default/owner')
-  api.compact()
+  await api.remove('configmaps', 'default/owner')
+  await api.compact()
   await harness.run(12_000)
   t.same(api.all('pods'), [])
 })

@@ -8,7 +8,7 @@ import { jobController } from '../../src/controllers/job/controller.js'
 import { formatIndexes, parseIndexes } from '../../src/controllers/job/intervals.js'
 import { podFor } from '../../src/controllers/job/pods.js'
 import { planJob } from '../../src/controllers/job/reconcile.js'
-import { type ControllerHarness, createControllerHarness, writePod } from '../support/controller-harness.js'
+import { type ControllerHarness, createControllerHarness } from '../support/controller-harness.js'
 import type { Loose } from '../support/resource-harness.js'
 
 const now = 1_767_225_600_000
@@ -18,6 +18,7 @@ const job = (spec: Loose, more: Loose = {}): Job => ({
   metadata: { name: 'work', namespace: 'default', uid: 'j', generation: 1, ...more.metadata },
   spec: {
     backoffLimit: 6,
+    manualSelector: true,
     selector: { matchLabels: { job: 'work' } },
     template: { metadata: { labels: { job: 'work' } }, spec: { restartPolicy: 'Never', containers: [{ name: 'c', image: 'i' }] } },
     ...spec,
@@ -222,11 +223,11 @@ function runPods(
     if (collection !== 'pods' || type === 'DELETED') return
     if (type === 'ADDED') {
       const phase = outcomeOf(ordinal++, one)
-      clock.after(own.between(1, 30), () => {
+      clock.after(own.between(1, 30), async () => {
         const current = api.get('pods', key)
         if (!current || current.metadata.deletionTimestamp) return
         ended.set(current.metadata.uid, phase)
-        writePod(api, {
+        await api.putStatus('pods', {
           ...current,
           status: {
             ...current.status,
@@ -249,7 +250,7 @@ t.test('an Indexed Job runs to completion', async (t) => {
   const harness = createControllerHarness('indexed')
   runPods(harness, () => 'Succeeded')
   harness.start(jobController)
-  harness.api.put('jobs.batch', job({ completionMode: 'Indexed', completions: 5, parallelism: 2 }))
+  await harness.api.put('jobs.batch', job({ completionMode: 'Indexed', completions: 5, parallelism: 2 }))
   await harness.until('complete', has(harness, 'Complete'))
   t.match(stored(harness).status, { succeeded: 5, completedIndexes: '0-4', completionTime: /Z$/, startTime: /Z$/ })
   const [first] = harness.api.all('pods')
@@ -270,7 +271,7 @@ t.test('a Job that exceeds its backoff limit gets FailureTarget and then Failed'
   const harness = createControllerHarness('fails')
   runPods(harness, () => 'Failed')
   harness.start(jobController)
-  harness.api.put('jobs.batch', job({ completions: 3, parallelism: 1, backoffLimit: 1 }))
+  await harness.api.put('jobs.batch', job({ completions: 3, parallelism: 1, backoffLimit: 1 }))
   await harness.until('failed', has(harness, 'Failed'))
   t.match(stored(harness).status, { failed: 2 })
   t.strictSame(conditionsOf(stored(harness)), ['FailureTarget:BackoffLimitExceeded', 'Failed:BackoffLimitExceeded'])
@@ -282,15 +283,15 @@ t.test('suspending deletes the pods, and resuming recreates them', async (t) => 
   harness.start(jobController)
   const put = (suspend: boolean) =>
     harness.api.put('jobs.batch', { ...(stored(harness) ?? job({})), spec: { ...job({ completions: 3, parallelism: 3 }).spec, suspend } })
-  put(false)
+  await put(false)
   await harness.until('3 pods', () => harness.api.all('pods').length === 3)
-  put(true)
+  await put(true)
   await harness.until('no pods', () => harness.api.all('pods').length === 0)
   await harness.until('suspended', has(harness, 'Suspended'))
   t.equal(stored(harness).status.startTime, undefined)
   await harness.run(1000)
   t.equal(stored(harness).status.failed ?? 0, 0, 'suspended pods are not failures')
-  put(false)
+  await put(false)
   await harness.until('3 pods again', () => harness.api.all('pods').length === 3)
   await harness.run(1000)
   t.ok(stored(harness).status.startTime)
@@ -300,9 +301,9 @@ t.test('suspending deletes the pods, and resuming recreates them', async (t) => 
 t.test('pods of a deleted Job lose their finalizer', async () => {
   const harness = createControllerHarness('orphan')
   harness.start(jobController)
-  harness.api.put('jobs.batch', job({ completions: 2, parallelism: 2 }))
+  await harness.api.put('jobs.batch', job({ completions: 2, parallelism: 2 }))
   await harness.until('2 pods', () => harness.api.all('pods').length === 2)
-  harness.api.remove('jobs.batch', 'default/work')
+  await harness.api.remove('jobs.batch', 'default/work')
   await harness.until('untracked', () => harness.api.all('pods').every(({ metadata }: Loose) => !metadata.finalizers?.length))
   harness.stop()
 })
@@ -334,7 +335,7 @@ async function countAcrossCrash(spec: Loose, writes: number, applied: boolean): 
     harness.clock.after(20, () => harness.start(jobController))
   })
   const first = harness.start(jobController, { transport })
-  harness.api.put('jobs.batch', job(spec))
+  await harness.api.put('jobs.batch', job(spec))
   let before = { succeeded: 0, failed: 0 }
   harness.api.onChange(({ collection, object }) => {
     if (collection !== 'jobs.batch') return

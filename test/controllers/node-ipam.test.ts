@@ -12,14 +12,14 @@ t.test('nodes get disjoint ranges, also after a restart and when ranges run out'
   const add = (name, spec = {}) => harness.api.put('nodes', { apiVersion: 'v1', kind: 'Node', metadata: { name }, spec })
   const rangeOf = (name) => harness.api.get('nodes', name).spec.podCIDR
   const settings = { nodeIpam: { clusterCidr: '10.8.0.0/21', maskSize: 24, reserved: ['10.8.0.0/23', '10.8.2.10/32'] } }
-  add('wide', { podCIDR: '10.8.6.0/23' })
-  add('foreign', { podCIDR: '10.9.0.0/24' })
-  for (const name of 'abc') add(name)
+  await add('wide', { podCIDR: '10.8.6.0/23' })
+  await add('foreign', { podCIDR: '10.9.0.0/24' })
+  for (const name of 'abc') await add(name)
   const first = harness.start(nodeIpamController, { settings })
   await harness.run(1_000)
   t.same([...'abc'].map(rangeOf).sort(), ['10.8.3.0/24', '10.8.4.0/24', '10.8.5.0/24'])
   first.kill()
-  add('d')
+  await add('d')
   const { client } = harness.start(nodeIpamController, { settings })
   await harness.run(1_000)
   t.equal(rangeOf('d'), undefined)

@@ -9,7 +9,7 @@ import { outdatedLabels, unknownConditions, wantedTaints } from '../../src/contr
 import { Zones } from '../../src/controllers/node-lifecycle/zones.js'
 import { taintEvictionController } from '../../src/controllers/taint-eviction/controller.js'
 import { evictionTime } from '../../src/controllers/taint-eviction/reconcile.js'
-import { type ControllerHarness, createControllerHarness, readyPod, writePod, writeWithStatus } from '../support/controller-harness.js'
+import { type ControllerHarness, createControllerHarness, readyPod, writeWithStatus } from '../support/controller-harness.js'
 import type { Loose } from '../support/resource-harness.js'
 
 const now = 1_767_225_600_000
@@ -118,14 +118,14 @@ t.test('a pod is evicted when it has no toleration or its toleration expires', (
   t.end()
 })
 
-const beat = (harness: ControllerHarness, name: string) => {
+const beat = async (harness: ControllerHarness, name: string) => {
   const lease = {
     apiVersion: 'coordination.k8s.io/v1',
     kind: 'Lease',
     metadata: { name, namespace: 'kube-node-lease' },
     spec: { renewTime: formatMicroTime(harness.clock.now()) },
   }
-  harness.api.put('leases.coordination.k8s.io', lease)
+  await harness.api.put('leases.coordination.k8s.io', lease)
 }
 
 t.test('a node stops its heartbeats, its pods are evicted after their toleration, and it recovers', async (t) => {
@@ -133,22 +133,22 @@ t.test('a node stops its heartbeats, its pods are evicted after their toleration
   harness.start(nodeLifecycleController)
   harness.start(taintEvictionController)
   const alive = new Set(['a', 'b', 'c'])
-  for (const name of alive) writeWithStatus(harness.api, 'nodes', node(name))
-  const timer = harness.clock.every(10_000, () => {
-    for (const name of alive) beat(harness, name)
+  for (const name of alive) await writeWithStatus(harness.api, 'nodes', node(name))
+  const timer = harness.clock.every(10_000, async () => {
+    for (const name of alive) await beat(harness, name)
   })
   const tolerations = [{ key: 'node.kubernetes.io/unreachable', operator: 'Exists', effect: 'NoExecute', tolerationSeconds: 300 }]
   for (const [name, nodeName] of [
     ['on-a', 'a'],
     ['on-b', 'b'],
   ] as const) {
-    harness.api.put('pods', {
+    await harness.api.put('pods', {
       apiVersion: 'v1',
       kind: 'Pod',
       metadata: { name, namespace: 'default' },
-      spec: { containers: [], nodeName, tolerations },
+      spec: { containers: [{ name: 'c', image: 'i' }], nodeName, tolerations },
     })
-    writePod(harness.api, readyPod(harness.api.get('pods', `default/${name}`), harness.clock.now()))
+    await harness.api.putStatus('pods', readyPod(harness.api.get('pods', `default/${name}`), harness.clock.now()))
   }
   await harness.run(200_000)
   t.notOk(
@@ -176,8 +176,8 @@ t.test('a node stops its heartbeats, its pods are evicted after their toleration
   )
   t.notOk(harness.api.get('pods', 'default/on-b').metadata.deletionTimestamp)
   alive.add('a')
-  beat(harness, 'a')
-  harness.api.putStatus('nodes', node('a'))
+  await beat(harness, 'a')
+  await harness.api.putStatus('nodes', node('a'))
   await harness.until('the taints are removed', () => !harness.api.get('nodes', 'a').spec.taints?.length)
   timer.cancel()
   harness.stop()
@@ -186,17 +186,17 @@ t.test('a node stops its heartbeats, its pods are evicted after their toleration
 t.test('the pods of a node that falls silent after it has reported NotReady stay Ready', async (t) => {
   const harness = createControllerHarness('sick')
   harness.start(nodeLifecycleController)
-  for (const name of ['a', 'b']) writeWithStatus(harness.api, 'nodes', node(name))
+  for (const name of ['a', 'b']) await writeWithStatus(harness.api, 'nodes', node(name))
   const timer = harness.clock.every(10_000, () => beat(harness, 'b'))
-  harness.api.put('pods', {
+  await harness.api.put('pods', {
     apiVersion: 'v1',
     kind: 'Pod',
     metadata: { name: 'p', namespace: 'default' },
-    spec: { containers: [], nodeName: 'a' },
+    spec: { containers: [{ name: 'c', image: 'i' }], nodeName: 'a' },
   })
-  writePod(harness.api, readyPod(harness.api.get('pods', 'default/p'), harness.clock.now()))
+  await harness.api.putStatus('pods', readyPod(harness.api.get('pods', 'default/p'), harness.clock.now()))
   await harness.run(10_000)
-  harness.api.putStatus('nodes', node('a', { Ready: 'False' }))
+  await harness.api.putStatus('nodes', node('a', { Ready: 'False' }))
   await harness.until('it is Unknown', () => harness.api.get('nodes', 'a').status.conditions[0].status === 'Unknown')
   await harness.run(20_000)
   t.equal(harness.api.get('pods', 'default/p').status.conditions[0].status, 'True')
@@ -212,13 +212,13 @@ t.test('NoExecute taints are lifted while every node is unreachable', async (t) 
       .all('nodes')
       .filter(({ spec }) => spec.taints?.some(({ effect }) => effect === 'NoExecute'))
       .map(({ metadata }) => metadata.name)
-  for (const name of ['a', 'b']) writeWithStatus(harness.api, 'nodes', node(name))
+  for (const name of ['a', 'b']) await writeWithStatus(harness.api, 'nodes', node(name))
   for (const [name, Ready, expected] of [
     ['a', 'Unknown', ['a']],
     ['b', 'Unknown', []],
     ['a', 'True', ['b']],
   ]) {
-    harness.api.putStatus('nodes', node(name, { Ready }))
+    await harness.api.putStatus('nodes', node(name, { Ready }))
     await harness.run(12_000)
     t.strictSame(evicting(), expected, `after ${name} became ${Ready}`)
   }
@@ -226,19 +226,24 @@ t.test('NoExecute taints are lifted while every node is unreachable', async (t) 
 })
 
 /** Runs taint eviction for one pod that tolerates the taints `first` and `second` for 300 s. */
-function withTolerantPod(t) {
+async function withTolerantPod(t) {
   const harness = createControllerHarness('tolerant')
   t.teardown(() => harness.stop())
   harness.start(taintEvictionController)
-  const tolerations = ['first', 'second'].map((key) => ({ key, operator: 'Exists', tolerationSeconds: 300 }))
+  const tolerations = ['first', 'second'].map((key) => ({ key, operator: 'Exists', effect: 'NoExecute', tolerationSeconds: 300 }))
   const metadata = { name: 'p', namespace: 'default' }
-  harness.api.put('pods', { apiVersion: 'v1', kind: 'Pod', metadata, spec: { containers: [], nodeName: 'a', tolerations } })
+  await harness.api.put('pods', {
+    apiVersion: 'v1',
+    kind: 'Pod',
+    metadata,
+    spec: { containers: [{ name: 'c', image: 'i' }], nodeName: 'a', tolerations },
+  })
   return {
     harness,
     pod: () => harness.api.get('pods', 'default/p'),
     events: () => harness.api.all('events').map(({ message, count }) => `${message.split(' ')[0]} ${count}`),
-    taint(key, ms = 5_000) {
-      harness.api.put('nodes', node('a', {}, { spec: { taints: [{ key, effect: 'NoExecute' }] } }))
+    async taint(key, ms = 5_000) {
+      await harness.api.put('nodes', node('a', {}, { spec: { taints: [{ key, effect: 'NoExecute' }] } }))
       return harness.run(ms)
     },
     remove(gracePeriodSeconds) {
@@ -250,38 +255,39 @@ function withTolerantPod(t) {
 }
 
 t.test('a terminating pod is marked once for each change of the taints', async (t) => {
-  const { harness, pod, events, taint, remove } = withTolerantPod(t)
+  const { harness, pod, events, taint, remove } = await withTolerantPod(t)
   await remove(30)
   await taint('untolerated')
   t.match(pod().status?.conditions, [{ type: 'DisruptionTarget', reason: 'DeletionByTaintManager' }])
   const other = { type: 'DisruptionTarget', status: 'True', reason: 'EvictionByEvictionAPI', lastTransitionTime: formatTime(0) }
-  harness.api.putStatus('pods', { ...pod(), status: { conditions: [other] } })
+  await harness.api.putStatus('pods', { ...pod(), status: { conditions: [other] } })
   await harness.run(5_000)
-  t.strictSame(pod().status.conditions, [other], "another writer's reason stays")
+  t.strictSame(pod().status.conditions, [{ ...other, observedGeneration: 2 }], "another writer's reason stays")
   await taint('another')
   t.match(pod().status.conditions, [{ ...other, reason: 'DeletionByTaintManager' }])
   t.strictSame(events(), ['Marking 2'])
 })
 
 t.test('a second eviction keeps the observedGeneration of the first', async (t) => {
-  const { harness, pod, events, taint } = withTolerantPod(t)
+  const { harness, pod, events, taint } = await withTolerantPod(t)
   await taint('untolerated')
-  harness.api.put('pods', { ...pod(), spec: { ...pod().spec, activeDeadlineSeconds: 900 } })
+  await harness.api.put('pods', { ...pod(), spec: { ...pod().spec, activeDeadlineSeconds: 900 } })
   await taint('another')
-  t.strictSame([events(), pod().metadata.generation, pod().status.conditions[0].observedGeneration], [['Marking 2'], 2, 1])
+  // Both the deletion and the update raise the generation.
+  t.strictSame([events(), pod().metadata.generation, pod().status.conditions[0].observedGeneration], [['Marking 2'], 3, 1])
 })
 
 t.test('a stale DisruptionTarget is cleared with the current generation', async (t) => {
-  const { harness, pod } = withTolerantPod(t)
+  const { harness, pod } = await withTolerantPod(t)
   harness.start(disruptionController)
   const conditions = [{ type: 'DisruptionTarget', status: 'True', lastTransitionTime: formatTime(0) }]
-  harness.api.putStatus('pods', { ...pod(), status: { conditions } })
+  await harness.api.putStatus('pods', { ...pod(), status: { conditions } })
   await harness.run(5_000)
   t.has(pod().status.conditions[0], { status: 'False', observedGeneration: 1 })
 })
 
 t.test('a taint that replaces another does not extend the toleration', async (t) => {
-  const { pod, events, taint, harness } = withTolerantPod(t)
+  const { pod, events, taint, harness } = await withTolerantPod(t)
   await taint('first', 200_000)
   await taint('second', 90_000)
   t.notOk(pod().metadata.deletionTimestamp)
@@ -291,11 +297,11 @@ t.test('a taint that replaces another does not extend the toleration', async (t)
 })
 
 t.test('a pending eviction is cancelled by a deletion, and by an eviction at once', async (t) => {
-  const deleted = withTolerantPod(t)
+  const deleted = await withTolerantPod(t)
   await deleted.taint('first')
   await deleted.remove(0)
   t.strictSame(deleted.events(), ['Cancelling 1'])
-  const evicted = withTolerantPod(t)
+  const evicted = await withTolerantPod(t)
   await evicted.taint('first')
   await evicted.taint('untolerated')
   t.strictSame(evicted.events(), ['Cancelling 1', 'Marking 1'])
@@ -316,15 +322,15 @@ for (const [settings, whileStalled] of [
       return api.transport.open(request, options)
     }
     harness.start(nodeLifecycleController, { settings, transport: { ...api.transport, open } })
-    writeWithStatus(api, 'nodes', node('alive'))
+    await writeWithStatus(api, 'nodes', node('alive'))
     harness.clock.every(10_000, () => beat(harness, 'alive'))
     await harness.run(20_000)
-    for (const name of ['dead', 'without-lease']) writeWithStatus(api, 'nodes', node(name))
-    beat(harness, 'dead')
+    for (const name of ['dead', 'without-lease']) await writeWithStatus(api, 'nodes', node(name))
+    await beat(harness, 'dead')
     const readiness = () => ['alive', 'dead', 'without-lease'].map((name) => api.get('nodes', name).status.conditions[0].status)
     await harness.run(120_000)
     t.same(readiness(), [whileStalled, whileStalled, whileStalled])
-    api.put('nodes', { ...api.get('nodes', 'alive'), spec: { unschedulable: true } })
+    await api.put('nodes', { ...api.get('nodes', 'alive'), spec: { unschedulable: true } })
     await harness.until('a cordoned node is tainted', () => api.get('nodes', 'alive').spec.taints?.length, 5_000)
     resume()
     await harness.run(70_000)

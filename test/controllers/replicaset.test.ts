@@ -1,13 +1,12 @@
 /** Tests the ReplicaSet controller's pure functions, and the controller against an API that delays events and loses responses. */
 import t from 'tap'
-import { forbidden } from '../../src/api/meta/status.js'
 import { formatTime } from '../../src/api/meta/time.js'
 import type { ReplicaSet } from '../../src/api/types/apps-v1.js'
 import type { Pod } from '../../src/api/types/core-v1.js'
 import { blindTrust } from '../../src/client/consistency.js'
 import { planReplicas, rankForDeletion, replicaSetStatus } from '../../src/controllers/framework/replicas.js'
 import { replicaSetController } from '../../src/controllers/replicaset/controller.js'
-import { type ControllerHarness, createControllerHarness, simulateNodes } from '../support/controller-harness.js'
+import { type ControllerHarness, createControllerHarness, simulateNodes, writeWithStatus } from '../support/controller-harness.js'
 import type { Loose } from '../support/resource-harness.js'
 
 const now = 1_767_225_600_000
@@ -34,7 +33,7 @@ const pod = (name: string, { phase = 'Running', node = 'n1', ready = true, ageS 
     creationTimestamp: formatTime(now - ageS * 1000),
     ...more.metadata,
   },
-  spec: { containers: [], ...(node ? { nodeName: node } : {}) },
+  spec: { containers: [{ name: 'c', image: 'i' }], ...(node ? { nodeName: node } : {}) },
   status: {
     phase,
     conditions: ready ? [{ type: 'Ready', status: 'True', lastTransitionTime: formatTime(now - readyS * 1000) }] : [],
@@ -128,7 +127,7 @@ t.test('a ReplicaSet scales up and down, and records events', async (t) => {
   const harness = createControllerHarness('scale')
   simulateNodes(harness)
   harness.start(replicaSetController)
-  harness.api.put('replicasets.apps', replicaSet(7))
+  await harness.api.put('replicasets.apps', replicaSet(7))
   await harness.until('7 ready', settled(harness, 7))
   const [one] = livePods(harness)
   t.match(one.metadata.ownerReferences, [
@@ -136,7 +135,7 @@ t.test('a ReplicaSet scales up and down, and records events', async (t) => {
   ])
   t.match(one.metadata.name, /^web-[bcdfghjklmnpqrstvwxz2456789]{5}$/)
   t.equal(one.metadata.generateName, 'web-')
-  harness.api.put('replicasets.apps', { ...harness.api.get('replicasets.apps', 'default/web'), spec: replicaSet(2).spec })
+  await harness.api.put('replicasets.apps', { ...harness.api.get('replicasets.apps', 'default/web'), spec: replicaSet(2).spec })
   await harness.until('2 left', settled(harness, 2))
   await harness.run(1000)
   const reasons = harness.api.all('events').map(({ reason, count }: Loose) => [reason, count])
@@ -149,12 +148,12 @@ t.test('matching orphans are adopted, and pods that stop matching are released a
   const harness = createControllerHarness('adopt')
   simulateNodes(harness)
   harness.start(replicaSetController)
-  harness.api.put('pods', pod('orphan'))
-  const set = harness.api.put('replicasets.apps', replicaSet(2))
+  await writeWithStatus(harness.api, 'pods', pod('orphan'))
+  const set = await harness.api.put('replicasets.apps', replicaSet(2))
   await harness.until('2 ready', settled(harness, 2))
   t.equal(harness.api.get('pods', 'default/orphan').metadata.ownerReferences[0].uid, set.metadata.uid)
   const orphan = harness.api.get('pods', 'default/orphan')
-  harness.api.put('pods', { ...orphan, metadata: { ...orphan.metadata, labels: { app: 'debug' } } })
+  await harness.api.put('pods', { ...orphan, metadata: { ...orphan.metadata, labels: { app: 'debug' } } })
   await harness.until('3 pods', () => livePods(harness).length === 3)
   t.notOk(harness.api.get('pods', 'default/orphan').metadata.ownerReferences?.length)
   harness.stop()
@@ -176,12 +175,12 @@ async function mostPods(seed: number, writes?: typeof blindTrust): Promise<numbe
     most = Math.max(most, created.api.all('pods').length)
   })
   created.start(replicaSetController, writes ? { writes } : {})
-  created.api.put('replicasets.apps', replicaSet(5))
+  await created.api.put('replicasets.apps', replicaSet(5))
   // Label changes trigger repeated reconciles, as in a busy cluster.
   for (let i = 0; i < 20; i++) {
     await created.run(30)
     const set = created.api.get('replicasets.apps', 'default/web')
-    created.api.put('replicasets.apps', { ...set, metadata: { ...set.metadata, labels: { poke: String(i) } } })
+    await created.api.put('replicasets.apps', { ...set, metadata: { ...set.metadata, labels: { poke: String(i) } } })
   }
   await created.until(`5 pods under seed ${seed}`, () => created.api.all('pods').length === 5)
   await created.run(3000)
@@ -202,21 +201,19 @@ t.test('read-your-writes prevents the excess pods that occur without it', async 
 t.test('an exhausted quota causes few create requests and a ReplicaFailure condition', async (t) => {
   const harness = createControllerHarness('quota')
   harness.start(replicaSetController)
-  let requests = 0
-  harness.api.extra.set('POST /api/v1/namespaces/default/pods', () => {
-    requests++
-    throw forbiddenByQuota()
+  const hard = { pods: '0' }
+  await writeWithStatus(harness.api, 'resourcequotas', {
+    metadata: { name: 'q', namespace: 'default' },
+    spec: { hard },
+    status: { hard, used: hard },
   })
-  harness.api.put('replicasets.apps', replicaSet(50))
+  await harness.api.put('replicasets.apps', replicaSet(50))
   await harness.until('the failure is reported', () => harness.api.get('replicasets.apps', 'default/web').status?.conditions?.length === 1)
+  const requests = harness.api.writes.filter((write) => write === 'POST /api/v1/namespaces/default/pods').length
   t.ok(requests <= 3, `${requests} create requests`)
   t.match(harness.api.get('replicasets.apps', 'default/web').status.conditions[0], { reason: 'FailedCreate', message: /exceeded quota/ })
-  harness.api.extra.clear()
+  await harness.api.remove('resourcequotas', 'default/q')
   await harness.until('pods come when the quota allows', () => harness.api.all('pods').length === 50)
   await harness.until('the condition is removed', () => !harness.api.get('replicasets.apps', 'default/web').status?.conditions?.length)
   harness.stop()
 })
-
-function forbiddenByQuota(): Error {
-  return forbidden({ group: '', resource: 'pods' }, 'web-x', 'exceeded quota: q')
-}

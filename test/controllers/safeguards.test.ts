@@ -1,6 +1,8 @@
 /** What the small controllers must leave alone. */
+
 import t from 'tap'
 import { invalidSinceLabel, lastUsedLabel, trackingConfigMap } from '../../src/api/meta/secret-tokens.js'
+import { pods } from '../../src/client/resources.js'
 import { bootstrapSignerController } from '../../src/controllers/bootstrap-signer/controller.js'
 import { controllerCrypto } from '../../src/controllers/drivers/crypto.js'
 import { legacyTokenCleanerController } from '../../src/controllers/legacy-serviceaccount-token-cleaner/controller.js'
@@ -18,34 +20,42 @@ function setUp(t) {
 }
 
 t.test('the legacy token cleaner keeps tokens that are in use or have malformed dates', async (t) => {
-  const { api, start, run } = setUp(t)
+  const { api, actor, start, run } = setUp(t)
   const namespace = 'default'
   const tokens = { unused: {}, csi: {}, debug: {}, 'bad-use': { [lastUsedLabel]: '1' }, 'bad-mark': { [invalidSinceLabel]: '1' } }
-  api.put('configmaps', { metadata: { name: trackingConfigMap, namespace: 'kube-system' }, data: { since: '2020-01-01' } })
-  api.put('serviceaccounts', { metadata: { name: 'app', namespace }, secrets: Object.keys(tokens).map((name) => ({ name })) })
+  await api.put('configmaps', { metadata: { name: trackingConfigMap, namespace: 'kube-system' }, data: { since: '2020-01-01' } })
+  await api.put('serviceaccounts', { metadata: { name: 'app', namespace }, secrets: Object.keys(tokens).map((name) => ({ name })) })
   const annotations = { 'kubernetes.io/service-account.name': 'app' }
   for (const [name, labels] of Object.entries(tokens))
-    api.put('secrets', { metadata: { name, namespace, labels, annotations }, type: 'kubernetes.io/service-account-token' })
-  api.put('pods', {
+    await api.put('secrets', { metadata: { name, namespace, labels, annotations }, type: 'kubernetes.io/service-account-token' })
+  await api.put('pods', {
     metadata: { name: 'p', namespace },
     spec: {
-      volumes: [{ csi: { nodePublishSecretRef: { name: 'csi' } } }],
-      ephemeralContainers: [{ envFrom: [{ secretRef: { name: 'debug' } }] }],
+      containers: [{ name: 'c', image: 'i' }],
+      volumes: [{ name: 'v', csi: { driver: 'disk', nodePublishSecretRef: { name: 'csi' } } }],
     },
   })
+  const ephemeralContainers = [{ name: 'debug', image: 'i', envFrom: [{ secretRef: { name: 'debug' } }] }]
+  void actor('user').client.patch(
+    pods,
+    'p',
+    'strategic',
+    { spec: { ephemeralContainers } },
+    { namespace, subresource: 'ephemeralcontainers' },
+  )
   await run(2 * dayMs)
   start(legacyTokenCleanerController, { settings: { legacyTokenUnusedMs: dayMs } })
   await run(1000)
-  const marked = api.all('secrets').filter(({ metadata }) => metadata.labels[invalidSinceLabel] === '2026-01-03')
+  const marked = api.all('secrets').filter(({ metadata }) => metadata.labels?.[invalidSinceLabel] === '2026-01-03')
   t.same(marked.map(({ metadata }) => metadata.name).sort(), ['bad-mark', 'unused'])
   t.equal(api.all('secrets').length, 5)
 })
 
 t.test('a malformed bootstrap token does not sign cluster-info', async (t) => {
   const { api, start, run } = setUp(t)
-  api.put('configmaps', { metadata: { name: 'cluster-info', namespace: 'kube-public' }, data: { kubeconfig: 'x' } })
+  await api.put('configmaps', { metadata: { name: 'cluster-info', namespace: 'kube-public' }, data: { kubeconfig: 'x' } })
   for (const id of ['abcdef', 'toolongid'])
-    api.put('secrets', {
+    await api.put('secrets', {
       metadata: { name: `bootstrap-token-${id}`, namespace: 'kube-system' },
       type: 'bootstrap.kubernetes.io/token',
       data: { 'token-id': btoa(id), 'token-secret': btoa('0123456789abcdef'), 'usage-bootstrap-signing': btoa('true') },
@@ -58,8 +68,8 @@ t.test('a malformed bootstrap token does not sign cluster-info', async (t) => {
 t.test('kube-root-ca.crt keeps a custom description', async (t) => {
   const { api, start, run } = setUp(t)
   const annotations = { 'kubernetes.io/description': 'custom' }
-  api.put('namespaces', { metadata: { name: 'team' } })
-  api.put('configmaps', { metadata: { name: 'kube-root-ca.crt', namespace: 'team', annotations }, data: { 'ca.crt': 'ca' } })
+  await api.put('namespaces', { metadata: { name: 'team' } })
+  await api.put('configmaps', { metadata: { name: 'kube-root-ca.crt', namespace: 'team', annotations }, data: { 'ca.crt': 'ca' } })
   start(rootCaCertificatePublisherController, { settings: { rootCa: 'ca' } })
   await run(1000)
   t.same(api.get('configmaps', 'team/kube-root-ca.crt').metadata.annotations, annotations)
@@ -68,15 +78,21 @@ t.test('kube-root-ca.crt keeps a custom description', async (t) => {
 t.test('a claim expands only its own volume', async (t) => {
   const { api, start, run } = setUp(t)
   const capacity = { storage: '1Gi' }
+  const accessModes = ['ReadWriteOnce']
   for (const name of ['own', 'foreign']) {
-    writeWithStatus(api, 'persistentvolumeclaims', {
+    await writeWithStatus(api, 'persistentvolumeclaims', {
       metadata: { name, namespace: 'default' },
-      spec: { volumeName: name, resources: { requests: { storage: '2Gi' } } },
+      spec: { accessModes, volumeName: name, resources: { requests: { storage: '2Gi' } } },
       status: { phase: 'Bound', capacity },
     })
-    api.put('persistentvolumes', {
+    await api.put('persistentvolumes', {
       metadata: { name, annotations: { 'pv.kubernetes.io/provisioned-by': 'kubernetes.io/host-path' } },
-      spec: { capacity, claimRef: { uid: api.get('persistentvolumeclaims', 'default/own').metadata.uid } },
+      spec: {
+        accessModes,
+        capacity,
+        hostPath: { path: '/data' },
+        claimRef: { uid: api.get('persistentvolumeclaims', 'default/own').metadata.uid },
+      },
     })
   }
   start(volumeExpanderController)

@@ -10,7 +10,7 @@ import { endpointSliceController } from '../../src/controllers/endpointslice/con
 import { planSlices } from '../../src/controllers/endpointslice/reconcile.js'
 import { assignTopologyHints } from '../../src/controllers/endpointslice/topology-hints.js'
 import { planMirror } from '../../src/controllers/endpointslice-mirroring/reconcile.js'
-import { createControllerHarness, readyPod, writePod, writeWithStatus } from '../support/controller-harness.js'
+import { type ControllerHarness, createControllerHarness, readyPod, writeWithStatus } from '../support/controller-harness.js'
 import type { Loose } from '../support/resource-harness.js'
 
 const service = (spec: Loose = {}): Service => ({
@@ -18,7 +18,7 @@ const service = (spec: Loose = {}): Service => ({
   kind: 'Service',
   metadata: { name: 'web', namespace: 'default', uid: 's', labels: { team: 'a' } },
   spec: {
-    clusterIP: '10.0.0.1',
+    clusterIP: '10.0.0.10',
     ipFamilies: ['IPv4'],
     selector: { app: 'web' },
     ports: [{ name: 'http', port: 80, targetPort: 8080, protocol: 'TCP' }],
@@ -158,15 +158,18 @@ t.test('Endpoints are grouped into subsets by port and truncated at 1000', (t) =
   t.end()
 })
 
+const slicesOfWeb = ({ api }: ControllerHarness): Loose[] =>
+  api.all('endpointslices.discovery.k8s.io').filter(({ metadata }) => metadata.name !== 'kubernetes')
+
 t.test('both controllers react to changes of pods and Services', async (t) => {
-  const harness = createControllerHarness('services')
+  const harness = createControllerHarness('services', { settings: { serviceCidrs: ['10.0.0.0/24'] } })
   harness.start(endpointsController)
   harness.start(endpointSliceController)
-  harness.api.put('nodes', node())
-  harness.api.put('services', service())
-  const created = harness.api.put('pods', { ...pod(1), status: undefined })
-  writePod(harness.api, { ...readyPod(created, harness.clock.now()), status: pod(1).status })
-  const slices = () => harness.api.all('endpointslices.discovery.k8s.io')
+  await harness.api.put('nodes', node())
+  await harness.api.put('services', service())
+  const created = await harness.api.put('pods', { ...pod(1), status: undefined })
+  await harness.api.putStatus('pods', { ...readyPod(created, harness.clock.now()), status: pod(1).status })
+  const slices = () => slicesOfWeb(harness)
   await harness.until(
     'the pod is an endpoint',
     () =>
@@ -179,13 +182,13 @@ t.test('both controllers react to changes of pods and Services', async (t) => {
     'endpoints.kubernetes.io/managed-by': 'endpoint-controller',
   })
   const current = harness.api.get('pods', 'default/p1')
-  harness.api.put('pods', { ...current, metadata: { ...current.metadata, labels: { app: 'other' } } })
+  await harness.api.put('pods', { ...current, metadata: { ...current.metadata, labels: { app: 'other' } } })
   await harness.until(
     'the endpoint is removed',
-    () => slices()[0]?.endpoints?.length === 0 && !harness.api.get('endpoints', 'default/web')?.subsets?.length,
+    () => slices().length === 1 && !slices()[0].endpoints?.length && !harness.api.get('endpoints', 'default/web')?.subsets?.length,
   )
-  harness.api.remove('services', 'default/web')
-  await harness.until('the Endpoints are deleted with the Service', () => harness.api.all('endpoints').length === 0)
+  await harness.api.remove('services', 'default/web')
+  await harness.until('the Endpoints are deleted with the Service', () => !harness.api.get('endpoints', 'default/web'))
   harness.stop()
 })
 
@@ -265,28 +268,28 @@ t.test('new endpoints that fit in no one slice get a new slice', async (t) => {
 })
 
 t.test("a Service's slices survive a change to ExternalName, and its events explain missing pods and hints", async (t) => {
-  const harness = createControllerHarness('events')
+  const harness = createControllerHarness('events', { settings: { serviceCidrs: ['10.0.0.0/24'] } })
   const { api } = harness
   harness.start(endpointSliceController)
   const status = { allocatable: { cpu: '1' }, conditions: [{ type: 'Ready', status: 'True' }] }
   for (const name of ['n1', 'n2'])
-    writeWithStatus(api, 'nodes', { ...node(), metadata: { name, labels: { 'topology.kubernetes.io/zone': name } }, status })
-  for (const n of [1, 2, 3]) writePod(api, pod(n, { spec: { nodeName: `n${n}` } }))
-  const change = (annotations, spec = {}) => {
+    await writeWithStatus(api, 'nodes', { ...node(), metadata: { name, labels: { 'topology.kubernetes.io/zone': name } }, status })
+  for (const n of [1, 2, 3]) await writeWithStatus(api, 'pods', pod(n, { spec: { nodeName: `n${n}` } }))
+  const change = async (annotations, spec = {}) => {
     const current = api.get('services', 'default/web') ?? service()
-    api.put('services', { ...current, metadata: { ...current.metadata, annotations }, spec: { ...current.spec, ...spec } })
+    await api.put('services', { ...current, metadata: { ...current.metadata, annotations }, spec: { ...current.spec, ...spec } })
   }
   const recorded = (reason) => api.all('events').find((one) => one.reason === reason)
-  change({ 'service.kubernetes.io/topology-mode': 'Auto' })
+  await change({ 'service.kubernetes.io/topology-mode': 'Auto' })
   await harness.until('hints are on', () => recorded('TopologyAwareHintsEnabled'))
-  change({})
+  await change({})
   await harness.until('hints are off', () => recorded('TopologyAwareHintsDisabled'))
   t.match(recorded('FailedToUpdateEndpointSlices'), {
     source: { component: 'endpoint-slice-controller' },
     message: 'Error updating Endpoint Slices for Service default/web: skipping Pod p3 for Service default/web: Node n3 Not Found',
   })
-  change({}, { type: 'ExternalName' })
+  await change({}, { type: 'ExternalName', externalName: 'example.test' })
   await harness.run(5000)
-  t.equal(api.all('endpointslices.discovery.k8s.io').length, 1)
+  t.equal(slicesOfWeb(harness).length, 1)
   harness.stop()
 })

@@ -5,16 +5,23 @@ import { persistentVolumeBinderController } from '../../src/controllers/persiste
 import { claimProtectionController } from '../../src/controllers/persistentvolumeclaim-protection/controller.js'
 import { resourceClaimController } from '../../src/controllers/resourceclaim/controller.js'
 import { serviceAccountTokenController } from '../../src/controllers/serviceaccount-token/controller.js'
-import { createControllerHarness } from '../support/controller-harness.js'
+import { createControllerHarness, writeWithStatus } from '../support/controller-harness.js'
 
 const holder = { name: 'holder', namespace: 'default' }
 const held = { name: 'held', namespace: 'default' }
-const pod = { spec: { nodeName: 'a', volumes: [{ persistentVolumeClaim: { claimName: 'held' } }] } }
+const containers = [{ name: 'c', image: 'i' }]
+const accessModes = ['ReadWriteOnce']
+const size = { storage: '1Gi' }
+const specs = {
+  pods: { nodeName: 'a', containers, volumes: [{ name: 'v', persistentVolumeClaim: { claimName: 'held' } }] },
+  persistentvolumeclaims: { accessModes, resources: { requests: size } },
+  'jobs.batch': { suspend: true, template: { spec: { containers, restartPolicy: 'Never' } } },
+}
 const reservation = {
   controller: resourceClaimController,
   holders: 'pods',
   collection: 'resourceclaims.resource.k8s.io',
-  make: (uid) => ({ metadata: held, spec: {}, status: { reservedFor: [{ resource: 'pods', name: 'holder', uid }] } }),
+  make: (uid) => ({ metadata: held, spec: {}, status: { allocation: {}, reservedFor: [{ resource: 'pods', name: 'holder', uid }] } }),
   isHeld: (claim) => claim.status?.reservedFor,
 }
 const cases = {
@@ -24,14 +31,24 @@ const cases = {
     controller: claimProtectionController,
     holders: 'pods',
     collection: 'persistentvolumeclaims',
-    make: () => ({ metadata: { ...held, deletionTimestamp: '2026-01-01T00:00:00Z', finalizers: ['kubernetes.io/pvc-protection'] } }),
+    make: () => ({ metadata: { ...held, finalizers: ['kubernetes.io/pvc-protection'] }, spec: specs.persistentvolumeclaims }),
+    isDeleted: true,
     isHeld: (claim) => claim?.metadata.finalizers?.length,
   },
   'a volume': {
     controller: persistentVolumeBinderController,
     holders: 'persistentvolumeclaims',
     collection: 'persistentvolumes',
-    make: (uid) => ({ metadata: { name: 'held' }, spec: { claimRef: { ...holder, uid }, persistentVolumeReclaimPolicy: 'Retain' } }),
+    make: (uid) => ({
+      metadata: { name: 'held' },
+      spec: {
+        accessModes,
+        capacity: size,
+        hostPath: { path: '/data' },
+        claimRef: { ...holder, uid },
+        persistentVolumeReclaimPolicy: 'Retain',
+      },
+    }),
     isHeld: (volume) => volume.status?.phase !== 'Released',
   },
   "a Job's pod": {
@@ -40,7 +57,7 @@ const cases = {
     collection: 'pods',
     make(uid) {
       const ownerReferences = [{ apiVersion: 'batch/v1', kind: 'Job', name: 'holder', uid, controller: true }]
-      return { metadata: { ...held, ownerReferences, finalizers: ['batch.kubernetes.io/job-tracking'] } }
+      return { metadata: { ...held, ownerReferences, finalizers: ['batch.kubernetes.io/job-tracking'] }, spec: { containers } }
     },
     isHeld: ({ metadata }) => metadata.finalizers?.length,
   },
@@ -57,7 +74,7 @@ const cases = {
   },
 }
 
-for (const [name, { controller, holders, collection, make, isHeld, isCached }] of Object.entries(cases))
+for (const [name, { controller, holders, collection, make, isHeld, isCached, isDeleted }] of Object.entries(cases))
   t.test(name, async (t) => {
     let delayMs = 1
     const { api, start, run, stop } = createControllerHarness(name, { watchDelayMs: () => delayMs })
@@ -65,16 +82,17 @@ for (const [name, { controller, holders, collection, make, isHeld, isCached }] o
     start(controller, { settings: { rootCa: 'ca' } })
     await run(1_000)
     delayMs = isCached ? 1 : 1e9
-    const { uid } = api.put(holders, { metadata: holder, ...pod }).metadata
+    const { uid } = (await api.put(holders, { metadata: holder, spec: specs[holders] })).metadata
+    await run(0)
     delayMs = 1
     const object = make(uid)
-    api.put(collection, object)
-    if (object.status) api.putStatus(collection, object)
+    await writeWithStatus(api, collection, object)
+    if (isDeleted) await api.remove(collection, 'default/held')
     await run(12_000)
     t.ok(isHeld(api.all(collection)[0]))
     api.cutWatches()
-    api.remove(holders, 'default/holder')
-    api.compact()
+    await api.remove(holders, 'default/holder')
+    await api.compact()
     await run(12_000)
     t.notOk(isHeld(api.all(collection)[0]))
   })

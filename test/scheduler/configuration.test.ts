@@ -10,6 +10,7 @@ import { pluginCatalog } from '../../src/scheduler/plugins/catalog.js'
 import { createSchedulerHarness, kubelets, node, pod } from './harness.js'
 import { at, harnessFor, hostKey, zoneKey } from './plugin-harness.js'
 
+const withGpu = { containers: [{ name: 'c', image: 'i', resources: { limits: { 'a.io/gpu': '1' } } }] }
 const header = { apiVersion: 'kubescheduler.config.k8s.io/v1', kind: 'KubeSchedulerConfiguration' }
 const read = (fields) => readSchedulerConfiguration('config.yaml', JSON.stringify({ ...header, ...fields }), Object.keys(pluginCatalog))
 const withArgs = (name, args) => ({ profiles: [{ pluginConfig: [{ name, args }] }] })
@@ -23,14 +24,14 @@ async function place(fields, spec = {}, respond?) {
     ['busy', '2'],
     ['idle', '1'],
   ]) {
-    harness.addNode(name)
-    harness.addPod(`on-${name}`, { nodeName: name, cpu })
+    await harness.addNode(name)
+    await harness.addPod(`on-${name}`, { nodeName: name, cpu })
   }
   const scheduler = harness.schedule({
     config: read(fields),
     ports: { postToExtender: async (_config, _verb, body) => respond(body, harness) },
   })
-  harness.addPod('p', spec)
+  await harness.addPod('p', spec)
   await harness.run(5000)
   scheduler.check()
   harness.stop()
@@ -49,7 +50,7 @@ t.test('plugins are enabled per extension point', async (t) => {
 t.test('plugin arguments', async (t) => {
   t.equal(await place({}), 'idle')
   t.equal(await place(withArgs('NodeResourcesFit', { scoringStrategy: { type: 'MostAllocated' } })), 'busy')
-  t.equal(await place(withArgs('NodeResourcesFit', { ignoredResourceGroups: ['a.io'] }), { requests: { 'a.io/gpu': '1' } }), 'idle')
+  t.equal(await place(withArgs('NodeResourcesFit', { ignoredResourceGroups: ['a.io'] }), withGpu), 'idle')
   const nodeSelectorTerms = [{ matchExpressions: [{ key: hostKey, operator: 'In', values: ['busy'] }] }]
   t.equal(
     await place(withArgs('NodeAffinity', { addedAffinity: { requiredDuringSchedulingIgnoredDuringExecution: { nodeSelectorTerms } } })),
@@ -118,10 +119,10 @@ t.test('extenders filter and score', async (t) => {
   t.equal(await place(filter({ ignorable: true }), {}, () => ({ Error: 'broken' })), 'idle')
   const gpu = filter({ managedResources: [{ name: 'a.io/gpu', ignoredByScheduler: true }] })
   t.equal(await place(gpu, {}, onlyBusy), 'idle')
-  t.equal(await place(gpu, { requests: { 'a.io/gpu': '1' } }, onlyBusy), 'busy')
+  t.equal(await place(gpu, withGpu, onlyBusy), 'busy')
   t.equal(await place(extender({ prioritizeVerb: 'score', weight: 1 }), {}, () => [{ Host: 'busy', Score: 10 }]), 'busy')
   const fillsUp = async (_body, harness) => {
-    harness.addPod('late', { nodeName: 'idle', cpu: '3' })
+    await harness.addPod('late', { nodeName: 'idle', cpu: '3' })
     await new Promise((resolve) => harness.clock.after(1000, resolve))
     return { NodeNames: ['busy', 'idle'] }
   }

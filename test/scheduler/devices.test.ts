@@ -1,4 +1,4 @@
-/** Tests device allocation by the scheduler, against an in-memory API that loses responses. */
+/** Tests device allocation by the scheduler, against an API that loses responses. */
 import t from 'tap'
 import { readinessOf } from '../../src/scheduler/devices/readiness.js'
 import { loadDeviceSelectors } from '../../src/scheduler/devices/selectors.js'
@@ -16,19 +16,24 @@ const resource = (kind: string, name: string, more: Loose): Loose => ({
 })
 
 /** Adds `count` devices that every node can use, and a DeviceClass that selects them. */
-function addDevices(harness: SchedulerHarness, count: number): void {
+async function addDevices(harness: SchedulerHarness, count: number): Promise<void> {
   const devices = Array.from({ length: count }, (_, i) => ({ name: `d${i}` }))
   const pool = { name: 'p', generation: 1, resourceSliceCount: 1 }
-  harness.api.put(group('deviceclasses'), resource('DeviceClass', 'any', { spec: { extendedResourceName: 'a.com/gpu' } }))
-  harness.api.put(group('resourceslices'), resource('ResourceSlice', 's', { spec: { driver: 'a.com', pool, allNodes: true, devices } }))
+  await harness.api.put(group('deviceclasses'), resource('DeviceClass', 'any', { spec: { extendedResourceName: 'a.com/gpu' } }))
+  await harness.api.put(
+    group('resourceslices'),
+    resource('ResourceSlice', 's', { spec: { driver: 'a.com', pool, allNodes: true, devices } }),
+  )
 }
 
 /** Adds a pod and a claim with the same name for one device. */
-function addClaimant(harness: SchedulerHarness, name: string, status?: Loose, more: Loose = {}): void {
+async function addClaimant(harness: SchedulerHarness, name: string, status?: Loose, more: Loose = {}): Promise<void> {
   const requests = [{ name: 'r', exactly: { deviceClassName: 'any', allocationMode: 'ExactCount', count: 1 } }]
   const claim = resource('ResourceClaim', name, { spec: { devices: { requests } }, ...(status ? { status } : {}) })
-  writeWithStatus(harness.api, group('resourceclaims'), { ...claim, metadata: { name, namespace: 'default' } })
-  harness.addPod(name, { resourceClaims: [{ name: 'c', resourceClaimName: name }], ...more })
+  await writeWithStatus(harness.api, group('resourceclaims'), { ...claim, metadata: { name, namespace: 'default' } })
+  // The scheduler must not see the pod while the claim still lacks its status.
+  if (status) await harness.run(100)
+  await harness.addPod(name, { resourceClaims: [{ name: 'c', resourceClaimName: name }], ...more })
 }
 
 /** A node selector that matches no node. */
@@ -53,12 +58,12 @@ t.test('no device is allocated twice when requests and responses are lost', asyn
           : 'answer',
     })
     harness = created
-    for (const name of ['n1', 'n2']) created.addNode(name)
-    addDevices(created, 12)
+    for (const name of ['n1', 'n2']) await created.addNode(name)
+    await addDevices(created, 12)
     const scheduler = created.schedule()
     for (let i = 0; i < 8; i++) {
-      addClaimant(created, `p${i}`)
-      created.addPod(`plain-${i}`, { requests: { 'a.com/gpu': '1' } })
+      await addClaimant(created, `p${i}`)
+      await created.addPod(`plain-${i}`, { containers: [{ name: 'c', image: 'i', resources: { limits: { 'a.com/gpu': '1' } } }] })
     }
     await created.until('12 bound', () => bound(created).length === 12, 600_000)
     await created.run(30_000)
@@ -83,14 +88,14 @@ t.test("a reservation for the same pod on another node is not taken for the sche
       const results = [{ request: 'r', driver: 'a.com', pool: 'other', device: 'd0' }]
       const reservedFor = [{ resource: 'pods', name: 'a', uid: harness.pod('a').metadata.uid }]
       const status = { allocation: { devices: { results }, nodeSelector: missingNode }, reservedFor }
-      writeWithStatus(harness.api, group('resourceclaims'), { ...claimOf(harness, 'a'), status })
+      void harness.api.putStatus(group('resourceclaims'), { ...claimOf(harness, 'a'), status })
       return 'answer'
     },
   })
-  harness.addNode('n1')
-  addDevices(harness, 1)
+  await harness.addNode('n1')
+  await addDevices(harness, 1)
   harness.schedule()
-  addClaimant(harness, 'a')
+  await addClaimant(harness, 'a')
   await harness.until('a bound', () => harness.nodeOf('a') === 'n1', 60_000)
   t.ok(isOvertaken)
   t.notOk(claimOf(harness, 'a').status.allocation.nodeSelector, "the pod's node can use its device")
@@ -99,11 +104,11 @@ t.test("a reservation for the same pod on another node is not taken for the sche
 
 t.test('a claim whose devices are on an unusable node is deallocated', async (t) => {
   const harness = createSchedulerHarness('away')
-  harness.addNode('n1')
-  addDevices(harness, 1)
+  await harness.addNode('n1')
+  await addDevices(harness, 1)
   const results = [{ request: 'r', driver: 'a.com', pool: 'p', device: 'd0' }]
   harness.schedule()
-  addClaimant(harness, 'a', { allocation: { devices: { results }, nodeSelector: missingNode } })
+  await addClaimant(harness, 'a', { allocation: { devices: { results }, nodeSelector: missingNode } })
   await harness.until('a bound', () => harness.nodeOf('a') === 'n1', 60_000)
   t.strictSame(harness.events('FailedScheduling'), [
     '0/1 nodes are available: 1 resourceclaim not available on the node. deallocation of ResourceClaim completed, preemption: 0/1 nodes are available: 1 Preemption is not helpful for scheduling.',
@@ -114,37 +119,36 @@ t.test('a claim whose devices are on an unusable node is deallocated', async (t)
 
 t.test("a group's pods share its claims, which are unreserved when no pod of the group fits", async (t) => {
   const harness = createSchedulerHarness('groups')
-  harness.addNode('n1')
-  addDevices(harness, 2)
+  await harness.addNode('n1')
+  await addDevices(harness, 2)
   harness.schedule({ config: { gatesOn: ['DRAWorkloadResourceClaims'] } })
   const claiming = { schedulingGroup: { podGroupName: 'g' } }
-  harness.addPod('early', claiming)
+  await harness.addPod('early', claiming)
   await harness.until('it waits for its group', () => harness.events('FailedScheduling').length === 1, 60_000)
   const second = { name: 'second', resourceClaimName: 'b' }
   const resourceClaims = [{ name: 'c', resourceClaimName: 'a' }, second]
   const group = { apiVersion: 'scheduling.k8s.io/v1alpha2', kind: 'PodGroup', metadata: { name: 'g', namespace: 'default' } }
-  harness.api.put('podgroups.scheduling.k8s.io', { ...group, spec: { schedulingPolicy: { basic: {} }, resourceClaims } })
+  await harness.api.put('podgroups.scheduling.k8s.io', { ...group, spec: { schedulingPolicy: { basic: {} }, resourceClaims } })
   await harness.until('early bound', () => harness.nodeOf('early') === 'n1', 60_000)
   // A claim stays reserved while any pod of the group has a node.
-  harness.api.remove('pods', 'default/early')
+  await harness.api.remove('pods', 'default/early')
 
   const { uid } = (harness.api.get('podgroups.scheduling.k8s.io', 'default/g') as Loose).metadata
   const reservedFor = [{ apiGroup: 'scheduling.k8s.io', resource: 'podgroups', name: 'g', uid }]
   const results = [{ request: 'r', driver: 'a.com', pool: 'p', device: 'd0' }]
-  addClaimant(harness, 'a', { allocation: { devices: { results }, nodeSelector: missingNode }, reservedFor }, claiming)
+  await addClaimant(harness, 'a', { allocation: { devices: { results }, nodeSelector: missingNode }, reservedFor }, claiming)
   await harness.until('a bound', () => harness.nodeOf('a') === 'n1', 60_000)
   // One pod allocates the claim for both, and neither is rejected meanwhile.
-  addClaimant(harness, 'b', undefined, { ...claiming, resourceClaims: [second] })
-  harness.addPod('b2', { ...claiming, resourceClaims: [second] })
+  await addClaimant(harness, 'b', undefined, { ...claiming, resourceClaims: [second] })
+  await harness.addPod('b2', { ...claiming, resourceClaims: [second] })
   await harness.until('both bound', () => harness.nodeOf('b') === 'n1' && harness.nodeOf('b2') === 'n1', 60_000)
   t.strictSame(claimOf(harness, 'b').status.reservedFor, reservedFor)
   const notHelpful = 'preemption: 0/1 nodes are available: 1 Preemption is not helpful for scheduling.'
   t.strictSame(harness.events('FailedScheduling'), [
     `0/1 nodes are available: podgroup.scheduling.k8s.io "g" not found. no new claims to deallocate, ${notHelpful}`,
     `0/1 nodes are available: 1 resourceclaim not available on the node. ResourceClaim unreserved for PodGroup`,
+    `0/1 nodes are available: 1 resourceclaim not available on the node. deallocation of ResourceClaim completed, ${notHelpful}`,
   ])
-  const [, unreserved] = harness.api.all('events.events.k8s.io').filter(({ reason }) => reason === 'FailedScheduling')
-  t.equal(unreserved.series.count, 2, 'another attempt deallocates the claim')
   t.strictSame(claimOf(harness, 'a').status.reservedFor, reservedFor, 'the new allocation is reserved for the group')
   harness.stop()
 })
@@ -152,19 +156,19 @@ t.test("a group's pods share its claims, which are unreserved when no pod of the
 t.test('gangs that use placements and preemption get each device once', async (t) => {
   const harness = createSchedulerHarness('gang with devices')
   kubelets(harness)
-  for (const name of ['a1', 'b1', 'b2']) harness.addNode(name, { cpu: '2', labels: { rack: name[0] } })
-  addDevices(harness, 4)
+  for (const name of ['a1', 'b1', 'b2']) await harness.addNode(name, { cpu: '2', labels: { rack: name[0] } })
+  await addDevices(harness, 4)
   const ofGroup = (name: string) => ({ cpu: '1', schedulingGroup: { podGroupName: name }, priority: 10 })
   const schedulingPolicy = { gang: { minCount: 2 } }
-  addGroup(harness, 'placed', schedulingPolicy, { schedulingConstraints: { topology: [{ key: 'rack' }] } })
-  addGroup(harness, 'pushing', schedulingPolicy, { priority: 10 })
+  await addGroup(harness, 'placed', schedulingPolicy, { schedulingConstraints: { topology: [{ key: 'rack' }] } })
+  await addGroup(harness, 'pushing', schedulingPolicy, { priority: 10 })
   const gatesOn = ['GangScheduling', 'TopologyAwareWorkloadScheduling', 'WorkloadAwarePreemption']
   const { check } = harness.schedule({ config: { gatesOn } })
-  for (const name of ['x1', 'x2']) addClaimant(harness, name, undefined, ofGroup('placed'))
+  for (const name of ['x1', 'x2']) await addClaimant(harness, name, undefined, ofGroup('placed'))
   await harness.until('the first gang bound', () => bound(harness).length === 2, 60_000)
-  for (let i = 0; i < 4; i++) harness.addPod(`low${i}`, { cpu: '1' })
+  for (let i = 0; i < 4; i++) await harness.addPod(`low${i}`, { cpu: '1' })
   await harness.until('the cluster full', () => bound(harness).length === 6, 60_000)
-  for (const name of ['y1', 'y2']) addClaimant(harness, name, undefined, ofGroup('pushing'))
+  for (const name of ['y1', 'y2']) await addClaimant(harness, name, undefined, ofGroup('pushing'))
   await harness.until('the second gang bound', () => ['y1', 'y2'].every((name) => harness.nodeOf(name)), 60_000)
   t.strictSame(devicesOf(harness).sort(), ['d0', 'd1', 'd2', 'd3'])
   t.equal(bound(harness).length, 6)

@@ -5,10 +5,10 @@ import { createSchedulerHarness } from './harness.js'
 
 async function explain(pod, plugin?) {
   const harness = createSchedulerHarness('explain')
-  for (let i = 1; i <= 5; i++) harness.addNode(`n${i}`)
-  harness.addNode('tainted', { taints: [{ key: 'gpu', effect: 'NoSchedule' }] })
+  for (let i = 1; i <= 5; i++) await harness.addNode(`n${i}`)
+  await harness.addNode('tainted', { taints: [{ key: 'gpu', effect: 'NoSchedule' }] })
   const scheduler = harness.schedule({ plugins: plugin ? [{ factory: () => plugin, weight: 2 }] : [] })
-  harness.addPod('a', pod)
+  await harness.addPod('a', pod)
   await harness.run(500)
   const explanation = scheduler.explain(harness.pod('a').metadata.uid)
   const boundTo = harness.nodeOf('a')

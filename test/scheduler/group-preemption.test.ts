@@ -13,10 +13,10 @@ const config = { gatesOn: ['GangScheduling', 'WorkloadAwarePreemption'] }
 const high = { priority: 100 }
 
 /** Adds running pods, given as `name@node`. */
-const addRunning = (harness: SchedulerHarness, places: readonly string[], more: Loose = {}): void => {
+const addRunning = async (harness: SchedulerHarness, places: readonly string[], more: Loose = {}): Promise<void> => {
   for (const place of places) {
     const [name = '', nodeName] = place.split('@')
-    harness.addPod(name, { cpu: '2', priority: 1, nodeName, ...more })
+    await harness.addPod(name, { cpu: '2', priority: 1, nodeName, ...more })
   }
 }
 const left = (harness: SchedulerHarness, ...names: string[]) => names.filter((name) => harness.pod(name) !== undefined)
@@ -24,14 +24,14 @@ const left = (harness: SchedulerHarness, ...names: string[]) => names.filter((na
 t.test('a gang preempts the fewest and least important pods that let all of it fit', async (t) => {
   const harness = createSchedulerHarness('gang')
   kubelets(harness)
-  for (const name of ['n1', 'n2']) harness.addNode(name)
-  harness.addNode('free', { cpu: '2' })
-  addRunning(harness, ['lowest@n1', 'middle@n2'], { priority: 1 })
-  addRunning(harness, ['better@n1'], { priority: 5 })
-  addRunning(harness, ['equal@n2'], { priority: 100 })
-  addGroup(harness, 'g', { gang: { minCount: 3 } }, high)
+  for (const name of ['n1', 'n2']) await harness.addNode(name)
+  await harness.addNode('free', { cpu: '2' })
+  await addRunning(harness, ['lowest@n1', 'middle@n2'], { priority: 1 })
+  await addRunning(harness, ['better@n1'], { priority: 5 })
+  await addRunning(harness, ['equal@n2'], { priority: 100 })
+  await addGroup(harness, 'g', { gang: { minCount: 3 } }, high)
   const { check, context } = harness.schedule({ config })
-  for (const name of ['x', 'y', 'z']) addMember(harness, name, 'g', { cpu: '2', ...high })
+  for (const name of ['x', 'y', 'z']) await addMember(harness, name, 'g', { cpu: '2', ...high })
   await harness.until('the free node is kept for one', () => harness.pod('x').status.nominatedNodeName === 'free')
   t.strictSame(bound(harness, 'x', 'y', 'z'), [])
   await harness.until('all bound', () => bound(harness, 'x', 'y', 'z').length === 3)
@@ -52,11 +52,11 @@ t.test('a gang preempts the fewest and least important pods that let all of it f
 t.test('nothing is preempted for a gang that would still not fit', async (t) => {
   const harness = createSchedulerHarness('in vain')
   kubelets(harness)
-  harness.addNode('n1')
-  addRunning(harness, ['a@n1', 'b@n1'])
-  addGroup(harness, 'g', { gang: { minCount: 2 } }, high)
+  await harness.addNode('n1')
+  await addRunning(harness, ['a@n1', 'b@n1'])
+  await addGroup(harness, 'g', { gang: { minCount: 2 } }, high)
   const { check } = harness.schedule({ config })
-  for (const name of ['x', 'y']) addMember(harness, name, 'g', high)
+  for (const name of ['x', 'y']) await addMember(harness, name, 'g', high)
   await harness.run(20_000)
   t.strictSame(left(harness, 'a', 'b'), ['a', 'b'])
   t.strictSame(harness.events('Preempted'), [])
@@ -74,13 +74,13 @@ t.test("a group with disruptionMode PodGroup is preempted as a unit, by the grou
   ] as const) {
     const harness = createSchedulerHarness(`${mode} ${priority}`)
     kubelets(harness)
-    for (const name of ['n1', 'n2']) harness.addNode(name, { cpu: '2' })
-    addGroup(harness, 'w', { basic: {} }, { disruptionMode: mode, priority })
+    for (const name of ['n1', 'n2']) await harness.addNode(name, { cpu: '2' })
+    await addGroup(harness, 'w', { basic: {} }, { disruptionMode: mode, priority })
     // The pods' own priority equals the preemptor's.
-    addRunning(harness, ['w1@n1', 'w2@n2'], { priority: 100, schedulingGroup: { podGroupName: 'w' } })
-    addGroup(harness, 'g', { basic: {} }, high)
+    await addRunning(harness, ['w1@n1', 'w2@n2'], { priority: 100, schedulingGroup: { podGroupName: 'w' } })
+    await addGroup(harness, 'g', { basic: {} }, high)
     const { check } = harness.schedule({ config })
-    addMember(harness, 'x', 'g', { cpu: '1', ...high })
+    await addMember(harness, 'x', 'g', { cpu: '1', ...high })
     await harness.run(20_000)
     t.strictSame(
       left(harness, 'w1', 'w2'),
@@ -96,15 +96,15 @@ t.test("a group with disruptionMode PodGroup is preempted as a unit, by the grou
 t.test('group members, larger groups and pods with a disruption budget are preempted last', async (t) => {
   const harness = createSchedulerHarness('spared')
   kubelets(harness)
-  for (let i = 1; i <= 6; i++) harness.addNode(`n${i}`, { cpu: '2' })
+  for (let i = 1; i <= 6; i++) await harness.addNode(`n${i}`, { cpu: '2' })
   const whole = { disruptionMode: 'PodGroup', priority: 1 }
-  for (const name of ['small', 'large']) addGroup(harness, name, { basic: {} }, whole)
-  addRunning(harness, ['s@n1'], { schedulingGroup: { podGroupName: 'small' } })
-  addRunning(harness, ['l1@n2', 'l2@n3'], { schedulingGroup: { podGroupName: 'large' } })
-  addRunning(harness, ['kept@n4'], { labels: { app: 'kept' } })
-  addRunning(harness, ['young@n5'], { status: { startTime: '2020-01-02T00:00:00Z' } })
-  addRunning(harness, ['old@n6'], { status: { startTime: '2020-01-01T00:00:00Z' } })
-  harness.api.put('poddisruptionbudgets.policy', {
+  for (const name of ['small', 'large']) await addGroup(harness, name, { basic: {} }, whole)
+  await addRunning(harness, ['s@n1'], { schedulingGroup: { podGroupName: 'small' } })
+  await addRunning(harness, ['l1@n2', 'l2@n3'], { schedulingGroup: { podGroupName: 'large' } })
+  await addRunning(harness, ['kept@n4'], { labels: { app: 'kept' } })
+  await addRunning(harness, ['young@n5'], { status: { startTime: '2020-01-02T00:00:00Z' } })
+  await addRunning(harness, ['old@n6'], { status: { startTime: '2020-01-01T00:00:00Z' } })
+  await harness.api.put('poddisruptionbudgets.policy', {
     apiVersion: 'policy/v1',
     kind: 'PodDisruptionBudget',
     metadata: { name: 'b', namespace: 'default' },
@@ -115,12 +115,12 @@ t.test('group members, larger groups and pods with a disruption budget are preem
   const all = ['young', 'old', 's', 'l1', 'l2', 'kept']
   // Each new group preempts the next victim.
   for (const [i, gone] of [1, 2, 3, 5, 6].entries()) {
-    addGroup(harness, `g${i}`, { basic: {} }, high)
-    addMember(harness, `x${i}`, `g${i}`, { cpu: '2', ...high })
+    await addGroup(harness, `g${i}`, { basic: {} }, high)
+    await addMember(harness, `x${i}`, `g${i}`, { cpu: '2', ...high })
     await harness.until('it is bound', () => bound(harness, `x${i}`).length === 1)
     t.strictSame(left(harness, ...all), all.slice(gone))
     // Fill the second node that preempting the large group freed.
-    if (gone === 5) addRunning(harness, [`rest@${['n2', 'n3'].find((name) => name !== harness.nodeOf(`x${i}`))}`], { priority: 100 })
+    if (gone === 5) await addRunning(harness, [`rest@${['n2', 'n3'].find((name) => name !== harness.nodeOf(`x${i}`))}`], { priority: 100 })
   }
   check()
   harness.stop()
@@ -129,17 +129,17 @@ t.test('group members, larger groups and pods with a disruption budget are preem
 t.test('a group with a preemptionPolicy=Never pod does not preempt, and a pod without a group does', async (t) => {
   const harness = createSchedulerHarness('never')
   kubelets(harness)
-  for (const name of ['n1', 'n2']) harness.addNode(name, { cpu: '2' })
-  addGroup(harness, 'w', { basic: {} }, { disruptionMode: 'PodGroup', priority: 1 })
-  addRunning(harness, ['w1@n1', 'w2@n2'], { schedulingGroup: { podGroupName: 'w' } })
-  addGroup(harness, 'g', { gang: { minCount: 2 } }, high)
+  for (const name of ['n1', 'n2']) await harness.addNode(name, { cpu: '2' })
+  await addGroup(harness, 'w', { basic: {} }, { disruptionMode: 'PodGroup', priority: 1 })
+  await addRunning(harness, ['w1@n1', 'w2@n2'], { schedulingGroup: { podGroupName: 'w' } })
+  await addGroup(harness, 'g', { gang: { minCount: 2 } }, high)
   const { check } = harness.schedule({ config })
-  addMember(harness, 'x', 'g', { cpu: '2', preemptionPolicy: 'Never', ...high })
-  addMember(harness, 'y', 'g', { cpu: '2', ...high })
+  await addMember(harness, 'x', 'g', { cpu: '2', preemptionPolicy: 'Never', ...high })
+  await addMember(harness, 'y', 'g', { cpu: '2', ...high })
   await harness.run(20_000)
   t.strictSame(left(harness, 'w1', 'w2'), ['w1', 'w2'])
   t.match(scheduled(harness, 'g').message, /, not eligible due to preemptionPolicy=Never.$/)
-  harness.addPod('alone', { cpu: '2', ...high })
+  await harness.addPod('alone', { cpu: '2', ...high })
   await harness.until('it is bound', () => bound(harness, 'alone').length === 1)
   t.equal(left(harness, 'w1', 'w2').length, 1, "a single pod ignores its victims' disruptionMode")
   check()

@@ -1,22 +1,16 @@
-/**
- * A test harness that runs the scheduler against the in-memory API in virtual time. It extends the controllers' harness with the binding
- * subresource, and with builders for nodes and pods.
- */
-import { conflict, notFound } from '../../src/api/meta/status.js'
-import { formatTime } from '../../src/api/meta/time.js'
 import type { Node, Pod } from '../../src/api/types/core-v1.js'
-import type { ApiRequest, Transport } from '../../src/client/transport.js'
+import type { Transport } from '../../src/client/transport.js'
 import type { SchedulerConfig } from '../../src/scheduler/config.js'
 import type { PluginChoice } from '../../src/scheduler/framework/runtime.js'
 import { type RunningScheduler, runScheduler } from '../../src/scheduler/scheduler.js'
+import type { ApiFixtureOptions } from '../support/api-fixture.js'
 import { type ControllerHarness, createControllerHarness, type TestActor, writeWithStatus } from '../support/controller-harness.js'
-import type { MemoryApiOptions } from '../support/memory-api.js'
 import type { Loose } from '../support/resource-harness.js'
 
 export interface SchedulerHarness extends ControllerHarness {
   schedule(options?: { config?: SchedulerConfig; plugins?: readonly PluginChoice[]; ports?: Loose }): TestActor & RunningScheduler
-  addNode(name: string, more?: Loose): void
-  addPod(name: string, more?: Loose): void
+  addNode(name: string, more?: Loose): Promise<void>
+  addPod(name: string, more?: Loose): Promise<void>
   pod(name: string): Loose
   /** Returns the pod's node, if it has one. */
   nodeOf(name: string): string | undefined
@@ -26,45 +20,24 @@ export interface SchedulerHarness extends ControllerHarness {
   readonly refusedBindings: string[]
 }
 
-export function createSchedulerHarness(
-  seed: number | string,
-  options: Omit<Partial<MemoryApiOptions>, 'clock' | 'random'> = {},
-): SchedulerHarness {
-  const harness = createControllerHarness(seed, options)
-  const { api, clock } = harness
-  const refusedBindings: string[] = []
+/** The API stores every field of PodGroups. Each test gives the scheduler its own gates. */
+const withPodGroups = {
+  apisOn: ['scheduling.k8s.io/v1alpha2'],
+  gatesOn: ['GenericWorkload', 'GangScheduling', 'TopologyAwareWorkloadScheduling', 'WorkloadAwarePreemption', 'DRAWorkloadResourceClaims'],
+}
 
-  function bindPod(request: ApiRequest): Loose {
-    const [, namespace = '', name = ''] = /\/namespaces\/([^/]+)\/pods\/([^/]+)\/binding/.exec(request.path) ?? []
-    const body = JSON.parse(new TextDecoder().decode(request.body))
-    const pod = api.get('pods', `${namespace}/${name}`)
-    const resource = { group: '', resource: 'pods' }
-    if (!pod) throw notFound(resource, name)
-    if (body.metadata.uid && body.metadata.uid !== pod.metadata.uid)
-      throw conflict(resource, name, 'Precondition failed: UID in precondition')
-    if (pod.metadata.deletionTimestamp) throw conflict(resource, name, `pod ${name} is being deleted, cannot be assigned to a host`)
-    if (pod.spec.nodeName) {
-      refusedBindings.push(name)
-      throw conflict(resource, name, `pod ${name} is already assigned to node "${pod.spec.nodeName}"`)
-    }
-    const conditions = (pod.status.conditions ?? []).filter(({ type }: Loose) => type !== 'PodScheduled')
-    writeWithStatus(api, 'pods', {
-      ...pod,
-      spec: { ...pod.spec, nodeName: body.target.name },
-      status: {
-        ...pod.status,
-        conditions: [...conditions, { type: 'PodScheduled', status: 'True', lastTransitionTime: formatTime(clock.now()) }],
-      },
-    })
-    return { kind: 'Status', apiVersion: 'v1', status: 'Success' }
-  }
-  const special = api.extra.get.bind(api.extra)
-  api.extra.get = (key) => (/^POST .*\/binding$/.test(key.split('?')[0] ?? '') ? bindPod : special(key))
-  /** The in-memory API has no field selectors, so the scheduler also sees terminal pods and must handle them. */
-  const withoutFields = ({ path, ...rest }: ApiRequest): ApiRequest => ({ ...rest, path: path.replace(/fieldSelector=[^&]*&?/, '') })
+export function createSchedulerHarness(seed: number | string, options: ApiFixtureOptions = {}): SchedulerHarness {
+  const harness = createControllerHarness(seed, { served: withPodGroups, ...options })
+  const { api } = harness
+  const refusedBindings: string[] = []
   const transport: Transport = {
-    request: (request, more) => api.transport.request(withoutFields(request), more),
-    open: (request, more) => api.transport.open(withoutFields(request), more),
+    open: api.transport.open,
+    async request(request, more) {
+      const response = await api.transport.request(request, more)
+      const [, name] = /pod (\S+) is already assigned/.exec(response.status === 409 ? new TextDecoder().decode(response.body) : '') ?? []
+      if (name) refusedBindings.push(name)
+      return response
+    },
   }
   return {
     ...harness,
@@ -81,14 +54,14 @@ export function createSchedulerHarness(
       return { ...actor, ...running }
     },
     addNode: (name, more) => writeWithStatus(api, 'nodes', node(name, more)),
-    addPod: (name, more) => void api.put('pods', pod(name, more)),
+    addPod: (name, more) => writeWithStatus(api, 'pods', pod(name, more)),
     pod: (name) => api.get('pods', `default/${name}`),
     nodeOf: (name) => api.get('pods', `default/${name}`)?.spec.nodeName,
     events: (reason) =>
       api
-        .all('events.events.k8s.io')
+        .all('events')
         .filter((event: Loose) => event.reason === reason)
-        .map((event: Loose) => event.note),
+        .map((event: Loose) => event.message),
   }
 }
 

@@ -1,4 +1,4 @@
-/** Tests the scheduler in virtual time, against an in-memory API that delays events and loses responses. */
+/** Tests the scheduler in virtual time, against an API that delays events and loses responses. */
 import t from 'tap'
 import type { Plugin } from '../../src/scheduler/framework/plugin.js'
 import { success } from '../../src/scheduler/framework/status.js'
@@ -12,9 +12,9 @@ const remove = (harness: SchedulerHarness, name: string) => harness.api.remove('
 
 t.test('a pod is bound to a node that has room, with an event and its condition', async (t) => {
   const harness = createSchedulerHarness('first')
-  harness.addNode('n1')
+  await harness.addNode('n1')
   harness.schedule()
-  harness.addPod('a', { cpu: '1' })
+  await harness.addPod('a', { cpu: '1' })
   await harness.until('a bound', () => harness.nodeOf('a') === 'n1')
   await harness.run(100)
   t.strictSame(harness.events('Scheduled'), ['Successfully assigned default/a to n1'])
@@ -24,19 +24,19 @@ t.test('a pod is bound to a node that has room, with an event and its condition'
 
 t.test('each profile schedules the pods with its scheduler name, and other pods are ignored', async (t) => {
   const harness = createSchedulerHarness('profiles')
-  harness.addNode('n1')
+  await harness.addNode('n1')
   harness.schedule({ config: { profiles: [{ schedulerName: 'one' }, { schedulerName: 'two', disabled: ['NodeResourcesFit'] }] } })
-  harness.addPod('a', { schedulerName: 'one', cpu: '100' })
-  harness.addPod('b', { schedulerName: 'two', cpu: '100' })
-  harness.addPod('c')
+  await harness.addPod('a', { schedulerName: 'one', cpu: '100' })
+  await harness.addPod('b', { schedulerName: 'two', cpu: '100' })
+  await harness.addPod('c')
   await harness.until('b bound', () => harness.nodeOf('b') === 'n1')
   await harness.run(5000)
   t.equal(harness.nodeOf('a'), undefined, 'the pod does not fit')
   t.equal(harness.nodeOf('c'), undefined, 'no profile has its scheduler name')
   t.strictSame(
     harness.api
-      .all('events.events.k8s.io')
-      .map(({ reason, action, reportingController }: Loose) => [reason, action, reportingController])
+      .all('events')
+      .map(({ reason, action, reportingComponent }: Loose) => [reason, action, reportingComponent])
       .sort(),
     [
       ['FailedScheduling', 'Scheduling', 'one'],
@@ -48,9 +48,9 @@ t.test('each profile schedules the pods with its scheduler name, and other pods 
 
 t.test('pods are spread over nodes', async (t) => {
   const harness = createSchedulerHarness('spread')
-  for (let i = 0; i < 5; i++) harness.addNode(`n${i}`)
+  for (let i = 0; i < 5; i++) await harness.addNode(`n${i}`)
   const scheduler = harness.schedule()
-  for (let i = 0; i < 20; i++) harness.addPod(`p${i}`, { cpu: '100m', memory: '100Mi' })
+  for (let i = 0; i < 20; i++) await harness.addPod(`p${i}`, { cpu: '100m', memory: '100Mi' })
   await harness.until('all bound', () => harness.api.all('pods').every((pod: Loose) => pod.spec.nodeName))
   const counts = [0, 1, 2, 3, 4].map((i) => harness.api.all('pods').filter((pod: Loose) => pod.spec.nodeName === `n${i}`).length)
   t.strictSame(counts, [4, 4, 4, 4, 4])
@@ -69,9 +69,9 @@ t.test('no node is overcommitted when requests and responses are lost', async (t
           : 'answer',
     })
     harness = created
-    for (let i = 0; i < 4; i++) created.addNode(`n${i}`, { cpu: '2' })
+    for (let i = 0; i < 4; i++) await created.addNode(`n${i}`, { cpu: '2' })
     const scheduler = created.schedule()
-    for (let i = 0; i < 40; i++) created.addPod(`p${i}`, { cpu: '250m' })
+    for (let i = 0; i < 40; i++) await created.addPod(`p${i}`, { cpu: '250m' })
     await created.until('32 bound', () => created.api.all('pods').filter((pod: Loose) => pod.spec.nodeName).length === 32, 300_000)
     await created.run(60_000)
     for (let i = 0; i < 4; i++)
@@ -88,11 +88,11 @@ t.test('no node is overcommitted when requests and responses are lost', async (t
 
 t.test('an unschedulable pod reports the reason, and is retried when a node is added', async (t) => {
   const harness = createSchedulerHarness('unschedulable')
-  harness.addNode('n1', { cpu: '1' })
-  harness.addNode('n2', { taints: [{ key: 'k', value: 'v', effect: 'NoSchedule' }] })
-  harness.addNode('n3', { taints: [{ key: 'k', value: 'v', effect: 'NoExecute' }] })
+  await harness.addNode('n1', { cpu: '1' })
+  await harness.addNode('n2', { taints: [{ key: 'k', value: 'v', effect: 'NoSchedule' }] })
+  await harness.addNode('n3', { taints: [{ key: 'k', value: 'v', effect: 'NoExecute' }] })
   harness.schedule()
-  harness.addPod('a', { cpu: '2' })
+  await harness.addPod('a', { cpu: '2' })
   await harness.until('the pod has its PodScheduled condition', () => condition(harness, 'a')?.reason === 'Unschedulable')
   const message =
     '0/3 nodes are available: 1 Insufficient cpu, 2 node(s) had untolerated taint(s). no new claims to deallocate, preemption: 0/3 nodes are available: 3 Preemption is not helpful for scheduling.'
@@ -100,12 +100,12 @@ t.test('an unschedulable pod reports the reason, and is retried when a node is a
   t.equal(condition(harness, 'a').status, 'False')
   await harness.run(20_000)
   t.strictSame(harness.events('FailedScheduling'), [message], 'the pod is not retried without an event')
-  const attempts = () => harness.api.all('events.events.k8s.io').map(({ series }: Loose) => series?.count ?? 1)
+  const attempts = () => harness.api.all('events').map(({ series }: Loose) => series?.count ?? 1)
   t.strictSame(attempts(), [1])
-  harness.addNode('n4', { cpu: '1' })
+  await harness.addNode('n4', { cpu: '1' })
   await harness.run(20_000)
   t.strictSame(attempts(), [1, 1], 'a node without the taints requeues the pod once, although it is too small')
-  harness.addNode('n5', { cpu: '3' })
+  await harness.addNode('n5', { cpu: '3' })
   await harness.until('a bound', () => harness.nodeOf('a') === 'n5', 2000)
   harness.stop()
 })
@@ -113,46 +113,46 @@ t.test('an unschedulable pod reports the reason, and is retried when a node is a
 t.test('without nodes, a pod waits for one', async (t) => {
   const harness = createSchedulerHarness('empty')
   harness.schedule()
-  harness.addPod('a')
+  await harness.addPod('a')
   await harness.until(
     'the pod has its PodScheduled condition',
     () => condition(harness, 'a')?.message === 'no nodes available to schedule pods',
   )
   await harness.run(60_000)
   t.equal(harness.events('FailedScheduling').length, 1)
-  harness.addNode('n1')
+  await harness.addNode('n1')
   await harness.until('a bound', () => harness.nodeOf('a') === 'n1', 2000)
   harness.stop()
 })
 
 t.test('a pod that finishes requeues the pods that need its resources', async (t) => {
   const harness = createSchedulerHarness('departure')
-  harness.addNode('n1', { cpu: '1' })
+  await harness.addNode('n1', { cpu: '1' })
   harness.schedule()
-  harness.addPod('a', { cpu: '1' })
+  await harness.addPod('a', { cpu: '1' })
   await harness.until('a bound', () => harness.nodeOf('a') === 'n1')
-  harness.addPod('b', { cpu: '1' })
+  await harness.addPod('b', { cpu: '1' })
   await harness.run(20_000)
   t.equal(harness.nodeOf('b'), undefined)
-  writeWithStatus(harness.api, 'pods', { ...harness.pod('a'), status: { ...harness.pod('a').status, phase: 'Succeeded' } })
+  await writeWithStatus(harness.api, 'pods', { ...harness.pod('a'), status: { ...harness.pod('a').status, phase: 'Succeeded' } })
   await harness.until('b bound', () => harness.nodeOf('b') === 'n1', 2000)
   harness.stop()
 })
 
 t.test('a gated pod is not tried until its gates are removed', async (t) => {
   const harness = createSchedulerHarness('gates')
-  harness.addNode('n1')
+  await harness.addNode('n1')
   harness.schedule()
-  harness.addPod('a', { schedulingGates: [{ name: 'g1' }, { name: 'g2' }] })
+  await harness.addPod('a', { schedulingGates: [{ name: 'g1' }, { name: 'g2' }] })
   await harness.until('the pod has its PodScheduled condition', () => condition(harness, 'a')?.reason === 'SchedulingGated')
   t.equal(condition(harness, 'a').message, 'Scheduling is blocked due to non-empty scheduling gates')
   const lift = (...gates: string[]) =>
     harness.api.put('pods', { ...harness.pod('a'), spec: { ...harness.pod('a').spec, schedulingGates: gates.map((name) => ({ name })) } })
-  lift('g2')
+  await lift('g2')
   await harness.run(10_000)
   t.equal(harness.nodeOf('a'), undefined)
   t.strictSame(harness.events('FailedScheduling'), [])
-  lift()
+  await lift()
   await harness.until('a bound', () => harness.nodeOf('a') === 'n1', 2000)
   harness.stop()
 })
@@ -160,8 +160,8 @@ t.test('a gated pod is not tried until its gates are removed', async (t) => {
 t.test('a pod preempts the pod of lowest priority, and is bound after that is gone', async (t) => {
   const harness = createSchedulerHarness('preemption')
   kubelets(harness, 3000)
-  harness.addNode('n1', { cpu: '2' })
-  harness.addNode('n2', { cpu: '2' })
+  await harness.addNode('n1', { cpu: '2' })
+  await harness.addNode('n2', { cpu: '2' })
   const scheduler = harness.schedule()
   for (const [name, priority] of [
     ['low', 1],
@@ -169,10 +169,10 @@ t.test('a pod preempts the pod of lowest priority, and is bound after that is go
     ['high', 9],
     ['more', 9],
   ] as const) {
-    harness.addPod(name, { cpu: '1', priority, nodeName: priority === 9 ? 'n1' : 'n2' })
+    await harness.addPod(name, { cpu: '1', priority, nodeName: priority === 9 ? 'n1' : 'n2' })
   }
   await harness.run(100)
-  harness.addPod('boss', { cpu: '1', priority: 7 })
+  await harness.addPod('boss', { cpu: '1', priority: 7 })
   await harness.until('nominated', () => harness.pod('boss').status.nominatedNodeName === 'n2')
   await harness.until('low is terminating', () => harness.pod('low')?.metadata.deletionTimestamp)
   t.match(harness.pod('low').status.conditions, [
@@ -184,7 +184,7 @@ t.test('a pod preempts the pod of lowest priority, and is bound after that is go
     },
   ])
   // A pod of lower priority must not take the resources that are being freed.
-  harness.addPod('thief', { cpu: '1', priority: 2 })
+  await harness.addPod('thief', { cpu: '1', priority: 2 })
   await harness.until('boss bound', () => harness.nodeOf('boss') === 'n2')
   t.notOk(harness.pod('low'))
   t.notOk(harness.pod('mid').metadata.deletionTimestamp)
@@ -202,11 +202,11 @@ t.test('a pod preempts the pod of lowest priority, and is bound after that is go
 
 t.test('a pod with preemptionPolicy Never does not preempt', async (t) => {
   const harness = createSchedulerHarness('never')
-  harness.addNode('n1', { cpu: '1' })
+  await harness.addNode('n1', { cpu: '1' })
   harness.schedule()
-  harness.addPod('low', { cpu: '1', nodeName: 'n1' })
+  await harness.addPod('low', { cpu: '1', nodeName: 'n1' })
   await harness.run(100)
-  harness.addPod('polite', { cpu: '1', priority: 10, preemptionPolicy: 'Never' })
+  await harness.addPod('polite', { cpu: '1', priority: 10, preemptionPolicy: 'Never' })
   await harness.until('the pod has its PodScheduled condition', () => condition(harness, 'polite')?.reason === 'Unschedulable')
   t.equal(
     condition(harness, 'polite').message,
@@ -219,21 +219,21 @@ t.test('a pod with preemptionPolicy Never does not preempt', async (t) => {
 t.test('a pod is not retried while its victims are being evicted', async (t) => {
   const harness = createSchedulerHarness('victims', { delayMs: 50 })
   kubelets(harness, 1)
-  harness.addNode('n1', { cpu: '4' })
+  await harness.addNode('n1', { cpu: '4' })
   harness.schedule()
-  for (const name of ['v1', 'v2', 'v3', 'v4']) harness.addPod(name, { cpu: '1', nodeName: 'n1' })
+  for (const name of ['v1', 'v2', 'v3', 'v4']) await harness.addPod(name, { cpu: '1', nodeName: 'n1' })
   await harness.run(500)
-  harness.addPod('boss', { cpu: '4', priority: 10 })
+  await harness.addPod('boss', { cpu: '4', priority: 10 })
   await harness.until('boss bound', () => harness.nodeOf('boss') === 'n1', 10_000)
   await harness.run(1000)
-  const failures = harness.api.all('events.events.k8s.io').filter((event: Loose) => event.reason === 'FailedScheduling')
+  const failures = harness.api.all('events').filter((event: Loose) => event.reason === 'FailedScheduling')
   t.strictSame(
-    failures.map(({ series, note }: Loose) => [series?.count ?? 1, note]),
+    failures.map(({ series, message }: Loose) => [series?.count ?? 1, message]),
     [[1, '0/1 nodes are available: 1 Insufficient cpu.']],
   )
   t.equal(harness.events('Preempted').length, 4)
   t.match(
-    harness.api.all('events.events.k8s.io').find(({ reason }: Loose) => reason === 'Preempted'),
+    harness.api.all('events').find(({ reason }: Loose) => reason === 'Preempted'),
     { action: 'Preempting', related: { kind: 'Pod', name: 'boss' } },
   )
   harness.stop()
@@ -241,15 +241,15 @@ t.test('a pod is not retried while its victims are being evicted', async (t) => 
 
 t.test('a preemptor is requeued when its victims disappear on their own', async (t) => {
   const harness = createSchedulerHarness('vanish', { delayMs: 20 })
-  harness.addNode('n1', { cpu: '2' })
+  await harness.addNode('n1', { cpu: '2' })
   harness.schedule()
-  for (const name of ['v1', 'v2']) harness.addPod(name, { cpu: '1', nodeName: 'n1' })
+  for (const name of ['v1', 'v2']) await harness.addPod(name, { cpu: '1', nodeName: 'n1' })
   await harness.run(500)
   harness.api.onChange(({ type, object }) => {
     if (type !== 'MODIFIED' || !(object as Loose).status?.conditions?.some((one: Loose) => one.type === 'DisruptionTarget')) return
     for (const name of ['v1', 'v2']) if (harness.pod(name)) harness.clock.after(0, () => remove(harness, name))
   })
-  harness.addPod('boss', { cpu: '2', priority: 10 })
+  await harness.addPod('boss', { cpu: '2', priority: 10 })
   await harness.until('boss bound', () => harness.nodeOf('boss') === 'n1', 10_000)
   t.pass('the pod was requeued')
   harness.stop()
@@ -264,12 +264,12 @@ t.test('a pod that changes while it is being bound is bound once', async (t) => 
       return 'answer'
     },
   })
-  harness.addNode('n1')
+  await harness.addNode('n1')
   harness.schedule()
   await harness.run(1000)
-  harness.addPod('a')
+  await harness.addPod('a')
   await harness.until('a is being bound', () => bindings === 1)
-  harness.api.put('pods', { ...harness.pod('a'), metadata: { ...harness.pod('a').metadata, labels: { changed: 'yes' } } })
+  await harness.api.put('pods', { ...harness.pod('a'), metadata: { ...harness.pod('a').metadata, labels: { changed: 'yes' } } })
   await harness.until('a bound', () => harness.nodeOf('a') === 'n1')
   await harness.run(5000)
   t.equal(bindings, 1)
@@ -280,11 +280,11 @@ t.test('preemption prefers a node on which it violates no disruption budget', as
   const harness = createSchedulerHarness('budgets')
   kubelets(harness)
   for (const name of ['n1', 'n2', 'n3']) {
-    harness.addNode(name, { cpu: '1' })
-    harness.addPod(`on-${name}`, { cpu: '1', nodeName: name, labels: { app: name } })
+    await harness.addNode(name, { cpu: '1' })
+    await harness.addPod(`on-${name}`, { cpu: '1', nodeName: name, labels: { app: name } })
   }
   for (const name of ['n1', 'n3'])
-    writeWithStatus(harness.api, 'poddisruptionbudgets.policy', {
+    await writeWithStatus(harness.api, 'poddisruptionbudgets.policy', {
       apiVersion: 'policy/v1',
       kind: 'PodDisruptionBudget',
       metadata: { name, namespace: 'default' },
@@ -293,7 +293,7 @@ t.test('preemption prefers a node on which it violates no disruption budget', as
     })
   harness.schedule()
   await harness.run(100)
-  harness.addPod('boss', { cpu: '1', priority: 10 })
+  await harness.addPod('boss', { cpu: '1', priority: 10 })
   await harness.until('boss bound', () => harness.nodeOf('boss') !== undefined)
   t.equal(harness.nodeOf('boss'), 'n2')
   harness.stop()
@@ -302,9 +302,9 @@ t.test('preemption prefers a node on which it violates no disruption budget', as
 t.test('a scheduler crash between assuming and binding loses no pod', async (t) => {
   for (const seed of [1, 2, 3, 4]) {
     const harness = createSchedulerHarness(`crash ${seed}`, { delayMs: 20 })
-    for (let i = 0; i < 3; i++) harness.addNode(`n${i}`, { cpu: '4' })
+    for (let i = 0; i < 3; i++) await harness.addNode(`n${i}`, { cpu: '4' })
     let scheduler = harness.schedule()
-    for (let i = 0; i < 12; i++) harness.addPod(`p${i}`, { cpu: '1' })
+    for (let i = 0; i < 12; i++) await harness.addPod(`p${i}`, { cpu: '1' })
     for (let crashes = 0; crashes < 6; crashes++) {
       await harness.run(15 + harness.random.below(40))
       scheduler.kill()
@@ -325,9 +325,9 @@ for (const fate of ['lose-answer', 'time-out'] as const)
     const harness = createSchedulerHarness('lost', {
       fate: ({ path }) => (path.includes('/binding') && ++lost === 1 ? fate : 'answer'),
     })
-    harness.addNode('n1')
+    await harness.addNode('n1')
     harness.schedule()
-    harness.addPod('a')
+    await harness.addPod('a')
     await harness.until('a bound', () => harness.nodeOf('a') === 'n1')
     await harness.run(5000)
     t.equal(lost, 1)
@@ -341,12 +341,12 @@ t.test('a pod keeps its node while its binding may still arrive', async (t) => {
   const harness = createSchedulerHarness('late', {
     fate: ({ path }) => (path.includes('/binding') && ++sent === 1 ? 'arrive-late' : 'answer'),
   })
-  harness.addNode('n1', { cpu: '1' })
+  await harness.addNode('n1', { cpu: '1' })
   const scheduler = harness.schedule()
-  harness.addPod('a', { cpu: '1' })
+  await harness.addPod('a', { cpu: '1' })
   await harness.until('the binding is sent', () => sent > 0)
   await harness.run(200)
-  harness.addPod('b', { cpu: '1' })
+  await harness.addPod('b', { cpu: '1' })
   await harness.run(20_000)
   t.strictSame(['a', 'b'].map((name) => harness.nodeOf(name) ?? 'unbound').sort(), ['n1', 'unbound'])
   scheduler.check()
@@ -358,13 +358,13 @@ t.test('a conflict with an earlier binding to the same node is no failure, altho
   const harness = createSchedulerHarness('conflict', {
     fate({ method, path }) {
       const pod = harness.pod('a')
-      if (path.includes('/binding') && !pod.spec.nodeName) harness.api.put('pods', { ...pod, spec: { ...pod.spec, nodeName: 'n1' } })
+      if (path.includes('/binding') && !pod.spec.nodeName) void harness.api.bind(pod, 'n1')
       return method === 'GET' && path.endsWith('/pods/a') && ++reads === 1 ? 'refuse' : 'answer'
     },
   })
-  harness.addNode('n1')
+  await harness.addNode('n1')
   harness.schedule()
-  harness.addPod('a')
+  await harness.addPod('a')
   await harness.run(5000)
   t.equal(reads, 2)
   t.strictSame(harness.events('Scheduled'), ['Successfully assigned default/a to n1'])
@@ -373,9 +373,9 @@ t.test('a conflict with an earlier binding to the same node is no failure, altho
 
 t.test('a binding that stays undecided is given up, and says so', async (t) => {
   const harness = createSchedulerHarness('undecided', { fate: ({ path }) => (path.includes('/binding') ? 'lose-request' : 'answer') })
-  harness.addNode('n1')
+  await harness.addNode('n1')
   harness.schedule()
-  harness.addPod('a')
+  await harness.addPod('a')
   await harness.until('the failure is reported', () => harness.events('FailedScheduling').length > 0, 60_000)
   t.match(harness.events('FailedScheduling')[0], 'Cannot learn whether pod default/a was bound to n1')
   harness.stop()
@@ -386,9 +386,9 @@ t.test('a failed binding releases the node and is retried with backoff', async (
   const harness = createSchedulerHarness('refused', {
     fate: ({ path }) => (path.includes('/binding') && ++failures <= 2 ? 'refuse' : 'answer'),
   })
-  harness.addNode('n1', { cpu: '1' })
+  await harness.addNode('n1', { cpu: '1' })
   const scheduler = harness.schedule()
-  harness.addPod('a', { cpu: '1' })
+  await harness.addPod('a', { cpu: '1' })
   await harness.until('a bound', () => harness.nodeOf('a') === 'n1')
   t.equal(failures, 3)
   t.ok(harness.clock.monotonic() >= 3000, 'backoffs of one and two seconds')
@@ -399,16 +399,16 @@ t.test('a failed binding releases the node and is retried with backoff', async (
 
 t.test('a pod deleted during its binding leaves no state behind', async (t) => {
   const harness = createSchedulerHarness('deleted', { delayMs: 30 })
-  harness.addNode('n1', { cpu: '1' })
+  await harness.addNode('n1', { cpu: '1' })
   const scheduler = harness.schedule()
   await harness.run(200)
   for (let i = 0; i < 10; i++) {
-    harness.addPod(`a${i}`, { cpu: '1' })
+    await harness.addPod(`a${i}`, { cpu: '1' })
     await harness.run(harness.random.below(60))
-    if (harness.pod(`a${i}`)) remove(harness, `a${i}`)
+    if (harness.pod(`a${i}`)) await remove(harness, `a${i}`)
     await harness.run(1)
   }
-  harness.addPod('b', { cpu: '1' })
+  await harness.addPod('b', { cpu: '1' })
   await harness.until('b bound', () => harness.nodeOf('b') === 'n1')
   await harness.run(1000)
   scheduler.check()
@@ -418,7 +418,7 @@ t.test('a pod deleted during its binding leaves no state behind', async (t) => {
 
 t.test('Permit holds a pod until it is allowed, and a rejection releases its node', async (t) => {
   const harness = createSchedulerHarness('permit')
-  harness.addNode('n1', { cpu: '1' })
+  await harness.addNode('n1', { cpu: '1' })
   const holds = new Map<string, (allow: boolean) => void>()
   const log: string[] = []
   harness.schedule({
@@ -441,9 +441,9 @@ t.test('Permit holds a pod until it is allowed, and a rejection releases its nod
       },
     ],
   })
-  harness.addPod('a', { cpu: '1' })
+  await harness.addPod('a', { cpu: '1' })
   await harness.until('a held', () => holds.has('a'))
-  harness.addPod('b', { cpu: '1' })
+  await harness.addPod('b', { cpu: '1' })
   await harness.run(3000)
   t.equal(harness.nodeOf('a'), undefined)
   t.notOk(holds.has('b'), 'the waiting pod occupies the node')
@@ -460,9 +460,9 @@ t.test('Permit holds a pod until it is allowed, and a rejection releases its nod
 t.test('the seed determines the whole run', async (t) => {
   const run = async () => {
     const harness = createSchedulerHarness('same')
-    for (let i = 0; i < 6; i++) harness.addNode(`n${i}`)
+    for (let i = 0; i < 6; i++) await harness.addNode(`n${i}`)
     harness.schedule()
-    for (let i = 0; i < 30; i++) harness.addPod(`p${i}`)
+    for (let i = 0; i < 30; i++) await harness.addPod(`p${i}`)
     await harness.run(3000)
     harness.stop()
     return harness.api.writes
@@ -472,13 +472,13 @@ t.test('the seed determines the whole run', async (t) => {
 
 t.test('a late report of a failed attempt does not mark a bound pod as unschedulable', async (t) => {
   const harness = createSchedulerHarness('late', { delayMs: 200, watchDelayMs: () => 1 })
-  harness.addNode('small', { pods: '0' })
+  await harness.addNode('small', { pods: '0' })
   harness.schedule()
   await harness.run(5000)
   const names = Array.from({ length: 8 }, (_, i) => `p${i}`)
-  for (const name of names) harness.addPod(name)
+  for (const name of names) await harness.addPod(name)
   await harness.run(5)
-  harness.addNode('large')
+  await harness.addNode('large')
   await harness.until('all are bound', () => names.every((name) => harness.nodeOf(name)))
   await harness.run(5000)
   t.strictSame(new Set(names.map((name) => condition(harness, name).status)), new Set(['True']))
@@ -487,16 +487,16 @@ t.test('a late report of a failed attempt does not mark a bound pod as unschedul
 
 t.test("the plugin that rejects a pod's nominated node is named with the one that left other nodes out", async (t) => {
   const harness = createSchedulerHarness('narrowed')
-  for (const name of ['named', 'other']) harness.addNode(name, { cpu: '1' })
+  for (const name of ['named', 'other']) await harness.addNode(name, { cpu: '1' })
   harness.schedule()
   const nodeSelectorTerms = [{ matchFields: [{ key: 'metadata.name', operator: 'In', values: ['named'] }] }]
   const affinity = { nodeAffinity: { requiredDuringSchedulingIgnoredDuringExecution: { nodeSelectorTerms } } }
-  harness.addPod('victim', { cpu: '1', affinity })
+  await harness.addPod('victim', { cpu: '1', affinity })
   await harness.until('the victim is bound', () => harness.nodeOf('victim'))
-  harness.addPod('boss', { cpu: '1', affinity, priority: 10 })
+  await harness.addPod('boss', { cpu: '1', affinity, priority: 10 })
   await harness.until('it is nominated', () => harness.pod('boss').status?.nominatedNodeName)
   t.match(condition(harness, 'boss').message, 'plugin(s) [NodeAffinity].')
-  harness.addNode('third')
+  await harness.addNode('third')
   await harness.until('it is tried again', () => condition(harness, 'boss').message.startsWith('0/3'), 400_000)
   t.match(condition(harness, 'boss').message, 'plugin(s) [NodeAffinity NodeResourcesFit].')
   harness.stop()

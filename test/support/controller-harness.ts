@@ -1,5 +1,5 @@
 /**
- * Test fixture for clients and controllers: a virtual clock, seeded randomness, an in-memory API and actor contexts. Time advances only
+ * Test fixture for clients and controllers: a virtual clock, seeded randomness, the API server's handlers and actor contexts. Time advances only
  * when no other work is pending, so the seed determines the run.
  */
 import { setMaxListeners } from 'node:events'
@@ -15,7 +15,7 @@ import type { ReadYourWrites } from '../../src/client/consistency.js'
 import type { Transport } from '../../src/client/transport.js'
 import { type Controller, type ControllerPorts, runController } from '../../src/controllers/framework/controller.js'
 import type { Context } from '../../src/kernel/context.js'
-import { createMemoryApi, type MemoryApi, type MemoryApiOptions } from './memory-api.js'
+import { ApiFixture, type ApiFixtureOptions } from './api-fixture.js'
 import { nullHost } from './null-host.js'
 import type { Loose } from './resource-harness.js'
 import { testedVersion } from './version.js'
@@ -31,7 +31,7 @@ export interface TestActor {
 export interface ControllerHarness {
   readonly clock: Clock
   readonly random: Random
-  readonly api: MemoryApi
+  readonly api: ApiFixture
   readonly logs: LogRecord[]
   actor(name: string, transport?: Transport): TestActor
   start(
@@ -42,20 +42,17 @@ export interface ControllerHarness {
   run(ms: number): Promise<void>
   /** Advances virtual time until `condition` holds. Throws after `maxMs`. */
   until(what: string, condition: () => boolean, maxMs?: number): Promise<void>
-  /** Stops all actors. */
+  /** Stops all actors and the API server. */
   stop(): void
 }
 
 /** Midnight, 1 January 2026. */
 const epochMs = 1_767_225_600_000
 
-export function createControllerHarness(
-  seed: number | string,
-  options: Omit<Partial<MemoryApiOptions>, 'clock' | 'random'> = {},
-): ControllerHarness {
+export function createControllerHarness(seed: number | string, options: ApiFixtureOptions = {}): ControllerHarness {
   const random = createRandom(seed)
   const { clock, step } = createVirtualClock()
-  const api = createMemoryApi({ clock, random: random.fork('api'), ...options })
+  const api = new ApiFixture(clock, random.fork('api'), options)
   const actors: TestActor[] = []
   const logs: LogRecord[] = []
 
@@ -101,6 +98,7 @@ export function createControllerHarness(
   }
   function check(): void {
     for (const { crashed } of actors) if (crashed()) throw crashed()
+    if (api.crashes.length > 0) throw api.crashes[0]
   }
   return {
     clock,
@@ -129,6 +127,7 @@ export function createControllerHarness(
     },
     stop() {
       for (const { kill } of actors) kill()
+      api.stop()
     },
   }
 }
@@ -176,41 +175,29 @@ function createVirtualClock(): { clock: Clock; step(end: number): Promise<boolea
 }
 
 /** A fake scheduler and kubelet: binds pods, marks them ready, and removes them once they are terminating. */
-export function simulateNodes({ api, clock, random }: ControllerHarness, { startMs = 20, stopMs = 20, nodes = 3 } = {}): void {
+export function simulateNodes(
+  { api, clock, random }: Pick<ControllerHarness, 'api' | 'clock' | 'random'>,
+  { startMs = 20, stopMs = 20, nodes = 3 } = {},
+): void {
   const own = random.fork('nodes')
-  api.onChange(({ collection, type, object }) => {
+  api.onChange(({ collection, type, object: pod }) => {
     if (collection !== 'pods' || type === 'DELETED') return
-    const pod = object as Loose
     const key = `${pod.metadata.namespace}/${pod.metadata.name}`
-    const again = (delay: number, change: (now: Loose) => void) =>
-      clock.after(own.between(0, delay), () => {
-        const now = api.get('pods', key)
-        if (now?.metadata.uid === pod.metadata.uid) change(now)
-      })
-    if (pod.metadata.deletionTimestamp)
-      again(stopMs, (now) => {
-        if (now.metadata.finalizers?.length) return
-        api.remove('pods', key)
-      })
-    else if (!pod.spec.nodeName)
-      again(startMs, (now) => writePod(api, { ...now, spec: { ...now.spec, nodeName: `node-${own.below(nodes)}` } }))
-    else if (pod.status.phase === 'Pending') again(startMs, (now) => writePod(api, readyPod(now, clock.now())))
+    clock.after(own.between(0, pod.metadata.deletionTimestamp ? stopMs : startMs), async () => {
+      const now = api.get('pods', key)
+      if (now?.metadata.uid !== pod.metadata.uid) return
+      if (now.metadata.deletionTimestamp) {
+        if (pod.metadata.deletionTimestamp && !now.metadata.finalizers?.length) await api.remove('pods', key)
+      } else if (!now.spec.nodeName) await api.bind(now, `node-${own.below(nodes)}`)
+      else if (now.status.phase === 'Pending') await api.putStatus('pods', readyPod(now, clock.now()))
+    })
   })
 }
 
-/** Stores a pod together with its status, which a normal update would ignore. */
-export function writePod(api: MemoryApi, pod: Loose): void {
-  writeWithStatus(api, 'pods', pod)
-}
-
-/** Stores an object, then writes its status as the status subresource would. */
-export function writeWithStatus(api: MemoryApi, collection: string, object: Loose): void {
-  api.put(collection, object)
-  const current = api.get(
-    collection,
-    object.metadata.namespace ? `${object.metadata.namespace}/${object.metadata.name}` : object.metadata.name,
-  )
-  if (current) api.putStatus(collection, { ...current, status: object.status })
+/** Stores an object, then writes its status through the status subresource. */
+export async function writeWithStatus(api: ApiFixture, collection: string, object: Loose): Promise<void> {
+  await api.put(collection, object)
+  if (object.status) await api.putStatus(collection, object)
 }
 
 export function readyPod(pod: Loose, now: number): Loose {

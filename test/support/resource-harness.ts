@@ -77,32 +77,37 @@ export const patchHeaders = (type: 'json' | 'merge' | 'strategic' | 'apply'): { 
   },
 })
 
-export async function createResourceHarness(
-  options: Partial<Omit<ResourcesOptions, 'context'>> & {
-    readonly seed?: number
-    readonly memory?: MemoryStore
-    /** The timeline of an earlier fixture, so that virtual time continues from there. */
-    readonly timeline?: Timeline
-    /** The other running actors. Defaults to none. */
-    readonly running?: readonly Address[]
-    /** The version and feature gates of the default registry. */
-    readonly gates?: Gates
-  } = {},
-): Promise<ResourceHarness> {
-  const timeline = options.timeline ?? createTimeline({ seed: options.seed ?? 1, turn: (run) => void setImmediate(run) })
+type HarnessOptions = Partial<Omit<ResourcesOptions, 'context'>> & {
+  readonly seed?: number
+  readonly memory?: MemoryStore
+  /** The timeline of an earlier fixture, so that virtual time continues from there. */
+  readonly timeline?: Timeline
+  /** The other running actors. Defaults to none. */
+  readonly running?: readonly Address[]
+  /** The version and feature gates of the default registry. */
+  readonly gates?: Gates
+  /** Receives the errors of background loops. */
+  readonly crashes?: unknown[]
+}
+
+/** The handlers on any clock, not yet started. */
+export function assembleResources(
+  { clock, random: source }: Pick<Timeline, 'clock' | 'random'>,
+  options: HarnessOptions,
+): Pick<ResourceHarness, 'store' | 'resources' | 'context' | 'registry' | 'crashes' | 'call' | 'stop'> {
   const store = options.memory ?? createMemoryStore()
   const registry = options.registry ?? builtinRegistry(options.gates)
   const stopping = new AbortController()
-  const crashes: unknown[] = []
+  const { crashes = [] } = options
   const crash = (error): void => {
     crashes.push(error)
     if (!stopping.signal.aborted) recordExit('apiserver', { type: 'crashed', message: String(error), stack: error?.stack })
   }
-  const random = timeline.random.fork(`context/${store.revision}`)
+  const random = source.fork(`context/${store.revision}`)
   const context: Context = {
-    ...nullHost(timeline.clock),
+    ...nullHost(clock),
     self: { role: 'apiserver', name: 'apiserver', incarnation: 1 },
-    clock: timeline.clock,
+    clock,
     random,
     ids: createIds(random),
     log: recordingLogger(),
@@ -122,18 +127,7 @@ export async function createResourceHarness(
     context,
     settings: { freeze: true, ...options.settings },
   })
-  const until = async <T>(promise: Promise<T>, virtualMs = 120_000): Promise<T> => {
-    let settled = false
-    const mark = () => {
-      settled = true
-    }
-    promise.then(mark, mark)
-    for (let i = 0; i < 50 && !settled; i++) await new Promise((done) => setImmediate(done))
-    if (!settled) await timeline.run(() => settled, { virtualMs })
-    if (!settled) throw new Error(`not settled after ${virtualMs} ms of virtual time`)
-    return promise
-  }
-  const callOf = (method: string, url: string, body: unknown, given: Given = {}): ApiCall => {
+  const call = (method: string, url: string, body: unknown, given: Given = {}): ApiCall => {
     const [path = '', queryText = ''] = url.split('?')
     const query = new URLSearchParams(queryText)
     const text = typeof body === 'string' ? body : JSON.stringify(body)
@@ -154,15 +148,28 @@ export async function createResourceHarness(
       waits: { queue: 0, mutating: 0, validating: 0 },
     }
   }
+  return { store, resources, context, registry, crashes, call, stop: () => stopping.abort(new Error('stopped')) }
+}
+
+export async function createResourceHarness(options: HarnessOptions = {}): Promise<ResourceHarness> {
+  const timeline = options.timeline ?? createTimeline({ seed: options.seed ?? 1, turn: (run) => void setImmediate(run) })
+  const parts = assembleResources(timeline, options)
+  const { resources, call: callOf } = parts
+  const until = async <T>(promise: Promise<T>, virtualMs = 120_000): Promise<T> => {
+    let settled = false
+    const mark = () => {
+      settled = true
+    }
+    promise.then(mark, mark)
+    for (let i = 0; i < 50 && !settled; i++) await new Promise((done) => setImmediate(done))
+    if (!settled) await timeline.run(() => settled, { virtualMs })
+    if (!settled) throw new Error(`not settled after ${virtualMs} ms of virtual time`)
+    return promise
+  }
   const harness: ResourceHarness = {
-    store,
-    resources,
+    ...parts,
     timeline,
-    context,
-    registry,
-    crashes,
     until,
-    call: callOf,
     async ask(method, url, body, given) {
       let call: ApiCall | undefined
       try {
@@ -188,7 +195,6 @@ export async function createResourceHarness(
     async pass(virtualMs) {
       await timeline.run(() => false, { virtualMs })
     },
-    stop: () => stopping.abort(new Error('stopped')),
   }
   await until(resources.start())
   return harness

@@ -2,17 +2,15 @@
  * Test fixture that runs controllers against the real API in virtual time: the API server's resource handlers over an in-memory store, the
  * controllers under test, and fake nodes. Tests make requests as a user would and check the outcome.
  */
+
 import { setMaxListeners } from 'node:events'
-import { ApiError } from '../../src/api/meta/status.js'
 import { openApiV3 } from '../../src/api/openapi/v3.js'
-import type { HandlerResult, Sender, ServedEvent } from '../../src/apiserver/pipeline/request.js'
 import { sleep } from '../../src/base/clock.js'
 import { createIds } from '../../src/base/ids.js'
 import { silentLogger } from '../../src/base/log.js'
 import { createMetrics } from '../../src/base/metrics.js'
 import { type Client, createClient } from '../../src/client/client.js'
 import { namespaces, serviceAccounts } from '../../src/client/resources.js'
-import type { ApiRequest, ApiResponse, Transport } from '../../src/client/transport.js'
 import type { ControllerName } from '../../src/controllers/catalog.js'
 import { runController } from '../../src/controllers/framework/controller.js'
 import type { ControllerSettings } from '../../src/controllers/framework/settings.js'
@@ -20,6 +18,7 @@ import { loadController } from '../../src/controllers/loader.js'
 import type { Context } from '../../src/kernel/context.js'
 import { type NodesOptions, startFakeNodes } from './fake-nodes.js'
 import { createResourceHarness, type ResourceHarness } from './resource-harness.js'
+import { transportTo } from './resource-transport.js'
 import { testedVersion } from './version.js'
 
 export interface WorkloadHarness {
@@ -71,7 +70,7 @@ export async function withWorkload(options: WorkloadOptions, script: (workload: 
       spawn: (_label, run) => void run().catch(crash),
       crash,
     }
-    const transport = transportTo(harness, context.self, options.elsewhere)
+    const transport = transportTo(harness, context.self, ({ path }) => options.elsewhere?.(path) ?? publishedAt(harness, path))
     return { context, client: createClient({ transport, clock: context.clock, userAgent: name }) }
   }
   const controllers = await Promise.all(options.controllers.map(loadController))
@@ -107,39 +106,6 @@ export async function withWorkload(options: WorkloadOptions, script: (workload: 
   } finally {
     stopping.abort(new Error('the script is over'))
     harness.stop()
-  }
-}
-
-/** A client transport that calls the resource handlers directly, as the handler chain would, and encodes responses as JSON. */
-function transportTo(harness: ResourceHarness, sender: Sender, elsewhere: WorkloadOptions['elsewhere'] = () => undefined): Transport {
-  const encoder = new TextEncoder()
-  const answerTo = ({ method, path, body, headers = {} }: ApiRequest, signal: AbortSignal | undefined): Promise<HandlerResult> =>
-    harness.resources.handler({ ...harness.call(method, path, body, { headers, ...(signal ? { signal } : {}) }), sender })
-  const whole = (status: number, text: string): ApiResponse => ({ status, headers: {}, body: encoder.encode(text) })
-  return {
-    async request(request, { signal } = {}) {
-      const document = elsewhere(request.path) ?? publishedAt(harness, request.path)
-      if (document) return whole(200, JSON.stringify(document))
-      try {
-        const answer = await answerTo(request, signal)
-        if (answer.type === 'object') return whole(answer.code, answer.served.json())
-        if (answer.type === 'status') return whole(answer.status.code ?? 200, JSON.stringify(answer.status))
-        if (answer.type !== 'list') throw new Error(`unexpected answer: ${answer.type}`)
-        return whole(200, `{"metadata":${JSON.stringify(answer.metadata)},"items":[${answer.items.map((item) => item.json()).join()}]}`)
-      } catch (error) {
-        if (!(error instanceof ApiError)) throw error
-        return whole(error.status.code ?? 500, JSON.stringify(error.status))
-      }
-    },
-    async open(request, { signal } = {}) {
-      const answer = await answerTo(request, signal)
-      if (answer.type !== 'watch') throw new Error(`no watch: ${answer.type}`)
-      return { status: 200, headers: {}, chunks: lines(answer.events) }
-    },
-  }
-  async function* lines(events: AsyncIterable<readonly ServedEvent[]>): AsyncGenerator<Uint8Array> {
-    for await (const batch of events)
-      for (const { type, served } of batch) yield encoder.encode(`{"type":"${type}","object":${served.json()}}\n`)
   }
 }
 

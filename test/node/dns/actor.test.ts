@@ -5,14 +5,13 @@ import { connect } from 'node:net'
 import { buffer } from 'node:stream/consumers'
 import packet from 'dns-packet'
 import t, { type Test } from 'tap'
-import { createRandom } from '../../../src/base/random.js'
 import { dnsActor } from '../../../src/node/dns/actor.js'
 import { createNameSockets } from '../../../src/node/dns/drivers/sockets.js'
 import type { DnsResponse } from '../../../src/node/dns/message.js'
-import { createMemoryApi, type MemoryApi } from '../../support/memory-api.js'
+import type { ApiFixture } from '../../support/api-fixture.js'
 import { noLoopbackRange } from '../../support/platform.js'
 import type { Loose } from '../../support/resource-harness.js'
-import { realContext, until } from '../support/kubelet-harness.js'
+import { realApi, realContext, until } from '../support/kubelet-harness.js'
 
 const port = 10_053
 const local = 'svc.cluster.local'
@@ -31,13 +30,12 @@ const headless = (name: string, count: number): Loose => ({
   ports: [],
 })
 
-/** Starts the actor at `ip`, on an in-memory API that has the Service default/web. */
-async function start(t: Test, ip: string, upstream: string[] = []): Promise<{ api: MemoryApi; resolver: Resolver }> {
+/** Starts the actor at `ip`, on an API that has the Service default/web. */
+async function start(t: Test, ip: string, upstream: string[] = []): Promise<{ api: ApiFixture; resolver: Resolver }> {
   const { context, stop, crashed } = realContext('dns', `dns-${ip}`)
-  const api = createMemoryApi({ clock: context.clock, random: createRandom(1) })
-  api.put('namespaces', { apiVersion: 'v1', kind: 'Namespace', metadata: { name: 'default' } })
+  const api = realApi(t, { settings: { serviceCidrs: ['10.3.0.0/24'] } })
   const ports = [{ name: 'http', port: 80, protocol: 'TCP' }]
-  api.put('services', service('web', { clusterIP: '10.3.0.1', clusterIPs: ['10.3.0.1'], ports }))
+  await api.put('services', service('web', { clusterIP: '10.3.0.11', clusterIPs: ['10.3.0.11'], ports }))
   const servers = upstream.map((one) => ({ ip: one, port }))
   const instance = await dnsActor.init(
     context,
@@ -79,14 +77,14 @@ const skip = await noLoopbackRange()
 
 t.test('responses follow the current Services', { skip }, async (t) => {
   const { api, resolver } = await start(t, '127.244.9.53')
-  t.same(await resolver.resolve4(`web.default.${local}`), ['10.3.0.1'])
+  t.same(await resolver.resolve4(`web.default.${local}`), ['10.3.0.11'])
   t.match(await resolver.resolveSrv(`_http._tcp.web.default.${local}`), [{ name: `web.default.${local}`, port: 80 }])
-  t.same(await resolver.reverse('10.3.0.1'), [`web.default.${local}`])
+  t.same(await resolver.reverse('10.3.0.11'), [`web.default.${local}`])
   await t.rejects(resolver.resolve4(`new.default.${local}`), { code: 'ENOTFOUND' })
   await t.rejects(resolver.resolve6(`web.default.${local}`), { code: 'ENODATA' })
-  api.put('services', service('new', { clusterIP: '10.3.0.2', clusterIPs: ['10.3.0.2'] }))
+  await api.put('services', service('new', { clusterIP: '10.3.0.2', clusterIPs: ['10.3.0.2'], ports: [{ port: 80 }] }))
   t.same(await until('the new one', () => resolver.resolve4(`new.default.${local}`).catch(() => undefined)), ['10.3.0.2'])
-  api.remove('services', 'default/new')
+  await api.remove('services', 'default/new')
   t.ok(
     await until('it is gone', () =>
       resolver.resolve4(`new.default.${local}`).then(
@@ -108,8 +106,8 @@ t.test('a TCP client that half-closes after its query gets a late response', { s
 t.test('large responses are truncated over UDP and complete over TCP', { skip }, async (t) => {
   const ip = '127.244.9.54'
   const { api, resolver } = await start(t, ip)
-  api.put('services', service('many', { clusterIP: 'None', clusterIPs: ['None'] }))
-  api.put('endpointslices.discovery.k8s.io', headless('many', 256))
+  await api.put('services', service('many', { clusterIP: 'None', clusterIPs: ['None'] }))
+  await api.put('endpointslices.discovery.k8s.io', headless('many', 256))
   const name = `many.default.${local}`
   t.equal((await until('all', () => resolver.resolve4(name).catch(() => undefined))).length, 256)
   for (const [bytes, additionals] of [
@@ -175,14 +173,14 @@ t.test('other names are forwarded to the host resolvers', { skip }, async (t) =>
   const { api, resolver } = await start(t, '127.244.9.56', ['127.244.9.58', '127.244.9.57'])
   t.same(await resolver.resolve4('www.example.com'), ['192.0.2.53'])
   await t.rejects(resolver.resolve4('nowhere.example.com'), { code: 'ENOTFOUND' })
-  api.put('services', service('alias', { type: 'ExternalName', externalName: 'www.example.com' }))
-  api.put('services', service('twice', { type: 'ExternalName', externalName: `alias.default.${local}` }))
-  api.put('services', service('inner', { type: 'ExternalName', externalName: `web.default.${local}` }))
-  api.put('services', service('circle', { type: 'ExternalName', externalName: `circle.default.${local}` }))
+  await api.put('services', service('alias', { type: 'ExternalName', externalName: 'www.example.com' }))
+  await api.put('services', service('twice', { type: 'ExternalName', externalName: `alias.default.${local}` }))
+  await api.put('services', service('inner', { type: 'ExternalName', externalName: `web.default.${local}` }))
+  await api.put('services', service('circle', { type: 'ExternalName', externalName: `circle.default.${local}` }))
   await until('the last is known', () => resolver.resolveCname(`circle.default.${local}`).catch(() => undefined))
   t.same(await resolver.resolveCname(`alias.default.${local}`), ['www.example.com'])
   for (const name of ['alias', 'twice']) t.same(await resolver.resolve4(`${name}.default.${local}`), ['192.0.2.53'], name)
-  t.same(await resolver.resolve4(`inner.default.${local}`), ['10.3.0.1'])
+  t.same(await resolver.resolve4(`inner.default.${local}`), ['10.3.0.11'])
   await t.rejects(resolver.resolve4(`circle.default.${local}`), { code: 'ENODATA' })
 })
 
@@ -200,7 +198,7 @@ t.test('a restarted actor binds the address as soon as it is free', { skip }, as
   const early = (await exchange(ip, query('x'))) as Buffer
   t.equal(early.readUInt16BE(2) & 0xf, 5, 'the previous server still responds')
   await predecessor.close()
-  t.same(await (await starting).resolver.resolve4(`web.default.${local}`), ['10.3.0.1'])
+  t.same(await (await starting).resolver.resolve4(`web.default.${local}`), ['10.3.0.11'])
 })
 
 t.test('other names fail without host resolvers', { skip }, async (t) => {

@@ -1,18 +1,16 @@
 /** Forwarding on a host that has only its loopback interface. */
 import { Resolver } from 'node:dns/promises'
 import t from 'tap'
-import { createRandom } from '../../../src/base/random.js'
 import { dnsActor } from '../../../src/node/dns/actor.js'
 import { createNameSockets } from '../../../src/node/dns/drivers/sockets.js'
-import { createMemoryApi } from '../../support/memory-api.js'
 import { enterOwnNetwork } from '../../support/own-network.js'
-import { realContext, until } from '../support/kubelet-harness.js'
+import { realApi, realContext, until } from '../support/kubelet-harness.js'
 
 await enterOwnNetwork()
 
 t.test('DNS answers SERVFAIL when there is no route to any resolver', async (t) => {
   const { context, stop } = realContext('dns', 'dns')
-  const { transport } = createMemoryApi({ clock: context.clock, random: createRandom(1) })
+  const { transport } = realApi(t)
   const servers = ['198.51.100.1', '2001:db8::1'].map((ip) => ({ ip, port: 53 }))
   const ports = { sockets: () => createNameSockets(servers), transport: () => transport }
   const dns = await dnsActor.init(context, { ip: '127.0.0.1', port: 53, domain: 'cluster.local' }, ports)

@@ -6,11 +6,12 @@ import { volumeContent } from '../../../src/node/kubelet/volumes.js'
 import { createSimulatedForwarder } from '../../../src/node/network/forwarder.js'
 import { createSimulatedMachine, createSimulatedRuntime } from '../../../src/node/runtime/simulated.js'
 import { createControllerHarness, writeWithStatus } from '../../support/controller-harness.js'
-import { nodeTransport } from '../support/kubelet-harness.js'
 
 const mounted = { volumeMounts: [{ name: 'v', mountPath: '/v' }] }
 const mapped = { volumeDevices: [{ name: 'v', devicePath: '/v' }] }
 const claimed = { persistentVolumeClaim: { claimName: 'p-v' } }
+const size = { storage: '1Gi' }
+const claimSpec = { accessModes: ['ReadWriteOnce'], resources: { requests: size } }
 const on = (node) => ({
   required: { nodeSelectorTerms: [{ matchExpressions: [{ key: 'kubernetes.io/hostname', operator: 'In', values: [node] }] }] },
 })
@@ -28,20 +29,26 @@ async function startNode(t, volumeSpec = {}) {
       volumes: createSimulatedVolumes,
       prober: createSimulatedProber,
       forwarder: createSimulatedForwarder,
-      transport: () => nodeTransport(api),
+      transport: () => api.transport,
     },
   )
   const claim = { apiVersion: 'v1', kind: 'PersistentVolumeClaim', metadata: { name: 'p-v', namespace: 'default' } }
-  writeWithStatus(api, 'persistentvolumeclaims', { ...claim, spec: { volumeName: 'pv' }, status: { phase: 'Bound' } })
-  const claimRef = api.get('persistentvolumeclaims', 'default/p-v').metadata
-  const spec = { claimRef, hostPath: { path: '/data' }, ...volumeSpec }
-  api.put('persistentvolumes', { apiVersion: 'v1', kind: 'PersistentVolume', metadata: { name: 'pv' }, spec })
+  await writeWithStatus(api, 'persistentvolumeclaims', { ...claim, spec: { ...claimSpec, volumeName: 'pv' }, status: { phase: 'Bound' } })
+  const { name, namespace, uid } = api.get('persistentvolumeclaims', 'default/p-v').metadata
+  const spec = {
+    accessModes: ['ReadWriteOnce'],
+    capacity: size,
+    claimRef: { name, namespace, uid },
+    hostPath: { path: '/data' },
+    ...volumeSpec,
+  }
+  await api.put('persistentvolumes', { apiVersion: 'v1', kind: 'PersistentVolume', metadata: { name: 'pv' }, spec })
   const isRunning = (name) => api.get('pods', `default/${name}`).status?.phase === 'Running'
   const warning = (name) => api.all('events').find(({ type, involvedObject }) => type === 'Warning' && involvedObject.name === name)
   /** Resolves to 'Running', or to the pod's first warning. */
   async function run(name, volume = claimed, use = mounted) {
     const spec = { nodeName: 'n1', containers: [{ name: 'c', image: 'nginx', ...use }], volumes: [{ name: 'v', ...volume }] }
-    api.put('pods', { apiVersion: 'v1', kind: 'Pod', metadata: { name, namespace: 'default' }, spec })
+    await api.put('pods', { apiVersion: 'v1', kind: 'Pod', metadata: { name, namespace: 'default' }, spec })
     await harness.until('the pod runs or is refused', () => isRunning(name) || warning(name) !== undefined)
     return isRunning(name) ? 'Running' : `${warning(name).reason}: ${warning(name).message}`
   }
@@ -67,7 +74,7 @@ const cases = {
   'a volume that is bound to another claim': [{ claimRef: { uid: 'other' } }, claimed, mounted, /UID other does not point to claim.UID/],
   "an ephemeral volume whose claim is not the pod's": [
     {},
-    { ephemeral: {} },
+    { ephemeral: { volumeClaimTemplate: { spec: claimSpec } } },
     mounted,
     /PVC default\/p-v was not created for pod default\/p/,
   ],

@@ -6,7 +6,6 @@ import { createSimulatedProber, createSimulatedVolumes } from '../../../src/node
 import { createSimulatedForwarder } from '../../../src/node/network/forwarder.js'
 import { createSimulatedRuntime } from '../../../src/node/runtime/simulated.js'
 import { createControllerHarness } from '../../support/controller-harness.js'
-import { nodeTransport } from '../support/kubelet-harness.js'
 
 const gpu = 'a.test/gpu'
 const container = (name: string, count: number, more = {}) => ({
@@ -51,7 +50,7 @@ async function startNode(t: Test) {
   const ports = {
     ...{ volumes: createSimulatedVolumes, prober: createSimulatedProber, forwarder: createSimulatedForwarder },
     runtime: () => runtime,
-    transport: () => nodeTransport(api),
+    transport: () => api.transport,
     csi: () => ({ inherited: new Map(), sockets: async () => [] }),
     devicePlugins: () => host,
   }
@@ -77,7 +76,7 @@ async function startNode(t: Test) {
     status: (name: string) => api.get('pods', `default/${name}`)?.status,
     async add(name: string, count: number, more = {}) {
       const spec = { nodeName: 'n1', containers: [container('c', count)], ...more }
-      api.put('pods', { apiVersion: 'v1', kind: 'Pod', metadata: { name, namespace: 'default' }, spec })
+      await api.put('pods', { apiVersion: 'v1', kind: 'Pod', metadata: { name, namespace: 'default' }, spec })
       await harness.run(10_000)
       return node.status(name)
     },

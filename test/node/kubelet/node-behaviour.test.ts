@@ -10,7 +10,6 @@ import { featuresOf } from '../../../src/node/runtime/drivers/process/features.j
 import { createSimulatedRuntime } from '../../../src/node/runtime/simulated.js'
 import { createControllerHarness } from '../../support/controller-harness.js'
 import type { Loose } from '../../support/resource-harness.js'
-import { nodeTransport } from '../support/kubelet-harness.js'
 
 async function startNode(t: Test, config: Loose = {}, info: Loose = {}) {
   const harness = createControllerHarness(1)
@@ -27,7 +26,7 @@ async function startNode(t: Test, config: Loose = {}, info: Loose = {}) {
       volumes: createSimulatedVolumes,
       prober: () => prober,
       forwarder: createSimulatedForwarder,
-      transport: () => nodeTransport(api),
+      transport: () => api.transport,
     },
   )
   await harness.run(100)
@@ -36,7 +35,7 @@ async function startNode(t: Test, config: Loose = {}, info: Loose = {}) {
     ...{ harness, api, base, runtime, prober, status },
     async add(name: string, container: Loose = {}, spec: Loose = {}) {
       const containers = [{ name: 'c', image: 'example.test/app:1', ...container }]
-      api.put('pods', {
+      await api.put('pods', {
         apiVersion: 'v1',
         kind: 'Pod',
         metadata: { name, namespace: 'default' },
@@ -54,12 +53,12 @@ const condition = (status: Loose, type: string) => status.conditions.find((each:
 t.test('node status is written only when the API disagrees with the kubelet', async (t) => {
   const { harness, api } = await startNode(t)
   await harness.run(60_000)
-  t.equal(api.writes.filter((write) => write.includes('nodes/status')).length, 1)
+  t.equal(api.writes.filter((write) => write.endsWith('/nodes/n1/status')).length, 1)
   const node = structuredClone(api.get('nodes', 'n1'))
   t.match(api.get('leases.coordination.k8s.io', 'kube-node-lease/n1').metadata.ownerReferences, [{ kind: 'Node', uid: node.metadata.uid }])
   condition(node.status, 'Ready').status = 'Unknown'
   node.status.capacity['example.test/dongle'] = '4'
-  api.putStatus('nodes', node)
+  await api.putStatus('nodes', node)
   await harness.run(11_000)
   const { status } = api.get('nodes', 'n1')
   t.equal(condition(status, 'Ready').status, 'True')
@@ -69,7 +68,7 @@ t.test('node status is written only when the API disagrees with the kubelet', as
 t.test('a pod that starts quickly costs one status write', async (t) => {
   const { api, add } = await startNode(t)
   t.equal(condition(await add('p'), 'PodScheduled').status, 'True')
-  t.equal(api.writes.filter((write) => write.includes('pods/status')).length, 1)
+  t.equal(api.writes.filter((write) => write.endsWith('/pods/p/status')).length, 1)
 })
 
 t.test('an unsupported field is reported, and a security field blocks the pod on oci', async (t) => {
@@ -99,7 +98,13 @@ t.test('pulls use the policy and pull secrets, and do not delay deletion', async
     return new Promise(() => pulls.push(options))
   }
   const data = { '.dockerconfigjson': btoa(JSON.stringify({ auths: { 'example.test': { username: 'u', password: 'p' } } })) }
-  api.put('secrets', { apiVersion: 'v1', kind: 'Secret', metadata: { name: 'login', namespace: 'default' }, data })
+  await api.put('secrets', {
+    apiVersion: 'v1',
+    kind: 'Secret',
+    metadata: { name: 'login', namespace: 'default' },
+    type: 'kubernetes.io/dockerconfigjson',
+    data,
+  })
   t.equal((await add('never', { imagePullPolicy: 'Never' })).containerStatuses[0].state.waiting.reason, 'ErrImageNeverPull')
   await add('slow', {}, { imagePullSecrets: [{ name: 'login' }, { name: 'absent' }] })
   t.match(pulls, [{ credentials: [{ username: 'u', password: 'p' }] }])
@@ -117,7 +122,7 @@ t.test('a new pod sees the ConfigMap as it is, not as an earlier pod cached it',
     return base.createContainer(sandbox, config)
   }
   for (const version of ['old', 'new']) {
-    api.put('configmaps', { apiVersion: 'v1', kind: 'ConfigMap', metadata: { name: 'm', namespace: 'default' }, data: { version } })
+    await api.put('configmaps', { apiVersion: 'v1', kind: 'ConfigMap', metadata: { name: 'm', namespace: 'default' }, data: { version } })
     await add(version, { envFrom: [{ configMapRef: { name: 'm' } }] })
   }
   t.same(seen, ['old', 'new'])
@@ -163,16 +168,16 @@ t.test('reservations and thresholds lower the allocatable resources, in one stat
   await harness.run(60_000)
   const allocatable = { cpu: '6500m', memory: '33078622361600m', 'ephemeral-storage': '96636764k', pods: '110' }
   t.strictSame(api.get('nodes', 'n1').status.allocatable, allocatable)
-  t.equal(api.writes.filter((write) => write.includes('nodes/status')).length, 1)
+  t.equal(api.writes.filter((write) => write.endsWith('/nodes/n1/status')).length, 1)
   t.equal((await add('large', { resources: { requests: { cpu: '7' } } })).reason, 'OutOfcpu')
 })
 
 t.test('pods are evicted when they use more than the allocatable memory of a sized node', async (t) => {
   const config = { capacity: { memory: '64Gi' }, systemReserved: { memory: '20Gi' }, evictionHard: { 'memory.available': '40Gi' } }
   const { harness, api, status } = await startNode(t, config)
-  const use = (name: string, memory: string) => {
+  const use = async (name: string, memory: string) => {
     const metadata = { name, namespace: 'default', annotations: { 'troupe.dev/memory-usage': memory } }
-    api.put('pods', { apiVersion: 'v1', kind: 'Pod', metadata, spec: { nodeName: 'n1', containers: [{ name: 'c', image: 'app' }] } })
+    await api.put('pods', { apiVersion: 'v1', kind: 'Pod', metadata, spec: { nodeName: 'n1', containers: [{ name: 'c', image: 'app' }] } })
     return harness.run(30_000)
   }
   await use('small', '2Gi')

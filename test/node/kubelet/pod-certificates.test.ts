@@ -1,4 +1,5 @@
 /** Tests podCertificate projections: when certificates are requested, and with which key types. */
+
 import { createPublicKey } from 'node:crypto'
 import t from 'tap'
 import { disabledTables } from '../../../src/api/generated/disabled.js'
@@ -6,11 +7,14 @@ import { formatTime } from '../../../src/api/meta/time.js'
 import { builtinRegistry } from '../../../src/api/registry.js'
 import type { Pod } from '../../../src/api/types/core-v1.js'
 import { createPki } from '../../../src/cluster/pki/drivers/pki.js'
+import { authorityOf, issue } from '../../../src/controllers/certificatesigningrequest-signing/certificate.js'
+import { controllerCrypto } from '../../../src/controllers/drivers/crypto.js'
 import { createPodKey } from '../../../src/node/kubelet/drivers/pod-keys.js'
 import { createObjectCache } from '../../../src/node/kubelet/object-cache.js'
 import { createPodCertificates } from '../../../src/node/kubelet/pod-certificates.js'
 import { type VolumeSources, volumeContent } from '../../../src/node/kubelet/volumes.js'
 import { verifySignature } from '../../../src/pki/drivers/signatures.js'
+import { certificateRequestIn } from '../../../src/pki/parse/certificate-request.js'
 import { createControllerHarness } from '../../support/controller-harness.js'
 import type { Loose } from '../../support/resource-harness.js'
 import { createResourceHarness } from '../../support/resource-harness.js'
@@ -26,8 +30,15 @@ const pod = {
 const minute = 60_000
 
 t.test('a volume gets the issued certificate, which is refreshed when due', async (t) => {
-  const harness = createControllerHarness('pod certificates')
-  harness.api.put('serviceaccounts', { apiVersion: 'v1', kind: 'ServiceAccount', metadata: { name: 'default', namespace: 'default' } })
+  const harness = createControllerHarness('pod certificates', { served: { apisOn: ['certificates.k8s.io/v1beta1'] } })
+  const { request: stub } = await createPodKey('ED25519')
+  const { caCertificate, caKey } = createPki({ clusterName: 'x', dnsNames: [], ipAddresses: [] })
+  const authority = authorityOf(caCertificate, caKey, controllerCrypto)
+  await harness.api.put('serviceaccounts', {
+    apiVersion: 'v1',
+    kind: 'ServiceAccount',
+    metadata: { name: 'default', namespace: 'default' },
+  })
   const { context, client } = harness.actor('kubelet-n1')
   const events: string[] = []
   let keys = 0
@@ -38,7 +49,7 @@ t.test('a volume gets the issued certificate, which is refreshed when due', asyn
     objects: createObjectCache(client, harness.clock, context.resets),
     recorder: { event: (_object, _type, reason) => events.push(reason) },
     node: () => ({ metadata: { name: 'n1', uid: 'n-uid' } }),
-    createKey: async () => ({ key: `key ${++keys}\n`, request: 'AAAA' }),
+    createKey: async () => ({ key: `key ${++keys}\n`, request: stub }),
   })
   const podCertificate: VolumeSources['podCertificate'] = (place, source) => certificates.credentials(pod, place, source)
   const read = async (): Promise<string[]> => {
@@ -52,12 +63,18 @@ t.test('a volume gets the issued certificate, which is refreshed when due', asyn
     return content.type === 'files' ? content.files.map(({ path, bytes }) => `${path} ${new TextDecoder().decode(bytes)}`) : []
   }
   /** Acts as the signer: sets a condition on the newest request. */
-  const sign = (type: string): void => {
+  const sign = async (type: string): Promise<void> => {
     const request = harness.api.all(requests).at(-1) as Loose
-    const [now, certificate] = [harness.clock.now(), createPki({ clusterName: 'x', dnsNames: [], ipAddresses: [] }).caCertificate]
+    const now = Math.floor(harness.clock.now() / 1000) * 1000
+    // The signer backdates a certificate by five minutes.
+    const validity = { usages: ['client auth'], now: now + 5 * minute, durationMs: 55 * minute }
+    const certificateChain = issue(certificateRequestIn(Buffer.from(stub, 'base64')), authority, controllerCrypto, validity)
     const times = { notBefore: formatTime(now), beginRefreshAt: formatTime(now + 30 * minute), notAfter: formatTime(now + 60 * minute) }
     const conditions = [{ type, status: 'True', reason: 'R', message: 'm', lastTransitionTime: formatTime(now) }]
-    harness.api.putStatus(requests, { ...request, status: { conditions, certificateChain: certificate, ...times } })
+    await harness.api.putStatus(requests, {
+      ...request,
+      status: { conditions, ...(type === 'Issued' ? { certificateChain, ...times } : {}) },
+    })
   }
 
   const waiting = { message: 'credential bundle is not issued yet' }
@@ -70,7 +87,7 @@ t.test('a volume gets the issued certificate, which is refreshed when due', asyn
     },
   ])
   t.equal(certificates.nextRefreshAt(), Number.POSITIVE_INFINITY)
-  sign('Issued')
+  await sign('Issued')
   const [first = '', key] = await read()
   t.match(first, /^all.pem key 1\n-----BEGIN CERTIFICATE-----/)
   t.equal(key, 'key.pem key 1\n')
@@ -88,12 +105,12 @@ t.test('a volume gets the issued certificate, which is refreshed when due', asyn
   await harness.run(20 * minute)
   await read()
   t.same(events, ['CertificateOverdueForRefresh', 'CertificateExpired'])
-  sign('Issued')
+  await sign('Issued')
   t.match((await read())[1], 'key.pem key 2\n')
 
   await harness.run(36 * minute)
   await read()
-  sign('Denied')
+  await sign('Denied')
   const refusal = { message: 'PodCertificateRequest was permanently denied: reason="R" message="m"' }
   await t.rejects(read(), refusal)
   await t.rejects(read(), refusal)

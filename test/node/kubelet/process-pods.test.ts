@@ -1,29 +1,27 @@
-/** Tests a kubelet with the process runtime on an in-memory API. Pods run as real processes, from creation to cleanup. */
+/** Tests a kubelet with the process runtime. Pods run as real processes, from creation to cleanup. */
 import { once } from 'node:events'
 import { existsSync, mkdtempSync, readdirSync, rmSync } from 'node:fs'
 import { createServer } from 'node:http'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import t from 'tap'
-import { createRandom } from '../../../src/base/random.js'
 import { kubeletActor } from '../../../src/node/kubelet/actor.js'
 import type { KubeletConfig } from '../../../src/node/kubelet/config.js'
 import { kubeletPorts } from '../../../src/node/kubelet/drivers/ports.js'
 import { startRuntimeServer } from '../../../src/node/runtime/drivers/process/launch.js'
 import { probeLevel } from '../../../src/node/runtime/drivers/process/level.js'
 import { findMarked } from '../../../src/node/runtime/drivers/stragglers.js'
-import { createMemoryApi } from '../../support/memory-api.js'
 import type { Loose } from '../../support/resource-harness.js'
-import { nodeTransport, openStream, realContext, until } from '../support/kubelet-harness.js'
+import { openStream, realApi, realContext, until } from '../support/kubelet-harness.js'
 
 const directory = mkdtempSync(join(tmpdir(), 'troupe-kl-'))
 const cluster = `kubelet-${process.pid}`
 const server = await startRuntimeServer({ socket: join(directory, 's'), directory: join(directory, 'rt'), cluster })
-const clock = realContext('test', 'api').context.clock
-const api = createMemoryApi({ clock, random: createRandom(1) })
-api.extra.set('POST /api/v1/namespaces/default/serviceaccounts/default/token', () => ({
-  status: { token: 'a-token', expirationTimestamp: '2099-01-01T00:00:00Z' },
-}))
+const api = realApi(t, {
+  settings: { serviceCidrs: ['127.96.0.0/16'] },
+  signToken: async () => ({ token: 'a-token', expirationMs: Date.parse('2099-01-01T00:00:00Z') }),
+})
+await api.put('serviceaccounts', { metadata: { name: 'default', namespace: 'default' } })
 const config: KubeletConfig = {
   node: 'n1',
   runtime: 'process',
@@ -34,7 +32,7 @@ const config: KubeletConfig = {
 
 async function startKubelet() {
   const actor = realContext('kubelet', 'kubelet-n1')
-  const instance = await kubeletActor.init(actor.context, config, { ...kubeletPorts, transport: () => nodeTransport(api) })
+  const instance = await kubeletActor.init(actor.context, config, { ...kubeletPorts, transport: () => api.transport })
   return { ...actor, instance }
 }
 let kubelet = await startKubelet()
@@ -83,10 +81,9 @@ t.test('the node registers itself with its CSINode and renews its lease', async 
   t.match(node.metadata.labels, { 'kubernetes.io/hostname': 'n1', 'kubernetes.io/os': 'linux' })
   t.match(node.status.addresses, [{ type: 'InternalIP', address: '127.244.7.1' }])
   t.match(node.metadata.annotations['troupe.dev/runtime-level'], /^(ns|plain)$/)
-  t.match(await until('a CSINode', () => api.get('csinodes.storage.k8s.io', 'n1')), {
-    metadata: { ownerReferences: [{ kind: 'Node', name: 'n1', uid: node.metadata.uid }] },
-    spec: { drivers: { length: 0 } },
-  })
+  const { metadata, spec } = await until('a CSINode', () => api.get('csinodes.storage.k8s.io', 'n1'))
+  t.match(metadata.ownerReferences, [{ kind: 'Node', name: 'n1', uid: node.metadata.uid }])
+  t.same(spec.drivers ?? [], [])
   t.match(await until('a lease', () => api.get('leases.coordination.k8s.io', 'kube-node-lease/n1')), {
     spec: { holderIdentity: 'n1', leaseDurationSeconds: 40 },
   })
@@ -103,7 +100,7 @@ t.test('an HTTPS hook falls back to HTTP without its credentials, and a missing 
   const httpHeaders = ['Authorization', 'X-Kept'].map((name) => ({ name, value: 'a' }))
   const lifecycle = { postStart: { httpGet: { scheme: 'HTTPS', host: '127.0.0.1', port: plain.address().port, httpHeaders } } }
   const livenessProbe = { exec: { command: ['/missing'] }, periodSeconds: 1, failureThreshold: 1 }
-  api.put('pods', pod('hooked', { containers: [shell('trap "exit 0" TERM; sleep 600 & wait', { lifecycle, livenessProbe })] }))
+  await api.put('pods', pod('hooked', { containers: [shell('trap "exit 0" TERM; sleep 600 & wait', { lifecycle, livenessProbe })] }))
   const warning = await until('a warning', () => eventsOf('hooked').find((line) => /^(Unhealthy|Failed)/.test(line)))
   t.match(warning, 'Liveness probe errored and resulted in unknown state')
   t.strictSame(received, [['a', undefined]])
@@ -113,7 +110,7 @@ t.test('an HTTPS hook falls back to HTTP without its credentials, and a missing 
 })
 
 t.test('a pod runs as a process, becomes ready, logs, and is cleaned up on deletion', async (t) => {
-  api.put(
+  await api.put(
     'pods',
     pod('web', {
       containers: [
@@ -138,8 +135,12 @@ t.test('a pod runs as a process, becomes ready, logs, and is cleaned up on delet
   t.match(await logs('web', { timestamps: true }), /^\d{4}-\d\d-\d\dT\S+Z up on/)
   await remove('web')
   await until('the pod is gone', () => read('web') === undefined)
-  const last = api.writes.filter((write) => write.includes('default/web')).slice(-2)
-  t.same(last, ['PATCH pods/status default/web', 'DELETE pods default/web'], 'the final status is written before the deletion')
+  const last = api.writes.filter((write) => write.includes('/pods/web')).slice(-2)
+  t.same(
+    last,
+    ['PATCH /api/v1/namespaces/default/pods/web/status', 'DELETE /api/v1/namespaces/default/pods/web'],
+    'the final status is written before the deletion',
+  )
   await until(
     'no directory is left',
     () =>
@@ -151,8 +152,8 @@ t.test('a pod runs as a process, becomes ready, logs, and is cleaned up on delet
 })
 
 t.test('a job-like pod succeeds, a failing one fails with its message', async (t) => {
-  api.put('pods', pod('good', { restartPolicy: 'Never', containers: [shell('echo done')] }))
-  api.put(
+  await api.put('pods', pod('good', { restartPolicy: 'Never', containers: [shell('echo done')] }))
+  await api.put(
     'pods',
     pod('bad', { restartPolicy: 'Never', containers: [shell('echo why; exit 3', { terminationMessagePolicy: 'FallbackToLogsOnError' })] }),
   )
@@ -167,7 +168,7 @@ t.test('a job-like pod succeeds, a failing one fails with its message', async (t
 })
 
 t.test('a crashing container backs off and keeps its last state', async (t) => {
-  api.put('pods', pod('crash', { containers: [shell('echo $RANDOM try; exit 1')] }))
+  await api.put('pods', pod('crash', { containers: [shell('echo $RANDOM try; exit 1')] }))
   const found = await until(
     'back-off',
     () => read('crash')?.status?.containerStatuses?.[0]?.state?.waiting?.reason === 'CrashLoopBackOff' && read('crash'),
@@ -183,7 +184,7 @@ t.test('a crashing container backs off and keeps its last state', async (t) => {
 })
 
 t.test('init containers run in order before sidecars and main containers', async (t) => {
-  api.put(
+  await api.put(
     'pods',
     pod('init', {
       restartPolicy: 'Never',
@@ -228,32 +229,27 @@ t.test('init containers run in order before sidecars and main containers', async
 })
 
 t.test('configuration, secrets, tokens and the downward API reach the container', async (t) => {
-  api.put('configmaps', {
+  await api.put('configmaps', {
     apiVersion: 'v1',
     kind: 'ConfigMap',
     metadata: { name: 'cm', namespace: 'default' },
     data: { key: 'value', other: 'more' },
   })
-  api.put('configmaps', {
+  await api.put('configmaps', {
     apiVersion: 'v1',
     kind: 'ConfigMap',
     metadata: { name: 'kube-root-ca.crt', namespace: 'default' },
     data: { 'ca.crt': 'CERT' },
   })
-  api.put('secrets', { apiVersion: 'v1', kind: 'Secret', metadata: { name: 'sec', namespace: 'default' }, data: { pw: 'cHc=' } })
-  api.put('services', {
-    apiVersion: 'v1',
-    kind: 'Service',
-    metadata: { name: 'kubernetes', namespace: 'default' },
-    spec: { clusterIP: '127.96.0.1', ports: [{ name: 'https', port: 443, protocol: 'TCP' }] },
-  })
+  await api.put('secrets', { apiVersion: 'v1', kind: 'Secret', metadata: { name: 'sec', namespace: 'default' }, data: { pw: 'cHc=' } })
   const sa = '/var/run/secrets/kubernetes.io/serviceaccount'
-  api.put(
+  await api.put(
     'pods',
     pod(
       'config',
       {
         restartPolicy: 'Never',
+        serviceAccountName: 'default',
         volumes: [
           { name: 'cm', configMap: { name: 'cm', items: [{ key: 'key', path: 'deep/file' }] } },
           {
@@ -310,7 +306,7 @@ t.test('configuration, secrets, tokens and the downward API reach the container'
 })
 
 t.test('a container with a configuration or pull error waits with a reason, and recovers', async (t) => {
-  api.put(
+  await api.put(
     'pods',
     pod('unconfigured', {
       restartPolicy: 'Never',
@@ -323,10 +319,15 @@ t.test('a container with a configuration or pull error waits with a reason, and 
       read('unconfigured')?.status?.containerStatuses?.[0]?.state?.waiting?.reason === 'CreateContainerConfigError' && read('unconfigured'),
   )
   t.equal(waiting.status.containerStatuses[0].state.waiting.message, 'configmap "late" not found')
-  api.put('configmaps', { apiVersion: 'v1', kind: 'ConfigMap', metadata: { name: 'late', namespace: 'default' }, data: { x: 'here' } })
+  await api.put('configmaps', {
+    apiVersion: 'v1',
+    kind: 'ConfigMap',
+    metadata: { name: 'late', namespace: 'default' },
+    data: { x: 'here' },
+  })
   await phase('unconfigured', 'Succeeded')
   t.equal(await logs('unconfigured'), 'here\n')
-  api.put('pods', pod('unpulled', { containers: [{ name: 'main', image: 'example.com/nothing:1' }] }))
+  await api.put('pods', pod('unpulled', { containers: [{ name: 'main', image: 'example.com/nothing:1' }] }))
   await until('ErrImagePull', () => read('unpulled')?.status?.containerStatuses?.[0]?.state?.waiting?.reason === 'ErrImagePull')
   const backOff = await until(
     'ImagePullBackOff',
@@ -342,7 +343,7 @@ t.test('a container with a configuration or pull error waits with a reason, and 
 })
 
 t.test('probes decide readiness and restarts', async (t) => {
-  api.put(
+  await api.put(
     'pods',
     pod('probed', {
       containers: [
@@ -394,7 +395,7 @@ t.test('probes decide readiness and restarts', async (t) => {
 })
 
 t.test('hooks run, and a deadline ends a pod', async (t) => {
-  api.put(
+  await api.put(
     'pods',
     pod('hooked', {
       volumes: [{ name: 'v', hostPath: { path: join(directory, 'hooks'), type: 'DirectoryOrCreate' } }],
@@ -414,12 +415,12 @@ t.test('hooks run, and a deadline ends a pod', async (t) => {
   await remove('hooked')
   await until('gone', () => !read('hooked'))
   t.same(readdirSync(join(directory, 'hooks')).sort(), ['started', 'stopped'])
-  api.put('pods', pod('late', { activeDeadlineSeconds: 1, terminationGracePeriodSeconds: 0, containers: [shell('sleep 100')] }))
+  await api.put('pods', pod('late', { activeDeadlineSeconds: 1, terminationGracePeriodSeconds: 0, containers: [shell('sleep 100')] }))
   t.match((await phase('late', 'Failed')).status, { reason: 'DeadlineExceeded' })
 })
 
 t.test('a pod that does not fit is rejected', async (t) => {
-  api.put('pods', pod('huge', { containers: [shell('true', { resources: { requests: { cpu: '10000' } } })] }))
+  await api.put('pods', pod('huge', { containers: [shell('true', { resources: { requests: { cpu: '10000' } } })] }))
   t.match((await phase('huge', 'Failed')).status, {
     reason: 'OutOfcpu',
     message: /^Pod was rejected: Node didn't have enough resource: cpu, requested: 10000000/,
@@ -427,16 +428,16 @@ t.test('a pod that does not fit is rejected', async (t) => {
 })
 
 t.test('unsafe sysctls and network sysctls are rejected', async (t) => {
-  const createWithSysctl = (name: string, sysctl: string) => {
+  const createWithSysctl = async (name: string, sysctl: string) => {
     const securityContext = { sysctls: [{ name: sysctl, value: '1' }] }
-    api.put('pods', pod(name, { restartPolicy: 'Never', containers: [shell('true')], securityContext }))
+    await api.put('pods', pod(name, { restartPolicy: 'Never', containers: [shell('true')], securityContext }))
   }
-  createWithSysctl('unsafe', 'kernel/msgmax')
+  await createWithSysctl('unsafe', 'kernel/msgmax')
   t.match((await phase('unsafe', 'Failed')).status, {
     reason: 'SysctlForbidden',
     message: 'Pod was rejected: forbidden sysctl: "kernel.msgmax" not allowlisted',
   })
-  createWithSysctl('shared', 'net.ipv4.tcp_syncookies')
+  await createWithSysctl('shared', 'net.ipv4.tcp_syncookies')
   const why = /FailedCreatePodSandBox: .*cannot set sysctl "net.ipv4.tcp_syncookies"/
   t.ok(await until('it is told of', () => eventsOf('shared').some((event) => why.test(event))))
   t.equal(read('shared')?.status.phase, 'Pending')
@@ -446,12 +447,12 @@ t.test('unsafe sysctls and network sysctls are rejected', async (t) => {
 t.test('a restarted kubelet adopts its running pods', async (t) => {
   const script = 'stat -f -c %T /v; trap "exit 0" TERM; while :; do sleep 0.05; done'
   const containers = [shell(script, { volumeMounts: [{ name: 'v', mountPath: '/v' }] })]
-  api.put('pods', pod('survivor', { containers, volumes: [{ name: 'v', emptyDir: { medium: 'Memory' } }] }))
+  await api.put('pods', pod('survivor', { containers, volumes: [{ name: 'v', emptyDir: { medium: 'Memory' } }] }))
   const before = await ready('survivor')
   kubelet.stop()
   await kubelet.instance.terminate?.()
   kubelet = await startKubelet()
-  api.put('pods', pod('next', { restartPolicy: 'Never', containers: [shell('true')] }))
+  await api.put('pods', pod('next', { restartPolicy: 'Never', containers: [shell('true')] }))
   await phase('next', 'Succeeded')
   const after = read('survivor') as Loose
   t.equal(after.status.containerStatuses[0].containerID, before.status.containerStatuses[0].containerID)

@@ -11,9 +11,8 @@ import {
   type SimulatedMachine,
 } from '../../../src/node/runtime/simulated.js'
 import { planCommand } from '../../../src/node/runtime/simulated-commands.js'
-import { createControllerHarness } from '../../support/controller-harness.js'
+import { createControllerHarness, writeWithStatus } from '../../support/controller-harness.js'
 import type { Loose } from '../../support/resource-harness.js'
-import { nodeTransport } from '../support/kubelet-harness.js'
 
 async function simulate(
   seed: number,
@@ -35,7 +34,7 @@ async function simulate(
       volumes: createSimulatedVolumes,
       prober: createSimulatedProber,
       forwarder: createSimulatedForwarder,
-      transport: () => nodeTransport(harness.api),
+      transport: () => harness.api.transport,
     }
     const config = { node: 'n1', runtime: 'sim', directory: '/sim', podCidr: '127.244.1.0/24', ...more }
     const resets = new ResetTracker(harness.clock.now, (run) => run())
@@ -61,7 +60,7 @@ function manyPods(seed: number, check: (running: Loose[]) => void = () => {}): P
   return simulate(seed, async (harness, start) => {
     await start()
     const job = { restartPolicy: 'Never', containers: [{ name: 'c', image: 'busybox', command: ['sh', '-c', 'sleep 3; exit 0'] }] }
-    for (let i = 0; i < 15; i++) harness.api.put('pods', pod(`p${i}`, i % 5 === 0 ? job : {}))
+    for (let i = 0; i < 15; i++) await harness.api.put('pods', pod(`p${i}`, i % 5 === 0 ? job : {}))
     await harness.until('all are up or done', () => phases(harness, 'Running').length === 12 && phases(harness, 'Succeeded').length === 3)
     check(phases(harness, 'Running'))
     for (let i = 0; i < 15; i++) void harness.api.transport.request({ method: 'DELETE', path: `/api/v1/namespaces/default/pods/p${i}` })
@@ -81,12 +80,12 @@ t.test('after a reboot, no pod gets an address that the status of another pod st
   await simulate(5, async (harness, start, machine) => {
     const addresses = () => harness.api.all('pods').flatMap(({ status }) => status?.podIP ?? [])
     const kill = await start()
-    for (const name of ['b', 'c']) harness.api.put('pods', pod(name, {}))
+    for (const name of ['b', 'c']) await harness.api.put('pods', pod(name, {}))
     await harness.until('both run', () => phases(harness, 'Running').length === 2)
     const before = addresses()
     kill()
     powerOffMachine(machine, harness.clock.now())
-    harness.api.put('pods', pod('a', {}))
+    await harness.api.put('pods', pod('a', {}))
     const seen = new Set<string>()
     harness.api.onChange(({ object }) => void (object.metadata.name === 'a' && seen.add((object as Loose).status?.podIP)))
     await start()
@@ -102,7 +101,7 @@ t.test('after a reboot, no pod gets an address that the status of another pod st
 t.test('the kubelet restores a status that another writer has changed', async (t) => {
   await simulate(5, async (harness, start) => {
     await start()
-    harness.api.put('pods', pod('a', {}))
+    await harness.api.put('pods', pod('a', {}))
     const readiness: string[] = []
     harness.api.onChange(({ object }) => {
       if (object.kind !== 'Pod') return
@@ -112,7 +111,7 @@ t.test('the kubelet restores a status that another writer has changed', async (t
     await harness.until('it is ready', () => readiness.at(-1) === 'True')
     const seen = structuredClone(harness.api.all('pods')[0]) as Loose
     for (const condition of seen.status?.conditions ?? []) if (condition.type === 'Ready') condition.status = 'False'
-    harness.api.putStatus('pods', seen)
+    await harness.api.putStatus('pods', seen)
     await harness.until('it is ready again', () => readiness.at(-1) === 'True' && readiness.includes('False'))
     t.same(readiness.slice(-2), ['False', 'True'])
   })
@@ -123,8 +122,8 @@ async function outcomeOf(fields: Loose, { spec = {}, annotations = {}, config = 
   let outcome: Loose
   await simulate(5, async (harness, start) => {
     await start(config)
-    harness.api.put('secrets', { apiVersion: 'v1', kind: 'Secret', metadata: { name: 'present', namespace: 'default' } })
-    harness.api.put('pods', pod('a', { containers: [{ name: 'c', image: 'nginx', ...fields }], ...spec }, annotations))
+    await harness.api.put('secrets', { apiVersion: 'v1', kind: 'Secret', metadata: { name: 'present', namespace: 'default' } })
+    await harness.api.put('pods', pod('a', { containers: [{ name: 'c', image: 'nginx', ...fields }], ...spec }, annotations))
     await harness.run(60_000)
     const [{ status }] = harness.api.all('pods') as Loose[]
     const events = harness.api.all('events').filter(({ involvedObject }: Loose) => involvedObject.kind === 'Pod') as Loose[]
@@ -192,10 +191,10 @@ t.test('a termination message comes from the annotation, the command or the log'
   t.equal(await messageOf({ ...sh('echo fine'), ...fallback }), undefined)
 })
 
-t.test('a force-deleted pod is stopped without status writes', async (t) => {
+t.test('a force-deleted pod is stopped without a report of its end', async (t) => {
   await simulate(5, async (harness, start, machine) => {
     await start()
-    harness.api.put('pods', pod('a', {}))
+    await harness.api.put('pods', pod('a', {}))
     await harness.until('it runs', () => phases(harness, 'Running').length === 1)
     const body = new TextEncoder().encode(JSON.stringify({ gracePeriodSeconds: 0 }))
     const requests = t.capture(harness.api.transport, 'request', harness.api.transport.request)
@@ -203,10 +202,11 @@ t.test('a force-deleted pod is stopped without status writes', async (t) => {
     await harness.until('its container is removed', () => machine.runs.size === 0)
     const removedAt = harness.clock.now()
     await harness.until('requests in flight have arrived', () => harness.clock.now() > removedAt + 1_000)
-    t.same(
-      requests.args().flatMap(([{ method, path }]) => (path.includes('/pods/a') ? method : [])),
-      ['DELETE'],
-    )
+    // The server marks the pod before it removes it. The kubelet may answer the mark, while the container still runs.
+    const [deletion, ...others] = requests.args().flatMap(([request]) => (request.path.includes('/pods/a') ? request : []))
+    t.equal(deletion.method, 'DELETE')
+    t.ok(others.length <= 1)
+    for (const { body } of others) t.ok(JSON.parse(new TextDecoder().decode(body)).status.containerStatuses[0].state.running)
   })
 })
 
@@ -215,14 +215,14 @@ t.test("a discarded pod's preStop hook does not stop the pod that resumes in its
     const { api, clock } = harness
     const kubelet = await start()
     const manifest = () => pod('a', { containers: [{ name: 'c', image: 'nginx', lifecycle: { preStop: { sleep: { seconds: 5 } } } }] })
-    api.put('pods', manifest())
+    await api.put('pods', manifest())
     await harness.until('it runs', () => phases(harness, 'Running').length === 1)
     const { status } = structuredClone(api.get('pods', 'default/a'))
     void api.transport.request({ method: 'DELETE', path: '/api/v1/namespaces/default/pods/a' })
     await harness.until('its hook has begun', () => api.all('events').some(({ reason }) => reason === 'Killing'))
     kubelet.enter('held')
-    api.remove('pods', 'default/a')
-    api.put('pods', { ...manifest(), status })
+    await api.remove('pods', 'default/a')
+    await writeWithStatus(api, 'pods', { ...manifest(), status })
     const restoredAt = clock.now()
     await harness.until('the kubelet has seen it', () => clock.now() > restoredAt + 100)
     kubelet.enter('restored')
@@ -234,7 +234,7 @@ t.test("a discarded pod's preStop hook does not stop the pod that resumes in its
 t.test('annotations decide how a simulated pod runs', async (t) => {
   await simulate(5, async (harness, start) => {
     await start()
-    harness.api.put('pods', pod('fails', { restartPolicy: 'Never' }, { 'troupe.dev/run-seconds': '2', 'troupe.dev/exit-code': '7' }))
+    await harness.api.put('pods', pod('fails', { restartPolicy: 'Never' }, { 'troupe.dev/run-seconds': '2', 'troupe.dev/exit-code': '7' }))
     await harness.until('it fails', () => phases(harness, 'Failed').length === 1)
     t.match(harness.api.get('pods', 'default/fails').status.containerStatuses[0].state, { terminated: { exitCode: 7, reason: 'Error' } })
   })
@@ -267,7 +267,7 @@ t.test('pods follow a normal life without annotations', async (t) => {
       [job('idles', ['sleep', 'infinity']), 'Running'],
       [job('sleeps', ['sh', '-c', 'sleep 1h; /migrate']), 'Running'],
     ]
-    for (const [each] of cases) harness.api.put('pods', each)
+    for (const [each] of cases) await harness.api.put('pods', each)
     await harness.run(10_000)
     for (const [{ metadata }, phase] of cases)
       t.equal(harness.api.get('pods', `default/${metadata.name}`).status.phase, phase, metadata.name)
@@ -278,7 +278,7 @@ t.test('a kubelet that crashes at any moment loses no pod and starts no containe
   for (let seed = 1; seed <= 5; seed++) {
     await simulate(seed, async (harness, start, machine) => {
       let kill = await start()
-      for (let i = 0; i < 4; i++) harness.api.put('pods', pod(`p${i}`, {}))
+      for (let i = 0; i < 4; i++) await harness.api.put('pods', pod(`p${i}`, {}))
       for (let crash = 0; crash < 4; crash++) {
         await harness.run(harness.random.fork(`crash ${crash}`).between(10, 400))
         kill()

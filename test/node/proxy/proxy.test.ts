@@ -9,10 +9,9 @@ import { createUserspaceForwarder } from '../../../src/node/network/drivers/user
 import { type Forward, forwardKey } from '../../../src/node/network/forward.js'
 import { proxyActor } from '../../../src/node/proxy/actor.js'
 import { forwardingTable } from '../../../src/node/proxy/rules.js'
-import { createMemoryApi } from '../../support/memory-api.js'
 import { noLoopbackRange } from '../../support/platform.js'
 import type { Loose } from '../../support/resource-harness.js'
-import { realContext, until } from '../support/kubelet-harness.js'
+import { realApi, realContext, until } from '../support/kubelet-harness.js'
 
 const service = (name: string, spec: Loose, more: Loose = {}): Loose => ({
   apiVersion: 'v1',
@@ -220,7 +219,7 @@ t.test('sockets', { skip }, async (t) => {
 
 t.test('proxies of two nodes share a machine', { skip }, async (t) => {
   const clock = realContext('test', 'api').context.clock
-  const api = createMemoryApi({ clock, random: createRandom(2) })
+  const api = realApi(t, { settings: { serviceCidrs: ['127.96.0.0/16'] } })
   const server = await greeter('127.244.9.30', 18080)
   const running = new Map<string, () => void>()
   const listeners = new Set<() => void>()
@@ -255,8 +254,11 @@ t.test('proxies of two nodes share a machine', { skip }, async (t) => {
     await stopSecond()
     server.close()
   })
-  api.put('services', service('a', { type: 'NodePort', clusterIP: '127.96.9.9', ports: [{ port: 18082, nodePort: 30182 }] }))
-  api.put('endpointslices.discovery.k8s.io', slice('a-1', 'a', [endpoint('127.244.9.30')], [{ name: '', port: 18080, protocol: 'TCP' }]))
+  await api.put('services', service('a', { type: 'NodePort', clusterIP: '127.96.9.9', ports: [{ port: 18082, nodePort: 30182 }] }))
+  await api.put(
+    'endpointslices.discovery.k8s.io',
+    slice('a-1', 'a', [endpoint('127.244.9.30')], [{ name: '', port: 18080, protocol: 'TCP' }]),
+  )
   const reach = (ip: string, port: number) => ask(ip, port, '').catch(() => '')
   for (const [ip, port] of [
     ['127.96.9.9', 18082],
@@ -272,7 +274,7 @@ t.test('proxies of two nodes share a machine', { skip }, async (t) => {
   const again = await start('n1', '127.244.9.1')
   await until('the first has its address again', () => reach('127.244.9.1', 30182))
   await until('and the shared one is served', () => reach('127.96.9.9', 18082))
-  api.put('endpointslices.discovery.k8s.io', slice('a-1', 'a', [], []))
+  await api.put('endpointslices.discovery.k8s.io', slice('a-1', 'a', [], []))
   await until('without endpoints nobody listens', async () => (await reach('127.96.9.9', 18082)) === '')
   await again()
 })
@@ -280,7 +282,7 @@ t.test('proxies of two nodes share a machine', { skip }, async (t) => {
 t.test('an address that cannot be served is reported once, and again after a reset', async (t) => {
   const actor = realContext('proxy', 'proxy-n1')
   t.teardown(() => actor.stop())
-  const api = createMemoryApi({ clock: actor.context.clock, random: createRandom(2) })
+  const api = realApi(t)
   let [applied, warnings] = [0, 0]
   const context = { ...actor.context, log: { ...actor.context.log, warn: () => warnings++ } }
   async function apply() {

@@ -1,19 +1,19 @@
 /**
- * Helpers for testing a kubelet against the in-memory API, either with real processes in real time or with simulated ones in virtual time.
+ * Helpers for testing a kubelet against the API server's handlers, either with real processes in real time or with simulated ones in virtual time.
  */
 import { setMaxListeners } from 'node:events'
+import type { Test } from 'tap'
 import { CodedError } from '../../../src/base/errors.js'
 import { createIds } from '../../../src/base/ids.js'
 import { createLogger } from '../../../src/base/log.js'
 import { createMetrics } from '../../../src/base/metrics.js'
 import { createRandom } from '../../../src/base/random.js'
-import type { Transport } from '../../../src/client/transport.js'
 import type { Instance } from '../../../src/kernel/behaviour.js'
 import type { Context } from '../../../src/kernel/context.js'
 import type { Protocol } from '../../../src/kernel/protocol.js'
 import type { Stream } from '../../../src/kernel/stream.js'
 import { createSystemClock } from '../../../src/nodejs/system-clock.js'
-import type { MemoryApi } from '../../support/memory-api.js'
+import { ApiFixture, type ApiFixtureOptions } from '../../support/api-fixture.js'
 import { nullHost } from '../../support/null-host.js'
 import { until as poll } from '../../support/until.js'
 
@@ -46,16 +46,11 @@ export function realContext(role: string, name: string): { context: Context; sto
   return { context, stop: () => ended.abort(new CodedError('Cancelled', 'The actor stops')), crashed: () => crash }
 }
 
-/** Returns the API's transport with the `spec.nodeName` field selector removed, because the in-memory API selects only by name. */
-export function nodeTransport({ transport }: MemoryApi): Transport {
-  const strip = <T extends { readonly path: string }>(request: T): T => ({
-    ...request,
-    path: request.path.replace(/&?fieldSelector=spec\.nodeName[^&]*/, ''),
-  })
-  return {
-    request: (request, options) => transport.request(strip(request), options),
-    open: (request, options) => transport.open(strip(request), options),
-  }
+/** Creates the API server's handlers on the system clock. They stop with the test. */
+export function realApi(t: Test, options?: ApiFixtureOptions): ApiFixture {
+  const api = new ApiFixture(createSystemClock(), createRandom(1), options)
+  t.teardown(() => api.stop())
+  return api
 }
 
 /** Polls `probe` in real time until it returns a truthy value. */
