@@ -60,7 +60,9 @@ class WatchedLoop {
     const hasBeaten = beats !== this.#beats
     this.#beats = beats
     const sample = this.worker?.performance.eventLoopUtilization()
-    this.utilization = this.worker?.performance.eventLoopUtilization(sample, this.#sample).utilization ?? Number(!hasBeaten)
+    const utilization = this.worker?.performance.eventLoopUtilization(sample, this.#sample).utilization ?? Number(!hasBeaten)
+    // Node reads a thread's idle time and its age at different moments, so the ratio can be out of range, or NaN for a new thread.
+    this.utilization = Math.min(1, Math.max(0, utilization || 0))
     this.#sample = sample
     if (hasBeaten || this.utilization < busyShare) {
       this.stall = undefined
@@ -149,7 +151,7 @@ export function createWatchdog({ hangMs, externalMiBMax = 4_096 }: WatchdogOptio
       const signs = loop?.actors.get(incarnation)
       if (!loop || !signs) return undefined
       const { heapBytes, externalBytes } = readVitalSigns(signs)
-      return { eventLoopUtilization: loop.utilization || 0, heapBytes, externalBytes }
+      return { eventLoopUtilization: loop.utilization, heapBytes, externalBytes }
     },
     close: () => clearTimeout(timer),
   }
