@@ -4,12 +4,24 @@
  * what reads return. With no active faults, the cost is one check of an empty list.
  */
 
-import { ApiError, conflict, expired, internalError, serviceUnavailable, timeout, tooManyRequests } from '../../api/meta/status.js'
+import {
+  ApiError,
+  conflict,
+  expired,
+  forbidden,
+  internalError,
+  serviceUnavailable,
+  timeout,
+  tooManyRequests,
+  unauthorized,
+} from '../../api/meta/status.js'
 import type { Registry } from '../../api/registry.js'
 import { sleep } from '../../base/clock.js'
 import type { HttpRequest, HttpResponse } from '../../http/listener.js'
 import type { Context } from '../../kernel/context.js'
+import { forbiddenText } from '../authz/forbidden.js'
 import type { Setbacks } from '../causes/setbacks.js'
+import { attributesOf } from '../pipeline/attempts.js'
 import type { Handler } from '../pipeline/request.js'
 import { RepeatableRequest } from './repeatable-request.js'
 import { type ApiSpec, apiSpecs, type FaultRequest, HitCounter, selects } from './selector.js'
@@ -106,9 +118,13 @@ function succeeded(outcome: Settled): boolean {
 }
 
 /** Builds an injected error with the text that Kubernetes would give for that status code. */
-function errorOf({ code, message, retryAfterSeconds = 1 }: ApiSpec & { type: 'error' }, { info }: FaultRequest): ApiError {
+function errorOf({ code, message, retryAfterSeconds = 1 }: ApiSpec & { type: 'error' }, { info, user }: FaultRequest): ApiError {
   const resource = { group: info.group, resource: info.resource }
   switch (code) {
+    case 401:
+      return message === undefined ? unauthorized() : new ApiError(401, 'Unauthorized', message)
+    case 403:
+      return forbidden(resource, info.name, message ?? forbiddenText(attributesOf(info, user, new URLSearchParams())))
     case 409:
       return conflict(
         resource,

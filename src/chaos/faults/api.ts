@@ -62,8 +62,8 @@ const kind = (about: string, hit: string, parameters: FaultKind['parameters'] = 
   parameters: { ...target, ...parameters },
 })
 
-/** The status codes that an API server can return at any time, and that clients must tolerate. */
-export const errorCodes = [409, 410, 429, 500, 503, 504] as const
+/** The status codes that a request can get although it is right. 401 and 403 stand for an expired token and a missing permission. */
+export const errorCodes = [401, 403, 409, 410, 429, 500, 503, 504] as const
 
 export const apiFaults: Readonly<Record<ApiFault['type'], FaultKind>> = {
   'api-error': kind('Rejects requests without executing them.', 'request rejected', {
