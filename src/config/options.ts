@@ -53,6 +53,8 @@ export interface ClusterSettings {
   readonly portMap?: string
   /** Kubelets keep deleted pods' logs for the logs add-on. */
   readonly retainsLogs?: boolean
+  /** The cloud add-on is off, and would provide load balancers if it were on. */
+  readonly couldUseCloudAddon?: boolean
   /** Simulated pods take short, fixed times, and skip the delays of their probes and hooks. */
   readonly skipsSimulatedWaits?: boolean
   readonly standIns?: StandInsConfig
@@ -245,6 +247,7 @@ export function resolveOptions(options: ClusterOptions): ClusterSettings {
     ...(options.tlsSans ? { tlsSans: options.tlsSans } : {}),
     ...(hostLoopbackPorts.length > 0 ? { hostLoopbackPorts } : {}),
     ...nodeMappingsOf(options, runtime, names),
+    ...(isAddonEnabled(options.addons, 'cloud') || options.advertiseAddress ? {} : { couldUseCloudAddon: true }),
     ...(isAddonEnabled(options.addons, 'logs') ? { retainsLogs: true } : {}),
     // Pods of the process runtime have no network namespaces, so Service addresses must be on the loopback network.
     serviceCidr: simulated ? '10.96.0.0/16' : '127.96.0.0/16',

@@ -37,6 +37,7 @@ import { resourceClaimDefinition } from './resourceclaim/definition.js'
 import { resourceQuotaDefinition } from './resourcequota/definition.js'
 import { rootCaCertificatePublisherDefinition } from './root-ca-certificate-publisher/definition.js'
 import { serviceCidrDefinition } from './service-cidr/definition.js'
+import { serviceLbDefinition } from './service-lb/definition.js'
 import { serviceAccountDefinition } from './serviceaccount/definition.js'
 import { serviceAccountTokenDefinition } from './serviceaccount-token/definition.js'
 import { statefulSetDefinition } from './statefulset/definition.js'
@@ -88,6 +89,7 @@ const definitions = [
   policyStatusDefinition,
   endpointSliceMirroringDefinition,
   serviceCidrDefinition,
+  serviceLbDefinition,
   tokenCleanerDefinition,
   bootstrapSignerDefinition,
   legacyTokenCleanerDefinition,

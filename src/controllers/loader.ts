@@ -39,6 +39,7 @@ const loaders: Readonly<Record<ControllerName, () => Promise<Controller>>> = {
     (await import('./certificatesigningrequest-cleaner/controller.js')).certificateCleanerController,
   'endpointslice-mirroring-controller': async () =>
     (await import('./endpointslice-mirroring/controller.js')).endpointSliceMirroringController,
+  'service-lb-controller': async () => (await import('./service-lb/controller.js')).serviceLbController,
   'service-cidr-controller': async () => (await import('./service-cidr/controller.js')).serviceCidrController,
   'token-cleaner-controller': async () => (await import('./token-cleaner/controller.js')).tokenCleanerController,
   'bootstrap-signer-controller': async () => (await import('./bootstrap-signer/controller.js')).bootstrapSignerController,

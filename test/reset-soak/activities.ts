@@ -35,6 +35,7 @@ interface Activity {
 
 /** Controllers that no activity can make write, with the reason. */
 export const unreachable = {
+  'service-lb': 'It only records an event, three seconds after a LoadBalancer Service was created.',
   'legacy-serviceaccount-token-cleaner': 'It sweeps at its start and then daily. The token activity starts it, but no token is old enough.',
   'podcertificaterequest-cleaner': 'It deletes requests by their creationTimestamp, which only a clock advance can make old enough.',
 }

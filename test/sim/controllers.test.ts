@@ -27,7 +27,8 @@ t.test('every controller writes, and the run replays', { timeout: 300_000 }, asy
   t.equal(message, '')
   t.strictSame(
     controllerNames.filter((name) => !writers.has(name)),
-    [],
+    // It only records events.
+    ['service-lb-controller'],
   )
   t.strictSame([...withoutCause], [], 'each write names its cause for `troupe why`')
   t.equal((await run()).hash, hash)

@@ -106,6 +106,7 @@ function privateSettingsOf(settings: ClusterSettings, pki: ClusterPki, directory
     ...(pair || signing.bySigner ? { signing: { ...pair, ...signing } } : {}),
     volumeDirectory: `${settings.sharedHost?.nodeDirectory ?? directory}/volumes`,
     localPathDirectory: settings.nodeMounts?.find(holdsVolumes)?.hostPath,
+    ...(settings.couldUseCloudAddon && { couldUseCloudAddon: true }),
     nodeLocalVolumes: Boolean(settings.advertiseAddress),
     createsVolumeFolders: settings.runtime !== 'sim' && !settings.advertiseAddress,
   }

@@ -9,7 +9,14 @@ import type { ControllerSettings } from './settings.js'
 /** The settings that a controller gets only if its definition lists them. `signing` holds a CA's private key. */
 export type PrivateSettings = Pick<
   ControllerSettings,
-  'nodeIpam' | 'signing' | 'volumeDirectory' | 'localPathDirectory' | 'nodeLocalVolumes' | 'createsVolumeFolders' | 'powerLossObstacle'
+  | 'nodeIpam'
+  | 'signing'
+  | 'volumeDirectory'
+  | 'localPathDirectory'
+  | 'nodeLocalVolumes'
+  | 'createsVolumeFolders'
+  | 'powerLossObstacle'
+  | 'couldUseCloudAddon'
 >
 
 interface Rule {

@@ -37,6 +37,8 @@ export interface ControllerSettings extends Versioned {
   readonly createsVolumeFolders?: boolean
   /** Why the nodes cannot mount power-loss volumes, if so. */
   readonly powerLossObstacle?: string
+  /** Set if the cloud add-on is off, and would provide load balancers if it were on. */
+  readonly couldUseCloudAddon?: true
   /** --disable-force-detach-on-timeout */
   readonly disableForceDetach?: boolean
   /** The most terminated pods to keep (--terminated-pod-gc-threshold). 0 or less keeps all. */
