@@ -34,11 +34,15 @@ export async function listAll<T extends ApiObject>(
   }
 }
 
-/** Yields the existing objects as ADDED, then 'SYNCED', then every change. Throws the signal's reason, or a 4xx ApiError. */
+/**
+ * Yields the existing objects as ADDED, then 'SYNCED', then every change. After an expired watch it lists again, and yields the differences and 'SYNCED'.
+ * `onList` is called before the events of each list. Throws the signal's reason, or a 4xx ApiError.
+ */
 export async function* listAndWatch<T extends ApiObject>(
   connection: Connection,
   resource: ResourceType<T>,
   selection: Selection,
+  onList?: () => void,
 ): AsyncGenerator<ObjectEvent<T> | 'SYNCED', never> {
   let known = new Map<string, T>()
   let resourceVersion = ''
@@ -47,6 +51,7 @@ export async function* listAndWatch<T extends ApiObject>(
       if (resourceVersion === '') {
         const list = await listAll(connection, resource, selection)
         const listed = new Map(list.items.map((object) => [keyOf(object), object]))
+        onList?.()
         yield* differences(known, listed)
         known = listed
         resourceVersion = list.resourceVersion

@@ -18,7 +18,7 @@ import { withCheckedTestApi } from './drivers/check-calls.js'
 import { readManifests } from './drivers/manifests.js'
 import { InjectedFaults } from './injected-faults.js'
 import { Keyspace } from './keyspace.js'
-import type { Unstructured } from './kinds.js'
+import type { AnyRef, Unstructured } from './kinds.js'
 import { KwokNodes } from './kwok-nodes.js'
 import type { ClusterMask } from './masked-calls.js'
 import { NodePool } from './node-pool.js'
@@ -29,7 +29,8 @@ import { createPods } from './pods.js'
 import { Checkpoints } from './reset/checkpoints.js'
 import { settled, trySettling } from './settle.js'
 import type { TestApi } from './types.js'
-import { waitFor } from './wait.js'
+import { type WaitCondition, waitFor } from './wait.js'
+import { type SelectorWaitOptions, waitForSelected } from './wait-selected.js'
 import { createWebhooks } from './webhooks.js'
 import { why } from './why.js'
 
@@ -72,7 +73,10 @@ export async function createTestApi(
   return withCheckedTestApi<TestApi & Pick<Started, 'chaos'>>({
     apply: async (source, options = {}) => apply(await read(source, options), options),
     delete: async (source, options = {}) => deleteObjects(connection, await read(source, options), options),
-    waitFor: waitFor.bind(undefined, connection) as TestApi['waitFor'],
+    waitFor: ((ref: AnyRef, condition: WaitCondition<unknown>, options?: Partial<SelectorWaitOptions>) =>
+      typeof options?.labelSelector === 'string'
+        ? waitForSelected(connection, ref, condition, { ...options, labelSelector: options.labelSelector })
+        : waitFor(connection, ref, condition, options)) as TestApi['waitFor'],
     why: (ref, options) => why(connection, cluster.components, ref, options),
     client: createClusterClient(connection),
     settled: (options) => settled(cluster, connection, options),

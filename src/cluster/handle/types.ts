@@ -13,6 +13,7 @@ import type { CallOptions, NamespaceOptions } from './options.js'
 import type { ClusterPods } from './pods.js'
 import type { ClusterTokens } from './token-types.js'
 import type { WaitCondition } from './wait.js'
+import type { SelectorWaitOptions } from './wait-selected.js'
 import type { ClusterWebhooks } from './webhooks.js'
 import type { Explanation, WhyOptions } from './why.js'
 
@@ -32,6 +33,14 @@ export interface TestApi {
   delete(source: ManifestSource, options?: DeleteManifestOptions): Promise<void>
   /** Returns the chain of causes behind an object, its deletion or one field, and what it waits for. See docs/reference/why.md. */
   why(ref: ObjectRef, options?: WhyOptions): Promise<Explanation>
+  /** Waits until no object of a type, such as 'pods', has the labels. */
+  waitFor(type: string, condition: 'deleted' | 'delete' | '--for=delete', options: SelectorWaitOptions): Promise<undefined>
+  /** Waits until some objects have the labels and the condition holds for all of them. A predicate gets the whole list. */
+  waitFor<T = never, Type extends string = string>(
+    type: Type,
+    condition: WaitCondition<ObjectOf<Type, T>[]>,
+    options: SelectorWaitOptions,
+  ): Promise<ObjectOf<Type, T>[]>
   /** Waits until the object does not exist. */
   waitFor(ref: AnyRef, condition: 'deleted' | 'delete' | '--for=delete', options?: NamespaceOptions): Promise<undefined>
   /** Watches an object until the condition holds, and keeps its type. */

@@ -12,7 +12,7 @@ import { type Check, ConditionError, checkOf, isAbsent } from './wait-condition.
 /** A condition type ('Available', 'Ready=False'), a phase ('Succeeded'), 'exists', 'deleted', a value of `kubectl wait --for`, or a predicate. */
 export type WaitCondition<T> = string | ((object: T) => unknown)
 
-const discoveryRetryMs = 200
+export const discoveryRetryMs = 200
 
 export async function waitFor(
   connection: Connection,

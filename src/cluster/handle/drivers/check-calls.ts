@@ -32,6 +32,7 @@ const call = { timeoutMs: number, signal }
 const namespaced = { ...call, namespace: orOff(string) }
 const one = { ...namespaced, subresource: string }
 const selection = { ...namespaced, allNamespaces: boolean, labelSelector: string, fieldSelector: string }
+const selectorWait = { ...namespaced, labelSelector: string }
 const write = { ...namespaced, dryRun, fieldManager: string }
 const apply = { ...write, force: boolean }
 const deletion = {
@@ -128,7 +129,7 @@ const groups: { readonly [Name in Group]: Signatures<Cluster[Name]> } = {
 const testMethods: Signatures<TestApi> = {
   apply: ['rejects', 'value', apply],
   delete: ['rejects', 'value', { ...deletion, wait: boolean }],
-  waitFor: ['rejects', 'value', 'value', namespaced],
+  waitFor: ['rejects', 'value', 'value', selectorWait],
   why: ['rejects', 'value', { ...namespaced, field: string, resourceVersion: string }],
   settled: ['rejects', call],
   checkpoint: ['rejects', call],
