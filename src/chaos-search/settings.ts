@@ -2,6 +2,10 @@
 import { actorTypes, faultTypesOf } from '../chaos/search/fault-groups.js'
 import type { EphemeralOptions } from './temporary-cluster.js'
 
+/** The duration of a generated plan with faults of pods, if the user gives none. */
+export const podTryMsDefault = 30_000
+export const shrinkRunsDefault = 20
+
 /** Named as the flags of `troupe chaos run`. `budget` is in milliseconds, and a single run has none. */
 export interface SearchSettings extends EphemeralOptions {
   readonly ephemeral?: boolean

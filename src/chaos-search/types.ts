@@ -1,5 +1,10 @@
 /** The options, progress and result of searchChaos(). */
+import type { Shrunk } from '../chaos/live-shrink.js'
+import type { PlanInput } from '../chaos/plan/plan-input.js'
 import type { ChaosEvent } from '../chaos/result.js'
+import type { SearchResult } from '../chaos/search/search.js'
+
+export const searchBudgetMsDefault = 120_000
 
 /** One line of a search's progress. */
 export interface ChaosSearchProgress {
@@ -12,4 +17,36 @@ export interface ChaosSearchProgress {
   readonly try?: number
   /** For the type `event`: an injected fault or the start of a phase. */
   readonly event?: ChaosEvent
+}
+
+/** The options of searchChaos(). */
+export interface ChaosSearchOptions {
+  /** Files or folders with the application. Without them, the search injects faults into Troupe's own actors. */
+  readonly manifests?: readonly string[] | undefined
+  /** A plan without steps, which supplies the probes and clients of every try. */
+  readonly plan?: PlanInput | undefined
+  /** No try starts after this time, and running ones are stopped 10 s later. Default 120,000. */
+  readonly budgetMs?: number | undefined
+  /** Default: a new one. */
+  readonly seed?: string | undefined
+  /** Fault types or groups, as for `troupe chaos search --faults`. */
+  readonly faults?: readonly string[] | undefined
+  /** Default 'oci' with manifests, and otherwise 'sim'. */
+  readonly runtime?: 'oci' | 'process' | 'sim' | undefined
+  /** Default 3. */
+  readonly nodes?: number | undefined
+  /** Whether the search may pass although some strong faults were not tried. */
+  readonly allowPartial?: boolean | undefined
+  /** Whether to shrink a failing plan in what is left of the budget. Default true. */
+  readonly shrink?: boolean | undefined
+  /** Called with each line of progress. */
+  readonly onProgress?: ((progress: ChaosSearchProgress) => void) | undefined
+  /** Aborting it stops the search and its clusters. The call then rejects with code 'Aborted'. */
+  readonly signal?: AbortSignal | undefined
+}
+
+/** The result of searchChaos(). A failure is an `outcome`, and not a rejection. */
+export interface ChaosSearchResult extends SearchResult {
+  /** After a failure, the smallest plan that has the same symptom. */
+  readonly shrunk?: Shrunk
 }

@@ -14,7 +14,7 @@ export const exitCodes = {
   noSuchActor: 4,
   /** A port or data directory is in use or cannot be used. */
   unavailable: 5,
-  /** A chaos plan's run failed or was ended early. */
+  /** A check of manifests, a chaos run or a hunt has a finding, or a chaos run was ended early. */
   violated: 6,
   /** A chaos run, a hunt or a simulation did not fail, but could not test what was asked. Or the chain of `troupe why` is cut. */
   inconclusive: 7,

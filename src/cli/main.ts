@@ -1,9 +1,10 @@
 #!/usr/bin/env node
-/** `troupe`: parses the command line, runs one command, turns failures into exit codes. Commands live in commands/. */
 import { CommanderError } from 'commander'
 import { messageOf } from '../base/errors.js'
 import { requireNode } from '../base/require-node.js'
 import { exitCodeOf, exitCodes } from './exit-codes.js'
+/** `troupe`: parses the command line, runs one command, turns failures into exit codes. Commands live in commands/. */
+import { refuseOtherToolsCommand } from './program/other-tools.js'
 import { buildProgram } from './program/program.js'
 
 async function main(): Promise<void> {
@@ -19,6 +20,7 @@ async function main(): Promise<void> {
   })
   try {
     requireNode(process.versions)
+    refuseOtherToolsCommand(program, process.argv.slice(2))
     await program.parseAsync()
   } catch (error) {
     if (error instanceof CommanderError) code = error.exitCode === 0 ? exitCodes.ok : exitCodes.usage

@@ -71,17 +71,24 @@ function withCurrentNames(memory: Memory): Memory {
   }
 }
 
-/** `flags` also has the values of the cluster flags. Throws 'InvalidOption' or 'FileUnusable'. */
-export async function recall(dataDir: string, file: ConfigFile, flags: Flags): Promise<Recalled> {
+/** `flags` also has the values of the cluster flags. The defaults are remembered like given options. Throws 'InvalidOption' or 'FileUnusable'. */
+export async function recall(
+  dataDir: string,
+  file: ConfigFile,
+  flags: Flags,
+  defaultsFor: (options: ConfigFile) => ConfigFile = () => ({}),
+): Promise<Recalled> {
   const { forget = [] } = flags
   const forgotten = forget.filter((name) => name !== 'all' && name !== endpointFlag).map(pathOfOption)
   const memory: Memory = forget.includes('all') ? { options: {} } : withCurrentNames(await readMemory(dataDir))
   const replacedByFile = flags.config === undefined ? [] : [...(memory.fromFile ?? []), ...Object.keys(file)]
   const dropped = [...forgotten, ...replacedByFile.map((name) => [name]), ...pathsReplacedBy(flags)]
   const rest = without(memory.options, dropped.some(([name]) => name === 'nodes') ? [...dropped, ['skipNodes']] : dropped)
-  const { addons } = await applyClusterFlags({ ...rest, ...file }, flags)
+  const given = await applyClusterFlags({ ...rest, ...file }, flags)
+  const defaults = defaultsFor(given)
+  const { addons } = { ...defaults, ...given }
   const kept = withoutUnusedAddonOptions(rest, addons)
-  const options = await applyClusterFlags({ ...kept, ...file }, flags)
+  const options = await applyClusterFlags({ ...defaults, ...kept, ...file }, flags)
 
   const keepsEndpoint = String(options.runtime) === 'cri' && !forget.includes(endpointFlag) && !flags.containerRuntimeEndpoint
   const keptEndpoint = keepsEndpoint ? memory.containerRuntimeEndpoint : undefined
@@ -93,7 +100,7 @@ export async function recall(dataDir: string, file: ConfigFile, flags: Flags): P
     options,
     containerRuntimeEndpoint,
     remembered: [
-      ...describeOptions(kept).filter((flag) => inEffect.includes(flag)),
+      ...describeOptions(kept).filter((flag) => inEffect.includes(flag) && !describeOptions(defaults).includes(flag)),
       ...(keptEndpoint ? [`--${endpointFlag} ${keptEndpoint}`] : []),
     ],
     save: () => writePrivateFile(fileIn(dataDir), `${JSON.stringify(next, null, 2)}\n`, { flush: true }),

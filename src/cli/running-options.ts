@@ -24,7 +24,7 @@ export function checkRunningOptions(running: Registration, wanted: StartOptions,
     ...forget.filter((name) => wouldDrop(name, started ?? {}, effective(wanted, running))).map((name) => `--forget ${name}`),
   ]
   if (missing.length === 0) return
-  const down = `troupe down${running.name === 'troupe' ? '' : ` --name ${running.name}`}`
+  const down = `troupe stop${running.name === 'troupe' ? '' : ` --name ${running.name}`}`
   throw new CodedError(
     'ClusterMismatch',
     `Cluster "${running.name}" is already running, and ${started ? 'was not' : 'is not known to have been'} started with ${missing.join(' ')}. Run "${down}" first, or use another --name`,

@@ -10,7 +10,9 @@ export function runtimeBanner(runtime: ClusterRuntime, nameFlag?: string): strin
   const { name, detail, skipped, lacks, fix } = runtime
   const remedies = [
     ...(fix ? [fix] : []),
-    ...(process.platform === 'linux' || name === 'oci' ? [] : ['"troupe up --in docker" or "troupe up --in podman" runs real images.']),
+    ...(process.platform === 'linux' || name === 'oci'
+      ? []
+      : ['"troupe start --in docker" or "troupe start --in podman" runs real images.']),
     '"troupe doctor" checks this machine and prints a fix for each problem.',
     ...(skipped && nameFlag !== undefined
       ? [`A cluster keeps its runtime. To start afresh, run "troupe delete${nameFlag}", which deletes its data.`]
@@ -19,6 +21,7 @@ export function runtimeBanner(runtime: ClusterRuntime, nameFlag?: string): strin
   ]
   return [
     `Runtime      ${name} (${detail})`,
+    ...(name === 'process' ? ['  Warning    Its pods can read and write your files. Run only code that you trust.'] : []),
     ...(skipped ? [`  Skipped    ${skipped}`] : []),
     ...lacks.map((text) => `  Lacks      ${text}`),
     ...(isReduced(runtime) ? remedies.map((text, i) => `  ${i === 0 ? 'To fix' : '      '}     ${text}`) : []),

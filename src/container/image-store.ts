@@ -20,7 +20,7 @@ export async function imageStoreOf(given: string | undefined): Promise<ImageComm
       throw new CodedError('NotRunning', `Cannot find cluster "${name}". See "troupe list"`)
     return openImageStore()
   }
-  const { socket } = await registrationOf(name, 'its images are in its container, so start it with "troupe up"')
+  const { socket } = await registrationOf(name, 'its images are in its container, so start it with "troupe start"')
   if (given === undefined && name !== 'troupe') process.stderr.write(`Using the images of cluster "${name}"\n`)
   return remoteImageStore(socket)
 }

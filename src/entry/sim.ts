@@ -66,9 +66,9 @@ export {
 
 import { library } from '../manifests/drivers/library-caller.js'
 
-export { manifestReportHtml } from '../manifests/report/html.js'
-export { manifestReportJunit } from '../manifests/report/junit.js'
-export { type ManifestReportOptions, manifestReportText } from '../manifests/report/text.js'
+export { manifestReportHtml as htmlReport, manifestReportHtml } from '../manifests/report/html.js'
+export { manifestReportJunit as junitReport, manifestReportJunit } from '../manifests/report/junit.js'
+export { type ManifestReportOptions, manifestReportText as textReport, manifestReportText } from '../manifests/report/text.js'
 export type { AcceptedManifestFinding, ManifestFinding, ManifestRule, PodTimeline, SourceLocation } from '../manifests/types.js'
 export type { Crash, ExpectedCrash } from '../sim/crash-watch.js'
 export type { Exhausted } from '../sim/exhaustive.js'

@@ -3,7 +3,7 @@ import { type ChildProcess, type SpawnOptions, spawn } from 'node:child_process'
 import { join } from 'node:path'
 import { CodedError } from '../base/errors.js'
 import { cmdShell } from '../base/shell.js'
-import { isFile, spawnProblem } from './host-tools.js'
+import { findTool, isExecutable, isFile, spawnProblem } from './host-tools.js'
 
 export { isNotInstalled, spawnProblem } from './host-tools.js'
 
@@ -15,6 +15,12 @@ function findBatchFile(program: string): string | undefined {
     .flatMap((directory) => extensions.map((extension) => join(directory, program + extension)))
     .find((path) => isFile(path))
   return found && /\.(bat|cmd)$/i.test(found) ? found : undefined
+}
+
+/** Whether a word names an executable file, by its path or on the PATH. */
+export function isRunnable(program: string): boolean {
+  if (/[\\/]/.test(program) ? isExecutable(program) : findTool(program)) return true
+  return process.platform === 'win32' && findBatchFile(program) !== undefined
 }
 
 /** Throws 'InvalidOption' for an argument that cannot reach a batch file, and 'CommandFailed' for a spawn error that Node throws. */

@@ -382,6 +382,7 @@ export const packages: Readonly<Record<string, string>> = {
   assert: '^src/study/site/worker/',
   '@xterm/xterm': '^src/dashboard/ui/',
   '@xterm/addon-fit': '^src/dashboard/ui/',
+  '@bomb.sh/tab': '^src/cli/program/completion[.]ts$',
   picocolors: '^src/cli/',
 }
 

@@ -176,7 +176,7 @@ export const loads: readonly Separation[] = [
   never(
     'manifest-command-loads-no-component',
     'its runs are on the job pool, and loading the simulator here too would delay them',
-    /^src\/cli\/commands\/sim-manifests[.]ts$/,
+    /^src\/cli\/commands\/check[.]ts$/,
     /^src\/((raft|store|apiserver|controllers|scheduler|node)\/|sim\/(run|simulation)[.]ts$)/,
   ),
   never(

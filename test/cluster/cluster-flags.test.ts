@@ -8,7 +8,7 @@ import { resolveOptions } from '../../src/config/options.js'
 
 function optionsOf(line, yaml = '') {
   const command = new Command().exitOverride()
-  for (const flag of clusterFlags) command.addOption(flag)
+  for (const flag of clusterFlags()) command.addOption(flag)
   return applyClusterFlags(readConfigFile('c.yaml', yaml), command.parse(line.split(' ').filter(Boolean), { from: 'user' }).opts())
 }
 

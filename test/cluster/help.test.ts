@@ -15,7 +15,7 @@ function helpOf(command) {
 
 /** The command that an example runs, or undefined if it only prints help. No action runs. */
 async function parsed(example) {
-  const line = /troupe ((?:'[^']*'|[^|>)'])*)/.exec(example)[1]
+  const line = /troupe ((?:'[^']*'|[^|>)'#])*)/.exec(example)[1]
   const args = line.match(/'[^']*'|\S+/g).map((word) => word.replace(/^(['"])(.*)\1$/, '$2'))
   const reached = []
   const program = buildProgram(async () => {}).hook('preAction', (_, command) => void reached.push(command))
@@ -25,14 +25,16 @@ async function parsed(example) {
 }
 
 t.test('every command is in a group', async (t) => {
-  const help = helpOf(buildProgram(async () => {}))
+  let help = ''
+  const program = buildProgram(async () => {}).configureOutput({ writeOut: (part) => (help += part) })
+  await t.rejects(program.parseAsync(['help', '--all'], { from: 'user' }), { exitCode: 0 })
   t.notMatch(help, /^Commands:/m, 'add the new command to a group in src/cli/program/help.ts')
   t.notMatch(helpOf(buildProgram(async () => {}).commands.find((one) => one.name() === 'store')), 'Run a cluster:')
-  t.match(help, /^Run a cluster:\n {2}up /m)
+  t.match(help, /^Run a cluster:\n {2}start /m)
 })
 
 t.test('a command with more than 15 flags has each under one heading, common ones first', async (t) => {
-  for (const command of withDescendants(buildProgram(async () => {}))) {
+  for (const command of withDescendants(buildProgram(async () => {})).slice(1)) {
     const path = pathOf(command)
     const groups = flagGroups[path.slice('troupe '.length)]
     const help = helpOf(command.configureOutput({ getOutHelpWidth: () => 80 })).split('\nExamples:')[0]
@@ -77,7 +79,7 @@ t.test('an alias selects the same command, with the same options', async (t) => 
   }
 })
 
-t.test('two spellings with different values are refused, and study check says where the strategies are', async (t) => {
+t.test('two spellings with different values are refused', async (t) => {
   for (const [line, message] of [
     ['hunt --out a --output b', "'--out a' and '--output b' set the same option"],
     ['trace export --out a -o b', "'--out a' and '--output b'"],
@@ -87,7 +89,6 @@ t.test('two spellings with different values are refused, and study check says wh
     ['chaos run --apiservers 2 --api-servers 3', 'Use one spelling'],
     ['node add --label a=1 --labels a=2', 'Use one spelling'],
     ['node add --labels a', 'It must be KEY=VALUE'],
-    ['study check a.mjs --strategy exhaustive', 'troupe sim --scenario-file FILE --strategy exhaustive'],
   ]) {
     let printed = ''
     const program = buildProgram(async () => t.fail(`${line} must not run`))
@@ -101,11 +102,12 @@ t.test('every command has examples, which parse and select it', async (t) => {
   const warnings = t.capture(process.stderr, 'write')
   for (const command of withDescendants(buildProgram(async () => {}))) {
     const path = pathOf(command)
-    const examples = helpOf(command).split('\nExamples:\n')[1]?.trim().split('\n') ?? []
+    const examples = helpOf(command).split('\nExamples:\n')[1]?.split('\n\n')[0].trim().split('\n') ?? []
+    if (path === 'troupe complete') continue
     t.ok(examples.length, `${path} has an example in src/cli/program/help.ts`)
     for (const example of examples) {
       const reached = await parsed(example)
-      if (command.parent) t.match(`${reached && pathOf(reached)} `, new RegExp(`^${path} `), example.trim())
+      if (command.parent && path !== 'troupe help') t.match(`${reached && pathOf(reached)} `, new RegExp(`^${path} `), example.trim())
     }
   }
   t.same(warnings(), [], 'no example has a flag without effect')

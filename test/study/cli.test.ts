@@ -116,3 +116,19 @@ t.test("a run's log is printed in columns, or as JSON lines", { timeout: 120_000
   t.ok(lines.some(({ actor, text }) => actor === 'supervisor' && text?.includes('running')))
   t.equal(many.code, 2)
 })
+
+t.test('study check visits every state with --strategy exhaustive', { timeout: 300_000 }, async (t) => {
+  await troupe(['study', 'copy', 'lost-update', join(folder, 'exhaustive')])
+  const check = (...flags) => troupe(['study', 'check', join(folder, 'exhaustive', 'lost-update.mjs'), ...flags])
+  const found = await check('--strategy', 'exhaustive', '--json')
+  const { summary, counterexample } = JSON.parse(found.stdout)
+  t.match(
+    { code: found.code, summary, counterexample },
+    { code: 1, summary: /^Visited \d+ states/, counterexample: { message: 'NoLostUpdate' } },
+  )
+  t.equal((await check('--schedule', counterexample.schedule)).code, 1)
+  t.match(await check('--strategy', 'exhaustive', '--states', '2'), { code: 7, stdout: 'limit of states' })
+  t.notMatch((await check('--no-shrink')).stdout, 'Shrunk')
+  for (const flags of ['--states 2', '--strategy exhaustive --budget 1', '--strategy exhaustive --no-shrink', '--strategy pct'])
+    t.equal((await check(...flags.split(' '))).code, 2, flags)
+})

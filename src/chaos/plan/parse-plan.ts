@@ -2,6 +2,7 @@
  * Parses YAML text or an object into a Plan, and applies the defaults. Unknown fields, unknown fault types, out-of-range values and
  * contradictions are rejected with their path. Chaos Mesh resources are also accepted (mesh/chaos-mesh.ts).
  */
+
 import { parseYamlDocuments, YamlError } from '../../api/codec/yaml.js'
 import { listAt, sketchesOf } from '../../api/codec/yaml-skim.js'
 import { CodedError } from '../../base/errors.js'
@@ -12,6 +13,7 @@ import { isOperation } from '../faults/operations.js'
 import { checkWorkflowSize, isChaosMesh, planOfChaosMesh, workflowFields } from '../mesh/chaos-mesh.js'
 import { checkManifestCount } from '../operations/parse.js'
 import { parsePodNames, parseSample } from '../pods/selector.js'
+import { bareDurationWarnings } from './bare-durations.js'
 import { parseFault, parseRequests } from './parse-fault.js'
 import { parseClient, parseInClusterCheck } from './parse-in-cluster.js'
 import type { Check, Plan, Probe, Step, Trigger } from './plan.js'
@@ -32,7 +34,7 @@ export function checkPlanSize(text: string): void {
 }
 
 /** Parses YAML that holds one plan, or any number of Chaos Mesh resources. Throws code 'InvalidPlan'. */
-export function parsePlanText(text: string): Plan {
+export function parsePlanText(text: string, warn?: (message: string) => void): Plan {
   checkPlanSize(text)
   let documents: unknown[]
   try {
@@ -47,6 +49,7 @@ export function parsePlanText(text: string): Plan {
   if (documents.every(isChaosMesh)) return parsePlan(planOfChaosMesh(documents))
   if (documents.length > 1)
     throw new CodedError('InvalidPlan', 'Cannot read the plan: a file must contain either one plan or only chaos-mesh.org resources')
+  for (const warning of bareDurationWarnings(documents[0])) warn?.(warning)
   return parsePlan(documents[0])
 }
 

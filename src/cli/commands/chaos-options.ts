@@ -17,6 +17,7 @@ export interface RunOptions extends SearchSettings {
   readonly deleteData?: boolean
   readonly dryRun?: boolean
   readonly savePlan?: string | undefined
+  readonly shrink?: boolean
   readonly shrinkRuns?: number
 }
 
@@ -27,6 +28,7 @@ export function checkFlags(options: RunOptions, path: string | undefined): void 
   const needsWorkload = random && searchesActors(options) !== 'only'
   const mistakes: [unknown, string][] = [
     [!random && !path, 'give a plan file, or use --random'],
+    [options.shrink === false && options.shrinkRuns, '--no-shrink cannot be combined with --shrink-runs'],
     [budget === 0, '--budget must be greater than 0'],
     [budget && !random, '--budget needs --random'],
     [!budget && (faults.length > 0 || allowPartial || deleteData), '--faults, --allow-partial and --delete-data need --budget'],
@@ -36,7 +38,10 @@ export function checkFlags(options: RunOptions, path: string | undefined): void 
     [resume !== undefined && dryRun, '--resume cannot be combined with --dry-run'],
     [jobs !== undefined && jobs < 1, '--jobs must be at least 1'],
     [jobs && !budget, '--jobs needs --budget'],
-    [jobs && jobs > 1 && !mayHaveJobs(options), '--jobs above 1 needs --ephemeral and --manifests, and no faults of actors'],
+    [
+      jobs && jobs > 1 && !mayHaveJobs(options),
+      `--jobs above 1 needs ${ephemeral ? '' : '--ephemeral and '}--manifests, and no faults of actors`,
+    ],
     [deleteData && manifests.length === 0, '--delete-data needs --manifests, which lists what to delete and to create again'],
     [!ephemeral && (powerLoss !== undefined || clientNode), '--power-loss and --client-node need --ephemeral'],
     [obstacle, `--power-loss ${obstacle}`],
@@ -46,7 +51,7 @@ export function checkFlags(options: RunOptions, path: string | undefined): void 
     [!ephemeral && options.apiServers !== undefined, '--api-servers needs --ephemeral'],
     [
       (needsWorkload || namespace) && ephemeral && manifests.length === 0,
-      '--random with --ephemeral needs --manifests, because a new cluster has no workloads',
+      'these faults need --manifests, because a temporary cluster has no workloads',
     ],
   ]
   const [, mistake] = mistakes.find(([applies]) => applies) ?? []

@@ -1,4 +1,5 @@
 /** What `troupe chaos run` does with a result: it writes the reports, and shrinks a plan that failed. */
+
 import { access, constants } from 'node:fs/promises'
 import { dirname, join, resolve } from 'node:path'
 import { CodedError, messageOf } from '../../base/errors.js'
@@ -11,6 +12,7 @@ import { reportJunit } from '../../chaos/report/junit.js'
 import type { SearchSummary } from '../../chaos/report/search.js'
 import type { ChaosResult } from '../../chaos/result.js'
 import type { PlanCluster } from '../../chaos-search/plan-cluster.js'
+import { shrinkRunsDefault } from '../../chaos-search/settings.js'
 import { formatDuration } from '../../checks/duration.js'
 import { historyFiles } from '../../checks/histories/elle.js'
 import { failedStartHtml } from '../../checks/report/diagnostics.js'
@@ -22,9 +24,7 @@ import { note } from './chaos-progress.js'
 
 type Limits = Pick<LiveShrinkOptions, 'signal' | 'isOutOfTime' | 'symptom'>
 
-const shrinkRunsDefault = 20
-
-const shrinkRunsOf = ({ shrinkRuns, random }: RunOptions): number => shrinkRuns ?? (random ? shrinkRunsDefault : 0)
+const shrinkRunsOf = ({ shrinkRuns, shrink, random }: RunOptions): number => shrinkRuns ?? ((shrink ?? random) ? shrinkRunsDefault : 0)
 const fileNameOf = ({ name }: Plan): string => name.replace(/^\W|[^\w.-]/g, '_')
 const shrunkFileOf = ({ savePlan }: RunOptions, plan: Plan): string =>
   `${savePlan?.replace(/\.(json|ya?ml)$/, '') ?? fileNameOf(plan)}.shrunk.json`

@@ -1,4 +1,5 @@
 /** `troupe chaos run`: runs a plan from a file or a seed, writes its reports, and shrinks it if it fails. */
+
 import { randomInt } from 'node:crypto'
 import { describeStep } from '../../chaos/plan/describe-fault.js'
 import { parsePlan } from '../../chaos/plan/parse-plan.js'
@@ -6,6 +7,7 @@ import { formatPlan, type Plan } from '../../chaos/plan/plan.js'
 import { reportText } from '../../chaos/report/text.js'
 import type { PlanCluster } from '../../chaos-search/plan-cluster.js'
 import { readSavedSearch } from '../../chaos-search/resume.js'
+import { podTryMsDefault } from '../../chaos-search/settings.js'
 import { ephemeralCluster } from '../../chaos-search/temporary-cluster.js'
 import { formatSections } from '../../checks/report/parts.js'
 import { runningCluster } from '../../local-clusters/running-plan-cluster.js'
@@ -17,8 +19,6 @@ import { checkFlags, type RunOptions } from './chaos-options.js'
 import { note, printProgress } from './chaos-progress.js'
 import { checkOutputs, failedStartKeeper, jsonOf, shrink, writeReports } from './chaos-results.js'
 import { runSearch } from './chaos-search.js'
-
-const randomDurationMs = 30_000
 
 /** The exit code reflects the verdict of the first run. */
 export async function run(options: RunOptions, path: string | undefined): Promise<number> {
@@ -62,7 +62,7 @@ function apiServersFor({ steps }: Plan): number {
 async function basePlan({ seed, duration, random, resume }: RunOptions, path: string | undefined): Promise<Plan> {
   const saved = resume === undefined ? undefined : await readSavedSearch(resume)
   const chosen = seed ?? saved?.seed ?? (random ? String(randomInt(1e9)) : undefined)
-  const plan = path ? await readPlan(path, chosen) : parsePlan({ name: `random-${chosen}`, seed: chosen, duration: randomDurationMs })
+  const plan = path ? await readPlan(path, chosen) : parsePlan({ name: `random-${chosen}`, seed: chosen, duration: podTryMsDefault })
   if (random && plan.steps.length > 0) note("Warning: --random replaces the plan's own steps")
   const steps = random ? [] : plan.steps
   return duration === undefined ? { ...plan, steps } : parsePlan({ ...plan, steps, durationMs: duration })

@@ -5,6 +5,7 @@ import { pathToFileURL } from 'node:url'
 import { CodedError, messageOf } from '../../base/errors.js'
 import { producerOf } from '../../base/version.js'
 import { faultCatalog, faultTypes } from '../../chaos/catalog.js'
+import { bareDurationWarnings } from '../../chaos/plan/bare-durations.js'
 import { parsePlan, parsePlanText } from '../../chaos/plan/parse-plan.js'
 import { formatPlan, type Plan, parseWarnings, summarize } from '../../chaos/plan/plan.js'
 import { inPlanFile } from '../../chaos/plan/plan-reader.js'
@@ -25,7 +26,7 @@ import { call } from '../../local-clusters/socket/call.js'
 import { writeText } from '../../trace/drivers/save.js'
 import { exitCodes } from '../exit-codes.js'
 import { print, table } from '../output.js'
-import { withManifests } from './plan-manifests.js'
+import { warnAboutPlan, withManifests } from './plan-manifests.js'
 
 interface ChaosOptions {
   readonly name: string
@@ -128,7 +129,8 @@ function parametersOf(parameters: FaultKind['parameters']): string {
 export async function readPlan(path: string, seed: string | undefined): Promise<Plan> {
   const module = ['.js', '.mjs', '.ts', '.mts'].includes(extname(path))
   const given = module ? await planOfModule(path) : textOf(path)
-  const plan = inPlanFile(path, () => (module ? parsePlan(given) : parsePlanText(String(given))))
+  for (const warning of bareDurationWarnings(given)) warnAboutPlan(warning)
+  const plan = inPlanFile(path, () => (module ? parsePlan(given) : parsePlanText(String(given), warnAboutPlan)))
   return withManifests(seed === undefined ? plan : { ...plan, seed }, dirname(path))
 }
 

@@ -17,7 +17,7 @@ interface DashboardFlags {
 const timeoutMs = 40_000
 
 export async function dashboard({ name, open, port, json = false, stop }: DashboardFlags): Promise<number> {
-  const { socket } = await registrationOf(name, 'start it with "troupe up"')
+  const { socket } = await registrationOf(name, 'start it with "troupe start"')
   if (stop) {
     await send(socket, 'POST /control/dashboard-stop', { body: {}, timeoutMs }).json()
     return exitCodes.ok

@@ -23,6 +23,8 @@ export interface DeleteOptions {
 
 const report = (line: string): void => void process.stderr.write(`${line}\n`)
 
+const reportRestored = (context: string, path: string): void => report(`The current context of "${path}" is "${context}" again`)
+
 /** Succeeds if there is no such cluster, so that it can be repeated. */
 export async function deleteCluster(options: DeleteOptions): Promise<number> {
   if (options.dataDir === '') throw new CodedError('InvalidOption', 'Cannot delete a cluster: --data-dir is empty')
@@ -44,7 +46,7 @@ export async function deleteCluster(options: DeleteOptions): Promise<number> {
     const kept = await deleteDataDir(dataDir, async () => {
       await removeVolume(dataDir)
       for (const path of paths) await removeCompanions(path)
-      problems.push(...(await removeMerged(dataDir, kubeconfigs, known)))
+      problems.push(...(await removeMerged(dataDir, kubeconfigs, known, reportRestored)))
     })
     if (kept.length > 0)
       report(`Kept "${dataDir}", because it has other files: ${kept.slice(0, 5).join(', ')}${kept.length > 5 ? ', ...' : ''}`)

@@ -58,6 +58,6 @@ function reportText({ runtime, checks }: Report, width: number): string {
     return [`${(width ? paint[status] : String)(status.padEnd(9))}${name.padEnd(12)}${text}`, ...fix]
   })
   const count = (status: Check['status']) => checks.filter((check) => check.status === status).length
-  const summary = `${count('failed')} failed, ${count('warning')} with a warning. Start a cluster with "troupe up --runtime ${runtime}".`
+  const summary = `${count('failed')} failed, ${count('warning')} with a warning. Start a cluster with "troupe start", which will use the ${runtime} runtime.`
   return [...lines, '', `Troupe ${troupeVersion}`, summary].join('\n')
 }

@@ -1,8 +1,10 @@
 /** `troupe image`: works on this machine's image store, whether or not a cluster is running, or on that of a cluster in a container. */
+
 import { CodedError, codeOf, messageOf } from '../../base/errors.js'
 import { imageStoreOf } from '../../container/image-store.js'
 import { storeFlag, withPullAdvice } from '../../images/advice.js'
 import type { Image, ImageRemoval, ImportOptions, TransferOptions } from '../../images/types.js'
+import { find } from '../../local-clusters/registry.js'
 import type { ImageCommands } from '../../local-clusters/socket/images.js'
 import { exitCodeOf, exitCodes } from '../exit-codes.js'
 import { ImageProgressView, shortId } from '../image-progress.js'
@@ -38,7 +40,19 @@ export async function importArchives(
     store.import(file === '-' ? process.stdin : file, { ...transfer, tag, trustDigest }),
   )
   if (results.length > 0) print(results.flat(), options.json === true, imageTable)
+  if (results.length > 0) await warnIfUnusable(options.name)
   return code
+}
+
+/** All clusters share the image store, but only the oci runtime reads it. */
+async function warnIfUnusable(name = 'troupe'): Promise<void> {
+  const runtime = (await find(name))?.runtime?.name
+  if (runtime === undefined || runtime === 'oci') return
+  const nameFlag = name === 'troupe' ? '' : ` --name ${name}`
+  process.stderr.write(
+    `Warning: cluster "${name}" will not run this image, because it uses the ${runtime} runtime. ` +
+      `To replace it with a cluster that does, run "troupe delete${nameFlag}", which deletes its data, and "troupe start${nameFlag} --runtime oci".\n`,
+  )
 }
 
 export async function list(options: Options): Promise<number> {

@@ -2,11 +2,13 @@
 
 import { readFile } from 'node:fs/promises'
 import { setTimeout as sleep } from 'node:timers/promises'
+import { printable } from '../../api/causes/format.js'
 import { hostName } from '../../base/cluster-names.js'
 import { shellOf } from '../../base/shell.js'
 import { isAlive, isSuspended } from '../../cluster/drivers/process-identity.js'
 import { describePorts } from '../../config/published-ports.js'
 import type { ActorInfo } from '../../index.js'
+import { type ServiceUrl, urlOf } from '../../local-clusters/exposed.js'
 import { find, findStarting, ownKubeconfigOf, processOf, registrationOf, stoppingStep, unregister } from '../../local-clusters/registry.js'
 import { send } from '../../local-clusters/socket/client.js'
 import type { ClusterStatus } from '../../local-clusters/socket/status.js'
@@ -26,36 +28,51 @@ export interface InspectOptions {
 /** Longer than the cluster's own checks take when a part of it is silent. */
 export const statusTimeoutMs = 45_000
 const crashesShownMax = 5
+const urlsShownMax = 40
 const loopbackInUrl = /(?<=\/\/)(127\.[\d.]+|localhost|\[::1?\])(?=:)/
 
 export async function status({ name, json = false, check }: InspectOptions): Promise<number> {
-  const { socket } = await registrationOf(name)
-  const found = await send(socket, 'GET /status', { timeoutMs: statusTimeoutMs }).json<ClusterStatus>()
-  print(found, json, ({ state, server, kubeconfig, dataDir, container, etcd, pid, startedAt, actors, problems = [], crashes = [] }) =>
-    [
-      `Name         ${name}`,
-      `State        ${state}`,
-      `API server   ${server}`,
-      `Kubeconfig   ${kubeconfig}`,
-      `Data         ${dataDir}`,
-      ...(container ? [`Container    ${container.name}, in ${container.engine}`] : []),
-      ...(found.publishedPorts ? [`Published    ${describePorts(found.publishedPorts)}`] : []),
-      ...(etcd
-        ? [
-            `etcd         ${etcd.endpoints.join(',')}`,
-            `             ${['--cacert', etcd.ca, '--cert', etcd.certificate, '--key', etcd.key].map(shellOf(process).word).join(' ')}`,
-          ]
-        : []),
-      `Process      ${pid}, up ${Math.round(Math.max(0, Date.now() - startedAt) / 1000)} s`,
-      `Actors       ${actors.running} of ${actors.total} running, ${actors.restarts} restarts, ${actors.dormant ?? 0} dormant`,
-      ...problems.map(({ actor, message }) => `Problem      ${actor}: ${message}`),
-      ...(crashes.length > crashesShownMax ? [`Crash        (${crashes.length - crashesShownMax} earlier ones are in --json)`] : []),
-      ...crashes
-        .slice(-crashesShownMax)
-        .map(({ at, actor, message }) => `Crash        ${new Date(at).toISOString()} ${actor}: ${message.split('\n')[0]}`),
-    ].join('\n'),
+  const { socket, runtime } = await registrationOf(name)
+  const { exposed, ...found } = await send(socket, 'GET /status', { timeoutMs: statusTimeoutMs }).json<ClusterStatus>()
+  const reach = { publishedPorts: found.publishedPorts, isInContainer: found.container !== undefined, isSimulated: runtime?.name === 'sim' }
+  const urls = exposed?.map((one) => urlOf(one, reach))
+  print(
+    { ...found, urls },
+    json,
+    ({ state, server, kubeconfig, dataDir, container, etcd, pid, startedAt, actors, problems = [], crashes = [] }) =>
+      [
+        `Name         ${name}`,
+        `State        ${state}`,
+        `API server   ${server}`,
+        `Kubeconfig   ${kubeconfig}`,
+        `Data         ${dataDir}`,
+        ...(container ? [`Container    ${container.name}, in ${container.engine}`] : []),
+        ...(found.publishedPorts ? [`Published    ${describePorts(found.publishedPorts)}`] : []),
+        ...(etcd
+          ? [
+              `etcd         ${etcd.endpoints.join(',')}`,
+              `             ${['--cacert', etcd.ca, '--cert', etcd.certificate, '--key', etcd.key].map(shellOf(process).word).join(' ')}`,
+            ]
+          : []),
+        `Process      ${pid}, up ${Math.round(Math.max(0, Date.now() - startedAt) / 1000)} s`,
+        `Actors       ${actors.running} of ${actors.total} running, ${actors.restarts} restarts, ${actors.dormant ?? 0} dormant`,
+        ...urlLines(urls ?? []),
+        ...problems.map(({ actor, message }) => `Problem      ${actor}: ${message}`),
+        ...(crashes.length > crashesShownMax ? [`Crash        (${crashes.length - crashesShownMax} earlier ones are in --json)`] : []),
+        ...crashes
+          .slice(-crashesShownMax)
+          .map(({ at, actor, message }) => `Crash        ${new Date(at).toISOString()} ${actor}: ${message.split('\n')[0]}`),
+      ].join('\n'),
   )
   return check && (found.state !== 'running' || found.problems?.length) ? exitCodes.failed : exitCodes.ok
+}
+
+function urlLines(urls: readonly ServiceUrl[]): string[] {
+  const lines = urls.slice(0, urlsShownMax).map(({ type, namespace, name, url, host, note }) => {
+    const words = [`${namespace}/${name}`, url, host && `with the header "Host: ${host}"`, note && `(${note})`]
+    return printable(`${type.padEnd(13)}${words.filter(Boolean).join('  ')}`)
+  })
+  return urls.length > urlsShownMax ? [...lines, `             (${urls.length - urlsShownMax} more URLs are in --json)`] : lines
 }
 
 export async function ps({ name, json = false, all = false }: InspectOptions): Promise<number> {

@@ -39,7 +39,7 @@ async function describe({ name, dataDir, registration }: KnownCluster): Promise<
 
 export async function list({ json = false }: { readonly json?: boolean }): Promise<number> {
   const clusters = await Promise.all((await knownClusters()).map(describe))
-  if (clusters.length === 0 && !json) process.stderr.write('No clusters. Start one with "troupe up".\n')
+  if (clusters.length === 0 && !json) process.stderr.write('No clusters. Start one with "troupe start".\n')
   else
     print(clusters, json, (all) =>
       table(

@@ -20,7 +20,7 @@ import { DirectedTally, isNotable, Tally } from '../../sim/tally.js'
 import { writeText } from '../../trace/drivers/save.js'
 import { exitCodes, simExitCodes } from '../exit-codes.js'
 import { table } from '../output.js'
-import { withManifests } from './plan-manifests.js'
+import { warnAboutPlan, withManifests } from './plan-manifests.js'
 import { createRunLog, type LogForm, type RunLog } from './sim-log.js'
 import { type CompletedRun, describeCoverage, remarksOn, show, showAssessment, versionLine } from './sim-show.js'
 import { sweep } from './sim-sweep.js'
@@ -156,8 +156,8 @@ function checkOptions({
 /** `text` is a file path or JSON. */
 export async function planOf(text: string | undefined): Promise<Plan | undefined> {
   if (text === undefined) return undefined
-  if (text.trimStart().startsWith('{')) return withManifests(parsePlanText(text), '.')
-  const plan = inPlanFile(text, () => parsePlanText(readTextFile(text, { role: 'the plan' })))
+  if (text.trimStart().startsWith('{')) return withManifests(parsePlanText(text, warnAboutPlan), '.')
+  const plan = inPlanFile(text, () => parsePlanText(readTextFile(text, { role: 'the plan' }), warnAboutPlan))
   return withManifests(plan, dirname(text))
 }
 

@@ -18,7 +18,7 @@ interface CheckFlags extends Omit<CheckRequest, 'budgetMs'> {
 export async function check(file: string, flags: CheckFlags): Promise<number> {
   checkFlags(flags)
   const { trace, json = false, budget: budgetMs, ...request } = flags
-  const progress = progressView(process.stderr)
+  const progress = progressView(process.stderr, flags.strategy === 'exhaustive')
   const { trace: recorded, ...result } = await checkFile(file, { ...request, budgetMs }, progress.show).finally(progress.clear)
   if (trace !== undefined && recorded) await saveTrace(trace, recorded)
   const replay = result.counterexample && `troupe study check ${shellOf(process).word(file)} ${replayFlags(result.counterexample)}`
@@ -29,14 +29,21 @@ export async function check(file: string, flags: CheckFlags): Promise<number> {
   return { passed: exitCodes.ok, failed: exitCodes.failed, inconclusive: exitCodes.inconclusive }[result.outcome]
 }
 
-function checkFlags({ trace, budget, seed, schedule }: CheckFlags): void {
+function checkFlags({ trace, budget, seed, schedule, strategy, depth, states, shrink }: CheckFlags): void {
   const refuse = (option: string, why: string): never => {
     throw new CodedError('InvalidOption', `Cannot use --${option}: ${why}`, { details: { option } })
   }
   if (trace !== undefined) traceFormatOf(trace)
   if (budget === 0) refuse('budget', 'it must be more than 0')
   if (budget !== undefined && schedule !== undefined) refuse('budget', '--schedule replays a single run')
-  if (seed !== undefined && schedule === undefined) refuse('seed', 'it requires --schedule')
+  const isExhaustive = strategy === 'exhaustive'
+  if (seed !== undefined && schedule === undefined && !isExhaustive) refuse('seed', 'it requires --schedule or --strategy exhaustive')
+  if (strategy && schedule !== undefined) refuse('strategy', '--schedule replays a single run')
+  if (shrink && schedule !== undefined) refuse('shrink', '--schedule replays a run as it is')
+  if (isExhaustive && budget !== undefined) refuse('budget', 'limit an exhaustive search with --states or --depth')
+  if (isExhaustive && shrink === false) refuse('no-shrink', 'an exhaustive search always shrinks its counterexample')
+  for (const [option, bound] of Object.entries({ depth, states }))
+    if (bound !== undefined && (!isExhaustive || bound === 0)) refuse(option, 'it requires --strategy exhaustive, and must be at least 1')
 }
 
 /** The replay of a folded run shows the steps that were left out. */
@@ -49,11 +56,12 @@ export function replayFlags({ seed, schedule, steps, explanation }: Counterexamp
 /** Without a terminal, progress takes a line each time. */
 const lineSeconds = { first: 5, every: 15 }
 
-function progressView(stream: NodeJS.WriteStream): { show(progress: SearchProgress): void; clear(): void } {
+function progressView(stream: NodeJS.WriteStream, isExhaustive: boolean): { show(progress: SearchProgress): void; clear(): void } {
   const eraseLine = '\r\x1b[2K'
   return {
     show({ seconds, runs, hasFailed }) {
-      const line = `${seconds} s: ${hasFailed ? `run ${runs + 1} failed; shrinking it` : `checking run ${runs + 1}, no failure so far`}`
+      const ofRuns = hasFailed ? `run ${runs + 1} failed; shrinking it` : `checking run ${runs + 1}, no failure so far`
+      const line = `${seconds} s: ${isExhaustive ? 'visiting states' : ofRuns}`
       if (stream.isTTY) stream.write(eraseLine + line)
       else if (seconds % lineSeconds.every === lineSeconds.first) stream.write(`${line}\n`)
     },

@@ -6,18 +6,14 @@ import { resolve } from 'node:path'
 import { setTimeout as sleep } from 'node:timers/promises'
 import { describeCrashes } from '../../base/crash-report.js'
 import { CodedError, messageOf } from '../../base/errors.js'
-import { defaultKubernetesVersion } from '../../base/kubernetes-version.js'
-import { shellOf } from '../../base/shell.js'
 import { clusterOptions } from '../../config/cluster-options.js'
 import type { ConfigFile } from '../../config/config-file.js'
 import { withAbsolutePaths } from '../../config/drivers/absolute-paths.js'
 import { withDefaults } from '../../config/option-table.js'
 import { checkRanges } from '../../config/options.js'
-import { describePorts } from '../../config/published-ports.js'
-import { shellImage } from '../../images/advice.js'
 import { type Cluster, type ClusterOptions, createCluster } from '../../index.js'
 import type { ContainerCluster } from '../../local-clusters/container-record.js'
-import { containerBanner, containerOf } from '../../local-clusters/container-record.js'
+import { containerOf } from '../../local-clusters/container-record.js'
 import { addToIndex, dataDirOf } from '../../local-clusters/known-clusters.js'
 import { publish } from '../../local-clusters/publish.js'
 import {
@@ -40,44 +36,27 @@ import type { Config } from '../config.js'
 import { type Launcher, launcherOfThisProcess, startDetached } from '../detach.js'
 import { exitCodes } from '../exit-codes.js'
 import { onInterrupt } from '../interrupt.js'
-import { print } from '../output.js'
 import { applyClusterFlags } from '../program/cluster-flags.js'
 import { createProgressView } from '../progress.js'
-import { type Recalled, recall } from '../remembered.js'
+import { recall } from '../remembered.js'
 import { isReduced, runtimeBanner } from '../runtime-banner.js'
 import { dataDirBeside } from '../runtime-data-dir.js'
+import { announce } from '../up-banner.js'
+import type { UpFlags, UpOptions } from '../up-options.js'
 
 const writeLog = createLogWriter(process.stderr)
 
-/** The flags that are not cluster options. */
-interface UpFlags {
-  readonly config?: string
-  readonly name?: string
-  readonly dataDir?: string
-  readonly forget?: readonly string[]
-  readonly ephemeral?: boolean
-  readonly containerRuntimeEndpoint?: string | undefined
-  readonly restore?: string
-  readonly detach?: boolean
-  readonly json?: boolean
-  readonly quiet?: boolean
-  readonly verbose?: boolean
-}
-
-interface UpOptions extends UpFlags {
-  readonly name: string
-  /** The cri runtime exists only in the CLI, which builds it from createCluster() and joinCluster(). */
-  readonly isCri: boolean
-  /** The remembered options, overridden by the configuration file and then by the flags. */
-  readonly cluster: ClusterOptions
-  /** Present if a cluster with a data directory is to start. */
-  readonly recalled?: Recalled
-}
-
 /** Resolves with the exit code. `flags` also has the values of the cluster flags. */
-export async function up(flags: UpFlags, command: readonly string[]): Promise<number> {
-  const config: Config<UpFlags> =
-    flags.config === undefined ? { file: {}, flags } : await (await import('../config.js')).readConfig(flags.config, flags)
+export const up = async (flags: UpFlags, command: readonly string[]): Promise<number> => upWith(await configOf(flags), command)
+
+export const configOf = async (flags: UpFlags): Promise<Config<UpFlags>> =>
+  flags.config === undefined ? { file: {}, flags } : (await import('../config.js')).readConfig(flags.config, flags)
+
+type OnReady = (registration: Registration) => Promise<void>
+
+/** `onReady` is called before the banner, if the cluster was running already or has started in the background. */
+export async function upWith(config: Config<UpFlags>, command: readonly string[], onReady?: OnReady): Promise<number> {
+  const { flags } = config
   const options = await readOptions(config, command)
   checkCombinations(options, command)
   if (options.cluster.container)
@@ -93,6 +72,7 @@ export async function up(flags: UpFlags, command: readonly string[]): Promise<nu
       `Cluster "${options.name}" is already running${options.cluster.manifests ? '. Its manifests are not applied again' : ''}\n`,
     )
     if (options.cluster.kubeconfig) await mergeRunning(running, options.cluster.kubeconfig)
+    await onReady?.(running)
     announce(running, options)
     return exitCodes.ok
   }
@@ -104,7 +84,7 @@ export async function up(flags: UpFlags, command: readonly string[]): Promise<nu
     const { replicas } = withDefaults(clusterOptions, options.cluster)
     await restoreFile(options.restore, { dataDir: options.cluster.dataDir ?? defaultDataDir(options.name), replicas, startsNext: true })
   }
-  if (!launcher) return options.detach ? detach(options, config.text) : foregroundOrBeside(config, options)
+  if (!launcher) return options.detach ? detach(options, config.text, onReady) : foregroundOrBeside(config, options)
   return foregroundOrBeside(config, options, launcher).catch(async (error: unknown) => {
     await launcher.failed(messageOf(error))
     throw error
@@ -135,9 +115,10 @@ async function readOptions({ file, flags }: Config<UpFlags>, command: readonly s
   while (command.length === 0 && findStarting(name)?.step === stoppingStep) await sleep(50)
   const startsFromDisk = command.length === 0 && !isEphemeral && !(await find(name))
   const directory = startsFromDisk ? (dataDir ?? (flags.restore === undefined ? dataDirOf(name) : defaultDataDir(name))) : undefined
-  const recalled = directory === undefined ? undefined : await recall(directory, { ...file, dataDir: directory }, flags)
   // A cluster stays in its container, even after --forget.
   const engine = directory === undefined ? undefined : containerOf(directory)?.engine
+  const defaultsFor = (options: ConfigFile) => flags.start?.defaultsFor({ ...(engine && { container: { engine } }), ...options }) ?? {}
+  const recalled = directory === undefined ? undefined : await recall(directory, { ...file, dataDir: directory }, flags, defaultsFor)
   const given = recalled?.options ?? (await applyClusterFlags(file, flags))
   const { ephemeral = false, ...cluster } = { ...(engine && { container: { engine } }), ...given }
   // The path is printed for other shells, which may be in other folders.
@@ -259,42 +240,7 @@ async function serve(options: UpOptions, cluster: UpCluster, startedAt: number, 
   return code
 }
 
-/** The first commands for a cluster that starts without nodes. */
-function setUpCommands({ cluster: { federation, advertiseAddress, runtime }, isCri }: UpOptions, nameFlag: string): string[] | undefined {
-  if (federation) return [`troupe federation join MEMBER --cluster-kubeconfig FILE${nameFlag}`, 'kubectl get clusters']
-  if (isCri || runtime === 'sim' || !advertiseAddress) return undefined
-  return [`troupe token create --print-join-command${nameFlag}   # run the printed line on each worker`, 'kubectl get nodes']
-}
-
-function announce(registration: Registration, options: UpOptions): void {
-  const { server, kubeconfig, name, runtime, kubernetesVersion = defaultKubernetesVersion } = registration
-  const nameFlag = name === 'troupe' ? '' : ` --name ${name}`
-  const shell = shellOf(process)
-  const setUp = setUpCommands(options, nameFlag)
-  const commands = setUp ?? [
-    'kubectl get nodes',
-    `kubectl create deployment web --image=${options.isCri ? 'busybox' : shellImage} -- sh -c ${shell.quote('while true; do echo hello; sleep 1; done')}`,
-  ]
-  const stop = `"troupe down${nameFlag}"${options.detach ? '' : ' or Ctrl-C'}`
-  print(registration, options.json ?? false, () =>
-    [
-      `API server   ${server}`,
-      `Kubeconfig   ${kubeconfig}`,
-      ...(kubernetesVersion === defaultKubernetesVersion ? [] : [`Kubernetes   ${kubernetesVersion}`]),
-      ...(registration.container ? containerBanner(registration.container) : []),
-      ...(registration.publishedPorts ? [`Published    ${describePorts(registration.publishedPorts)}`] : []),
-      ...(runtime && !setUp ? runtimeBanner(runtime, registration.ephemeral ? undefined : nameFlag) : []),
-      '',
-      'Use it from another shell:',
-      `  ${shell.setVariable('KUBECONFIG', kubeconfig)}`,
-      ...commands.map((command) => `  ${command}`),
-      '',
-      `See its actors with "troupe ps${nameFlag}", kill one with "troupe kill ACTOR${nameFlag}", stop it with ${stop}.`,
-    ].join('\n'),
-  )
-}
-
-async function detach(options: UpOptions, configText: string | undefined): Promise<number> {
+async function detach(options: UpOptions, configText: string | undefined, onReady?: OnReady): Promise<number> {
   const { container } = options.cluster
   // A build can take minutes, so its output belongs here and not in the log.
   if (container)
@@ -303,6 +249,7 @@ async function detach(options: UpOptions, configText: string | undefined): Promi
   const outcome = await startDetached(options.name, detachedLogOf(options.name, options.cluster.dataDir), configText)
   if (typeof outcome === 'number') return outcome
   view.end(`Cluster "${options.name}" is up in the background, process ${outcome.pid}`)
+  await onReady?.(outcome)
   announce(outcome, options)
   return exitCodes.ok
 }

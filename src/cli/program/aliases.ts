@@ -2,7 +2,7 @@
 import { type Command, Option } from 'commander'
 import { pathOf, withDescendants } from './command-path.js'
 
-/** `troupe leave` has none, because `troupe delete` deletes a cluster. */
+/** Every `list` is also `ls`. `troupe leave` has none, because `troupe delete` deletes a cluster. */
 const commandAliases: Readonly<Record<string, readonly string[]>> = {
   delete: ['rm', 'remove'],
   'federation unjoin': ['rm', 'remove', 'delete', 'leave'],
@@ -14,15 +14,22 @@ const commandAliases: Readonly<Record<string, readonly string[]>> = {
   'token delete': ['rm', 'remove'],
 }
 
+const clusterFlagAliases = { 'kubernetes-version': ['emulated-version'], apiservers: ['api-servers'], replicas: ['store-replicas'] }
+
 /** By command and flag. Hunt has no `--dir`, which could mean its `--project` too. */
 const flagAliases: Readonly<Record<string, Readonly<Record<string, readonly string[]>>>> = {
   'chaos run': { 'api-servers': ['apiservers'] },
+  'chaos search': { 'api-servers': ['apiservers'] },
+  check: { 'kubernetes-version': ['emulated-version'] },
   envtest: { 'kubernetes-version': ['emulated-version'], dir: ['out', 'output'] },
   'federation join': { labels: ['label'] },
-  hunt: { out: ['output'] },
+  hunt: { out: ['output'], replicas: ['operator-replicas'] },
   'node add': { label: ['labels'] },
   'trace export': { output: ['out'] },
-  up: { 'kubernetes-version': ['emulated-version'], apiservers: ['api-servers'] },
+  start: clusterFlagAliases,
+  'store serve': { replicas: ['store-replicas'] },
+  'store snapshot restore': { replicas: ['store-replicas'] },
+  up: clusterFlagAliases,
 }
 
 /** A hidden flag that stores its value under the original's name, so that a command sees only one option. */
@@ -45,7 +52,7 @@ class FlagAlias extends Option {
 export function addAliases(program: Command): void {
   for (const command of withDescendants(program)) {
     const path = pathOf(command)
-    const verbs = commandAliases[path]
+    const verbs = command.name() === 'list' ? ['ls'] : commandAliases[path]
     if (verbs) command.aliases(verbs).addHelpText('after', `\nAliases: ${verbs.join(', ')}`)
     for (const original of [...command.options]) {
       const names = flagAliases[path]?.[original.name()]

@@ -1,13 +1,17 @@
 /** Subcommands of `troupe chaos`. */
+
 import { type Command, Option } from 'commander'
+import { searchBudgetMsDefault } from '../../chaos-search/types.js'
 import { modelNames } from '../../checks/histories/signatures.js'
 import { clusterName, collected, duration, integer, listed, type Run } from './arguments.js'
+import { takeSeveralManifests } from './trailing-command.js'
 
 export function addChaos(program: Command, run: Run): void {
-  const chaos = program.command('chaos').description('Inject faults into a live cluster and check the result')
+  const chaos = program.command('chaos').description('Inject faults into a cluster and check the result')
   const commands = () => import('../commands/chaos.js')
   const single = () => import('../commands/chaos-inject.js')
-  chaos
+  addSearch(chaos, run)
+  const runPlan = chaos
     .command('run')
     .description('Run a fault plan while a client writes to the cluster; the exit code is the verdict')
     .argument('[plan]', 'YAML or JSON file, or a module that exports `plan`; optional with --random')
@@ -58,19 +62,22 @@ export function addChaos(program: Command, run: Run): void {
     .option('--allow-partial', 'With --budget: exit with 0 even if some strong faults were not tried')
     .option('--delete-data', 'With --budget on a running cluster: before each try, delete the objects of --manifests and their claims')
     .option(
-      '--namespace <name>',
+      '-n, --namespace <name>',
       'With --random: namespace of the workloads (default with --budget: those of the manifests, probes and clients)',
     )
     .option('--dry-run', 'With --random: print the plan without running it')
     .option('--duration <time>', "Override the plan's duration (default without a plan file: 30s)", duration)
     .option('--save-plan <file>', 'Write the plan to this file as JSON before it runs')
-    .option('--shrink-runs <n>', 'Shrink a failing plan in at most this many runs (default: 20 with --random, otherwise 0)', integer)
+    .option('--shrink', 'Shrink a failing plan (default with --random)')
+    .option('--no-shrink', 'Do not shrink a failing plan')
+    .option('--shrink-runs <n>', 'Shrink a failing plan in at most this many runs (default: 20)', integer)
     .option('--histories <dir>', "Write each client's history to this folder")
     .option('--report <file>', 'Write an HTML report to this file')
     .option('--junit <file>', 'Write a JUnit XML report to this file')
     .option('--seed <seed>', "Override the plan's seed (default with --random: a new one)")
     .option('--json', 'Print the full result as JSON')
     .action((plan: string | undefined, options) => run(async () => (await import('../commands/chaos-run.js')).run(options, plan)))
+  takeSeveralManifests(runPlan)
   chaos
     .command('check')
     .description('Check that a saved history of operations is linearizable; the exit code is the verdict')
@@ -116,4 +123,51 @@ export function addChaos(program: Command, run: Run): void {
     .description('List the fault types')
     .option('--json', 'Print JSON')
     .action((options) => run(async () => (await commands()).listFaults(options)))
+}
+
+/** `troupe chaos run --ephemeral --random --budget`, with only the flags that apply to it. */
+function addSearch(chaos: Command, run: Run): void {
+  chaos
+    .command('search')
+    .description(
+      "Try faults on a temporary cluster until one causes a failure: on your application, or else on Troupe's actors. Exits 6 on a failure",
+    )
+    .summary('Try faults on a temporary cluster until one causes a failure')
+    .argument('[plan]', "YAML or JSON file, or a module that exports `plan`, with your application's probes and clients")
+    .option('--manifests <paths...>', 'Files or folders with your application')
+    .addOption(
+      new Option('--budget <time>', 'Start no new try after this time, and stop the running ones 10s later')
+        .argParser(duration)
+        .default(searchBudgetMsDefault, '2m'),
+    )
+    .option('--seed <seed>', 'Random seed (default: a new one)')
+    .option(
+      '--faults <list>',
+      'Fault types, or the groups default, operations, file-damage and actors. no-NAME leaves one out (default: default, or actors without --manifests)',
+      (text: string, earlier: readonly string[] = []) => listed(text, earlier),
+    )
+    .option('-n, --namespace <name>', 'Namespace of the workloads (default: those of the manifests, probes and clients)')
+    .option('--duration <time>', "Shortest duration of a try (default: the plan's, or 30s for faults of pods)", duration)
+    .option('--dry-run', 'List the plans without running them')
+    .option('--allow-partial', 'Exit with 0 even if some strong faults were not tried')
+    .option('--runtime <runtime>', 'Container runtime (default: oci with --manifests, otherwise sim)')
+    .option('--nodes <n>', 'Number of nodes (default: 3)', integer)
+    .option('--api-servers <n>', 'Number of API servers (default: 2 for faults of actors, otherwise 1)', integer)
+    .option('--start-timeout <time>', 'Time limit for the start (default: 60s) and for each rollout (default: 5m)', duration)
+    .option('--power-loss', 'Claims of the default StorageClass can lose unsynced data (default: if possible)')
+    .option('--no-power-loss', 'Keep the usual default StorageClass, and let the search pass without a power loss')
+    .option('--report <file>', 'Write an HTML report to this file')
+    .option('--junit <file>', 'Write a JUnit XML report to this file')
+    .option('--histories <dir>', "Write each client's history to this folder")
+    .option('--save-plan <file>', 'Write the plan of the reported try to this file as JSON')
+    .option('--json', 'Print the full result as JSON')
+    .option('--jobs <n>', 'With --manifests: number of tries at once (default: by idle cores and memory)', integer)
+    .option('--shard <i/n>', 'With --seed: try only the Ith of N parts of the plans')
+    .option('--resume <file>', 'Save the search to this file after each try, and continue it if the file exists')
+    .option('--shrink', 'Shrink a failing plan (default)')
+    .option('--no-shrink', 'Do not shrink a failing plan')
+    .option('--shrink-runs <n>', 'Shrink a failing plan in at most this many runs (default: 20)', integer)
+    .action((plan: string | undefined, options) =>
+      run(async () => (await import('../commands/chaos-run.js')).run({ ...options, ephemeral: true, random: true }, plan)),
+    )
 }

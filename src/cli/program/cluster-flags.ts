@@ -66,12 +66,16 @@ function helpOf({ help = '', default: value, format }: Option): string {
 const entries = entriesOf(clusterOptions).flatMap(({ path, option }) => {
   if (!option.flag) return []
   const format = formats[option.format ?? 'text']
-  const flag = new Flag(option.flag, helpOf(option))
-  return [{ path, option, format, flag: format.parse ? flag.argParser<never>(format.parse as never) : flag }]
+  const { flag: syntax } = option
+  const newFlag = (): Flag => {
+    const flag = new Flag(syntax, helpOf(option))
+    return format.parse ? flag.argParser<never>(format.parse as never) : flag
+  }
+  return [{ path, option, format, newFlag, flag: newFlag() }]
 })
 
 /** They have no defaults in commander, so that a flag that is not given leaves the file's value alone. */
-export const clusterFlags: readonly Flag[] = entries.map(({ flag }) => flag)
+export const clusterFlags = (): Flag[] => entries.map(({ newFlag }) => newFlag())
 
 /** The file's options, overridden by the flags that commander parsed. Throws 'InvalidOption'. */
 export async function applyClusterFlags(file: ConfigFile, values: OptionValues): Promise<ConfigFile> {

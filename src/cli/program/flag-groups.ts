@@ -2,9 +2,6 @@
 import { type Command, Help, type HelpConfiguration } from 'commander'
 import { pathOf, withDescendants } from './command-path.js'
 
-/** `troupe sim` accepts the flags of this group only when it checks manifests. */
-export const manifestGroup = 'Checking manifests:'
-
 /** By command and heading: flag names, separated by spaces. Headings and flags are printed in this order. */
 export const flagGroups: Readonly<Record<string, Readonly<Record<string, string>>>> = {
   up: {
@@ -31,23 +28,35 @@ export const flagGroups: Readonly<Record<string, Readonly<Record<string, string>
     'Output:': 'out report junit json quiet help',
     'Cluster:': 'runtime nodes stand-ins name',
     'Time limits:': 'timeout settle recovery repair-timeout install-timeout start-timeout reset-timeout',
-    'Advanced:': 'resume shard no-shrink whole-runs',
+    'Advanced:': 'resume shard no-shrink shrink whole-runs',
   },
   sim: {
-    'Common options:': 'seed seeds shrink json help',
-    [manifestGroup]:
-      'manifests exclude chart values set release upgrade-to namespace kubernetes-version steps accepted fail-on junit report',
+    'Common options:': 'seed seeds shrink no-shrink json help',
     'Running a scenario:': 'scenario scenario-file plan until-fail log verbose',
     'Search strategies:': 'strategy target points orders depth states',
     'Replaying a failure:': 'schedule skip-faults',
     'Advanced:': 'coverage mutant',
+  },
+  check: {
+    'Common options:': 'namespace upgrade-to exclude kubernetes-version',
+    'Charts:': 'values set release chart',
+    'Verdict:': 'accepted fail-on',
+    'Output:': 'report junit json help',
+    'Advanced:': 'steps seed seeds shrink no-shrink',
+  },
+  'chaos search': {
+    'Common options:': 'manifests budget seed',
+    'Faults:': 'faults namespace duration dry-run allow-partial',
+    'Cluster:': 'runtime nodes api-servers start-timeout power-loss no-power-loss',
+    'Output:': 'report junit histories save-plan json help',
+    'Advanced:': 'jobs shard resume shrink no-shrink shrink-runs',
   },
   'chaos run': {
     'Common options:': 'name ephemeral manifests seed duration',
     'Generated faults:': 'random budget jobs faults namespace dry-run allow-partial shard resume',
     'Temporary cluster:': 'runtime nodes api-servers start-timeout power-loss no-power-loss client-node',
     'Output:': 'report junit histories save-plan json help',
-    'Advanced:': 'shrink-runs delete-data',
+    'Advanced:': 'shrink no-shrink shrink-runs delete-data',
   },
   join: {
     'Common options:': 'token ca-cert-hash node-name runtime data-dir timeout',

@@ -1,20 +1,33 @@
-/** The groups of `troupe --help`, and the examples in each command's help. A new command needs an entry in both tables. */
+/** The groups of `troupe help --all`, and the examples in each command's help. A new command needs an entry in both tables. */
 import type { Command } from 'commander'
 import { pathOf } from './command-path.js'
 
 /** Groups and their commands are printed in the order in which the commands are defined. */
 const groups: Readonly<Record<string, readonly string[]>> = {
-  'Run a cluster:': ['up', 'down', 'list', 'delete', 'status', 'kubeconfig', 'image', 'doctor', 'help'],
+  'Run a cluster:': ['start', 'stop', 'up', 'down', 'list', 'delete', 'status', 'kubeconfig', 'image', 'doctor'],
   'Inspect a cluster:': ['ps', 'logs', 'events', 'export', 'why', 'dashboard', 'search'],
-  'Inject faults and find bugs:': ['kill', 'chaos', 'hunt'],
+  'Inject faults and find bugs:': ['check', 'kill', 'chaos', 'hunt'],
   'Use a cluster in tests:': ['checkpoint', 'reset', 'clock', 'envtest'],
   'Manage nodes, hosts and the store:': ['node', 'instance', 'token', 'join', 'leave', 'federation', 'store'],
   'Simulate and study:': ['sim', 'trace', 'step', 'study'],
+  'About Troupe:': ['version', 'completion', 'help'],
 }
 
 /** By command path. A command that has only subcommands shows the first example of each. */
 const examples: Readonly<Record<string, readonly string[]>> = {
-  '': ['troupe up --runtime oci --addons all', 'troupe doctor', 'troupe help up'],
+  '': [],
+  start: ['troupe start', 'troupe start --name staging --nodes 2', 'troupe start --in docker'],
+  stop: ['troupe stop', 'troupe stop --name staging'],
+  check: [
+    'troupe check k8s/',
+    'troupe check ./chart -f production.yaml',
+    'troupe check old/ --upgrade-to new/ --report report.html',
+    'kubectl get all -o yaml | troupe check -',
+  ],
+  'chaos search': ['troupe chaos search', 'troupe chaos search probes.yaml --manifests k8s/ --budget 10m'],
+  version: ['troupe version'],
+  completion: ['source <(troupe completion bash)', 'source <(troupe completion zsh)', 'troupe completion fish | source'],
+  help: ['troupe help start', 'troupe help --all'],
   up: [
     'troupe up',
     'troupe up --runtime oci --nodes 2 --addons all --detach',
@@ -61,8 +74,6 @@ const examples: Readonly<Record<string, readonly string[]>> = {
   'federation members': ['troupe federation members --name hub'],
   envtest: ['KUBEBUILDER_ASSETS=$(troupe envtest) go test ./...'],
   sim: [
-    'troupe sim --manifests k8s/',
-    'troupe sim --chart ./chart --values production.yaml',
     'troupe sim --seed 7',
     'troupe sim --scenario storm --seeds 100 --until-fail --shrink',
     'troupe sim --scenario-file paxos.mjs --strategy exhaustive',
@@ -86,7 +97,7 @@ const examples: Readonly<Record<string, readonly string[]>> = {
   'study open': ['troupe study open', 'troupe study open bank.mjs'],
   'study export': ['troupe study export site', 'troupe study export site bank.mjs'],
   'study copy': ['troupe study copy lost-update', 'troupe study copy paxos lab3'],
-  'study check': ['troupe study check lost-update.mjs --trace bug.html'],
+  'study check': ['troupe study check lost-update.mjs --trace bug.html', 'troupe study check lost-update.mjs --strategy exhaustive'],
   'study grade': ['troupe study grade paxos.mjs', 'troupe study grade paxos.mjs --json'],
   'study replay': ["troupe study replay 'http://127.0.0.1:7439/#/cluster?seed=1&at=5000'"],
   'study diagram': ['troupe study diagram lost-update'],
@@ -107,8 +118,6 @@ const examples: Readonly<Record<string, readonly string[]>> = {
 
 /** Call it when the command tree is complete. */
 export function addGroupsAndExamples(program: Command): void {
-  // Subcommands share the earlier help command, which must stay without a group.
-  program.helpCommand('help [command]', 'Show help for a command')
   for (const command of program.createHelp().visibleCommands(program)) {
     const group = Object.keys(groups).find((heading) => groups[heading]?.includes(command.name()))
     if (group) command.helpGroup(group)

@@ -1,10 +1,12 @@
 /** `troupe hunt`. */
+
 import { type Command, Option } from 'commander'
 import { harms, huntFaults } from '../../hunt/types.js'
 import { collected, duration, integer, type Run, repeated, wordsOf } from './arguments.js'
+import { takeTrailingCommand } from './trailing-command.js'
 
 export function addHunt(program: Command, run: Run): void {
-  program
+  const hunt = program
     .command('hunt')
     .description('Find bugs in an unmodified operator by injecting faults; the exit code is the verdict')
     .usage('[options] [-- <command...>]')
@@ -12,9 +14,9 @@ export function addHunt(program: Command, run: Run): void {
     .option('--project <dir>', 'Kubebuilder project that supplies the CRDs and the sample (default: the current folder)')
     .option('--manifests <path>', 'File or folder to apply first, such as CRDs (repeatable)', collected, [])
     .option('--chart <path>', 'Helm chart with the operator, which then runs in its own pods')
-    .option('--values <file>', 'Values file for the chart (repeatable)', repeated)
+    .option('-f, --values <file>', 'Values file for the chart (repeatable)', repeated)
     .option('--set <key=value>', 'Value for the chart (repeatable)', repeated)
-    .option('--namespace <name>', "Namespace of the chart's release")
+    .option('-n, --namespace <name>', "Namespace of the chart's release")
     .option('--deployment <namespace/name>', "The operator's Deployment in the chart or manifests")
     .option('--image <file>', 'Image archive to import first (repeatable)', repeated)
     .option('--in-cluster', "Give the command a pod's environment, with /var/run/secrets")
@@ -34,7 +36,8 @@ export function addHunt(program: Command, run: Run): void {
     .option('--reset <command>', 'Shell command that clears state outside the API before each run')
     .addOption(new Option('--random [runs]', 'Test random combinations of two to four faults instead').preset('50').argParser(integer))
     .option('--seed <n>', 'Seed for --random (default: 1)', integer)
-    .option('--no-shrink', 'Do not reduce findings to the fewest faults and changes')
+    .option('--no-shrink', 'Do not reduce findings')
+    .option('--shrink', 'Reduce findings to the fewest faults and changes (default)')
     .option('--whole-runs', 'Run the whole workload for every point, instead of only the faulted change')
     .option(
       '--jobs <n>',
@@ -70,4 +73,5 @@ export function addHunt(program: Command, run: Run): void {
     .option('--json', 'Print the full result as JSON')
     .option('-q, --quiet', 'Do not show progress')
     .action((command: string[], options) => run(async () => (await import('../commands/hunt.js')).runHunt(options, command)))
+  takeTrailingCommand(hunt)
 }

@@ -3,8 +3,8 @@ import type { Command } from 'commander'
 import { clusterName, duration, gracePeriod, integer, type Run } from './arguments.js'
 
 export function addInspect(program: Command, run: Run): void {
-  const inspecting = (verb: 'down' | 'status' | 'ps' | 'kubeconfig', description: string) => {
-    const command = program.command(verb).description(description).addOption(clusterName())
+  const inspecting = (verb: 'down' | 'status' | 'ps' | 'kubeconfig', description: string, name: string = verb) => {
+    const command = program.command(name).description(description).addOption(clusterName())
     if (verb === 'status' || verb === 'ps') command.option('--json', 'Print JSON')
     if (verb === 'ps') command.option('-a, --all', 'On a terminal, list dormant actors too; piped output has every actor and column')
     if (verb === 'down') command.addOption(gracePeriod())
@@ -13,8 +13,9 @@ export function addInspect(program: Command, run: Run): void {
       command.option('--internal', 'Use the address at which pods of any cluster on this machine reach the API server')
     command.action((options) => run(async () => (await import('../commands/inspect.js'))[verb](options)))
   }
-  inspecting('down', 'Stop a cluster and wait for it to exit; succeeds if it is not running')
-  inspecting('status', 'Show the state, addresses and problems of a cluster or joined node')
+  inspecting('down', 'Stop a cluster and keep its data; succeeds if it is not running', 'stop')
+  inspecting('down', 'The same as troupe stop')
+  inspecting('status', 'Show the state and problems of a cluster or joined node, and the URLs of its Services and Ingresses')
   inspecting('ps', 'List actors with their state, restarts and resource use')
   inspecting('kubeconfig', 'Print the administrator kubeconfig')
   const journal = (verb: string, description: string, kind?: 'event') =>

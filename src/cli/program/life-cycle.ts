@@ -10,7 +10,9 @@ export function addLifeCycle(program: Command, run: Run): void {
     .action((options) => run(async () => (await import('../commands/list.js')).list(options)))
   program
     .command('delete')
-    .description('Stop a cluster, and delete its data, volumes and merged kubeconfig entries; succeeds if there is none')
+    .description(
+      'Stop a cluster, delete its data, volumes and kubeconfig entries, and restore the context that troupe start replaced; succeeds if there is none',
+    )
     .addOption(clusterName())
     .option('--data-dir <dir>', 'Delete the cluster in this data directory, whatever its name')
     .addOption(gracePeriod())

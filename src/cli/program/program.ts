@@ -5,11 +5,14 @@ import { troupeVersion } from '../../base/version.js'
 import { addAliases } from './aliases.js'
 import type { Run } from './arguments.js'
 import { addChaos } from './chaos.js'
+import { addCheck } from './check.js'
+import { addCompletion, addVersion } from './completion.js'
 import { addControl } from './control.js'
 import { addDashboard } from './dashboard.js'
 import { addDoctor } from './doctor.js'
 import { addEnvtest } from './envtest.js'
 import { addFederation } from './federation.js'
+import { addHelp } from './first-page.js'
 import { addFlagGroups } from './flag-groups.js'
 import { addGroupsAndExamples } from './help.js'
 import { addHunt } from './hunt.js'
@@ -23,7 +26,7 @@ import { addStore } from './store.js'
 import { addStudy } from './study.js'
 import { addTrace } from './trace.js'
 import { warnAboutUnusedFlags } from './unused-flags.js'
-import { addUp } from './up.js'
+import { addStart, addUp } from './up.js'
 import { addWhy } from './why.js'
 
 export function buildProgram(run: Run): Command {
@@ -36,6 +39,7 @@ export function buildProgram(run: Run): Command {
     .exitOverride()
     .enablePositionalOptions()
     .hook('preAction', (_, command) => warnAboutUnusedFlags(command))
+  addStart(program, run)
   addUp(program, run)
   addLifeCycle(program, run)
   addInspect(program, run)
@@ -48,12 +52,16 @@ export function buildProgram(run: Run): Command {
   addDoctor(program, run)
   addFederation(program, run)
   addEnvtest(program, run)
-  addSim(program, run)
+  addCheck(program, run)
   addChaos(program, run)
   addHunt(program, run)
+  addSim(program, run)
   addTrace(program, run)
   addStudy(program, run)
   addStore(program, run)
+  addVersion(program, run)
+  addCompletion(program, run)
+  addHelp(program)
   addAliases(program)
   addFlagGroups(program)
   addGroupsAndExamples(program)

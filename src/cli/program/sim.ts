@@ -1,20 +1,19 @@
 /** Options of `troupe sim`. */
-import { type Command, InvalidArgumentError, Option } from 'commander'
+import { type Command, Option } from 'commander'
 import { CodedError } from '../../base/errors.js'
-import { defaultKubernetesVersion, kubernetesVersions } from '../../base/kubernetes-version.js'
 import { loadRecorder } from '../../manifests/helm/drivers/load.js'
-import { integer, integers, type Run, repeated } from './arguments.js'
-import { manifestGroup } from './flag-groups.js'
+import { integer, integers, type Run } from './arguments.js'
+import { manifestFlags } from './check.js'
 
-/** The flags outside `manifestGroup` that a check of manifests also uses. */
+/** The flags of a scenario that a check of manifests also uses. */
 const sharedFlags = ['seed', 'seeds', 'shrink', 'json']
 
 export function addSim(program: Command, run: Run): void {
-  program
+  const sim = program
     .command('sim')
-    .description('Run a deterministic simulation of a cluster in virtual time, or check your manifests in one')
+    .description('Run a deterministic simulation of a cluster in virtual time')
     .option('--seed <seed>', 'Random seed; the same seed replays the same run', '1')
-    .option('--seeds <n>', 'Run this many consecutive seeds, starting at --seed, on all cores (default: 1; for manifests 2 or 4)', integer)
+    .option('--seeds <n>', 'Run this many consecutive seeds, starting at --seed, on all cores (default: 1)', integer)
     .option(
       '--scenario <name>',
       'Built-in scenario: everything, crashes, storm, store, election, race, tour, controllers or contention (default: crashes)',
@@ -40,48 +39,30 @@ export function addSim(program: Command, run: Run): void {
     .option('--plan <file>', 'Fault plan (a file or inline JSON) to use instead of random faults')
     .option('--mutant <names...>', 'Enable planted bugs, to test the checkers')
     .option('--until-fail', 'Run seeds until one fails, up to --seeds')
-    .option('--shrink', 'Minimize the first failure and print its faults; for manifests, shorten every story')
-    .option('--json', 'Print one JSON object per run, or one for a check of manifests')
+    .option('--shrink', 'Minimize the first failure and print its faults')
+    .option('--no-shrink', 'Print the first failure as it is (default)')
+    .option('--json', 'Print one JSON object per run')
     .option('-v, --verbose', 'Print all actor logs on stderr')
     .addOption(
       new Option('--log <form>', 'Print the log of a single run, as one column per actor or as JSON lines').choices(['columns', 'ndjson']),
     )
-    .option('--manifests <paths...>', 'Check these files, folders or kustomizations; - reads standard input')
-    .option('--exclude <patterns...>', 'Leave out these files and folders, such as tests or "*.dev.yaml"')
-    .option('--chart <chart>', 'Check this Helm chart: a folder, an archive or a reference', once)
-    .option('--values <file>', 'Values file for the chart (repeatable)', repeated)
-    .option('--set <key=value>', 'Value for the chart (repeatable)', repeated)
-    .option('--release <name>', 'Release name for the chart (default: release-name)')
-    .option('--upgrade-to <paths...>', 'Also rehearse an upgrade to these manifests, or to this chart')
-    .option('--namespace <name>', 'Namespace of the release, and of objects that name none (default: default)')
-    .option('--kubernetes-version <version>', `Kubernetes version: ${kubernetesVersions.join(', ')} (default: ${defaultKubernetesVersion})`)
-    .option('--steps <steps>', 'Steps to run after the installation, separated by commas (default: all)', commaSeparated)
-    .option('--accepted <file>', 'YAML list of findings that do not fail the check, each with an id and a reason', once)
-    .option('--fail-on <rules>', 'Rules whose notes also fail the check, separated by commas', commaSeparated)
-    .option('--junit <file>', 'Also write the result as JUnit XML')
-    .option('--report <file>', 'Also write an HTML report')
-    .action((options, command: Command) =>
-      run(async () => {
-        const hasManifests = (options.manifests ?? options.chart) !== undefined
-        refuseUnusedFlags(command, hasManifests)
-        if (hasManifests) return (await import('../commands/sim-manifests.js')).simManifests(options, loadRecorder)
-        return (await import('../commands/sim.js')).sim(options)
-      }),
-    )
+  // `troupe check` is the newer name of `troupe sim --manifests`.
+  const checkOnly = [new Option('--manifests <paths...>'), ...manifestFlags()]
+  for (const flag of checkOnly) sim.addOption(flag.hideHelp())
+  sim.action((options, command: Command) =>
+    run(async () => {
+      const hasManifests = (options.manifests ?? options.chart) !== undefined
+      refuseUnusedFlags(command, hasManifests, checkOnly)
+      if (hasManifests) return (await import('../commands/check.js')).simManifests(options, loadRecorder)
+      return (await import('../commands/sim.js')).sim(options)
+    }),
+  )
 }
 
-const commaSeparated = (text: string, earlier: string[] = []): string[] => [...earlier, ...text.split(',')]
-
-/** Commander would keep only the last value. */
-function once(text: string, earlier: string | undefined): string {
-  if (earlier !== undefined) throw new InvalidArgumentError('The option can be given only once.')
-  return text
-}
-
-function refuseUnusedFlags(command: Command, hasManifests: boolean): void {
+function refuseUnusedFlags(command: Command, hasManifests: boolean, checkOnly: readonly Option[]): void {
   const option = command.options
-    .filter((one) => command.getOptionValueSource(one.attributeName()) === 'cli' && !sharedFlags.includes(one.name()))
-    .find((one) => (one.helpGroupHeading === manifestGroup) !== hasManifests)
+    .filter((one) => command.getOptionValueSource(one.attributeName()) === 'cli' && !sharedFlags.includes(one.attributeName()))
+    .find((one) => checkOnly.includes(one) !== hasManifests)
     ?.name()
   const why = `it ${hasManifests ? 'has no effect with' : 'requires'} --manifests or --chart`
   if (option) throw new CodedError('InvalidOption', `Cannot use --${option}: ${why}`, { details: { option } })

@@ -1,9 +1,7 @@
 /** `troupe step` and the subcommands of `troupe study`. */
-import type { Command } from 'commander'
-import { duration, integers, type Run } from './arguments.js'
+import { type Command, Option } from 'commander'
+import { duration, integer, integers, type Run } from './arguments.js'
 import { addStudySite } from './study-site.js'
-
-const otherStrategies = 'To visit every state instead, run troupe sim --scenario-file FILE --strategy exhaustive'
 
 export function addStudy(program: Command, run: Run): void {
   program
@@ -57,15 +55,22 @@ export function addStudy(program: Command, run: Run): void {
   study
     .command('check')
     .summary('Model-check a lesson that you edited, or any system of actors')
-    .description(
-      `Model-check a lesson that you edited, or any system of actors, in up to 3000 random runs; exits 1 with a shrunk counterexample. ${otherStrategies}`,
-    )
-    .showHelpAfterError(`(Run with --help for usage. This command tries random runs. ${otherStrategies}.)`)
+    .description('Model-check a lesson that you edited, or any system of actors; exits 1 with a shrunk counterexample')
     .argument('<file>', 'JavaScript module whose default export is a system')
+    .addOption(
+      new Option('--strategy <name>', 'random tries up to 3000 runs, and exhaustive visits every state (default: random)').choices([
+        'random',
+        'exhaustive',
+      ]),
+    )
+    .option('--depth <n>', 'With exhaustive: maximum number of steps (default: all)', integer)
+    .option('--states <n>', 'With exhaustive: maximum number of states (default: 200000)', integer)
+    .option('--shrink', 'Reduce the counterexample to the fewest steps (default)')
+    .option('--no-shrink', 'With random: print the first counterexample as it is')
     .option('--budget <time>', 'Start no new run after this time, and stop the running one 10s later', duration)
     .option('--all-steps', 'Print every step of the counterexample, without folding')
     .option('--schedule <steps>', 'Replay the run of a printed replay command, instead of searching')
-    .option('--seed <seed>', "With --schedule: seed of the actors' random numbers (default: 1)")
+    .option('--seed <seed>', "With --schedule or exhaustive: seed of the actors' random numbers (default: 1)")
     .option('--trace <file>', 'Write the trace of the counterexample; the extension sets the format, such as .html')
     .option('--json', 'Print JSON')
     .action((file: string, options) => run(async () => (await import('../commands/study-check.js')).check(file, options)))

@@ -9,10 +9,21 @@ const isSearch = ({ strategy }: OptionValues): boolean => strategy === 'directed
 const stoppedCluster: Rule = [['--name'], ({ dataDir }) => dataDir, 'with --data-dir']
 
 const rules: Readonly<Record<string, readonly Rule[]>> = {
+  'chaos search': [
+    [
+      ['--report', '--junit', '--histories', '--save-plan', '--shrink', '--shrink-runs', '--allow-partial'],
+      ({ dryRun }) => dryRun,
+      'with --dry-run',
+    ],
+  ],
   'chaos run': [
     [['--nodes'], ({ ephemeral }) => !ephemeral, 'without --ephemeral'],
     [['--start-timeout'], ({ ephemeral, deleteData }) => !ephemeral && !deleteData, 'without --ephemeral'],
-    [['--report', '--junit', '--histories', '--shrink-runs', '--allow-partial', '--delete-data'], ({ dryRun }) => dryRun, 'with --dry-run'],
+    [
+      ['--report', '--junit', '--histories', '--shrink', '--shrink-runs', '--allow-partial', '--delete-data'],
+      ({ dryRun }) => dryRun,
+      'with --dry-run',
+    ],
     [['--save-plan'], ({ dryRun, budget }) => dryRun && budget, 'with --dry-run and --budget'],
     [['--name', '--delete-data'], ({ ephemeral }) => ephemeral, 'with --ephemeral'],
   ],

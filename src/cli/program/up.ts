@@ -1,24 +1,60 @@
-/** Options of `troupe up`. Those that createCluster() also has come from cluster-flags.ts. */
-import type { Command } from 'commander'
+/** Options of `troupe up` and `troupe start`. Those that createCluster() also has come from cluster-flags.ts. */
+import { type Command, Option } from 'commander'
 import { listed, type Run } from './arguments.js'
 import { clusterFlags } from './cluster-flags.js'
+import { takeTrailingCommand } from './trailing-command.js'
+
+const sharedFlags = (): Option[] => [
+  ...clusterFlags(),
+  new Option('--config <file>', 'Configuration file of Troupe or kind, or - for standard input; flags override it'),
+  new Option(
+    '--forget <options>',
+    'Remembered options to drop, separated by commas: flag names such as addons or kubelet-arg=max-pods, or all',
+  ).argParser((text, earlier: readonly string[] = []) => listed(text, earlier)),
+  new Option('--container-runtime-endpoint <url>', 'CRI socket for --runtime cri (default unix:///run/containerd/containerd.sock)'),
+  new Option('--restore <file>', 'Restore this store snapshot into an empty data directory before starting'),
+  new Option('-d, --detach', 'Run in the background and return when the cluster is ready'),
+  new Option('--json', 'Print the connection details as JSON'),
+  new Option('-q, --quiet', 'Do not print progress'),
+  new Option('-v, --verbose', 'Print all actor logs on stderr'),
+]
+
+/** The flags that the help of `troupe start` lists. A description replaces that of `troupe up`. */
+const shownForStart: Readonly<Record<string, string | true>> = {
+  name: true,
+  nodes: true,
+  runtime: 'Container runtime: oci (real images), process (host programs) or sim (pods run nothing). Default: the first that works',
+  addons: 'Add-ons to enable: all, none, or a list of metrics, logs, cloud and ingress (default: all)',
+  'kubernetes-version': true,
+  in: true,
+  manifests: true,
+  config: true,
+  kubeconfig: "Kubeconfig file to add the cluster to (default: kubectl's)",
+  json: true,
+  quiet: true,
+}
+
+export function addStart(program: Command, run: Run): void {
+  const start = program
+    .command('start')
+    .description(
+      "Start a cluster in the background, or start it again with its data, and make it kubectl's current context. It also takes the flags of troupe up, except --ephemeral",
+    )
+    .summary("Start a cluster in the background, and make it kubectl's current context")
+  for (const flag of sharedFlags()) {
+    const shown = shownForStart[flag.name()]
+    if (typeof shown === 'string') flag.description = shown
+    start.addOption(flag.hideHelp(!shown))
+  }
+  takeTrailingCommand(start)
+  start.action((flags) => run(async () => (await import('../commands/start.js')).start(flags)))
+}
 
 export function addUp(program: Command, run: Run): void {
   const up = program.command('up').description('Start a cluster, or run a command given after -- against a temporary cluster')
-  for (const flag of clusterFlags) up.addOption(flag)
-  up.option('--config <file>', 'Configuration file of Troupe or kind, or - for standard input; flags override it')
-    .option(
-      '--forget <options>',
-      'Remembered options to drop, separated by commas: flag names such as addons or kubelet-arg=max-pods, or all',
-      (text, earlier: readonly string[] = []) => listed(text, earlier),
-    )
-    .option('--ephemeral', 'Use a temporary data directory and delete it on exit')
-    .option('--container-runtime-endpoint <url>', 'CRI socket for --runtime cri (default unix:///run/containerd/containerd.sock)')
-    .option('--restore <file>', 'Restore this store snapshot into an empty data directory before starting')
-    .option('-d, --detach', 'Run in the background and return when the cluster is ready')
-    .option('--json', 'Print the connection details as JSON')
-    .option('-q, --quiet', 'Do not print progress')
-    .option('-v, --verbose', 'Print all actor logs on stderr')
+  for (const flag of sharedFlags()) up.addOption(flag)
+  takeTrailingCommand(up)
+  up.option('--ephemeral', 'Use a temporary data directory and delete it on exit')
     .argument('[command...]', 'Command to run with KUBECONFIG set; troupe exits with its status')
     .passThroughOptions()
     .action((command: string[], flags) => run(async () => (await import('../commands/up.js')).up(flags, command)))

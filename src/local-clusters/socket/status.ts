@@ -1,7 +1,9 @@
 /** The response to GET /status. */
+
 import type { ActorCrash, Cluster, Problem } from '../../index.js'
 import type { JoinedNode } from '../../join/types.js'
 import type { ContainerRecord } from '../container-record.js'
+import { type Exposed, exposedBy } from '../exposed.js'
 
 export interface ClusterStatus {
   readonly name: string
@@ -19,10 +21,16 @@ export interface ClusterStatus {
   readonly actors: { readonly running: number; readonly total: number; readonly restarts: number; readonly dormant?: number }
   readonly problems?: readonly Problem[]
   readonly crashes?: readonly ActorCrash[]
+  /** Absent for a joined node, and while the API does not respond. */
+  readonly exposed?: readonly Exposed[] | undefined
 }
 
 export async function statusOf(cluster: Cluster | JoinedNode, startedAt: number): Promise<ClusterStatus> {
-  const [actors, { state, problems }] = await Promise.all([cluster.actors(), cluster.status()])
+  const [actors, { state, problems }, exposed] = await Promise.all([
+    cluster.actors(),
+    cluster.status(),
+    'store' in cluster ? listExposed(cluster).catch(() => undefined) : undefined,
+  ])
   return {
     name: cluster.name,
     state,
@@ -41,5 +49,21 @@ export async function statusOf(cluster: Cluster | JoinedNode, startedAt: number)
     },
     problems,
     crashes: cluster.crashes(),
+    exposed,
   }
+}
+
+/** The status of a broken cluster must not wait long for its API. */
+const listTimeoutMs = 3_000
+
+async function listExposed({ client, nodes }: Cluster): Promise<Exposed[]> {
+  const all = { allNamespaces: true, signal: AbortSignal.timeout(listTimeoutMs) }
+  const [services, ingresses] = await Promise.all([client.list('services', all), client.list('ingresses', all)])
+  if (ingresses.length === 0 && !services.some(({ spec }) => spec?.type === 'NodePort' || spec?.type === 'LoadBalancer')) return []
+  const [slices, failures, joinedNodes] = await Promise.all([
+    client.list('endpointslices', all),
+    client.list('events', { ...all, fieldSelector: 'reason=FailedToBindAddress' }),
+    nodes.list().length > 0 ? [] : client.list('nodes', { signal: all.signal, limit: 1 }),
+  ])
+  return exposedBy({ services, ingresses, slices, failures, joinedNodes })
 }

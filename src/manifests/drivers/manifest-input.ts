@@ -95,7 +95,7 @@ function checkCharts(source: ManifestSource, options: ManifestInputOptions, name
   } else if (!isKubernetesVersion(kubernetesVersion)) refuse('kubernetesVersion', `it must be one of ${kubernetesVersions.join(', ')}`)
 }
 
-const chartsIn = (source: ManifestSource): string[] => partsOf(source).flatMap((part) => chartOf(part) ?? [])
+export const chartsIn = (source: ManifestSource): string[] => partsOf(source).flatMap((part) => chartOf(part) ?? [])
 
 /** The chart folder, archive or OCI reference that a part of a source names. */
 function chartOf(part: unknown): string | undefined {

@@ -6,7 +6,7 @@ import { nextTurn } from '../../nodejs/event-loop.js'
 import { importUserModule } from '../../nodejs/user-module.js'
 import { loadSystem } from '../../user-actors/drivers/load.js'
 import { modelScope } from '../../user-actors/drivers/model-scope.js'
-import { checkModel, replayModel } from '../../user-actors/model/check.js'
+import { checkModel, exhaustModel, replayModel } from '../../user-actors/model/check.js'
 import { labs } from '../labs/catalog.js'
 import { labOf, reportOf, runTest, systemOf } from '../labs/grade.js'
 import type { Lab, LabTest } from '../labs/lab.js'
@@ -38,8 +38,15 @@ async function perform({ type, file, lab: labName, test: index = 0, allSteps, se
   if (type === 'check') {
     const system = await loadSystem(file)
     if (schedule !== undefined) return { checked: reportOf(await replayModel(system, { ...options, seed, schedule })) }
+    const { strategy, depth, states, shrink } = job
+    if (strategy === 'exhaustive')
+      return { checked: reportOf(await exhaustModel(system, { ...options, onProgress: undefined, seed: seed ?? '1', depth, states })) }
     const known = readLesson(file).schedule
-    return { checked: reportOf(await checkModel(system, { ...options, schedules: known ? [known] : [] })) }
+    return {
+      checked: reportOf(
+        await checkModel(system, { ...options, schedules: known ? [known] : [], shrinkStepsMax: shrink === false ? 0 : undefined }),
+      ),
+    }
   }
   if (type === 'lab') return { lab: summaryOf(await loadLab(file)) }
   const expected = labName === undefined ? undefined : await loadLab(labName)

@@ -6,6 +6,11 @@ import type { Checked, Traced } from '../labs/grade.js'
 import type { LabSummary } from '../labs/lab-file.js'
 
 export interface CheckRequest {
+  readonly strategy?: 'random' | 'exhaustive'
+  /** The bounds of an exhaustive search. */
+  readonly depth?: number
+  readonly states?: number
+  readonly shrink?: boolean
   readonly budgetMs?: number | undefined
   readonly allSteps?: boolean
   /** Replays this run instead of searching. */
@@ -50,6 +55,8 @@ export interface ThreadData {
 /** How long one turn, or loading the module, may take. */
 const blockedSecondsMax = 20
 const heapMiBMax = 1_024
+/** An exhaustive search keeps every state that it has visited. */
+const exhaustiveHeapMiBMax = 4_096
 /** How long a run may go on after the time budget. */
 const graceMs = 10_000
 
@@ -57,9 +64,10 @@ const counter = (): Int32Array => new Int32Array(new SharedArrayBuffer(4))
 
 export function inThread(job: Job, onProgress?: (progress: SearchProgress) => void): Promise<JobResult> {
   const [turns, runs, failures] = [counter(), counter(), counter()]
+  const isExhaustive = job.strategy === 'exhaustive'
   const worker = new Worker(new URL('./grader-entry.js', import.meta.url), {
     workerData: { job, turns, runs, failures } satisfies ThreadData,
-    resourceLimits: { maxOldGenerationSizeMb: heapMiBMax },
+    resourceLimits: { maxOldGenerationSizeMb: isExhaustive ? exhaustiveHeapMiBMax : heapMiBMax },
     stdout: true,
     execArgv: pnpFlags(process),
   })
@@ -82,7 +90,11 @@ export function inThread(job: Job, onProgress?: (progress: SearchProgress) => vo
         resolve({ checked: { outcome: 'inconclusive', summary: `The time budget ended in the middle of run ${progress.runs + 1}.` } })
     }, 1_000)
     worker.on('message', (result: JobResult) => (result.error ? reject(fromWire(result.error)) : resolve(result)))
-    worker.on('error', (error) => fail(`The code ended its thread: ${messageOf(error)}`))
+    worker.on('error', (error: NodeJS.ErrnoException) => {
+      if (isExhaustive && error.code === 'ERR_WORKER_OUT_OF_MEMORY')
+        resolve({ checked: { outcome: 'inconclusive', summary: 'The search ran out of memory. Lower --states or --depth.' } })
+      else fail(`The code ended its thread: ${messageOf(error)}`)
+    })
     worker.on('exit', () => fail('The code ended its thread. Does it call process.exit()?'))
   }).finally(() => {
     clearInterval(watchdog)

@@ -31,10 +31,7 @@ const file = 'manifests.yaml'
 /** Rejects with code 'InvalidManifest'. */
 export async function checkYaml(yaml: string, environment: Environment, onProgress: (message: string) => void): Promise<CheckReport> {
   if (yaml.length > limits.checkCharacters)
-    throw new CodedError(
-      'InvalidManifest',
-      `Cannot check more than ${limits.checkCharacters} characters in a browser. Use troupe sim --manifests.`,
-    )
+    throw new CodedError('InvalidManifest', `Cannot check more than ${limits.checkCharacters} characters in a browser. Use troupe check.`)
   const size = new ReleaseSize()
   skimManifests(yaml, 'the YAML', size)
   size.checkPodsAndNodes('default', 'install')
@@ -58,5 +55,5 @@ function parse(yaml: string): Manifest[] {
 }
 
 function replayOf({ replay: { seed, seeds, steps } }: ManifestFinding): string {
-  return `troupe sim --manifests ${file} --seed ${seed} --seeds ${seeds}${steps ? ` --steps ${posixShell.word(steps.join(','))}` : ''}`
+  return `troupe check ${file} --seed ${seed} --seeds ${seeds}${steps ? ` --steps ${posixShell.word(steps.join(','))}` : ''}`
 }

@@ -106,3 +106,28 @@ t.test('the CommonJS build prints nothing, and lets the process exit', async (t)
     .then(({ outcome }) => console.log(outcome))`
   t.has(sh('"$NODE" -', script), { status: 0, stdout: 'passed\n', stderr: '' })
 })
+
+t.test('troupe check exits with 6 on a finding, and its replay command finds the same', async (t) => {
+  const found = sh(`troupe check "my app's.yaml" ${short} --json`)
+  const [{ replayCommand }] = JSON.parse(found.stdout).findings
+  t.match({ status: found.status, replayCommand }, { status: 6, replayCommand: /^troupe check '?"?my app/ })
+  t.match(sh(replayCommand), { status: 6, stdout: id })
+  t.equal(sh(`troupe check - ${short} -n shop`, deployment).status, 0)
+  for (const [words, status, stderr] of [
+    ['', 2, 'name a file, folder or chart'],
+    ['-f web.yaml', 2, "-f takes a chart's values"],
+    ['web.yaml -f web.yaml', 2, 'it requires a chart'],
+    ['chart ./chart', 2, 'several charts'],
+    ['chart --chart other/chart', 2, 'several charts'],
+    ['missing.yaml', 8, 'missing.yaml'],
+  ])
+    t.match(sh(`troupe check ${words}`), { status, stderr }, words)
+})
+
+t.test('troupe check recognizes a chart, and gives it the values of -f', needs('helm'), async (t) => {
+  t.equal(sh(`troupe check chart ${short}`).status, 0)
+  t.match(sh(`echo 'least: 2' > strict.yaml; troupe check -f strict.yaml chart ${short}`), {
+    status: 6,
+    stdout: 'Replay: troupe check chart --values strict.yaml',
+  })
+})

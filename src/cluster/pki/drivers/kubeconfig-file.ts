@@ -2,13 +2,14 @@
 
 import { existsSync, statSync } from 'node:fs'
 import { rm, writeFile } from 'node:fs/promises'
-import { dirname, resolve } from 'node:path'
+import { delimiter, dirname, join, resolve } from 'node:path'
 import { isDeepStrictEqual } from 'node:util'
 import { parseYamlDocuments } from '../../../api/codec/yaml.js'
 import { editYaml } from '../../../api/codec/yaml-edit.js'
 import { CodedError, messageOf } from '../../../base/errors.js'
 import { isRecord } from '../../../base/records.js'
 import { readTextFile } from '../../../client/drivers/user-file.js'
+import { homeDirectory, isFile } from '../../../machine/host-tools.js'
 import { makeDirectory } from '../../../machine/make-directory.js'
 import { regularTargetOf, replaceFile } from '../../../machine/replace-file.js'
 import { contextOf } from '../kubeconfig.js'
@@ -79,9 +80,18 @@ export function mergeKubeconfig(path: string, kubeconfig: string): Promise<void>
 
 /**
  * Removes the entries of `kubeconfig`, unless another cluster of the same name has replaced them. A copy of a cluster has the same CA, so
- * the entries also stay if they lead to the server of one of the kubeconfigs in `copies`. Throws 'FileUnusable'.
+ * the entries also stay if they lead to the server of one of the kubeconfigs in `copies`.
+ *
+ * If the cluster's context was current, the first of the contexts in `earlier` that still exists becomes current, and is returned.
+ * Throws 'FileUnusable'.
  */
-export async function removeFromKubeconfig(path: string, kubeconfig: string, copies: readonly string[] = []): Promise<void> {
+export async function removeFromKubeconfig(
+  path: string,
+  kubeconfig: string,
+  copies: readonly string[] = [],
+  earlier: readonly string[] = [],
+): Promise<string | undefined> {
+  let restored: string | undefined
   const own = JSON.parse(kubeconfig) as Fields
   const name = String(own['current-context'])
   await usable(path, async () => {
@@ -92,8 +102,33 @@ export async function removeFromKubeconfig(path: string, kubeconfig: string, cop
       const isOwn = (entry: Fields, kind: Kind) => entry['name'] === name && isTroupes(entry, kind)
       const lists = kinds.map((kind) => [`${kind}s`, entriesOf(config, kind).filter((entry) => !isOwn(entry, kind))])
       const rest: Fields = { ...config, ...Object.fromEntries(lists) }
-      return rest['current-context'] === name && named(rest, 'context', name).length === 0 ? { ...rest, 'current-context': '' } : rest
+      if (rest['current-context'] !== name || named(rest, 'context', name).length > 0) return rest
+      const others = (): Fields[] => (kubectlFiles().includes(path) ? readable(kubectlFiles().filter((file) => file !== path)) : [])
+      restored = earlier.find((context) => [rest, ...others()].some((one) => named(one, 'context', context).length > 0))
+      return { ...rest, 'current-context': restored ?? '' }
     })
+  })
+  return restored
+}
+
+/** The files that kubectl reads, in its order. */
+export function kubectlFiles(variable: string = process.env['KUBECONFIG'] ?? ''): string[] {
+  const [listed, home] = [variable.split(delimiter).filter(Boolean), homeDirectory()]
+  return listed.length > 0 ? listed.map((path) => resolve(path)) : home ? [join(home, '.kube', 'config')] : []
+}
+
+/** The current context of the first of these files that has one, or ''. */
+export const currentContextOf = (paths: readonly string[]): string =>
+  String(readable(paths).find((config) => config['current-context'])?.['current-context'] ?? '')
+
+/** Leaves out the files that are not kubeconfigs. A merge reports that for the file that it changes. */
+function readable(paths: readonly string[]): Fields[] {
+  return paths.flatMap((path) => {
+    try {
+      return isFile(path) ? [read(path).config] : []
+    } catch {
+      return []
+    }
   })
 }
 

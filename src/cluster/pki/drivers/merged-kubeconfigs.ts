@@ -1,7 +1,9 @@
 /** A data directory's record of the users' kubeconfig files that hold its cluster's entries, so that deleting the cluster can remove them. */
+
 import { appendFile, readFile } from 'node:fs/promises'
 import { join, resolve } from 'node:path'
 import { isDeepStrictEqual } from 'node:util'
+import { defined } from '../../../base/assert.js'
 import { messageOf } from '../../../base/errors.js'
 import { areCopies, readLocation } from '../../../machine/data-location.js'
 import { mergeKubeconfig, removeFromKubeconfig } from './kubeconfig-file.js'
@@ -10,6 +12,8 @@ interface Merge {
   readonly path: string
   /** The part of the cluster's kubeconfig that identifies its entries. It has no key. */
   readonly entries: { readonly 'current-context': unknown; readonly clusters: unknown }
+  /** Written by `troupe start`: the contexts that were current before this one, the latest first. */
+  readonly replaced?: readonly string[]
 }
 
 /** One JSON value per line. Appending lets `troupe up` add to it while another process runs the cluster. */
@@ -32,10 +36,26 @@ async function mergesOf(dataDir: string): Promise<Merge[]> {
   })
 }
 
+const appendMerge = (dataDir: string, merge: Merge): Promise<void> =>
+  appendFile(recordIn(dataDir), `\n${JSON.stringify(merge)}`, { mode: 0o600 })
+
 export async function recordMerge(dataDir: string, path: string, kubeconfig: string): Promise<void> {
   const merge = mergeOf(path, kubeconfig)
-  if (!(await mergesOf(dataDir)).some((known) => isDeepStrictEqual(known, merge)))
-    await appendFile(recordIn(dataDir), `\n${JSON.stringify(merge)}`, { mode: 0o600 })
+  if (!(await mergesOf(dataDir)).some((known) => isDeepStrictEqual(known, merge))) await appendMerge(dataDir, merge)
+}
+
+const replacedIn = (merges: readonly Merge[], path: string): readonly string[] =>
+  merges.findLast((merge) => merge.path === path && merge.replaced)?.replaced ?? []
+
+/**
+ * Records that the cluster has replaced `context` as the current one of a file. If that belongs to one of the data directories in `known`,
+ * the record inherits what that cluster had replaced, because it may be deleted first.
+ */
+export async function recordReplaced(dataDir: string, path: string, context: string, known: readonly string[]): Promise<void> {
+  const own = (await mergesOf(dataDir)).findLast((merge) => merge.path === path)
+  const others = (await Promise.all(known.map(mergesOf))).flat().filter(({ entries }) => entries['current-context'] === context)
+  const replaced = [...new Set([context, ...replacedIn(others, path)])].filter(Boolean)
+  await appendMerge(dataDir, { ...defined(own, 'a merge is recorded before it is made'), replaced })
 }
 
 /** Merges the kubeconfig of a cluster that another process runs. Throws 'FileUnusable'. */
@@ -50,14 +70,21 @@ const kubeconfigOf = (dataDir: string): Promise<string | undefined> => readFile(
  * Removes the cluster's entries from the recorded files and from `others`. The entries of its original, and of a copy among the data
  * directories in `known`, stay. Resolves with a message for each file that it cannot change.
  */
-export async function removeMerged(dataDir: string, others: readonly string[], known: readonly string[]): Promise<string[]> {
+export async function removeMerged(
+  dataDir: string,
+  others: readonly string[],
+  known: readonly string[],
+  onRestored: (context: string, path: string) => void = () => {},
+): Promise<string[]> {
   const own = await kubeconfigOf(dataDir)
   const related = [...(readLocation(dataDir)?.paths ?? []), ...known].filter((path) => areCopies(path, dataDir))
   const copies = (await Promise.all(related.map(kubeconfigOf))).flatMap((text) => text || [])
   const problems = new Set<string>()
-  for (const { path, entries } of [...(await mergesOf(dataDir)), ...(own ? others.map((other) => mergeOf(other, own)) : [])])
-    await removeFromKubeconfig(path, JSON.stringify(entries), copies).catch((error: unknown) =>
-      problems.add(`${messageOf(error)}. Its entries named "${entries['current-context']}" stay`),
+  const merges = await mergesOf(dataDir)
+  for (const { path, entries } of [...merges, ...(own ? others.map((other) => mergeOf(other, own)) : [])])
+    await removeFromKubeconfig(path, JSON.stringify(entries), copies, replacedIn(merges, path)).then(
+      (restored) => restored && onRestored(restored, path),
+      (error: unknown) => problems.add(`${messageOf(error)}. Its entries named "${entries['current-context']}" stay`),
     )
   return [...problems]
 }

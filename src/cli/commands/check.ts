@@ -1,4 +1,4 @@
-/** `troupe sim --manifests` and `--chart`: runs the check, prints its result and writes its reports. */
+/** `troupe check`, and its earlier name `troupe sim --manifests`: runs the check, prints its result and writes its reports. */
 import { access, constants, stat } from 'node:fs/promises'
 import { constants as os } from 'node:os'
 import { dirname, resolve } from 'node:path'
@@ -12,13 +12,14 @@ import { invalidManifest } from '../../client/manifest-objects.js'
 import { manifestMiBMax, type ReadOptions, readPath, readText, type Unparsed } from '../../cluster/handle/drivers/manifests.js'
 import { makeDirectory } from '../../machine/make-directory.js'
 import { type CheckManifestsOptions, checkManifestSource } from '../../manifests/drivers/manifest-check.js'
-import type { Caller } from '../../manifests/drivers/manifest-input.js'
+import { type Caller, chartsIn } from '../../manifests/drivers/manifest-input.js'
 import { manifestReportText } from '../../manifests/report/text.js'
 import type { ManifestFinding, ManifestResult } from '../../manifests/types.js'
-import { simExitCodes } from '../exit-codes.js'
+import { exitCodes, simExitCodes } from '../exit-codes.js'
 import { print } from '../output.js'
 
 interface ManifestFlags extends CheckManifestsOptions {
+  readonly command: 'check' | 'sim'
   readonly manifests?: readonly string[]
   readonly upgradeTo?: readonly string[]
   readonly accepted?: string
@@ -30,7 +31,26 @@ interface ManifestFlags extends CheckManifestsOptions {
 const pathsOf = ({ manifests = [], upgradeTo = [] }: ManifestFlags): string[] => [...manifests, ...upgradeTo]
 const flagOf = (option: string): string => `--${option.replace(/[A-Z]/g, '-$&').toLowerCase()}`
 
-export async function simManifests(flags: ManifestFlags, loadRecorder: Caller['loadRecorder']): Promise<number> {
+export async function check(paths: readonly string[], flags: ManifestFlags, loadRecorder: Caller['loadRecorder']): Promise<number> {
+  const charts = [...(flags.chart === undefined ? [] : [flags.chart]), ...chartsIn(paths)]
+  if (paths.length + charts.length === 0) {
+    const hint = flags.values
+      ? ". As in Helm, -f takes a chart's values"
+      : flags.exclude || flags.upgradeTo
+        ? '. Put it before the flags'
+        : ''
+    throw new CodedError('InvalidOption', `Cannot check: name a file, folder or chart, as in "troupe check k8s/"${hint}`)
+  }
+  if (charts.length > 1)
+    throw new CodedError('InvalidOption', `Cannot check several charts at once: ${charts.map(printable).join(', ')}. Check each by itself`)
+  const manifests = paths.filter((path) => chartsIn(path).length === 0)
+  return run({ ...flags, manifests, chart: charts[0], command: 'check' }, loadRecorder)
+}
+
+export const simManifests = (flags: ManifestFlags, loadRecorder: Caller['loadRecorder']): Promise<number> =>
+  run({ ...flags, command: 'sim' }, loadRecorder)
+
+async function run(flags: ManifestFlags, loadRecorder: Caller['loadRecorder']): Promise<number> {
   if (pathsOf(flags).filter((path) => path === '-').length > 1)
     throw new CodedError('InvalidOption', 'Cannot use - twice: standard input can be read only once')
   await checkOutputs(flags)
@@ -48,7 +68,7 @@ export async function simManifests(flags: ManifestFlags, loadRecorder: Caller['l
     const result = await checking.finally(() => process.stderr.isTTY && showProgress(''))
     // The reports have a command that repeats the flags.
     await writeResult({ ...flags, set: flags.set?.map((pair) => secrets.mask(pair)) }, result)
-    return simExitCodes[result.outcome]
+    return flags.command === 'check' && result.outcome === 'failed' ? exitCodes.violated : simExitCodes[result.outcome]
   } catch (error) {
     // An error can quote a manifest or a chart.
     if (error instanceof CodedError) error.message = error.message.replaceAll('\t', '  ').split(/\r?\n/).map(printable).join('\n')
@@ -75,7 +95,7 @@ async function readStandardInput({ signal, counter }: ReadOptions): Promise<Unpa
   if (stdin.isTTY)
     throw new CodedError(
       'InvalidOption',
-      `Cannot read ${origin}: it is a terminal. Pipe the manifests in, as in: helm template ./chart | troupe sim --manifests -`,
+      `Cannot read ${origin}: it is a terminal. Pipe the manifests in, as in: helm template ./chart | troupe check -`,
     )
   const text = await readTextStream('<stdin>', signal ? addAbortSignal(signal, stdin) : stdin, manifestMiBMax)
   const parse = await readText(text, '<stdin>', { origin }, counter)
@@ -130,10 +150,12 @@ async function writeResult(flags: ManifestFlags, result: ManifestResult): Promis
 function replayCommand(flags: ManifestFlags, { replay }: ManifestFinding): string {
   const { word } = shellOf(process)
   const { manifests, exclude, chart, values, set, release, upgradeTo, namespace, kubernetesVersion } = flags
+  // A chart that is named by a reference still needs its flag.
+  const paths = flags.command === 'check' ? [...(manifests ?? []), ...chartsIn(chart ?? [])] : []
   const options = {
-    manifests,
+    manifests: flags.command === 'sim' ? manifests : undefined,
     exclude,
-    chart,
+    chart: paths.includes(chart ?? '') ? undefined : chart,
     values,
     set,
     release,
@@ -147,5 +169,5 @@ function replayCommand(flags: ManifestFlags, { replay }: ManifestFinding): strin
   const words = Object.entries(options).flatMap(([option, value]) =>
     [value ?? []].flat().map((one) => `${flagOf(option)} ${word(String(one))}`),
   )
-  return ['troupe sim', ...words].join(' ')
+  return [`troupe ${flags.command}`, ...paths.map((path) => word(/^-./.test(path) ? `./${path}` : path)), ...words].join(' ')
 }

@@ -1,0 +1,10 @@
+/** searchChaos(). It loads the search on demand, so that a program that only starts a cluster does not. */
+import type { ChaosSearchOptions, ChaosSearchResult } from './types.js'
+
+/**
+ * Tries faults on temporary clusters until one causes a failure or the budget ends, as `troupe chaos search` does. It prints nothing, and
+ * writes no report. Rejects with 'InvalidOption', 'InvalidPlan' or 'Aborted', or with the error of a cluster or application that does not start.
+ */
+export async function searchChaos(options: ChaosSearchOptions = {}): Promise<ChaosSearchResult> {
+  return (await import('./library-search.js')).runLibrarySearch(options)
+}

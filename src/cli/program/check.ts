@@ -1,0 +1,48 @@
+/** Options of `troupe check`. */
+import { type Command, InvalidArgumentError, Option } from 'commander'
+import { defaultKubernetesVersion, kubernetesVersions } from '../../base/kubernetes-version.js'
+import { loadRecorder } from '../../manifests/helm/drivers/load.js'
+import { integer, type Run, repeated } from './arguments.js'
+
+export function addCheck(program: Command, run: Run): void {
+  const check = program
+    .command('check')
+    .description('Install manifests or a chart in a simulated cluster, and rehearse rollouts, drains and outages; exits 6 on a finding')
+    .argument('[paths...]', 'Files, folders, kustomizations and at most one Helm chart; - reads standard input')
+    .usage('[options] <paths...>')
+    .option('--seed <seed>', 'Random seed; the same seed replays the same run', '1')
+    .option('--seeds <n>', 'Run this many consecutive seeds (default: 2 or 4)', integer)
+    .option('--shrink', 'Reduce every finding to the fewest steps, however long that takes')
+    .option('--no-shrink', 'Reduce the findings only of small inputs (default)')
+    .option('--json', 'Print JSON')
+  for (const flag of manifestFlags()) check.addOption(flag)
+  check.action((paths: string[], options) => run(async () => (await import('../commands/check.js')).check(paths, options, loadRecorder)))
+}
+
+/** The flags that `troupe sim --manifests` takes too. */
+export const manifestFlags = (): Option[] => [
+  new Option('--exclude <patterns...>', 'Leave out these files and folders, such as tests or "*.dev.yaml"'),
+  new Option('--chart <chart>', 'Check this Helm chart, which may be a reference such as REPOSITORY/NAME').argParser(once),
+  new Option('-f, --values <file>', 'Values file for the chart (repeatable)').argParser(repeated),
+  new Option('--set <key=value>', 'Value for the chart (repeatable)').argParser(repeated),
+  new Option('--release <name>', 'Release name for the chart (default: release-name)'),
+  new Option('--upgrade-to <paths...>', 'Also rehearse an upgrade to these manifests, or to this chart'),
+  new Option('-n, --namespace <name>', 'Namespace of the release, and of objects that name none (default: default)'),
+  new Option(
+    '--kubernetes-version <version>',
+    `Kubernetes version: ${kubernetesVersions.join(', ')} (default: ${defaultKubernetesVersion})`,
+  ),
+  new Option('--steps <steps>', 'Steps to run after the installation, separated by commas (default: all)').argParser(commaSeparated),
+  new Option('--accepted <file>', 'YAML list of findings that do not fail the check, each with an id and a reason').argParser(once),
+  new Option('--fail-on <rules>', 'Rules whose notes also fail the check, separated by commas').argParser(commaSeparated),
+  new Option('--junit <file>', 'Also write the result as JUnit XML'),
+  new Option('--report <file>', 'Also write an HTML report'),
+]
+
+const commaSeparated = (text: string, earlier: string[] = []): string[] => [...earlier, ...text.split(',')]
+
+/** Commander would keep only the last value. */
+function once(text: string, earlier: string | undefined): string {
+  if (earlier !== undefined) throw new InvalidArgumentError('The option can be given only once.')
+  return text
+}

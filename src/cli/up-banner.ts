@@ -1,0 +1,45 @@
+/** What `troupe up` and `troupe start` print when the cluster is ready. */
+import { defaultKubernetesVersion } from '../base/kubernetes-version.js'
+import { shellOf } from '../base/shell.js'
+import { describePorts } from '../config/published-ports.js'
+import { shellImage } from '../images/advice.js'
+import { containerBanner } from '../local-clusters/container-record.js'
+import type { Registration } from '../local-clusters/registry.js'
+import { print } from './output.js'
+import { runtimeBanner } from './runtime-banner.js'
+import type { UpOptions } from './up-options.js'
+
+/** The first commands for a cluster that starts without nodes. */
+function setUpCommands({ cluster: { federation, advertiseAddress, runtime }, isCri }: UpOptions, nameFlag: string): string[] | undefined {
+  if (federation) return [`troupe federation join MEMBER --cluster-kubeconfig FILE${nameFlag}`, 'kubectl get clusters']
+  if (isCri || runtime === 'sim' || !advertiseAddress) return undefined
+  return [`troupe token create --print-join-command${nameFlag}   # run the printed line on each worker`, 'kubectl get nodes']
+}
+
+export function announce(registration: Registration, options: UpOptions): void {
+  const kubeconfig = (options.start && options.kubeconfig) ?? registration.kubeconfig
+  const { server, name, runtime, kubernetesVersion = defaultKubernetesVersion } = registration
+  const nameFlag = name === 'troupe' ? '' : ` --name ${name}`
+  const shell = shellOf(process)
+  const setUp = setUpCommands(options, nameFlag)
+  const commands = setUp ?? [
+    'kubectl get nodes',
+    `kubectl create deployment web --image=${options.isCri ? 'busybox' : shellImage} -- sh -c ${shell.quote('while true; do echo hello; sleep 1; done')}`,
+  ]
+  const stop = `"troupe ${options.start ? 'stop' : 'down'}${nameFlag}"${options.detach ? '' : ' or Ctrl-C'}`
+  print(registration, options.json ?? false, () =>
+    [
+      `API server   ${server}`,
+      `Kubeconfig   ${kubeconfig}`,
+      ...(kubernetesVersion === defaultKubernetesVersion ? [] : [`Kubernetes   ${kubernetesVersion}`]),
+      ...(registration.container ? containerBanner(registration.container) : []),
+      ...(registration.publishedPorts ? [`Published    ${describePorts(registration.publishedPorts)}`] : []),
+      ...(runtime && !setUp ? runtimeBanner(runtime, registration.ephemeral ? undefined : nameFlag) : []),
+      '',
+      ...(options.start?.isFound ? ['Try it:'] : ['Use it from another shell:', `  ${shell.setVariable('KUBECONFIG', kubeconfig)}`]),
+      ...commands.map((command) => `  ${command}`),
+      '',
+      `See its actors with "troupe ps${nameFlag}", kill one with "troupe kill ACTOR${nameFlag}", stop it with ${stop}.`,
+    ].join('\n'),
+  )
+}

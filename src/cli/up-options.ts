@@ -1,0 +1,37 @@
+/** The options of `troupe up` and `troupe start`, as given and as resolved. */
+import type { ConfigFile } from '../config/config-file.js'
+import type { ClusterOptions } from '../index.js'
+import type { Recalled } from './remembered.js'
+
+/** The flags that are not cluster options. */
+export interface UpFlags {
+  readonly config?: string
+  readonly name?: string
+  readonly dataDir?: string
+  readonly kubeconfig?: string
+  readonly forget?: readonly string[]
+  readonly ephemeral?: boolean
+  readonly containerRuntimeEndpoint?: string | undefined
+  readonly restore?: string
+  readonly detach?: boolean
+  readonly json?: boolean
+  readonly quiet?: boolean
+  readonly verbose?: boolean
+  /** Set by `troupe start`. */
+  readonly start?: {
+    /** The options for a new start where neither the user nor the data directory has a value. */
+    readonly defaultsFor: (options: ConfigFile) => ConfigFile
+    /** Whether kubectl reads the file that the cluster is merged into. */
+    readonly isFound: boolean
+  }
+}
+
+export interface UpOptions extends UpFlags {
+  readonly name: string
+  /** The cri runtime exists only in the CLI, which builds it from createCluster() and joinCluster(). */
+  readonly isCri: boolean
+  /** The remembered options, overridden by the configuration file and then by the flags. */
+  readonly cluster: ClusterOptions
+  /** Present if a cluster with a data directory is to start. */
+  readonly recalled?: Recalled
+}

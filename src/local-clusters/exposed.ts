@@ -1,0 +1,129 @@
+/** Finds the NodePorts, load balancers and Ingresses of a cluster, and the URLs at which this machine reaches them, for `troupe status`. */
+import { hostPortsOf } from '../api/meta/host-ports.js'
+import type { Event, Node, Service, ServicePort } from '../api/types/core-v1.js'
+import type { EndpointSlice } from '../api/types/discovery-v1.js'
+import type { Ingress } from '../api/types/networking-v1.js'
+import type { PublishedPort } from '../base/node-mappings.js'
+
+/** One port of a Service, or one path of an Ingress. */
+interface Entry {
+  readonly type: 'NodePort' | 'LoadBalancer' | 'Ingress'
+  readonly namespace: string
+  readonly name: string
+  /** Why the URL is missing or may not work. */
+  readonly note?: string | undefined
+}
+
+/** An entry as the cluster sees it. A cluster in a container does not know the ports of the host. */
+export interface Exposed extends Entry {
+  readonly scheme: string
+  /** The number by which `--publish` names it. */
+  readonly clusterPort: number
+  /** Where it listens on the cluster's own machine. */
+  readonly listener?: { readonly address: string; readonly port: number } | undefined
+  /** An Ingress's host and path. */
+  readonly host?: string | undefined
+  readonly path?: string | undefined
+}
+
+export interface ServiceUrl extends Entry {
+  readonly url?: string
+  /** The Host header that a request needs, if the URL has an address in place of the Ingress's host. */
+  readonly host?: string
+}
+
+export interface ExposingObjects {
+  readonly services: readonly Service[]
+  readonly ingresses: readonly Ingress[]
+  readonly slices: readonly EndpointSlice[]
+  /** The events of ports that a proxy could not open. */
+  readonly failures: readonly Event[]
+  /** Only for a cluster whose nodes are on other hosts. */
+  readonly joinedNodes: readonly Node[]
+}
+
+export function exposedBy(objects: ExposingObjects): Exposed[] {
+  const { services, ingresses } = objects
+  return [
+    ...services.flatMap((service) => (service.spec?.ports ?? []).flatMap((port) => ofServicePort(service, port, objects))),
+    ...ingresses.flatMap((ingress) => ofIngress(ingress, services)),
+  ]
+}
+
+const addressOf = ({ status }: Service | Ingress): string | undefined => {
+  const [first] = status?.loadBalancer?.ingress ?? []
+  return first?.ip ?? first?.hostname
+}
+
+function schemeOf({ protocol = 'TCP', name = '', appProtocol, port }: ServicePort): string {
+  if (protocol !== 'TCP') return protocol.toLowerCase()
+  return appProtocol === 'https' || name.startsWith('https') || port === 443 || port === 8443 ? 'https' : 'http'
+}
+
+function ofServicePort(service: Service, port: ServicePort, { slices, failures, joinedNodes }: ExposingObjects): Exposed[] {
+  const { namespace = '', name, uid } = service.metadata
+  const type = service.spec?.type
+  if (type !== 'NodePort' && type !== 'LoadBalancer') return []
+  const balancer = addressOf(service)
+  const nodeAddress = joinedNodes[0]?.status?.addresses?.find((one) => one.type === 'InternalIP')?.address ?? '127.0.0.1'
+  const onNode = port.nodePort ? { address: nodeAddress, port: port.nodePort } : undefined
+  const listener = balancer ? { address: balancer, port: hostPortsOf(service).get(port.port) ?? port.port } : onNode
+  const isReady = slices
+    .filter(({ metadata }) => metadata.namespace === namespace && metadata.labels?.['kubernetes.io/service-name'] === name)
+    .some(({ endpoints }) => endpoints?.some(({ conditions }) => conditions?.ready !== false))
+  const notes = [
+    type === 'LoadBalancer' &&
+      !balancer &&
+      `it has no address yet, which the cloud add-on assigns${onNode ? '; this is its NodePort' : ''}`,
+    !isReady && 'no pod is ready',
+    failures.some(({ involvedObject }) => involvedObject.uid === uid) &&
+      'another program may have the port; see "kubectl describe service"',
+  ]
+  const clusterPort = balancer ? port.port : (port.nodePort ?? port.port)
+  return [{ type, namespace, name, scheme: schemeOf(port), clusterPort, listener, note: notes.filter(Boolean).join('; ') || undefined }]
+}
+
+function ofIngress(ingress: Ingress, services: readonly Service[]): Exposed[] {
+  const { metadata, spec, status } = ingress
+  const address = addressOf(ingress)
+  const routes = (spec?.rules ?? []).flatMap(({ host, http }) => (http?.paths ?? []).map(({ path = '/' }) => ({ host, path })))
+  // The ingress add-on reports its ports for HTTP and HTTPS. Another controller is usually behind a load balancer.
+  const reported = status?.loadBalancer?.ingress?.[0]?.ports ?? []
+  const balancers = services.filter((service) => address !== undefined && addressOf(service) === address)
+  return [...routes, ...(spec?.defaultBackend ? [{ host: undefined, path: '/' }] : [])].map(({ host, path }) => {
+    const isSecure = spec?.tls?.some(({ hosts }) => !hosts?.length || hosts.includes(host ?? ''))
+    const clusterPort = isSecure ? 443 : 80
+    const own = reported.length === 2 && address === '127.0.0.1' ? reported[isSecure ? 1 : 0] : undefined
+    const port = own?.port ?? balancers.map((service) => hostPortsOf(service).get(clusterPort)).find(Boolean) ?? clusterPort
+    const isServed = address !== undefined && !own?.error
+    return {
+      ...{ type: 'Ingress', namespace: metadata.namespace ?? '', name: metadata.name, host, path, clusterPort },
+      scheme: isSecure ? 'https' : 'http',
+      ...(isServed ? { listener: { address, port } } : { note: 'no controller serves it; see "kubectl describe ingress"' }),
+    } as const
+  })
+}
+
+export interface Reach {
+  readonly publishedPorts?: readonly PublishedPort[] | undefined
+  /** In a container, only a published port can be reached. */
+  readonly isInContainer: boolean
+  readonly isSimulated: boolean
+}
+
+export function urlOf({ scheme, clusterPort, listener, host, path = '', ...entry }: Exposed, reach: Reach): ServiceUrl {
+  if (reach.isSimulated) return { ...entry, note: 'nothing listens on the sim runtime' }
+  if (!listener) return entry
+  const published = reach.publishedPorts?.find(
+    ({ protocol, port, loadBalancer = listener.address }) =>
+      port === clusterPort && (protocol === 'UDP') === (scheme === 'udp') && loadBalancer === listener.address,
+  )
+  if (reach.isInContainer && !published) return { ...entry, note: `start the cluster with --publish 0:${clusterPort} to reach it` }
+  const { address, port } = published
+    ? { address: published.address.replace(/^(0\.0\.0\.0|::)$/, '127.0.0.1'), port: published.hostPort }
+    : listener
+  // Browsers and curl resolve such names to 127.0.0.1 by themselves.
+  const resolves = host !== undefined && /^([\w-]+\.)*localhost$/.test(host) && address === '127.0.0.1'
+  const authority = resolves ? host : address.includes(':') ? `[${address}]` : address
+  return { ...entry, url: `${scheme}://${authority}:${port}${path}`, ...(host && !resolves && { host }) }
+}

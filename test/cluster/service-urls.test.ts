@@ -1,0 +1,84 @@
+/** The URLs of `troupe status`, and what a cluster without add-ons or real images tells its user. */
+import { execFileSync } from 'node:child_process'
+import { mkdtempSync, rmSync } from 'node:fs'
+import { tmpdir } from 'node:os'
+import { join } from 'node:path'
+import t from 'tap'
+import { connectCluster } from '../../src/index.js'
+import { urlOf } from '../../src/local-clusters/exposed.js'
+import { startCluster, until } from '../support/cluster.js'
+import { deployment, service } from '../support/manifests.js'
+import { enterOwnNetwork } from '../support/own-network.js'
+import { troupe as run } from '../support/troupe.js'
+
+await enterOwnNetwork()
+const root = mkdtempSync(join(tmpdir(), 'troupe-urls-'))
+const env = { TROUPE_STATE_DIR: join(root, 'state'), XDG_DATA_HOME: join(root, 'data'), TROUPE_IMAGE_DIR: join(root, 'images') }
+const troupe = (...args) => run(args, env)
+const timeout = 300_000
+t.setTimeout(2 * timeout)
+t.teardown(() => rmSync(root, { recursive: true }))
+
+t.test('each URL reaches the application', { timeout }, async (t) => {
+  t.teardown(() => troupe('delete'))
+  const { stdout } = await troupe('up', '-d', '--nodes', '1', '--replicas', '1', '--addons', 'cloud,ingress', '--start-timeout', '5m')
+  t.match(stdout, 'Its pods can read and write your files')
+  const cluster = await connectCluster({ kubeconfig: /Kubeconfig +(.*)/.exec(stdout)[1] })
+  t.teardown(() => cluster.close())
+  const container = { name: 'main', image: 'registry.k8s.io/e2e-test-images/agnhost:2.53', args: ['netexec', '--http-port=8080'] }
+  const exposing = (name, type, app = 'web') => service(name, { type, selector: { app }, ports: [{ port: 8089, targetPort: 8080 }] })
+  const paths = [{ path: '/echo', pathType: 'Prefix', backend: { service: { name: 'inner', port: { number: 8089 } } } }]
+  const rules = ['web.localhost', 'web.test'].map((host) => ({ host, http: { paths } }))
+  await cluster.apply([
+    deployment('web', 1, { containers: [container] }),
+    ...[exposing('balanced', 'LoadBalancer'), exposing('empty', 'NodePort', 'other'), exposing('inner'), exposing('ported', 'NodePort')],
+    { apiVersion: 'networking.k8s.io/v1', kind: 'Ingress', metadata: { name: 'web' }, spec: { rules } },
+  ])
+  const urls = await until('all but one are ready', async () => {
+    const { urls } = JSON.parse((await troupe('status', '--json')).stdout)
+    return urls.filter(({ note }) => note).length === 1 && urls
+  })
+  t.match(urls, [
+    { type: 'LoadBalancer', name: 'balanced', url: /^http:..127\.254\..*:8089$/ },
+    { type: 'NodePort', name: 'empty', note: 'no pod is ready' },
+    { type: 'NodePort', name: 'ported', namespace: 'default' },
+    { type: 'Ingress', url: /^http:..web.localhost:\d+.echo$/, host: undefined },
+    { type: 'Ingress', url: /^http:..127.0.0.1:\d+.echo$/, host: 'web.test' },
+  ])
+  for (const { url, host } of urls.filter(({ note }) => !note)) {
+    const target = `${url.replace(/\/echo$/, '')}/echo?msg=hello`
+    const flags = ['-sf', '--noproxy', '*', '--retry', '8', '--retry-all-errors', ...(host ? ['-H', `Host: ${host}`] : [])]
+    t.equal(execFileSync('curl', [...flags, target], { encoding: 'utf8' }), 'hello', url)
+  }
+  t.match((await troupe('status')).stdout, `NodePort     default/ported  ${urls[2].url}\n`)
+  t.notMatch(await cluster.actors(), /service-lb/)
+})
+
+t.test('a published port replaces the listener, and in a container nothing else can be reached', async (t) => {
+  const entry = {
+    type: 'NodePort',
+    namespace: 'a',
+    name: 'b',
+    scheme: 'http',
+    clusterPort: 30080,
+    listener: { address: '127.0.0.1', port: 30080 },
+  }
+  const published = (more) => [{ protocol: 'TCP', address: '0.0.0.0', hostPort: 8080, port: 30080, ...more }]
+  t.equal(urlOf(entry, { publishedPorts: published(), isInContainer: true }).url, 'http://127.0.0.1:8080')
+  for (const other of [{ protocol: 'UDP' }, { port: 80 }, { loadBalancer: '127.254.0.2' }]) {
+    t.equal(urlOf(entry, { publishedPorts: published(other) }).url, 'http://127.0.0.1:30080')
+    t.match(urlOf(entry, { publishedPorts: published(other), isInContainer: true }), { url: undefined, note: '--publish 0:30080' })
+  }
+  t.match(urlOf(entry, { isSimulated: true }), { url: undefined, note: 'sim' })
+})
+
+t.test('only a load balancer that nothing serves gets an event that names the add-on', { timeout }, async (t) => {
+  const { client, apply } = await startCluster(t, { nodes: 0, runtime: 'sim' })
+  const type = 'LoadBalancer'
+  await apply([service('served', { type }), service('classed', { type, loadBalancerClass: 'example.com/own' }), service('plain')])
+  await client.patch('service/served', { status: { loadBalancer: { ingress: [{ ip: '192.0.2.1' }] } } }, { subresource: 'status' })
+  await apply(service('unserved', { type }))
+  const list = () => client.list('events', { fieldSelector: 'reason=NoLoadBalancerProvider' })
+  await until('the event is there', async () => (await list()).some(({ involvedObject }) => involvedObject.name === 'unserved'))
+  t.match(await list(), { length: 1, 0: { message: '--addons cloud', type: 'Warning' } })
+})
