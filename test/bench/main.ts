@@ -47,6 +47,7 @@ const benchmarks = [
   'oci',
   'ingress',
   'cri',
+  'edit-loop',
 ]
 const timeoutMs = 3_600_000
 

@@ -1,18 +1,17 @@
 /** Bundles the dashboard and the study site. */
-import { readdirSync, readFileSync, rmSync } from 'node:fs'
+import { existsSync, readdirSync, readFileSync } from 'node:fs'
 import { build } from 'esbuild'
-import { browserFolders, dashboardUi, filesIn, join, modifiedAt, newest, studySiteAssets, write } from './project.mjs'
+import { dashboardAssets, dashboardUi, join, studySiteAssets, write } from './project.mjs'
 
 const forBrowsers = { target: ['chrome120', 'firefox121', 'safari17'], bundle: true, minify: true, metafile: true, logLevel: 'error' }
 
 /** A hash in a chunk's name would depend on the location of node_modules. */
 const asPage = { ...forBrowsers, format: 'esm', splitting: true, chunkNames: '[name]', loader: { '.html': 'copy', '.svg': 'copy' } }
 
-/** Runs `bundle` if the sources changed, and adds the licence of every package in its results. */
-async function bundleAssets(outdir, folders, bundle) {
+/** Runs `bundle` unless its results exist, and adds the licence of every package in its results. */
+async function bundleAssets(outdir, bundle) {
   const licenses = join(outdir, 'licenses.txt')
-  if (modifiedAt(licenses) >= Math.max(newest, ...['package-lock.json', ...folders.flatMap(filesIn)].map(modifiedAt))) return
-  rmSync(outdir, { recursive: true, force: true })
+  if (existsSync(licenses)) return
   const inputs = (await Promise.all(bundle(outdir))).flatMap(({ metafile }) => Object.keys(metafile.inputs))
   const packages = new Set(inputs.flatMap((file) => /^.*node_modules\/(@[^/]+\/)?[^/]+/.exec(file)?.[0] ?? []))
   const licenseOf = (dir) =>
@@ -27,7 +26,7 @@ async function bundleAssets(outdir, folders, bundle) {
 }
 
 export const bundleDashboard = () =>
-  bundleAssets('dist/src/dashboard/assets', [dashboardUi], (outdir) => [
+  bundleAssets(dashboardAssets, (outdir) => [
     build({
       ...asPage,
       entryPoints: ['main.tsx', 'page.html', 'icon.svg'].map((file) => join(dashboardUi, file)),
@@ -44,7 +43,7 @@ const studySiteWorkers = {
 
 /** Its scripts end in .js, because some file servers send the wrong type for .mjs. */
 export const bundleStudySite = () =>
-  bundleAssets(studySiteAssets, browserFolders, (outdir) => [
+  bundleAssets(studySiteAssets, (outdir) => [
     build({
       ...asPage,
       entryPoints: [

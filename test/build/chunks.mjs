@@ -5,13 +5,13 @@
  * A development build merges what a start loads, and keeps every stub for the tests. A package build merges everything, and keeps only
  * the files that are loaded by path.
  */
-import { mkdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
+import { existsSync, mkdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
 import { relative as nativeRelative, resolve } from 'node:path'
 import { build } from 'esbuild'
 import { lazyPackages, loadOnUse } from './libraries.mjs'
 import { namesByTarget, readGraph } from './module-graph.mjs'
 import { partition, startRoots, viewerRoot } from './partition.mjs'
-import { bundling, compact, dirname, forPackage, join, modifiedAt, newest, outputOf, sources, specifierOf, write } from './project.mjs'
+import { bundling, compact, dirname, forPackage, join, outputOf, sources, specifierOf, write } from './project.mjs'
 import { replacement } from './replacement.mjs'
 
 const chunksDir = 'dist/src/chunks'
@@ -22,10 +22,8 @@ const inlinedPackages = /^(comlink|msgpackr|nanoid|valibot)(\/|$)/
 const requireOnUse =
   "const requireOnUse = (name) => (import.meta.require ?? process.getBuiltinModule('module').createRequire(import.meta.url))(name);"
 
-/** While it is current, the merged modules in dist/ are stubs, from which nothing else can be bundled. */
-export const chunksStamp = 'dist/chunks.stamp'
-export const hasChunks = () => modifiedAt(chunksStamp) >= newest
-export const isStub = (file) => readFileSync(file, 'utf8').startsWith(stubHeader)
+/** While there are chunks, the merged modules in dist/ are stubs, from which nothing else can be bundled. */
+export const hasChunks = () => existsSync(chunksDir)
 
 const fromRoot = (path) => nativeRelative('.', path).replaceAll('\\', '/')
 const reexport = (names, dir, file) => `export { ${names.join(', ')} } from "${specifierOf(dir, file)}";\n`
@@ -122,7 +120,6 @@ async function bundleChunk(chunk, chunkOf) {
 async function writeChunks(graph, groups, roots) {
   const chunks = planChunks(graph, groups, roots)
   const chunkOf = new Map(chunks.flatMap((chunk) => chunk.modules.map((file) => [file, chunk])))
-  rmSync(chunksDir, { recursive: true, force: true })
   mkdirSync(chunksDir)
   const outputs = await Promise.all(chunks.map((chunk) => bundleChunk(chunk, chunkOf)))
   moduleUrls.assertMatched()
@@ -138,7 +135,6 @@ export async function mergeStartModules() {
   const graph = readGraph([...startRoots, viewerRoot], { followsDynamic: false })
   const groups = partition(graph, []).filter(({ isProgram }) => !isProgram)
   await writeChunks(graph, groups, [...graph.keys()])
-  write(chunksStamp, '')
 }
 
 /** Also removes the modules that `loadedByPath` do not reach, such as those that run only in an actor's bundle. */

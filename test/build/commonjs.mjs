@@ -1,10 +1,10 @@
 /** Writes the entry points for loaders that cannot require an ES module, such as Jest's. See commonjs-loader.cjs. */
-import { readFileSync, rmSync } from 'node:fs'
+import { existsSync, readFileSync } from 'node:fs'
 import { isBuiltin } from 'node:module'
 import { build } from 'esbuild'
 import { grpcBundle, lazyPackages, libraryOf } from './libraries.mjs'
-import { isOwnModule, namesByTarget, readGraph } from './module-graph.mjs'
-import { bundling, compact, dirname, entryPoints, filesIn, join, modifiedAt, outputOf, relative, specifierOf, write } from './project.mjs'
+import { namesByTarget, readGraph } from './module-graph.mjs'
+import { bundling, compact, dirname, entryPoints, join, outputOf, relative, specifierOf, write } from './project.mjs'
 import { realTimeSource, withRealTime } from './real-time.mjs'
 
 const commonJsDir = 'dist/src/commonjs'
@@ -31,8 +31,7 @@ function writeEntry(file, exports) {
 export async function writeCommonJs() {
   const entries = entryPoints.filter(({ commonJs }) => commonJs).map(({ source }) => outputOf(source))
   const indexFile = join(commonJsDir, 'index.json')
-  if (modifiedAt(indexFile) >= Math.max(...['package-lock.json', ...filesIn('dist/src').filter(isOwnModule)].map(modifiedAt))) return
-  rmSync(commonJsDir, { recursive: true, force: true })
+  if (existsSync(indexFile)) return
   const graph = readGraph([...entries, outputOf(realTimeSource)], { followsDynamic: true })
   const index = { modules: {}, packages: {} }
   for (const [file, { syntax }] of graph) index.modules[relative(commonJsDir, file)] = syntax

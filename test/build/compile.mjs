@@ -1,24 +1,12 @@
 /** Compiles each .ts file to one .js file. */
-import { readFileSync, rmSync } from 'node:fs'
+import { readFileSync } from 'node:fs'
 import { transform } from 'esbuild'
-import { hasChunks, isStub } from './chunks.mjs'
+import { versionOf } from './inputs.mjs'
 import { grpcBundle } from './libraries.mjs'
-import {
-  basename,
-  dirname,
-  existing,
-  filesIn,
-  forPackage,
-  modifiedAt,
-  outputOf,
-  relative,
-  scriptModifiedAt,
-  sources,
-  studySiteAssets,
-  write,
-} from './project.mjs'
+import { basename, dirname, existing, forPackage, outputOf, relative, sources, write } from './project.mjs'
 import { realTimeGlobals, realTimeSource } from './real-time.mjs'
 import { mustReplace } from './replacement.mjs'
+import { lastBuild, outputVersionOf } from './stamp.mjs'
 
 const etcdClientSource = existing('src/etcd/drivers/client.ts')
 
@@ -44,16 +32,16 @@ export async function transpile(source, typeScript) {
   return { code: text, map }
 }
 
+/** By source: its version when it was last compiled, and that of the result. A stub that has replaced the result has another version. */
+export const compiledModules = Object.fromEntries(sources.map((source) => [source, lastBuild.modules[source]]))
+
 export async function compile(source) {
   const target = outputOf(source)
-  if (modifiedAt(target) >= Math.max(modifiedAt(source), scriptModifiedAt) && (hasChunks() || !isStub(target))) return
+  const version = versionOf(source)
+  const versions = () => `${version}, ${outputVersionOf(target)}`
+  if (compiledModules[source] === versions()) return
   const { code, map } = await transpile(source, readFileSync(source, 'utf8'))
   write(target, map ? `${code}//# sourceMappingURL=${basename(target)}.map\n` : code)
   if (map) write(`${target}.map`, map)
-}
-
-export function removeOrphans() {
-  const kept = new Set(sources.map((source) => outputOf(source)))
-  for (const file of ['dist/src', 'dist/actors', 'dist/test'].flatMap(filesIn))
-    if (/\.js(\.map)?$/.test(file) && !kept.has(file.replace(/\.map$/, '')) && !file.startsWith(studySiteAssets)) rmSync(file)
+  compiledModules[source] = versions()
 }

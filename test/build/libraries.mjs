@@ -1,7 +1,8 @@
 /** Bundles the dependencies that are not loaded from node_modules. */
+import { existsSync } from 'node:fs'
 import { createRequire } from 'node:module'
 import { build, transform } from 'esbuild'
-import { bundling, compact, dirname, modifiedAt, scriptModifiedAt, specifierOf, write } from './project.mjs'
+import { bundling, compact, dirname, specifierOf, write } from './project.mjs'
 import { withRealTime } from './real-time.mjs'
 import { mustReplace } from './replacement.mjs'
 
@@ -10,7 +11,7 @@ export const lazyPackages = ['yaml', 're2js']
 export const libraryOf = (name) => `dist/src/libraries/${name}.cjs`
 
 export async function bundleLibrary(name) {
-  if (modifiedAt(libraryOf(name)) >= Math.max(scriptModifiedAt, modifiedAt('package-lock.json'))) return
+  if (existsSync(libraryOf(name))) return
   await build({ ...bundling, ...compact, entryPoints: [name], outfile: libraryOf(name), format: 'cjs' })
 }
 
@@ -38,7 +39,7 @@ export const loadOnUse = (dir) => ({
 export const grpcBundle = 'dist/src/etcd/drivers/grpc-js.cjs'
 
 export async function bundleGrpc() {
-  if (modifiedAt(grpcBundle) >= Math.max(scriptModifiedAt, modifiedAt('package-lock.json'))) return
+  if (existsSync(grpcBundle)) return
   const { outputFiles } = await build({
     ...bundling,
     entryPoints: ['@grpc/grpc-js'],

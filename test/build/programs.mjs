@@ -1,25 +1,12 @@
 /** Bundles each actor, and the other programs that run as one CommonJS file. */
-import { existsSync, readFileSync, rmSync, utimesSync } from 'node:fs'
+import { existsSync, readFileSync } from 'node:fs'
 import { resolve } from 'node:path'
 import { crc32 } from 'node:zlib'
 import { parse } from 'acorn'
 import { simple } from 'acorn-walk'
 import { build } from 'esbuild'
 import { loadOnUse } from './libraries.mjs'
-import {
-  basename,
-  bundling,
-  compact,
-  dirname,
-  existing,
-  forPackage,
-  has,
-  modifiedAt,
-  newest,
-  outputOf,
-  sources,
-  write,
-} from './project.mjs'
+import { basename, bundling, compact, dirname, existing, forPackage, has, outputOf, sources, write } from './project.mjs'
 
 export const simulator = existing('src/thread-tasks/simulator.ts')
 
@@ -58,18 +45,16 @@ export async function bundleProgram(source) {
   const target = outputOf(source, '.cjs')
   const isActor = dirname(source) === 'actors'
   const runsInVm = isActor || source === simulator
-  if (runsInVm && has('--unbundled')) {
-    write(target, `module.exports = require('./${basename(outputOf(source))}')\n`)
-    if (isActor) writeCode(resolve(target))
-    // It looks outdated, so the next ordinary build replaces it.
-    return utimesSync(target, 0, 0)
-  }
-  if (modifiedAt(target) >= newest && (!isActor || existsSync(codeFileOf(target)))) {
+  if (existsSync(target)) {
     // The cached code may be from another version of Node.
     if (isActor && !readCodeCache(codeFileOf(target), crc32(readFileSync(target)))) writeCode(resolve(target))
     return
   }
-  rmSync(codeFileOf(target), { force: true })
+  if (runsInVm && has('--unbundled')) {
+    write(target, `module.exports = require('./${basename(outputOf(source))}')\n`)
+    if (isActor) writeCode(resolve(target))
+    return
+  }
   await build({
     ...bundling,
     ...compact,

@@ -1,24 +1,33 @@
 /** What is built, from which files, and where it goes. All paths are relative to the checkout, with forward slashes. */
-import { existsSync, mkdirSync, readdirSync, readFileSync, statSync, writeFileSync } from 'node:fs'
+import { mkdirSync, readdirSync, readFileSync, writeFileSync } from 'node:fs'
 import { posix } from 'node:path'
 
 export const { basename, dirname, join, relative } = posix
 export const has = (flag) => process.argv.includes(flag)
 
 export const forPackage = has('--package') || has('--prepare')
-export const filesIn = (dir) =>
-  existsSync(dir) ? readdirSync(dir, { recursive: true }).map((file) => join(dir, file.replaceAll('\\', '/'))) : []
+/** The files and folders under `dir`, without the swap, lock and backup files of editors. */
+export function filesIn(dir) {
+  try {
+    return readdirSync(dir, { withFileTypes: true })
+      .filter(({ name }) => !/^[.#]|~$/.test(name))
+      .flatMap((entry) => [`${dir}/${entry.name}`, ...(entry.isDirectory() ? filesIn(`${dir}/${entry.name}`) : [])])
+  } catch (error) {
+    if (error.code === 'ENOENT') return []
+    throw error
+  }
+}
+
 export const dashboardUi = 'src/dashboard/ui'
 /** Code that only runs in a browser is bundled, and not compiled file by file. */
-export const browserFolders = [dashboardUi, ...['ui', 'worker', 'cluster'].map((name) => `src/study/site/${name}`)]
+const browserFolders = [dashboardUi, ...['ui', 'worker', 'cluster'].map((name) => `src/study/site/${name}`)]
+export const isForBrowser = (file) => browserFolders.some((folder) => file.startsWith(`${folder}/`))
+export const dashboardAssets = 'dist/src/dashboard/assets'
 export const studySiteAssets = 'dist/src/study/site/assets'
 export const sources = ['src', 'actors', ...(forPackage ? [] : ['test'])]
   .flatMap(filesIn)
-  .filter((file) => /(?<!\.d)\.ts$/.test(file) && !browserFolders.some((folder) => file.startsWith(`${folder}/`)))
+  .filter((file) => /(?<!\.d)\.ts$/.test(file) && !isForBrowser(file))
 export const outputOf = (source, extension = '.js') => join('dist', source.replace(/\.ts$/, extension))
-export const modifiedAt = (file) => statSync(file, { throwIfNoEntry: false })?.mtimeMs ?? 0
-export const scriptModifiedAt = Math.max(...['build.mjs', 'package.json', ...filesIn('test/build')].map(modifiedAt))
-export const newest = Math.max(scriptModifiedAt, ...sources.filter((file) => !file.startsWith('test/')).map(modifiedAt))
 
 /** For a file that the build treats specially, so that renaming it cannot turn that off. */
 export function existing(source) {

@@ -47,7 +47,7 @@ export function affectedSuites(root: string, catalog: readonly TestFile[], chang
   const suitesOf = (path: string): readonly string[] => {
     const mentionsIt = ({ text }: Module) => text.includes(posix.basename(path))
     if (/^src\/.*README\.md$|^\.github\/|^test\/runner\/files\.tsv$/.test(path)) return []
-    if (/^test\/(all\.ts|runner\/|build\/|generators\/)/.test(path)) return suites
+    if (/^test\/(all\.ts|run\.mjs|runner\/|build\/|generators\/)/.test(path)) return suites
     if (path.startsWith('test/')) {
       const users = suitesUsing((module) => module.path === path || module.uses.includes(path))
       // A fixture, or a module whose name is computed, belongs to its folder.

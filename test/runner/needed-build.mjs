@@ -1,0 +1,44 @@
+/**
+ * Finds the smallest build that a set of test files needs, by following the relative paths in their sources. It may overestimate. If it
+ * overlooks a bundle, the test finds that file either current or missing, because every build deletes the outdated ones.
+ */
+import { existsSync, readFileSync } from 'node:fs'
+import { dirname, join } from '../build/project.mjs'
+
+const typeImport = /^(import|export) type (\{[^}]*\}|[\w* ]+) from '.*'/gm
+const pathLiteral = /['"`](\.\.?\/[^'"`\n]*|[\w/-]+\.js)['"`]/g
+/** A test that names the package or its folder can start any part of it. */
+const wholePackage = /(from|import|require)[ (]['"]troupe['"/]|\bdist\/(src|actors)\b|['"]dist['"]/
+
+/** A computed name can be that of any module. A plain .js file without a source is a wrong import, which no build would provide. */
+const isDerived = (path) => (path.endsWith('.js') ? path.includes('${') : /^(src|actors)\//.test(path))
+
+/** The sources that a file imports or starts, and the other files in dist/ that it names. */
+function readReferences(file) {
+  const text = readFileSync(file, 'utf8').replace(typeImport, '')
+  const references = { sources: [], derived: file.startsWith('test/') && wholePackage.test(text) ? ['dist'] : [] }
+  for (const { 1: literal, index } of text.matchAll(pathLiteral)) {
+    const path = join(dirname(file), literal)
+    const source = path.replace(/\.js$/, '.ts')
+    const isLoaded = /(from |import |import\(|new URL\()\s*$/.test(text.slice(Math.max(0, index - 30), index))
+    if (source !== path && existsSync(source)) references.sources.push(source)
+    else if (isLoaded && isDerived(path)) references.derived.push(path)
+  }
+  return references
+}
+
+/** Returns the flags for build.mjs. The files are paths in the checkout, such as test/raft/core.test.ts. */
+export function buildFlagsFor(testFiles) {
+  const reached = new Set(testFiles)
+  let needsMutants = false
+  for (const file of reached) {
+    const { sources, derived } = readReferences(file)
+    for (const source of sources) reached.add(source)
+    for (const path of derived) {
+      if (path === 'src/sim/mutants/patched.mjs') needsMutants = true
+      // Every build has the descriptions.
+      else if (path !== 'src/api/generated/descriptions.json.gz') return []
+    }
+  }
+  return [needsMutants ? '--only=mutants' : '--only=modules']
+}

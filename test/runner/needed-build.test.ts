@@ -1,0 +1,35 @@
+import { writeFileSync } from 'node:fs'
+import t from 'tap'
+
+const { buildFlagsFor } = await import(new URL('../../../test/runner/needed-build.mjs', import.meta.url).href)
+const [modules, mutants, everything] = [['--only=modules'], ['--only=mutants'], []]
+
+t.test('unit tests need only modules, and a cluster needs everything', async (t) => {
+  const flagsFor = (...names) => buildFlagsFor(names.map((name) => `test/${name}.test.ts`))
+  t.strictSame(flagsFor('raft/core', 'controllers/deployment', 'apiserver/protobuf'), modules)
+  t.strictSame(flagsFor('raft/core', 'raft/fuzz'), mutants)
+  t.strictSame(flagsFor('raft/fuzz', 'cluster/reset'), everything)
+})
+
+t.test('each way to reach a bundle is followed', async (t) => {
+  const dir = t.testdir({ test: { 'thread.ts': "new URL('../actors/dns.cjs', import.meta.url)" } })
+  const before = process.cwd()
+  process.chdir(dir)
+  t.teardown(() => process.chdir(before))
+  const flagsFor = (text: string) => {
+    writeFileSync('test/a.test.ts', text)
+    return buildFlagsFor(['test/a.test.ts'])
+  }
+  for (const text of [
+    "import { start } from './thread.js'",
+    "export { start } from './thread.js'",
+    "await import('./thread.js')",
+    "new Worker(new URL(\n'./thread.js', import.meta.url))",
+    "fork(join(import.meta.dirname, 'thread.js'))",
+    `await import(\`./\${name}.js\`)`,
+    "import { createCluster } from 'troupe'",
+    "spawn('node', ['dist/src/cli/main.js'])",
+  ])
+    t.strictSame(flagsFor(text), everything, text)
+  t.strictSame(flagsFor("import type {\n  Thread,\n} from './thread.js'"), modules)
+})
