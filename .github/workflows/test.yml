@@ -17,7 +17,7 @@ concurrency:
 jobs:
   test:
     runs-on: ubuntu-24.04
-    timeout-minutes: 240
+    timeout-minutes: 330
     container:
       image: node:20-bookworm
       # The tests create namespaces, cgroups and overlay mounts. An overlay cannot be written to the container's own overlay.
@@ -41,6 +41,9 @@ jobs:
       - name: Every suite
         if: github.event_name == 'schedule' || github.event_name == 'workflow_dispatch'
         run: bash .ci/run --full
+      - name: Record the coverage by folder
+        if: ${{ !cancelled() && hashFiles('coverage/by-folder.md') != '' }}
+        run: cat coverage/by-folder.md >> "$GITHUB_STEP_SUMMARY"
 
   quick:
     strategy:
