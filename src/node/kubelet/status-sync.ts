@@ -115,8 +115,13 @@ async function isGone(client: Client, pod: Pod): Promise<boolean> {
   try {
     return (await client.get(pods, name, { namespace })).metadata.uid !== uid
   } catch (error) {
-    // Forbidden means that a pod of this name now runs on another node, so this node may not read it.
-    return isNotFound(error) || reasonOf(error) === 'Forbidden'
+    if (reasonOf(error) !== 'Forbidden') return isNotFound(error)
+    // A node may not read a pod of the same name on another node, but a refusal can have other causes. It may always list its own pods.
+    const fieldSelector = `spec.nodeName=${pod.spec?.nodeName},metadata.name=${name}`
+    return client.list(pods, { namespace, fieldSelector }).then(
+      ({ items }) => !items.some(({ metadata }) => metadata.uid === uid),
+      () => false,
+    )
   }
 }
 
