@@ -4,6 +4,7 @@
  * finalized when every discovered resource is empty.
  */
 
+import { conditionIs } from '../../api/meta/conditions.js'
 import { semanticallyEqual } from '../../api/meta/equality.js'
 import { ApiError } from '../../api/meta/status.js'
 import { parseTime } from '../../api/meta/time.js'
@@ -23,12 +24,20 @@ const finalizer = 'kubernetes'
 /** The delay between attempts while content remains. */
 const retryMs = 1000
 
+const hasFailed = ({ status }: Namespace): boolean => conditionIs(status?.conditions, 'NamespaceDeletionContentFailure', 'True')
+
 export const namespaceController: Controller = {
   name: namespaceDefinition.name,
   workers: 10,
   start(kit) {
     const namespaces = kit.watch(namespacesResource)
-    namespaces.addHandler(enqueueSelf(kit.queue))
+    const handler = enqueueSelf<Namespace>(kit.queue)
+    // A status that reports other errors than the last one is this controller's own write. The next attempt waits for its delay.
+    const update = (old: Namespace, namespace: Namespace): void => {
+      const isRepeatedFailure = hasFailed(old) && hasFailed(namespace) && semanticallyEqual(old.spec, namespace.spec)
+      if (!isRepeatedFailure) handler.update(old, namespace)
+    }
+    namespaces.addHandler({ ...handler, update })
     return (key, kit) => reconcile(kit, namespaces, key)
   },
 }
