@@ -39,6 +39,7 @@ export function announce(registration: Registration, options: UpOptions): void {
       ...(options.start?.isFound ? ['Try it:'] : ['Use it from another shell:', `  ${shell.setVariable('KUBECONFIG', kubeconfig)}`]),
       ...commands.map((command) => `  ${command}`),
       '',
+      ...(options.start ? [`"troupe status${nameFlag}" lists the URLs of its Services and Ingresses.`] : []),
       `See its actors with "troupe ps${nameFlag}", kill one with "troupe kill ACTOR${nameFlag}", stop it with ${stop}.`,
     ].join('\n'),
   )

@@ -1,12 +1,13 @@
 /** The URLs of `troupe status`, and what a cluster without add-ons or real images tells its user. */
 import { execFileSync } from 'node:child_process'
-import { mkdtempSync, rmSync } from 'node:fs'
+import { mkdtempSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import t from 'tap'
 import { connectCluster } from '../../src/index.js'
 import { urlOf } from '../../src/local-clusters/exposed.js'
 import { startCluster, until } from '../support/cluster.js'
+import { buildImage, ociArchiveOf } from '../support/image-builder.js'
 import { deployment, service } from '../support/manifests.js'
 import { enterOwnNetwork } from '../support/own-network.js'
 import { troupe as run } from '../support/troupe.js'
@@ -51,7 +52,14 @@ t.test('each URL reaches the application', { timeout }, async (t) => {
     t.equal(execFileSync('curl', [...flags, target], { encoding: 'utf8' }), 'hello', url)
   }
   t.match((await troupe('status')).stdout, `NodePort     default/ported  ${urls[2].url}\n`)
-  t.notMatch(await cluster.actors(), /service-lb/)
+  t.notOk((await cluster.actors()).some(({ name }) => name === 'service-lb-controller'))
+  const archive = join(root, 'app.tar')
+  writeFileSync(archive, await ociArchiveOf(await buildImage([[{ name: 'file', content: 'text' }]]), ['app:v1']))
+  const warned = { code: 0, stderr: 'cluster "troupe" will not run this image' }
+  t.match(await troupe('image', 'import', archive), warned)
+  await troupe('stop')
+  t.match(await troupe('image', 'import', archive), warned, 'also while it is stopped')
+  t.notMatch((await troupe('image', 'import', archive, '--name', 'other')).stderr, 'will not run')
 })
 
 t.test('a published port replaces the listener, and in a container nothing else can be reached', async (t) => {

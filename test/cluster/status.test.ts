@@ -184,7 +184,7 @@ t.test('the command, and a process that is stopped or killed', async (t) => {
   await up.exited
   t.match(await troupe(['status'], env), { code: 3, stderr: `Its process ${up.pid} was killed` })
   await troupe(['down'], env)
-  t.match(await troupe(['status'], env), { code: 3, stderr: /it is not running\n/ })
+  t.match(await troupe(['status'], env), { code: 3, stderr: /it is not running; start it with "troupe start"\n/ })
 })
 
 t.test('a crash loop, a degraded supervisor and expired certificates', async (t) => {

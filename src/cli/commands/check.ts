@@ -1,7 +1,8 @@
 /** `troupe check`, and its earlier name `troupe sim --manifests`: runs the check, prints its result and writes its reports. */
+import { existsSync } from 'node:fs'
 import { access, constants, stat } from 'node:fs/promises'
 import { constants as os } from 'node:os'
-import { dirname, resolve } from 'node:path'
+import { basename, dirname, resolve } from 'node:path'
 import { addAbortSignal } from 'node:stream'
 import { printable } from '../../api/causes/format.js'
 import { CodedError, messageOf } from '../../base/errors.js'
@@ -31,7 +32,11 @@ interface ManifestFlags extends CheckManifestsOptions {
 const pathsOf = ({ manifests = [], upgradeTo = [] }: ManifestFlags): string[] => [...manifests, ...upgradeTo]
 const flagOf = (option: string): string => `--${option.replace(/[A-Z]/g, '-$&').toLowerCase()}`
 
-export async function check(paths: readonly string[], flags: ManifestFlags, loadRecorder: Caller['loadRecorder']): Promise<number> {
+export async function check(given: readonly string[], flags: ManifestFlags, loadRecorder: Caller['loadRecorder']): Promise<number> {
+  const paths = given.map((path) => (basename(path) === 'Chart.yaml' && existsSync(path) ? dirname(path) : path))
+  const reference = paths.find((path) => /^[\w-]+\/[\w-]+$/.test(path) && !existsSync(dirname(path)))
+  if (reference)
+    throw new CodedError('FileUnusable', `Cannot read "${reference}": there is no such file. For a chart of a repository, use --chart`)
   const charts = [...(flags.chart === undefined ? [] : [flags.chart]), ...chartsIn(paths)]
   if (paths.length + charts.length === 0) {
     const hint = flags.values

@@ -1,9 +1,11 @@
 /** `troupe image`: works on this machine's image store, whether or not a cluster is running, or on that of a cluster in a container. */
 
 import { CodedError, codeOf, messageOf } from '../../base/errors.js'
+import { peekState } from '../../cluster/drivers/data-dir.js'
 import { imageStoreOf } from '../../container/image-store.js'
 import { storeFlag, withPullAdvice } from '../../images/advice.js'
 import type { Image, ImageRemoval, ImportOptions, TransferOptions } from '../../images/types.js'
+import { dataDirOf } from '../../local-clusters/known-clusters.js'
 import { find } from '../../local-clusters/registry.js'
 import type { ImageCommands } from '../../local-clusters/socket/images.js'
 import { exitCodeOf, exitCodes } from '../exit-codes.js'
@@ -40,13 +42,14 @@ export async function importArchives(
     store.import(file === '-' ? process.stdin : file, { ...transfer, tag, trustDigest }),
   )
   if (results.length > 0) print(results.flat(), options.json === true, imageTable)
-  if (results.length > 0) await warnIfUnusable(options.name)
+  // The import has succeeded, even for a user who has no folder for clusters.
+  if (results.length > 0) await warnIfUnusable(options.name).catch(() => {})
   return code
 }
 
 /** All clusters share the image store, but only the oci runtime reads it. */
 async function warnIfUnusable(name = 'troupe'): Promise<void> {
-  const runtime = (await find(name))?.runtime?.name
+  const runtime = (await find(name))?.runtime?.name ?? peekState(dataDirOf(name))['runtime']
   if (runtime === undefined || runtime === 'oci') return
   const nameFlag = name === 'troupe' ? '' : ` --name ${name}`
   process.stderr.write(

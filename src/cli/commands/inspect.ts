@@ -32,7 +32,7 @@ const urlsShownMax = 40
 const loopbackInUrl = /(?<=\/\/)(127\.[\d.]+|localhost|\[::1?\])(?=:)/
 
 export async function status({ name, json = false, check }: InspectOptions): Promise<number> {
-  const { socket, runtime } = await registrationOf(name)
+  const { socket, runtime } = await registrationOf(name, 'start it with "troupe start"')
   const { exposed, ...found } = await send(socket, 'GET /status', { timeoutMs: statusTimeoutMs }).json<ClusterStatus>()
   const reach = { publishedPorts: found.publishedPorts, isInContainer: found.container !== undefined, isSimulated: runtime?.name === 'sim' }
   const urls = exposed?.map((one) => urlOf(one, reach))

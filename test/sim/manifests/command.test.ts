@@ -119,6 +119,8 @@ t.test('troupe check exits with 6 on a finding, and its replay command finds the
     ['web.yaml -f web.yaml', 2, 'it requires a chart'],
     ['chart ./chart', 2, 'several charts'],
     ['chart --chart other/chart', 2, 'several charts'],
+    ['chart/Chart.yaml chart', 2, 'several charts at once: chart, chart'],
+    ['bitnami/nginx', 8, 'use --chart'],
     ['missing.yaml', 8, 'missing.yaml'],
   ])
     t.match(sh(`troupe check ${words}`), { status, stderr }, words)
