@@ -10,6 +10,7 @@ export const searchBudgetMsDefault = 120_000
 export interface ChaosSearchProgress {
   /** A `try` begins, has an `event` and gets a `verdict`. A `finding` is a failure that counts. A `notice` is anything else, such as a warning. */
   readonly type: 'try' | 'event' | 'verdict' | 'finding' | 'notice'
+  /** The text of the line. */
   readonly message: string
   /** Milliseconds since the search began. */
   readonly spentMs: number

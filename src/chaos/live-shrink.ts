@@ -28,7 +28,9 @@ export interface LiveShrinkOptions {
 export interface Shrunk {
   /** The smallest plan that failed with the symptom. */
   readonly plan: Plan
+  /** Identifies the check that failed. */
   readonly symptom: string
+  /** The number of runs that shrinking made. */
   readonly runs: number
   /** Why shrinking ended early. Without it, removing any one of several steps made the symptom go away in one run. */
   readonly stopped?: string

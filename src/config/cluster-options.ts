@@ -224,7 +224,7 @@ export const clusterOptions = {
     format: 'runtimes',
     help: 'Container runtime: oci or cri (real images), process (host programs), sim (pods run nothing), or a preference list such as oci,process. auto is process, but oci if the data directory uses it, and sim on Windows',
   }),
-  /** Only for `troupe up`: runs the cluster in a Docker or Podman container; see docs/guides/clusters.md. */
+  /** Only for `troupe start` and `troupe up`: runs the cluster in a Docker or Podman container; see docs/guides/clusters.md. */
   container: option({
     ...group<ContainerOptions>(containerOptions),
     inCall: custom<ContainerOptions>('left out, because only "troupe up" can start a container', () => false),

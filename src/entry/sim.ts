@@ -198,7 +198,7 @@ export async function exhaustive(
 }
 
 /**
- * Rehearses rollouts, drains and outages of your manifests on all cores, as `troupe sim --manifests` does. For a chart alone, pass `[]` as
+ * Rehearses rollouts, drains and outages of your manifests on all cores, as `troupe check` does. For a chart alone, pass `[]` as
  * the source. See docs/reference/manifests-command.md. Rejects with code 'InvalidOption', 'InvalidManifest', 'FileUnusable' or 'Aborted'.
  */
 export async function checkManifests(source: ManifestSource, options: CheckManifestsOptions = {}): Promise<ManifestResult> {

@@ -1,5 +1,5 @@
 /**
- * The scenario behind `troupe sim --manifests`. It installs and upgrades the user's manifests, and then puts them through rollouts,
+ * The scenario behind `troupe check`. It installs and upgrades the user's manifests, and then puts them through rollouts,
  * scaling, drains and the loss of nodes. Unlike other scenarios, it goes on after a finding, and reports them all at the end.
  */
 

@@ -48,6 +48,7 @@ export interface SearchProgress {
 }
 
 export interface SearchResult extends Decision {
+  /** Pass it as the seed to generate the same plans again. */
   readonly seed: string
   /** A try that failed is the last. */
   readonly tries: readonly Try[]

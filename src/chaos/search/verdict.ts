@@ -12,14 +12,19 @@ import { hasFault, namedFaults } from './fault-groups.js'
 export interface Try {
   /** From 1, in the order in which the tries began. */
   readonly number: number
+  /** Describes its faults. */
   readonly title: string
   /** `unconfirmed` is a failure that did not repeat. */
   readonly outcome: 'passed' | 'failed' | 'unconfirmed' | 'no-effect' | 'inconclusive'
+  /** Why it did not pass. */
   readonly reasons: readonly string[]
+  /** The generated plan. */
   readonly plan: Plan
   /** The names of its steps that had no effect. */
   readonly idleSteps: readonly string[]
+  /** How long its run took. */
   readonly lengthMs: number
+  /** The length of its observation period, if it had one. */
   readonly observedMs?: number
   /** For a failure: whether another run had the same symptom. */
   readonly repeated?: boolean

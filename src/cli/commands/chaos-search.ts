@@ -1,4 +1,4 @@
-/** `troupe chaos run --random --budget`: prints a search's progress and result, and writes its files. */
+/** `troupe chaos search` and `chaos run --random --budget`: prints a search's progress and result, and writes its files. */
 import { formatPlan, type Plan } from '../../chaos/plan/plan.js'
 import { reportHtml } from '../../chaos/report/html.js'
 import { type SearchSummary, searchText } from '../../chaos/report/search.js'

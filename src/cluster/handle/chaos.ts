@@ -63,7 +63,7 @@ export interface ClusterChaos {
    */
   randomPlan(plan: PlanInput | string | Unchecked, namespace: string): Promise<GeneratedPlan>
   /**
-   * Lists the plans that `troupe chaos run --random --budget` tries, strong ones first. Each has the given plan's probes and clients.
+   * Lists the plans that `troupe chaos search` tries, strong ones first. Each has the given plan's probes and clients.
    * Rejects with code 'InvalidPlan'.
    */
   searchPlans(plan: PlanInput | string | Unchecked, options?: SearchScope): Promise<SearchPlans>

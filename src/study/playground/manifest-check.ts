@@ -1,4 +1,4 @@
-/** Checks pasted YAML as `troupe sim --manifests` does with its default options, on the calling thread. */
+/** Checks pasted YAML as `troupe check` does with its default options, on the calling thread. */
 import { parseLocatedDocuments } from '../../api/codec/yaml.js'
 import { CodedError, messageOf } from '../../base/errors.js'
 import { posixShell } from '../../base/shell.js'

@@ -1,4 +1,4 @@
-/** The page that checks pasted manifests. It shows the HTML report of `troupe sim --manifests` in a frame that runs no scripts. */
+/** The page that checks pasted manifests. It shows the HTML report of `troupe check` in a frame that runs no scripts. */
 import { useEffect, useState } from 'preact/hooks'
 import { Card, Empty, Notice } from '../../../dashboard/ui/components/basics.js'
 import { useStore } from '../../../dashboard/ui/lib/store.js'
