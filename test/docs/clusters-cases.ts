@@ -8,11 +8,12 @@ import { buildImage, ociArchiveOf } from '../support/image-builder.js'
 import { baseLayer } from '../support/image-recipes.js'
 
 process.env['PATH'] += `:${dirname(process.env['HELM'] ?? '')}`
-const env = { KUBECONFIG: undefined, TROUPE_REGISTRY_MIRRORS: '*=off' }
+const env = { TROUPE_REGISTRY_MIRRORS: '*=off' }
 
 await t.test('running a local cluster', async (t) => {
   const { block, sh } = docExamples(t, 'docs/guides/clusters.md', env)
   const run = async (heading: string) => (await sh(block(heading, 'sh'))).stdout
+  await sh('kubectl config set-context mine; kubectl config use-context mine')
   t.match(await run('Start a cluster'), /Runtime +oci .*(node-\d +Ready .*){3}/s)
 
   // A ready container may not have printed yet. A person is slower to type the next command than a script is.
@@ -25,11 +26,13 @@ await t.test('running a local cluster', async (t) => {
   t.match(await run('Use add-ons'), /web-\S+ +\d+m +\d+Mi.*Z default\/web-\S+\/shell: hello\n/s)
   const pods = (await sh('kubectl get pods -o name')).stdout
   t.match(await run('Stop the cluster'), /troupe +stopped +oci/)
-  const { stdout, stderr } = await sh(block('Start it again', 'sh'))
-  t.match(stdout + stderr, /Remembered options.*--addons metrics,logs/)
+  t.match(await run('Start it again'), /Runtime +oci /)
   t.equal((await sh('kubectl get pods -o name')).stdout, pods)
+  const { stderr } = await sh(`troupe stop; troupe start --addons metrics; troupe stop; ${block('Start it again', 'sh')}`)
+  t.match(stderr, /Remembered options.*--addons metrics\n/)
   t.match((await sh(block('Delete the cluster', 'sh'))).stderr, 'Deleted cluster "troupe"')
-  t.equal((await sh('kubectl config get-contexts -o name')).stdout, '')
+  t.equal((await sh('kubectl config get-contexts -o name')).stdout, 'mine\n')
+  t.equal((await sh('kubectl config current-context')).stdout, 'mine\n')
 })
 
 await t.test('running your own image', async (t) => {

@@ -8,7 +8,6 @@ import { docExamples } from '../support/doc-examples.js'
 
 const socket = join(homedir(), 'podman.sock')
 const { block, dir, sh } = docExamples(t, 'docs/guides/dev-loop.md', {
-  KUBECONFIG: undefined,
   TROUPE_REGISTRY_MIRRORS: '*=off',
   DOCKER_HOST: `unix://${socket}`,
   DOCKER_BUILDKIT: '0',
@@ -26,7 +25,9 @@ async function deploy(tiltfile: string, version: string): Promise<string> {
   return stdout
 }
 
-await sh(`HOME=${homedir()} setsid -f podman --storage-driver vfs system service --time 0 $DOCKER_HOST >podman.log 2>&1`)
+await sh(
+  `env -u XDG_DATA_HOME HOME=${homedir()} setsid -f podman --storage-driver vfs system service --time 0 $DOCKER_HOST >podman.log 2>&1`,
+)
 await until('Podman listens', () => existsSync(socket))
 await sh('mkdir -p app/troupe-bin; cp "$(command -v busybox)" app')
 write('Dockerfile', 'FROM scratch\nCOPY busybox version /\nSTOPSIGNAL SIGKILL\nCMD ["/busybox", "httpd", "-f", "-p", "8080"]\n')

@@ -8,14 +8,14 @@ import { baseLayer } from '../support/image-recipes.js'
 import { startRegistry } from '../support/registry.js'
 
 const page = 'docs/guides/from-kind.md'
-const env = { KUBECONFIG: undefined, TROUPE_REGISTRY_MIRRORS: '*=off' }
+const env = { TROUPE_REGISTRY_MIRRORS: '*=off' }
 
 await t.test('the guide', async (t) => {
   const { block, sh } = docExamples(t, page, env)
   const run = async (heading: string) => (await sh(block(heading, 'sh'))).stdout
   t.match(await run('Start from your file'), excerpt(block('Start from your file', 'text')))
   t.match(await run('Use the port and the folder'), /\nhello\n$/)
-  t.match((await sh('troupe up --config kind.yaml --detach')).stderr, 'already running')
+  t.match((await sh('troupe start --config kind.yaml')).stderr, 'already running')
   t.match(await run('Stop, start and delete'), /\nweb .* kind-worker /)
   t.equal((await sh('kubectl config get-contexts -o name')).stdout, '')
 })
@@ -48,7 +48,7 @@ await t.test('patches on standard input outlast a restart in another directory',
   await registry.push('app:1', await buildImage([baseLayer()], { config: { Cmd: ['sh', '-c', 'trap exit TERM; sleep 600 & wait'] } }))
   writeFileSync(join(dir, 'patched.yaml'), patched(registry.url))
   writeFileSync(join(dir, 'policy.yaml'), '{apiVersion: audit.k8s.io/v1, kind: Policy, rules: [{level: Metadata, verbs: [create]}]}')
-  const { stderr } = await sh('cat patched.yaml | troupe up --config=- -d --name ci --node-label ci-worker:a=b --kubeconfig ~/.kube/config')
+  const { stderr } = await sh('cat patched.yaml | troupe up --config=- -d --name ci --node-label ci-worker:a=b --kubeconfig $KUBECONFIG')
   const logs = [...stderr.matchAll(/the log is written to (.*)/g)].map(([, path]) => path)
   t.equal(logs.length, 1, 'the warning is printed once')
 

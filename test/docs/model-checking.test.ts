@@ -19,7 +19,8 @@ t.test('the forgotten promise is found, shrunk to one crash, and replayed', { ti
 })
 
 t.test('exhaustive search reports its bound, and does not pass when it runs out of states', { timeout }, async (t) => {
-  t.match((await sh(block('Search exhaustively', 'sh'))).stderr, /No failure in the first 5 steps of every run with up to 1 drop/)
+  t.match((await sh(block('Search exhaustively', 'sh'))).stdout, /No failure in the first 5 steps of every run with up to 1 drop/)
+  t.match((await sh('troupe study check paxos.mjs --strategy exhaustive --states 100', 7)).stdout, 'limit of states')
   t.match((await sh('troupe sim --scenario-file paxos.mjs --strategy exhaustive --states 100', 7)).stderr, 'limit of states')
 })
 

@@ -26,7 +26,7 @@ function patternOf(shown) {
 }
 
 for (const [use, exitCode] of Object.entries({
-  'Checking manifests': 1,
+  'Checking manifests': 6,
   'Chaos testing': 0,
   'Finding bugs in an operator': 6,
   'Studying concurrency': 1,

@@ -42,8 +42,15 @@ function createProject() {
   symlinkSync(process.execPath, join(bin, 'node'))
   if (kubectlPath()) symlinkSync(resolve(kubectlPath()), join(bin, 'kubectl'))
   writeFileSync(join(bin, 'troupe'), '#!/bin/sh\nexec node "$(dirname "$0")/../troupe/dist/src/cli/main.js" "$@"\n', { mode: 0o755 })
-  // Nothing else is inherited, so an example cannot find the developer's clusters.
-  const env = { PATH: bin + delimiter + process.env['PATH'], HOME: dir, TMPDIR: tmpdir(), KUBECONFIG: join(dir, 'kubeconfig') }
+  // Nothing else is inherited, so an example cannot find the developer's clusters, and `troupe start` cannot edit their kubeconfig.
+  const env = {
+    PATH: bin + delimiter + process.env['PATH'],
+    HOME: dir,
+    TMPDIR: tmpdir(),
+    KUBECONFIG: join(dir, 'kubeconfig'),
+    XDG_DATA_HOME: join(dir, '.local/share'),
+    TROUPE_STATE_DIR: join(dir, '.local/state/troupe'),
+  }
   return { dir, env }
 }
 
