@@ -3,7 +3,8 @@ import { mkdtempSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import t from 'tap'
-import { restoreFile, save } from '../../src/cli/commands/store-files.js'
+import { save } from '../../src/cli/commands/store-files.js'
+import { restoreFile } from '../../src/local-clusters/restore.js'
 import { apiOf, startCluster } from '../support/cluster.js'
 
 t.setTimeout(120_000)

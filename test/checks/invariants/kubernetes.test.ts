@@ -48,6 +48,26 @@ t.test('a controller is not blamed for a spec that it has not observed', async (
   t.match(checkScript(script), [/DeploymentWithinBounds.*scaled up to 7 replicas in total; the maximum is 2/])
 })
 
+t.test('after a fault, a Job may count a surplus pod that has really succeeded', async (t) => {
+  const count = (hasFault, owners) => {
+    const script = new Script()
+    const job = (uid, status) =>
+      script.put('batch/v1', 'Job', { namespace: 'default', name: uid, uid }, { spec: { completions: 1 }, status })
+    for (const uid of ['own', 'other']) job(uid, {})
+    if (hasFault) script.fault('kill', 'begin').fault('kill', 'end')
+    for (const [name, owner] of owners) script.pod(name, { ...ownedBy('Job', owner), status: { phase: 'Succeeded' } })
+    return checkScript(
+      job('own', { succeeded: 2 }),
+      kubernetesInvariants.filter(({ name }) => name === 'JobCompletesOnce'),
+    )
+  }
+  const twoPods = Object.entries({ a: 'own', b: 'own' })
+  t.same(count(true, twoPods), [])
+  t.match(count(false, twoPods), [/succeeded is 2/], 'not without a fault')
+  t.match(count(true, [twoPods[0], twoPods[0]]), [/succeeded is 2/], 'not for one pod that was seen twice')
+  t.match(count(true, Object.entries({ a: 'own', b: 'other' })), [/succeeded is 2/], "not for another Job's pod")
+})
+
 t.test('after a fault, one write for an outdated spec may still arrive', async (t) => {
   const scaleLate = (hasFault) => {
     const script = new Script()

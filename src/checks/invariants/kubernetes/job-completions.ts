@@ -1,30 +1,46 @@
-/** A Job counts each completion exactly once, never exceeds `completions`, and stays finished. */
+/**
+ * A Job counts each completion exactly once, does not exceed `completions`, and stays finished. After a fault it may exceed them if that
+ * many pods have succeeded: a controller that died or lost a response cannot know whether its pod was created, as on upstream.
+ */
 
 import { conditionIs } from '../../../api/meta/conditions.js'
+import { controllerOf } from '../../../api/meta/owner-references.js'
 import type { Job } from '../../../api/types/batch-v1.js'
-import { describeObject } from '../cluster-state.js'
+import { describeObject, uidOf } from '../cluster-state.js'
 import type { Invariant } from '../invariant.js'
 import { ofKind } from '../kinds.js'
 
 export const jobCompletions: Invariant = {
   name: 'JobCompletesOnce',
-  description: "A Job's succeeded count never decreases or exceeds completions, each index counts once, and Complete and Failed are final.",
+  description:
+    "A Job's succeeded count never decreases, each pod and each index counts once, and Complete and Failed are final. Only a fault can make more pods succeed than completions asks for.",
   source: 'Kubernetes docs, "Jobs"; KEP-2307 (tracking with finalizers), KEP-2214 (indexed Job)',
-  begin: () => ({
-    observe({ type, object, previous }) {
-      const job = ofKind('batch/Job', object)
-      if (type === 'DELETED' || !job) return undefined
-      const before = previous?.metadata.uid === object.metadata.uid ? ofKind('batch/Job', previous) : undefined
-      return wrongs(job, before).map((message) => ({ objects: [describeObject(object)], message }))
-    },
-  }),
+  begin() {
+    /** By the uid of a Job, the uids of its pods that have succeeded. */
+    const successes = new Map<string, Set<string>>()
+    return {
+      observe({ type, object, previous }, cluster) {
+        const owner = ofKind('Pod', object)?.status?.phase === 'Succeeded' ? controllerOf(object) : undefined
+        if (owner?.kind === 'Job' && cluster.byUid(owner.uid))
+          successes.set(owner.uid, (successes.get(owner.uid) ?? new Set<string>()).add(uidOf(object)))
+        const job = ofKind('batch/Job', object)
+        if (job && type === 'DELETED') successes.delete(uidOf(object))
+        if (type === 'DELETED' || !job) return undefined
+        const before = previous?.metadata.uid === object.metadata.uid ? ofKind('batch/Job', previous) : undefined
+        const justified = cluster.faultPeriods().length > 0 ? (successes.get(uidOf(object))?.size ?? 0) : 0
+        return wrongs(job, before, justified).map((message) => ({ objects: [describeObject(object)], message }))
+      },
+    }
+  },
 }
 
-function wrongs(job: Job, before: Job | undefined): string[] {
+/** The count may reach `justified` even if that is more than the Job's completions. */
+function wrongs(job: Job, before: Job | undefined, justified: number): string[] {
   const found: string[] = []
   const { completions, completionMode, successPolicy } = job.spec ?? {}
   const succeeded = job.status?.succeeded ?? 0
-  if (completions !== undefined && succeeded > completions) found.push(`succeeded is ${succeeded}, but completions is ${completions}`)
+  if (completions !== undefined && succeeded > Math.max(completions, justified))
+    found.push(`succeeded is ${succeeded}, but completions is ${completions}`)
   const had = before?.status?.succeeded ?? 0
   if (succeeded < had) found.push(`succeeded decreased from ${had} to ${succeeded}`)
   const isComplete = conditionIs(job.status?.conditions, 'Complete', 'True')
