@@ -10,7 +10,7 @@ function leading() {
   const checkpoint = (list) =>
     new Promise((resolve, reject) => {
       const commit = () => resolve(list.map(({ id, remaining }) => leases.checkpoint(id, remaining)))
-      proposed.push({ commit, lose: () => reject(new Error('lost')) })
+      proposed.push({ list, commit, lose: () => reject(new Error('lost')) })
     })
   const lessor = createLessor({
     monotonic: () => clock.now,
@@ -61,4 +61,20 @@ t.test("a new leader that applies the last leader's renewal late gives the lease
   t.equal(lessor.left(1), 2_000)
   leases.checkpoint(1, 0)
   t.equal(lessor.left(1), 10_000)
+})
+
+t.test('renewals do not multiply the checkpoints of a lease', async (t) => {
+  const { clock, lessor, proposed } = leading()
+  let writes = 0
+  for (let second = 8; second < 200; second++) {
+    clock.now = second * 1_000
+    lessor.tick()
+    const renewal = lessor.renew(1)
+    for (const one of proposed.splice(0)) {
+      writes += one.list.length
+      one.commit()
+    }
+    await renewal
+  }
+  t.equal(writes, 48, 'one checkpoint and one clearing in every eight seconds')
 })

@@ -54,6 +54,7 @@ export function createLessor(options: LessorOptions): Lessor {
   let expiries = new Map<number, number>()
   let queue = new Heap<Due>(dueFirst)
   let checkpoints = new Heap<Due>(dueFirst)
+  const plannedAt = new Map<number, number>()
   const ending = new Set<number>()
   /** The time of each lease's last proposed checkpoint, until a renewal has cleared it. The checkpoint may not be applied yet. */
   const proposedAt = new Map<number, number>()
@@ -67,7 +68,9 @@ export function createLessor(options: LessorOptions): Lessor {
 
   function planCheckpoint(id: number, end: number): void {
     const at = monotonic() + checkpointMs
-    if (end > at) checkpoints.push({ id, at })
+    if (end <= at) return
+    plannedAt.set(id, at)
+    checkpoints.push({ id, at })
   }
 
   function revokeExpired(): void {
@@ -94,6 +97,9 @@ export function createLessor(options: LessorOptions): Lessor {
     const remaining: { id: number; remaining: number }[] = []
     for (let next = checkpoints.peek(); next && next.at <= now && remaining.length < checkpointsMax; next = checkpoints.peek()) {
       checkpoints.pop()
+      // Each lease has one planned checkpoint. A later plan has replaced this one.
+      if (plannedAt.get(next.id) !== next.at) continue
+      plannedAt.delete(next.id)
       const left = (expiries.get(next.id) ?? 0) - now
       if (left > 0) remaining.push({ id: next.id, remaining: Math.ceil(left / 1000) })
     }
@@ -143,11 +149,12 @@ export function createLessor(options: LessorOptions): Lessor {
     ended(id) {
       expiries.delete(id)
       proposedAt.delete(id)
+      plannedAt.delete(id)
     },
     checkpointed(lease) {
       const at = expiries.get(lease.id)
       if (!primary || at === undefined) return
-      // A cleared checkpoint is a renewal, which may be the last leader's.
+      // A checkpoint of 0 records a renewal, possibly by the previous leader. The lease gets its full ttl, but never an earlier expiry.
       if (lease.remaining === 0) track(lease, Math.max(0, at - monotonic() - lease.ttl * 1000))
       else planCheckpoint(lease.id, at)
     },
