@@ -38,7 +38,7 @@ export interface SearchRequest<Settings> {
   /** Connects to a running cluster. It is needed unless `settings.ephemeral` is set. */
   readonly connect?: (signal: AbortSignal) => Promise<PlanCluster>
   readonly onProgress: (progress: ChaosSearchProgress) => void
-  /** Called when the application does not start. `isFirst` is false for the cluster of a later try. */
+  /** Called when the application does not start. `isFirst` is true only for the first start of the main cluster, unless it was aborted. */
   readonly onFailedStart?: (error: unknown, isFirst: boolean) => Promise<void>
   /** Called with each failed run that the result might not show, because the result holds only one. */
   readonly onOtherFailure?: (run: ChaosResult) => Promise<void>
@@ -131,7 +131,7 @@ function withClusterDefaults<Settings extends SearchSettings>(given: Settings, o
   const { manifests = [], faults = [] } = given
   const runtime = runtimeOf(given)
   const powerLoss = faultTypesOf(faults).includes('power-loss') && !whyNoPowerLoss(runtime, objects)
-  // Without faults of the store, its other replicas and its test client would only take CPU time from the application.
+  // Without faults of Troupe's actors, more store replicas and API servers would only take CPU time from the application.
   const [replicas, apiServers] = searchesActors(given) === 'no' ? [1, 1] : [3, 2]
   return { nodes: 3, replicas, apiServers, sharesThreads: replicas === 1, runtime, powerLoss, clientNode: manifests.length > 0, ...given }
 }
@@ -163,7 +163,7 @@ function reportingJobs(
         report({ type: 'try', message: title })
         const result = await cluster.run(plan, { mayIdle: false, onEvent, signal: ofTry?.signal })
         report({ type: 'verdict', message: [result.verdict.outcome, ...result.verdict.reasons.slice(0, 1)].join(': '), ...named() })
-        // Only a proven failure that is not one of several tries is sure to be the run that the result shows.
+        // The result holds one run. Another may replace this one if it still needs confirming, or if several tries run at once.
         if (result.verdict.outcome === 'failed' && (!isProven(result) || (ofTry && jobs > 1))) await onOtherFailure?.(result)
         return result
       },

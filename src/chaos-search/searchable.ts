@@ -22,7 +22,10 @@ export function searchable(target: PlanCluster, { faults = [], powerLoss }: Sear
 
 const actsOnActors = ({ steps }: Plan): boolean => steps.some(({ fault }) => actorTypes.includes(fault.type))
 
-/** Without `faults`, the first call chooses the default. A workload that disappears later must stop the search, not turn it to the actors. */
+/**
+ * If no faults are named, later calls keep the group of faults that the first one chose. Otherwise a search whose workload has disappeared
+ * would switch to faults of Troupe's own actors.
+ */
 export function keepingFaults(cluster: Pick<PlanCluster, 'searchPlans'>, faults: readonly string[]): PlanCluster['searchPlans'] {
   let chosen = faults
   return async (plan, scope) => {

@@ -22,7 +22,10 @@ export interface SearchSettings extends EphemeralOptions {
 export const runtimeOf = ({ runtime, budget, manifests = [] }: SearchSettings): string =>
   runtime ?? (budget && manifests.length > 0 ? 'oci' : 'sim')
 
-/** Whether the settings alone show that a search draws faults of Troupe's actors. Throws code 'InvalidPlan' for an unknown fault. */
+/**
+ * Whether the search injects faults only into Troupe's actors, into those too, or into none of them, as far as the settings show. Throws
+ * code 'InvalidPlan' for an unknown fault.
+ */
 export function searchesActors({ budget, ephemeral, manifests = [], faults = [] }: SearchSettings): 'only' | 'also' | 'no' {
   if (!budget) return 'no'
   if (faults.length === 0) return ephemeral && manifests.length === 0 ? 'only' : 'no'
@@ -31,5 +34,5 @@ export function searchesActors({ budget, ephemeral, manifests = [], faults = [] 
   return isOfActors.includes(false) ? 'also' : 'only'
 }
 
-/** A try with faults of actors keeps the cores busy by itself. */
+/** Whether tries may run at once. One try with faults of Troupe's actors already keeps the cores busy. */
 export const mayHaveJobs = (options: SearchSettings): boolean => options.ephemeral === true && searchesActors(options) === 'no'

@@ -31,13 +31,13 @@ export interface EphemeralOptions extends DeployOptions {
 
 export interface StartListener {
   onNotice(message: string): void
-  /** Called when the application does not start. `isFirst` is false for the cluster of a later run. */
+  /** Called when the application does not start. `isFirst` is true only for the first start of the main cluster, unless it was aborted. */
   onFailedStart?(error: unknown, isFirst: boolean): Promise<void>
 }
 
 interface EphemeralCluster extends PlanCluster {
   reasonForOneJob(): Promise<string | undefined>
-  /** Whether a command of the last run missed the machine's network, which a side cluster's commands lack. */
+  /** Whether a command of the last run failed to connect. The commands of a side cluster cannot reach the machine's network. */
   hasMissedNetwork(): boolean
 }
 
@@ -83,7 +83,7 @@ export function ephemeralCluster(
         isPatient: startTimeout !== undefined,
         onNotice,
       }).catch(async (error: unknown) => {
-        // A later start that the deadline ends has not failed.
+        // An aborted start is reported only if it is the first.
         if (isFirst || !signal.aborted) await onFailedStart?.(error, isFirst && !signal.aborted)
         throw error
       })
@@ -120,7 +120,8 @@ export function ephemeralCluster(
       let isReusable = false
       try {
         const result = await runOn(await start(), plan, more)
-        // Troupe's own clients remove what they have created, so a cluster without an application is as good as new after a pass.
+        // A plan with `contention` uses Troupe's own clients, which delete what they create. After it has passed, a cluster without an
+        // application is as good as new.
         isReusable = plan.contention === true && manifests.length === 0 && !plan.clients && result.verdict.outcome === 'passed'
         return result
       } finally {

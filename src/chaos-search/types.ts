@@ -8,7 +8,10 @@ export const searchBudgetMsDefault = 120_000
 
 /** One line of a search's progress. */
 export interface ChaosSearchProgress {
-  /** A `try` begins, has an `event` and gets a `verdict`. A `finding` is a failure that counts. A `notice` is anything else, such as a warning. */
+  /**
+   * A `try` begins, has `event`s and gets a `verdict`. A `finding` is a failure that fails the search. A `notice` is anything else, such as
+   * a warning.
+   */
   readonly type: 'try' | 'event' | 'verdict' | 'finding' | 'notice'
   /** The text of the line. */
   readonly message: string
@@ -36,7 +39,7 @@ export interface ChaosSearchOptions {
   readonly runtime?: 'oci' | 'process' | 'sim' | undefined
   /** Default 3. */
   readonly nodes?: number | undefined
-  /** Whether the search may pass although some strong faults were not tried. */
+  /** Whether the search may pass although its budget ended before it had tried the faults that are most likely to find a bug. */
   readonly allowPartial?: boolean | undefined
   /** Whether to shrink a failing plan in what is left of the budget. Default true. */
   readonly shrink?: boolean | undefined

@@ -71,7 +71,10 @@ function withCurrentNames(memory: Memory): Memory {
   }
 }
 
-/** `flags` also has the values of the cluster flags. The defaults are remembered like given options. Throws 'InvalidOption' or 'FileUnusable'. */
+/**
+ * `flags` holds the flags of the cluster's options too, although its type does not declare them. The defaults are remembered like given
+ * options. Throws 'InvalidOption' or 'FileUnusable'.
+ */
 export async function recall(
   dataDir: string,
   file: ConfigFile,

@@ -21,7 +21,7 @@ export interface UpFlags {
   readonly start?: {
     /** The options for a new start where neither the user nor the data directory has a value. */
     readonly defaultsFor: (options: ConfigFile) => ConfigFile
-    /** Whether kubectl reads the file that the cluster is merged into. */
+    /** Whether the cluster is merged into the first of kubectl's files, whose current context takes precedence. */
     readonly isFound: boolean
   }
 }

@@ -20,7 +20,7 @@ export interface RunningContainer extends ContainerRecord {
 export interface ContainerCluster
   extends Pick<Cluster, 'name' | 'server' | 'kubeconfigPath' | 'dataDir' | 'runtime' | 'publishedPorts' | 'crashes' | 'stop'> {
   readonly container: RunningContainer
-  /** Resolves if the container ends without stop(). It has `failed` unless the engine's user has stopped it. */
+  /** Resolves if the container ends without stop(). `failed` is false if someone has stopped it through Docker or Podman. */
   readonly ended: Promise<{ readonly failed: boolean }>
   routes(startedAt: number): Routes
 }

@@ -91,7 +91,8 @@ function ofIngress(ingress: Ingress, services: readonly Service[]): Exposed[] {
   const reported = status?.loadBalancer?.ingress?.[0]?.ports ?? []
   const balancers = services.filter((service) => address !== undefined && addressOf(service) === address)
   return [...routes, ...(spec?.defaultBackend ? [{ host: undefined, path: '/' }] : [])].map(({ host, path }) => {
-    const isSecure = spec?.tls?.some(({ hosts }) => !hosts?.length || hosts.includes(host ?? ''))
+    const names = [host, host?.replace(/^[^.]*/, '*')]
+    const isSecure = spec?.tls?.some(({ hosts }) => !hosts?.length || hosts.some((name) => names.includes(name)))
     const clusterPort = isSecure ? 443 : 80
     const own = reported.length === 2 && address === '127.0.0.1' ? reported[isSecure ? 1 : 0] : undefined
     const port = own?.port ?? balancers.map((service) => hostPortsOf(service).get(clusterPort)).find(Boolean) ?? clusterPort

@@ -1,6 +1,6 @@
 /**
- * From saving a source file to the result of its unit test, with `npm test -- NAME` in a copy of the checkout. With `--baseline DIR`, it
- * alternates with a copy of that checkout. It needs Linux.
+ * Measures the time from saving a source file to the result of `npm test -- NAME`, in a copy of the checkout. It alternates with a copy of
+ * the checkout in TROUPE_BENCH_BASELINE, which main.ts sets from `--baseline`. It needs Linux.
  */
 import { execFileSync } from 'node:child_process'
 import { appendFileSync, cpSync, mkdtempSync, readFileSync, realpathSync, rmSync, symlinkSync, writeFileSync } from 'node:fs'

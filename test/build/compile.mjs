@@ -32,7 +32,10 @@ export async function transpile(source, typeScript) {
   return { code: text, map }
 }
 
-/** By source: its version when it was last compiled, and that of the result. A stub that has replaced the result has another version. */
+/**
+ * For each source, the size and times of it and its output at the last compilation. If merging into chunks has replaced the output with a
+ * re-export, they differ, and it is compiled again.
+ */
 export const compiledModules = Object.fromEntries(sources.map((source) => [source, lastBuild.modules[source]]))
 
 export async function compile(source) {

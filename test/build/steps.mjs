@@ -25,7 +25,8 @@ async function finish(steps, beforeExit) {
 
 export async function runSteps(kind) {
   removeOutdated()
-  // While the chunks exist, no module of the product has changed, and the merged ones must remain stubs.
+  // removeOutdated() deletes the chunks when the product's code changes. If they remain, only tests are compiled, so that the modules that
+  // re-export from chunks are not overwritten.
   const candidates = hasChunks() ? sources.filter((source) => source.startsWith('test/')) : sources
   await finish([...lazyPackages.map(bundleLibrary), bundleGrpc(), writeDescriptions()])
   // After a syntax error, the next development build only has to compile the corrected file.

@@ -76,8 +76,9 @@ t.test('further paths after --manifests are manifests, and the command is what f
     ['start --manifests a.yaml crds', 'a.yaml crds', ''],
     ['hunt --manifests a.yaml b.yaml --random -- ./manager -v', 'a.yaml b.yaml', './manager -v'],
     ['chaos run plan.yaml --manifests a.yaml b.yaml --ephemeral', 'a.yaml b.yaml', 'plan.yaml'],
+    ['chaos run --ephemeral plan.yaml --manifests a.yaml b.yaml', 'a.yaml b.yaml', 'plan.yaml'],
     ['chaos search plan.yaml --manifests a.yaml b.yaml', 'a.yaml b.yaml', 'plan.yaml'],
-    // Releases accept these.
+    // Published versions of Troupe accept these, so they must keep their meaning.
     ['up --manifests a.yaml node x.yaml', 'a.yaml', 'node x.yaml'],
     ['hunt --manifests a.yaml ./manager', 'a.yaml', './manager'],
     ['chaos run --ephemeral --manifests a.yaml plan.yaml', 'a.yaml', 'plan.yaml'],
@@ -102,7 +103,7 @@ t.test('any other word before -- is refused', async (t) => {
     t.match(await parse(line), { isRefused: true, args: undefined, text: `unexpected argument '${word}' before --` }, line)
 })
 
-t.test('one idea has one spelling', async (t) => {
+t.test('commands agree on -n, -f, ls and --shrink, and accept the aliases of --replicas', async (t) => {
   const { commands } = buildProgram(async () => {})
   for (const command of commands.flatMap(withDescendants)) {
     const flags = Object.fromEntries(command.options.map(({ long, short }) => [long, short ?? '']))

@@ -5,7 +5,7 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import t from 'tap'
 import { connectCluster } from '../../src/index.js'
-import { urlOf } from '../../src/local-clusters/exposed.js'
+import { exposedBy, urlOf } from '../../src/local-clusters/exposed.js'
 import { startCluster, until } from '../support/cluster.js'
 import { buildImage, ociArchiveOf } from '../support/image-builder.js'
 import { deployment, service } from '../support/manifests.js'
@@ -78,6 +78,17 @@ t.test('a published port replaces the listener, and in a container nothing else 
     t.match(urlOf(entry, { publishedPorts: published(other), isInContainer: true }), { url: undefined, note: '--publish 0:30080' })
   }
   t.match(urlOf(entry, { isSimulated: true }), { url: undefined, note: 'sim' })
+})
+
+t.test("an Ingress's URL is HTTPS for the hosts of its certificates, on the port of the load balancer in front of it", async (t) => {
+  const status = { loadBalancer: { ingress: [{ ip: '127.254.0.9' }] } }
+  const rules = ['a.shop.test', 'b.a.shop.test'].map((host) => ({ host, http: { paths: [{}] } }))
+  const ingresses = [{ metadata: { name: 'shop' }, spec: { tls: [{ hosts: ['*.shop.test'] }], rules }, status }]
+  const services = [{ metadata: { annotations: { 'cloud.troupe.dev/host-ports': '80:20080,443:20443' } }, status }]
+  t.strictSame(
+    exposedBy({ ingresses, services }).map((one) => urlOf(one, {}).url),
+    ['https://127.254.0.9:20443/', 'http://127.254.0.9:20080/'],
+  )
 })
 
 t.test('only a load balancer that nothing serves gets an event that names the add-on', { timeout }, async (t) => {

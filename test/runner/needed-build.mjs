@@ -10,7 +10,7 @@ const pathLiteral = /['"`](\.\.?\/[^'"`\n]*|[\w/-]+\.js)['"`]/g
 /** A test that names the package or its folder can start any part of it. */
 const wholePackage = /(from|import|require)[ (]['"]troupe['"/]|\bdist\/(src|actors)\b|['"]dist['"]/
 
-/** A computed name can be that of any module. A plain .js file without a source is a wrong import, which no build would provide. */
+/** Whether a path without a source may name a generated file: a computed .js path, or another kind of file under src/ or actors/. */
 const isDerived = (path) => (path.endsWith('.js') ? path.includes('${') : /^(src|actors)\//.test(path))
 
 /** The sources that a file imports or starts, and the other files in dist/ that it names. */
@@ -36,7 +36,7 @@ export function buildFlagsFor(testFiles) {
     for (const source of sources) reached.add(source)
     for (const path of derived) {
       if (path === 'src/sim/mutants/patched.mjs') needsMutants = true
-      // Every build has the descriptions.
+      // Every kind of build writes the descriptions of the API's fields.
       else if (path !== 'src/api/generated/descriptions.json.gz') return []
     }
   }

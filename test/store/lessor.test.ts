@@ -42,7 +42,7 @@ t.test('a renewal is acknowledged only after it has cleared a checkpoint, even o
   }
 })
 
-t.test('a renewal fails if the checkpoint cannot be cleared, and later ones need no write', async (t) => {
+t.test('a renewal fails if it cannot clear the checkpoint; the next one clears it, and the third needs no write', async (t) => {
   const { lessor, proposed } = leading()
   proposed.shift().commit()
   const lost = Promise.resolve(lessor.renew(1))

@@ -42,7 +42,7 @@ export async function importArchives(
     store.import(file === '-' ? process.stdin : file, { ...transfer, tag, trustDigest }),
   )
   if (results.length > 0) print(results.flat(), options.json === true, imageTable)
-  // The import has succeeded, even for a user who has no folder for clusters.
+  // The import has succeeded, so an error while looking for the cluster is ignored.
   if (results.length > 0) await warnIfUnusable(options.name).catch(() => {})
   return code
 }

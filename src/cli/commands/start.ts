@@ -10,7 +10,7 @@ import { isBackgroundProcess } from '../detach.js'
 import type { UpFlags } from '../up-options.js'
 import { configOf, upWith } from './up.js'
 
-/** Options that the user has neither given nor given before. A hub and a cluster of several hosts keep the defaults of `troupe up`. */
+/** The defaults of options that are neither given nor remembered. A federation hub and a cluster of several hosts get none. */
 function defaultsFor({ container, federation, advertiseAddress }: ConfigFile): ConfigFile {
   if (federation || advertiseAddress) return {}
   return container ? { addons: 'all' } : { runtime: 'oci,process,sim', addons: 'all' }

@@ -46,7 +46,7 @@ import type { UpFlags, UpOptions } from '../up-options.js'
 
 const writeLog = createLogWriter(process.stderr)
 
-/** Resolves with the exit code. `flags` also has the values of the cluster flags. */
+/** Resolves with the exit code. `flags` holds the flags of the cluster's options too, although its type does not declare them. */
 export const up = async (flags: UpFlags, command: readonly string[]): Promise<number> => upWith(await configOf(flags), command)
 
 export const configOf = async (flags: UpFlags): Promise<Config<UpFlags>> =>

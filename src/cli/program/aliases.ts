@@ -2,7 +2,7 @@
 import { type Command, Option } from 'commander'
 import { pathOf, withDescendants } from './command-path.js'
 
-/** Every `list` is also `ls`. `troupe leave` has none, because `troupe delete` deletes a cluster. */
+/** Every `list` command also gets the alias `ls`. `troupe leave` gets no alias `delete` or `rm`, because those delete a cluster. */
 const commandAliases: Readonly<Record<string, readonly string[]>> = {
   delete: ['rm', 'remove'],
   'federation unjoin': ['rm', 'remove', 'delete', 'leave'],

@@ -25,8 +25,8 @@ function withManifestFlags(words: readonly string[]): string[] {
 }
 
 /**
- * For a command that runs another one. Releases also accept that command without the leading `--`, even if it has a `--` of its own, as in
- * `troupe up npm test -- --watch`. So a word before `--` is refused only if it is not a program.
+ * For a command that runs another one. Published versions of Troupe accept that one without the leading `--`, even if it has a `--` of its
+ * own, as in `troupe up npm test -- --watch`. So a word before `--` is refused only if it is not a program.
  */
 export function takeTrailingCommand(command: Command): void {
   const parse = command.parseOptions.bind(command)
@@ -61,8 +61,11 @@ function commandStartIn(command: Command, args: readonly string[]): number {
   return args.length
 }
 
-/** For a command whose one argument is a plan file. If the plan comes first, every word after --manifests is a path. */
+/** For a command whose one argument is a plan file. If the plan comes before --manifests, every word after that flag is a path. */
 export function takeSeveralManifests(command: Command): void {
   const parse = command.parseOptions.bind(command)
-  command.parseOptions = (args) => parse(args[0]?.startsWith('-') ? args : withManifestFlags(args))
+  command.parseOptions = (args) => {
+    const hasPlanFirst = commandStartIn(command, args) < args.findIndex((word) => word.split('=')[0] === '--manifests')
+    return parse(hasPlanFirst ? withManifestFlags(args) : args)
+  }
 }

@@ -35,8 +35,8 @@ export async function listAll<T extends ApiObject>(
 }
 
 /**
- * Yields the existing objects as ADDED, then 'SYNCED', then every change. After an expired watch it lists again, and yields the differences and 'SYNCED'.
- * `onList` is called before the events of each list. Throws the signal's reason, or a 4xx ApiError.
+ * Yields the existing objects as ADDED, then 'SYNCED', then every change. After an expired watch it lists again, and yields the differences
+ * and 'SYNCED'. `onList` is called before the events of each list. Throws the signal's reason, or a 4xx ApiError other than 410 and 429.
  */
 export async function* listAndWatch<T extends ApiObject>(
   connection: Connection,

@@ -35,7 +35,10 @@ export interface TestApi {
   why(ref: ObjectRef, options?: WhyOptions): Promise<Explanation>
   /** Waits until no object of a type, such as 'pods', has the labels. */
   waitFor(type: string, condition: 'deleted' | 'delete' | '--for=delete', options: SelectorWaitOptions): Promise<undefined>
-  /** Waits until some objects have the labels and the condition holds for all of them. A predicate gets the whole list. */
+  /**
+   * Waits until at least one object has the labels, and all that have them meet the condition, except those that are being deleted. A
+   * predicate instead gets the list of all matches, which may be empty.
+   */
   waitFor<T = never, Type extends string = string>(
     type: Type,
     condition: WaitCondition<ObjectOf<Type, T>[]>,

@@ -80,7 +80,8 @@ async function reconcile(kit: ControllerKit, caches: Caches, key: string): Promi
     kit.writes.forget(key)
     return undefined
   }
-  // As upstream, the budget is not queued when a custom resource that owns its pods is scaled, although that changes the status.
+  // As upstream, scaling a custom resource that owns the selected pods does not queue the budget. So a later reconcile may write a new
+  // status although no watched object has changed.
   kit.queue.mayWriteAgain(key)
   try {
     return await syncBudget(kit, caches, budget)

@@ -32,7 +32,7 @@ export const namespaceController: Controller = {
   start(kit) {
     const namespaces = kit.watch(namespacesResource)
     const handler = enqueueSelf<Namespace>(kit.queue)
-    // A status that reports other errors than the last one is this controller's own write. The next attempt waits for its delay.
+    // While the deletion keeps failing, this controller's own status writes would cause a retry at once, instead of after retryMs.
     const update = (old: Namespace, namespace: Namespace): void => {
       const isRepeatedFailure = hasFailed(old) && hasFailed(namespace) && semanticallyEqual(old.spec, namespace.spec)
       if (!isRepeatedFailure) handler.update(old, namespace)

@@ -116,7 +116,7 @@ async function isGone(client: Client, pod: Pod): Promise<boolean> {
     return (await client.get(pods, name, { namespace })).metadata.uid !== uid
   } catch (error) {
     if (reasonOf(error) !== 'Forbidden') return isNotFound(error)
-    // A node may not read a pod of the same name on another node, but a refusal can have other causes. It may always list its own pods.
+    // A 403 can mean that the name now belongs to a pod on another node, but it has other causes too. This node's own pods show which.
     const fieldSelector = `spec.nodeName=${pod.spec?.nodeName},metadata.name=${name}`
     return client.list(pods, { namespace, fieldSelector }).then(
       ({ items }) => !items.some(({ metadata }) => metadata.uid === uid),

@@ -202,7 +202,8 @@ t.test('a force-deleted pod is stopped without a report of its end', async (t) =
     await harness.until('its container is removed', () => machine.runs.size === 0)
     const removedAt = harness.clock.now()
     await harness.until('requests in flight have arrived', () => harness.clock.now() > removedAt + 1_000)
-    // The server marks the pod before it removes it. The kubelet may answer the mark, while the container still runs.
+    // The server sets deletionTimestamp before it removes the pod. The kubelet may react with one status, in which the container still
+    // runs.
     const [deletion, ...others] = requests.args().flatMap(([request]) => (request.path.includes('/pods/a') ? request : []))
     t.equal(deletion.method, 'DELETE')
     t.ok(others.length <= 1)

@@ -121,7 +121,7 @@ export function kubectlFiles(variable: string = process.env['KUBECONFIG'] ?? '')
 export const currentContextOf = (paths: readonly string[]): string =>
   String(readable(paths).find((config) => config['current-context'])?.['current-context'] ?? '')
 
-/** Leaves out the files that are not kubeconfigs. A merge reports that for the file that it changes. */
+/** Skips missing and invalid files. A merge reports an error if its own file is invalid. */
 function readable(paths: readonly string[]): Fields[] {
   return paths.flatMap((path) => {
     try {

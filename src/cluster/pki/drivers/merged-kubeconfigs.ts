@@ -48,8 +48,8 @@ const replacedIn = (merges: readonly Merge[], path: string): readonly string[] =
   merges.findLast((merge) => merge.path === path && merge.replaced)?.replaced ?? []
 
 /**
- * Records that the cluster has replaced `context` as the current one of a file. If that belongs to one of the data directories in `known`,
- * the record inherits what that cluster had replaced, because it may be deleted first.
+ * Records that the cluster has replaced `context` as the current one of a file. If `context` belongs to a cluster in the data directories
+ * `known`, the contexts that that cluster replaced are recorded too, in case it is deleted before this one.
  */
 export async function recordReplaced(dataDir: string, path: string, context: string, known: readonly string[]): Promise<void> {
   const own = (await mergesOf(dataDir)).findLast((merge) => merge.path === path)
