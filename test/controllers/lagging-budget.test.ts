@@ -1,9 +1,9 @@
-/** A disruption budget follows changes that no event of a matching pod reports. All times are virtual. */
+/** A disruption budget follows a scaling that its controller sees after the new pods. All times are virtual. */
 import t from 'tap'
 import { sleep } from '../../src/base/clock.js'
 import { inject } from '../../src/chaos/injection.js'
 import { parseFault } from '../../src/chaos/plan/parse-fault.js'
-import { deployments, podDisruptionBudgets, pods } from '../../src/client/resources.js'
+import { deployments, podDisruptionBudgets } from '../../src/client/resources.js'
 import { deployment } from '../support/manifests.js'
 import { playTests } from '../support/simulated-cluster.js'
 
@@ -21,19 +21,6 @@ t.test('budgets', async (t) => {
       await client.patch(deployments, 'web', 'merge', { spec: { replicas: 3 } }, { namespace: 'default' })
       await sleep(context.clock, 15_000)
       t.match((await get(podDisruptionBudgets, 'web')).status, { currentHealthy: 3, expectedPods: 3, disruptionsAllowed: 1 })
-    },
-    'a pod whose label stops matching no longer counts as healthy': async (t, { hand: { context }, client, create, get, settled }) => {
-      const { spec, metadata } = deployment('loose').spec.template
-      for (const name of ['one', 'two']) await create(pods, { metadata: { ...metadata, name }, spec })
-      await create(podDisruptionBudgets, {
-        metadata: { name: 'loose' },
-        spec: { minAvailable: 1, selector: { matchLabels: metadata.labels } },
-      })
-      await settled(podDisruptionBudgets, 'loose', 'allows an eviction', ({ status }) => status.disruptionsAllowed === 1)
-      await sleep(context.clock, 15_000)
-      await client.patch(pods, 'two', 'merge', { metadata: { labels: null } }, { namespace: 'default' })
-      await sleep(context.clock, 15_000)
-      t.match((await get(podDisruptionBudgets, 'loose')).status, { currentHealthy: 1, disruptionsAllowed: 0 })
     },
   })
 })

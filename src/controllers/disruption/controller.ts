@@ -49,14 +49,10 @@ export const disruptionController: Controller = {
         },
       }),
     }
-    const queueBudgets = ({ metadata: { namespace = '', labels } }: Pod): PodDisruptionBudget[] => {
+    const changed = (pod: Pod) => {
+      const { namespace = '', name, labels } = pod.metadata
       const budgets = caches.budgets.cache.byIndex('namespace', namespace).filter(({ spec }) => matcherOf(spec?.selector)(labels))
       for (const budget of budgets) kit.queue.add(keyOf(budget))
-      return budgets
-    }
-    const changed = (pod: Pod) => {
-      const { namespace = '', name } = pod.metadata
-      const budgets = queueBudgets(pod)
       if (budgets.length > 1) {
         const message = `Pod "${namespace}"/"${name}" matches multiple PodDisruptionBudgets.  Chose "${budgets[0]?.metadata.name}" arbitrarily.`
         kit.events.event(pod, 'Warning', 'MultiplePodDisruptionBudgets', message)
@@ -64,12 +60,8 @@ export const disruptionController: Controller = {
       if (staleDisruptionMs(pod, kit.now()) !== undefined) kit.queue.add(podPrefix + keyOf(pod))
     }
     caches.budgets.addHandler(enqueueSelf(kit.queue))
-    const update = (old: Pod, pod: Pod): void => {
-      // Unlike upstream, a budget stops counting a pod as soon as the pod's labels no longer match.
-      if (!semanticallyEqual(old.metadata.labels, pod.metadata.labels)) queueBudgets(old)
-      changed(pod)
-    }
-    caches.pods.addHandler({ add: changed, update, delete: changed })
+    // As upstream, a budget does not notice that a pod's labels have stopped matching until something else changes.
+    caches.pods.addHandler({ add: changed, update: (_old, pod) => changed(pod), delete: changed })
     return (key, kit) => (key.startsWith(podPrefix) ? clearStaleDisruption(kit, caches, key) : reconcile(kit, caches, key))
   },
 }
@@ -80,8 +72,8 @@ async function reconcile(kit: ControllerKit, caches: Caches, key: string): Promi
     kit.writes.forget(key)
     return undefined
   }
-  // As upstream, scaling a custom resource that owns the selected pods does not queue the budget. So a later reconcile may write a new
-  // status although no watched object has changed.
+  // As upstream, the budget is not queued when a pod stops matching, or when a custom resource that owns the selected pods is scaled. So
+  // a later reconcile may write a new status although no event has queued the budget for it.
   kit.queue.mayWriteAgain(key)
   try {
     return await syncBudget(kit, caches, budget)
