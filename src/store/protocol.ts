@@ -213,8 +213,8 @@ export interface ReplicaStatus {
   readonly stalled?: boolean
 }
 
-/** The sender's tick count, the last one that it got from the receiver, and its commit index (stall-detector.ts). */
-export type Stamp = readonly [tick: number, echo: number, commit: number]
+/** The sender's tick count, the last one that it got from the receiver, and its commit index if it is the leader (stall-detector.ts). */
+export type Stamp = readonly [tick: number, echo: number, commit?: number]
 
 /** A replica's role and leader after a change of either. */
 export interface RoleChange extends Pick<ReplicaStatus, 'role' | 'term' | 'leader'> {

@@ -55,7 +55,9 @@ export class StallDetector {
   }
 
   stampFor(peer: number): Stamp {
-    return [this.#ticks, this.#received.get(peer)?.[0] ?? 0, this.#node.inspect().log.committed]
+    const { role, log } = this.#node.inspect()
+    const echo = this.#received.get(peer)?.[0] ?? 0
+    return role === 'leader' ? [this.#ticks, echo, log.committed] : [this.#ticks, echo]
   }
 
   receive(peer: number, stamp: Stamp): void {
@@ -83,7 +85,8 @@ export class StallDetector {
 
   #confirmed(): Mark {
     const { id, leader, members, log } = this.#node.inspect()
-    if (leader !== id) return this.#echoOf(leader)
+    // A learner or a removed member has no election timeout, so it can go on following a replica that no longer leads.
+    if (leader !== id) return this.#received.get(ordinalOf(leader))?.[2] === undefined ? { tick: 0, index: 0 } : this.#echoOf(leader)
     return { tick: quorumIndex(members, (member) => (member === id ? this.#ticks : this.#echoOf(member).tick)), index: log.committed }
   }
 
