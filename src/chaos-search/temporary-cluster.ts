@@ -10,7 +10,7 @@ import { createSideCluster, moveHostCommands } from '../cluster/drivers/side-clu
 import { readManifests } from '../cluster/handle/drivers/manifests.js'
 import type { Cluster } from '../cluster/types.js'
 import type { ClusterOptions } from '../config/cluster-options.js'
-import { enterLoopback } from '../hunt/drivers/operator/loopback.js'
+import { enterLoopback } from '../hunt/drivers/operator/enter-loopback.js'
 import { deploy, enablePowerLoss, separateClients } from './deploy.js'
 import type { DeployOptions, PlanCluster, PlanRunOptions } from './plan-cluster.js'
 import { rolloutMsDefault } from './rollout.js'

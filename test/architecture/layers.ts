@@ -229,7 +229,7 @@ export const layers: Readonly<Record<string, Layer>> = {
       'stand-ins',
       'client:files',
     ],
-    parts: { machine: ['drivers/machine', 'drivers/operator/loopback'] },
+    parts: { machine: ['drivers/machine', 'drivers/operator/enter-loopback'] },
   },
   'chaos-search': {
     may: ['base', 'api', 'client', 'machine:files', 'nodejs', 'checks', 'chaos', 'config', 'cluster', 'hunt:machine'],

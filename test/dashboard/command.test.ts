@@ -11,7 +11,7 @@ t.test('troupe dashboard prints a URL, opens a browser and stops', async (t) => 
   const opened = `${env.BROWSER}.url`
   writeFileSync(env.BROWSER, '#!/bin/sh\necho "$1" > "$0.url"\n', { mode: 0o755 })
   const dashboard = (...args) => troupe(['dashboard', ...args], env)
-  t.match(await dashboard(), { stdout: /^$/, stderr: /not running; start it with "troupe up"/ })
+  t.match(await dashboard(), { stdout: /^$/, stderr: /not running; start it with "troupe start"/ })
 
   const up = startTroupe(['up', '--ephemeral', '--runtime', 'sim', '--nodes', '1'], env)
   t.teardown(() => up.child.kill() && up.exited)

@@ -6,16 +6,17 @@ import { omitManagedFieldsHeader } from '../../api/meta/headers.js'
 import { ApiError, timeout } from '../../api/meta/status.js'
 import type { Registry } from '../../api/registry.js'
 import type { HttpResponse } from '../../http/listener.js'
-import type { Attributes, Authorizer } from '../authz/authorizer.js'
+import type { Authorizer } from '../authz/authorizer.js'
 import { authorizeOrForbid } from '../authz/forbidden.js'
 import { retryWhenResolved } from '../authz/pending-decision.js'
 import { type Encoding, includeObjectOf } from '../response/encoding.js'
 import { negotiate } from '../response/negotiation.js'
 import { pageNotFound } from '../routes/paths.js'
+import { attributesOf } from './attributes.js'
 import { Call, within } from './call.js'
 import { deadlineOf } from './deadline.js'
 import type { PipelineOptions, RequestContext } from './options.js'
-import type { ApiCall, Attempt, HandlerResult, User } from './request.js'
+import type { ApiCall, Attempt, HandlerResult } from './request.js'
 import { finish, jsonEncoding, logBug, withHeaders } from './responses.js'
 import { isLongRunning, type RequestInfo, resolve } from './router.js'
 import { catchUpForDiscovery, isDenial, isRefusal, mayBeOutdated } from './stale-refusals.js'
@@ -212,16 +213,4 @@ function authorize(authorizer: Authorizer, { info, incoming, user, query }: Requ
     (info.subresource === 'exec' || info.subresource === 'attach' || info.subresource === 'portforward')
   if (isPodStream && incoming.upgrade === 'websocket' && isGateOn('AuthorizePodWebsocketUpgradeCreatePermission', gates))
     authorizeOrForbid(authorizer, { ...attributes, verb: 'create' })
-}
-
-export function attributesOf(info: RequestInfo, user: User, query: URLSearchParams): Attributes {
-  if (info.type === 'path') return { user, verb: info.verb, path: info.path }
-  const [fieldSelector, labelSelector] = [query.get('fieldSelector'), query.get('labelSelector')]
-  return {
-    user,
-    verb: info.verb,
-    resource: info,
-    ...(fieldSelector ? { fieldSelector } : {}),
-    ...(labelSelector ? { labelSelector } : {}),
-  }
 }

@@ -7,8 +7,8 @@ import { skimManifests } from '../../client/manifest-skim.js'
 import { type Manifest, parseManifestText } from '../../client/manifest-text.js'
 import { ReleaseSize, runManifestCheck } from '../../manifests/check.js'
 import { manifestReportHtml } from '../../manifests/report/html.js'
+import { rehearse } from '../../manifests/scenario.js'
 import type { ManifestFinding } from '../../manifests/types.js'
-import { executeRun } from '../../sim/run.js'
 import { limits } from './limits.js'
 import type { Environment } from './run.js'
 
@@ -37,7 +37,7 @@ export async function checkYaml(yaml: string, environment: Environment, onProgre
   size.checkPodsAndNodes('default', 'install')
   const manifests = parse(yaml)
   if (manifests.length === 0) throw new CodedError('InvalidManifest', 'Cannot check the YAML: it has no objects')
-  const result = await runManifestCheck({ manifests, execute: (spec) => executeRun(spec, environment), concurrency: 1, onProgress })
+  const result = await runManifestCheck({ manifests, execute: (spec) => rehearse(spec, environment), concurrency: 1, onProgress })
   const lines = new Set(result.findings.flatMap(({ location }) => location.line ?? []))
   return { html: manifestReportHtml(result, { replayOf }), lines: [...lines].sort((a, b) => a - b) }
 }

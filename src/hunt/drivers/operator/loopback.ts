@@ -5,6 +5,7 @@ import type { Server } from 'node:net'
 import { type DnsResponse, emptyResponse, type Question } from '../../../node/dns/message.js'
 import { hasPorts } from '../../operator/network.js'
 import type { FailedConnections, Loopback, SimulatedNetwork } from '../../ports.js'
+import { asUser, nothing } from './enter-loopback.js'
 import { countFailures } from './failed-connections.js'
 import { serveNames, useNameServer } from './names.js'
 import { configure, inside, isRoot, run, tool, untilEntered } from './namespace.js'
@@ -22,27 +23,6 @@ const listenScript = `(async () => {
 })()`
 /** The shell keeps the namespace until its input closes, which happens however this process dies. */
 const holdScript = '"$0" link set lo up && "$@" && echo && read _'
-const nothing = ['/bin/sh', '-c', ':']
-
-/** A second user namespace gives the command the user's own ids back. */
-const asUser = (): string[] =>
-  isRoot() ? [] : [tool('unshare'), `--map-user=${process.getuid?.()}`, `--map-group=${process.getgid?.()}`, '--']
-
-/** Uses the namespace that a process has bound at /proc/PID/root/PATH. Without root, it belongs to that process's user namespace. */
-export async function enterLoopback(path: string): Promise<Loopback> {
-  const user = isRoot() ? [] : [`--user=${path.replace(/\/root\/.*/s, '/ns/user')}`, '--preserve-credentials']
-  const holder = spawn(tool('nsenter'), [`--net=${path}`, ...user, '/bin/sh', '-c', 'echo && read _'], { detached: true, env: {} })
-  const close = (): void => void holder.kill('SIGKILL')
-  try {
-    await untilEntered(holder)
-    const prefix = [...inside(holder), ...asUser()]
-    await run([...prefix, ...nothing])
-    return { prefix, failedConnections: await countFailures(holder, false), close }
-  } catch (error) {
-    close()
-    throw error
-  }
-}
 
 /** `folder` is for its files. Rejects with the cause if this machine does not allow it. */
 export async function openLoopback(port: number, gateway: Server, folder: string, simulated?: SimulatedNetwork): Promise<Loopback> {

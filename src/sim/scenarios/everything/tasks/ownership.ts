@@ -42,11 +42,12 @@ async function orphaningAndHandOver(user: User): Promise<void> {
   await user.delete(api.replicaSets, 'first', { propagationPolicy: 'Orphan' })
   await user.expectGone(api.replicaSets, 'first')
   // A controller whose cache still lacks the deletion may replace the orphans, and those pods can be orphaned too.
+  // After a fault, it may also have created a third pod, and deleted one of the first two as surplus.
   await user.expectList(
     api.pods,
     'app=heir',
     'have survived as orphans',
-    (pods) => uids.every((uid) => pods.some(({ metadata }) => metadata.uid === uid)) && !pods.some(ownerOf),
+    (pods) => pods.length >= 2 && pods.some(({ metadata }) => uids.includes(metadata.uid)) && !pods.some(ownerOf),
   )
   await user.create(api.replicaSets, 'second', replicaSet('heir', 1))
   await expectOwners(user, 'heir', ['second'])

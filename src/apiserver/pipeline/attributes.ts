@@ -1,0 +1,16 @@
+/** What the authorizer gets to know of a request. */
+import type { Attributes } from '../authz/authorizer.js'
+import type { User } from './request.js'
+import type { RequestInfo } from './router.js'
+
+export function attributesOf(info: RequestInfo, user: User, query: URLSearchParams): Attributes {
+  if (info.type === 'path') return { user, verb: info.verb, path: info.path }
+  const [fieldSelector, labelSelector] = [query.get('fieldSelector'), query.get('labelSelector')]
+  return {
+    user,
+    verb: info.verb,
+    resource: info,
+    ...(fieldSelector ? { fieldSelector } : {}),
+    ...(labelSelector ? { labelSelector } : {}),
+  }
+}
