@@ -122,5 +122,5 @@ t.test('the command', { timeout }, async (t) => {
     '--ephemeral --shard 1/2',
     '--ephemeral --seed 1 --shard 3/2',
   ])
-    t.match((await sh(`${search} ${flags}`, 2)).stderr, /Cannot run a plan: --/, flags)
+    t.match((await sh(`${search} ${flags}`, 2)).stderr, /Cannot run a plan: (these faults need )?--/, flags)
 })

@@ -1,3 +1,4 @@
+/** A test harness that runs the scheduler in virtual time, with builders for nodes and pods. */
 import type { Node, Pod } from '../../src/api/types/core-v1.js'
 import type { Transport } from '../../src/client/transport.js'
 import type { SchedulerConfig } from '../../src/scheduler/config.js'

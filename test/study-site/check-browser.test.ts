@@ -1,4 +1,4 @@
-/** The manifest check of an exported site in Chromium, compared with `troupe sim --manifests`. */
+/** The manifest check of an exported site in Chromium, compared with `troupe check`. */
 import { readFileSync } from 'node:fs'
 import { join } from 'node:path'
 import t from 'tap'
@@ -66,7 +66,7 @@ t.test('the check page', { skip: withoutChromium }, async (t) => {
     const [saved] = await Promise.all([page.waitForEvent('download'), button('Download').click()])
     const dir = t.testdir({ 'manifests.yaml': drain.yaml })
     const [input, output] = [join(dir, 'manifests.yaml'), join(dir, 'report.html')]
-    await troupe(['sim', '--manifests', input, '--report', output], {})
+    await troupe(['check', input, '--report', output], {})
     const expected = readFileSync(output, 'utf8').replaceAll(input, 'manifests.yaml')
     t.equal(readFileSync(await saved.path(), 'utf8'), expected, 'the command writes the same report')
   })

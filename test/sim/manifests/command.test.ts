@@ -1,4 +1,4 @@
-/** `troupe sim --manifests` in a shell, and checkManifests(). */
+/** `troupe check` and `troupe sim --manifests` in a shell, and checkManifests(). */
 import { spawnSync } from 'node:child_process'
 import { once } from 'node:events'
 import { readdirSync, readFileSync } from 'node:fs'
