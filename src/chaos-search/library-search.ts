@@ -1,12 +1,11 @@
 /** Checks the options of searchChaos(), and runs the search. */
-import { randomInt } from 'node:crypto'
 import { CodedError, codeOf } from '../base/errors.js'
 import { anyObject, boolean, custom, list, number, oneOf, string, where } from '../base/schema.js'
 import { shrinkLive } from '../chaos/live-shrink.js'
 import { parsePlan } from '../chaos/plan/parse-plan.js'
 import { checkCall, type OptionSchemas } from '../nodejs/check-options.js'
 import { withSearch } from './search.js'
-import { podTryMsDefault, searchesActors, shrinkRunsDefault } from './settings.js'
+import { emptyPlan, newSeed, searchesActors, shrinkRunsDefault, withTryDurations } from './settings.js'
 import { type ChaosSearchOptions, type ChaosSearchResult, searchBudgetMsDefault } from './types.js'
 
 const schemas: OptionSchemas<ChaosSearchOptions> = {
@@ -38,13 +37,12 @@ export async function runLibrarySearch(options: ChaosSearchOptions): Promise<Cha
   }
   if (settings.manifests.length === 0 && searchesActors(settings) !== 'only')
     throw invalid('manifests', 'is needed for these faults, because a temporary cluster has no workloads')
-  const seed = options.seed ?? plan?.seed ?? String(randomInt(1e9))
-  const given = parsePlan({ ...(plan ?? { name: `random-${seed}`, duration: podTryMsDefault }), seed })
+  const seed = options.seed ?? plan?.seed ?? newSeed()
+  const given = plan ? parsePlan({ ...plan, seed }) : emptyPlan(seed)
   if (given.steps.length > 0) throw invalid('plan', 'must have no steps, because the search generates them')
-  const base = plan ? given : { ...given, durationMs: 1 }
   try {
     signal.throwIfAborted()
-    const request = { settings, base, podTryMsMin: given.durationMs, signal, onProgress: onProgress ?? (() => {}) }
+    const request = { settings, ...withTryDurations(given, plan !== undefined), signal, onProgress: onProgress ?? (() => {}) }
     const result = await withSearch(request, async ({ run, cluster, limits }) => {
       const { found } = await run()
       if (found.outcome !== 'failed' || !found.run?.plan.steps.length || options.shrink === false) return found

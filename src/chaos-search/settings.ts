@@ -1,10 +1,22 @@
 /** The settings of a search, and what follows from them before a cluster exists. */
+import { randomInt } from 'node:crypto'
+import { parsePlan } from '../chaos/plan/parse-plan.js'
+import type { Plan } from '../chaos/plan/plan.js'
 import { actorTypes, faultTypesOf } from '../chaos/search/fault-groups.js'
 import type { EphemeralOptions } from './temporary-cluster.js'
 
-/** The duration of a generated plan with faults of pods, if the user gives none. */
-export const podTryMsDefault = 30_000
 export const shrinkRunsDefault = 20
+
+export const newSeed = (): string => String(randomInt(1e9))
+
+/** The plan to which steps are added if the user gives none. Its duration suits faults of pods. */
+export const emptyPlan = (seed: string | number | undefined): Plan => parsePlan({ name: `random-${seed}`, seed, duration: 30_000 })
+
+/** The durations of a search's tries. Unless the user chose a duration, a try with faults of actors lasts only as long as those faults. */
+export const withTryDurations = (plan: Plan, isChosen: boolean): { base: Plan; podTryMsMin: number } => ({
+  base: isChosen ? plan : { ...plan, durationMs: 1 },
+  podTryMsMin: plan.durationMs,
+})
 
 /** Named as the flags of `troupe chaos run`. `budget` is in milliseconds, and a single run has none. */
 export interface SearchSettings extends EphemeralOptions {

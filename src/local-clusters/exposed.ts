@@ -1,5 +1,5 @@
 /** Finds the NodePorts, load balancers and Ingresses of a cluster, and the URLs at which this machine reaches them, for `troupe status`. */
-import { hostPortsOf } from '../api/meta/host-ports.js'
+import { loadBalancerHostPort } from '../api/meta/host-ports.js'
 import type { Event, Node, Service, ServicePort } from '../api/types/core-v1.js'
 import type { EndpointSlice } from '../api/types/discovery-v1.js'
 import type { Ingress } from '../api/types/networking-v1.js'
@@ -55,6 +55,12 @@ const addressOf = ({ status }: Service | Ingress): string | undefined => {
   return first?.ip ?? first?.hostname
 }
 
+const excludedNote = 'loadBalancerSourceRanges excludes this machine, which is 127.0.0.1'
+
+/** Troupe's add-ons assign only loopback addresses. */
+const noteOn = (address: string): string | undefined =>
+  /^(127(\.\d+){3}|localhost)$/.test(address) ? undefined : 'another controller assigned the address, and this machine may not reach it'
+
 function schemeOf({ protocol = 'TCP', name = '', appProtocol, port }: ServicePort): string {
   if (protocol !== 'TCP') return protocol.toLowerCase()
   return appProtocol === 'https' || name.startsWith('https') || port === 443 || port === 8443 ? 'https' : 'http'
@@ -67,19 +73,23 @@ function ofServicePort(service: Service, port: ServicePort, { slices, failures, 
   const balancer = addressOf(service)
   const nodeAddress = joinedNodes[0]?.status?.addresses?.find((one) => one.type === 'InternalIP')?.address ?? '127.0.0.1'
   const onNode = port.nodePort ? { address: nodeAddress, port: port.nodePort } : undefined
-  const listener = balancer ? { address: balancer, port: hostPortsOf(service).get(port.port) ?? port.port } : onNode
+  const hostPort = loadBalancerHostPort(service, port.port)
+  const onBalancer = balancer && hostPort ? { address: balancer, port: hostPort } : undefined
   const isReady = slices
     .filter(({ metadata }) => metadata.namespace === namespace && metadata.labels?.['kubernetes.io/service-name'] === name)
+    .filter(({ ports }) => ports?.some((one) => (one.name ?? '') === (port.name ?? '')))
     .some(({ endpoints }) => endpoints?.some(({ conditions }) => conditions?.ready !== false))
   const notes = [
     type === 'LoadBalancer' &&
-      !balancer &&
-      `it has no address yet, which the cloud add-on assigns${onNode ? '; this is its NodePort' : ''}`,
+      !onBalancer &&
+      `${balancer ? excludedNote : 'it has no address yet, which the cloud add-on assigns'}${onNode ? '; this is its NodePort' : ''}`,
+    onBalancer && noteOn(onBalancer.address),
     !isReady && 'no pod is ready',
     failures.some(({ involvedObject }) => involvedObject.uid === uid) &&
-      'another program may have the port; see "kubectl describe service"',
+      'one of its ports failed to open, now or earlier; see "kubectl describe service"',
   ]
-  const clusterPort = balancer ? port.port : (port.nodePort ?? port.port)
+  const clusterPort = onBalancer ? port.port : (port.nodePort ?? port.port)
+  const listener = onBalancer ?? onNode
   return [{ type, namespace, name, scheme: schemeOf(port), clusterPort, listener, note: notes.filter(Boolean).join('; ') || undefined }]
 }
 
@@ -95,12 +105,14 @@ function ofIngress(ingress: Ingress, services: readonly Service[]): Exposed[] {
     const isSecure = spec?.tls?.some(({ hosts }) => !hosts?.length || hosts.some((name) => names.includes(name)))
     const clusterPort = isSecure ? 443 : 80
     const own = reported.length === 2 && address === '127.0.0.1' ? reported[isSecure ? 1 : 0] : undefined
-    const port = own?.port ?? balancers.map((service) => hostPortsOf(service).get(clusterPort)).find(Boolean) ?? clusterPort
+    const balancer = balancers.find((service) => service.spec?.ports?.some(({ port }) => port === clusterPort))
+    const port = own?.port ?? (balancer ? loadBalancerHostPort(balancer, clusterPort) : clusterPort)
     const isServed = address !== undefined && !own?.error
+    const reach = address && port ? { listener: { address, port }, note: noteOn(address) } : { note: `its load balancer's ${excludedNote}` }
     return {
       ...{ type: 'Ingress', namespace: metadata.namespace ?? '', name: metadata.name, host, path, clusterPort },
       scheme: isSecure ? 'https' : 'http',
-      ...(isServed ? { listener: { address, port } } : { note: 'no controller serves it; see "kubectl describe ingress"' }),
+      ...(isServed ? reach : { note: 'no controller serves it; see "kubectl describe ingress"' }),
     } as const
   })
 }

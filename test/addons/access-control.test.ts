@@ -1,7 +1,7 @@
 import t from 'tap'
 import { routeRequest } from '../../src/addons/ingress/router.js'
 import { RoutingTable } from '../../src/addons/ingress/routing-table.js'
-import { loadBalancerHostPort } from '../../src/node/proxy/endpoints.js'
+import { loadBalancerHostPort } from '../../src/api/meta/host-ports.js'
 
 const web = { service: { name: 'web', port: { number: 80 } } }
 const regex = { 'nginx.ingress.kubernetes.io/use-regex': 'true' }

@@ -53,6 +53,9 @@ t.test('each URL reaches the application', { timeout }, async (t) => {
   }
   t.match((await troupe('status')).stdout, `NodePort     default/ported  ${urls[2].url}\n`)
   t.notOk((await cluster.actors()).some(({ name }) => name === 'service-lb-controller'))
+  await troupe('chaos', 'inject', 'api-error', 'requests.resource=services', 'code=403')
+  t.match((await troupe('status')).stdout, /^URLs +unknown: /m)
+  await troupe('chaos', 'heal')
   const archive = join(root, 'app.tar')
   writeFileSync(archive, await ociArchiveOf(await buildImage([[{ name: 'file', content: 'text' }]]), ['app:v1']))
   const warned = { code: 0, stderr: 'cluster "troupe" will not run this image' }
@@ -84,11 +87,40 @@ t.test("an Ingress's URL is HTTPS for the hosts of its certificates, on the port
   const status = { loadBalancer: { ingress: [{ ip: '127.254.0.9' }] } }
   const rules = ['a.shop.test', 'b.a.shop.test'].map((host) => ({ host, http: { paths: [{}] } }))
   const ingresses = [{ metadata: { name: 'shop' }, spec: { tls: [{ hosts: ['*.shop.test'] }], rules }, status }]
-  const services = [{ metadata: { annotations: { 'cloud.troupe.dev/host-ports': '80:20080,443:20443' } }, status }]
+  const services = [
+    {
+      metadata: { annotations: { 'cloud.troupe.dev/host-ports': '80:20080,443:20443' } },
+      spec: { ports: [{ port: 80 }, { port: 443 }] },
+      status,
+    },
+  ]
   t.strictSame(
     exposedBy({ ingresses, services }).map((one) => urlOf(one, {}).url),
     ['https://127.254.0.9:20443/', 'http://127.254.0.9:20080/'],
   )
+})
+
+t.test('a URL that this machine cannot use has a note', async (t) => {
+  const ports = [
+    { name: 'web', port: 80, nodePort: 30080 },
+    { name: 'admin', port: 81, nodePort: 30081 },
+  ]
+  const metadata = { namespace: 'a', name: 'b', labels: { 'kubernetes.io/service-name': 'b' } }
+  const urls = (ip, loadBalancerSourceRanges) => {
+    const status = { loadBalancer: { ingress: [{ ip }] } }
+    const services = [{ metadata, spec: { type: 'LoadBalancer', ports, loadBalancerSourceRanges }, status }]
+    const ingresses = [{ metadata, spec: { defaultBackend: {} }, status }]
+    const slices = [{ metadata, ports: [{ name: 'web' }], endpoints: [{}] }]
+    return exposedBy({ services, ingresses, slices, failures: [], joinedNodes: [] }).map((one) => urlOf(one, {}))
+  }
+  const open = { url: 'http://127.254.0.9:80', note: undefined }
+  t.match(urls('127.254.0.9', ['127.0.0.0/8']), [open, { note: /^no pod is ready$/ }, open])
+  t.match(urls('127.254.0.9', ['10.0.0.0/8']), [
+    { url: 'http://127.0.0.1:30080', note: /loadBalancerSourceRanges.*NodePort/ },
+    { url: 'http://127.0.0.1:30081' },
+    { url: undefined, note: 'loadBalancerSourceRanges' },
+  ])
+  t.match(urls('192.0.2.1'), Array(3).fill({ url: 'http://192.0.2.1', note: 'may not reach it' }))
 })
 
 t.test('only a load balancer that nothing serves gets an event that names the add-on', { timeout }, async (t) => {

@@ -50,6 +50,13 @@ t.test('start, up and down manage one cluster, and delete restores the context',
   t.equal(current(), 'work')
 })
 
+t.test('a temporary cluster from a configuration file gets the defaults too', options, async (t) => {
+  const { troupe, kubectl, home } = user(t)
+  writeFileSync(join(home, 'troupe.yaml'), 'ephemeral: true\n')
+  await troupe('start', ...small, '--config', join(home, 'troupe.yaml'))
+  t.equal(kubectl('get', 'ingressclass', '-o', 'name'), 'ingressclass.networking.k8s.io/troupe')
+})
+
 t.test('delete restores the latest context that still exists, and only if its own is current', options, async (t) => {
   const { troupe, kubectl, current } = user(t)
   await troupe('start', ...small, '--addons', 'none')

@@ -1,13 +1,12 @@
 /** `troupe chaos run`: runs a plan from a file or a seed, writes its reports, and shrinks it if it fails. */
 
-import { randomInt } from 'node:crypto'
 import { describeStep } from '../../chaos/plan/describe-fault.js'
 import { parsePlan } from '../../chaos/plan/parse-plan.js'
 import { formatPlan, type Plan } from '../../chaos/plan/plan.js'
 import { reportText } from '../../chaos/report/text.js'
 import type { PlanCluster } from '../../chaos-search/plan-cluster.js'
 import { readSavedSearch } from '../../chaos-search/resume.js'
-import { podTryMsDefault } from '../../chaos-search/settings.js'
+import { emptyPlan, newSeed, withTryDurations } from '../../chaos-search/settings.js'
 import { ephemeralCluster } from '../../chaos-search/temporary-cluster.js'
 import { formatSections } from '../../checks/report/parts.js'
 import { runningCluster } from '../../local-clusters/running-plan-cluster.js'
@@ -26,9 +25,8 @@ export async function run(options: RunOptions, path: string | undefined): Promis
   const given = await basePlan(options, path)
   await checkOutputs(options, given)
   const interrupt = interruption()
-  // The default duration suits pods. A try with faults of actors lasts only as long as those.
   const hasDuration = path !== undefined || options.duration !== undefined
-  if (options.budget) return runSearch(options, hasDuration ? given : { ...given, durationMs: 1 }, given.durationMs, interrupt)
+  if (options.budget) return runSearch(options, withTryDurations(given, hasDuration), interrupt)
   const cluster = options.ephemeral
     ? ephemeralCluster({ apiServers: apiServersFor(given), ...options }, given, interrupt, {
         onNotice: note,
@@ -61,8 +59,8 @@ function apiServersFor({ steps }: Plan): number {
 
 async function basePlan({ seed, duration, random, resume }: RunOptions, path: string | undefined): Promise<Plan> {
   const saved = resume === undefined ? undefined : await readSavedSearch(resume)
-  const chosen = seed ?? saved?.seed ?? (random ? String(randomInt(1e9)) : undefined)
-  const plan = path ? await readPlan(path, chosen) : parsePlan({ name: `random-${chosen}`, seed: chosen, duration: podTryMsDefault })
+  const chosen = seed ?? saved?.seed ?? (random ? newSeed() : undefined)
+  const plan = path ? await readPlan(path, chosen) : emptyPlan(chosen)
   if (random && plan.steps.length > 0) note("Warning: --random replaces the plan's own steps")
   const steps = random ? [] : plan.steps
   return duration === undefined ? { ...plan, steps } : parsePlan({ ...plan, steps, durationMs: duration })

@@ -19,7 +19,11 @@ import { failedStartKeeper, jsonOf, keepReport, shrink, writeReports } from './c
 const minutesOf = (ms: number): string => `${Math.floor(ms / 60_000)}:${String(Math.floor(ms / 1_000) % 60).padStart(2, '0')}`
 const spentOf = ({ budget = 0 }: RunOptions, spentMs: number): string => `${minutesOf(spentMs)} of ${minutesOf(budget)}`
 
-export function runSearch(options: RunOptions, base: Plan, podTryMsMin: number, signal: AbortSignal): Promise<number> {
+export function runSearch(
+  options: RunOptions,
+  { base, podTryMsMin }: { base: Plan; podTryMsMin: number },
+  signal: AbortSignal,
+): Promise<number> {
   const { name, deleteData, dryRun } = options
   let failures = 0
   return withSearch(

@@ -57,6 +57,7 @@ export async function status({ name, json = false, check }: InspectOptions): Pro
         `Process      ${pid}, up ${Math.round(Math.max(0, Date.now() - startedAt) / 1000)} s`,
         `Actors       ${actors.running} of ${actors.total} running, ${actors.restarts} restarts, ${actors.dormant ?? 0} dormant`,
         ...urlLines(urls ?? []),
+        ...(found.urlsError ? [`URLs         unknown: ${printable(found.urlsError)}`] : []),
         ...problems.map(({ actor, message }) => `Problem      ${actor}: ${message}`),
         ...(crashes.length > crashesShownMax ? [`Crash        (${crashes.length - crashesShownMax} earlier ones are in --json)`] : []),
         ...crashes

@@ -119,7 +119,8 @@ async function readOptions({ file, flags }: Config<UpFlags>, command: readonly s
   const engine = directory === undefined ? undefined : containerOf(directory)?.engine
   const defaultsFor = (options: ConfigFile) => flags.start?.defaultsFor({ ...(engine && { container: { engine } }), ...options }) ?? {}
   const recalled = directory === undefined ? undefined : await recall(directory, { ...file, dataDir: directory }, flags, defaultsFor)
-  const given = recalled?.options ?? (await applyClusterFlags(file, flags))
+  const defaults = isEphemeral && !(await find(name)) ? defaultsFor(await applyClusterFlags(file, flags)) : {}
+  const given = recalled?.options ?? (await applyClusterFlags({ ...defaults, ...file }, flags))
   const { ephemeral = false, ...cluster } = { ...(engine && { container: { engine } }), ...given }
   // The path is printed for other shells, which may be in other folders.
   if (cluster.kubeconfig) cluster.kubeconfig = resolve(cluster.kubeconfig)

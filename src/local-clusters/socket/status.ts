@@ -1,5 +1,6 @@
 /** The response to GET /status. */
 
+import { messageOf } from '../../base/errors.js'
 import type { ActorCrash, Cluster, Problem } from '../../index.js'
 import type { JoinedNode } from '../../join/types.js'
 import type { ContainerRecord } from '../container-record.js'
@@ -22,14 +23,21 @@ export interface ClusterStatus {
   readonly problems?: readonly Problem[]
   readonly crashes?: readonly ActorCrash[]
   /** Absent for a joined node, and while the API does not respond. */
-  readonly exposed?: readonly Exposed[] | undefined
+  readonly exposed?: readonly Exposed[]
+  /** Why the Services and Ingresses could not be listed. */
+  readonly urlsError?: string
 }
 
 export async function statusOf(cluster: Cluster | JoinedNode, startedAt: number): Promise<ClusterStatus> {
-  const [actors, { state, problems }, exposed] = await Promise.all([
+  const [actors, { state, problems }, listed] = await Promise.all([
     cluster.actors(),
     cluster.status(),
-    'store' in cluster ? listExposed(cluster).catch(() => undefined) : undefined,
+    'store' in cluster
+      ? listExposed(cluster).then(
+          (exposed) => ({ exposed }),
+          (error) => ({ urlsError: messageOf(error) }),
+        )
+      : {},
   ])
   return {
     name: cluster.name,
@@ -49,7 +57,7 @@ export async function statusOf(cluster: Cluster | JoinedNode, startedAt: number)
     },
     problems,
     crashes: cluster.crashes(),
-    exposed,
+    ...listed,
   }
 }
 

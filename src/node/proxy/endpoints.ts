@@ -1,9 +1,7 @@
-/** Which Services are proxied, and which endpoints each port uses (upstream: pkg/proxy/topology.go). Pure. */
-import { hostPortsOf } from '../../api/meta/host-ports.js'
 import type { Service } from '../../api/types/core-v1.js'
 import type { EndpointHints, EndpointSlice } from '../../api/types/discovery-v1.js'
 import type { Target } from '../network/forward.js'
-import { canonicalCidr, canonicalIPv4, contains, ipv4Range } from '../network/ipam.js'
+import { canonicalIPv4 } from '../network/ipam.js'
 
 const serviceNameLabel = 'kubernetes.io/service-name'
 const proxyNameLabel = 'service.kubernetes.io/service-proxy-name'
@@ -39,16 +37,6 @@ export function affinitySecondsOf({ spec }: Service): number {
 
 export function loadBalancerIPs({ status }: Service): string[] {
   return (status?.loadBalancer?.ingress ?? []).flatMap(({ ip, ipMode }) => (ip && ipMode !== 'Proxy' ? [ip] : []))
-}
-
-/** The port on which the host reaches a load balancer. Undefined if loadBalancerSourceRanges excludes the host, which is 127.0.0.1. */
-export function loadBalancerHostPort(service: Service, port: number): number | undefined {
-  const { loadBalancerSourceRanges: field = [] } = service.spec ?? {}
-  // Cloud providers also read the annotation that came before the field.
-  const annotation = service.metadata.annotations?.['service.beta.kubernetes.io/load-balancer-source-ranges']?.trim()
-  const ranges = field.length === 0 && annotation ? annotation.split(',') : field
-  const allowsHost = ranges.flatMap((range) => canonicalCidr(range.trim()) ?? []).some((range) => contains(ipv4Range(range), '127.0.0.1'))
-  return ranges.length === 0 || allowsHost ? (hostPortsOf(service).get(port) ?? port) : undefined
 }
 
 /** Each selection has the ready endpoints or, if there are none, those that still serve while they terminate (KEP-1669). */

@@ -4,10 +4,11 @@
  *
  * A Service without usable endpoints has no entry. Nothing listens on its address, so connections are refused at once.
  */
+import { loadBalancerHostPort } from '../../api/meta/host-ports.js'
 import type { Node, Service } from '../../api/types/core-v1.js'
 import type { EndpointSlice } from '../../api/types/discovery-v1.js'
 import { type Forward, forwardKey, type NodeRange, type Target } from '../network/forward.js'
-import { affinitySecondsOf, loadBalancerHostPort, loadBalancerIPs, proxiedServices, serviceKey, targetsOf } from './endpoints.js'
+import { affinitySecondsOf, loadBalancerIPs, proxiedServices, serviceKey, targetsOf } from './endpoints.js'
 
 export interface TableInput {
   readonly services: readonly Service[]

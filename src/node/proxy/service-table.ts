@@ -1,11 +1,12 @@
 /** Turns Services and EndpointSlices into one node's nftables table. The semantics are kube-proxy's. Pure. */
+import { loadBalancerHostPort } from '../../api/meta/host-ports.js'
 import type { Service, ServicePort } from '../../api/types/core-v1.js'
 import type { EndpointSlice } from '../../api/types/discovery-v1.js'
 import type { Target } from '../network/forward.js'
 import { canonicalCidr, canonicalIPv4 } from '../network/ipam.js'
 import { markForMasquerade, type NftChain, type NftTable, protocolNumber } from '../network/nftables.js'
 import type { HealthCheck, NodeAddresses, PortClaim, ServiceRules } from '../network/protocol.js'
-import { affinitySecondsOf, loadBalancerHostPort, loadBalancerIPs, proxiedServices, serviceKey, targetsOf } from './endpoints.js'
+import { affinitySecondsOf, loadBalancerIPs, proxiedServices, serviceKey, targetsOf } from './endpoints.js'
 
 export interface ServiceInput {
   readonly node: NodeAddresses
