@@ -43,7 +43,7 @@ const seedsMax = 1_000
 export async function runManifestCheck(check: ManifestCheck): Promise<ManifestResult> {
   checkOptions(check)
   const { manifests, upgradeTo, remarks } = asDelivered(check)
-  const prepared = prepare({ manifests, upgradeTo, recording: check.recording }, check)
+  const prepared = prepare({ manifests, upgradeTo, recording: check.recording, prunes: check.prunes }, check)
   const { spec, pods } = prepared
   const defaultSeeds = defaultSeedsOf(prepared)
   const { seed = '1', seeds = defaultSeeds, onProgress } = check

@@ -72,7 +72,10 @@ async function run(flags: ManifestFlags, loadRecorder: Caller['loadRecorder']): 
     )
     const result = await checking.finally(() => process.stderr.isTTY && showProgress(''))
     // The reports have a command that repeats the flags.
-    await writeResult({ ...flags, set: flags.set?.map((pair) => secrets.mask(pair)) }, result)
+    const [set, setString, upgradeSet] = [flags.set, flags.setString, flags.upgradeSet].map((pairs) =>
+      pairs?.map((pair) => secrets.mask(pair)),
+    )
+    await writeResult({ ...flags, set, setString, upgradeSet }, result)
     return flags.command === 'check' && result.outcome === 'failed' ? exitCodes.violated : simExitCodes[result.outcome]
   } catch (error) {
     // An error can quote a manifest or a chart.
@@ -114,7 +117,9 @@ async function readStandardInput({ signal, counter }: ReadOptions): Promise<Unpa
 
 /** Fails before the run instead of after it. */
 async function checkOutputs(flags: ManifestFlags): Promise<void> {
-  const taken = [...pathsOf(flags), ...(flags.values ?? []), flags.chart, flags.accepted].flatMap((path) => (path ? resolve(path) : []))
+  const taken = [...pathsOf(flags), ...(flags.values ?? []), ...(flags.upgradeValues ?? []), flags.chart, flags.accepted].flatMap((path) =>
+    path ? resolve(path) : [],
+  )
   for (const file of [flags.junit, flags.report]) {
     if (file === undefined) continue
     try {
@@ -163,8 +168,13 @@ function replayCommand(flags: ManifestFlags, { replay }: ManifestFinding): strin
     chart: paths.includes(chart ?? '') ? undefined : chart,
     values,
     set,
+    setString: flags.setString,
+    version: flags.version,
+    apiVersions: flags.apiVersions?.join(','),
     release,
     upgradeTo,
+    upgradeValues: flags.upgradeValues,
+    upgradeSet: flags.upgradeSet,
     namespace,
     kubernetesVersion,
     failOn: flags.failOn?.join(','),

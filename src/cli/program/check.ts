@@ -25,8 +25,15 @@ export const manifestFlags = (): Option[] => [
   new Option('--chart <chart>', 'Check this Helm chart, which may be a reference such as REPOSITORY/NAME').argParser(once),
   new Option('-f, --values <file>', 'Values file for the chart (repeatable)').argParser(repeated),
   new Option('--set <key=value>', 'Value for the chart (repeatable)').argParser(repeated),
+  new Option('--set-string <key=value>', 'Value for the chart that stays a string (repeatable)').argParser(repeated),
+  new Option('--version <version>', 'Version of a chart from a repository (default: the latest)').argParser(once),
+  new Option('--api-versions <versions>', "API versions that your cluster also serves, for the chart's .Capabilities").argParser(
+    commaSeparated,
+  ),
   new Option('--release <name>', 'Release name for the chart (default: release-name)'),
   new Option('--upgrade-to <paths...>', 'Also rehearse an upgrade to these manifests, or to this chart'),
+  new Option('--upgrade-values <file>', 'Values file for the upgrade, in place of those of -f (repeatable)').argParser(repeated),
+  new Option('--upgrade-set <key=value>', 'Value for the upgrade, in addition to those of --set (repeatable)').argParser(repeated),
   new Option('-n, --namespace <name>', 'Namespace of the release, and of objects that name none (default: default)'),
   new Option(
     '--kubernetes-version <version>',

@@ -49,7 +49,10 @@ export async function checkManifestSource(
     signal?.throwIfAborted()
     checkFailOn(failOn ?? [], caller.nameOf('failOn'))
     const accepted = await readAcceptedList(options.accepted ?? [], readDocument, acceptedEntry)
-    learnChartValues(secrets, options.set ?? [])
+    learnChartValues(
+      secrets,
+      [options.set, options.setString, options.upgradeSet].flatMap((pairs) => pairs ?? []),
+    )
     const input = await readInput(source, options, caller)
     for (const object of objectsOf(input)) secrets.learn(object)
     const settings = { namespace, kubernetesVersion, seed, seeds, steps, shrink, failOn }

@@ -24,10 +24,20 @@ export interface ManifestInputOptions extends ManifestCheckOptions {
   readonly values?: readonly string[] | undefined
   /** Values for the chart, each as `key=value`. */
   readonly set?: readonly string[] | undefined
+  /** Values for the chart that stay strings, each as `key=value`. */
+  readonly setString?: readonly string[] | undefined
+  /** The version of a chart from a repository. Default: the latest. */
+  readonly version?: string | undefined
+  /** API versions that your cluster also serves, such as `monitoring.coreos.com/v1/ServiceMonitor`. The chart sees them in `.Capabilities`. */
+  readonly apiVersions?: readonly string[] | undefined
   /** The chart's release name. Default 'release-name'. */
   readonly release?: string | undefined
   /** The manifests of the next release, or its chart, which gets the same values. */
   readonly upgradeTo?: ManifestSource | undefined
+  /** Values files for the upgrade, in place of `values`. */
+  readonly upgradeValues?: readonly string[] | undefined
+  /** Values for the upgrade, in addition to `set`. */
+  readonly upgradeSet?: readonly string[] | undefined
   /** Receives a line of text as the check advances. */
   readonly onProgress?: ((message: string) => void) | undefined
   /** Ends the call, which then rejects with code 'Aborted'. */

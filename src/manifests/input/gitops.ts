@@ -16,6 +16,8 @@ export interface CheckInput {
   /** The plain manifests. With a chart, they are what its cluster has already, such as Nodes and CRDs. */
   readonly manifests: readonly Manifest[]
   readonly upgradeTo?: readonly Manifest[] | undefined
+  /** Whether the upgrade deletes the plain manifests that it lacks, as Flux and Argo CD can. */
+  readonly prunes?: boolean | undefined
   /** What Helm did with the chart, if there is one. */
   readonly recording?: ChartRecording | undefined
   readonly remarks?: (Omit<InputRemarks, 'notChecked'> & { readonly skipped: readonly Skipped[] }) | undefined

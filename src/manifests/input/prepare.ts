@@ -31,7 +31,7 @@ export interface Prepared {
 const isNode = ({ object }: { readonly object: KubeObject }): boolean => isKind(object, 'Node')
 
 /** Throws 'InvalidManifest'. */
-export function prepare({ manifests, upgradeTo, recording }: CheckInput, options: ManifestCheckOptions): Prepared {
+export function prepare({ manifests, upgradeTo, recording, prunes }: CheckInput, options: ManifestCheckOptions): Prepared {
   const { namespace = 'default', kubernetesVersion } = options
   if (!recording && manifests.length === 0) refuse('the input has no Kubernetes object')
   if (!recording && upgradeTo?.length === 0) refuse('the upgrade has no Kubernetes object')
@@ -43,7 +43,7 @@ export function prepare({ manifests, upgradeTo, recording }: CheckInput, options
   const next = upgradeTo && entriesOf(upgradeTo, namespace, 'upgrade', assumed)
   if (next?.some(isNode)) assumed.add('The nodes stay as they are, although the upgrade has Node objects')
   const [first = [], second] = [given, next].map((entries) => entries?.filter((entry) => !isNode(entry)))
-  const plans = planReleases({ first, second, recording, namespace }, assumed)
+  const plans = planReleases({ first, second, recording, prunes, namespace }, assumed)
   const { before, after } = plans
   const everything = objectsOf([...new Set([...before, ...after])]).filter(affectsPods)
   const own = given.filter(isNode).map(({ manifest }) => ownNode(manifest, assumed))

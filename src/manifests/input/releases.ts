@@ -20,6 +20,7 @@ interface Input {
   readonly first: readonly Entry[]
   readonly second: readonly Entry[] | undefined
   readonly recording: ChartRecording | undefined
+  readonly prunes: boolean | undefined
   readonly namespace: string
 }
 
@@ -40,7 +41,7 @@ export function planReleases(input: Input, assumed: Assumptions): Plans {
   const install = planOf(input, 'install', first, [], assumed)
   const before = lastOfEach(install.entries)
   if (!second) return { ...input, install, upgrade: undefined, before, after: before }
-  const upgrade = planOf(input, 'upgrade', second, recording ? [] : pruned(first, second, assumed), assumed)
+  const upgrade = planOf(input, 'upgrade', second, recording ? [] : pruned(input, assumed), assumed)
   const deleted = deletedBy(upgrade.actions)
   const after = lastOfEach([...before.filter(({ object }) => !deleted.has(identityOf(object))), ...upgrade.entries])
   return { ...input, install, upgrade, before, after }
@@ -72,13 +73,20 @@ function planOf(
   }
 }
 
-/** The objects that the upgrade deletes: those that it no longer has, if Helm rendered both releases. kubectl apply deletes none. */
-function pruned(first: readonly Entry[], second: readonly Entry[], assumed: Assumptions): KubeObject[] {
+/** The annotations that exempt an object from pruning. */
+const keepers = [
+  ['helm.sh/resource-policy', 'keep'],
+  ['kustomize.toolkit.fluxcd.io/prune', 'disabled'],
+  ['argocd.argoproj.io/sync-options', 'prune=false'],
+] as const
+
+/** The objects that the upgrade deletes: those that it no longer has, if Helm rendered both releases or the input says so. */
+function pruned({ first, second = [], prunes }: Input, assumed: Assumptions): KubeObject[] {
   const present = identitiesOf(second)
-  const prunes = second.some(({ manifest }) => manifest.helm)
+  const isHelms = second.some(({ manifest }) => manifest.helm)
   const left = first.filter(({ object }) => !present.has(identityOf(object)) && !isHook(object))
   const stays = ({ object, manifest }: Entry): boolean =>
-    !prunes || !manifest.helm || annotationList(object, 'helm.sh/resource-policy').includes('keep')
+    !(prunes || (isHelms && manifest.helm)) || keepers.some(([key, value]) => annotationList(object, key).includes(value))
   for (const { object } of left.filter(stays))
     assumed.add('The upgrade lacks these objects, and does not delete them', describeObject(object))
   return objectsOf(left.filter((entry) => !stays(entry)))
