@@ -51,6 +51,10 @@ export interface ManifestFinding {
   readonly workloads: readonly string[]
   /** The reason from the `accepted` option. Such a finding does not fail the check. */
   readonly accepted?: string
+  /** In a repository of Flux or Argo CD, the application that has it. Add it to the options of a replay, as `applications`. */
+  readonly application?: string
+  /** The revision of the `base` option has it too. Such a finding does not fail the check. */
+  readonly isInBase?: boolean
 }
 
 /** A state lasts until the next one. */

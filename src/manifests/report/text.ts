@@ -31,9 +31,10 @@ export function manifestReportText(result: ManifestResult, options: ManifestRepo
   return [...blocks, ...rest.map(oneLine)].join('\n')
 }
 
-/** Whether a finding fails the check, because the user has not accepted it. */
-export const isOpen = ({ accepted }: ManifestFinding): boolean => accepted === undefined
-export const acceptedLine = ({ id, accepted = '' }: ManifestFinding): string => `Accepted: ${id} (${accepted.trim()})`
+/** Whether a finding fails the check, because the user has not accepted it and the base revision does not have it. */
+export const isOpen = ({ accepted, isInBase }: ManifestFinding): boolean => accepted === undefined && !isInBase
+export const acceptedLine = ({ id, accepted, message }: ManifestFinding): string =>
+  accepted === undefined ? `Also in the base: ${id} (${message})` : `Accepted: ${id} (${accepted.trim()})`
 
 export function findingLines(finding: ManifestFinding, { replayOf, replayHint }: ManifestReportOptions): string[] {
   const { location, object, field, message, story, why, remedy, replay, id } = finding
