@@ -17,7 +17,7 @@ import { isWorkload, itemsOf, podSpecOf } from './objects.js'
 import type { RehearsalReport, RehearsalResult, RehearsalRun } from './rehearsal-spec.js'
 import { resultOf } from './result.js'
 import { type Attempt, shorten, type Trial, type Witness } from './shorten.js'
-import { selectSteps } from './steps.js'
+import { checkStepNames, selectSteps } from './steps.js'
 import type { AcceptedManifestFinding, ManifestCheckOptions, ManifestResult } from './types.js'
 
 export { type CheckInput, decrypted } from './input/gitops.js'
@@ -26,6 +26,10 @@ export { checkFailOn } from './rules.js'
 
 export interface ManifestCheck extends ManifestCheckOptions, CheckInput {
   readonly accepted?: readonly AcceptedManifestFinding[] | undefined
+  /** Lets an input pass although no pod ran, if it has no workload that should have pods. */
+  readonly mayHaveNoPods?: boolean | undefined
+  /** A name in `steps` may select nothing, or a step that has nothing to act on. */
+  readonly skipsAbsentSteps?: boolean | undefined
   /** Calls rehearse() on some thread. A rejection ends the check. */
   readonly execute: (run: RehearsalRun) => Promise<RehearsalResult>
   /** How many runs may be executed at once. */
@@ -47,6 +51,8 @@ export async function runManifestCheck(check: ManifestCheck): Promise<ManifestRe
   const { spec, pods } = prepared
   const defaultSeeds = defaultSeedsOf(prepared)
   const { seed = '1', seeds = defaultSeeds, onProgress } = check
+  const named = check.skipsAbsentSteps ? [] : (check.steps ?? [])
+  checkStepNames(spec.steps, named)
   const steps = check.steps ? selectSteps(spec.steps, check.steps) : spec.steps
   const attempt = cachedAttempts(check, prepared)
 
@@ -69,7 +75,8 @@ export async function runManifestCheck(check: ManifestCheck): Promise<ManifestRe
     accepted: check.accepted ?? [],
     remarks,
     failOn: check.failOn ?? [],
-    named: check.steps ?? [],
+    named,
+    mayHaveNoPods: check.mayHaveNoPods ?? false,
     isDefaultSearch: seed === '1' && seeds >= defaultSeeds,
   })
 }

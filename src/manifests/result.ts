@@ -1,5 +1,6 @@
 /** Builds the result of a check of manifests from its runs, and decides its outcome. */
 
+import type { KubeObject } from '../api/meta/object.js'
 import { zoneLabel } from '../base/cluster-names.js'
 import { decide, type Obligation, outOfScope, unmeasured } from '../base/obligations.js'
 import { formatPath } from '../base/schema.js'
@@ -9,7 +10,7 @@ import { count, some } from '../checks/report/parts.js'
 import { accepts, findingId } from './finding-id.js'
 import type { Prepared } from './input/prepare.js'
 import type { InputRemarks } from './input/remarks.js'
-import { isWorkload } from './objects.js'
+import { isWorkload, replicasOf, valueAt } from './objects.js'
 import { byHarm, type ManifestRule } from './rules.js'
 import type { Trial, Witness } from './shorten.js'
 import { kindOfStep, nameSteps, type StepKind, selects } from './steps.js'
@@ -27,6 +28,7 @@ interface Search {
   readonly failOn: readonly ManifestRule[]
   /** The steps, or kinds of step, that the user asked for. */
   readonly named: readonly string[]
+  readonly mayHaveNoPods: boolean
   /** Whether the seeds include all those that a check runs by default. */
   readonly isDefaultSearch: boolean
 }
@@ -124,14 +126,17 @@ function stepObligationsOf({ report }: Trial): Obligation[] {
   })
 }
 
+const wantsPods = (object: KubeObject): boolean => isWorkload(object) && replicasOf(object) > 0 && !valueAt(object, 'spec', 'suspend')
+
 /** Lists what a pass needs evidence for, and what was left out. The counts are those of the first seed. */
-function obligationsOf({ prepared: { spec }, trials, remarks }: Search): Obligation[] {
+function obligationsOf({ prepared: { spec, after }, trials, remarks, mayHaveNoPods }: Search): Obligation[] {
   const { steps, report } = trials[0] as Trial
   const omitted = spec.steps.filter((step) => !steps.includes(step))
   const started = report.timeline.pods.filter(({ states }) => states.some(({ state }) => state === 'ready' || state === 'finished'))
+  const needsPod = !mayHaveNoPods || after.some(({ object }) => wantsPods(object))
   return [
     ...trials.flatMap((trial) => trial.report.doubts.map((reason) => unmeasured(reason))),
-    { measured: started.length, unmet: 'no pod of the input ever ran' },
+    ...(needsPod ? [{ measured: started.length, unmet: 'no pod of the input ever ran' }] : []),
     ...stepObligationsOf(trials[0] as Trial),
     ...remarks.notChecked.map(outOfScope),
     ...(omitted.length > 0 ? [outOfScope(`the steps that were not selected: ${some(nameSteps(spec.steps, omitted))}`)] : []),

@@ -37,10 +37,14 @@ export function allSteps(objects: readonly KubeObject[], nodes: readonly NodeMod
 /** Whether a name in --steps selects a step. Both `drain` and `drain:node-2` select `drain:node-2`. */
 export const selects = (name: string, step: string): boolean => name === step || name === kindOfStep(step)
 
-/** The steps that the names select. An upgrade always runs, because the later steps act on its objects. Throws 'InvalidOption'. */
-export function selectSteps(all: readonly string[], names: readonly string[]): string[] {
+/** The steps that the names select. An upgrade always runs, because the later steps act on its objects. */
+export const selectSteps = (all: readonly string[], names: readonly string[]): string[] =>
+  all.filter((step) => step === 'upgrade' || names.some((name) => selects(name, step)))
+
+/** Throws 'InvalidOption' if a name selects no step. */
+export function checkStepNames(all: readonly string[], names: readonly string[]): void {
   const unknown = names.find((name) => name !== 'install' && !all.some((step) => selects(name, step)))
-  if (unknown === undefined) return all.filter((step) => step === 'upgrade' || names.some((name) => selects(name, step)))
+  if (unknown === undefined) return
   const similar = all.filter((step) => kindOfStep(step) === kindOfStep(unknown))
   const available = similar.length > 0 ? some(similar) : ['install', ...new Set(all.map(kindOfStep))].join(', ')
   throw new CodedError('InvalidOption', `These manifests have no step "${unknown}"; available steps: ${available}`, {

@@ -259,3 +259,13 @@ t.test('an autoscaler needs requests only from the containers that it measures',
   )
   t.strictSame(noted, ['autoscaler-inactive named', 'autoscaler-inactive sidecar'])
 })
+
+t.test('one application of many may have no pods, and lack a step', async (t) => {
+  const lenient = { mayHaveNoPods: true, skipsAbsentSteps: true, steps: ['restart', 'drain'] }
+  const settings = [object('v1', 'ConfigMap', 'settings'), workload('off', { replicas: 0 })]
+  t.equal((await rehearse(settings, lenient)).outcome, 'passed')
+  t.equal((await rehearse(settings, { ...lenient, mayHaveNoPods: false })).outcome, 'inconclusive')
+  const nowhere = [node('a', 'a'), workload('agent', { kind: 'DaemonSet', pod: { nodeSelector: { absent: 'label' } } })]
+  t.same((await rehearse(nowhere, lenient)).found[0], 'no pod of the input ever ran')
+  await t.rejects(rehearse(settings.slice(0, 1), { ...lenient, skipsAbsentSteps: false }), { code: 'InvalidOption' })
+})

@@ -17,6 +17,15 @@ export interface HelmRelease {
   readonly kubeVersion: string
   readonly values?: readonly string[] | undefined
   readonly set?: readonly string[] | undefined
+  readonly setString?: readonly string[] | undefined
+  /** The version of a chart from a repository. */
+  readonly version?: string | undefined
+  /** What the cluster serves besides the built-in APIs, each as `group/version` or `group/version/Kind`. */
+  readonly apiVersions?: readonly string[] | undefined
+  /** Leaves out the chart's crds/ folder. */
+  readonly skipCrds?: boolean | undefined
+  /** Whether the deployer always passes --wait, as Flux does, or never. By default, a check rehearses both. */
+  readonly wait?: boolean | undefined
   readonly isUpgrade?: boolean
   /** The chart can test for the APIs that the CRDs among these objects add. */
   readonly installed: readonly Unstructured[]
@@ -36,6 +45,11 @@ async function builtInApis(kubeVersion: string): Promise<string> {
   return [...new Set(kinds.flatMap((one) => [apiVersionOf(one), `${apiVersionOf(one)}/${one.kind}`]))].join()
 }
 
+/** A cluster that serves `group/version/Kind` also serves `group/version`. */
+export const furtherApis = ({ apiVersions = [] }: HelmRelease): string[] => [
+  ...new Set(apiVersions.flatMap((api) => [api.split('/', 2).join('/'), api])),
+]
+
 /** The output of `helm template`. Throws 'InvalidManifest', or 'FileUnusable' without helm or for too much output. */
 export async function helmTemplate(release: HelmRelease): Promise<string> {
   const apis = release.installed
@@ -44,8 +58,8 @@ export async function helmTemplate(release: HelmRelease): Promise<string> {
       spec.versions.filter(Boolean).map(({ name }: { name: string }) => `${spec.group}/${name},${spec.group}/${name}/${spec.names?.kind}`),
     )
   const args = [
-    ...['template', '--include-crds', '--skip-tests', `--kube-version=${release.kubeVersion}`],
-    ...[await builtInApis(release.kubeVersion), ...apis].map((api) => `--api-versions=${api}`),
+    ...['template', ...(release.skipCrds ? [] : ['--include-crds']), '--skip-tests', `--kube-version=${release.kubeVersion}`],
+    ...[await builtInApis(release.kubeVersion), ...apis, ...furtherApis(release)].map((api) => `--api-versions=${api}`),
     ...(release.isUpgrade ? ['--is-upgrade'] : []),
   ]
   const { stdout, error } = await runHelm(release, args, chartArguments(release))
@@ -57,9 +71,12 @@ export const cannotRender = ({ chart }: HelmRelease, problem: string, code = 'In
   new CodedError(code, `Cannot render the chart "${chart}": ${problem}`)
 
 /** The last arguments of `helm template`, `helm install` and `helm upgrade`. */
-export const chartArguments = ({ chart, name, values = [], set = [] }: HelmRelease): string[] => [
+export const chartArguments = ({ chart, name, version, values = [], set = [], setString = [], skipCrds }: HelmRelease): string[] => [
+  ...(version === undefined ? [] : [`--version=${version}`]),
+  ...(skipCrds ? ['--skip-crds'] : []),
   ...values.map((file) => `--values=${file}`),
   ...set.map((pair) => `--set=${pair}`),
+  ...setString.map((pair) => `--set-string=${pair}`),
   ...['--', name, chart],
 ]
 

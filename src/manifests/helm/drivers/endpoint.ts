@@ -103,7 +103,7 @@ class HelmEndpoint {
     await writeFile(`${chart}/templates/fail.yaml`, '{{ fail "this trial chart never installs" }}\n')
     // Helm rejects an invalid name before it looks for the release. The real command reports that.
     const isValid = /^(?=.{1,53}$)[a-z\d]([-a-z\d]*[a-z\d])?(\.[a-z\d]([-a-z\d]*[a-z\d])?)*$/.test(this.#release.name)
-    return { ...this.#release, chart, values: [], set: [], name: isValid ? this.#release.name : 'trial' }
+    return { ...this.#release, chart, version: undefined, values: [], set: [], setString: [], name: isValid ? this.#release.name : 'trial' }
   }
 
   #refusal(command: string, { stdout, error }: HelmOutput, consequence: string): CodedError {
