@@ -12,6 +12,10 @@ export interface SourceLocation {
   readonly line?: number
   /** Set if `line` counts in this program's output, and not in `file`. */
   readonly renderedBy?: 'helm' | 'kustomize'
+  /** With `renderedBy`, your own file that writes the field, if that is not `file`. For a packaged subchart, it is Chart.yaml. */
+  readonly sourceFile?: string
+  /** With `renderedBy`, the line in `sourceFile`, or else in `file`, that most likely writes the field or its nearest parent. */
+  readonly sourceLine?: number
 }
 
 /** One object of the input. */

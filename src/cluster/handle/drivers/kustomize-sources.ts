@@ -1,7 +1,9 @@
 import { dirname, join } from 'node:path'
 import { isDeepStrictEqual } from 'node:util'
+import type { KubeObject } from '../../../api/meta/object.js'
 import { readTextFile } from '../../../client/drivers/user-file.js'
-import { type FieldPath, type Manifest, parseManifestText } from '../../../client/manifest-text.js'
+import { type FieldPath, type Manifest, parseManifestText, type SourceLocation } from '../../../client/manifest-text.js'
+import { KustomizationEdits, valueAt } from './kustomize-edits.js'
 import { fieldsIn, kustomizationIn, orNone } from './kustomize-tree.js'
 
 /** kustomize has validated it. Any field can be null. */
@@ -23,24 +25,44 @@ interface Source {
   readonly namespace: string | undefined
   /** Latest first. */
   readonly patches: readonly Manifest[]
+  /** The kustomizations that it has passed through, latest first. */
+  readonly edits: readonly KustomizationEdits[]
+  readonly isGenerated: boolean
 }
 
 const depthMax = 32
 const fileOptions = { regularOnly: true }
 
-/** A field that no source file has with the built value keeps its line in the output. The first locate() reads the sources. */
+/**
+ * A field that no source file has with the built value keeps its line in the output, and gets the likeliest `sourceFile` and `sourceLine`.
+ * The first locate() reads the sources.
+ */
 export function locatedInSources(file: string, built: readonly Manifest[]): Manifest[] {
   let sources: readonly Source[] | undefined
   return built.map(({ object, locate }) => ({
     object,
     locate(field) {
       sources ??= sourcesOf(file, [], 0)
-      const named = sources.filter(({ manifest, names }) => manifest.object.kind === object.kind && names[0] === object.metadata.name)
+      const named = sources.filter((one) => one.manifest.object.kind === object.kind && hasName(one, object.metadata.name))
       const [source, other] = named.filter(({ namespace }) => !object.metadata.namespace || namespace === object.metadata.namespace)
-      const writer = source && !other ? writerOf(source, field, valueAt(object, field)) : undefined
-      return writer?.locate(field) ?? { ...locate(field), renderedBy: 'kustomize' }
+      const inOutput: SourceLocation = { ...locate(field), renderedBy: 'kustomize' }
+      if (!source || other) return inOutput
+      const writer = source.isGenerated ? undefined : writerOf(source, field, valueAt(object, field))
+      if (writer) return writer.locate(field)
+      const { file: sourceFile, line: sourceLine = 1 } = likeliestWriterOf(source, object, field)
+      return { ...inOutput, ...(sourceFile !== inOutput.file && { sourceFile }), sourceLine }
     },
   }))
+}
+
+/** kustomize appends a hash of ten characters to a generated name. */
+const hasName = ({ names: [own], isGenerated }: Source, name: string = ''): boolean =>
+  own === name || (isGenerated && own === name.replace(/-[a-z0-9]{10}$/, ''))
+
+/** Without an entry for the field, kustomize has only adjusted it, as it does for a reference to a renamed object. */
+function likeliestWriterOf({ manifest, names, patches, edits }: Source, built: KubeObject, field: FieldPath): SourceLocation {
+  const edit = field.length > 0 && edits.map((one) => one.editOf({ kind: built.kind, names }, built, field)).find(Boolean)
+  return edit || (patches.find(({ object }) => field.length > 0 && valueAt(object, field) !== undefined) ?? manifest).locate(field)
 }
 
 function writerOf({ manifest, patches }: Source, field: FieldPath, built: unknown): Manifest | undefined {
@@ -51,8 +73,6 @@ function writerOf({ manifest, patches }: Source, field: FieldPath, built: unknow
     candidates.find(({ object }) => contains(built, valueAt(object, field)))
   )
 }
-
-const valueAt = (object: unknown, field: FieldPath): unknown => field.reduce((value, key) => Object(value)[key], object)
 
 /** kustomize adds to objects, such as labels to a selector. */
 const contains = (built: unknown, written: unknown): boolean =>
@@ -75,17 +95,23 @@ function sourcesOf(file: string, inherited: readonly Source[], depth: number): r
   }
   const patchFiles = [...(patchesStrategicMerge ?? []), ...(patches ?? []).map((patch) => patch?.path)]
   const own = patchFiles.flatMap((entry) => (entry ? manifestsIn(beside(entry)) : [])).reverse()
-  return sources.map((source) => ({
-    manifest: source.manifest,
-    names: [`${namePrefix ?? ''}${source.names[0]}${nameSuffix ?? ''}`, ...source.names],
-    namespace: namespace || source.namespace,
-    patches: [...own.filter((patch) => isPatchOf(source, patch)), ...source.patches],
-  }))
+  const edits = new KustomizationEdits(file)
+  const generated = edits.generated().map((manifest) => ({ ...sourceOf(manifest), isGenerated: true }))
+  return [...sources, ...generated].map((source) => {
+    const name = edits.newNameOf({ kind: source.manifest.object.kind, names: source.names }) ?? source.names[0]
+    return {
+      ...source,
+      names: [`${namePrefix ?? ''}${name}${nameSuffix ?? ''}`, ...source.names],
+      namespace: namespace || source.namespace,
+      patches: [...own.filter((patch) => isPatchOf(source, patch)), ...source.patches],
+      edits: [edits, ...source.edits],
+    }
+  })
 }
 
 function sourceOf(manifest: Manifest): Source {
   const { name = '', namespace } = manifest.object.metadata
-  return { manifest, names: [name], namespace, patches: [] }
+  return { manifest, names: [name], namespace, patches: [], edits: [], isGenerated: false }
 }
 
 function isPatchOf({ manifest: { object }, names, namespace }: Source, { object: { kind, metadata } }: Manifest): boolean {

@@ -5,6 +5,7 @@ import { CodedError } from '../../../base/errors.js'
 import { type HelmRelease, helmTemplate } from '../../../cluster/handle/drivers/helm.js'
 import { readText } from '../../../cluster/handle/drivers/manifests.js'
 import type { Manifest } from '../../types.js'
+import { sourceInChart } from './chart-sources.js'
 
 /** Helm starts a template's path with the chart's name, which need not be its folder. */
 export function templateFile(chart: string, template: string): string {
@@ -16,19 +17,22 @@ export const outputOrigin = (chart: string): string => `the output of the chart 
 
 const parse = async (chart: string, text: string): Promise<Manifest[]> => (await readText(text, chart, { origin: outputOrigin(chart) }))()
 
-function inChart(chart: string, manifest: Manifest, linesBefore = 0): Manifest {
+/** `text` is the part of the output that `manifest` was parsed from. */
+function inChart(chart: string, manifest: Manifest, text: string, linesBefore = 0): Manifest {
   return {
     object: { ...manifest.object },
     helm: 'output',
     locate(field) {
       const { file, line = 1, renderedBy } = manifest.locate(field)
-      return { file: templateFile(chart, renderedBy ? file : chart), line: linesBefore + line, renderedBy: 'helm' }
+      const shown = templateFile(chart, renderedBy ? file : chart)
+      const { sourceFile = shown, ...source } = renderedBy ? sourceInChart(chart, file, text, line) : {}
+      return { file: shown, line: linesBefore + line, renderedBy: 'helm', ...(sourceFile !== shown && { sourceFile }), ...source }
     },
   }
 }
 
 export const readOutput = async (chart: string, output: string): Promise<Manifest[]> =>
-  (await parse(chart, output)).map((manifest) => inChart(chart, manifest))
+  (await parse(chart, output)).map((manifest) => inChart(chart, manifest, output))
 
 function mayHaveAlias(text: string): boolean {
   const marked = new Set(text.match(/[&*][^\s,:[\]{}]+/g))
@@ -44,7 +48,7 @@ export function createOutputReader(): typeof readOutput {
     for (const part of output.split(/(?<=\n)(?=---\n# Source: )/)) {
       const parsing = parsed.get(part) ?? parse(chart, part)
       parsed.set(part, parsing)
-      for (const manifest of await parsing) manifests.push(inChart(chart, manifest, linesBefore))
+      for (const manifest of await parsing) manifests.push(inChart(chart, manifest, part, linesBefore))
       linesBefore += part.match(/\r\n?|\n/g)?.length ?? 0
     }
     return manifests

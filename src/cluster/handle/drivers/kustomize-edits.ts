@@ -1,0 +1,133 @@
+/** Finds the entry of a kustomization that sets a field or generates an object. kustomize has validated the entries. */
+import { dirname, join } from 'node:path'
+import { parseLocatedDocuments } from '../../../api/codec/yaml.js'
+import type { KubeObject } from '../../../api/meta/object.js'
+import { readTextFile } from '../../../client/drivers/user-file.js'
+import type { FieldPath, Manifest, SourceLocation } from '../../../client/manifest-text.js'
+import { orNone } from './kustomize-tree.js'
+
+/** An object on its way through the kustomizations. */
+export interface Subject {
+  readonly kind: string
+  /** Every name that it has had. */
+  readonly names: readonly string[]
+}
+
+interface Entry {
+  readonly name?: string
+  readonly newName?: string
+  readonly behavior?: string
+  readonly path?: string
+  readonly patch?: string
+  readonly target?: { readonly kind?: string; readonly name?: string }
+}
+
+/** An operation of a JSON patch, or a whole strategic merge patch. */
+interface Change {
+  readonly value: unknown
+  readonly pointer: readonly string[] | undefined
+  locate(field: FieldPath): SourceLocation
+}
+
+export const valueAt = (object: unknown, field: FieldPath): unknown => field.reduce((value, key) => Object(value)[key], object)
+
+const documentsIn = (read: () => string): ReturnType<typeof parseLocatedDocuments> => orNone(() => parseLocatedDocuments(read()))
+
+export class KustomizationEdits {
+  readonly #file: string
+  readonly #document: ReturnType<typeof parseLocatedDocuments>[number] | undefined
+  #patches: { readonly target: Entry['target']; readonly changes: readonly Change[] }[] | undefined
+
+  constructor(file: string) {
+    this.#file = file
+    this.#document = documentsIn(() => readTextFile(file, { regularOnly: true }))[0]
+  }
+
+  /** Stand-ins for the ConfigMaps and Secrets that it creates, without the hash in their names. */
+  generated(): Manifest[] {
+    return Object.entries({ configMapGenerator: 'ConfigMap', secretGenerator: 'Secret' }).flatMap(([key, kind]) =>
+      this.#entries(key).flatMap(({ name = '', behavior = 'create' }, at): Manifest[] => {
+        const object = { apiVersion: 'v1', kind, metadata: { name } }
+        return behavior === 'create' ? [{ object, locate: () => this.#locate([key, at]) }] : []
+      }),
+    )
+  }
+
+  /** The name that a JSON patch gives to the object. */
+  newNameOf(subject: Subject): string | undefined {
+    const name = this.#changesOf(subject).findLast(({ pointer }) => pointer?.join('/') === 'metadata/name')?.value
+    return typeof name === 'string' ? name : undefined
+  }
+
+  /** Looks at the last transformer that kustomize runs first. */
+  editOf(subject: Subject, built: KubeObject, field: FieldPath): SourceLocation | undefined {
+    const [path, value] = [field.join('.'), valueAt(built, field)]
+    const entry = (key: string, matches: (entry: Entry) => boolean): SourceLocation | undefined => {
+      const at = this.#entries(key).findLastIndex(matches)
+      return at < 0 ? undefined : this.#locate([key, at])
+    }
+    const image = field.at(-1) === 'image' ? String(value).replace(/@.*|:[^/@]*(@.*)?$/, '') : undefined
+    return (
+      entry('images', ({ name, newName }) => image !== undefined && (newName ?? name) === image) ??
+      entry('replicas', ({ name = '' }) => path === 'spec.replicas' && subject.names.includes(name)) ??
+      (path === 'metadata.namespace' && valueAt(this.#document?.value, ['namespace']) ? this.#locate(['namespace']) : undefined) ??
+      this.#changesOf(subject)
+        .findLast((change) => touches(change, field))
+        ?.locate(field)
+    )
+  }
+
+  #locate(field: FieldPath): SourceLocation {
+    return { file: this.#file, line: this.#document?.lineOf(field) ?? 1 }
+  }
+
+  #entries(key: string): Entry[] {
+    const entries = valueAt(this.#document?.value, [key])
+    return Array.isArray(entries) ? entries.map((entry) => Object(entry)) : []
+  }
+
+  #changesOf(subject: Subject): Change[] {
+    this.#patches ??= ['patches', 'patchesJson6902'].flatMap((key) =>
+      this.#entries(key).map((entry, at) => ({ target: entry.target, changes: this.#changesIn(entry, [key, at, 'patch']) })),
+    )
+    const ownTarget = ({ value }: Change): Entry['target'] => ({ kind: Object(value).kind, name: Object(value).metadata?.name })
+    return this.#patches.flatMap(({ target, changes }) => changes.filter((change) => selects(target ?? ownTarget(change), subject)))
+  }
+
+  /** A patch in the kustomization itself is located at its key, `inline`. */
+  #changesIn({ path, patch = '' }: Entry, inline: FieldPath): Change[] {
+    const file = path && join(dirname(this.#file), path)
+    return documentsIn(() => (file ? readTextFile(file, { regularOnly: true }) : patch)).flatMap(({ value, lineOf }): Change[] => {
+      const locate = (field: FieldPath): SourceLocation => (file ? { file, line: lineOf(field) } : this.#locate(inline))
+      if (!Array.isArray(value)) return [{ value, pointer: undefined, locate }]
+      return value.map((operation, at) => ({ value: operation?.value, pointer: keysOf(operation?.path), locate: () => locate([at]) }))
+    })
+  }
+}
+
+const keysOf = (pointer: unknown): string[] =>
+  String(pointer)
+    .split('/')
+    .slice(1)
+    .map((key) => key.replaceAll('~1', '/').replaceAll('~0', '~'))
+
+/** A JSON patch touches the parents and the children of its path. */
+function touches({ value, pointer }: Change, field: FieldPath): boolean {
+  if (!pointer) return valueAt(value, field) !== undefined
+  return pointer.every((key, i) => i >= field.length || key === String(field[i]) || key === '-')
+}
+
+/** A target's name is a regular expression, of which only `.*` and `|` are understood here. Label selectors are ignored. */
+function selects({ kind, name }: Entry['target'] = {}, subject: Subject): boolean {
+  const fits = (pattern: string, own: string): boolean => {
+    const [start = '', ...rest] = pattern.split('.*')
+    return rest.length === 0 ? own === start : own.startsWith(start) && rest.every((piece) => own.includes(piece))
+  }
+  const matches = (pattern: string | undefined, own: readonly string[]): boolean =>
+    !pattern ||
+    `${pattern}`
+      .replace(/[()^$]/g, '')
+      .split('|')
+      .some((one) => own.some((text) => fits(one, text)))
+  return matches(kind, [subject.kind]) && matches(name, subject.names)
+}
