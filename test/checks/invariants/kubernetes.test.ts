@@ -85,6 +85,34 @@ t.test('after a fault, one write for an outdated spec may still arrive', async (
   t.match(checkScript(script), [/scaled up to 5 replicas in total; the maximum is 2/])
 })
 
+t.test('a scale-down may race with the loss of pods in another ReplicaSet', async (t) => {
+  const invariants = kubernetesInvariants.filter(({ name }) => name === 'DeploymentWithinBounds')
+  // Three pods are available, and the minimum is two.
+  const rollout = (...steps: ((script: Script) => unknown)[]) => {
+    const script = new Script()
+    deployment(script, 3)
+    set(script, 'old', 2, { availableReplicas: 2 })
+    set(script, 'new', 1, { availableReplicas: 1 })
+    for (const step of steps) step(script)
+    return checkScript(script, invariants)
+  }
+  const oldTo = (replicas: number) => (script: Script) => set(script, 'old', replicas, { availableReplicas: 2 })
+  const lose = (script: Script) => set(script, 'new', 1)
+  const wait = (script: Script) => script.pass(11_000)
+  const waitInFault = (script: Script) => script.fault('delay', 'begin').pass(11_000).fault('delay', 'end')
+  const removeNew = (script: Script) => script.remove('ReplicaSet', 'new')
+  const scaleNewDown = (script: Script) => set(script, 'new', 0, { availableReplicas: 1 })
+  const tooFew = [/scaled down from 2 to [01] available replicas; the minimum is 2/]
+
+  t.same(rollout(lose, oldTo(1)), [])
+  t.same(rollout(removeNew, oldTo(1)), [], 'or with its deletion')
+  t.same(rollout(lose, waitInFault, oldTo(1)), [], 'a fault can delay the news')
+  t.match(rollout(lose, wait, oldTo(1)), tooFew, 'not long after the loss')
+  t.match(rollout(lose, oldTo(0)), tooFew, 'not by more than the lost pods allowed')
+  t.match(rollout(lose, oldTo(2), oldTo(1)), tooFew, 'not if the write is based on a version from after the loss')
+  t.match(rollout(lose, scaleNewDown, oldTo(1)), tooFew, "not with the controller's own scale-down")
+})
+
 /** Generates a random history of a ReplicaSet's pods, as a kubelet, a scheduler and a controller would write it. */
 function randomHistory(random: Random): Script {
   const script = new Script()
