@@ -20,3 +20,19 @@ export function distance(a: string, b: string): number {
   }
   return row[b.length] ?? 0
 }
+
+export const wordsOf = (name: string): string[] => name.toLowerCase().split(/[-._]/)
+
+/**
+ * Whether two names differ only in punctuation or by one typing error, as app-config and app-conifg do. Numbers and short words do not
+ * count, because db-1 and db-2, or db-ro and db-rw, are different objects.
+ */
+export function isMisspelling(a: string, b: string): boolean {
+  const [left, right] = [wordsOf(a), wordsOf(b)]
+  if (left.join('') === right.join('')) return true
+  const [pair, another] = left.map((word, i) => [word, right[i] ?? ''] as const).filter(([one, other]) => one !== other)
+  if (!pair || another || left.length !== right.length) return false
+  const [one = '', other = ''] = pair.map((word) => word.replace(/\d/g, ''))
+  const isSwap = distance(one, other) === 2 && [...one].sort().join() === [...other].sort().join()
+  return Math.max(one.length, other.length) >= 4 && (distance(one, other) === 1 || isSwap)
+}

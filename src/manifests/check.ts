@@ -17,11 +17,12 @@ import { isWorkload, itemsOf, podSpecOf } from './objects.js'
 import type { RehearsalReport, RehearsalResult, RehearsalRun } from './rehearsal-spec.js'
 import { resultOf } from './result.js'
 import { type Attempt, shorten, type Trial, type Witness } from './shorten.js'
-import { checkStepNames, selectSteps } from './steps.js'
+import { checkStepNames, isLater, laterRunsOf, selectSteps } from './steps.js'
 import type { AcceptedManifestFinding, ManifestCheckOptions, ManifestResult } from './types.js'
 
 export { type CheckInput, decrypted } from './input/gitops.js'
 export { ReleaseSize } from './input/size.js'
+export { recordingsOf } from './recording.js'
 export { checkFailOn } from './rules.js'
 
 export interface ManifestCheck extends ManifestCheckOptions, CheckInput {
@@ -53,25 +54,30 @@ export async function runManifestCheck(check: ManifestCheck): Promise<ManifestRe
   const { seed = '1', seeds = defaultSeeds, onProgress } = check
   const named = check.skipsAbsentSteps ? [] : (check.steps ?? [])
   checkStepNames(spec.steps, named)
-  const steps = check.steps ? selectSteps(spec.steps, check.steps) : spec.steps
+  const steps = check.steps ? selectSteps(spec, check.steps) : spec.steps
   const attempt = cachedAttempts(check, prepared)
 
   onProgress?.(`Rehearsing ${count(pods, 'pod')} on ${count(spec.nodes.length, 'node')} under ${count(seeds, 'seed')}`)
   let finished = 0
-  const trials = await Promise.all(
+  const ofEachSeed = steps.filter((step) => !isLater(spec, step))
+  const seeded = Promise.all(
     Array.from({ length: seeds }, async (_, i) => {
       // Validation does not depend on the seed, so only the first run does it.
-      const trial = await attempt(seedAt(seed, i), i === 0 ? steps : steps.filter((step) => step !== 'validate'))
+      const trial = await attempt(seedAt(seed, i), i === 0 ? ofEachSeed : ofEachSeed.filter((step) => step !== 'validate'))
       onProgress?.(`Finished ${++finished} of ${count(seeds, 'seed')}`)
       return trial
     }),
   )
+  const later = Promise.all(laterRunsOf(prepared.laterSpec, steps).map((one) => attempt(seedAt(seed, 0), one)))
+  const [trials, laterTrials] = await Promise.all([seeded, later])
 
   const mayRerun = check.shrink || pods <= smallPodsMax
   return resultOf({
     prepared,
+    steps,
     trials,
-    witnesses: await chooseWitnesses(check, trials, mayRerun ? attempt : undefined),
+    laterTrials,
+    witnesses: await chooseWitnesses(check, [...trials, ...laterTrials], mayRerun ? attempt : undefined),
     accepted: check.accepted ?? [],
     remarks,
     failOn: check.failOn ?? [],
@@ -121,18 +127,21 @@ function checkOptions({ seeds = 1, namespace = 'default', kubernetesVersion, ste
 }
 
 /** Returns the function that executes runs. It limits their concurrency, and runs each combination of seed and steps only once. */
-function cachedAttempts({ execute, concurrency, seeds = 2 }: ManifestCheck, { spec, pods }: Prepared): Attempt {
+function cachedAttempts({ execute, concurrency, seeds = 2 }: ManifestCheck, { spec, laterSpec, pods }: Prepared): Attempt {
   const isMostlyCompiling = pods <= tinyPodsMax && seeds <= 2
   const limited = createLimiter(isMostlyCompiling ? Math.ceil(concurrency / 2) : concurrency)
   const trials = new Map<string, Promise<Trial>>()
   // Once a run has rejected, the queued ones reject with the same error instead of starting.
   let rejected: Promise<RehearsalResult> | undefined
   const run: Attempt = async (seed, steps) => {
-    const running = rejected ?? execute({ seed, rehearsal: { ...spec, steps } })
+    const later = steps.filter((step) => isLater(spec, step))
+    const running = rejected ?? execute({ seed, rehearsal: { ...(later.length > 0 ? laterSpec : spec), steps } })
     running.catch(() => void (rejected = running))
     const { ok, message, rehearsal = emptyReport(seed) } = await running
     const doubts = ok ? rehearsal.doubts : [`seed ${seed} did not finish: ${message}`, ...rehearsal.doubts]
-    return { seed, steps, report: { ...rehearsal, doubts } }
+    // The other runs report the installation.
+    const sightings = rehearsal.sightings.filter(({ step }) => later.length === 0 || later.includes(step))
+    return { seed, steps, report: { ...rehearsal, sightings, doubts } }
   }
   return (seed, steps) => {
     const key = JSON.stringify([seed, steps])

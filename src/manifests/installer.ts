@@ -7,9 +7,9 @@ import type { Client } from '../client/client.js'
 import { discover } from '../client/discovery.js'
 import type { ResourceType } from '../client/resources.js'
 import { ignoreNotFound } from '../client/status-error.js'
-import { groupOf, isKind } from './objects.js'
+import { groupOf, isKind, type KindRef } from './objects.js'
 import type { HelmWrite } from './recording.js'
-import { type Refusal, refusalOf } from './refusal.js'
+import { intendedKind, type Refusal, refusalOf } from './refusal.js'
 
 /** Cluster-scoped kinds that Kubernetes no longer serves, so that discovery does not give their scope. */
 const removedClusterKinds = ['policy/PodSecurityPolicy', 'extensions/PodSecurityPolicy']
@@ -18,6 +18,7 @@ export class Installer {
   readonly #client: Client
   #types: readonly ResourceType[] = []
   #builtInGroups: ReadonlySet<string> | undefined
+  #builtIn: readonly KindRef[] | undefined
 
   constructor(client: Client) {
     this.#client = client
@@ -27,6 +28,12 @@ export class Installer {
   async discover(): Promise<void> {
     this.#types = (await discover(this.#client)).allVersions
     this.#builtInGroups ??= new Set(this.#types.map(({ group }) => group))
+    this.#builtIn ??= this.#types.map((type) => ({ apiVersion: apiVersionOf(type), kind: type.kind }))
+  }
+
+  /** The built-in kind, or one of the `defined` ones, that the object's kind is probably a mistake for. */
+  intendedKindOf(object: KubeObject, defined: readonly KindRef[] = []): KindRef | undefined {
+    return intendedKind(object, this.#builtIn ?? [], defined)
   }
 
   typeOf(object: KubeObject): ResourceType | undefined {
@@ -96,7 +103,7 @@ export class Installer {
 
   async delete(object: KubeObject): Promise<void> {
     const type = this.typeOf(object)
-    const { name, namespace = '' } = object.metadata
+    const { name, namespace = '' } = this.scoped(object).metadata
     if (type) await this.#client.delete(type, name, { namespace, propagationPolicy: 'Background' }).catch(ignoreNotFound)
   }
 }

@@ -1,6 +1,7 @@
 /** The record of one rehearsal: its phases, the actions in each, and the problems that the checks found. report() returns it as data. */
 import type { Explanation } from '../api/causes/explanation.js'
 import type { KubeObject } from '../api/meta/object.js'
+import type { FilterName } from '../checks/filters.js'
 import { Hidden } from '../checks/hidden.js'
 import { describeObject } from '../checks/invariants/cluster-state.js'
 import { ignoreNotFound } from '../client/status-error.js'
@@ -40,6 +41,10 @@ export class Ledger {
   isOld = false
   /** The rules that fail the check even while `isOld` is set. */
   fatalWhenOld: readonly ManifestRule[] = []
+  /** Starts each message, such as 'In the rollback: '. */
+  prefix = ''
+  /** While it is set, every problem is a note, and is counted under this filter. */
+  noteFilter: FilterName | undefined
   readonly #sim: ScenarioContext
   readonly #pods: PodTracker
   readonly #sightings = new Map<string, Sighting>()
@@ -92,7 +97,9 @@ export class Ledger {
     const { isOld } = this
     const { rule } = problem
     const upgradeMayRepair = isOld && !this.fatalWhenOld.includes(rule)
-    const isNote = problem.isNote || this.hidden.hides('before-upgrade', `${describeObject(object)}: ${rule}`, upgradeMayRepair)
+    const filter = this.noteFilter ?? (upgradeMayRepair ? 'before-upgrade' : undefined)
+    if (filter && !problem.isNote) this.hidden.add(filter, `${describeObject(object)}: ${rule}`)
+    const isNote = problem.isNote || filter !== undefined
     const id = findingId({ rule, object: referenceOf(object) })
     const known = this.#sightings.get(id)
     const replacesNote = known?.isNote && !isNote
@@ -100,7 +107,7 @@ export class Ledger {
     const workloads = problem.workloads ?? (isWorkload(object) ? [describeObject(object)] : [])
     this.#sightings.set(id, {
       ...problem,
-      message: isOld ? `Before the upgrade: ${problem.message}` : problem.message,
+      message: `${this.prefix || (isOld ? 'Before the upgrade: ' : '')}${problem.message}`,
       object: referenceOf(object),
       workloads,
       story: this.#storyOf(workloads, fromMs, toMs),
@@ -126,7 +133,7 @@ export class Ledger {
       sightings: [...this.#sightings.values()],
       timeline: { seed, phases, ...this.#pods.timeline() },
       hits: Object.fromEntries(this.#hits),
-      assumed: this.assumed.lines(),
+      assumed: this.assumed.all,
       broken,
       skipped: [...this.skipped],
       hidden: this.hidden.counts(),

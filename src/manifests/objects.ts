@@ -104,3 +104,36 @@ export const namespaceObject = (name: string): KubeObject => ({ apiVersion: 'v1'
 /** Whether the object changes how the API server handles requests, as a webhook, an APIService or a FlowSchema does. */
 export const extendsServer = ({ apiVersion }: KubeObject): boolean =>
   /^(admissionregistration|apiregistration|flowcontrol\.apiserver)\.k8s\.io\//.test(apiVersion)
+
+export type KindRef = Pick<KubeObject, 'apiVersion' | 'kind'>
+
+/** The kind of a CRD, in each version that it serves. Any other object has none. */
+export function kindsDefinedBy(definition: KubeObject): KindRef[] {
+  if (!isDefinition(definition)) return []
+  const [group, kind] = [valueAt(definition, 'spec', 'group'), String(valueAt(definition, 'spec', 'names', 'kind'))]
+  const versions = itemsOf(valueAt(definition, 'spec', 'versions') as { name: string; served?: boolean }[])
+  return versions.filter(({ served }) => served).map(({ name }) => ({ apiVersion: `${group}/${name}`, kind }))
+}
+
+/** A CRD that accepts any content. `uses` have one group and kind. */
+export function assumedDefinition(uses: readonly KindRef[]): KubeObject {
+  const first = uses[0] as KindRef
+  const group = groupOf(first)
+  const plural = `${first.kind
+    .toLowerCase()
+    .replace(/(?<![aeiou])y$/, 'ie')
+    .replace(/(s|x|z|ch|sh)$/, '$1e')}s`
+  const schema = { openAPIV3Schema: { type: 'object', 'x-kubernetes-preserve-unknown-fields': true } }
+  const versions = [...new Set(uses.map(({ apiVersion }) => apiVersion.slice(group.length + 1)))]
+  return {
+    apiVersion: 'apiextensions.k8s.io/v1',
+    kind: 'CustomResourceDefinition',
+    metadata: { name: `${plural}.${group}`, annotations: { 'api-approved.kubernetes.io': 'unapproved, assumed' } },
+    spec: {
+      group,
+      scope: 'Namespaced',
+      names: { kind: first.kind, plural },
+      versions: versions.map((name, i) => ({ name, served: true, storage: i === 0, schema })),
+    },
+  }
+}

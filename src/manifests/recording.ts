@@ -1,4 +1,4 @@
-/** What the user's Helm did in one installation or upgrade. `src/manifests/helm/` records it, and each run repeats it. */
+/** What the user's Helm did in each command of a release's life cycle. `src/manifests/helm/` records it, and each run repeats it. */
 import type { KubeObject } from '../api/meta/object.js'
 import type { Refusal } from './refusal.js'
 import type { Manifest } from './types.js'
@@ -26,14 +26,30 @@ export interface Recording {
   readonly requests: readonly HelmRequest[]
   /** Why Helm exited with an error. */
   readonly failures: readonly HelmFailure[]
+  /** Whether the deployer always passes --wait, or never. Undefined if it may do either. */
+  readonly wait?: boolean | undefined
 }
 
+/** What can follow the installation of a chart, and its upgrade if the check has one. `upgrade` is to the same chart and values. */
+export const laterSteps = ['upgrade', 'rollback', 'uninstall'] as const
+export type LaterStep = (typeof laterSteps)[number]
+
 export interface ChartRecording {
+  /** The name of the release. */
+  readonly name: string
   readonly install: Recording
   /** The upgrade, if the check has one. It has no requests if the installation failed. */
   readonly upgrade?: Recording | undefined
+  /** A step is absent if it was not selected, or if an earlier failure left it nothing to act on. */
+  readonly later: Readonly<Partial<Record<LaterStep, Recording>>>
   /** The kinds of custom resource that got a CRD without a schema, because the input has none. */
   readonly assumedKinds: readonly string[]
-  /** Whether the templates build this name from the name of the release. */
-  isOwnName(name: string): boolean
+  /** The custom APIs that the templates test for, and that the cluster lacked. Undefined if the templates could not be read. */
+  readonly absentApis: readonly string[] | undefined
+  /** The chart's workloads in a release with another name. Undefined if Helm could not render those. */
+  readonly renamed: readonly KubeObject[] | undefined
 }
+
+/** The recordings of all commands. */
+export const recordingsOf = ({ install, upgrade, later }: ChartRecording): Recording[] =>
+  [install, upgrade, ...Object.values(later)].filter((one) => one !== undefined)

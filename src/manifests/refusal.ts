@@ -1,9 +1,10 @@
 /** Why the API server refused an object, and which change it objected to. */
 import type { KubeObject } from '../api/meta/object.js'
 import type { Status } from '../api/meta/status.js'
+import { distance, isMisspelling } from '../base/nearest.js'
 import { formatPath } from '../base/schema.js'
 import { isSame } from '../checks/invariants/kubernetes/same.js'
-import { isKind, valueAt } from './objects.js'
+import { groupOf, isKind, type KindRef, valueAt } from './objects.js'
 import type { FieldPath } from './types.js'
 
 export interface Refusal {
@@ -29,6 +30,23 @@ export function refusalOf({ message = '', details, reason }: Status): Refusal {
 function parseFieldPath(text: string): FieldPath {
   const parts = [...text.matchAll(/\[(\d+)\]|\[([^\]]*)\]|([^.[]+)/g)]
   return parts.map(([, index, key, name]) => (index === undefined ? (key ?? name ?? '') : Number(index)))
+}
+
+/**
+ * The known kind that an unknown one is probably a mistake for. No cluster has a CRD for an Ingress in network.k8s.io, or a Deployment in
+ * apps.k8s.io. But other projects reuse the names of kinds, as Knative does with Service, so the group must be similar too.
+ */
+export function intendedKind(given: KindRef, builtIn: readonly KindRef[], defined: readonly KindRef[]): KindRef | undefined {
+  const group = groupOf(given)
+  const isOfKubernetes = /(?<!\b(sigs|incubator))\.(k8s|kubernetes)\.io$/.test(group)
+  const resembles = (known: string): boolean =>
+    known.startsWith(`${group}.`) || (!group.endsWith('.x-k8s.io') && distance(group.toLowerCase(), known) <= 2)
+  const resemblesDefined = (one: KindRef): boolean =>
+    one.kind === given.kind
+      ? groupOf(one) !== group && isMisspelling(group, groupOf(one))
+      : groupOf(one) === group && isMisspelling(given.kind, one.kind)
+  if ([...builtIn, ...defined].some((one) => one.kind === given.kind && groupOf(one) === group)) return undefined
+  return builtIn.find((one) => one.kind === given.kind && (isOfKubernetes || resembles(groupOf(one)))) ?? defined.find(resemblesDefined)
 }
 
 /** The fields that may change, for the kinds whose errors name only `spec`. They cannot be the cause of such an error. */

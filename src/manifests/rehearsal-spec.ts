@@ -4,7 +4,8 @@ import type { KubeObject } from '../api/meta/object.js'
 import type { Taint } from '../api/types/core-v1.js'
 import type { HiddenCount } from '../base/obligations.js'
 import type { RunResult } from '../sim/run.js'
-import type { HelmFailure, HelmWrite } from './recording.js'
+import type { Assumption } from './input/assumptions.js'
+import type { HelmFailure, HelmWrite, LaterStep } from './recording.js'
 import type { FieldPath, ManifestFinding, PodTimeline } from './types.js'
 
 /** A node of the simulated cluster. It comes from a Node object of the input, or is assumed. */
@@ -23,7 +24,7 @@ export type Action =
   | HelmWrite
   | { readonly type: 'delete'; readonly object: KubeObject }
   /** Lasts until Jobs and hook Pods have succeeded, and other workloads are ready. */
-  | { readonly type: 'wait'; readonly objects: readonly KubeObject[]; readonly description: string }
+  | { readonly type: 'wait'; readonly objects: readonly KubeObject[]; readonly description: string; readonly isForRelease?: true }
   | { readonly type: 'fail'; readonly failure: HelmFailure }
 
 /** One version of the user's application: its objects, and the actions that install it or upgrade to it. */
@@ -31,6 +32,8 @@ export interface Release {
   /** Set if the actions are a recording of this program, such as 'Helm 4.2.0'. */
   readonly helm: string | undefined
   readonly actions: readonly Action[]
+  /** Whether Helm always gets --wait, or never. Undefined if the release must work both ways. */
+  readonly wait?: boolean | undefined
   /**
    * The objects that pods need and that the check does not supply, by identityOf(). Each value gives the reason, as a clause that follows
    * the object's name in a message.
@@ -54,6 +57,8 @@ export interface RehearsalSpec {
   readonly release: Release
   /** The release to upgrade to. `removed` has the objects of the first release that the upgrade deletes. */
   readonly upgrade?: Release & { readonly removed: readonly KubeObject[] }
+  /** The later steps of a chart. A run that has this field performs them in place of the other steps. */
+  readonly later?: Readonly<Partial<Record<LaterStep, Release | undefined>>> | undefined
   /** The workloads whose `spec.replicas` was read from a running cluster. Applying them again cannot conflict with an autoscaler. */
   readonly liveReplicas: readonly string[]
   /** The workloads that were exported without their Services, and are taken to have one. */
@@ -84,7 +89,7 @@ export interface RehearsalReport {
   /** By step, the number of objects or pods that it acted on. */
   readonly hits: Readonly<Record<string, number>>
   /** What the run could not know, and took to be so. */
-  readonly assumed: readonly string[]
+  readonly assumed: readonly Assumption[]
   /** The workloads that missed later steps because of a lasting problem. */
   readonly broken: readonly string[]
   /** What was left out, and why. */

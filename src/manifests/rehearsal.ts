@@ -27,7 +27,7 @@ import { Ledger } from './ledger.js'
 import { identityOf, isWorkload, scales } from './objects.js'
 import { Placement } from './placement.js'
 import { PodTracker, type TrackedPod, topOwnerOf } from './pod-tracker.js'
-import type { RehearsalSpec } from './rehearsal-spec.js'
+import type { Action, RehearsalSpec } from './rehearsal-spec.js'
 import { autoscalerActor, Rest } from './rest.js'
 import { isCrashing, shortfallOf } from './shortfall.js'
 import { slowStartsIn } from './slow-starts.js'
@@ -79,6 +79,10 @@ export class Rehearsal {
   readonly applied = new Map<string, KubeObject>()
   /** The workloads with a lasting problem that has been reported, such as 'Deployment default/web'. Later steps leave them out. */
   readonly broken = new Set<string>()
+  /** By identityOf(), what Helm has written and not deleted. The cluster lacks those that do not affect pods. */
+  readonly ofHelm = new Map<string, KubeObject>()
+  /** The first action of the installation at which Helm would have stopped with an error. */
+  failedAction: Action | undefined
   readonly #monitor = createMonitor({ invariants: [podChurn] })
   readonly #changes = new Map<string, number>()
   #isAutoscaling = true

@@ -8,19 +8,25 @@ import { hiddenLine, highestCounts } from '../checks/hidden.js'
 import { describeObject } from '../checks/invariants/cluster-state.js'
 import { count, some } from '../checks/report/parts.js'
 import { accepts, findingId } from './finding-id.js'
+import { Assumptions } from './input/assumptions.js'
 import type { Prepared } from './input/prepare.js'
 import type { InputRemarks } from './input/remarks.js'
 import { isWorkload, replicasOf, valueAt } from './objects.js'
+import { type LaterStep, laterSteps } from './recording.js'
 import { byHarm, type ManifestRule } from './rules.js'
 import type { Trial, Witness } from './shorten.js'
-import { kindOfStep, nameSteps, type StepKind, selects } from './steps.js'
+import { isLater, kindOfStep, nameSteps, type StepKind, selects } from './steps.js'
 import type { AcceptedManifestFinding, ManifestFinding, ManifestResult, PodTimeline } from './types.js'
 
 /** Everything that a check has run and seen. */
 interface Search {
   readonly prepared: Prepared
+  /** The selected steps. */
+  readonly steps: readonly string[]
   /** One run for each seed. */
   readonly trials: readonly Trial[]
+  /** The runs for the later steps of a chart. */
+  readonly laterTrials: readonly Trial[]
   /** For each finding or note, the run to show. */
   readonly witnesses: readonly Witness[]
   readonly accepted: readonly AcceptedManifestFinding[]
@@ -34,7 +40,7 @@ interface Search {
 }
 
 export function resultOf(search: Search): ManifestResult {
-  const { prepared, trials, witnesses, remarks, failOn } = search
+  const { prepared, trials, laterTrials, witnesses, remarks, failOn } = search
   const { spec } = prepared
   const shownTrials = [...trials.slice(0, 1), ...witnesses.map(({ trial }) => trial)]
   const timelines = [...new Set(shownTrials.map(({ report }) => report.timeline))]
@@ -43,14 +49,18 @@ export function resultOf(search: Search): ManifestResult {
   const findings = listOf(witnesses.filter((one) => !isNote(one)))
   const notes = listOf(witnesses.filter(isNote))
   const failures = findings.filter((one) => one.accepted === undefined).map(({ message }) => message)
-  const hidden = highestCounts(trials.flatMap(({ report }) => report.hidden ?? []))
+  const hidden = highestCounts([...trials, ...laterTrials].flatMap(({ report }) => report.hidden ?? []))
+  const assumed = new Assumptions()
+  const ofRuns = [...trials.slice(0, 1), ...laterTrials].flatMap(({ report }) => report.assumed)
+  for (const { filter, sentence, subject } of [...prepared.assumed, ...ofRuns]) assumed.assume(filter, sentence, subject)
   const { reasons: _, ...assessment } = decide(failures, [...obligationsOf(search), ...unmetNamedSteps(search), ...hiddenLine(hidden)])
   return {
     ...assessment,
-    hidden,
+    // The text has the assumptions in lines of their own.
+    hidden: [...hidden, ...assumed.counts(), ...(remarks.hidden ?? [])],
     findings,
     notes,
-    assumed: [...new Set([...prepared.assumed, ...remarks.assumed, ...(trials[0]?.report.assumed ?? [])])],
+    assumed: [...new Set([...assumed.lines(), ...remarks.assumed])],
     accepted: acceptedWithStatus(search, [...findings, ...notes]),
     workloads: prepared.after
       .map(({ object }) => object)
@@ -65,7 +75,7 @@ export function resultOf(search: Search): ManifestResult {
 
 /** Turns what one run saw into a finding or note of the result. */
 function findingOf({ trial, sighting }: Witness, search: Search, timelines: readonly PodTimeline[]): ManifestFinding {
-  const { prepared, trials, accepted } = search
+  const { prepared, trials, laterTrials, accepted } = search
   const { isNote, isOld: _isOld, step: _step, field, ...shown } = sighting
   const id = findingId(sighting)
   const reason = accepted.find((entry) => accepts(entry.id, id))?.reason
@@ -76,7 +86,7 @@ function findingOf({ trial, sighting }: Witness, search: Search, timelines: read
     ...shown,
     field: formatPath(field),
     location: prepared.locate(sighting),
-    seeds: trials.filter(showsIt).map(({ seed }) => seed),
+    seeds: [...new Set([...trials, ...laterTrials].filter(showsIt).map(({ seed }) => seed))],
     replay: { seed: trial.seed, seeds: 1, ...(omitsSteps && { steps: nameSteps(prepared.spec.steps, trial.steps) }) },
     timeline: timelines.indexOf(trial.report.timeline),
     ...(reason !== undefined && { accepted: reason }),
@@ -93,8 +103,10 @@ function acceptedWithStatus(search: Search, found: readonly ManifestFinding[]): 
 }
 
 /** Why the check could have missed an accepted finding. */
-function gapOf({ prepared, trials, remarks, isDefaultSearch }: Search): string | undefined {
-  if (trials[0]?.steps.length !== prepared.spec.steps.length) return 'only some steps ran'
+function gapOf(search: Search): string | undefined {
+  const { prepared, steps, remarks, isDefaultSearch } = search
+  const trials = [...search.trials, ...search.laterTrials]
+  if (steps.length !== prepared.spec.steps.length || missedLaterSteps(search).length > 0) return 'only some steps ran'
   if (trials.some(({ report }) => report.doubts.length > 0)) return 'a run was inconclusive'
   if (trials.some(({ report }) => report.broken.length > 0)) return 'a workload did not recover, and missed its later steps'
   if (remarks.hasExclusions) return 'some paths were excluded'
@@ -102,7 +114,7 @@ function gapOf({ prepared, trials, remarks, isDefaultSearch }: Search): string |
 }
 
 /** The line under "Checked" for each kind of step. `targets` counts its steps, and `hits` the pods or objects that they acted on. */
-const summaries: Readonly<Record<StepKind | 'install', (targets: number, hits: number) => string>> = {
+const summaries: Readonly<Record<Exclude<StepKind, 'rollback' | 'uninstall'> | 'install', (targets: number, hits: number) => string>> = {
   install: (_, hits) => `the installation of ${count(hits, 'object')}`,
   upgrade: (_, hits) => `the upgrade of ${count(hits, 'object')}`,
   reapply: (targets) => `a second apply of ${count(targets, 'workload')}`,
@@ -126,11 +138,37 @@ function stepObligationsOf({ report }: Trial): Obligation[] {
   })
 }
 
+const laterSummaries: Readonly<Record<LaterStep, string>> = {
+  upgrade: 'an upgrade to the same chart',
+  rollback: 'a rollback to the first revision',
+  uninstall: 'an uninstall',
+}
+
+const selectedLaterSteps = ({ prepared: { spec }, steps }: Search): LaterStep[] =>
+  laterSteps.filter((step) => steps.includes(step) && isLater(spec, step))
+
+const missedLaterSteps = (search: Search): LaterStep[] =>
+  selectedLaterSteps(search).filter((step) => !search.laterTrials.some(({ report }) => report.hits[step]))
+
+/** A later step that the user named must have run. */
+function laterObligationsOf(search: Search): Obligation[] {
+  const missed = missedLaterSteps(search)
+  return selectedLaterSteps(search).map((step) => ({
+    measured: missed.includes(step) ? 0 : 1,
+    met: laterSummaries[step],
+    unmet: `${laterSummaries[step]}: Helm did not get that far`,
+    optional: !search.named.includes(step),
+  }))
+}
+
 const wantsPods = (object: KubeObject): boolean => isWorkload(object) && replicasOf(object) > 0 && !valueAt(object, 'spec', 'suspend')
 
 /** Lists what a pass needs evidence for, and what was left out. The counts are those of the first seed. */
-function obligationsOf({ prepared: { spec, after }, trials, remarks, mayHaveNoPods }: Search): Obligation[] {
-  const { steps, report } = trials[0] as Trial
+function obligationsOf(search: Search): Obligation[] {
+  const { prepared, steps, remarks, mayHaveNoPods } = search
+  const { spec, after } = prepared
+  const trials = [...search.trials, ...search.laterTrials]
+  const { report } = trials[0] as Trial
   const omitted = spec.steps.filter((step) => !steps.includes(step))
   const started = report.timeline.pods.filter(({ states }) => states.some(({ state }) => state === 'ready' || state === 'finished'))
   const needsPod = !mayHaveNoPods || after.some(({ object }) => wantsPods(object))
@@ -138,9 +176,10 @@ function obligationsOf({ prepared: { spec, after }, trials, remarks, mayHaveNoPo
     ...trials.flatMap((trial) => trial.report.doubts.map((reason) => unmeasured(reason))),
     ...(needsPod ? [{ measured: started.length, unmet: 'no pod of the input ever ran' }] : []),
     ...stepObligationsOf(trials[0] as Trial),
-    ...remarks.notChecked.map(outOfScope),
+    ...laterObligationsOf(search),
+    ...[...remarks.notChecked, ...prepared.skipped].map(outOfScope),
     ...(omitted.length > 0 ? [outOfScope(`the steps that were not selected: ${some(nameSteps(spec.steps, omitted))}`)] : []),
-    ...trials.flatMap((trial) => trial.report.broken.map((name) => outOfScope(`the later steps of ${name}, which did not recover`))),
+    ...search.trials.flatMap((trial) => trial.report.broken.map((name) => outOfScope(`the later steps of ${name}, which did not recover`))),
     ...trials.flatMap((trial) => trial.report.skipped.map(outOfScope)),
   ]
 }

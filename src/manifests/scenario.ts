@@ -18,6 +18,7 @@ import { LockoutWatch } from './checks/lockouts.js'
 import { LoopWatch } from './checks/loops.js'
 import { isBatch } from './objects.js'
 import { drain } from './phases/drain.js'
+import { lifeCycle } from './phases/life-cycle.js'
 import { concentrated, lose } from './phases/loss.js'
 import { reapply } from './phases/reapply.js'
 import { install, upgrade } from './phases/release.js'
@@ -73,6 +74,7 @@ function manifestsScenario(spec: RehearsalSpec, onStart: (run: Rehearsal) => voi
       await prepareNodes(run)
       await install(run)
       await upgrade(run)
+      if (spec.later) return lifeCycle(run)
       noteWorkloadsWithoutPods(run)
       await disrupt(run)
       await validate(run)

@@ -6,10 +6,21 @@ import type { KubeObject } from '../api/meta/object.js'
 import { CodedError } from '../base/errors.js'
 import { some } from '../checks/report/parts.js'
 import { isKind } from './objects.js'
-import type { NodeModel } from './rehearsal-spec.js'
+import type { LaterStep } from './recording.js'
+import type { NodeModel, RehearsalSpec } from './rehearsal-spec.js'
 
 /** The kinds of step, in the order in which they run. */
-export type StepKind = 'upgrade' | 'reapply' | 'restart' | 'scale' | 'drain' | 'stop-node' | 'stop-zone' | 'validate'
+export type StepKind =
+  | 'upgrade'
+  | 'reapply'
+  | 'restart'
+  | 'scale'
+  | 'drain'
+  | 'stop-node'
+  | 'stop-zone'
+  | 'validate'
+  | 'rollback'
+  | 'uninstall'
 
 export const kindOfStep = (step: string): string => step.split(':', 1)[0] ?? ''
 
@@ -17,13 +28,13 @@ export const workloadStep = (step: StepKind, { kind, metadata }: KubeObject): st
   `${step}:${metadata.namespace}/${kind.toLowerCase()}/${metadata.name}`
 
 /** Returns every step that applies to these objects and nodes, in order. */
-export function allSteps(objects: readonly KubeObject[], nodes: readonly NodeModel[], hasUpgrade: boolean): string[] {
+export function allSteps(objects: readonly KubeObject[], nodes: readonly NodeModel[], hasUpgrade: boolean, isChart: boolean): string[] {
   const scalable = ['apps/Deployment', 'apps/StatefulSet']
   const rollable = [...scalable, 'apps/DaemonSet']
   const stepsFor = (step: StepKind, kinds: readonly string[]): string[] =>
     objects.filter((object) => isKind(object, ...kinds)).map((object) => workloadStep(step, object))
   return [
-    ...(hasUpgrade ? ['upgrade'] : []),
+    ...(hasUpgrade || isChart ? ['upgrade'] : []),
     ...stepsFor('reapply', [...rollable, 'apps/ReplicaSet', 'ReplicationController']),
     ...stepsFor('restart', rollable),
     ...stepsFor('scale', scalable),
@@ -31,15 +42,29 @@ export function allSteps(objects: readonly KubeObject[], nodes: readonly NodeMod
     'stop-node',
     'stop-zone',
     'validate',
+    ...(isChart ? ['rollback', 'uninstall'] : []),
   ]
 }
 
 /** Whether a name in --steps selects a step. Both `drain` and `drain:node-2` select `drain:node-2`. */
 export const selects = (name: string, step: string): boolean => name === step || name === kindOfStep(step)
 
-/** The steps that the names select. An upgrade always runs, because the later steps act on its objects. */
-export const selectSteps = (all: readonly string[], names: readonly string[]): string[] =>
-  all.filter((step) => step === 'upgrade' || names.some((name) => selects(name, step)))
+/** The steps that the names select. An upgrade to another release always runs, because the other steps act on its objects. */
+export function selectSteps({ steps, upgrade }: RehearsalSpec, names: readonly string[]): string[] {
+  const needsUpgrade = upgrade !== undefined || (names.includes('rollback') && steps.includes('rollback'))
+  return steps.filter((step) => (step === 'upgrade' && needsUpgrade) || names.some((name) => selects(name, step)))
+}
+
+/** Whether the step is a later step of a chart, which needs a run of its own. */
+export const isLater = ({ upgrade }: RehearsalSpec, step: string): boolean =>
+  step === 'rollback' || step === 'uninstall' || (step === 'upgrade' && !upgrade)
+
+/** The steps of each run for the later steps. Helm recorded the uninstall apart from the others. */
+export function laterRunsOf({ later = {}, upgrade }: RehearsalSpec, steps: readonly string[]): string[][] {
+  const recorded = (kinds: readonly LaterStep[]): string[] => kinds.filter((kind) => steps.includes(kind) && later[kind])
+  const runs = [recorded(['upgrade', 'rollback']), recorded(['uninstall'])].filter((one) => one.length > 0)
+  return upgrade ? runs.map((one) => ['upgrade', ...one]) : runs
+}
 
 /** Throws 'InvalidOption' if a name selects no step. */
 export function checkStepNames(all: readonly string[], names: readonly string[]): void {

@@ -14,7 +14,7 @@ async function measure(entry, chart) {
   const { recordChart } = await import(new URL('./helm/drivers/record.js', entry).href)
   const wording = { timeout: 'a minute', instead: 'no --chart' }
   const release = { chart, name: 'release', namespace: 'default', kubeVersion: '1.36.0', installed: [], timeoutMs: 60_000, wording }
-  const { install, upgrade } = await recordChart(release, { ...release, isUpgrade: true }, '1.36')
+  const { install, upgrade } = await recordChart(release, { ...release, isUpgrade: true }, '1.36', [])
   const [failure] = [...install.failures, ...upgrade.failures]
   if (failure) throw new Error(`Helm failed on ${chart}: ${failure.message}`)
   const [user, system, childUser, childSystem] = readFileSync('/proc/self/stat', 'utf8').split(') ')[1].split(' ').slice(11).map(Number)

@@ -42,7 +42,11 @@ export async function unblock(run: Rehearsal, node: string, held: readonly Track
   }
   if (blocking.size === 0) throw new Stalled()
   for (const budget of blocking) {
-    run.ledger.assumed.add('After they had blocked a drain, these were deleted so that it could go on', describeObject(budget))
+    run.ledger.assumed.assume(
+      'deleted-budget',
+      'After they had blocked a drain, these were deleted so that it could go on',
+      describeObject(budget),
+    )
     await run.installer.delete(budget)
   }
 }

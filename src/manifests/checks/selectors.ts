@@ -52,7 +52,11 @@ async function checkAutoscaler(run: Rehearsal, autoscaler: Autoscaler): Promise<
   if (active?.reason === 'AmbiguousSelector') return reportConflict(run, autoscaler, target)
   const hasCustomMetrics = autoscaler.spec.metrics?.some(({ type }) => type !== 'Resource' && type !== 'ContainerResource')
   if (hasCustomMetrics)
-    run.ledger.assumed.add('The custom and external metrics of these autoscalers ask for no change', describeObject(autoscaler))
+    run.ledger.assumed.assume(
+      'idle-load',
+      'The custom and external metrics of these autoscalers ask for no change',
+      describeObject(autoscaler),
+    )
   if (active?.status === 'False') noteMissingRequest(run, autoscaler, describeObject(target))
 }
 

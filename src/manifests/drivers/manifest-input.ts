@@ -70,16 +70,17 @@ export async function readInput(
     return parts
   }
   const first = await readPlain(source, 'install')
-  const second = upgradeTo === undefined ? undefined : await readPlain(upgradeTo, 'upgrade')
+  const hasOtherValues = Boolean(options.upgradeValues?.length || options.upgradeSet?.length)
+  const second = upgradeTo !== undefined ? await readPlain(upgradeTo, 'upgrade') : hasOtherValues ? [] : undefined
   const [plain, next] = [parseAll(first), second && parseAll(second)]
   const remarks = filter.remarks()
-  const [nextChart] = chartsIn(upgradeTo ?? [])
+  const [nextChart] = upgradeTo === undefined && hasOtherValues ? [chart] : chartsIn(upgradeTo ?? [])
   const install = chart === undefined ? undefined : releaseOf(chart, options, plain, false)
   const upgrade = nextChart === undefined ? undefined : releaseOf(nextChart, options, [...plain, ...(next ?? [])], true)
   if (install && (upgrade || !next)) {
     onProgress?.(`Helm is installing ${upgrade ? 'and upgrading ' : ''}the chart`)
     const recordChart = await loadRecorder()
-    return { manifests: plain, upgradeTo: next, remarks, recording: await recordChart(install, upgrade, kubernetesVersion) }
+    return { manifests: plain, upgradeTo: next, remarks, recording: await recordChart(install, upgrade, kubernetesVersion, options.steps) }
   }
   // Helm cannot upgrade from manifests or to them, so a chart on one side is only rendered.
   if (upgrade) return { manifests: plain, upgradeTo: [...(next ?? []), ...(await render(upgrade))], remarks }
@@ -92,18 +93,33 @@ function checkCharts(source: ManifestSource, options: ManifestInputOptions, name
   const refuse = (option: string, why: string): never => {
     throw new CodedError('InvalidOption', `Cannot use ${nameOf(option)}: ${why}`, { details: { option } })
   }
-  const { chart, upgradeTo = [], values = [], kubernetesVersion = defaultKubernetesVersion } = options
+  const { chart, upgradeTo = [], kubernetesVersion = defaultKubernetesVersion } = options
   const [misplaced] = chartsIn(source)
   if (misplaced)
     throw new CodedError('InvalidOption', `Cannot read "${misplaced}" as manifests: it is a Helm chart. Use ${nameOf('chart')}`)
   const [next, another] = chartsIn(upgradeTo)
   if (another) refuse('upgradeTo', 'it takes only one chart')
   if (chart === '') refuse('chart', 'it is empty')
-  if (values.some((file) => file.split(',').includes('-'))) refuse('values', 'it needs a file, and cannot read standard input')
+  for (const option of ['values', 'upgradeValues'] as const)
+    if (options[option]?.some((file) => file.split(',').includes('-'))) refuse(option, 'it needs a file, and cannot read standard input')
+  const upgradesChart = (options.upgradeTo === undefined ? chart : next) !== undefined
+  for (const option of ['upgradeValues', 'upgradeSet'] as const)
+    if (options[option]?.length && !upgradesChart) refuse(option, 'it requires a chart to upgrade to')
+  if (chart === undefined && options.values?.length && options.upgradeValues?.length)
+    refuse('values', `the only chart is that of the upgrade, which gets ${nameOf('upgradeValues')} instead`)
+  if (options.version === '') refuse('version', 'it is empty')
+  if (options.version !== undefined && !takesVersion(chart ?? next))
+    refuse('version', 'it requires a chart from a repository, and not a folder, an archive or a reference with a tag')
+  const malformed = options.apiVersions?.find((api) => !/^[\w.-]+(\/[\w-]+){0,2}$/.test(api))
+  if (malformed !== undefined) refuse('apiVersions', `"${malformed}" must be GROUP/VERSION or GROUP/VERSION/KIND`)
   if ((chart ?? next) === undefined) {
-    for (const option of ['values', 'set', 'release'] as const) if (options[option]?.length) refuse(option, 'it requires a chart')
+    for (const option of ['values', 'set', 'setString', 'apiVersions', 'release'] as const)
+      if (options[option]?.length) refuse(option, 'it requires a chart')
   } else if (!isKubernetesVersion(kubernetesVersion)) refuse('kubernetesVersion', `it must be one of ${kubernetesVersions.join(', ')}`)
 }
+
+const takesVersion = (chart: string | undefined): boolean =>
+  chart !== undefined && !existsSync(chart) && !/^https?:|\.(tgz|tar\.gz)$|^oci:\/\/[^/]+\/.*[:@]/.test(chart)
 
 export const chartsIn = (source: ManifestSource): string[] => partsOf(source).flatMap((part) => chartOf(part) ?? [])
 
@@ -120,9 +136,16 @@ function chartOf(part: unknown): string | undefined {
 }
 
 function releaseOf(chart: string, options: ManifestInputOptions, others: readonly Manifest[], isUpgrade: boolean): HelmRelease {
-  const { release: name = 'release-name', namespace = 'default', values, set, signal } = options
+  const { release: name = 'release-name', namespace = 'default', apiVersions, signal } = options
+  const upgradeSet = (isUpgrade && options.upgradeSet) || []
+  // The version is that of the first chart. Another chart for the upgrade has its own.
+  const isFirstChart = !isUpgrade || options.chart === undefined || options.upgradeTo === undefined
   return {
-    ...{ chart, name, namespace, values, set, isUpgrade, signal },
+    ...{ chart, name, namespace, apiVersions, isUpgrade, signal },
+    version: isFirstChart ? options.version : undefined,
+    values: isUpgrade && options.upgradeValues?.length ? options.upgradeValues : options.values,
+    set: [...(options.set ?? []), ...upgradeSet],
+    setString: withoutKeysOf(upgradeSet, options.setString ?? []),
     kubeVersion: `v${options.kubernetesVersion ?? defaultKubernetesVersion}.0`,
     installed: decrypted(others).map(({ object }) => object),
     checkSize(output) {
@@ -138,6 +161,15 @@ function releaseOf(chart: string, options: ManifestInputOptions, others: readonl
     timeoutMs: helmTimeoutMs,
     wording: { timeout: `${helmTimeoutMs / 1_000} s`, instead: 'rendered manifests' },
   }
+}
+
+/** Helm lets --set-string override --set in any order, so a string that the upgrade changes must be left out. */
+function withoutKeysOf(overrides: readonly string[], pairs: readonly string[]): string[] {
+  // One argument can have several pairs. A comma is literal after a backslash, and separates the items of a list in braces.
+  const split = (all: readonly string[]): string[] => all.flatMap((text) => text.match(/(\\.|\{[^}]*\}|[^,])+/gs) ?? [])
+  const keyOf = (pair: string): string | undefined => pair.split('=', 1)[0]
+  const keys = new Set(split(overrides).map(keyOf))
+  return keys.size === 0 ? [...pairs] : split(pairs).filter((pair) => !keys.has(keyOf(pair)))
 }
 
 async function render(release: HelmRelease): Promise<Manifest[]> {

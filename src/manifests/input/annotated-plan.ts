@@ -49,13 +49,15 @@ export function annotatedPlan(given: readonly Entry[], event: ReleaseEvent, prun
   const isFirst = ({ object, manifest }: Entry): boolean => isExported(manifest.object) || isKind(object, 'Namespace')
   const runs = (entry: Entry): boolean => (isFirst(entry) && !isWorkload(entry.object)) || phasesOf(entry.object, events).length > 0
   const [entries, idleHooks] = [given.filter(runs), objectsOf(given.filter((entry) => !runs(entry)))]
-  for (const hook of idleHooks.filter(isWorkload)) assumed.add(`These hooks do not run at an ${event}`, describeObject(hook))
+  for (const hook of idleHooks.filter(isWorkload))
+    assumed.assume('idle-hook', `These hooks do not run at an ${event}`, describeObject(hook))
   const active = entries.filter(({ object }) => affectsPods(object))
   const ordered = objectsOf(active.filter((entry) => !isFirst(entry)))
   const pruning = pruned.map(deletion)
   const hasOrder = ordered.some((object) => isArgo || hooksOf(object).length > 0)
   if (!hasOrder) return { entries, idleHooks, actions: [...creation(objectsOf(active)), ...pruning] }
-  assumed.add(
+  assumed.assume(
+    'annotated-order',
     isArgo
       ? 'Argo CD syncs the manifests as one application, in the order of their hook and sync-wave annotations'
       : 'Helm did not install the rendered manifests, so they follow their hook annotations. A check of the chart itself runs Helm',

@@ -34,12 +34,12 @@ export function assumedNodes(
   const workloads = objects.filter(isWorkload)
   const pools = Math.max(hasZonalDisk(objects) ? 2 : 1, Math.ceil(pods / podsPerPool))
   const first = Array.from({ length: 3 * pools }, (_, i) => draftAt(i))
-  assumed.add(`The cluster has ${first.length} nodes in 3 zones. Add Node objects to the input to describe yours`)
+  assumed.assume('assumed-nodes', `The cluster has ${first.length} nodes in 3 zones. Add Node objects to the input to describe yours`)
   const nodes = withSelected(first, selectionsOf(objects), assumed)
   for (const key of new Set(workloads.flatMap((one) => topologyKeysOf(podSpecOf(one)))))
     for (const { labels } of nodes.filter((node) => !Object.hasOwn(node.labels, key))) {
       labels[key] = labels[zoneLabel] ?? ''
-      assumed.add('These node labels have one value for each zone', key)
+      assumed.assume('node-labels', 'These node labels have one value for each zone', key)
     }
   const capacity = capacityFor(objects, podsOf, assumed)
   return nodes.map((node) => ({ ...node, taints: [], capacity }))
@@ -116,7 +116,7 @@ function withSelected(first: readonly Draft[], selections: ReturnType<typeof sel
     const description = [...wanted].map(([key, values]) => `${key}=${values.slice(0, 3).join('|')}`).join(' and ')
     if (areLabelsFree && keepsOtherSelections && wanted.size > 0) {
       base = base.map(labelled)
-      assumed.add('The nodes have the labels that the workloads select', description)
+      assumed.assume('node-labels', 'The nodes have the labels that the workloads select', description)
     } else if (needsNode) {
       const count = base.length + added.length
       // Without host names in the selection, a pool has three nodes with the usual names.
@@ -124,7 +124,7 @@ function withSelected(first: readonly Draft[], selections: ReturnType<typeof sel
       const pool = names.map((name, i) => labelled(draftAt(count + i, isNodeName(name) ? name : undefined), i))
       const usable = pool.filter((node) => fits(selection, node) && ![...base, ...added].some(({ name }) => name === node.name))
       added.push(...usable)
-      if (usable.length > 0) assumed.add('There are further nodes with these labels', description)
+      if (usable.length > 0) assumed.assume('node-labels', 'There are further nodes with these labels', description)
     }
   }
   return [...base, ...added]
@@ -189,7 +189,7 @@ function capacityFor(
   for (const workload of workloads)
     for (const [name, amount] of requestsOf(podSpecOf(workload))) {
       if (amount > (usualCapacity.get(name) ?? 0))
-        assumed.add('A node can meet these unusual requests', `${name} of ${describeObject(workload)}`)
+        assumed.assume('node-size', 'A node can meet these unusual requests', `${name} of ${describeObject(workload)}`)
       const known = capacity.get(name) ?? 0
       const keepsUsualSize = isRanked && usualCapacity.has(name)
       // A rollout can double the pods, and a few more can be terminating.
@@ -197,6 +197,6 @@ function capacityFor(
       capacity.set(name, keepsUsualSize ? Math.max(known, amount) : known + Math.max(0, amount) * podsAtOnce)
     }
   const size = `${Math.ceil(capacity.get('cpu') ?? 0)} CPUs and ${Math.ceil((capacity.get('memory') ?? 0) / 2 ** 30)} GiB`
-  assumed.add(isRanked ? `Each node has ${size}` : 'The nodes have room for every pod')
+  assumed.assume('node-size', isRanked ? `Each node has ${size}` : 'The nodes have room for every pod')
   return Object.fromEntries([...capacity].map(([name, amount]) => [name, String(Math.min(Math.ceil(amount), 2 ** 50))]))
 }

@@ -61,7 +61,8 @@ export function assumeMissingObjects(
       const hasUnknownKeys = empty.has(source) || assumedObjects.includes(source)
       if (keys.length === 0 || !hasUnknownKeys) continue
       source['data'] = { ...(source['data'] as object), ...Object.fromEntries(keys.map((key) => [key, ''])) }
-      if (empty.has(source)) assumed.add('These are empty, and are filled by another program', describeObject(source))
+      if (empty.has(source))
+        assumed.assume('filled-elsewhere', 'These are empty, and are filled by another program', describeObject(source))
     }
   for (const workload of workloads) dropOutsideNeeds(workload, workloads, assumed)
   for (const object of neededStorage(all, assumed)) need(object)
@@ -71,8 +72,9 @@ export function assumeMissingObjects(
 function reportAssumed(object: KubeObject, assumed: Assumptions): void {
   // Only the default StorageClass has annotations, and no manifest names it.
   if (object.metadata.annotations) return
-  if (object.kind === 'PriorityClass') assumed.add('These PriorityClasses are made elsewhere, and preempt nothing', object.metadata.name)
-  else assumed.add('These are made elsewhere', describeObject(object))
+  if (object.kind === 'PriorityClass')
+    assumed.assume('made-elsewhere', 'These PriorityClasses are made elsewhere, and preempt nothing', object.metadata.name)
+  else assumed.assume('made-elsewhere', 'These are made elsewhere', describeObject(object))
 }
 
 export const isAssumed = (object: KubeObject | undefined): boolean => object?.metadata.labels?.[assumedLabel] !== undefined
@@ -90,7 +92,7 @@ function dropOutsideNeeds(workload: KubeObject, workloads: readonly KubeObject[]
   const spec = podSpecOf(workload)
   for (const field of Object.keys(outsideFields) as (keyof typeof outsideFields)[]) {
     if (!spec[field]?.length || spec[field] === 'default-scheduler') continue
-    assumed.add(outsideFields[field], describeObject(workload))
+    assumed.assume('outside-controller', outsideFields[field], describeObject(workload))
     delete spec[field]
   }
   for (const { resources } of containersIn(spec)) delete resources?.claims
@@ -99,6 +101,6 @@ function dropOutsideNeeds(workload: KubeObject, workloads: readonly KubeObject[]
   const terms = itemsOf(affinity?.requiredDuringSchedulingIgnoredDuringExecution)
   const met = terms.filter(({ labelSelector }) => workloads.some((one) => matchesLabels(queryOf(labelSelector), podMetadataOf(one).labels)))
   if (!affinity || met.length === terms.length) return
-  assumed.add('The pods that these workloads need beside them run on every node', describeObject(workload))
+  assumed.assume('outside-affinity', 'The pods that these workloads need beside them run on every node', describeObject(workload))
   affinity.requiredDuringSchedulingIgnoredDuringExecution = met
 }

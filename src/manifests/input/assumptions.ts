@@ -1,11 +1,29 @@
-/** Collects what a check assumes, with one sentence for each kind of assumption. */
+/** Collects what a check assumes. An assumption can hide a bug, so each is counted under its entry in the table of filters. */
+import type { HiddenCount } from '../../base/obligations.js'
+import type { FilterName } from '../../checks/filters.js'
+import { Hidden } from '../../checks/hidden.js'
 
 const namedMax = 8
 
+export interface Assumption {
+  readonly filter: FilterName
+  readonly sentence: string
+  readonly subject?: string | undefined
+}
+
 export class Assumptions {
+  readonly all: Assumption[] = []
   readonly #subjects = new Map<string, Set<string>>()
 
   /** The subjects of one sentence share a line, as in "These are made elsewhere: Secret shop/db, Secret shop/tls." */
+  assume(filter: FilterName, sentence: string, subject?: string): void {
+    const known = this.#subjects.get(sentence)
+    if (known && (subject === undefined || known.has(subject))) return
+    this.all.push({ filter, sentence, subject })
+    this.add(sentence, subject)
+  }
+
+  /** Adds to the lines, without counting. */
   add(sentence: string, subject?: string): void {
     const subjects = this.#subjects.get(sentence) ?? new Set()
     this.#subjects.set(sentence, subject === undefined ? subjects : subjects.add(subject))
@@ -16,5 +34,12 @@ export class Assumptions {
       const more = subjects.size > namedMax ? ` and ${subjects.size - namedMax} more` : ''
       return subjects.size === 0 ? `${sentence}.` : `${sentence}: ${[...subjects].slice(0, namedMax).join(', ')}${more}.`
     })
+  }
+
+  /** An assumption without subjects counts as one. */
+  counts(): HiddenCount[] {
+    const hidden = new Hidden()
+    for (const { filter, sentence, subject } of this.all) hidden.add(filter, subject ?? sentence)
+    return hidden.counts()
   }
 }

@@ -2,7 +2,7 @@
 
 import type { KubeObject } from '../../api/meta/object.js'
 import { isHook } from '../../api/meta/release-hooks.js'
-import { distance } from '../../base/nearest.js'
+import { isMisspelling, wordsOf } from '../../base/nearest.js'
 import { stringsIn } from '../../base/records.js'
 import { describeObject, groupKindOf } from '../../checks/invariants/cluster-state.js'
 import { needsOf } from '../needs.js'
@@ -15,15 +15,15 @@ export interface Evidence {
   readonly atOtherTimes: ReadonlyMap<string, string>
   /** Whether the input was exported from a cluster. That cluster works, so a similar name is no sign of a mistake. */
   readonly isExport: boolean
-  /** For a chart: whether it derives this name from the name of its release. */
-  readonly isOwnName: ((name: string) => boolean) | undefined
+  /** The names that a chart derives from the name of its release. */
+  readonly ownNames: ReadonlySet<string>
 }
 
 /**
  * Why the missing object is probably a mistake, or undefined if it may be made elsewhere. The result is a clause that follows the object's
  * name, such as "which the input lacks, although it has Secret shop/db-pasword".
  */
-export function contradictionOf(wanted: KubeObject, { objects, atOtherTimes, isExport, isOwnName }: Evidence): string | undefined {
+export function contradictionOf(wanted: KubeObject, { objects, atOtherTimes, isExport, ownNames }: Evidence): string | undefined {
   const { name, namespace } = wanted.metadata
   if (typeof name !== 'string') return undefined
   const mayCreate = objects.some((one) => allowsCreating(one, wanted))
@@ -38,8 +38,7 @@ export function contradictionOf(wanted: KubeObject, { objects, atOtherTimes, isE
   const misspelled = siblings.find(({ metadata }) => isMisspelling(name, metadata.name))
   if (misspelled) return although(misspelled)
   // An operator names what it creates after its custom resource, or after itself.
-  const hasOperator =
-    (mayCreate && !isKind(wanted, 'ServiceAccount')) || objects.some((one) => isOperated(one) && name.includes(one.metadata.name))
+  const hasOperator = (mayCreate && !isKind(wanted, 'ServiceAccount')) || objects.some((one) => isNamedAfter(name, one))
   if (!namespace || hasOperator) return undefined
   const similar = [
     ...siblings.filter(({ metadata }) => differsByWords(name, metadata.name)),
@@ -47,14 +46,14 @@ export function contradictionOf(wanted: KubeObject, { objects, atOtherTimes, isE
   ]
   const unused = similar.find((one) => !isUsed(one, objects))
   if (unused) return although(unused)
-  return isOwnName?.(name) ? 'which is named after the release, but is not in the chart' : undefined
+  return ownNames.has(name) ? 'which is named after the release, but is not in the chart' : undefined
 }
 
 /** The hook Jobs that may create the object. There are none if something else in the input may. */
 export function creatingHooksOf(wanted: KubeObject, objects: readonly KubeObject[]): KubeObject[] {
   const { name } = wanted.metadata
   const jobs = objects.filter((one) => isJobThatNames(one, name) && !isUsed(wanted, [one]))
-  const hasOtherMaker = objects.some((one) => asksFor(one, wanted) || (isOperated(one) && name.includes(one.metadata.name)))
+  const hasOtherMaker = objects.some((one) => asksFor(one, wanted) || isNamedAfter(name, one))
   return jobs.every(isHook) && !hasOtherMaker && objects.some((one) => allowsCreating(one, wanted)) ? jobs : []
 }
 
@@ -62,6 +61,10 @@ export function creatingHooksOf(wanted: KubeObject, objects: readonly KubeObject
 const isCustom = (object: KubeObject): boolean => groupOf(object).includes('.') && !groupOf(object).endsWith('.k8s.io')
 /** Whether it is a custom resource for which an operator may create objects: a database, but not a ServiceMonitor. */
 const isOperated = (object: KubeObject): boolean => isCustom(object) && !/(Monitor|Rule|Policy|Route)$/.test(object.kind)
+
+/** Whether the name has all the words of an operated resource's name, in a row. */
+const isNamedAfter = (name: string, object: KubeObject): boolean =>
+  isOperated(object) && `-${wordsOf(name).join('-')}-`.includes(`-${wordsOf(String(object.metadata.name)).join('-')}-`)
 
 /** Whether a controller makes the Secret or ConfigMap for this object, as for a Certificate, an ExternalSecret or an annotated Service. */
 function asksFor(object: KubeObject, wanted: KubeObject): boolean {
@@ -80,8 +83,9 @@ function asksFor(object: KubeObject, wanted: KubeObject): boolean {
   return isMaker && [object.metadata.name, ...stringsIn(object['spec'])].includes(name)
 }
 
-/** Whether `role` is a Role or ClusterRole that allows creating objects of this kind. */
-function allowsCreating(role: KubeObject, { kind }: KubeObject): boolean {
+/** Whether `role` is a Role or ClusterRole that allows creating the object. */
+function allowsCreating(role: KubeObject, { kind, metadata }: KubeObject): boolean {
+  if (role.kind === 'Role' && role.metadata.namespace !== metadata.namespace) return false
   const has = (list: unknown, item: string): boolean => stringsIn(list).some((one) => one === item || one === '*')
   const rules = groupOf(role) === 'rbac.authorization.k8s.io' ? itemsOf(role['rules'] as Record<string, unknown>[]) : []
   return rules.some(
@@ -105,22 +109,6 @@ function isUsed(candidate: KubeObject, objects: readonly KubeObject[]): boolean 
     const takesSecrets = one.kind === 'Ingress' || isOperated(one)
     return isSecret && takesSecrets && stringsIn(one['spec']).includes(candidate.metadata.name)
   })
-}
-
-const wordsOf = (name: string): string[] => name.toLowerCase().split(/[-._]/)
-
-/**
- * Whether two names differ only in punctuation or by one typing error, as app-config and app-conifg do. Numbers and short words do not
- * count, because db-1 and db-2, or db-ro and db-rw, are different objects.
- */
-function isMisspelling(a: string, b: string): boolean {
-  const [left, right] = [wordsOf(a), wordsOf(b)]
-  if (left.join('') === right.join('')) return true
-  const [pair, another] = left.map((word, i) => [word, right[i] ?? ''] as const).filter(([one, other]) => one !== other)
-  if (!pair || another || left.length !== right.length) return false
-  const [one = '', other = ''] = pair.map((word) => word.replace(/\d/g, ''))
-  const isSwap = distance(one, other) === 2 && [...one].sort().join() === [...other].sort().join()
-  return Math.max(one.length, other.length) >= 4 && (distance(one, other) === 1 || isSwap)
 }
 
 /** Whether one name is the other with further words, as db and shop-db. */

@@ -10,7 +10,7 @@ import { annotationOf, identityOf, isKind, isWorkload, itemsOf, podMetadataOf, v
 import type { Manifest } from '../types.js'
 import type { Assumptions } from './assumptions.js'
 
-export type ReleaseEvent = 'install' | 'upgrade'
+export type ReleaseEvent = 'install' | 'upgrade' | 'rollback' | 'uninstall'
 
 /** One object of the input, in two forms: `manifest` as the user wrote it, and `object` as the simulated cluster gets it. */
 export interface Entry {
@@ -64,7 +64,8 @@ export function entriesOf(manifests: readonly Manifest[], namespace: string, eve
     if (!object) continue
     // A hook can have the name of an ordinary object, or of a hook for another event.
     const key = [identityOf(object), ...hookAnnotations.map((name) => annotationOf(object, name))].join(' ')
-    if (entries.has(key)) assumed.add('These are defined twice, and the last definition counts', describeObject(object))
+    if (entries.has(key))
+      assumed.assume('last-definition', 'These are defined twice, and the last definition counts', describeObject(object))
     entries.set(key, { object, manifest })
   }
   return [...entries.values()]
@@ -88,7 +89,11 @@ const fallbacks: Readonly<Record<string, string>> = {
 function inServedVersion(object: KubeObject, assumed: Assumptions): KubeObject | undefined {
   const apiVersion = fallbacks[`${object.apiVersion} ${object.kind}`]
   if (apiVersion === undefined) return object
-  assumed.add('These have a removed API version only because helm template had no cluster to ask', describeObject(object))
+  assumed.assume(
+    'template-fallback',
+    'These have a removed API version only because helm template had no cluster to ask',
+    describeObject(object),
+  )
   return apiVersion ? { ...object, apiVersion } : undefined
 }
 

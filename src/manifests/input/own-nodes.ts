@@ -41,9 +41,9 @@ export function ownNode({ object, locate }: Manifest, assumed: Assumptions): Nod
       capacity.set(resource, String(amount))
     }
   if (!capacity.has('cpu') || !capacity.has('memory'))
-    assumed.add('A Node has 8 CPUs and 32 GiB unless its status.allocatable says otherwise')
+    assumed.assume('node-size', 'A Node has 8 CPUs and 32 GiB unless its status.allocatable says otherwise')
   if (itemsOf(status?.conditions).some((one) => one.type === 'Ready' && ['False', 'Unknown'].includes(one.status)))
-    assumed.add('These Nodes are not Ready in the input, and have recovered', name)
+    assumed.assume('fixed-nodes', 'These Nodes are not Ready in the input, and have recovered', name)
   return {
     name,
     labels: { ...labels },

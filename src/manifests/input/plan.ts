@@ -7,7 +7,7 @@ import type { KubeObject } from '../../api/meta/object.js'
 import { isHook } from '../../api/meta/release-hooks.js'
 import { identityOf, isBatch, isWorkload } from '../objects.js'
 import type { Action } from '../rehearsal-spec.js'
-import type { Entry } from './entries.js'
+import type { Entry, ReleaseEvent } from './entries.js'
 
 export interface Plan {
   /** What the actions write. A hook that runs twice can have two entries. */
@@ -15,6 +15,8 @@ export interface Plan {
   readonly actions: readonly Action[]
   /** The hooks that do not run, such as a pre-upgrade hook at an installation. */
   readonly idleHooks: readonly KubeObject[]
+  /** Whether Helm always gets --wait, or never. */
+  readonly wait?: boolean | undefined
 }
 
 export const objectsOf = (entries: readonly { readonly object: KubeObject }[]): KubeObject[] => entries.map(({ object }) => object)
@@ -41,8 +43,9 @@ export const releaseWait = (objects: readonly KubeObject[]): Action => ({
   type: 'wait',
   objects: objects.filter((object) => isWorkload(object) && !isBatch(object) && !isHook(object)),
   description: 'With --wait, Helm waits for it before the remaining hooks',
+  isForRelease: true,
 })
 
 /** Why a deleted object is missing, as a clause that follows its name. */
-export const deletionClause = (object: KubeObject): string =>
-  isHook(object) ? 'which is a hook that its deletion policy removes' : 'which the upgrade deletes'
+export const deletionClause = (object: KubeObject, event: ReleaseEvent): string =>
+  isHook(object) ? 'which is a hook that its deletion policy removes' : `which the ${event} deletes`

@@ -1,13 +1,26 @@
 /** Turns the user's manifests into the spec of a rehearsal, which is one simulated run: its nodes, its releases and its steps. */
 import type { KubeObject } from '../../api/meta/object.js'
+import { isHook } from '../../api/meta/release-hooks.js'
 import { CodedError } from '../../base/errors.js'
 import { describeObject } from '../../checks/invariants/cluster-state.js'
-import { annotationOf, containersIn, isKind, isManifestOf, isWorkload, itemsOf, numberAt, podMetadataOf, podSpecOf } from '../objects.js'
+import {
+  annotationOf,
+  containersIn,
+  isKind,
+  isManifestOf,
+  isWorkload,
+  itemsOf,
+  numberAt,
+  podMetadataOf,
+  podSpecOf,
+  valueAt,
+} from '../objects.js'
+import { laterSteps } from '../recording.js'
 import type { RehearsalSpec, Sighting } from '../rehearsal-spec.js'
 import { allSteps } from '../steps.js'
 import type { ManifestCheckOptions, SourceLocation } from '../types.js'
 import { assumedNodes } from './assumed-nodes.js'
-import { Assumptions } from './assumptions.js'
+import { type Assumption, Assumptions } from './assumptions.js'
 import { affectsPods, type Entry, entriesOf, isExported } from './entries.js'
 import type { CheckInput } from './gitops.js'
 import { ownNode } from './own-nodes.js'
@@ -16,16 +29,19 @@ import { completeReleases, type Plans, planReleases } from './releases.js'
 import { checkSize, podCounter, podsIn } from './size.js'
 
 export interface Prepared {
-  /** The spec of a run that has every step. */
+  /** The spec of a run that has every step, except that it cannot perform the later steps of a chart. */
   readonly spec: RehearsalSpec
+  /** The spec of a run for those. */
+  readonly laterSpec: RehearsalSpec
+  /** What the input does not allow to be checked. */
+  readonly skipped: readonly string[]
   /** What exists after the upgrade, or else after the installation, with the hooks that ran. */
   readonly after: readonly Entry[]
   /** Finds the file and line of what a run reported. */
   readonly locate: (sighting: Sighting) => SourceLocation
   /** The number of pods in the larger of the two releases. */
   readonly pods: number
-  /** The report's `Assumed` lines. */
-  readonly assumed: readonly string[]
+  readonly assumed: readonly Assumption[]
 }
 
 const isNode = ({ object }: { readonly object: KubeObject }): boolean => isKind(object, 'Node')
@@ -38,10 +54,13 @@ export function prepare({ manifests, upgradeTo, recording, prunes }: CheckInput,
   checkSize('objects', manifests.length + (recording?.install.rendered.length ?? 0))
   checkSize('objects', (upgradeTo?.length ?? 0) + (recording?.upgrade?.rendered.length ?? 0))
   const assumed = new Assumptions()
-  assumed.add('Every container starts within a second and passes its probes after their initial delay, and every Job succeeds')
+  assumed.assume(
+    'working-container',
+    'Every container starts within a second and passes its probes after their initial delay, and every Job succeeds',
+  )
   const given = entriesOf(manifests, namespace, 'install', assumed)
   const next = upgradeTo && entriesOf(upgradeTo, namespace, 'upgrade', assumed)
-  if (next?.some(isNode)) assumed.add('The nodes stay as they are, although the upgrade has Node objects')
+  if (next?.some(isNode)) assumed.assume('fixed-nodes', 'The nodes stay as they are, although the upgrade has Node objects')
   const [first = [], second] = [given, next].map((entries) => entries?.filter((entry) => !isNode(entry)))
   const plans = planReleases({ first, second, recording, prunes, namespace }, assumed)
   const { before, after } = plans
@@ -52,31 +71,58 @@ export function prepare({ manifests, upgradeTo, recording, prunes }: CheckInput,
   checkSize('pods', pods)
   const nodes = own.length > 0 ? own : assumedNodes(everything, podsOf, pods, assumed)
   checkSize('nodes', nodes.length)
-  if (own.length > 0) assumed.add('No node is added, and the nodes run no pods but those of the input')
+  // The hooks of the later steps get their nodes only in their own runs, so that selecting those steps does not change the others.
+  const withLater = [...everything, ...objectsOf(Object.values(plans.later).flatMap(({ entries }) => entries)).filter(isHook)]
+  const laterNodes = own.length > 0 || withLater.length === everything.length ? nodes : assumedNodes(withLater, podsOf, pods, assumed)
+  for (const { manifest } of after.filter(({ manifest }) => namesAddress(manifest.object)))
+    assumed.assume('free-address', 'The addresses and node ports of these Services are free', String(manifest.object.metadata.name))
+  if (own.length > 0) assumed.assume('fixed-nodes', 'No node is added, and the nodes run no pods but those of the input')
   const exported = after.filter(({ manifest }) => isWorkload(manifest.object) && isExported(manifest.object))
   // An export without any Service has probably left them out, as `kubectl get deploy -o yaml` does.
   const exportsServices = after.some(({ manifest }) => isKind(manifest.object, 'Service') && isExported(manifest.object))
   const served = exportsServices ? [] : exported
-  if (served.length > 0) assumed.add('Each exported workload is behind a Service')
-  if (everything.some(({ kind }) => kind === 'HorizontalPodAutoscaler')) assumed.add('Pods are idle, so autoscalers tend to their minimum')
+  if (served.length > 0) assumed.assume('exported-service', 'Each exported workload is behind a Service')
+  if (everything.some(({ kind }) => kind === 'HorizontalPodAutoscaler'))
+    assumed.assume('idle-load', 'Pods are idle, so autoscalers tend to their minimum')
+  const { later, ...releases } = completeReleases(plans, assumed)
   const spec: RehearsalSpec = {
     kubernetesVersion,
     nodes,
     hasOwnNodes: own.length > 0,
-    ...completeReleases(plans, assumed),
+    ...releases,
     liveReplicas: objectsOf(exported)
       .filter((one) => !appliesReplicas(one))
       .map(describeObject),
     served: objectsOf(served).map(describeObject),
-    longestWaitMs: 1_000 * Math.max(0, ...everything.map(waitSecondsOf)),
-    steps: allSteps(objectsOf(after), nodes, next !== undefined),
+    longestWaitMs: longestWaitMsOf(everything),
+    steps: allSteps(objectsOf(after), nodes, next !== undefined, recording !== undefined),
   }
-  return { spec, after, locate: (sighting) => locate(sighting, plans), pods, assumed: assumed.lines() }
+  const laterSpec = { ...spec, later, nodes: laterNodes, longestWaitMs: longestWaitMsOf(withLater) }
+  return { spec, laterSpec, skipped: gapsIn(recording), after, locate: (sighting) => locate(sighting, plans), pods, assumed: assumed.all }
+}
+
+function gapsIn(recording: CheckInput['recording']): string[] {
+  if (!recording) return []
+  return [
+    ...(recording.absentApis ? [] : ['which APIs the templates test for: the files of the chart could not be read']),
+    ...(recording.renamed ? [] : ['whether a missing object is named after the release: helm template fails for this chart']),
+  ]
+}
+
+function namesAddress(object: KubeObject): boolean {
+  if (!isKind(object, 'Service') || isExported(object)) return false
+  const address = valueAt(object, 'spec', 'clusterIP')
+  const ports = itemsOf(valueAt(object, 'spec', 'ports') as { nodePort?: number }[])
+  return Boolean(address && address !== 'None') || ports.some(({ nodePort }) => nodePort)
 }
 
 /** Looks in the upgrade first, unless the sighting is about the first release. */
-function locate({ object: { kind, ...metadata }, field, isOld }: Sighting, { recording, before, after, namespace }: Plans): SourceLocation {
-  const recordings = isOld ? [recording?.install] : [recording?.upgrade, recording?.install]
+function locate(
+  { object: { kind, ...metadata }, field, isOld, step }: Sighting,
+  { recording, before, after, namespace }: Plans,
+): SourceLocation {
+  const ofStep = laterSteps.filter((one) => one === step).map((one) => recording?.later[one])
+  const recordings = [...ofStep, ...(isOld ? [] : [recording?.upgrade]), recording?.install]
   const entries = isOld ? before : [...after, ...before]
   const matches = ({ object }: { readonly object: KubeObject }): boolean => isManifestOf(object, { kind, metadata }, namespace)
   const manifest = recordings.flatMap((one) => one?.rendered ?? []).find(matches) ?? entries.find(matches)?.manifest
@@ -96,6 +142,8 @@ function appliesReplicas(exported: KubeObject): boolean {
     return false
   }
 }
+
+const longestWaitMsOf = (objects: readonly KubeObject[]): number => 1_000 * Math.max(0, ...objects.map(waitSecondsOf))
 
 /** The longest time for which a healthy workload or autoscaler can show no progress: the sum of its probe delays, sleeps and windows. */
 function waitSecondsOf(object: KubeObject): number {

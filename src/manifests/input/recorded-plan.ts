@@ -11,7 +11,7 @@ import { hookWait, objectsOf, type Plan, releaseWait } from './plan.js'
 
 const eventsOf = (object: KubeObject): string[] => annotationList(object, 'helm.sh/hook')
 
-export function recordedPlan({ rendered, requests, failures }: Recording, event: ReleaseEvent, namespace: string): Plan {
+export function recordedPlan({ rendered, requests, failures, wait }: Recording, event: ReleaseEvent, namespace: string): Plan {
   const entries: Entry[] = []
   const actions: Action[] = []
   for (const request of requests) {
@@ -26,23 +26,29 @@ export function recordedPlan({ rendered, requests, failures }: Recording, event:
       actions.push({ type: request.type, object })
     }
   }
-  const postHooks = startOfPostHooks(actions, event)
+  const postHooks = wait === false || event === 'uninstall' ? undefined : startOfPostHooks(actions, event)
   if (postHooks !== undefined) actions.splice(postHooks, 0, releaseWait(objectsOf(entries)))
   actions.push(
     ...failures.map((failure): Action => ({ type: 'fail', failure: { ...failure, object: fromHelm(failure.object, namespace) } })),
   )
   const written = new Set(objectsOf(entries).map(identityOf))
   const unwritten = entriesOf(rendered, namespace, event, new Assumptions()).filter(({ object }) => !written.has(identityOf(object)))
-  const isIdle = (object: KubeObject): boolean => eventsOf(object).length > 0 && !eventsOf(object).some((one) => one.endsWith(event))
+  const hookEvent = event === 'uninstall' ? 'delete' : event
+  const isIdle = (object: KubeObject): boolean => eventsOf(object).length > 0 && !eventsOf(object).some((one) => one.endsWith(hookEvent))
   const idleHooks = objectsOf(unwritten).filter(isIdle)
-  if (event === 'upgrade' || failures.length === 0) return { entries, actions, idleHooks }
+  if (event !== 'install' || failures.length === 0) return { entries, actions, idleHooks, wait }
   // The objects that Helm did not get to are created anyway, so that the later steps can check them.
   const isHookWorkload = (object: KubeObject): boolean => isWorkload(object) && eventsOf(object).length > 0
   const rest = unwritten.filter(({ object }) => !isIdle(object) && !isHookWorkload(object))
   const writes = objectsOf(rest)
     .filter(affectsPods)
     .map((object): HelmWrite => ({ type: 'create', object }))
-  return { entries: [...entries, ...rest.map((entry) => ({ ...entry, isValidated: true }))], actions: [...actions, ...writes], idleHooks }
+  return {
+    entries: [...entries, ...rest.map((entry) => ({ ...entry, isValidated: true }))],
+    actions: [...actions, ...writes],
+    idleHooks,
+    wait,
+  }
 }
 
 /** A copy of an object that Helm wrote. Helm 3's have a uid from the temporary cluster, which must not make them look exported. */
@@ -60,7 +66,7 @@ function entryOf(object: KubeObject, manifest: Manifest): Entry {
   return { object, manifest, isValidated: true }
 }
 
-/** The index of the first action for a post-install or post-upgrade hook. With --wait, Helm would wait for the release there. */
+/** The index of the first action for a hook such as post-install. With --wait, Helm would wait for the release there. */
 function startOfPostHooks(actions: readonly Action[], event: ReleaseEvent): number | undefined {
   const written = new Set<string>()
   for (const [i, action] of actions.entries()) {

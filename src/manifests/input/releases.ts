@@ -1,17 +1,18 @@
-/** Plans the installation and the upgrade, and gives each its assumed objects. */
+/** Plans the installation, the upgrade and the later steps of a chart, and gives each its assumed objects. */
 
 import type { KubeObject } from '../../api/meta/object.js'
 import { isHook } from '../../api/meta/release-hooks.js'
 import { describeObject } from '../../checks/invariants/cluster-state.js'
 import { isSame } from '../../checks/invariants/kubernetes/same.js'
 import { annotationList, defines, identityOf, isDefinition, isKind } from '../objects.js'
-import type { ChartRecording } from '../recording.js'
+import { type ChartRecording, type LaterStep, laterSteps } from '../recording.js'
 import type { Action, RehearsalSpec, Release } from '../rehearsal-spec.js'
 import { annotatedPlan } from './annotated-plan.js'
 import { assumeMissingObjects, type Supply } from './assumed-objects.js'
 import type { Assumptions } from './assumptions.js'
 import { contradictionOf, creatingHooksOf } from './contradictions.js'
 import { affectsPods, asWritten, type Entry, isExported, lastOfEach, type ReleaseEvent } from './entries.js'
+import { ownNamesOf } from './own-names.js'
 import { deletedBy, deletionClause, objectsOf, type Plan } from './plan.js'
 import { recordedPlan } from './recorded-plan.js'
 
@@ -27,6 +28,9 @@ interface Input {
 export interface Plans extends Input {
   readonly install: Plan
   readonly upgrade: Plan | undefined
+  readonly later: Readonly<Partial<Record<LaterStep, Plan>>>
+  /** The names that the chart builds from the name of its release. */
+  readonly ownNames: ReadonlySet<string>
   /** The objects of the installation, and those after the upgrade. Both include the hooks that ran. */
   readonly before: readonly Entry[]
   readonly after: readonly Entry[]
@@ -37,14 +41,21 @@ const identitiesOf = (entries: readonly Entry[]): Set<string> => new Set(objects
 export function planReleases(input: Input, assumed: Assumptions): Plans {
   const { first, second, recording } = input
   for (const kind of recording?.assumedKinds ?? [])
-    assumed.add('These kinds of custom resource have a CRD in the cluster, and are valid', kind)
+    assumed.assume('custom-resource', 'These kinds of custom resource have a CRD in the cluster, and are valid', kind)
+  for (const api of recording?.absentApis ?? [])
+    assumed.assume('absent-api', 'The cluster lacks these APIs, which the templates test for. --api-versions adds one', api)
+  const recorded = laterSteps.flatMap((step) => {
+    const one = recording?.later[step]
+    return one ? [[step, recordedPlan(one, step, input.namespace)] as const] : []
+  })
+  const common = { ...input, later: Object.fromEntries(recorded), ownNames: ownNamesOf(recording) }
   const install = planOf(input, 'install', first, [], assumed)
   const before = lastOfEach(install.entries)
-  if (!second) return { ...input, install, upgrade: undefined, before, after: before }
+  if (!second) return { ...common, install, upgrade: undefined, before, after: before }
   const upgrade = planOf(input, 'upgrade', second, recording ? [] : pruned(input, assumed), assumed)
   const deleted = deletedBy(upgrade.actions)
   const after = lastOfEach([...before.filter(({ object }) => !deleted.has(identityOf(object))), ...upgrade.entries])
-  return { ...input, install, upgrade, before, after }
+  return { ...common, install, upgrade, before, after }
 }
 
 /** The plan of one release. Plain manifests are applied before the chart, but after those of its Namespaces that they are in. */
@@ -56,13 +67,14 @@ function planOf(
   assumed: Assumptions,
 ): Plan {
   const plain = annotatedPlan(entries, event, toDelete, assumed)
-  const recorded = recording?.[event]
+  const recorded = event === 'install' ? recording?.install : recording?.upgrade
   if (!recorded) return plain
   const chart = recordedPlan(recorded, event, namespace)
   const inUse = new Set(entries.map(({ object }) => object.metadata.namespace))
   const createsSharedNamespace = (action: Action): boolean =>
     (action.type === 'apply' || action.type === 'create') && isKind(action.object, 'Namespace') && inUse.has(action.object.metadata.name)
   return {
+    wait: chart.wait,
     entries: [...plain.entries, ...chart.entries],
     actions: [
       ...chart.actions.filter(createsSharedNamespace),
@@ -88,26 +100,57 @@ function pruned({ first, second = [], prunes }: Input, assumed: Assumptions): Ku
   const stays = ({ object, manifest }: Entry): boolean =>
     !(prunes || (isHelms && manifest.helm)) || keepers.some(([key, value]) => annotationList(object, key).includes(value))
   for (const { object } of left.filter(stays))
-    assumed.add('The upgrade lacks these objects, and does not delete them', describeObject(object))
+    assumed.assume('unpruned-object', 'The upgrade lacks these objects, and does not delete them', describeObject(object))
   return objectsOf(left.filter((entry) => !stays(entry)))
 }
 
 /** Adds the assumed objects to the plans. Choose the nodes first, because this removes fields from the workloads. */
-export function completeReleases(plans: Plans, assumed: Assumptions): Pick<RehearsalSpec, 'release' | 'upgrade'> {
-  const { install, upgrade, after } = plans
-  const idle = ({ idleHooks }: Plan, event: ReleaseEvent): Clause[] =>
-    clauses(idleHooks, `which is a hook that does not run at an ${event}`)
+export function completeReleases(plans: Plans, assumed: Assumptions): Pick<RehearsalSpec, 'release' | 'upgrade' | 'later'> {
+  const { install, upgrade, later } = plans
   // Helm refuses to take over an object that was made elsewhere.
-  const later = clauses(objectsOf(upgrade?.entries.filter(({ isValidated }) => isValidated) ?? []), 'which only the upgrade creates')
-  const first = supply(plans, install.entries, [...later, ...idle(install, 'install')], [], assumed)
-  if (!upgrade) return { release: releaseOf(plans, install, first) }
-  const deleted = deletedBy([...install.actions, ...upgrade.actions])
-  const kept = after.filter((entry) => !upgrade.entries.includes(entry) && !deleted.has(identityOf(entry.object)))
-  const gone = [...deleted].map(([identity, object]): Clause => [identity, deletionClause(object)])
-  const second = supply(plans, [...kept, ...upgrade.entries], [...idle(upgrade, 'upgrade'), ...gone], first.assumedObjects, assumed)
-  const removed = [...deletedBy(upgrade.actions).values()].filter((object) => !isHook(object))
-  return { release: releaseOf(plans, install, first), upgrade: { ...releaseOf(plans, upgrade, second), removed } }
+  const ofUpgrade = clauses(objectsOf(upgrade?.entries.filter(({ isValidated }) => isValidated) ?? []), 'which only the upgrade creates')
+  const first = supply(plans, install.entries, [...ofUpgrade, ...idleClauses(install, 'install')], [], assumed)
+  const installed: Stage = { plan: install, supply: first, history: [install], assumedObjects: first.assumedObjects }
+  const next = (previous: Stage, plan: Plan | undefined, event: ReleaseEvent): Stage | undefined =>
+    plan && stageAfter(plans, previous, plan, event, assumed)
+  const upgraded = next(installed, upgrade, 'upgrade')
+  const current = upgraded ?? installed
+  const again = next(current, later.upgrade, 'upgrade')
+  const [rollback, uninstall] = [next(again ?? current, later.rollback, 'rollback'), next(current, later.uninstall, 'uninstall')]
+  const release = (stage: Stage): Release => releaseOf(plans, stage.plan, stage.supply)
+  const removed = [...deletedBy(upgrade?.actions ?? []).values()].filter((object) => !isHook(object))
+  return {
+    release: release(installed),
+    ...(upgraded && { upgrade: { ...release(upgraded), removed } }),
+    later: { upgrade: again && release(again), rollback: rollback && release(rollback), uninstall: uninstall && release(uninstall) },
+  }
 }
+
+/** One plan, with its assumed objects. */
+interface Stage {
+  readonly plan: Plan
+  readonly supply: Supply
+  /** The plans so far, and all that they have assumed. */
+  readonly history: readonly Plan[]
+  readonly assumedObjects: readonly KubeObject[]
+}
+
+function stageAfter(plans: Plans, previous: Stage, plan: Plan, event: ReleaseEvent, assumed: Assumptions): Stage {
+  const history = [...previous.history, plan]
+  // The hooks of an uninstall can use the objects that it then deletes.
+  const deleted = deletedBy((event === 'uninstall' ? previous.history : history).flatMap(({ actions }) => actions))
+  const rewritten = identitiesOf(plan.entries)
+  const kept = lastOfEach(previous.history.flatMap(({ entries }) => entries)).filter(
+    ({ object }) => !rewritten.has(identityOf(object)) && !deleted.has(identityOf(object)),
+  )
+  const deleter = event === 'uninstall' ? 'upgrade' : event
+  const gone = [...deleted].map(([identity, object]): Clause => [identity, deletionClause(object, deleter)])
+  const supplied = supply(plans, [...kept, ...plan.entries], [...idleClauses(plan, event), ...gone], previous.assumedObjects, assumed)
+  return { plan, supply: supplied, history, assumedObjects: [...previous.assumedObjects, ...supplied.assumedObjects] }
+}
+
+const idleClauses = ({ idleHooks }: Plan, event: ReleaseEvent): Clause[] =>
+  clauses(idleHooks, `which is a hook that does not run at ${event === 'rollback' ? 'a' : 'an'} ${event}`)
 
 /** Why an object of the input is missing from a release, as in "which only the upgrade creates". */
 type Clause = readonly [identity: string, text: string]
@@ -115,7 +158,7 @@ const clauses = (objects: readonly KubeObject[], text: string): Clause[] => obje
 
 /** The assumed objects of one release. What the installation assumed is still there at the upgrade. */
 function supply(
-  { recording }: Plans,
+  { ownNames }: Plans,
   entries: readonly Entry[],
   atOtherTimes: readonly Clause[],
   assumedEarlier: readonly KubeObject[],
@@ -125,7 +168,7 @@ function supply(
     objects: objectsOf(entries),
     atOtherTimes: new Map(atOtherTimes),
     isExport: entries.some(({ manifest }) => isExported(manifest.object)),
-    isOwnName: recording?.isOwnName,
+    ownNames,
   }
   const granted = new Set(assumedEarlier.map(identityOf))
   return assumeMissingObjects(
@@ -139,7 +182,8 @@ function releaseOf(plans: Plans, plan: Plan, { assumedObjects, absent }: Supply)
   const entries = lastOfEach(plan.entries)
   return {
     helm: plans.recording?.install.helm,
-    actions: actionsWith(assumedObjects, plan, plans.recording),
+    actions: actionsWith(assumedObjects, plan, plans.ownNames),
+    wait: plan.wait,
     absent,
     active: [...assumedObjects, ...objectsOf(entries).filter(affectsPods)],
     passive: objectsOf(entries).filter((object) => !affectsPods(object)),
@@ -148,14 +192,14 @@ function releaseOf(plans: Plans, plan: Plan, { assumedObjects, absent }: Supply)
 }
 
 /** The plan's actions, with writes of the assumed objects. Each is written at the start, or after the first hook that may create it. */
-function actionsWith(assumedObjects: readonly KubeObject[], plan: Plan, recording: ChartRecording | undefined): Action[] {
+function actionsWith(assumedObjects: readonly KubeObject[], plan: Plan, ownNames: ReadonlySet<string>): Action[] {
   const objects = objectsOf(lastOfEach(plan.entries))
   const identities = new Set(assumedObjects.map(identityOf))
   // The controller that makes an assumed object would create it again as soon as it is deleted.
   const actions = plan.actions.filter((action) => action.type !== 'delete' || !identities.has(identityOf(action.object)))
   const atStart: KubeObject[] = []
   for (const object of assumedObjects) {
-    const hooks = recording?.isOwnName(String(object.metadata.name)) ? creatingHooksOf(object, objects).map(identityOf) : []
+    const hooks = ownNames.has(object.metadata.name) ? creatingHooksOf(object, objects).map(identityOf) : []
     const at = actions.findIndex((action) => action.type === 'wait' && action.objects.some((one) => hooks.includes(identityOf(one))))
     if (at < 0) atStart.push(object)
     else actions.splice(at + 1, 0, { type: 'sync', objects: [object] })

@@ -1,10 +1,13 @@
 /** What a check assumed and left out while it read its input. */
 import { grouped } from '../../base/lists.js'
+import type { HiddenCount } from '../../base/obligations.js'
 
 export interface InputRemarks {
   /** Lines for the result's fields of the same names. */
   readonly assumed: readonly string[]
   readonly notChecked: readonly string[]
+  /** The filters of the `assumed` lines. */
+  readonly hidden?: readonly HiddenCount[] | undefined
   /** Whether the user excluded a path, which may have the object of an accepted finding. */
   readonly hasExclusions?: boolean
 }

@@ -25,7 +25,8 @@ export function* neededStorage(objects: readonly KubeObject[], assumed: Assumpti
   const classes = objects.filter((object) => isKind(object, 'storage.k8s.io/StorageClass'))
   const [claims, mounted] = [objects.flatMap(claimsIn), objects.filter(isWorkload).flatMap(mountedClaimsOf)]
   if (claims.length + mounted.length === 0) return
-  assumed.add(
+  assumed.assume(
+    'provisioned-volume',
     'A claim without a PersistentVolume in the input gets a volume at once. Any number of nodes can mount a volume of unknown type',
   )
   for (const one of classes) {

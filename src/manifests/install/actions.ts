@@ -1,5 +1,5 @@
 /**
- * Performs the actions of an installation or upgrade in order: writes, deletions, and waits for hooks and workloads. Where Helm or Argo CD
+ * Performs the actions of an installation, or of a later change of the release, in order: writes, deletions, and waits for hooks and workloads. Where Helm or Argo CD
  * would wait for ever, it reports a finding and goes on with the next action.
  */
 
@@ -11,8 +11,9 @@ import { reportStuck } from '../checks/stuck.js'
 import { affectsPods } from '../input/entries.js'
 import { writtenBy } from '../input/plan.js'
 import { needsOf } from '../needs.js'
-import { identityOf, isKind, podSpecOf, valueAt } from '../objects.js'
+import { annotationList, identityOf, isKind, podSpecOf, valueAt } from '../objects.js'
 import type { HelmFailure } from '../recording.js'
+import type { Action } from '../rehearsal-spec.js'
 import { EarlyWebhooks } from './early-webhooks.js'
 import { reportMissing } from './missing.js'
 import type { Progress } from './progress.js'
@@ -26,24 +27,44 @@ const realStartMs = 1_000
 const namespaceDeletionMs = 60_000
 
 export async function performActions(progress: Progress): Promise<void> {
-  const { run, release, remaining } = progress
-  const webhooks = new EarlyWebhooks(run, release)
+  const { run, step, remaining } = progress
+  const webhooks = new EarlyWebhooks(progress)
   for (let action = remaining.shift(); action; action = remaining.shift()) {
+    const brokenBefore = run.broken.size
     webhooks.observe(action)
-    if (action.type === 'sync') await applyAll(progress, action.objects)
-    else if (action.type === 'wait') await wait(progress, action.objects, action.description)
-    else if (action.type === 'delete') await remove(progress, action.object)
-    else if (action.type === 'fail') fail(progress, action.failure)
-    else await repeatWrite(progress, action)
+    await perform(progress, action)
+    if (action.type === 'wait') webhooks.afterWait(action.isForRelease ?? false)
+    const hasFailed = action.type === 'fail' || (action.type === 'wait' && run.broken.size > brokenBefore)
+    if (hasFailed && step === 'install') run.failedAction ??= action
   }
   await webhooks.report()
 }
 
+async function perform(progress: Progress, action: Action): Promise<void> {
+  if (action.type === 'sync') return applyAll(progress, action.objects)
+  if (action.type === 'wait') return wait(progress, action.objects, action.description)
+  if (action.type === 'fail') return fail(progress, action.failure)
+  const { ofHelm, installer } = progress.run
+  const scoped = installer.scoped(action.object)
+  if (action.type === 'delete') {
+    ofHelm.delete(identityOf(scoped))
+    return remove(progress, action.object)
+  }
+  ofHelm.set(identityOf(scoped), scoped)
+  return repeatWrite(progress, action)
+}
+
 /** Reports the error with which the recorded Helm exited. */
 function fail({ run, release, step }: Progress, failure: HelmFailure): void {
+  const { ledger } = run
+  const { noteFilter } = ledger
+  // No chart can make a claim smaller again.
+  const shrinksClaim = step === 'rollback' && isKind(failure.object, 'PersistentVolumeClaim') && failure.field.includes('resources')
+  if (shrinksClaim) ledger.noteFilter = 'grown-claim'
   reportRefusal(run, failure, release.helm)
-  run.ledger.skipped.add(`what Helm would have done after its ${step} failed`)
-  if (run.ledger.isOld) run.ledger.doubts.add('the upgrade did not run, because Helm could not install the first chart')
+  ledger.noteFilter = noteFilter
+  ledger.skipped.add(`what Helm would have done after its ${step} failed`)
+  if (step === 'install' && ledger.isOld) ledger.doubts.add('the upgrade did not run, because Helm could not install the first chart')
 }
 
 /** Waits until the hooks among the objects have succeeded and the other workloads are ready. Reports those that never get there. */
@@ -131,10 +152,12 @@ const isWrittenAgain = ({ remaining }: Progress, object: KubeObject): boolean =>
 
 /** Reports the objects that the release still has, and that are deleted with their namespace. */
 async function emptyNamespace(progress: Progress, namespace: KubeObject): Promise<void> {
-  const { run, written, remaining } = progress
+  const { run, step, written, remaining } = progress
   const contents = [...written.values()].filter(({ metadata }) => metadata.namespace === namespace.metadata.name)
   const pruned = new Set(remaining.flatMap((action) => (action.type === 'delete' ? identityOf(action.object) : [])))
-  const lost = contents.filter((one) => !isHook(one) && !pruned.has(identityOf(one)))
+  // An uninstall is meant to remove everything else.
+  const isWanted = (one: KubeObject): boolean => step !== 'uninstall' || annotationList(one, 'helm.sh/resource-policy').includes('keep')
+  const lost = contents.filter((one) => !isHook(one) && !pruned.has(identityOf(one)) && isWanted(one))
   for (const object of contents) run.applied.delete(identityOf(object))
   if (lost.length > 0)
     run.ledger.add({

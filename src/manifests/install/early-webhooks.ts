@@ -1,108 +1,182 @@
 /**
- * Finds objects that Helm creates too early: a webhook of the same release must admit them, but has no ready pod yet. A typical case is a
- * chart with an operator, its webhook and one of its custom resources.
+ * Finds requests of Helm's that a webhook of the same release must admit while it has no ready pod. A typical case is a chart with an
+ * operator, its webhook and one of its custom resources.
  *
- * The release runs without webhooks. observe() collects the writes that one might have intercepted, and report() tests each afterwards.
+ * The release runs without webhooks. observe() collects the requests that one might have intercepted, and report() tests each afterwards.
+ * A simulated pod starts within milliseconds and a real one does not, so a webhook comes up only while Helm waits.
  */
 import type { KubeObject } from '../../api/meta/object.js'
-import type { MutatingWebhook } from '../../api/types/admissionregistration-v1.js'
+import type { MutatingWebhook, RuleWithOperations } from '../../api/types/admissionregistration-v1.js'
+import { grouped } from '../../base/lists.js'
 import { describeObject } from '../../checks/invariants/cluster-state.js'
 import { hasSelector, isServing, selectorOf } from '../checks/groups.js'
-import { defines, groupOf, identityOf, isKind, itemsOf } from '../objects.js'
+import type { Problem } from '../ledger.js'
+import { assumedDefinition, defines, groupOf, identityOf, isBatch, isKind, itemsOf } from '../objects.js'
+import type { TrackedPod } from '../pod-tracker.js'
 import type { Rehearsal } from '../rehearsal.js'
-import type { Action, Release } from '../rehearsal-spec.js'
+import type { Action } from '../rehearsal-spec.js'
+import type { Progress } from './progress.js'
 
-/** An object that was created while a webhook for its API group was down. */
+type Operation = 'CREATE' | 'UPDATE' | 'DELETE'
+
+/** Why a webhook may be unable to respond. `afterHook`: only a hook has given it time to start. */
+type Outage = 'starting' | 'withoutWait' | 'afterHook' | 'deleted'
+
+/** A request that was sent while a webhook for its API group was down. */
 interface Suspect {
   readonly configuration: KubeObject
   readonly webhook: MutatingWebhook
   readonly object: KubeObject
+  readonly operation: Operation
+  readonly outage: Outage
 }
 
 /** The time for the API server to notice a change of a CRD or a webhook configuration. */
 const propagationMs = 1_000
 const configurationKinds = ['Mutating', 'Validating'].map((type) => `admissionregistration.k8s.io/${type}WebhookConfiguration`)
+const verbs: Readonly<Record<Operation, string>> = { CREATE: 'creates', UPDATE: 'updates', DELETE: 'deletes' }
+
+const serviceKey = (namespace: unknown, name: unknown): string => `${namespace}/${name}`
+const keyOf = ({ metadata }: KubeObject): string => serviceKey(metadata.namespace, metadata.name)
+
+function rulesFor({ rules }: MutatingWebhook, operation: Operation, object: KubeObject): RuleWithOperations[] {
+  const has = (list: unknown, item: string): boolean => Array.isArray(list) && (list.includes(item) || list.includes('*'))
+  return itemsOf(rules).filter(({ operations, apiGroups }) => has(operations, operation) && has(apiGroups, groupOf(object)))
+}
 
 export class EarlyWebhooks {
   readonly #run: Rehearsal
-  readonly #release: Release
-  /** The webhook configurations that this release has created so far, by identityOf(). */
-  readonly #configurations = new Map<string, KubeObject>()
-  /** In an upgrade, the objects of the first release. Writing one of them is not a creation. */
-  readonly #existing: ReadonlySet<string>
+  readonly #progress: Progress
+  /** The release's Services that may have no ready pod, by keyOf(). */
+  readonly #outages = new Map<string, Outage>()
   readonly #suspects: Suspect[] = []
+  #hasRunHook = false
 
-  constructor(run: Rehearsal, release: Release) {
-    const { release: first } = run.spec
-    this.#run = run
-    this.#release = release
-    this.#existing = new Set(release === first ? [] : [...first.active, ...first.passive].map(identityOf))
+  constructor(progress: Progress) {
+    this.#run = progress.run
+    this.#progress = progress
+    for (const service of this.#ofRelease('Service'))
+      if (hasSelector(service) && !this.#isUp(service)) this.#outages.set(keyOf(service), 'starting')
   }
 
   /** Must be called before each action of the release. */
   observe(action: Action): void {
-    if (action.type === 'delete') this.#configurations.delete(identityOf(action.object))
-    if (action.type !== 'apply' && action.type !== 'create') return
-    const { object } = action
-    if (this.#existing.has(identityOf(object))) return
-    if (isKind(object, ...configurationKinds)) return void this.#configurations.set(identityOf(object), object)
-    for (const configuration of this.#configurations.values())
+    if (action.type === 'sync' || action.type === 'wait' || action.type === 'fail') return
+    const object = this.#run.installer.scoped(action.object)
+    const exists = this.#run.ofHelm.has(identityOf(object))
+    const operation = action.type === 'delete' ? 'DELETE' : exists ? 'UPDATE' : 'CREATE'
+    if (operation === 'DELETE' && !exists) return
+    for (const configuration of this.#outages.size > 0 ? this.#ofRelease(...configurationKinds) : [])
       for (const webhook of itemsOf(configuration['webhooks'] as MutatingWebhook[])) {
-        const hasGroup = webhook.rules?.some(({ apiGroups }) => apiGroups?.some((group) => group === '*' || group === groupOf(object)))
-        if (hasGroup && webhook.failurePolicy !== 'Ignore' && this.#isDown(webhook)) this.#suspects.push({ configuration, webhook, object })
+        const target = webhook.clientConfig?.service
+        const outage = this.#outages.get(serviceKey(target?.namespace, target?.name))
+        if (outage && webhook.failurePolicy !== 'Ignore' && rulesFor(webhook, operation, object).length > 0)
+          this.#suspects.push({ configuration, webhook, object, operation, outage })
       }
+    if (!isKind(object, 'Service') || !hasSelector(object)) return
+    // A hook may have removed the webhook configuration in time.
+    if (operation === 'DELETE') this.#outages.set(keyOf(object), this.#hasRunHook ? 'afterHook' : 'deleted')
+    else if (operation === 'CREATE' && !this.#hasOldPod(object)) this.#outages.set(keyOf(object), 'starting')
+    else if (operation === 'CREATE') this.#outages.delete(keyOf(object))
   }
 
-  /** Whether the webhook's Service belongs to the release, and has no ready pod. */
-  #isDown({ clientConfig: { service: target } }: MutatingWebhook): boolean {
-    const service = this.#release.active.find(
-      (one) => isKind(one, 'Service') && one.metadata.name === target?.name && one.metadata.namespace === target.namespace,
-    )
-    return service !== undefined && hasSelector(service) && !this.#run.pods.present().filter(isServing).some(selectorOf(service))
+  /** Must be called after each wait: that of --wait, or one for a hook. */
+  afterWait(isForRelease: boolean): void {
+    this.#hasRunHook ||= !isForRelease
+    for (const service of this.#ofRelease('Service').filter((one) => this.#outages.has(keyOf(one)))) {
+      const key = keyOf(service)
+      if (!isForRelease) {
+        if (this.#podsOf(service).length > 0) this.#outages.set(key, 'afterHook')
+      } else if (this.#isUp(service)) {
+        if (this.#progress.release.wait) this.#outages.delete(key)
+        else if (this.#outages.get(key) === 'starting') this.#outages.set(key, 'withoutWait')
+      }
+    }
+  }
+
+  #ofRelease(...kinds: readonly string[]): KubeObject[] {
+    return [...this.#run.ofHelm.values()].filter((one) => isKind(one, ...kinds))
+  }
+
+  #podsOf(service: KubeObject): TrackedPod[] {
+    const selected = this.#run.pods.present().filter(selectorOf(service))
+    return selected.filter(({ owner }) => !isBatch(owner))
+  }
+
+  /** A broken workload has its own finding, so it counts as up. */
+  #isUp(service: KubeObject): boolean {
+    return this.#podsOf(service).some((pod) => isServing(pod) || this.#run.broken.has(pod.workload))
+  }
+
+  /** Whether a new Service has a ready pod at once: one of an earlier revision, of a hook, or of the manifests beside the chart. */
+  #hasOldPod(service: KubeObject): boolean {
+    return this.#podsOf(service).some((pod) => isServing(pod) || !this.#run.ofHelm.has(identityOf(pod.owner)))
   }
 
   /** Reports each suspect that its webhook really intercepts. */
   async report(): Promise<void> {
-    const { installer, ledger } = this.#run
-    if (this.#suspects.length > 0) await this.#run.settle()
-    for (const suspect of this.#suspects) {
-      await this.#installDefinitionOf(suspect.object)
-      const object = installer.scoped(suspect.object)
-      const failsWithoutWebhook = ledger.has('refused', object) || (await installer.serverErrorOf(object))
-      if (failsWithoutWebhook) continue
-      const error = await this.#errorWithWebhook(suspect)
-      if (!error) continue
-      ledger.add({
-        rule: 'refused',
-        object,
-        field: [],
-        message: `Helm creates ${describeObject(object)} before the webhook ${suspect.webhook.name} has a ready pod: ${error}`,
-        remedy: 'Create the object in a post-install hook or in another release, or set failurePolicy: Ignore.',
-      })
-    }
+    const { installer } = this.#run
+    if (this.#suspects.length === 0) return
+    await this.#run.settle()
+    for (const { object } of this.#suspects) await this.#installDefinitionOf(object)
+    const testable: Suspect[] = []
+    for (const suspect of this.#suspects) if (!(await installer.serverErrorOf(suspect.object))) testable.push(suspect)
+    const groups = grouped(testable, ({ configuration, webhook, object, operation }) =>
+      [identityOf(configuration), webhook.name, operation, groupOf(object)].join(),
+    )
+    for (const suspects of groups.values()) await this.#try(suspects)
   }
 
   /** Creates the CRD of a custom resource. The installation has left it out, because it does not affect pods. */
   async #installDefinitionOf(object: KubeObject): Promise<void> {
     const { installer, spec } = this.#run
-    const definition = [...this.#release.passive, ...spec.release.passive].find((one) => defines(one, object))
-    if (!definition || installer.typeOf(object)) return
-    await installer.create(definition)
+    if (installer.typeOf(object) || !installer.isCustom(object)) return
+    const given = [this.#progress.release, spec.upgrade, spec.release].flatMap((one) => one?.passive ?? [])
+    await installer.create(given.find((one) => defines(one, object)) ?? assumedDefinition([object]))
     await this.#run.sleep(propagationMs)
     await installer.discover()
   }
 
   /**
-   * Repeats the creation as a dry run, with only this webhook installed. Every call of a webhook fails in the rehearsal's cluster, so an
-   * error shows that the webhook's rules and selectors match the object.
+   * Creates the objects as dry runs, with only their webhook installed, and its rules for their operation turned into rules for a creation.
+   * Every call of a webhook fails in the rehearsal's cluster, so an error shows that the rules and selectors match the object.
    */
-  async #errorWithWebhook({ configuration, webhook, object }: Suspect): Promise<string | undefined> {
-    const { installer } = this.#run
-    await installer.create({ ...configuration, webhooks: [webhook] })
+  async #try(suspects: readonly Suspect[]): Promise<void> {
+    const { installer, ledger } = this.#run
+    const { configuration, webhook, object, operation } = suspects[0] as Suspect
+    const skip = (reason: string): void =>
+      void ledger.skipped.add(`whether Helm ${verbs[operation]} objects while the webhook ${webhook.name} is down: ${reason}`)
+    if (operation !== 'CREATE' && webhook.matchConditions?.length) return skip('it has matchConditions')
+    const rules = rulesFor(webhook, operation, object).map((rule) => ({ ...rule, operations: ['CREATE'] }))
+    const trial = { ...configuration, metadata: { name: configuration.metadata.name }, webhooks: [{ ...webhook, rules }] }
+    if (!(await installer.create(trial))) return skip('the API server refuses its configuration')
     await this.#run.sleep(propagationMs)
-    const error = await installer.serverErrorOf(object)
-    await installer.delete(configuration)
+    for (const suspect of suspects) {
+      const error = await installer.serverErrorOf(suspect.object)
+      if (!error) continue
+      if (suspect.outage !== 'afterHook') ledger.add(problemOf(suspect, error))
+      else {
+        const sentence = 'An earlier hook waits for the webhook of these objects, or removes it'
+        ledger.assumed.assume('waiting-hook', sentence, describeObject(suspect.object))
+      }
+    }
+    await installer.delete(trial)
     await this.#run.sleep(propagationMs)
-    return error
+  }
+}
+
+function problemOf({ webhook, object, operation, outage }: Suspect, error: string): Problem {
+  const request = `Helm ${verbs[operation]} ${describeObject(object)}`
+  const problem = { rule: 'refused', object, field: [] } as const
+  if (outage === 'deleted')
+    return {
+      ...problem,
+      message: `${request} after the Service of the webhook ${webhook.name}: ${error}`,
+      remedy: 'Remove the webhook configuration or the object in an earlier hook, or set failurePolicy: Ignore.',
+    }
+  return {
+    ...problem,
+    message: `${outage === 'withoutWait' ? 'Without --wait, ' : ''}${request} before the webhook ${webhook.name} has a ready pod: ${error}`,
+    remedy: 'Create the object in a post-install hook, after a hook Job that waits for the webhook. Or set failurePolicy: Ignore.',
   }
 }

@@ -15,7 +15,7 @@ interface Lack extends Need {
 }
 
 /** Returns undefined if the need is met, or if the release does not explain why the object is missing. */
-function lackOf({ run, release, remaining }: Progress, need: Need): Lack | undefined {
+function lackOf({ run, step, release, remaining, neverCreated }: Progress, need: Need): Lack | undefined {
   const name = describeObject(need.object)
   const identity = identityOf(need.object)
   const found = run.live(need.object)
@@ -29,8 +29,10 @@ function lackOf({ run, release, remaining }: Progress, need: Need): Lack | undef
   if (remaining.flatMap(writtenBy).some(meetsNeed))
     return lack('which is created only later', `Create ${name} in an earlier hook or wave, or start the pods later.`)
   if (missingKey) return lack('which does not have it', 'Add the key, correct its name, or make it optional.')
+  if (neverCreated?.has(identity))
+    return lack('which Helm had not created yet', `Give the hook its own ${need.object.kind}, as an earlier hook.`)
   const deleted = deletedBy(release.actions).get(identity)
-  if (deleted) return lack(deletionClause(deleted), `Keep ${name} for as long as pods need it, or change the reference.`)
+  if (deleted) return lack(deletionClause(deleted, step), `Keep ${name} for as long as pods need it, or change the reference.`)
   const whyAbsent = release.absent[identity]
   if (!whyAbsent) return undefined
   return lack(whyAbsent, `Correct the name, or create the object. If ${name} is made elsewhere, add it to the manifests of the check.`)

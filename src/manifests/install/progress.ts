@@ -1,4 +1,4 @@
-/** The state of an installation or an upgrade while its actions run. */
+/** The state of an installation, or a later change of the release, while its actions run. */
 import type { KubeObject } from '../../api/meta/object.js'
 import type { ReleaseEvent } from '../input/entries.js'
 import type { Rehearsal } from '../rehearsal.js'
@@ -12,6 +12,8 @@ export interface Progress {
   readonly remaining: Action[]
   /** By identityOf(), each object as it was last written. */
   readonly written: Map<string, KubeObject>
+  /** In an uninstall after a failed installation: by identityOf(), the objects that Helm did not get to. */
+  readonly neverCreated?: ReadonlySet<string>
   /** Returns the rule under which to report a workload that does not converge. */
   readonly ruleOf: (workload: KubeObject) => 'never-ready' | 'rollout-stuck'
 }

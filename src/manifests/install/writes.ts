@@ -74,14 +74,20 @@ export async function repeatWrite(progress: Progress, write: HelmWrite): Promise
 
 /** Records the assumption that a custom resource, a webhook or the like has no effect. The programs behind them do not run. */
 export function assumeInert({ ledger, installer }: Rehearsal, object: KubeObject): void {
-  if (installer.isCustom(object)) ledger.assumed.add('No controller acts on these kinds of custom resource', object.kind)
+  if (installer.isCustom(object))
+    ledger.assumed.assume('custom-resource', 'No controller acts on these kinds of custom resource', object.kind)
   if (extendsServer(object))
-    ledger.assumed.add('These change and refuse no request while their servers are up', describeObject(installer.scoped(object)))
+    ledger.assumed.assume(
+      'inert-webhook',
+      'These change and refuse no request while their servers are up',
+      describeObject(installer.scoped(object)),
+    )
 }
 
 /** Writes one object: as Helm did if `write` is given, and otherwise with server-side apply. */
-async function writeOne({ run, step, written, release }: Progress, object: KubeObject, write?: HelmWrite): Promise<void> {
-  const { installer, ledger } = run
+async function writeOne(progress: Progress, object: KubeObject, write?: HelmWrite): Promise<void> {
+  const { run, written, release } = progress
+  const { installer } = run
   const existing = run.live(object)
   const previous = written.get(identityOf(object))
   // An object that the check supplies is written once, but a Secret or ConfigMap may need more keys after an upgrade.
@@ -91,7 +97,7 @@ async function writeOne({ run, step, written, release }: Progress, object: KubeO
   // The user did not write an assumed object. If its name is invalid, the workload that refers to it is reported.
   if (isAssumed(object) || isAssumed(existing)) return
 
-  ledger.hit(step)
+  run.ledger.hit(progress.step)
   const rule = existing ? 'upgrade-refused' : 'refused'
   if (refusal) reportRefusal(run, { rule, object, ...withChanges(refusal, previous, object) }, write && release.helm)
   else written.set(identityOf(object), object)
@@ -118,6 +124,8 @@ export function reportRefusal({ ledger, installer }: Rehearsal, failure: HelmFai
     return ledger.add({ rule, object, field, message: `${helm} fails: ${message}`, remedy: "Change the chart as Helm's message asks." })
   const isUpgrade = rule === 'upgrade-refused'
   const what = `${isUpgrade ? 'to upgrade ' : ''}${describeObject(object)} with ${helm ?? 'server-side apply'}`
+  const intended = installer.intendedKindOf(object)
+  const hint = intended ? ` The kind ${intended.kind} is in ${intended.apiVersion}.` : ''
   ledger.add({
     rule,
     object,
@@ -126,7 +134,7 @@ export function reportRefusal({ ledger, installer }: Rehearsal, failure: HelmFai
     remedy:
       isUpgrade && isInvalid
         ? 'Keep the old value of the field. To change one that is immutable, rename the object or delete it first.'
-        : "Change the object as the API server's message asks.",
+        : `Change the object as the API server's message asks.${hint}`,
   })
 }
 

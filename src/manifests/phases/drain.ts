@@ -29,7 +29,7 @@ export async function drain(run: Rehearsal): Promise<void> {
   const { ledger, spec } = run
   const nodes = spec.nodes.map(({ name }) => name).filter((name) => spec.steps.includes(`drain:${name}`))
   if (nodes.length === 0) return
-  ledger.assumed.add(`A drained node is uncordoned at once, and the next drain starts ${pauseMs / 1_000} s later`)
+  ledger.assumed.assume('drain-pace', `A drained node is uncordoned at once, and the next drain starts ${pauseMs / 1_000} s later`)
   await run.stopAutoscaling()
   const groups = groupsOf(run)
   const watch = new AvailabilityWatch(run, 'drain')

@@ -76,7 +76,7 @@ async function deploy(progress: Progress): Promise<void> {
     for (const workload of run.workloads()) await triggerCronJob(run, workload, step)
     await checkNeeds(progress, sinceMs)
   })
-  reportUnboundClaims(progress)
+  if (release.wait !== false) reportUnboundClaims(progress)
 }
 
 /** Reports the claims of a chart that stay Pending. One that a broken workload needs is covered by that workload's finding. */
@@ -103,7 +103,7 @@ function reportUnboundClaims({ run, release }: Progress): void {
 }
 
 /** Deletes the Jobs that a real cluster would remove by their TTL or their CronJob's history limit. Those controllers do not run here. */
-async function removeTemporary(run: Rehearsal): Promise<void> {
+export async function removeTemporary(run: Rehearsal): Promise<void> {
   const workloads = run.workloads()
   const jobsOf = (one: KubeObject): KubeObject[] =>
     run.cluster
@@ -111,8 +111,8 @@ async function removeTemporary(run: Rehearsal): Promise<void> {
       .filter((job) => isTemporary(job) || numberAt(one, 'spec', 'successfulJobsHistoryLimit') === 0)
   const finished = [...workloads.filter(isTemporary), ...workloads.flatMap(jobsOf)]
   for (const object of finished) await run.installer.delete(object)
-  if (workloads.some(isTemporary) && run.ledger.isOld)
-    run.ledger.assumed.add('Jobs with ttlSecondsAfterFinished are gone before the upgrade')
+  if (workloads.some(isTemporary) && (run.ledger.isOld || run.spec.later))
+    run.ledger.assumed.assume('expired-job', 'Jobs with ttlSecondsAfterFinished are gone before the upgrade')
   if (finished.length > 0) await run.settle()
 }
 
@@ -120,7 +120,7 @@ async function removeTemporary(run: Rehearsal): Promise<void> {
 async function triggerCronJob({ installer, ledger }: Rehearsal, workload: KubeObject, step: string): Promise<void> {
   const cronJob = ofKind('batch/CronJob', workload)
   if (!cronJob || cronJob.spec?.suspend) return
-  ledger.assumed.add('Each CronJob runs once for each release')
+  ledger.assumed.assume('single-cron-run', 'Each CronJob runs once for each release')
   const { name, namespace } = cronJob.metadata
   const metadata = { name: `${name}-${step}`, namespace, ownerReferences: [controllerReference(cronJob)] }
   if (!(await installer.create({ apiVersion: 'batch/v1', kind: 'Job', metadata, spec: cronJob.spec?.jobTemplate.spec })))

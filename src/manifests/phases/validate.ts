@@ -9,11 +9,23 @@
 
 import type { KubeObject } from '../../api/meta/object.js'
 import { isHook } from '../../api/meta/release-hooks.js'
+import type { MutatingWebhook } from '../../api/types/admissionregistration-v1.js'
 import { groupKindOf } from '../../checks/invariants/cluster-state.js'
 import { collectorActor } from '../../sim/lean.js'
 import { affectsPods } from '../input/entries.js'
 import { assumeInert, reportRefusal } from '../install/writes.js'
-import { defines, extendsServer, identityOf, isDefinition, isKind, isTemporary, valueAt } from '../objects.js'
+import {
+  defines,
+  extendsServer,
+  groupOf,
+  identityOf,
+  isDefinition,
+  isKind,
+  isTemporary,
+  itemsOf,
+  kindsDefinedBy,
+  valueAt,
+} from '../objects.js'
 import { type Refusal, withChanges } from '../refusal.js'
 import type { Rehearsal } from '../rehearsal.js'
 import { rangeOf, withoutIpv6 } from '../service-ranges.js'
@@ -94,20 +106,36 @@ function adaptedForValidation(written: KubeObject, previous: KubeObject | undefi
 const report = (run: Rehearsal, object: KubeObject, refusal: Refusal, previous: KubeObject | undefined): void =>
   reportRefusal(run, { rule: previous ? 'upgrade-refused' : 'refused', object, ...withChanges(refusal, previous, object) })
 
+function mayMutate(configuration: KubeObject, object: KubeObject): boolean {
+  const webhooks = configuration.kind === 'MutatingWebhookConfiguration' ? itemsOf(configuration['webhooks'] as MutatingWebhook[]) : []
+  const groups = webhooks.flatMap(({ rules }) => itemsOf(rules)).flatMap(({ apiGroups }) => apiGroups)
+  return groups.includes('*') || groups.includes(groupOf(object))
+}
+
+/** Whether no cluster with the input's CRDs would serve the custom resource: its kind is misspelled, or its CRD lacks its version. */
+function isUnserved({ installer, spec }: Rehearsal, object: KubeObject): boolean {
+  if (installer.typeOf(object)) return false
+  const defined = [...spec.release.passive, ...(spec.upgrade?.passive ?? [])].flatMap(kindsDefinedBy)
+  const versions = defined.filter((one) => groupKindOf(one) === groupKindOf(object))
+  if (versions.length > 0) return !versions.some(({ apiVersion }) => apiVersion === object.apiVersion)
+  return installer.intendedKindOf(object, defined) !== undefined
+}
+
 /** Whether a custom resource has its CRD, and no webhook could convert it or fill in its required fields. */
 function canValidateCustom({ cluster, installer, spec }: Rehearsal, object: KubeObject): boolean {
   const definitions = cluster.all('apiextensions.k8s.io/CustomResourceDefinition')
   const definition = definitions.find((one) => defines(one, object))
   const mayBeConverted = valueAt(definition, 'spec', 'conversion', 'strategy') === 'Webhook'
-  const mayBeMutated = (spec.upgrade ?? spec.release).passive.some(({ kind }) => kind === 'MutatingWebhookConfiguration')
+  const mayBeMutated = (spec.upgrade ?? spec.release).passive.some((one) => mayMutate(one, object))
   return installer.typeOf(object) !== undefined && !mayBeConverted && !mayBeMutated
 }
 
 async function validatePassive(run: Rehearsal, object: KubeObject, created: Map<string, KubeObject>): Promise<void> {
   const { ledger, installer } = run
-  assumeInert(run, object)
-  if (installer.isCustom(object) && !canValidateCustom(run, object))
-    return ledger.assumed.add('These kinds of custom resource are valid', object.kind)
+  const isRefused = installer.isCustom(object) && isUnserved(run, object)
+  if (!isRefused) assumeInert(run, object)
+  if (installer.isCustom(object) && !isRefused && !canValidateCustom(run, object))
+    return ledger.assumed.assume('custom-resource', 'These kinds of custom resource are valid', object.kind)
   // A stored webhook would intercept the later writes. A hook is created again for each release, and so is never upgraded.
   const isDryRun = extendsServer(object) || (isHook(object) && !isDefinition(object))
   const refusal = await installer.apply(object, isDryRun)

@@ -47,7 +47,7 @@ t.test('launchers of helm', options, async (t) => {
     }`
     writeFileSync(join(dir, 'bin/helm'), `#!/bin/sh\nhelm='${helm}'\n${strayFunction}\n${script}\n`)
     chmodSync(join(dir, 'bin/helm'), 0o755)
-    return readInput([], { chart: join(dir, 'v1'), upgradeTo: join(dir, 'v2'), release: 'shop', ...more })
+    return readInput([], { chart: join(dir, 'v1'), upgradeTo: join(dir, 'v2'), release: 'shop', steps: ['install'], ...more })
   }
 
   const overridden = {
@@ -58,10 +58,11 @@ t.test('launchers of helm', options, async (t) => {
   }
   for (const [title, script] of Object.entries(overridden))
     await t.test(`the check works despite ${title}`, async (t) => {
-      const { install, upgrade } = (await check(script, { namespace: 'shop' })).recording
+      const { install, upgrade, later } = (await check(script, { namespace: 'shop', steps: ['uninstall'] })).recording
       const written = ({ requests }) =>
         requests.filter(({ object }) => object.kind === 'ConfigMap').map(({ object }) => [object.metadata.namespace, object.data.version])
       t.strictSame([written(install), written(upgrade)], [[['shop', '1']], [['shop', '2']]])
+      t.strictSame(written(later.uninstall), [['shop', '2']])
       t.strictSame([...install.failures, ...upgrade.failures], [])
       t.strictSame(await state(), before)
     })
@@ -87,6 +88,16 @@ t.test('launchers of helm', options, async (t) => {
       noRequest('install'),
       { release: 'new' },
     ],
+    ...Object.fromEntries(
+      ['rollback', 'uninstall'].map((verb) => [
+        `redirects only the command ${verb}`,
+        [
+          `[ "$1" = ${verb} ] && stray "$@"; exec "$helm" "$@"`,
+          new RegExp(`a trial of "helm ${verb}" that cannot write`),
+          { steps: [verb] },
+        ],
+      ]),
+    ),
     'redirects only a read': ['[ "$1" = get ] && stray "$@"; exec "$helm" "$@"', /"helm get \w+" sent no request/],
     'keeps releases elsewhere': ['HELM_DRIVER=memory exec "$helm" "$@"', /a trial of "helm install" .*HELM_DRIVER/s],
     'succeeds without running Helm': ['echo Use the control plane.', /sent no request.*Helm printed: Use the control plane\.$/s],

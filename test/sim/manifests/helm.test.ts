@@ -1,50 +1,18 @@
 /** Charts that the `helm` on the PATH installs. The suite runs this file with Helm 4, and helm3.test.ts repeats it with Helm 3. */
-import { execFileSync } from 'node:child_process'
 import { once } from 'node:events'
 import { createServer } from 'node:net'
-import { join } from 'node:path'
 import t from 'tap'
 import { useEnvironment } from '../../support/environment.js'
+import { chartOf, check, configuration, definition, isHelm3, webhook } from './charts.js'
 import { object, service, workload } from './objects.js'
 import { readInput } from './read-input.js'
 import { rehearse } from './rehearse.js'
-import { claim, hook, job, secret, using } from './release-objects.js'
+import { annotated, claim, hook, job, secret, using } from './release-objects.js'
 import { needs } from './samples.js'
 
 const options = { ...needs('helm'), timeout: 300_000 }
 t.setTimeout(1_200_000)
-const isHelm3 = () => execFileSync('helm', ['version', '--short'], { encoding: 'utf8' }).startsWith('v3')
 
-/** Each template is named after its index. An object with `inCrds` goes to crds/. */
-function chartOf(objects) {
-  const files = { templates: {}, crds: {} }
-  for (const [i, one] of objects.entries())
-    files[one.inCrds ? 'crds' : 'templates'][`${i}.yaml`] = typeof one === 'string' ? one : JSON.stringify(one.inCrds ?? one, null, 1)
-  return { 'Chart.yaml': 'apiVersion: v2\nname: shop\nversion: 1.0.0', ...files }
-}
-
-async function check(t, first, second = undefined, { beside = [], ...more } = {}) {
-  const dir = t.testdir({ v1: chartOf(first), v2: chartOf(second ?? []) })
-  const { recording } = await readInput(beside, { chart: join(dir, 'v1'), upgradeTo: second && join(dir, 'v2'), ...more })
-  const result = await rehearse(beside, { recording, upgradeTo: second && [], steps: ['validate'], ...more })
-  return { ...result, recording, about: (name) => result.findings.find(({ object }) => object.name === name) }
-}
-
-const definition = (properties = {}, more = {}) =>
-  object('apiextensions.k8s.io/v1', 'CustomResourceDefinition', 'widgets.example.com', {
-    spec: {
-      group: 'example.com',
-      scope: 'Namespaced',
-      names: { kind: 'Widget', plural: 'widgets' },
-      versions: ['v1', 'v2'].map((name) => ({
-        name,
-        served: true,
-        storage: name === 'v2',
-        schema: { openAPIV3Schema: { type: 'object', properties } },
-      })),
-      ...more,
-    },
-  })
 const widget = object('example.com/v1', 'Widget', 'one')
 const web = workload('web')
 
@@ -147,20 +115,13 @@ t.test('a refused upgrade names the change', options, async (t) => {
 const nodePort = (name) => service(name, { type: 'NodePort', ports: [{ port: 80, nodePort: 30001 }] })
 const keptHook = (n) => hook(job('once', { container: { image: `app:${n}` } }), 'pre-install,pre-upgrade', { policy: 'hook-failed' })
 const repeated = workload('web', { container: { env: [{ name: 'A' }, { name: 'A' }] } })
-const admission = (resource) => {
-  const rules = [{ operations: ['CREATE'], apiGroups: ['example.com'], apiVersions: ['*'], resources: [resource] }]
-  const clientConfig = { service: { name: 'web', namespace: 'default' } }
-  const webhooks = [{ name: 'check.example.com', clientConfig, rules, sideEffects: 'None', admissionReviewVersions: ['v1'] }]
-  const configuration = object('admissionregistration.k8s.io/v1', 'ValidatingWebhookConfiguration', 'check', { webhooks })
-  return [
-    web,
-    service('web'),
-    { inCrds: definition() },
-    configuration,
-    widget,
-    hook(object('example.com/v1', 'Widget', 'late'), 'post-install'),
-  ]
-}
+const admission = (...resources) => [
+  web,
+  service('web'),
+  { inCrds: definition() },
+  configuration(...resources.map((one) => webhook(one))),
+  widget,
+]
 const lazy = object('storage.k8s.io/v1', 'StorageClass', 'lazy', {
   provisioner: 'example.com/disk',
   volumeBindingMode: 'WaitForFirstConsumer',
@@ -190,8 +151,23 @@ const cases = {
     undefined,
     ['never-ready used'],
   ],
-  'a webhook that is not ready for an object': [admission('widgets'), undefined, ['refused one']],
+  'a webhook that is not ready for an object': [admission('gadgets', 'widgets'), undefined, ['refused one']],
   'a webhook for other objects': [admission('gadgets'), undefined, []],
+  'a webhook in a DaemonSet, for a kind whose CRD is made elsewhere': [
+    [workload('web', { kind: 'DaemonSet' }), service('web'), configuration(webhook('policies')), object('example.com/v1', 'Policy', 'one')],
+    undefined,
+    ['refused one'],
+  ],
+  'a webhook that an upgrade adds for a changed object': [
+    [secret('db'), { inCrds: definition() }, widget, workload('other')],
+    [web, service('web'), configuration(webhook('widgets', { operations: ['UPDATE'] })), annotated(widget, { new: 'value' })],
+    ['refused one'],
+  ],
+  'a misspelled API group': [
+    [web, object('network.k8s.io/v1', 'Ingress', 'web'), object('serving.knative.dev/v1', 'Service', 'kn')],
+    undefined,
+    ['refused web'],
+  ],
   'a claim that waits for a pod': [
     [web, lazy, claim('unused', '1Gi', { storageClassName: 'lazy' }), claim('bound')],
     undefined,
@@ -239,8 +215,20 @@ data: {text: "{{ .Release.Name }} {{ .Release.IsUpgrade }} {{ .Capabilities.Kube
   t.same(found, ['refused Bad'])
 })
 
-t.test('a chart that cannot be rendered is an error', options, async (t) => {
-  await t.rejects(check(t, [web], ['{{ fail "no license" }}']), { code: 'InvalidManifest', message: /v2".*no license/ })
+t.test('the name of the release does not decide what the chart has forgotten', options, async (t) => {
+  const fullName = '{{ ternary .Release.Name (printf `%s-shop` .Release.Name) (contains `shop` .Release.Name) | trunc 30 }}'
+  const chart = [workload('shop', using(fullName)), workload('suffix', using(`${fullName}-db`)), workload('fixed', using('shop-external'))]
+  const beside = [workload('neighbour', using('shop-login'))]
+  for (const release of ['shop', 'another', 'a-release-with-a-rather-long-name-that-is-cut'])
+    t.same((await check(t, chart, undefined, { release, beside })).found, ['never-ready shop', 'never-ready suffix'], release)
+})
+
+t.test('a chart that cannot be installed or read is an error, and a failed upgrade is a finding', options, async (t) => {
+  await t.rejects(check(t, ['{{ fail "no license" }}']), { code: 'InvalidManifest', message: /v1".*no license/ })
+  await t.rejects(check(t, [web], [web], { upgradeValues: ['absent.yaml'] }), { code: 'InvalidManifest', message: /v2".*absent.yaml/ })
+  t.match((await check(t, [web], [web, '{{ fail "no license" }}'])).findings, [
+    { rule: 'helm-failed', message: /no license/, location: { file: /v2\/templates\/1.yaml$/ } },
+  ])
   await t.rejects(check(t, []), { code: 'InvalidManifest', message: /renders no Kubernetes object/ })
 })
 
@@ -283,7 +271,7 @@ t.test('a seed replays although the chart generates values', options, async (t) 
   ]
   const dir = t.testdir(chartOf(chart))
   const run = async () => {
-    const { recording } = await readInput([], { chart: dir, upgradeTo: dir })
+    const { recording } = await readInput([], { chart: dir, upgradeTo: dir, steps: ['upgrade'] })
     t.match(JSON.stringify(recording.install.requests), '"kept":"as written"')
     return (await rehearse([], { recording, upgradeTo: [], steps: ['upgrade'] })).timelines[0].pods
   }

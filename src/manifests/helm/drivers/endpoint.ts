@@ -10,6 +10,8 @@ import { openApiGateway } from '../../../cluster/drivers/gateway.js'
 import { chartArguments, type HelmOutput, type HelmRelease, type HelmTarget, runHelm } from '../../../cluster/handle/drivers/helm.js'
 import type { Started } from '../../../cluster/lifecycle.js'
 
+export type HelmVerb = 'install' | 'upgrade' | 'rollback' | 'uninstall'
+
 type Serve = (request: ApiRequest, closed: AbortSignal) => AsyncIterable<ApiFrame>
 
 /** Opens an endpoint for the time of `use`. */
@@ -45,18 +47,22 @@ class HelmEndpoint {
     this.#target = target
   }
 
-  /** Installs or upgrades the release. Throws 'FileUnusable' if Helm does not use this endpoint. `isRenderable` is about the chart. */
-  async write(serve: Serve, isRenderable: boolean): Promise<HelmOutput> {
+  /** Runs a command that changes the release. Throws 'FileUnusable' if Helm does not use this endpoint. `isRenderable` is about the chart. */
+  async write(verb: HelmVerb, serve: Serve, isRenderable: boolean): Promise<HelmOutput & { readonly hasReadRelease: boolean }> {
     const release = this.#release
-    const [verb, ...flags] = release.isUpgrade ? (['upgrade'] as const) : (['install', '--create-namespace'] as const)
+    const command = verb === 'install' ? [verb, '--create-namespace'] : [verb]
+    const takesChart = verb === 'install' || verb === 'upgrade'
+    const last = takesChart ? chartArguments(release) : ['--', release.name, ...(verb === 'rollback' ? ['1'] : [])]
     // The trial has the same subcommand and flags, because a launcher may choose the cluster by them.
-    const trial = await this.#run([verb, ...flags], chartArguments(await this.#trialRelease()), (request, closed) =>
+    const lastOfTrial = takesChart ? chartArguments(await this.#trialRelease()) : ['--dry-run', ...last]
+    const trial = await this.#run(command, lastOfTrial, (request, closed) =>
       this.#hasReadRelease ? refuse() : this.#serveReads(request, closed),
     )
-    if (!this.#hasReadRelease) throw this.#refusal(`a trial of "helm ${verb}" that cannot write`, trial, 'so it was not given the chart')
-    const output = await this.#run([verb, ...flags], chartArguments(release), serve)
-    const hasFailedEarly = output.error !== undefined && (!isRenderable || this.#requests > 0)
-    if (this.#hasReadRelease || hasFailedEarly) return output
+    const spared = `so it was not given the ${takesChart ? 'chart' : 'real command'}`
+    if (!this.#hasReadRelease) throw this.#refusal(`a trial of "helm ${verb}" that cannot write`, trial, spared)
+    const output = await this.#run(command, last, serve)
+    const hasFailedEarly = output.error !== undefined && ((takesChart && !isRenderable) || this.#requests > 0)
+    if (this.#hasReadRelease || hasFailedEarly) return { ...output, hasReadRelease: this.#hasReadRelease }
     const advice = `Look for the release "${release.name}" in your own cluster, with "helm history ${release.name} --namespace ${release.namespace}"`
     throw this.#refusal(`"helm ${verb}"`, output, `although its trial did. ${advice}`)
   }

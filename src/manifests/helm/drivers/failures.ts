@@ -1,12 +1,11 @@
 /** Finds the objects that Helm's error is about. Helm's exit code has already decided that it failed. */
 import type { KubeObject } from '../../../api/meta/object.js'
 import type { HelmRelease } from '../../../cluster/handle/drivers/helm.js'
-import { isManifestOf, itemsOf, valueAt } from '../../objects.js'
+import { isManifestOf, itemsOf, type KindRef, valueAt } from '../../objects.js'
 import type { HelmFailure } from '../../recording.js'
 import { abridged, refusalOf, withChanges } from '../../refusal.js'
 import type { Manifest } from '../../types.js'
 import type { RefusedRequest } from './recorder.js'
-import type { KindRef } from './server.js'
 
 interface Evidence {
   readonly release: HelmRelease

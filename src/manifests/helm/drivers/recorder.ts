@@ -135,11 +135,14 @@ export class Recorder {
   }
 }
 
+const recordPrefix = 'sh.helm.release.v1.'
+
 /**
  * Helm stores each revision in a Secret, or in a ConfigMap if a wrapper script sets HELM_DRIVER=configmap. No other object is sent as
  * protobuf, so the content type identifies it. Older Helm versions send JSON, and there the name identifies it.
  */
 const isReleaseRecord = ({ method, path, headers, body }: ApiRequest): boolean =>
   /^\/api\/v1\/namespaces\/[^/]+\/(secrets|configmaps)\b/.test(path) &&
-  method !== 'DELETE' &&
-  (Boolean(headers?.['content-type']?.includes('protobuf')) || Boolean(decode(body).metadata?.name?.startsWith('sh.helm.release.v1.')))
+  (method === 'DELETE'
+    ? path.includes(`/${recordPrefix}`)
+    : Boolean(headers?.['content-type']?.includes('protobuf')) || Boolean(decode(body).metadata?.name?.startsWith(recordPrefix)))

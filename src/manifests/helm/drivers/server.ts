@@ -8,7 +8,7 @@ import { CodedError } from '../../../base/errors.js'
 import { inApplyOrder } from '../../../client/apply-order.js'
 import { createCluster } from '../../../cluster/cluster.js'
 import type { Cluster } from '../../../cluster/types.js'
-import { groupOf, isKind, isTemporary, valueAt } from '../../objects.js'
+import { isKind, isTemporary, valueAt } from '../../objects.js'
 
 /** These write objects that a chart can read with `lookup`, or can conflict with. */
 const controllers = [
@@ -65,27 +65,6 @@ export async function applySurroundings(cluster: Cluster, objects: readonly Kube
   }
 }
 
-export type KindRef = Pick<KubeObject, 'apiVersion' | 'kind'>
-
-/** A CRD that accepts any content. `uses` have one group and kind. */
-export function assumedDefinition(uses: readonly KindRef[]): KubeObject {
-  const first = uses[0] as KindRef
-  const [group, plural] = [groupOf(first), `${first.kind.toLowerCase()}s`]
-  const schema = { openAPIV3Schema: { type: 'object', 'x-kubernetes-preserve-unknown-fields': true } }
-  const versions = [...new Set(uses.map(({ apiVersion }) => apiVersion.slice(group.length + 1)))]
-  return {
-    apiVersion: 'apiextensions.k8s.io/v1',
-    kind: 'CustomResourceDefinition',
-    metadata: { name: `${plural}.${group}`, annotations: { 'api-approved.kubernetes.io': 'unapproved, assumed' } },
-    spec: {
-      group,
-      scope: 'Namespaced',
-      names: { kind: first.kind, plural },
-      versions: versions.map((name, i) => ({ name, served: true, storage: i === 0, schema })),
-    },
-  }
-}
-
 /** Gives a hook Job or Pod the status that Helm waits for. */
 export async function completeHook({ client }: Cluster, hook: KubeObject): Promise<void> {
   const now = hook.metadata.creationTimestamp
@@ -94,7 +73,7 @@ export async function completeHook({ client }: Cluster, hook: KubeObject): Promi
   await client.patch(hook, { status }, { subresource: 'status' })
 }
 
-/** What happens between an installation and its upgrade: claims are bound, and Jobs with a time to live are deleted. */
+/** What happens between two commands of Helm: claims are bound, and Jobs with a time to live are deleted. */
 export async function ageRelease(cluster: Cluster): Promise<void> {
   const { client } = cluster
   for (const claim of await client.list<KubeObject>('persistentvolumeclaims', { allNamespaces: true })) {
