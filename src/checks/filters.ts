@@ -483,6 +483,32 @@ export const filters = {
     when: 'After one run for each release',
     why: 'Each run creates the same Job',
   },
+
+  // What a check of manifests assumes about a repository of Flux or Argo CD.
+  'encrypted-value': {
+    hides: 'mistakes in encrypted values',
+    objects: 'Objects that SOPS has encrypted, and the Secrets of KSOPS generators',
+    when: 'Always',
+    why: 'A check has no key to decrypt them',
+  },
+  'operator-secret': {
+    hides: 'failures of operators that create Secrets',
+    objects: 'The Secrets of SealedSecrets, ExternalSecrets and SopsSecrets',
+    when: 'Unless the input also has the Secret',
+    why: 'Those operators do not run',
+  },
+  'unknown-value': {
+    hides: 'mistakes in values that the repository does not show',
+    objects: "Flux's variables, and the `valuesFrom` of HelmReleases",
+    when: 'When their Secret or ConfigMap is encrypted or missing. If the API server then refuses such a value, the check is inconclusive',
+    why: 'Only the cluster has them',
+  },
+  'own-source': {
+    hides: 'differences between a source and the checked files',
+    objects: 'The sources of Flux and Argo CD',
+    when: 'When a source names another revision of the repository, or names a path of it under an address that is not a remote',
+    why: 'The checked files are those that will be published there',
+  },
 } as const satisfies Record<string, Filter>
 
 export type FilterName = keyof typeof filters

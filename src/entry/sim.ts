@@ -69,7 +69,14 @@ import { library } from '../manifests/drivers/library-caller.js'
 export { manifestReportHtml as htmlReport, manifestReportHtml } from '../manifests/report/html.js'
 export { manifestReportJunit as junitReport, manifestReportJunit } from '../manifests/report/junit.js'
 export { type ManifestReportOptions, manifestReportText as textReport, manifestReportText } from '../manifests/report/text.js'
-export type { AcceptedManifestFinding, ManifestFinding, ManifestRule, PodTimeline, SourceLocation } from '../manifests/types.js'
+export type {
+  AcceptedManifestFinding,
+  ManifestApplication,
+  ManifestFinding,
+  ManifestRule,
+  PodTimeline,
+  SourceLocation,
+} from '../manifests/types.js'
 export type { Crash, ExpectedCrash } from '../sim/crash-watch.js'
 export type { Exhausted } from '../sim/exhaustive.js'
 export type { CachedReader, OwnController, Reconcile, ReconcileRequest, ReconcileResult } from '../sim/own-controller.js'
@@ -222,6 +229,9 @@ export async function checkManifests(source: ManifestSource, options: CheckManif
     release: string,
     upgradeTo: anything,
     accepted: either(string, anyArray),
+    base: string,
+    applications: strings,
+    offline: boolean,
     onProgress: callback,
   })
   const given: CheckManifestsOptions = Object.fromEntries(Object.entries(options ?? {}).filter(([, value]) => value !== null))

@@ -48,7 +48,7 @@ const seedsMax = 1_000
 export async function runManifestCheck(check: ManifestCheck): Promise<ManifestResult> {
   checkOptions(check)
   const { manifests, upgradeTo, remarks } = asDelivered(check)
-  const prepared = prepare({ manifests, upgradeTo, recording: check.recording, prunes: check.prunes }, check)
+  const prepared = prepare({ manifests, upgradeTo, recording: check.recording, prunes: check.prunes, deployers: check.deployers }, check)
   const { spec, pods } = prepared
   const defaultSeeds = defaultSeedsOf(prepared)
   const { seed = '1', seeds = defaultSeeds, onProgress } = check
@@ -113,7 +113,7 @@ function dependsOnTies(object: KubeObject): boolean {
   return object.kind === 'PriorityClass' || constraints.some(({ whenUnsatisfiable }) => whenUnsatisfiable === 'DoNotSchedule')
 }
 
-function checkOptions({ seeds = 1, namespace = 'default', kubernetesVersion, steps }: ManifestCheckOptions): void {
+export function checkOptions({ seeds = 1, namespace = 'default', kubernetesVersion, steps }: ManifestCheckOptions): void {
   const refuse = (option: string, value: unknown, expected: string): never => {
     throw new CodedError('InvalidOption', `Cannot check the manifests: ${option} is ${JSON.stringify(value)}, but must be ${expected}`, {
       details: { option },

@@ -175,7 +175,7 @@ function obligationsOf(search: Search): Obligation[] {
   return [
     ...trials.flatMap((trial) => trial.report.doubts.map((reason) => unmeasured(reason))),
     ...(needsPod ? [{ measured: started.length, unmet: 'no pod of the input ever ran' }] : []),
-    ...stepObligationsOf(trials[0] as Trial),
+    ...stepObligationsOf(trials[0] as Trial).filter(({ measured }) => needsPod || measured > 0),
     ...laterObligationsOf(search),
     ...[...remarks.notChecked, ...prepared.skipped].map(outOfScope),
     ...(omitted.length > 0 ? [outOfScope(`the steps that were not selected: ${some(nameSteps(spec.steps, omitted))}`)] : []),

@@ -1,6 +1,6 @@
 /** The input and the result of a check of manifests. The result is plain JSON. */
 import type { Explanation } from '../api/causes/explanation.js'
-import type { Assessment } from '../base/obligations.js'
+import type { Assessment, Outcome } from '../base/obligations.js'
 import type { FieldPath, Manifest, SourceLocation } from '../client/manifest-text.js'
 import type { ManifestRule } from './rules.js'
 
@@ -95,6 +95,20 @@ export interface AcceptedManifestFinding {
   readonly reason: string
 }
 
+/** What one Flux or Argo CD object deploys, or the manifests of the input that none deploys. */
+export interface ManifestApplication {
+  /** Such as `helmrelease/media/plex`. If several clusters have that name, a cluster's path and a colon come first. */
+  readonly name: string
+  /** The outcome of its check, or why it had none. 'unchanged' and 'removed' compare it with the `base` option's revision. */
+  readonly status: Outcome | 'left-out' | 'excluded' | 'unchanged' | 'removed'
+  /** Why it is 'left-out' or 'inconclusive'. */
+  readonly reason?: string
+  /** Where it is declared. */
+  readonly location?: SourceLocation
+  /** What its check measured. */
+  readonly checked?: readonly string[]
+}
+
 export interface ManifestResult extends Assessment {
   /** The problems that were found, the most harmful rule first. Each fails the check unless it is accepted. */
   readonly findings: readonly ManifestFinding[]
@@ -114,6 +128,8 @@ export interface ManifestResult extends Assessment {
   readonly seeds: readonly string[]
   /** The first seed's run, and then the other runs that findings and notes refer to. */
   readonly timelines: readonly PodTimeline[]
+  /** Present if the input has Flux or Argo CD objects, or the check has a `base`. `nodes` and `zones` are then the most that one needed. */
+  readonly applications?: readonly ManifestApplication[]
 }
 
 export interface ManifestCheckOptions {

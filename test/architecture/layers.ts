@@ -69,7 +69,10 @@ export const layers: Readonly<Record<string, Layer>> = {
     may: ['base', 'machine', 'nodejs', 'pki', 'kernel', 'api', 'flags', 'http', 'kubelet-api', 'store:protocol'],
     parts: { router: ['pipeline/router'], ports: ['ports/crypto', 'encryption/ciphers'] },
   },
-  client: { may: ['base', 'kernel', 'api', 'flags', 'apiserver:protocol'], parts: { files: ['drivers/user-file', 'manifest-skim'] } },
+  client: {
+    may: ['base', 'kernel', 'api', 'flags', 'apiserver:protocol'],
+    parts: { files: ['drivers/user-file', 'manifest-skim'], manifests: ['manifest-text', 'manifest-objects'] },
+  },
   controllers: {
     may: [...apiClient, 'machine', 'pki'],
     parts: { framework: ['framework/'], definitions: ['catalog', 'framework/definition'], loader: ['loader'] },
@@ -152,6 +155,12 @@ export const layers: Readonly<Record<string, Layer>> = {
       control: ['control/endpoint', 'control/methods', 'control/wire'],
       pool: ['remote/pool-lease', 'remote/drivers/pool-address', 'drivers/temporary-dirs'],
       manifests: ['handle/drivers/manifests', 'handle/drivers/helm', 'handle/options'],
+      kustomize: [
+        'handle/drivers/kustomize',
+        'handle/drivers/kustomize-tree',
+        'handle/drivers/kustomize-sources',
+        'handle/drivers/manifest-folder',
+      ],
       backups: ['handle/store', 'store/restored', 'store/drivers/backup-files', 'store/drivers/restored-volumes'],
     },
   },
@@ -193,7 +202,8 @@ export const layers: Readonly<Record<string, Layer>> = {
     may: [...apiClient, 'checks', 'chaos', 'sim', 'config:topology', 'store:protocol', 'store:local'],
     parts: {
       recordings: ['recording', 'refusal', 'objects', 'service-ranges', 'types'],
-      check: ['check', 'types', 'finding-id', 'rehearsal-spec', 'report/'],
+      check: ['check', 'types', 'finding-id', 'rehearsal-spec', 'steps', 'input/gitops', 'input/remarks', 'report/'],
+      objects: ['objects', 'needs', 'rules', 'input/unknown-values', 'input/assumptions'],
       scenario: ['scenario', 'rehearsal-spec'],
     },
   },
@@ -201,10 +211,17 @@ export const layers: Readonly<Record<string, Layer>> = {
     may: ['base', 'api', 'client', 'checks', 'config', 'cluster', 'apiserver:protocol', 'manifests:recordings'],
     parts: { charts: ['drivers/load', 'drivers/templates'] },
   },
+  'manifests/gitops': {
+    may: [
+      ...['base', 'api', 'checks', 'client:files', 'client:manifests', 'machine:host', 'machine:cache'],
+      ...['cluster:manifests', 'cluster:kustomize', 'manifests:check', 'manifests:objects', 'manifests/helm:charts'],
+    ],
+    parts: { git: ['drivers/git'] },
+  },
   'manifests/drivers': {
     may: [
       ...['base', 'api', 'nodejs', 'checks:masking', 'client:files', 'config:manifests', 'cluster:entries', 'cluster:manifests'],
-      ...['manifests:check', 'manifests/helm:charts'],
+      ...['manifests:check', 'manifests/helm:charts', 'manifests/gitops'],
     ],
   },
   'study/playground': { may: [...apiClient, 'raft', 'checks', 'chaos', 'trace', 'sim', 'manifests'] },
@@ -325,6 +342,7 @@ export const layers: Readonly<Record<string, Layer>> = {
         'thread-tasks:scenarios',
         'manifests:check',
         'manifests/drivers',
+        'manifests/gitops:git',
         'manifests/helm:charts',
       ],
       ...['study', 'study/playground', 'study/site', 'hunt', 'chaos-search', 'dashboard', 'join'],
@@ -364,6 +382,8 @@ export const packages: Readonly<Record<string, string>> = {
   protobufjs: '^src/(api/(codec/protobuf|openapi/gnostic)[^/]*|etcd/codec|node/runtime/drivers/grpc)[.]ts$',
   'tar-stream': '^src/images/drivers/(tar|shell-image)[.]ts$',
   'smol-toml': '^src/kind/containerd[.]ts$',
+  ignore: '^src/manifests/gitops/drivers/flux-kustomization[.]ts$',
+  picomatch: '^src/manifests/gitops/drivers/argo(-set)?[.]ts$',
   fzstd: '^src/images/drivers/tar[.]ts$',
   koffi: '^src/node/(faults/drivers/packet-socket|runtime/drivers/oci/tracer/ptrace)[.]ts$',
   httpxy: '^src/addons/ingress/drivers/proxy[.]ts$',

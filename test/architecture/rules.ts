@@ -194,7 +194,7 @@ export const loads: readonly Separation[] = [
   never(
     'simulation-touches-nothing',
     'the simulated cluster has no threads, sockets or files',
-    /^src\/(sim\/|manifests\/(?!drivers\/|helm\/))/,
+    /^src\/(sim\/|manifests\/(?!drivers\/|helm\/|gitops\/drivers\/))/,
     /(\/drivers\/|^src\/(machine|nodejs|kernel\/thread)\/)/,
   ),
   never(

@@ -1,38 +1,38 @@
 /** `troupe check`, and its earlier name `troupe sim --manifests`: runs the check, prints its result and writes its reports. */
 import { existsSync } from 'node:fs'
-import { access, constants, stat } from 'node:fs/promises'
 import { constants as os } from 'node:os'
-import { basename, dirname, resolve } from 'node:path'
+import { basename, dirname } from 'node:path'
 import { addAbortSignal } from 'node:stream'
 import { printable } from '../../api/causes/format.js'
-import { CodedError, messageOf } from '../../base/errors.js'
+import { CodedError } from '../../base/errors.js'
 import { shellOf } from '../../base/shell.js'
 import { SecretValues } from '../../checks/secrets.js'
 import { readTextStream } from '../../client/drivers/user-file.js'
 import { invalidManifest } from '../../client/manifest-objects.js'
 import { manifestMiBMax, type ReadOptions, readPath, readText, type Unparsed } from '../../cluster/handle/drivers/manifests.js'
-import { makeDirectory } from '../../machine/make-directory.js'
 import { type CheckManifestsOptions, checkManifestSource } from '../../manifests/drivers/manifest-check.js'
 import { type Caller, chartsIn } from '../../manifests/drivers/manifest-input.js'
 import { manifestReportText } from '../../manifests/report/text.js'
 import type { ManifestFinding, ManifestResult } from '../../manifests/types.js'
 import { exitCodes, simExitCodes } from '../exit-codes.js'
 import { print } from '../output.js'
+import { prepareReports, type ReportFlags, writeReports } from './check-reports.js'
 
-interface ManifestFlags extends CheckManifestsOptions {
+interface ManifestFlags extends CheckManifestsOptions, ReportFlags {
   readonly command: 'check' | 'sim'
   readonly manifests?: readonly string[]
   readonly upgradeTo?: readonly string[]
   readonly accepted?: string
-  readonly junit?: string
-  readonly report?: string
   readonly json?: boolean
 }
 
 const pathsOf = ({ manifests = [], upgradeTo = [] }: ManifestFlags): string[] => [...manifests, ...upgradeTo]
+const inputsOf = (flags: ManifestFlags): string[] =>
+  [pathsOf(flags), flags.values, flags.upgradeValues, flags.chart, flags.accepted].flatMap((paths) => paths ?? [])
 const flagOf = (option: string): string => `--${option.replace(/[A-Z]/g, '-$&').toLowerCase()}`
 
 export async function check(given: readonly string[], flags: ManifestFlags, loadRecorder: Caller['loadRecorder']): Promise<number> {
+  await prepareReports(flags, [...given, ...inputsOf(flags)])
   const paths = given.map((path) => (basename(path) === 'Chart.yaml' && existsSync(path) ? dirname(path) : path))
   const reference = paths.find((path) => /^[\w-]+\/[\w-]+$/.test(path) && !existsSync(dirname(path)))
   if (reference)
@@ -52,13 +52,14 @@ export async function check(given: readonly string[], flags: ManifestFlags, load
   return run({ ...flags, manifests, chart: charts[0], command: 'check' }, loadRecorder)
 }
 
-export const simManifests = (flags: ManifestFlags, loadRecorder: Caller['loadRecorder']): Promise<number> =>
-  run({ ...flags, command: 'sim' }, loadRecorder)
+export async function simManifests(flags: ManifestFlags, loadRecorder: Caller['loadRecorder']): Promise<number> {
+  await prepareReports(flags, inputsOf(flags))
+  return run({ ...flags, command: 'sim' }, loadRecorder)
+}
 
 async function run(flags: ManifestFlags, loadRecorder: Caller['loadRecorder']): Promise<number> {
   if (pathsOf(flags).filter((path) => path === '-').length > 1)
     throw new CodedError('InvalidOption', 'Cannot use - twice: standard input can be read only once')
-  await checkOutputs(flags)
   const stopped = new AbortController()
   for (const name of ['SIGINT', 'SIGTERM'] as const) process.once(name, () => stopped.abort(128 + os.signals[name]))
   const { signal } = stopped
@@ -67,7 +68,7 @@ async function run(flags: ManifestFlags, loadRecorder: Caller['loadRecorder']): 
     const checking = checkManifestSource(
       flags.manifests ?? [],
       { ...flags, signal, onProgress: showProgress },
-      { read, nameOf: flagOf, loadRecorder },
+      { read, nameOf: flagOf, loadRecorder, needsAll: flags.command === 'check' },
       secrets,
     )
     const result = await checking.finally(() => process.stderr.isTTY && showProgress(''))
@@ -115,49 +116,24 @@ async function readStandardInput({ signal, counter }: ReadOptions): Promise<Unpa
   }
 }
 
-/** Fails before the run instead of after it. */
-async function checkOutputs(flags: ManifestFlags): Promise<void> {
-  const taken = [...pathsOf(flags), ...(flags.values ?? []), ...(flags.upgradeValues ?? []), flags.chart, flags.accepted].flatMap((path) =>
-    path ? resolve(path) : [],
-  )
-  for (const file of [flags.junit, flags.report]) {
-    if (file === undefined) continue
-    try {
-      const existing = await stat(resolve(file)).catch(() => undefined)
-      if (existing?.isDirectory() || file.endsWith('/')) throw new Error('it is a directory')
-      if (taken.includes(resolve(file))) throw new Error('another option names the same file')
-      makeDirectory(dirname(file))
-      await access(existing ? file : dirname(file), constants.W_OK)
-    } catch (cause) {
-      throw new CodedError('FileUnusable', `Cannot write "${file}": ${messageOf(cause)}`, { cause })
-    }
-    taken.push(resolve(file))
-  }
-}
-
 function showProgress(message: string): void {
   const { stderr } = process
   stderr.write(stderr.isTTY ? `\r\x1b[2K${printable(message).slice(0, (stderr.columns || 80) - 1)}` : `${printable(message)}\n`)
 }
 
 async function writeResult(flags: ManifestFlags, result: ManifestResult): Promise<void> {
-  const { junit, report, json = false } = flags
+  const { json = false } = flags
   const replayOf = (finding: ManifestFinding): string => replayCommand(flags, finding)
   const replayHint = pathsOf(flags).includes('-') ? 'pipe the same manifests into this command' : undefined
   const options = { replayOf, replayHint }
   const withCommand = (finding: ManifestFinding): object => ({ ...finding, timeline: undefined, replayCommand: replayOf(finding) })
   const lists = { findings: result.findings.map(withCommand), notes: result.notes.map(withCommand) }
   print({ ...result, ...lists, timelines: undefined, replayHint }, json, () => manifestReportText(result, options))
-  if (!junit && !report) return
-  const { writeText } = await import('../../trace/drivers/save.js')
-  if (junit) await writeText(junit, (await import('../../manifests/report/junit.js')).manifestReportJunit(result, options))
-  if (!report) return
-  await writeText(report, (await import('../../manifests/report/html.js')).manifestReportHtml(result, options))
-  process.stderr.write(`Report: ${printable(report)}\n`)
+  await writeReports(flags, result, options)
 }
 
 /** It leaves out the reports, so that a replay does not overwrite them, and --accepted, so that it shows any finding in full. */
-function replayCommand(flags: ManifestFlags, { replay }: ManifestFinding): string {
+function replayCommand(flags: ManifestFlags, { replay, application }: ManifestFinding): string {
   const { word } = shellOf(process)
   const { manifests, exclude, chart, values, set, release, upgradeTo, namespace, kubernetesVersion } = flags
   // A chart that is named by a reference still needs its flag.
@@ -165,6 +141,8 @@ function replayCommand(flags: ManifestFlags, { replay }: ManifestFinding): strin
   const options = {
     manifests: flags.command === 'sim' ? manifests : undefined,
     exclude,
+    base: flags.base,
+    applications: application,
     chart: paths.includes(chart ?? '') ? undefined : chart,
     values,
     set,
@@ -184,5 +162,10 @@ function replayCommand(flags: ManifestFlags, { replay }: ManifestFinding): strin
   const words = Object.entries(options).flatMap(([option, value]) =>
     [value ?? []].flat().map((one) => `${flagOf(option)} ${word(String(one))}`),
   )
-  return [`troupe ${flags.command}`, ...paths.map((path) => word(/^-./.test(path) ? `./${path}` : path)), ...words].join(' ')
+  return [
+    `troupe ${flags.command}`,
+    ...paths.map((path) => word(/^-./.test(path) ? `./${path}` : path)),
+    ...words,
+    ...(flags.offline ? ['--offline'] : []),
+  ].join(' ')
 }

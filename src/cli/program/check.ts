@@ -8,12 +8,19 @@ export function addCheck(program: Command, run: Run): void {
   const check = program
     .command('check')
     .description('Install manifests or a chart in a simulated cluster, and rehearse rollouts, drains and outages; exits 6 on a finding')
-    .argument('[paths...]', 'Files, folders, kustomizations and at most one Helm chart; - reads standard input')
+    .argument(
+      '[paths...]',
+      'Files, folders, kustomizations, Flux or Argo CD repositories, and at most one Helm chart; - reads standard input',
+    )
     .usage('[options] <paths...>')
     .option('--seed <seed>', 'Random seed; the same seed replays the same run', '1')
     .option('--seeds <n>', 'Run this many consecutive seeds (default: 2 or 4)', integer)
     .option('--shrink', 'Reduce every finding to the fewest steps, however long that takes')
     .option('--no-shrink', 'Reduce the findings only of small inputs (default)')
+    .addOption(
+      new Option('--base <revision>', 'Check only what differs from this Git revision, and rehearse the upgrade from it').argParser(once),
+    )
+    .option('--sarif <file>', 'Also write the findings as SARIF')
     .option('--json', 'Print JSON')
   for (const flag of manifestFlags()) check.addOption(flag)
   check.action((paths: string[], options) => run(async () => (await import('../commands/check.js')).check(paths, options, loadRecorder)))
@@ -21,7 +28,9 @@ export function addCheck(program: Command, run: Run): void {
 
 /** The flags that `troupe sim --manifests` takes too. */
 export const manifestFlags = (): Option[] => [
-  new Option('--exclude <patterns...>', 'Leave out these files and folders, such as tests or "*.dev.yaml"'),
+  new Option('--exclude <patterns...>', 'Leave out these files, folders and applications, such as tests or "*.dev.yaml"'),
+  new Option('--applications <names>', 'Check only these Flux or Argo CD applications, separated by commas').argParser(commaSeparated),
+  new Option('--offline', 'Download no chart or repository, and use only those in the cache'),
   new Option('--chart <chart>', 'Check this Helm chart, which may be a reference such as REPOSITORY/NAME').argParser(once),
   new Option('-f, --values <file>', 'Values file for the chart (repeatable)').argParser(repeated),
   new Option('--set <key=value>', 'Value for the chart (repeatable)').argParser(repeated),

@@ -29,6 +29,13 @@ export class ManifestFilter implements FileFilter {
     return matching.length > 0
   }
 
+  /** Whether a pattern passes the test, which matches it against something else than a path. */
+  matchesName(test: (pattern: string) => boolean): boolean {
+    const matching = this.#patterns.filter(test)
+    for (const pattern of matching) this.#unmatched.delete(pattern)
+    return matching.length > 0
+  }
+
   skip(path: string, reason: SkipReason): void {
     this.#skipped.set(path, reason)
   }
@@ -49,6 +56,7 @@ export class ManifestFilter implements FileFilter {
       ksops: 'the Secrets of these KSOPS generators',
       inflated: 'kustomizations with helmCharts (pass the output of kustomize build --enable-helm)',
       chart: `Helm charts, which need ${this.#nameOf('chart')}`,
+      undeployed: 'paths that no application deploys',
       unused: 'paths that no kustomization uses',
     }
     const skipped = [...this.#skipped].filter(([path, reason]) => reason !== 'unused' || !this.#used.has(resolve(path)))

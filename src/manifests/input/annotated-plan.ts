@@ -6,6 +6,7 @@ import { annotationList, annotationOf, isKind, isWorkload } from '../objects.js'
 import type { Action } from '../rehearsal-spec.js'
 import type { Assumptions } from './assumptions.js'
 import { affectsPods, type Entry, isExported, type ReleaseEvent } from './entries.js'
+import { existsAlready } from './gitops.js'
 import { hookWait, objectsOf, type Plan, releaseWait } from './plan.js'
 
 /** Argo CD's phases. Helm's pre and post hooks correspond to the first and the last. */
@@ -46,7 +47,8 @@ export function annotatedPlan(given: readonly Entry[], event: ReleaseEvent, prun
   // Argo CD cannot tell an installation from an upgrade, so it runs Helm's hooks for both.
   const events: readonly ReleaseEvent[] = isArgo ? ['install', 'upgrade'] : [event]
   // What was exported exists already, and a hook needs its namespace.
-  const isFirst = ({ object, manifest }: Entry): boolean => isExported(manifest.object) || isKind(object, 'Namespace')
+  const isFirst = ({ object, manifest }: Entry): boolean =>
+    isExported(manifest.object) || existsAlready(manifest) || isKind(object, 'Namespace')
   const runs = (entry: Entry): boolean => (isFirst(entry) && !isWorkload(entry.object)) || phasesOf(entry.object, events).length > 0
   const [entries, idleHooks] = [given.filter(runs), objectsOf(given.filter((entry) => !runs(entry)))]
   for (const hook of idleHooks.filter(isWorkload))

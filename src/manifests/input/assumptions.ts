@@ -20,12 +20,7 @@ export class Assumptions {
     const known = this.#subjects.get(sentence)
     if (known && (subject === undefined || known.has(subject))) return
     this.all.push({ filter, sentence, subject })
-    this.add(sentence, subject)
-  }
-
-  /** Adds to the lines, without counting. */
-  add(sentence: string, subject?: string): void {
-    const subjects = this.#subjects.get(sentence) ?? new Set()
+    const subjects = known ?? new Set()
     this.#subjects.set(sentence, subject === undefined ? subjects : subjects.add(subject))
   }
 

@@ -18,6 +18,8 @@ export interface CheckInput {
   readonly upgradeTo?: readonly Manifest[] | undefined
   /** Whether the upgrade deletes the plain manifests that it lacks, as Flux and Argo CD can. */
   readonly prunes?: boolean | undefined
+  /** Set if the Flux and Argo CD objects among the manifests are checked elsewhere. With 'resolved', Flux's variables have been replaced too. */
+  readonly deployers?: 'followed' | 'resolved' | undefined
   /** What Helm did with the chart, if there is one. */
   readonly recording?: ChartRecording | undefined
   readonly remarks?: (Omit<InputRemarks, 'notChecked'> & { readonly skipped: readonly Skipped[] }) | undefined
@@ -51,25 +53,52 @@ export function asDelivered(
   const { remarks = { assumed: [], skipped: [] }, recording, namespace = 'default' } = input
   const ofChart = [...(recording?.install.rendered ?? []), ...(recording?.upgrade?.rendered ?? [])]
   const all = [...ofChart, ...input.manifests, ...(input.upgradeTo ?? [])].map(({ object }) => object)
-  const delivery: Delivery = { assumed: new Assumptions(), leftOut: [], usesFlux: all.some(isFluxObject), namespace }
-  for (const one of all) if (deployerOf(one)) delivery.leftOut.push([`what ${deployerOf(one)} deploys for`, describeObject(one)])
+  const delivery: Delivery = {
+    assumed: new Assumptions(),
+    leftOut: [],
+    usesFlux: input.deployers !== 'resolved' && all.some(isFluxObject),
+    namespace,
+  }
+  for (const one of all)
+    if (deployerOf(one) && !(input.deployers && isDeployer(one)))
+      delivery.leftOut.push([`what ${deployerOf(one)} deploys for`, describeObject(one)])
   const deliver = (given: readonly Manifest[]): Manifest[] =>
     withSecrets(given, ofChart, delivery).flatMap((one) => resolved(one, delivery) ?? [])
   const [manifests, upgradeTo] = [deliver(input.manifests), input.upgradeTo && deliver(input.upgradeTo)]
   const notChecked = listLines([...delivery.leftOut, ...remarks.skipped])
-  if (!recording && manifests.length === 0 && notChecked.length > 0)
+  if (!recording && !input.deployers && manifests.length === 0 && notChecked.length > 0)
     throw new CodedError(
       'InvalidManifest',
       ['Cannot check the manifests: the input has no Kubernetes object', ...notChecked].join('\n  Skipped '),
     )
-  return { manifests, upgradeTo, remarks: { ...remarks, assumed: [...remarks.assumed, ...delivery.assumed.lines()], notChecked } }
+  return {
+    manifests,
+    upgradeTo,
+    remarks: {
+      ...remarks,
+      assumed: [...remarks.assumed, ...delivery.assumed.lines()],
+      hidden: [...(remarks.hidden ?? []), ...delivery.assumed.counts()],
+      notChecked,
+    },
+  }
 }
 
 /** The manifests with placeholders for what SOPS has encrypted. */
 export const decrypted = (manifests: readonly Manifest[]): Manifest[] =>
   manifests.flatMap((one) => resolved(one, { assumed: new Assumptions(), leftOut: [], usesFlux: false, namespace: '' }) ?? [])
 
-const deployerOf = (object: KubeObject): string | undefined => getOwn(deployers, groupKindOf(object))
+export const deployerOf = (object: KubeObject): string | undefined => getOwn(deployers, groupKindOf(object))
+
+/** Whether the object declares an application. A Rollout is only a workload. */
+export const isDeployer = (object: KubeObject): boolean => deployerOf(object) !== undefined && object.kind !== 'Rollout'
+
+/** The objects of the input's last release. */
+export function deliveredBy({ manifests, upgradeTo, recording }: CheckInput): readonly Manifest[] {
+  return recording ? [...(upgradeTo ?? []), ...manifests, ...(recording.upgrade ?? recording.install).rendered] : (upgradeTo ?? manifests)
+}
+
+/** Whether the object belongs to another application, and so is in the cluster before the release starts. */
+export const existsAlready = (manifest: Manifest): boolean => 'exists' in manifest
 
 export const isFluxObject = (object: KubeObject): boolean => deployerOf(object) === 'Flux'
 
@@ -80,7 +109,7 @@ function withSecrets(manifests: readonly Manifest[], ofChart: readonly Manifest[
   const made = manifests.flatMap((source) => secretsMadeFrom(source.object).map((object): Manifest => ({ ...source, object })))
   const added = [...grouped(made, keyOf)].flatMap(([key, [first, other]]) => {
     if (!first || written.has(key)) return []
-    assumed.add('An operator creates these from a SealedSecret, ExternalSecret or SopsSecret', key)
+    assumed.assume('operator-secret', 'An operator creates these from a SealedSecret, ExternalSecret or SopsSecret', key)
     return other ? { ...first, object: { ...first.object, data: {} } } : first
   })
   return [...manifests, ...added]
@@ -98,7 +127,8 @@ function resolved(manifest: Manifest, { assumed, leftOut, usesFlux }: Delivery):
   const object = withKnownValues(given, (text) => (hasSops && isEncrypted(text)) || (fluxSubstitutes && hasVariable(text)))
   const hasEncryptedName = unknownFields([given.kind, given.metadata.name, given.metadata.namespace], isEncrypted).length > 0
   const name = hasEncryptedName ? manifest.locate([]).file : describeObject(given)
-  if (object && hasSops) assumed.add('These are encrypted with SOPS, and are decrypted to valid values before they are applied', name)
+  if (object && hasSops)
+    assumed.assume('encrypted-value', 'These are encrypted with SOPS, and are decrypted to valid values before they are applied', name)
   if (!object && !deployerOf(given))
     leftOut.push([`objects that depend on ${hasSops ? 'values encrypted with SOPS' : "Flux's variables"}`, name])
   return object && { ...manifest, object }

@@ -47,10 +47,11 @@ export interface Prepared {
 const isNode = ({ object }: { readonly object: KubeObject }): boolean => isKind(object, 'Node')
 
 /** Throws 'InvalidManifest'. */
-export function prepare({ manifests, upgradeTo, recording, prunes }: CheckInput, options: ManifestCheckOptions): Prepared {
+export function prepare({ manifests, upgradeTo, recording, prunes, deployers }: CheckInput, options: ManifestCheckOptions): Prepared {
   const { namespace = 'default', kubernetesVersion } = options
-  if (!recording && manifests.length === 0) refuse('the input has no Kubernetes object')
-  if (!recording && upgradeTo?.length === 0) refuse('the upgrade has no Kubernetes object')
+  // An application can be empty.
+  if (!recording && !deployers && manifests.length === 0) refuse('the input has no Kubernetes object')
+  if (!recording && !deployers && upgradeTo?.length === 0) refuse('the upgrade has no Kubernetes object')
   checkSize('objects', manifests.length + (recording?.install.rendered.length ?? 0))
   checkSize('objects', (upgradeTo?.length ?? 0) + (recording?.upgrade?.rendered.length ?? 0))
   const assumed = new Assumptions()

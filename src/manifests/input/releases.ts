@@ -52,7 +52,7 @@ export function planReleases(input: Input, assumed: Assumptions): Plans {
   const install = planOf(input, 'install', first, [], assumed)
   const before = lastOfEach(install.entries)
   if (!second) return { ...common, install, upgrade: undefined, before, after: before }
-  const upgrade = planOf(input, 'upgrade', second, recording ? [] : pruned(input, assumed), assumed)
+  const upgrade = planOf(input, 'upgrade', second, recording && !input.prunes ? [] : pruned(input, assumed), assumed)
   const deleted = deletedBy(upgrade.actions)
   const after = lastOfEach([...before.filter(({ object }) => !deleted.has(identityOf(object))), ...upgrade.entries])
   return { ...common, install, upgrade, before, after }

@@ -18,7 +18,8 @@ const findingsOpen = 3
 export function manifestReportHtml(result: ManifestResult, options: ManifestReportOptions = {}): string {
   const { outcome, findings, timelines, seeds } = result
   const failing = findings.filter(isOpen)
-  const accepted = findings.filter((finding) => !isOpen(finding))
+  const accepted = findings.filter((finding) => finding.accepted !== undefined)
+  const known = findings.filter((finding) => !isOpen(finding) && finding.accepted === undefined)
   const notes = foldNotes(result.notes)
   const chartOf = budgetedCharts(result)
   const section = (title: string, all: readonly ManifestFinding[], lead = '', lines: readonly string[] = []): string => {
@@ -40,7 +41,7 @@ export function manifestReportHtml(result: ManifestResult, options: ManifestRepo
     `Manifest check: ${outcome}`,
     `<header><h1>Manifest check</h1><p class="verdict ${outcome}">${clipped(headline(result, failing.length))}</p>${remark(facts.join(' · '))}</header>
 ${section('Findings', failing)}
-${section('Accepted findings', accepted)}${unmatchedSection(result)}
+${section('Accepted findings', accepted)}${unmatchedSection(result)}${section('Findings that the base revision also has', known)}${applicationsSection(result)}
 ${section('Notes', notes.separate, 'Notes are expected consequences, or depend on a guess. They do not fail the check.', notes.shared)}
 ${timelines[0] ? `<section><h2>Pods on nodes</h2>${podChart(timelines[0])}</section>` : ''}
 ${boundedList('Assumed', result.assumed)}${boundedList('Checked', result.checked)}${boundedList('Not checked', result.notChecked)}`,
@@ -50,7 +51,13 @@ ${boundedList('Assumed', result.assumed)}${boundedList('Checked', result.checked
 
 function headline({ outcome, findings, notes, notChecked }: ManifestResult, failing: number): string {
   if (outcome === 'inconclusive') return ['Inconclusive', ...notChecked.slice(0, 1)].join(': ')
-  const numbers = { finding: failing, 'accepted finding': findings.length - failing, note: notes.length }
+  const accepted = findings.filter((one) => one.accepted !== undefined).length
+  const numbers = {
+    finding: failing,
+    'accepted finding': accepted,
+    'earlier finding': findings.length - failing - accepted,
+    note: notes.length,
+  }
   const counts = Object.entries(numbers).flatMap(([noun, n]) => (n > 0 ? count(n, noun) : []))
   return `${outcome === 'passed' ? 'Passed' : 'Failed'}${counts.length > 0 ? `: ${counts.join(', ')}` : ''}`
 }
@@ -78,6 +85,7 @@ function factsOf(finding: ManifestFinding, { replayOf, replayHint }: ManifestRep
   const steps = replay.steps ? `, steps: ${replay.steps.join(', ') || 'none'}` : ''
   const facts = {
     Accepted: clipped(finding.accepted ?? ''),
+    Application: clipped(finding.application ?? ''),
     Object: clipped(nameOf(object)),
     Field: field && `<code>${clipped(field)}</code>`,
     Story: storyList(finding.story),
@@ -106,6 +114,12 @@ function storyList(story: readonly StoryLine[]): string {
   const excess = items.length - limits.storyLines
   if (excess > 0) items.splice(limits.storyLines / 2, excess, `<li class="meta">Not shown: ${count(excess, 'line')}.</li>`)
   return items.length > 0 ? `<ol>${items.join('')}</ol>` : ''
+}
+
+function applicationsSection({ applications }: ManifestResult): string {
+  if (!applications) return ''
+  const rows = applications.slice(0, limits.entries).map(({ name, status, reason = '' }) => [name, status, cut(reason)])
+  return `<section><h2>Applications</h2>${table(['name', 'status', 'reason'], rows)}${overflow(applications)}</section>`
 }
 
 /** Lists the accepted findings that this check did not find. */

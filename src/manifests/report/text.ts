@@ -2,9 +2,10 @@
 import type { Explanation } from '../../api/causes/explanation.js'
 import { blockerLines, explanationLines, printable } from '../../api/causes/format.js'
 import { entryLine, unusedEntries } from '../../base/accepted.js'
+import { tally } from '../../base/lists.js'
 import { producerOf } from '../../base/version.js'
-import { count } from '../../checks/report/parts.js'
-import type { ManifestFinding, ManifestObject, ManifestResult, SourceLocation, StoryLine } from '../types.js'
+import { count, some } from '../../checks/report/parts.js'
+import type { ManifestApplication, ManifestFinding, ManifestObject, ManifestResult, SourceLocation, StoryLine } from '../types.js'
 
 export interface ManifestReportOptions {
   /** The command that repeats a finding. Default: its `replay` options. */
@@ -13,8 +14,8 @@ export interface ManifestReportOptions {
   readonly replayHint?: string | undefined
 }
 
-/** With these limits, a finding takes at most 25 lines. */
-const linesMax = { story: 10, blockers: 8, chain: 4 }
+/** With these limits, a finding takes at most 26 lines. `scope` is for each list after the findings of several applications. */
+const linesMax = { story: 10, blockers: 8, chain: 4, scope: 12 }
 const labelWidth = 'Remedy: '.length
 
 /** Formats the result of checkManifests() as text. */
@@ -41,6 +42,7 @@ export function findingLines(finding: ManifestFinding, { replayOf, replayHint }:
   return [
     `${placeOf(location)}: ${nameOf(object)}${field && `, ${field}`}`,
     `  ${message}`,
+    ...labelled('In:', finding.application ? [finding.application] : []),
     ...labelled('Story:', folded(storyLines(story), linesMax.story)),
     ...labelled('Why:', why ? whyLines(why) : []),
     ...labelled('Remedy:', [remedy]),
@@ -51,37 +53,65 @@ export function findingLines(finding: ManifestFinding, { replayOf, replayHint }:
 
 /** Many workloads have one replica on purpose. Two or more such notes share a line, so that they do not hide the others. */
 export function foldNotes(notes: readonly ManifestFinding[]): { readonly separate: readonly ManifestFinding[]; readonly shared: string[] } {
-  const names = notes.filter(({ rule }) => rule === 'single-replica').map(({ object }) => nameOf(object))
+  const names = [...new Set(notes.filter(({ rule }) => rule === 'single-replica').map(({ object }) => nameOf(object)))]
   if (names.length < 2) return { separate: notes, shared: [] }
   return {
     separate: notes.filter(({ rule }) => rule !== 'single-replica'),
-    shared: [`${names.length} workloads have one replica, so each has no ready pod while that is replaced: ${names.join(', ')}.`],
+    shared: [`${names.length} workloads have one replica, so each has no ready pod while that is replaced: ${some(names)}.`],
   }
 }
 
 export const nameOf = ({ kind, namespace, name }: ManifestObject): string => `${kind} ${namespace && `${namespace}/`}${name}`
 
 /** The lines after the findings: the notes, and what was assumed, checked and not checked. */
-export function scopeLines({ notes, assumed, checked, notChecked }: ManifestResult): string[] {
+export function scopeLines({ notes, assumed, checked, notChecked, applications = [] }: ManifestResult): string[] {
   const { separate, shared } = foldNotes(notes)
+  // Many applications have hundreds of such lines. The reason of each that was not checked is always shown.
+  const reasons = applications.flatMap(({ name, reason }) => (reason === undefined ? [] : `${name}: ${reason}`))
+  const listed = (label: string, lines: readonly string[]): string[] => {
+    const hidden = applications.length > 1 ? lines.length - linesMax.scope : 0
+    const shown = hidden > 1 ? [...lines.slice(0, linesMax.scope), `(${hidden} more lines are in the JSON result)`] : lines
+    return shown.map((line) => `${label}: ${line}`)
+  }
   return [
-    ...separate.map(({ location, message }) => `Note: ${placeOf(location)}: ${message}`),
+    ...listed(
+      'Note',
+      separate.map(({ location, message }) => `${placeOf(location)}: ${message}`),
+    ),
     ...shared.map((line) => `Note: ${line}`),
-    ...assumed.map((line) => `Assumed: ${line}`),
-    ...checked.map((line) => `Checked: ${line}`),
-    ...notChecked.map((line) => `Not checked: ${line}`),
+    ...listed('Assumed', assumed),
+    ...listed('Checked', checked),
+    ...listed(
+      'Not checked',
+      notChecked.filter((line) => !reasons.includes(line)),
+    ),
+    ...reasons.map((line) => `Not checked: ${line}`),
   ]
 }
 
-export function summary({ findings, notes, workloads, nodes, zones, seeds }: ManifestResult): string {
+export function summary({ findings, notes, workloads, nodes, zones, seeds, applications }: ManifestResult): string {
   const open = findings.filter(isOpen).length
-  const accepted = findings.length > open ? `, ${findings.length - open} accepted` : ''
+  const reviewed = findings.filter((one) => one.accepted !== undefined).length
+  const known = findings.length - open - reviewed
+  const accepted = `${reviewed > 0 ? `, ${reviewed} accepted` : ''}${known > 0 ? `, ${known} also in the base` : ''}`
+  const found = `${count(open, 'finding')}${accepted}, ${count(notes.length, 'note')}`
+  if (applications) return `${found}; ${applicationCounts(applications)}; ${count(workloads.length, 'workload')}`
   const cluster = `${count(workloads.length, 'workload')} on ${count(nodes, 'node')}${zones > 0 ? ` in ${count(zones, 'zone')}` : ''}`
-  return `${count(open, 'finding')}${accepted}, ${count(notes.length, 'note')}; ${cluster}, ${count(seeds.length, 'seed')}`
+  return `${found}; ${cluster}, ${count(seeds.length, 'seed')}`
+}
+
+/** Such as "48 of 50 applications checked, 2 left out". */
+function applicationCounts(applications: readonly ManifestApplication[]): string {
+  const others = tally(applications.flatMap(({ status, checked }) => (checked ? [] : status.replace('-', ' '))))
+  const checked = applications.filter((one) => one.checked).length
+  return [`${checked} of ${count(applications.length, 'application')} checked`, ...[...others].map(([status, n]) => `${n} ${status}`)].join(
+    ', ',
+  )
 }
 
 /** Formats a location as `file:line`. A line of Helm's or another program's output is worded so that no editor takes it for a link. */
-export function placeOf({ file, line, renderedBy }: SourceLocation): string {
+export function placeOf({ file, line, renderedBy, sourceFile, sourceLine }: SourceLocation): string {
+  if (sourceLine !== undefined) return `${sourceFile ?? file}:${sourceLine}`
   if (line === undefined) return file
   return renderedBy ? `${file} (line ${line} of ${renderedBy}'s output)` : `${file}:${line}`
 }

@@ -44,7 +44,7 @@ t.test('pods start with encrypted Secrets', async (t) => {
   t.match(result.notChecked.join('\n'), /SOPS: Ingress host, app.yaml$/m)
 })
 
-t.test('encryption excuses nothing else', async (t) => {
+t.test('encryption excuses nothing else [filter: encrypted-value, operator-secret]', async (t) => {
   const readers = ['data', 'sealed', 'external'].map((name) => reader(name, [name], 'absent'))
   const invalid = [secret('bare', { sops: undefined, data: { a: cipher } }), secret('mixed', { data: { a: cipher, b: 'not base64' } })]
   const { found } = await rehearse([...withKnownKeys, ...readers, ...invalid], options)

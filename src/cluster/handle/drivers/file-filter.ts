@@ -2,7 +2,7 @@
 import { isAbsolute, relative, resolve, sep } from 'node:path'
 import { matchesGlob } from '../../../base/glob.js'
 
-export type SkipReason = 'excluded' | 'foreign' | 'chart' | 'unused' | 'inflated' | 'ksops'
+export type SkipReason = 'excluded' | 'foreign' | 'chart' | 'unused' | 'inflated' | 'ksops' | 'undeployed'
 
 export interface FileFilter {
   /** Added to an error in a folder. */

@@ -2,13 +2,13 @@
 import { dirname, join, relative, resolve, sep } from 'node:path'
 import { isDeepStrictEqual } from 'node:util'
 import type { KubeObject } from '../../../api/meta/object.js'
-import { isRecord, stringsIn } from '../../../base/records.js'
+import { isRecord } from '../../../base/records.js'
 import { invalidManifest } from '../../../client/manifest-objects.js'
 import type { Manifest } from '../../../client/manifest-text.js'
 import type { FileFilter } from './file-filter.js'
 import { withoutKsops } from './kustomize-ksops.js'
 import { locatedInSources } from './kustomize-sources.js'
-import { type KustomizeTree, treeOf } from './kustomize-tree.js'
+import { hasCharts, type KustomizeTree, treeOf } from './kustomize-tree.js'
 import { unusedIn } from './manifest-folder.js'
 
 /** Builds `folder`, which has the tree's kustomization or a copy of it. */
@@ -55,9 +55,6 @@ export async function readKustomizations(
   const byFile = new Map(built.map(({ file, manifests }) => [resolve(file), manifests]))
   return new Map(used.map((file) => [file, byFile.get(file) ?? []]))
 }
-
-const hasCharts = ({ kustomizations }: KustomizeTree): boolean =>
-  [...kustomizations.values()].some((fields) => stringsIn(fields['helmCharts']).length > 0)
 
 async function readTree(tree: KustomizeTree, build: Build, filter: FileFilter | undefined): Promise<Manifest[]> {
   const { file } = tree

@@ -41,6 +41,17 @@ export function treeOf(file: string): KustomizeTree {
   return { file, isComponent: kustomizations.get(root)?.['kind'] === 'Component', kustomizations, uses, resources }
 }
 
+export const hasCharts = ({ kustomizations }: KustomizeTree): boolean =>
+  [...kustomizations.values()].some((fields) => stringsIn(fields['helmCharts']).length > 0)
+
+/** Whether kustomize would download this entry, unless it is also a local path. */
+export const isRemote = (entry: string): boolean => /^((git::)?(https?|ssh):\/\/|[\w.-]+@[\w.-]+[:/]|github\.com[:/])\S+$/i.test(entry)
+
+export const remoteEntriesOf = ({ kustomizations }: KustomizeTree): string[] =>
+  [...kustomizations.values()].flatMap((fields) =>
+    stringsIn([...folderFields, 'patches', 'crds', 'openapi'].map((field) => fields[field])).filter(isRemote),
+  )
+
 /** The texts whose objects will all be in the output. There are none if a patch, an annotation or a transformer may drop an object. */
 export function keptResources({ file, uses, resources, kustomizations }: KustomizeTree, maxMiB: number): string[] {
   const files = orNone(() => [file, ...uses].map((path) => ({ path, text: readTextFile(path, { maxMiB, regularOnly: true }) })))

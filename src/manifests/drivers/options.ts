@@ -1,0 +1,17 @@
+/** The options of a check, beyond those that decide how its input is read. */
+import type { AcceptedManifestFinding } from '../types.js'
+import type { Caller, ManifestInputOptions } from './manifest-input.js'
+
+export interface CheckManifestsOptions extends ManifestInputOptions {
+  /** Findings that do not fail the check: a YAML file, or a list of `{id, reason}`. */
+  readonly accepted?: string | readonly AcceptedManifestFinding[] | undefined
+  /** A Git revision. Only what differs from it is checked, with the upgrade from it. Its own findings do not fail the check. */
+  readonly base?: string | undefined
+  /** The names of the Flux and Argo CD applications to check. Default: all. */
+  readonly applications?: readonly string[] | undefined
+  /** Downloads nothing. An application whose chart is not in the cache is left out. */
+  readonly offline?: boolean | undefined
+}
+
+/** `needsAll` makes a check inconclusive if it has to leave an application out. */
+export type CheckCaller = Caller & { readonly needsAll?: boolean }

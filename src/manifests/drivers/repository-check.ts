@@ -1,0 +1,206 @@
+/** A check that has applications of Flux or Argo CD, or a base revision. */
+import { existsSync } from 'node:fs'
+import { dirname, join, relative, resolve } from 'node:path'
+import { CodedError } from '../../base/errors.js'
+import { matchesGlob } from '../../base/glob.js'
+import { defaultKubernetesVersion } from '../../base/kubernetes-version.js'
+import { outOfScope } from '../../base/obligations.js'
+import { type FileFilter, pathOf } from '../../cluster/handle/drivers/manifests.js'
+import type { CheckInput } from '../check.js'
+import { type Change, checkChange } from '../gitops/change.js'
+import { type CheckedApplication, combine } from '../gitops/combine.js'
+import { type Application, newApplication } from '../gitops/drivers/application.js'
+import { checkApplications, statusOf } from '../gitops/drivers/check-applications.js'
+import { Discovery, type DiscoverySettings, plainRoot } from '../gitops/drivers/discovery.js'
+import { type Entry, entriesIn, repositoryRootOf } from '../gitops/drivers/entries.js'
+import { exportRevision, gitRootOf, remotesOf } from '../gitops/drivers/git.js'
+import { Locations } from '../gitops/drivers/locations.js'
+import { plainChange } from '../gitops/drivers/plain-change.js'
+import { isWithin } from '../gitops/drivers/repository.js'
+import { discover } from '../gitops/drivers/roots.js'
+import { Tools } from '../gitops/drivers/tools.js'
+import { deliveredBy, isDeployer } from '../input/gitops.js'
+import { listLines } from '../input/remarks.js'
+import type { ManifestResult } from '../types.js'
+import { ManifestFilter } from './manifest-filter.js'
+import { readInput } from './manifest-input.js'
+import type { CheckCaller, CheckManifestsOptions } from './options.js'
+import type { Runner } from './runner.js'
+
+export interface RepositoryCheck {
+  readonly parts: readonly unknown[]
+  readonly options: CheckManifestsOptions
+  readonly caller: CheckCaller
+  readonly runner: Runner
+  /** The entries of the paths, if one of them has applications. */
+  readonly entries?: readonly Entry[] | undefined
+  /** Otherwise the input, if it has been read. */
+  readonly input?: CheckInput | undefined
+}
+
+export async function checkRepository(check: RepositoryCheck): Promise<ManifestResult> {
+  const { kubernetesVersion = defaultKubernetesVersion } = check.options
+  const tools = new Tools({ ...check.options, kubernetesVersion, secrets: check.runner.secrets })
+  try {
+    return await new RepositoryRun(check, tools).result()
+  } finally {
+    tools.workspace.close()
+  }
+}
+
+class RepositoryRun {
+  readonly #check: RepositoryCheck
+  readonly #tools: Tools
+  readonly #paths: readonly string[]
+  readonly #root: string
+  readonly #filter: ManifestFilter
+  readonly #locations: Locations
+
+  constructor(check: RepositoryCheck, tools: Tools) {
+    const { parts, options, caller, entries = [], input } = check
+    this.#check = check
+    this.#tools = tools
+    this.#paths = parts.flatMap((part) => pathOf(part) ?? []).filter((path) => path !== '-')
+    const deployers = [...entries.flatMap((entry) => entry.deployers), ...(input ? deliveredBy(input).map(({ object }) => object) : [])]
+    this.#root = repositoryRootOf([...this.#paths, ...(options.chart ? [options.chart] : [])], deployers.filter(isDeployer))
+    this.#filter = new ManifestFilter(options.exclude ?? [], caller.nameOf)
+    this.#locations = new Locations(this.#root, tools.workspace)
+  }
+
+  async result(): Promise<ManifestResult> {
+    const { options, entries, caller, runner } = this.#check
+    const [remotes] = await Promise.all([gitRootOf(this.#root) ? remotesOf(this.#root, options.signal) : [], this.#exportBase()])
+    const settings: DiscoverySettings = { root: this.#root, remotes, tools: this.#tools, excludes: (one) => this.#excludes(one) }
+    const applications = entries ? await this.#checkEntries(entries, settings) : await this.#checkInput(settings)
+    const { assumed = [], skipped = [] } = (entries && this.#filter.remarks()) ?? {}
+    const shown = skipped.map(([title, path]) => [title, this.#locations.own({ file: path })?.file ?? path] as const)
+    const obligations = [...runner.namedSteps(), ...listLines(shown).map(outOfScope)]
+    return combine({
+      applications,
+      needsAll: caller.needsAll === true,
+      accepted: runner.accepted,
+      assumed,
+      obligations,
+      base: options.base,
+    })
+  }
+
+  async #exportBase(): Promise<void> {
+    const { options, caller, parts } = this.#check
+    if (options.base === undefined) return
+    const name = caller.nameOf('base')
+    const refuse = (problem: string): never => {
+      throw new CodedError('InvalidOption', `Cannot use ${name}: ${problem}`, { details: { option: 'base' } })
+    }
+    if (parts.length > this.#paths.length) refuse('it needs paths, and cannot compare standard input, text or objects')
+    for (const option of ['upgradeTo', 'upgradeValues', 'upgradeSet'] as const)
+      if (options[option] !== undefined)
+        refuse(`the upgrade is from that revision to your files, so ${caller.nameOf(option)} does not apply`)
+    const root = gitRootOf(this.#root) ?? refuse(`"${this.#root}" is not in a Git repository`)
+    const folder = this.#tools.workspace.pathOf('base')
+    await exportRevision(root, options.base, folder, name, options.signal)
+    this.#locations.base = { folder, root }
+  }
+
+  #inBase(path: string): string {
+    const { base } = this.#locations
+    return base && isWithin(base.root, path) ? join(base.folder, relative(base.root, path)) : path
+  }
+
+  /** A pattern can match an application's name, the file that declares it, or the folder that it deploys. */
+  #excludes(application: Application): boolean {
+    const { exclude = [] } = this.#check.options
+    if (exclude.length === 0) return false
+    const { name, root, declaration, folders } = application
+    const names = [name, `${root}:${name}`, declaration?.object.metadata.name ?? name]
+    if (this.#filter.matchesName((pattern) => names.some((one) => matchesGlob(pattern, one)))) return true
+    const files = [...folders, this.#locations.of(application)?.file ?? []].flat().map((path) => resolve(this.#locations.inCurrent(path)))
+    const isExcluded = (path: string): boolean =>
+      path !== this.#root && isWithin(this.#root, path) && (this.#filter.excludes(path) || isExcluded(dirname(path)))
+    return files.some(isExcluded)
+  }
+
+  async #checkEntries(entries: readonly Entry[], settings: DiscoverySettings): Promise<CheckedApplication[]> {
+    const { parts, options, caller } = this.#check
+    options.onProgress?.('Following the applications')
+    const shared = { ...settings, namespace: options.namespace ?? 'default', read: caller.read }
+    const discoverBase = async (): Promise<Discovery> => {
+      const excludes = (path: string): boolean => this.#filter.excludes(this.#locations.inCurrent(path))
+      const filter: FileFilter = { hint: '', excludes, skip() {}, use() {}, hasSkippedIn: () => true }
+      const paths = this.#paths.map((path) => this.#inBase(path)).filter(existsSync)
+      const root = this.#inBase(this.#root)
+      if (!existsSync(root)) return new Discovery(settings)
+      return discover({ ...shared, root, parts: paths, entries: await entriesIn(paths, excludes), filter, survivesRoots: true })
+    }
+    const [current, previous] = await allEnded(
+      discover({ ...shared, parts, entries, filter: this.#filter, survivesRoots: caller.needsAll === true }),
+      this.#locations.base ? discoverBase() : Promise.resolve(undefined),
+    )
+    return this.#checkAll(current, previous)
+  }
+
+  /** The input is one application. It may declare others, as a chart can, or the text on standard input. */
+  async #checkInput(settings: DiscoverySettings): Promise<CheckedApplication[]> {
+    const { options, runner } = this.#check
+    const namespace = options.namespace ?? 'default'
+    const name = options.chart ?? (this.#paths.join(' ') || plainRoot)
+    const change = await this.#changeOfInput()
+    if (change === 'unchanged') return [{ name, status: 'unchanged' }]
+    const followed = (load: () => Promise<CheckInput>) => async (): Promise<CheckInput> => ({ ...(await load()), deployers: 'followed' })
+    const input = await followed(change.current)()
+    const base = change.base && { previous: followed(change.base.previous), upgrade: followed(change.base.upgrade) }
+    const root = newApplication({ name: plainRoot, root: plainRoot })
+    root.content = { manifests: deliveredBy(input), namespace }
+    const discovery = new Discovery(settings)
+    discovery.applications.push(root)
+    await discovery.followFrom(root)
+    await discovery.followReleases()
+    const declared = await this.#checkAll(discovery, undefined, root)
+    if (options.applications) return declared
+    const result = await checkChange({ current: async () => input, base }, runner.checkIn(namespace, true))
+    const inCurrent = <T extends ManifestResult['findings'][number]>(one: T): T => ({
+      ...one,
+      location: this.#locations.own(one.location) ?? one.location,
+    })
+    return [{ name, ...statusOf(result), result: { ...result, findings: result.findings.map(inCurrent) } }, ...declared]
+  }
+
+  async #changeOfInput(): Promise<Change | 'unchanged'> {
+    const { options, caller } = this.#check
+    const [{ input }, { base }] = [this.#check, this.#locations]
+    if (input || !base) return { current: async () => input as CheckInput }
+    const { chart, values, exclude } = options
+    return plainChange({
+      ...{ chart, values, exclude, paths: this.#paths, root: base.root, tools: this.#tools },
+      inBase: (path) => this.#inBase(resolve(path)),
+      // Without a chart, only the manifests are wanted, and Helm's options would be refused.
+      read: (paths, files) => readInput(paths, files.chart === undefined && chart !== undefined ? files : { ...options, ...files }, caller),
+    })
+  }
+
+  #checkAll(current: Discovery, previous: Discovery | undefined, skipped?: Application): Promise<CheckedApplication[]> {
+    const { options, caller, runner } = this.#check
+    const checkIn = runner.checkIn.bind(runner)
+    const { kubernetesVersion = defaultKubernetesVersion, onProgress, steps, applications: selected } = options
+    const [tools, locations] = [this.#tools, this.#locations]
+    return checkApplications({
+      ...caller,
+      current,
+      previous,
+      skipped,
+      tools,
+      locations,
+      selected,
+      checkIn,
+      onProgress,
+      kubernetesVersion,
+      steps,
+    })
+  }
+}
+
+/** Like Promise.all(), but it rejects only when both have ended, so that nothing writes to a deleted workspace. */
+async function allEnded<A, B>(a: Promise<A>, b: Promise<B>): Promise<[A, B]> {
+  await Promise.allSettled([a, b])
+  return [await a, await b]
+}

@@ -1,0 +1,100 @@
+/** Runs the checks of one call on a shared job pool. */
+import { availableParallelism } from 'node:os'
+import type { KubeObject } from '../../api/meta/object.js'
+import { CodedError, codeOf, messageOf } from '../../base/errors.js'
+import { type Obligation, unmeasured } from '../../base/obligations.js'
+import type { SecretValues } from '../../checks/secrets.js'
+import { jobsEntry } from '../../cluster/topology/entries.js'
+import { createJobPool } from '../../nodejs/job-pool.js'
+import { type CheckInput, type ManifestCheck, recordingsOf, runManifestCheck } from '../check.js'
+import type { Check } from '../gitops/change.js'
+import type { RehearsalResult, RehearsalRun } from '../rehearsal-spec.js'
+import { selects } from '../steps.js'
+import type { AcceptedManifestFinding, ManifestResult } from '../types.js'
+import type { ManifestInputOptions } from './manifest-input.js'
+
+/** A thread that waits for the slowest seed is needed again to shorten stories, and a new one would have to load the simulator. */
+const idleMs = 60_000
+
+/** These steps count as done even if they changed no pod. */
+const alwaysActing = ['validate', 'upgrade', 'rollback', 'uninstall']
+
+export class Runner {
+  readonly accepted: readonly AcceptedManifestFinding[]
+  readonly secrets: SecretValues
+  readonly #options: ManifestInputOptions
+  readonly #pool = createJobPool({ entry: jobsEntry, threadsMax: availableParallelism(), idleMs })
+  /** The steps that have acted on something, or have shown a problem, in a check from checkIn(). */
+  readonly #steps = new Set<string>()
+
+  constructor(options: ManifestInputOptions, accepted: readonly AcceptedManifestFinding[], secrets: SecretValues) {
+    this.#options = options
+    this.accepted = accepted
+    this.secrets = secrets
+  }
+
+  check(input: CheckInput, overrides: Partial<ManifestCheck> = {}): Promise<ManifestResult> {
+    const { namespace, kubernetesVersion, seed, seeds, steps, shrink, failOn, onProgress } = this.#options
+    for (const object of objectsOf(input)) this.secrets.learn(object)
+    const settings = { namespace, kubernetesVersion, seed, seeds, steps, shrink, failOn, onProgress, accepted: this.accepted }
+    return runManifestCheck({
+      ...input,
+      ...settings,
+      execute: (run) => this.#execute(run),
+      concurrency: availableParallelism(),
+      ...overrides,
+    })
+  }
+
+  /** For one of several applications, which need not have pods, or the steps that the user named. Without pods, one seed is enough. */
+  checkIn(namespace: string, hasWorkloads: boolean): Check {
+    const caches = new WeakMap<CheckInput, Map<string, Promise<RehearsalResult>>>()
+    return (input, excused = []) => {
+      const runs = caches.get(input) ?? new Map<string, Promise<RehearsalResult>>()
+      caches.set(input, runs)
+      const execute = async (run: RehearsalRun): Promise<RehearsalResult> => {
+        const key = JSON.stringify([run.seed, run.rehearsal.steps])
+        if (!runs.has(key)) runs.set(key, this.#execute(run))
+        const result = await (runs.get(key) as Promise<RehearsalResult>)
+        const { hits = {}, sightings = [] } = result.rehearsal ?? {}
+        for (const [step, affected] of Object.entries(hits)) if (affected > 0 || sightings.length > 0) this.#steps.add(step)
+        for (const step of run.rehearsal.steps) if (alwaysActing.includes(step)) this.#steps.add(step)
+        return result
+      }
+      const accepted = [...this.accepted, ...excused.map((id) => ({ id, reason: '' }))]
+      const relaxed = {
+        mayHaveNoPods: true,
+        skipsAbsentSteps: true,
+        onProgress: undefined,
+        ...(!hasWorkloads && { seeds: 1 }),
+      }
+      return this.check(input, { namespace, accepted, execute, ...relaxed })
+    }
+  }
+
+  /** Each step that the user named must have acted in some check from checkIn(). */
+  namedSteps(): Obligation[] {
+    const { steps = [] } = this.#options
+    const idle = steps.filter((name) => name !== 'install' && this.#steps.size > 0 && ![...this.#steps].some((step) => selects(name, step)))
+    return idle.map((name) => unmeasured(`the step ${name} had nothing to act on in any application. Leave it out of --steps`))
+  }
+
+  close(): Promise<void> {
+    return this.#pool.close()
+  }
+
+  #execute(run: RehearsalRun): Promise<RehearsalResult> {
+    const { signal } = this.#options
+    // Each run gets its own signal, because Node warns about more than ten listeners on the caller's.
+    return this.#pool.run<RehearsalResult>('simulate', run, signal && AbortSignal.any([signal])).catch((cause: unknown) => {
+      if (codeOf(cause) !== undefined) throw cause
+      throw new CodedError('Internal', `Seed ${run.seed} ended without a result: ${messageOf(cause)}`, { cause })
+    })
+  }
+}
+
+/** Each run of Helm generates other passwords, so both what it rendered and what it wrote count. */
+function objectsOf({ manifests, upgradeTo = [], recording }: CheckInput): KubeObject[] {
+  const ofHelm = (recording ? recordingsOf(recording) : []).flatMap((one) => [...one.rendered, ...one.requests, ...one.failures])
+  return [...manifests, ...upgradeTo, ...ofHelm].map(({ object }) => object)
+}

@@ -1,0 +1,84 @@
+/** Checks one application. If it has an earlier revision, this also rehearses the upgrade from that, and marks the findings that it had. */
+import { YamlError } from '../../api/codec/yaml.js'
+import { codeOf, messageOf } from '../../base/errors.js'
+import type { CheckInput } from '../input/gitops.js'
+import { isOpen } from '../report/text.js'
+import type { ManifestFinding, ManifestResult } from '../types.js'
+import { withRunsOf } from './combine.js'
+
+export interface Change {
+  current(): Promise<CheckInput>
+  /** Absent for a new application, and in a check without a base revision. */
+  readonly base?: { previous(): Promise<CheckInput>; upgrade(): Promise<CheckInput> } | undefined
+  /** Why the finding may be caused by a value that the check had to guess. */
+  doubtOf?(finding: ManifestFinding): string | undefined
+}
+
+/** Checks an input, with further ids of findings that do not fail it. Runs are cached, so a second call for the same input is quick. */
+export type Check = (input: CheckInput, excused?: readonly string[]) => Promise<ManifestResult>
+
+/** Whether an error is about the input, and not a fault of Troupe or the end of the check. */
+export const isAboutInput = (error: unknown): boolean =>
+  error instanceof YamlError || ['InvalidManifest', 'FileUnusable'].includes(codeOf(error) ?? '')
+
+/** An id names only a rule and an object. A second invalid field of the same object is a new finding. */
+const isSame = (a: ManifestFinding, b: ManifestFinding): boolean => a.id === b.id && a.field === b.field
+
+/** In an inconclusive result, the first line of `notChecked` is the reason. Rejects if the current revision cannot be checked. */
+export async function checkChange({ current, base, doubtOf }: Change, check: Check): Promise<ManifestResult> {
+  const checked = async (load: () => Promise<CheckInput>): Promise<Checked> => {
+    const input = await load()
+    const result = await check(input)
+    const ids = result.findings.map(({ id }) => id)
+    return { result, withoutFindings: async () => (result.outcome === 'failed' ? check(input, ids) : result) }
+  }
+  const skipped: string[] = []
+  const optional = (load: () => Promise<CheckInput>, what: string): Promise<Checked | undefined> =>
+    checked(load).catch((error: unknown) => {
+      if (!isAboutInput(error)) throw error
+      skipped.push(`${what}: ${messageOf(error)}`)
+      return undefined
+    })
+  const now = await checked(current)
+  const upgraded = base && (await optional(base.upgrade, 'the upgrade from the base revision'))
+  const needsBase = base && [now, upgraded].some((one) => one?.result.outcome !== 'passed')
+  const before = needsBase ? await optional(base.previous, 'the base revision') : undefined
+  const wasThere = (finding: ManifestFinding): boolean => before?.result.findings.some((one) => isSame(one, finding)) === true
+  const isOfUpgrade = (finding: ManifestFinding): boolean => !wasThere(finding) && !now.result.findings.some((one) => isSame(one, finding))
+  const runs = withRunsOf([
+    now.result,
+    ...(upgraded ? [{ ...upgraded.result, findings: upgraded.result.findings.filter(isOfUpgrade), notes: [] }] : []),
+  ])
+  const doubts = runs.findings.filter(isOpen).flatMap((finding) => doubtOf?.(finding) ?? [])
+  const findings = runs.findings
+    .filter((finding) => !isOpen(finding) || doubtOf?.(finding) === undefined)
+    .map((finding) => (wasThere(finding) ? { ...finding, isInBase: true } : finding))
+  const isFailed = findings.some(isOpen)
+  // A base revision that works must also be upgraded. One that is broken is no reason to refuse its repair.
+  const lacksUpgrade = base && !upgraded && before?.result.outcome === 'passed'
+  const gaps = isFailed ? [] : [...doubts, ...(await gapsOf(now, upgraded, before)), ...(lacksUpgrade ? skipped : [])]
+  return {
+    ...now.result,
+    ...runs,
+    findings,
+    outcome: isFailed ? 'failed' : gaps.length > 0 ? 'inconclusive' : 'passed',
+    checked: [...now.result.checked, ...(upgraded ? ['the upgrade from the base revision'] : [])],
+    notChecked: [...new Set([...gaps, ...doubts, ...skipped, ...now.result.notChecked])],
+  }
+}
+
+interface Checked {
+  readonly result: ManifestResult
+  /** The result if none of its findings counted. It shows whether the runs had the evidence for a pass. */
+  withoutFindings(): Promise<ManifestResult>
+}
+
+/** What prevents a pass, apart from findings. A gap does not count if the base revision has it too because of its own findings. */
+async function gapsOf(now: Checked, upgraded: Checked | undefined, before: Checked | undefined): Promise<string[]> {
+  const gapOf = async (one: Checked | undefined): Promise<string[]> => {
+    const result = await one?.withoutFindings()
+    return result?.outcome === 'inconclusive' ? result.notChecked.slice(0, 1) : []
+  }
+  const known = before?.result.outcome === 'failed' ? await gapOf(before) : []
+  return [...(await gapOf(now)), ...(await gapOf(upgraded))].filter((gap) => !known.includes(gap))
+}

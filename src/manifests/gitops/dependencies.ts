@@ -1,0 +1,114 @@
+/** Chooses the objects of other applications that one application needs beside it, such as its Namespace, its Secrets and its budget. */
+import { matchesLabels } from '../../api/meta/labels.js'
+import type { KubeObject } from '../../api/meta/object.js'
+import { queryOf } from '../../api/scheduling/pod-info.js'
+import { stringsIn } from '../../base/records.js'
+import { groupKindOf } from '../../checks/invariants/cluster-state.js'
+import { isDeployer } from '../input/gitops.js'
+import { needsOf } from '../needs.js'
+import { groupOf, identityOf, isDefinition, isKind, isWorkload, podMetadataOf, scales, valueAt } from '../objects.js'
+import type { Manifest } from '../types.js'
+import { fieldsAt, listAt, textAt } from './fields.js'
+
+/** Any application can depend on these. */
+const sharedKinds = ['Node', 'storage.k8s.io/StorageClass', 'storage.k8s.io/CSIDriver']
+const clusterKinds = [...sharedKinds, 'Namespace', 'PersistentVolume', 'scheduling.k8s.io/PriorityClass', 'node.k8s.io/RuntimeClass']
+const namespacedKinds = [
+  ...['Secret', 'ConfigMap', 'ServiceAccount', 'PersistentVolumeClaim', 'Service', 'ResourceQuota', 'LimitRange'],
+  ...['policy/PodDisruptionBudget', 'autoscaling/HorizontalPodAutoscaler'],
+]
+
+/** The built-in groups have no dot, or end in k8s.io. */
+const isCustom = (object: KubeObject): boolean => groupOf(object).includes('.') && !groupOf(object).endsWith('.k8s.io')
+
+/** Whether it only tells Flux or Argo CD what to deploy. */
+export const isDeclaration = (object: KubeObject): boolean => isDeployer(object) || /^source\.\w+\.fluxcd\.io$/.test(groupOf(object))
+
+/** Whether dependenciesOf() can ever choose it. */
+export const isShareable = (object: KubeObject): boolean =>
+  isKind(object, ...clusterKinds, ...namespacedKinds) || (isCustom(object) && !isDeclaration(object))
+
+/** The manifest with the namespace that it gets if it names none. */
+export function inNamespace(manifest: Manifest, namespace: string): Manifest {
+  const { object } = manifest
+  const own = isKind(object, ...clusterKinds) ? undefined : object.metadata.namespace || namespace
+  if (own === object.metadata.namespace) return manifest
+  const { namespace: _, ...metadata } = object.metadata
+  return { ...manifest, object: { ...object, metadata: { ...metadata, ...(own && { namespace: own }) } } }
+}
+
+/** Both arguments have their namespaces filled in. If `others` has an object twice, the first counts. */
+export function dependenciesOf(own: readonly KubeObject[], others: readonly Manifest[]): Manifest[] {
+  const workloads = own.filter(isWorkload)
+  const needs = workloads.flatMap(needsOf).map(({ object }) => object)
+  const needed = new Set(needs.map(identityOf))
+  const namespaces = new Set(own.map(({ metadata }) => metadata.namespace))
+  const isNeeded = (object: KubeObject): boolean => {
+    const { name, namespace } = object.metadata
+    if (needed.has(identityOf(object))) return true
+    if (isKind(object, 'Namespace')) return namespaces.has(name)
+    if (isKind(object, ...sharedKinds)) return workloads.length > 0
+    if (!namespaces.has(namespace) || workloads.length === 0) return false
+    if (isKind(object, 'ResourceQuota', 'LimitRange')) return true
+    const isLocal = (one: KubeObject): boolean => one.metadata.namespace === namespace
+    if (isCustom(object)) return needs.some((need) => isLocal(need) && mayCreate(object, need.metadata.name))
+    return workloads.some((workload) => isLocal(workload) && actsOn(object, workload))
+  }
+  const candidates = others.filter(({ object }) => isShareable(object))
+  const chosen = candidates.filter(({ object }) => isNeeded(object))
+  const claims = [...own, ...chosen.map(({ object }) => object)].filter((one) => isKind(one, 'PersistentVolumeClaim'))
+  const volumes = candidates.filter(({ object }) => isKind(object, 'PersistentVolume') && claims.some((claim) => isVolumeOf(object, claim)))
+  const seen = new Set(own.map(identityOf))
+  return [...chosen, ...volumes].filter(({ object }) => seen.size < seen.add(identityOf(object)).size)
+}
+
+/** An operator names what it creates in its custom resource, as cert-manager does, or after that resource, as a database's does. */
+const mayCreate = (resource: KubeObject, name: string): boolean =>
+  !/(Monitor|Rule|Policy|Route)$/.test(resource.kind) &&
+  (name.includes(resource.metadata.name) || stringsIn(resource['spec']).includes(name))
+
+function actsOn(object: KubeObject, workload: KubeObject): boolean {
+  const { labels } = podMetadataOf(workload)
+  const selector = valueAt(object, 'spec', 'selector')
+  if (isKind(object, 'policy/PodDisruptionBudget')) return matchesLabels(queryOf(selector ?? undefined), labels)
+  if (!isKind(object, 'Service')) return scales(object, workload)
+  const required = Object.entries(fieldsAt(selector))
+  return required.length > 0 && required.every(([key, value]) => valueAt(labels, key) === value)
+}
+
+function isVolumeOf(volume: KubeObject, claim: KubeObject): boolean {
+  const { name, namespace } = claim.metadata
+  const isReserved = textAt(volume, 'spec', 'claimRef', 'name') === name && textAt(volume, 'spec', 'claimRef', 'namespace') === namespace
+  return isReserved || textAt(claim, 'spec', 'volumeName') === volume.metadata.name
+}
+
+/** Whether a CRD may define its kind. The Gateway API and volume snapshots have CRDs in groups of Kubernetes. */
+export const mayNeedDefinition = (object: KubeObject): boolean => isCustom(object) || /^(gateway|snapshot)\./.test(groupOf(object))
+
+/** Whether definitionsFor() looks at it. */
+export const concernsDefinitions = (object: KubeObject): boolean =>
+  isDefinition(object) || isKind(object, 'admissionregistration.k8s.io/MutatingWebhookConfiguration')
+
+/** The kind that a CRD defines, as groupKindOf() writes it. */
+export const definedKind = (definition: KubeObject): string =>
+  `${textAt(definition, 'spec', 'group')}/${textAt(definition, 'spec', 'names', 'kind')}`
+
+/** The CRDs of the custom resources among `own`. A kind that a webhook may change gets none, because its objects may be incomplete. */
+export function definitionsFor(own: readonly KubeObject[], others: readonly Manifest[]): Manifest[] {
+  const rules = others.flatMap(({ object }) => listAt(object, 'webhooks').flatMap((webhook) => listAt(webhook, 'rules')))
+  const mutated = new Set(rules.flatMap((rule) => listAt(rule, 'apiGroups')))
+  const wanted = new Set(own.filter((one) => !mutated.has(groupOf(one))).map(groupKindOf))
+  for (const definition of own.filter(isDefinition)) wanted.delete(definedKind(definition))
+  return others.filter(({ object }) => isDefinition(object) && wanted.delete(definedKind(object)))
+}
+
+/** What the CRDs add to a chart's `.Capabilities.APIVersions`. */
+export const apiVersionsOf = (manifests: readonly Manifest[]): string[] =>
+  manifests
+    .filter(({ object }) => isDefinition(object))
+    .flatMap(({ object }) =>
+      listAt(object, 'spec', 'versions').flatMap((version) => {
+        const apiVersion = `${textAt(object, 'spec', 'group')}/${textAt(version, 'name')}`
+        return [apiVersion, `${apiVersion}/${textAt(object, 'spec', 'names', 'kind')}`]
+      }),
+    )

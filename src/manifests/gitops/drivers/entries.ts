@@ -1,0 +1,84 @@
+/** Looks for Flux and Argo CD objects in the paths of a check, without building anything. */
+import { existsSync, statSync } from 'node:fs'
+import { dirname, join, resolve } from 'node:path'
+import type { KubeObject } from '../../../api/meta/object.js'
+import { readTextFile } from '../../../client/drivers/user-file.js'
+import { parseManifestText } from '../../../client/manifest-text.js'
+import { hasCharts, orNone, remoteEntriesOf, treeOf } from '../../../cluster/handle/drivers/kustomize-tree.js'
+import { isKustomization, manifestFilesIn } from '../../../cluster/handle/drivers/manifest-folder.js'
+import { manifestMiBMax } from '../../../cluster/handle/drivers/manifests.js'
+import { isDeployer } from '../../input/gitops.js'
+import { listAt, textAt } from '../fields.js'
+import { gitRootOf } from './git.js'
+import { isWithin } from './repository.js'
+
+/** A kustomization, or a file that is not in a kustomization's folder. Paths are absolute. */
+export interface Entry {
+  readonly file: string
+  readonly isKustomization: boolean
+  /** The entry's file, and those that it includes. */
+  readonly files: readonly string[]
+  /** The Flux and Argo CD objects in those files, as they are written. */
+  readonly deployers: readonly KubeObject[]
+  readonly hasCharts: boolean
+  /** What kustomize would download. */
+  readonly urls: readonly string[]
+}
+
+/** Whether the entry needs more than the reader of plain manifests. */
+export const isRoot = (entry: Entry, offline: boolean): boolean =>
+  entry.deployers.length > 0 || entry.hasCharts || (offline && entry.urls.length > 0)
+
+const deployerApi =
+  /apiVersion["']?\s*:\s*["']?((helm|kustomize)\.(toolkit\.)?fluxcd\.io|fluxcd\.controlplane\.io|argoproj\.io|helm\.cattle\.io)\//
+
+function deployersIn(file: string): KubeObject[] {
+  return orNone(() => {
+    const text = readTextFile(file, { maxMiB: manifestMiBMax, regularOnly: true })
+    return deployerApi.test(text) ? parseManifestText(text, file).map(({ object }) => object) : []
+  }).filter(isDeployer)
+}
+
+/** A path that cannot be read has no entries. The reader of manifests reports it. */
+export async function entriesIn(paths: readonly string[], excludes: (path: string) => boolean): Promise<Entry[]> {
+  const filter = { hint: '', excludes, skip() {}, use() {}, hasSkippedIn: () => false }
+  const found = paths
+    .filter((path) => existsSync(path) && !excludes(path))
+    .map((path) => (statSync(path).isDirectory() ? manifestFilesIn(path, filter).catch(() => []) : [path]))
+  const entries = [...new Set((await Promise.all(found)).flat().map((file) => resolve(file)))].map((file): Entry => {
+    const tree = isKustomization(file) ? treeOf(file) : undefined
+    const [files, root] = [[file, ...(tree?.uses ?? [])], gitRootOf(dirname(file))]
+    const deployers = files.filter((one) => /\.(ya?ml|json)$/.test(one) && (!root || isWithin(root, one))).flatMap(deployersIn)
+    const urls = tree ? remoteEntriesOf(tree) : []
+    return { file, isKustomization: tree !== undefined, files, deployers, hasCharts: tree !== undefined && hasCharts(tree), urls }
+  })
+  // A base is read through the kustomizations that use it.
+  const included = new Set(entries.flatMap(({ file, files }) => files.filter((one) => one !== file)))
+  return entries.filter(({ file, files }) => !included.has(file) || files.lastIndexOf(file) > 0)
+}
+
+/** The paths in its repository that a Flux or Argo CD object names. */
+export const pathsOf = ({ spec }: KubeObject): string[] =>
+  [spec, ...['sync', 'source'].map((field) => Object(spec)[field]), ...listAt(spec, 'sources')].flatMap((one) => textAt(one, 'path') ?? [])
+
+/**
+ * The folder at which those paths start. It is at most the root of the Git repository, or without Git the current folder. It is a deeper
+ * one if more of the paths exist there, as for an example inside a larger repository.
+ */
+export function repositoryRootOf(paths: readonly string[], deployers: readonly KubeObject[]): string {
+  const folders = paths
+    .map((path) => resolve(path))
+    .map((path) => (existsSync(path) && statSync(path).isDirectory() ? path : dirname(path)))
+  const [first = resolve()] = folders
+  const gitRoot = gitRootOf(first)
+  const outermost = gitRoot ?? (isWithin(resolve(), first) ? resolve() : first)
+  const candidates = [first]
+  for (let folder = first; folder !== outermost; ) candidates.push((folder = dirname(folder)))
+  const wanted = deployers.flatMap(pathsOf).filter((path) => /\w/.test(path))
+  const scores = candidates.map(
+    (folder) => wanted.filter((path) => isWithin(folder, join(folder, path)) && existsSync(join(folder, path))).length,
+  )
+  const best = Math.max(...scores)
+  if (best === 0) return gitRoot ?? (wanted.length === 0 && deployers.length === 0 ? outermost : first)
+  return candidates[gitRoot ? scores.lastIndexOf(best) : scores.indexOf(best)] ?? outermost
+}

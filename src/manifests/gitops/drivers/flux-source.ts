@@ -1,0 +1,53 @@
+/** Finds the files behind the `sourceRef` of a Flux object. */
+import { posix } from 'node:path'
+import type { KubeObject } from '../../../api/meta/object.js'
+import { describeObject } from '../../../checks/invariants/cluster-state.js'
+import { cannotFollow, listAt, textAt } from '../fields.js'
+import { type Follower, folderIn } from './application.js'
+import type { Repository } from './repository.js'
+
+export interface SourceFolder {
+  readonly repository: Repository
+  readonly folder: string
+  /** The source object, if the repository has it. `flux bootstrap` creates one that it may lack. */
+  readonly source: KubeObject | undefined
+}
+
+export function referenceOf(reference: unknown, referrer: KubeObject): readonly [kind: string, namespace: string, name: string] {
+  const namespace = textAt(reference, 'namespace') ?? referrer.metadata.namespace ?? 'flux-system'
+  return [textAt(reference, 'kind') ?? '', namespace, textAt(reference, 'name') ?? '']
+}
+
+/** Throws 'InvalidManifest'. */
+export async function sourceFolder(reference: unknown, referrer: KubeObject, path: string, follower: Follower): Promise<SourceFolder> {
+  const [kind, namespace, name] = referenceOf(reference, referrer)
+  if (kind === 'ExternalArtifact') return generatedFolder(name, path, follower)
+  const source = follower.find(kind, namespace, name)
+  if (kind === 'GitRepository') {
+    const revision = ['commit', 'name', 'tag', 'branch'].map((field) => textAt(source, 'spec', 'ref', field)).find(Boolean)
+    const repository = await follower.repositoryAt(textAt(source, 'spec', 'url'), revision, path)
+    return { repository, folder: folderIn(repository, path, follower), source }
+  }
+  // A repository often publishes itself as an artifact.
+  const repository = await follower.repositoryAt(undefined, undefined, path)
+  if (!/\w/.test(path) || !repository.hasFolder(`${repository.root}/${path}`))
+    throw cannotFollow(`its source is the ${kind} ${namespace}/${name}, which a check does not download`)
+  follower.application.assumed.assume('own-source', 'These sources have the checked files', `${kind} ${namespace}/${name}`)
+  return { repository, folder: folderIn(repository, path, follower), source }
+}
+
+/** An ArtifactGenerator copies folders of other sources into an artifact. This finds the folder from which `path` was copied. */
+function generatedFolder(name: string, path: string, follower: Follower): Promise<SourceFolder> {
+  for (const generator of follower.list('ArtifactGenerator')) {
+    const copies = listAt(generator, 'spec', 'artifacts').flatMap((one) => (textAt(one, 'name') === name ? listAt(one, 'copy') : []))
+    for (const copy of copies.toReversed()) {
+      const [, alias, from] = /^@([^/]+)\/([^*]*?)\/?\*\*$/.exec(textAt(copy, 'from') ?? '') ?? []
+      const source = listAt(generator, 'spec', 'sources').find((one) => textAt(one, 'alias') === alias)
+      if (from === undefined || !source || textAt(source, 'kind') === 'ExternalArtifact')
+        throw cannotFollow(`${describeObject(generator)} copies more than whole folders into its source`)
+      const rest = posix.relative(`/${textAt(copy, 'to')?.replace('@artifact', '')}`, `/${path}`)
+      if (!rest.startsWith('..')) return sourceFolder(source, generator, posix.join(from, rest), follower)
+    }
+  }
+  throw cannotFollow(`no ArtifactGenerator of the repository puts "${path}" into its source, the ExternalArtifact ${name}`)
+}

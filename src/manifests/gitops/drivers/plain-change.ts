@@ -1,0 +1,76 @@
+/** The change of an input that has no Flux or Argo CD objects: its manifests, and at most one chart. */
+import { existsSync, readFileSync, statSync } from 'node:fs'
+import { isAbsolute, resolve } from 'node:path'
+import type { CheckInput } from '../../check.js'
+import { type Change, isAboutInput } from '../change.js'
+import { chartIn } from './charts.js'
+import { Repository } from './repository.js'
+import type { Tools } from './tools.js'
+import { digestOf } from './workspace.js'
+
+/** The options that name files. */
+export interface Files {
+  readonly chart?: string | undefined
+  readonly values?: readonly string[] | undefined
+  readonly exclude?: readonly string[] | undefined
+  readonly upgradeTo?: readonly string[] | undefined
+  readonly upgradeValues?: readonly string[] | undefined
+}
+
+export interface PlainInput extends Files {
+  readonly paths: readonly string[]
+  /** The root of the Git repository. */
+  readonly root: string
+  /** The path in the base revision. A path outside the repository stays as it is. */
+  readonly inBase: (path: string) => string
+  readonly tools: Tools
+  /** Reads these paths, and has Helm install the chart if there is one. The other options are the check's. */
+  readonly read: (paths: readonly string[], files: Files) => Promise<CheckInput>
+}
+
+/** Returns 'unchanged' if the base revision has the same objects, chart and values. */
+export async function plainChange(input: PlainInput): Promise<Change | 'unchanged'> {
+  const { paths, chart, values = [], exclude, inBase, read } = input
+  const current = (): Promise<CheckInput> => read(paths, { chart, values, exclude })
+  const isFolder = chart !== undefined && statSync(chart, { throwIfNoEntry: false })?.isDirectory() === true
+  const old = {
+    paths: paths.map(inBase).filter(existsSync),
+    values: values.map(inBase).filter(existsSync),
+    chart: chart !== undefined && existsSync(chart) ? inBase(chart) : chart,
+    exclude: exclude?.map((pattern) => (isAbsolute(pattern) || /^\.\.?(\/|$)/.test(pattern) ? inBase(pattern) : pattern)),
+  }
+  const isNew = chart === undefined ? old.paths.length === 0 : old.chart !== chart && !existsSync(old.chart ?? '')
+  if (isNew) return { current }
+  const staged = (root: string, folder: string | undefined) => chartIn(new Repository(root), resolve(folder ?? ''), input.tools)
+  const digest = async (root: string, side: Files & { paths: readonly string[] }): Promise<string> => {
+    const { manifests } = await read(side.paths, { exclude: side.exclude })
+    const files = [...(side.values ?? []), ...(side.chart && !isFolder && existsSync(side.chart) ? [side.chart] : [])]
+    const contents = files.map((file) => (existsSync(file) ? readFileSync(file, 'base64') : file))
+    return digestOf([manifests.map(({ object }) => object), contents, isFolder && staged(root, side.chart).digest])
+  }
+  const digests = await Promise.all([digest(input.root, input), digest(inBase(input.root), old)]).catch((error: unknown) => {
+    if (!isAboutInput(error)) throw error
+    return undefined
+  })
+  // A chart of a repository can have changed there.
+  if (digests && digests[0] === digests[1] && (chart === undefined || existsSync(chart))) return 'unchanged'
+  // Git rarely has a chart's dependencies, so they are downloaded for the base revision.
+  const oldFiles = async (): Promise<Files> => ({
+    ...old,
+    chart: isFolder && old.chart !== chart ? await staged(inBase(input.root), old.chart).load() : old.chart,
+  })
+  const upgradeTo = [...(chart === undefined ? [] : [chart]), ...paths]
+  return {
+    current,
+    base: {
+      previous: async () => read(old.paths, await oldFiles()),
+      upgrade: async () =>
+        read(old.paths, {
+          ...(await oldFiles()),
+          exclude: [...new Set([...(exclude ?? []), ...(old.exclude ?? [])])],
+          upgradeTo,
+          upgradeValues: values,
+        }),
+    },
+  }
+}

@@ -1,0 +1,170 @@
+/** Finds the applications of a check's paths: the roots that something outside the repository applies, and all that follows from them. */
+import { existsSync, realpathSync, statSync } from 'node:fs'
+import { basename, dirname, join, resolve } from 'node:path'
+import { grouped } from '../../../base/lists.js'
+import { unusedIn } from '../../../cluster/handle/drivers/manifest-folder.js'
+import { type FileFilter, parseAll, pathOf, type readPart } from '../../../cluster/handle/drivers/manifests.js'
+import { ReleaseSize } from '../../check.js'
+import { isFluxObject } from '../../input/gitops.js'
+import type { Manifest } from '../../types.js'
+import { type Application, newApplication } from './application.js'
+import { Discovery, type DiscoverySettings, plainRoot } from './discovery.js'
+import { type Entry, isRoot, pathsOf } from './entries.js'
+import { gitRootOf } from './git.js'
+import { kustomize } from './kustomize.js'
+import { isWithin, Repository } from './repository.js'
+
+export interface Input extends DiscoverySettings {
+  /** The paths, texts and objects of the check, and the entries of those paths. */
+  readonly parts: readonly unknown[]
+  readonly entries: readonly Entry[]
+  /** The namespace of the input's own objects that name none. */
+  readonly namespace: string
+  readonly read: typeof readPart
+  readonly filter: FileFilter
+  /** Whether an unreadable root is only left out. Otherwise it is an error. */
+  readonly survivesRoots: boolean
+}
+
+export async function discover(input: Input): Promise<Discovery> {
+  const { parts, entries, root, tools } = input
+  const discovery = new Discovery(input)
+  const leavesRepository = ({ files }: Entry): boolean =>
+    gitRootOf(root) !== undefined &&
+    files.some((file) => isWithin(root, files[0] ?? '') && !isWithin(realpathSync(gitRootOf(root) ?? root), realpathSync(file)))
+  const candidates = entries.filter((entry) => isRoot(entry, tools.offline) || leavesRepository(entry))
+  const isFolder = (part: unknown): boolean => statSync(pathOf(part) ?? '', { throwIfNoEntry: false })?.isDirectory() === true
+  const isCandidate = (part: unknown): boolean => candidates.some(({ file }) => file === resolve(pathOf(part) ?? ''))
+  const isNamed = (file: string): boolean => parts.some((part) => resolve(pathOf(part) ?? '') === file)
+  const plain = newApplication({ name: plainRoot, root: plainRoot })
+  const named = await readParts(
+    parts.filter((part) => !isFolder(part) && !isCandidate(part)),
+    input,
+    () => false,
+  )
+  plain.content = { manifests: named, namespace: input.namespace }
+  discovery.applications.push(plain)
+  await discovery.followFrom(plain)
+
+  const taken = new Set<string>()
+  const followed = (): Application[] => discovery.applications.filter(({ declaration }) => declaration)
+  const isDeployed = (file: string): boolean => followed().some((one) => one.files.has(file) || (!one.content && isNamedBy(one, file)))
+  // Once one application declares others, the repository says what it deploys. Its other files are then not in use.
+  const isManaged = (): boolean =>
+    followed().some(({ parent }) => parent?.declaration?.object.kind.match(/^(Kustomization|Application|FluxInstance)$/))
+  // Flux applies a whole folder, so the files beside its objects belong to them.
+  const siblingsOf = (group: readonly Entry[]): string[] =>
+    group.some(({ isKustomization, deployers }) => !isKustomization && deployers.some(isFluxObject))
+      ? entries.flatMap(({ file }) => (dirname(file) === dirname(group[0]?.file ?? '') && !taken.has(file) && !isNamed(file) ? file : []))
+      : []
+  const unused: string[] = []
+  for (const { group, rank } of rankedGroups(candidates, root)) {
+    const open = group.filter(({ file }) => !isDeployed(file))
+    for (const { files } of group) for (const file of files) taken.add(file)
+    if (open.length === 0) continue
+    if (rank >= ranks.named && isManaged()) unused.push(...open.map(({ file }) => file))
+    else await addRoot(open, siblingsOf(open), input, discovery)
+  }
+  dropDeployedRoots(discovery)
+  await discovery.followReleases()
+
+  const isHidden = (path: string): boolean => {
+    const file = resolve(path)
+    return (
+      taken.has(file) ||
+      isDeployed(file) ||
+      isDeployed(join(file, 'Chart.yaml')) ||
+      discovery.applications.some(({ files }) => files.has(file))
+    )
+  }
+  const rest = entries.filter(({ file }) => !isHidden(file) && !isNamed(file))
+  if (isManaged()) unused.push(...rest.map(({ file }) => file))
+  else if (rest.length > 0) {
+    const hidesFolder = (path: string): boolean =>
+      isHidden(path) || entries.some((one) => one.isKustomization && dirname(one.file) === resolve(path) && isHidden(one.file))
+    const load = async () => ({
+      manifests: [...named, ...(await readParts(parts.filter(isFolder), input, hidesFolder))],
+      namespace: input.namespace,
+    })
+    if (input.survivesRoots) await discovery.fill(plain, load)
+    else plain.content = await load()
+  }
+  for (const file of unused) input.filter.skip(file, 'undeployed')
+  const used = [...taken, ...discovery.applications.flatMap(({ files }) => [...files])]
+  for (const { file } of candidates.filter((one) => one.isKustomization && !unused.includes(one.file) && !isDeployed(one.file)))
+    for (const path of await unusedIn(dirname(file), used))
+      if (!isDeployed(path) && !input.filter.excludes(path)) input.filter.skip(path, 'unused')
+  return discovery
+}
+
+/** For an application that was not built: whether its build would probably have read the file. */
+const isNamedBy = ({ folders }: Application, file: string): boolean => folders.some((folder) => isWithin(folder, file))
+
+async function readParts(parts: readonly unknown[], { read, filter, tools }: Input, hides: (path: string) => boolean): Promise<Manifest[]> {
+  const hiding: FileFilter = {
+    hint: filter.hint,
+    excludes: (path) => hides(path) || filter.excludes(path),
+    skip: (path, reason) => (hides(path) ? undefined : filter.skip(path, reason)),
+    use: (path) => filter.use(path),
+    hasSkippedIn: () => true,
+  }
+  const options = { signal: tools.signal, filter: hiding, counter: new ReleaseSize() }
+  const unparsed = []
+  for (const part of parts) unparsed.push(await read(part, options))
+  return parseAll(unparsed)
+}
+
+/**
+ * The order in which entries become roots. First come those that an object of their own names, as after `flux bootstrap`. Then come those
+ * that name paths and that no object names, those that name paths and are named, and those that name no path.
+ */
+const ranks = { bootstrap: 0, unnamed: 1, named: 2, leaf: 3 } as const
+
+/** A kustomization is a group by itself, and the other files are grouped by folder. */
+function rankedGroups(candidates: readonly Entry[], root: string): { group: Entry[]; rank: number }[] {
+  const foldersOf = (entry: Entry): string[] => entry.deployers.flatMap(pathsOf).map((path) => join(root, path))
+  const names = (entry: Entry, { file }: Entry): boolean => foldersOf(entry).some((folder) => existsSync(folder) && isWithin(folder, file))
+  const rankOf = (entry: Entry): number => {
+    if (!entry.deployers.some((one) => pathsOf(one).length > 0 || one.kind === 'ApplicationSet')) return ranks.leaf
+    if (names(entry, entry)) return ranks.bootstrap
+    return candidates.some((other) => names(other, entry)) ? ranks.named : ranks.unnamed
+  }
+  const groups = grouped(candidates, ({ file, isKustomization }) => (isKustomization ? file : dirname(file)))
+  return [...groups.values()].map((group) => ({ group, rank: Math.min(...group.map(rankOf)) })).sort((a, b) => a.rank - b.rank)
+}
+
+/** Of the `siblings`, it reads those that are manifests. */
+async function addRoot(group: readonly Entry[], siblings: readonly string[], input: Input, discovery: Discovery): Promise<void> {
+  const first = group[0] as Entry
+  const folder = dirname(first.file)
+  // Without Git, the root is a guess. A kustomization that the user has named may use a base beside it.
+  let root = input.root
+  while (!isWithin(root, folder) || (!gitRootOf(root) && !first.files.every((file) => isWithin(root, file)))) root = dirname(root)
+  const path = new Repository(root).nameOf(basename(folder) === 'flux-system' && folder !== root ? dirname(folder) : folder)
+  const name = discovery.applications.some((one) => one.name === path) ? new Repository(root).nameOf(first.file) : path
+  const application = newApplication({ name, root: name, folders: [folder] })
+  const repository = new Repository(root, application.files)
+  const load = async () => {
+    if (first.isKustomization)
+      return { manifests: await kustomize({ repository, folder, assumed: application.assumed }, input.tools), namespace: input.namespace }
+    const files = group.map(({ file }) => file)
+    for (const file of [...files, ...siblings]) application.files.add(repository.require(file))
+    const beside = siblings.length > 0 ? await readParts([folder], input, (one) => one !== folder && !siblings.includes(one)) : []
+    return { manifests: [...(await readParts(files, input, () => false)), ...beside], namespace: input.namespace }
+  }
+  discovery.applications.push(application)
+  if (input.survivesRoots || first.hasCharts || first.urls.length > 0) await discovery.fill(application, load)
+  else application.content = await load()
+  await discovery.followFrom(application)
+}
+
+/** Removes a root, with all that it declares, if an application of a later root has turned out to deploy its files. */
+function dropDeployedRoots(discovery: Discovery): void {
+  for (const root of discovery.applications.filter(({ declaration, files }) => !declaration && files.size > 0)) {
+    const deployers = discovery.applications.filter((one) => one.declaration && [...root.files].every((file) => one.files.has(file)))
+    if (deployers.some((one) => one.root !== root.root))
+      discovery.applications = discovery.applications.filter((one) => one.root !== root.root)
+    // After `flux bootstrap`, the root's own Kustomization deploys the same objects.
+    else if (deployers.length > 0) discovery.applications = discovery.applications.filter((one) => one !== root)
+  }
+}

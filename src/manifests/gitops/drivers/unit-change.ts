@@ -1,0 +1,124 @@
+/** Turns the units of an application, in one or two revisions, into the inputs of its checks. */
+import type { KubeObject } from '../../../api/meta/object.js'
+import { isHook } from '../../../api/meta/release-hooks.js'
+import { some } from '../../../checks/report/parts.js'
+import { type CheckInput, decrypted } from '../../check.js'
+import type { loadRecorder } from '../../helm/drivers/load.js'
+import { unknownFields } from '../../input/unknown-values.js'
+import { annotationOf, isManifestOf, isWorkload } from '../../objects.js'
+import type { Manifest, ManifestFinding } from '../../types.js'
+import type { Change } from '../change.js'
+import { fieldsAt, listAt, textAt, textsAt } from '../fields.js'
+import type { Application } from './application.js'
+import type { Unit } from './unit.js'
+
+export interface Revision {
+  readonly application: Application
+  unit(): Promise<Unit>
+}
+
+export interface Recorder {
+  readonly loadRecorder: typeof loadRecorder
+  readonly kubernetesVersion: string
+  /** The steps of the check. Default: all. */
+  readonly steps: readonly string[] | undefined
+}
+
+export async function changeOf(now: Revision, before: Revision | undefined, recorder: Recorder): Promise<Change> {
+  const unit = await now.unit()
+  return {
+    current: () => inputOf(now, undefined, recorder),
+    base: before && { previous: () => inputOf(before, undefined, recorder), upgrade: () => inputOf(before, now, recorder) },
+    doubtOf: (finding) => doubtOf(finding, now.application, unit),
+  }
+}
+
+async function inputOf(
+  first: Revision,
+  next: Revision | undefined,
+  { loadRecorder, kubernetesVersion, steps }: Recorder,
+): Promise<CheckInput> {
+  const [from, to] = [await first.unit(), await next?.unit()]
+  const { application } = next ?? first
+  const [manifests, upgradeTo] = [manifestsOf(first.application, from), to && manifestsOf(application, to)]
+  const input: CheckInput = {
+    manifests,
+    upgradeTo,
+    prunes: application.content?.prunes,
+    deployers: application.declaration ? 'resolved' : 'followed',
+    remarks: remarksOf(application),
+  }
+  const isOtherRelease = (['name', 'namespace'] as const).some((field) => from.release?.[field] !== to?.release?.[field])
+  if (to && isOtherRelease) return { ...input, manifests: upgradeTo ?? [], upgradeTo: undefined, ...(await recorded(to, upgradeTo ?? [])) }
+  return { ...input, ...(await recorded(from, manifests, to)) }
+
+  async function recorded(unit: Unit, beside: readonly Manifest[], later?: Unit): Promise<Pick<CheckInput, 'recording'>> {
+    if (!unit.release) return {}
+    const installed = (all: readonly Manifest[]): KubeObject[] => decrypted(all).map(({ object }) => object)
+    const upgrade = later?.release && { ...later.release, isUpgrade: true, installed: installed([...beside, ...(upgradeTo ?? [])]) }
+    return { recording: await (await loadRecorder())({ ...unit.release, installed: installed(beside) }, upgrade, kubernetesVersion, steps) }
+  }
+}
+
+function manifestsOf(application: Application, { applied, dependencies }: Unit): Manifest[] {
+  const existing = dependencies.map(({ helm: _, ...one }) => ({ ...one, object: withoutOrder(one.object), exists: true }))
+  return [...existing, ...(application.content?.isSynced ? asSynced(applied, application.declaration?.object) : applied)]
+}
+
+/** The hooks and waves of another application say nothing about the order of this one. */
+function withoutOrder(object: KubeObject): KubeObject {
+  const kept = Object.entries(fieldsAt(object, 'metadata', 'annotations')).filter(
+    ([key]) => !/^(helm\.sh\/hook|argocd\.argoproj\.io\/)/.test(key),
+  )
+  return object.metadata.annotations
+    ? ({ ...object, metadata: { ...object.metadata, annotations: Object.fromEntries(kept) } } as KubeObject)
+    : object
+}
+
+const waveAnnotation = 'argocd.argoproj.io/sync-wave'
+
+/** Writes out the default sync wave, by which the check recognises Argo CD's order. Argo CD can also be told to leave `replicas` alone. */
+function asSynced(manifests: readonly Manifest[], application: KubeObject | undefined): Manifest[] {
+  const ignoring = listAt(application, 'spec', 'ignoreDifferences').filter(
+    (rule) => textsAt(rule, 'jsonPointers').includes('/spec/replicas') || textsAt(rule, 'jqPathExpressions').includes('.spec.replicas'),
+  )
+  const respects = textsAt(application, 'spec', 'syncPolicy', 'syncOptions').includes('RespectIgnoreDifferences=true')
+  const hasHooks = manifests.some(({ object }) => isHook(object))
+  const autoscaled = manifests.flatMap(({ object }) => textAt(object, 'spec', 'scaleTargetRef', 'name') ?? [])
+  return manifests.map((manifest) => {
+    let { object } = manifest
+    const { kind, metadata } = object
+    const isIgnored = ignoring.some((rule) => textAt(rule, 'kind') === kind && (textAt(rule, 'name') ?? metadata.name) === metadata.name)
+    if (respects && isIgnored && isWorkload(object) && autoscaled.includes(metadata.name))
+      object = { ...object, spec: { ...fieldsAt(object, 'spec'), replicas: undefined } }
+    if (hasHooks && isHook(object) && !annotationOf(object, waveAnnotation)) {
+      const annotations = { ...metadata.annotations, [waveAnnotation]: annotationOf(object, 'helm.sh/hook-weight') || '0' }
+      object = { ...object, metadata: { ...metadata, annotations } }
+    }
+    return object === manifest.object ? manifest : { ...manifest, object }
+  })
+}
+
+/** An application's objects can have a value that was guessed for its parent. */
+const guessesOf = (application: Application | undefined): [string, string][] =>
+  application ? [...application.guesses, ...guessesOf(application.parent)] : []
+
+function remarksOf({ assumed, guesses, unknownValues }: Application): CheckInput['remarks'] {
+  for (const name of guesses.values()) assumed.assume('unknown-value', 'These values are not in the repository, and are made up', name)
+  for (const name of unknownValues)
+    assumed.assume('unknown-value', 'These have values for the chart, which are unknown and change nothing', name)
+  return { assumed: assumed.lines(), hidden: assumed.counts(), skipped: [] }
+}
+
+/** The API server or Helm may have refused only what the check made up or lacks. */
+function doubtOf({ rule, object, field, message }: ManifestFinding, application: Application, { objects }: Unit): string | undefined {
+  if (rule !== 'refused' && rule !== 'upgrade-refused' && rule !== 'helm-failed') return undefined
+  const written = objects.find((one) => isManifestOf(one, { kind: object.kind, metadata: object }, 'default'))
+  const path = field && `.${field.replace(/\[(\d+)\]/g, '.$1')}`
+  const causes = guessesOf(application).filter(([value]) => {
+    const fields = unknownFields(written, (text) => text.includes(value))
+    return message.includes(value) || fields.some((one) => one.startsWith(path))
+  })
+  const unknown = [...causes.map(([, name]) => name), ...application.unknownValues]
+  return unknown.length > 0 ? `it needs ${some(unknown)}, which the repository does not show. With made-up values: ${message}` : undefined
+}

@@ -1,0 +1,167 @@
+/** Renders one application, and adds the objects of other applications that it depends on. */
+import { readFileSync } from 'node:fs'
+import type { KubeObject } from '../../../api/meta/object.js'
+import { groupKindOf } from '../../../checks/invariants/cluster-state.js'
+import type { HelmRelease } from '../../../cluster/handle/drivers/helm.js'
+import { readOutput } from '../../helm/drivers/templates.js'
+import { isDeployer } from '../../input/gitops.js'
+import { groupOf, isDefinition, isKind } from '../../objects.js'
+import type { Manifest } from '../../types.js'
+import { isAboutInput } from '../change.js'
+import * as shared from '../dependencies.js'
+import { listAt, textAt } from '../fields.js'
+import type { Application, Chart, Content } from './application.js'
+import type { Discovery } from './discovery.js'
+import { documentsOf } from './inflate.js'
+import type { Tools } from './tools.js'
+import { digestOf } from './workspace.js'
+
+export interface Unit {
+  /** What Flux or Argo CD applies itself. */
+  readonly applied: readonly Manifest[]
+  /** The chart that Helm installs, if there is one. */
+  readonly release: HelmRelease | undefined
+  /** All of its own objects, with their namespaces filled in. */
+  readonly objects: readonly KubeObject[]
+  /** The objects of other applications, which exist before it. */
+  readonly dependencies: readonly Manifest[]
+}
+
+const digests = new WeakMap<KubeObject, string>()
+
+function digestsOf(manifests: readonly Manifest[]): string[] {
+  for (const { object } of manifests) if (!digests.has(object)) digests.set(object, digestOf(object))
+  return manifests.map(({ object }) => digests.get(object) ?? '').sort()
+}
+
+const ignoreInput = (error: unknown): undefined => {
+  if (!isAboutInput(error)) throw error
+  return undefined
+}
+
+export class Units {
+  readonly #discovery: Discovery
+  readonly #tools: Tools
+  readonly #units = new Map<Application, Promise<Unit>>()
+
+  constructor(discovery: Discovery, tools: Tools) {
+    this.#discovery = discovery
+    this.#tools = tools
+  }
+
+  /** Rejects with 'InvalidManifest' or 'FileUnusable'. */
+  of(application: Application): Promise<Unit> {
+    if (!this.#units.has(application)) this.#units.set(application, this.#prepare(application))
+    return this.#units.get(application) as Promise<Unit>
+  }
+
+  /** For an application that cannot be built: changes with its problem, its declaration and the files that were read. */
+  problemDigest({ problem, declaration, files }: Application): string {
+    return digestOf([problem, declaration?.object, [...files].map((file) => digestOf(readFileSync(file, 'base64'))).sort()])
+  }
+
+  /** Changes with the application itself. A declaration among its objects counts only if there is a CRD to validate it. */
+  ownDigest(application: Application): string {
+    const { charts = [], manifests, ...settings } = application.content as Content
+    const all = [...manifests, ...this.#others(application)]
+    const defined = new Set(all.flatMap(({ object }) => (isDefinition(object) ? shared.definedKind(object) : [])))
+    const own = manifests.filter(({ object }) => !shared.isDeclaration(object) || defined.has(groupKindOf(object)))
+    return digestOf([digestsOf(own), charts.map(({ digest }) => digest), settings])
+  }
+
+  /** Changes with every object that the application could depend on. Unlike dependenciesDigest(), it needs no chart to be rendered. */
+  surroundingsDigest(application: Application): string {
+    const own = this.#discovery.manifestsOf(application).map(({ object }) => object.metadata.namespace)
+    const namespaces = new Set([undefined, application.content?.namespace, ...own])
+    const isNear = ({ object }: Manifest): boolean =>
+      isDefinition(object) ||
+      (shared.isShareable(object) && namespaces.has(isKind(object, 'Namespace') ? object.metadata.name : object.metadata.namespace))
+    return digestOf(digestsOf(this.#others(application).filter(isNear)))
+  }
+
+  async dependenciesDigest(application: Application): Promise<string> {
+    return digestOf(digestsOf((await this.of(application)).dependencies))
+  }
+
+  #others(application: Application): Manifest[] {
+    return this.#discovery.neighboursOf(application).flatMap((one) => this.#discovery.manifestsOf(one))
+  }
+
+  async #prepare(application: Application): Promise<Unit> {
+    const { manifests, charts = [], namespace } = application.content as Content
+    const others = this.#others(application)
+    let definitions = others.filter(({ object }) => shared.concernsDefinitions(object))
+    const rendered: { chart: Chart; release: HelmRelease; manifests: Manifest[] }[] = []
+    for (const chart of charts) {
+      const release = await chart.release()
+      let output = await this.#render(chart, release, definitions).catch(ignoreInput)
+      if (!output) {
+        // The chart may require a CRD that another chart installs.
+        definitions = [...definitions, ...(await this.#definitionsOf(this.#discovery.neighboursOf(application)))]
+        // A chart that uses `lookup` can fail here, and still install.
+        output = await this.#render(chart, release, definitions).catch((error: unknown) =>
+          chart.read ? Promise.reject(error) : ignoreInput(error),
+        )
+      }
+      rendered.push({ chart, release, manifests: output ?? [] })
+    }
+    const objects = [...manifests, ...rendered.flatMap((one) => one.manifests)].map((one) => shared.inNamespace(one, namespace).object)
+    definitions = [...definitions, ...(await this.#definitionsOf(this.#providersOf(application, objects, definitions)))]
+    const installed = rendered.find(({ chart }) => !chart.read)?.release
+    const usesApi = (api: string): boolean => objects.some(({ apiVersion, kind }) => api === apiVersion || api === `${apiVersion}/${kind}`)
+    const apiVersions = [...new Set([...(installed?.apiVersions ?? []), ...shared.apiVersionsOf(definitions).filter(usesApi)])]
+    return {
+      applied: [...manifests, ...rendered.flatMap((one) => (one.chart.read ? one.manifests : []))],
+      release: installed && { ...installed, apiVersions },
+      objects,
+      dependencies: [...shared.definitionsFor(objects, definitions), ...shared.dependenciesOf(objects, others)],
+    }
+  }
+
+  async #render(chart: Chart, release: HelmRelease, definitions: readonly Manifest[]): Promise<Manifest[]> {
+    const apiVersions = [...(release.apiVersions ?? []), ...shared.apiVersionsOf(definitions)]
+    const output = await this.#tools.template({ ...release, apiVersions })
+    return (chart.read ?? ((text, folder) => readOutput(folder, text)))(output, release.chart)
+  }
+
+  /** The applications whose charts may have the CRDs that `objects` still lack: those that it depends on, and those named like a group. */
+  #providersOf(application: Application, objects: readonly KubeObject[], definitions: readonly Manifest[]): Application[] {
+    const defined = new Set([...objects, ...definitions.map(({ object }) => object)].filter(isDefinition).map(shared.definedKind))
+    const lacking = objects.filter((one) => shared.mayNeedDefinition(one) && !isDeployer(one) && !defined.has(groupKindOf(one)))
+    if (lacking.length === 0) return []
+    const neighbours = this.#discovery.neighboursOf(application)
+    const awaited = new Set<Application>()
+    const visit = (one: Application | undefined): void => {
+      if (!one?.declaration) return
+      const { kind, metadata, spec } = one.declaration.object
+      const names = listAt(spec, 'dependsOn').map((to) =>
+        [kind.toLowerCase(), textAt(to, 'namespace') ?? metadata.namespace, textAt(to, 'name')].join('/'),
+      )
+      for (const other of neighbours) if (names.includes(other.name) && awaited.size < awaited.add(other).size) visit(other)
+      visit(one.parent)
+    }
+    visit(application)
+    const isAwaited = (one: Application | undefined): boolean => one !== undefined && (awaited.has(one) || isAwaited(one.parent))
+    const words = lacking.flatMap((one) => groupOf(one).split('.').slice(0, -1))
+    return neighbours.filter((one) => isAwaited(one) || one.content?.charts?.some(({ name }) => words.includes(name)))
+  }
+
+  /** A chart that cannot be rendered has none. Its own application reports that. */
+  async #definitionsOf(applications: readonly Application[]): Promise<Manifest[]> {
+    const ofChart = (chart: Chart): Promise<Manifest[] | undefined> =>
+      this.#tools.workspace
+        .once(['definitions', chart.digest], async () => {
+          const release = await chart.release()
+          const isWanted = (text: string): boolean => /^kind: *["']?(CustomResourceDefinition|MutatingWebhookConfiguration)/m.test(text)
+          return readOutput(
+            release.chart,
+            documentsOf(await this.#tools.template(release))
+              .filter(isWanted)
+              .join(''),
+          )
+        })
+        .catch(ignoreInput)
+    const all = await Promise.all(applications.flatMap(({ content }) => content?.charts ?? []).map(ofChart))
+    return all.flatMap((manifests = []) => manifests.filter(({ object }) => shared.concernsDefinitions(object)))
+  }
+}

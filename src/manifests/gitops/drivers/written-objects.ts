@@ -1,0 +1,41 @@
+/** Finds objects anywhere in a repository, as they are written. A check of one folder needs this for a source that another folder has. */
+import { basename } from 'node:path'
+import type { KubeObject } from '../../../api/meta/object.js'
+import { parseManifestText } from '../../../client/manifest-text.js'
+import { orNone } from '../../../cluster/handle/drivers/kustomize-tree.js'
+import { Repository } from './repository.js'
+
+export class WrittenObjects {
+  readonly #root: string
+  readonly #parsed = new Map<string, KubeObject[]>()
+  #texts: readonly string[] | undefined
+
+  constructor(root: string) {
+    this.#root = root
+  }
+
+  /** The text of every YAML file. */
+  texts(): readonly string[] {
+    const repository = new Repository(this.#root)
+    this.#texts ??= orNone(() => [...repository.walk(this.#root, (folder) => !/^(\.|node_modules$)/.test(basename(folder)))])
+      .filter(({ path, isFolder }) => !isFolder && /\.ya?ml$/.test(path))
+      .flatMap(({ path }) => orNone(() => [repository.readText(path)]))
+    return this.#texts
+  }
+
+  /** An object without a namespace matches too, because a kustomization may give it one. */
+  find(kind: string, namespace: string, name: string): KubeObject[] {
+    const kindLine = new RegExp(`^kind: *["']?${kind.replace(/\W/g, '')}\\b`, 'm')
+    return this.texts()
+      .filter((text) => text.includes(name) && kindLine.test(text))
+      .flatMap((text) => {
+        if (!this.#parsed.has(text))
+          this.#parsed.set(
+            text,
+            orNone(() => parseManifestText(text, '').map(({ object }) => object)),
+          )
+        return this.#parsed.get(text) ?? []
+      })
+      .filter((one) => one.kind === kind && one.metadata.name === name && (one.metadata.namespace ?? namespace) === namespace)
+  }
+}

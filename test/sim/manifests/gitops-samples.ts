@@ -1,0 +1,107 @@
+/** Small Flux and Argo CD objects, and a way to follow them without checking anything. */
+import { execFileSync } from 'node:child_process'
+import { mkdirSync, mkdtempSync, realpathSync, rmSync, writeFileSync } from 'node:fs'
+import { tmpdir } from 'node:os'
+import { dirname, join } from 'node:path'
+import { toYaml } from '../../../src/api/codec/yaml-text.js'
+import { SecretValues } from '../../../src/checks/secrets.js'
+import { readPart } from '../../../src/cluster/handle/drivers/manifests.js'
+import { entriesIn, repositoryRootOf } from '../../../src/manifests/gitops/drivers/entries.js'
+import { remotesOf } from '../../../src/manifests/gitops/drivers/git.js'
+import { discover } from '../../../src/manifests/gitops/drivers/roots.js'
+import { Tools } from '../../../src/manifests/gitops/drivers/tools.js'
+import { Units } from '../../../src/manifests/gitops/drivers/unit.js'
+
+/** A closed port of this machine, so that a wrong guess cannot reach another host. */
+export const repoURL = 'http://127.0.0.1:1/team/fleet.git'
+
+export const object = (apiVersion, kind, name, namespace, fields = {}) => ({ apiVersion, kind, metadata: { name, namespace }, ...fields })
+export const configMap = (name, data, namespace = 'shop') => object('v1', 'ConfigMap', name, namespace, { data })
+export const ownSource = { kind: 'GitRepository', name: 'flux-system', namespace: 'flux-system' }
+
+export const kustomization = (name, path, more = {}) =>
+  object('kustomize.toolkit.fluxcd.io/v1', 'Kustomization', name, 'flux-system', {
+    spec: { path, prune: true, sourceRef: ownSource, ...more },
+  })
+
+export const helmRelease = (name, chart, more = {}) =>
+  object('helm.toolkit.fluxcd.io/v2', 'HelmRelease', name, 'shop', {
+    spec: { chart: { spec: { sourceRef: ownSource, ...chart } }, ...more },
+  })
+
+export const application = (name, source, more = {}) =>
+  object('argoproj.io/v1alpha1', 'Application', name, 'argocd', {
+    spec: { source: { repoURL, ...source }, destination: { namespace: 'shop' }, ...more },
+  })
+
+/** A chart whose one ConfigMap shows its values and its release. */
+export const echoChart = (folder, more = '') => ({
+  [`${folder}/Chart.yaml`]: `apiVersion: v2\nname: echo\nversion: 1.0.0\n${more}`,
+  [`${folder}/values.yaml`]: 'a: default\nb: default\nc: default\nd: default\n',
+  [`${folder}/templates/echo.yaml`]: `apiVersion: v1
+kind: ConfigMap
+metadata: {name: {{ .Release.Name }}}
+data: {values: {{ list .Values.a .Values.b .Values.c .Values.d .Release.Namespace | join " " | quote }}}
+`,
+})
+
+/** A value is a file's text, its object, or a list of those. */
+export function write(root, files) {
+  for (const [path, content] of Object.entries(files)) {
+    mkdirSync(dirname(join(root, path)), { recursive: true })
+    const documents = [content].flat().map((one) => (typeof one === 'string' ? one : toYaml(one)))
+    writeFileSync(join(root, path), documents.join('---\n'))
+  }
+}
+
+export const git = (root, ...args) =>
+  execFileSync('git', ['-c', 'user.name=Test', '-c', 'user.email=test@example.com', ...args], { cwd: root, encoding: 'utf8' })
+
+/** A Git repository with one commit. Its parent folder is the test's own, and has the cache of downloads. */
+export function repository(t, files) {
+  const parent = realpathSync(mkdtempSync(join(tmpdir(), 'troupe-gitops-')))
+  t.teardown(() => rmSync(parent, { recursive: true }))
+  process.env.XDG_CACHE_HOME = join(parent, 'cache')
+  const root = join(parent, 'fleet')
+  write(root, files)
+  for (const args of [
+    ['init', '-q'],
+    ['remote', 'add', 'origin', repoURL],
+    ['add', '.'],
+    ['commit', '-qm', 'First'],
+  ])
+    git(root, ...args)
+  return root
+}
+
+/** By name, each application's `objects` and `dependencies`, or its `problem`. */
+export async function follow(path, { offline = false } = {}) {
+  const tools = new Tools({ kubernetesVersion: '1.36', offline, secrets: new SecretValues() })
+  try {
+    const entries = await entriesIn([path], () => false)
+    const root = repositoryRootOf(
+      [path],
+      entries.flatMap(({ deployers }) => deployers),
+    )
+    const skipped = []
+    const filter = {
+      hint: '',
+      excludes: () => false,
+      skip: (file) => skipped.push(file.slice(root.length + 1)),
+      use() {},
+      hasSkippedIn: () => true,
+    }
+    const settings = { root, tools, remotes: await remotesOf(root), excludes: () => false, namespace: 'default', read: readPart }
+    const discovery = await discover({ ...settings, parts: [path], entries, filter, survivesRoots: true })
+    const units = new Units(discovery, tools)
+    const found = { skipped }
+    for (const one of discovery.applications) {
+      const unit = one.content ? await units.of(one).catch(({ message }) => ({ problem: message })) : { problem: one.problem }
+      const dependencies = unit.dependencies?.map(({ object }) => `${object.kind} ${object.metadata.name}`).sort()
+      found[one.name in found ? `${one.root}:${one.name}` : one.name] = { ...unit, dependencies }
+    }
+    return found
+  } finally {
+    tools.workspace.close()
+  }
+}

@@ -1,0 +1,129 @@
+/** The verdict of `troupe check` on a repository of Flux or Argo CD, and on what differs from a revision of it. */
+import { spawnSync } from 'node:child_process'
+import { existsSync, readFileSync, rmSync } from 'node:fs'
+import { join, resolve } from 'node:path'
+import t from 'tap'
+import { application, configMap, git, helmRelease, kustomization, object, repository, write } from './gitops-samples.js'
+import { budget, chart, deployment, needs } from './samples.js'
+
+const options = { skip: needs('helm').skip || needs('kubectl').skip, timeout: 600_000 }
+const main = resolve(import.meta.dirname, '../../../src/cli/main.js')
+const named = (name, text = deployment) => text.replaceAll('web', name)
+const shopChart = {
+  'chart/Chart.yaml': chart['Chart.yaml'],
+  'chart/values.yaml': 'least: 1\n',
+  'chart/templates/web.yaml': deployment,
+  'chart/templates/budget.yaml': chart.templates['budget.yaml'],
+}
+t.setTimeout(1_800_000)
+
+function troupe(cwd, line, env = {}) {
+  const args = [main, ...line.split(' '), '--seeds', '1', '--json', ...(line.includes('--steps') ? [] : ['--steps', 'drain'])]
+  const { status, stdout, stderr } = spawnSync(process.execPath, args, {
+    cwd,
+    env: { ...process.env, GITHUB_ACTIONS: '', ...env },
+    encoding: 'utf8',
+  })
+  const result = JSON.parse(stdout || '{}')
+  const statuses = Object.fromEntries((result.applications ?? []).map(({ name, status }) => [name.split('/').at(-1), status]))
+  const found = result.findings?.map(({ rule, object, isInBase }) => `${rule} ${object.name}${isInBase ? ' in base' : ''}`).sort()
+  return { ...result, status, stderr, statuses, found }
+}
+
+t.test('each application has its own verdict, and one that is left out prevents a pass', options, async (t) => {
+  const root = repository(t, {
+    ...shopChart,
+    'flux/all.yaml': [kustomization('good', 'good'), kustomization('broken', 'broken')],
+    'flux/release.yaml': helmRelease('shop', { chart: 'chart' }, { values: { least: 2 } }),
+    'good/a.yaml': named('good'),
+    'broken/kustomization.yaml': { resources: ['none.yaml'] },
+  })
+  const all = troupe(root, 'check . --sarif out.sarif', { GITHUB_ACTIONS: 'true' })
+  t.has(all, { status: 6, statuses: { good: 'passed', broken: 'left-out', shop: 'failed' }, found: ['drain-blocked web'] })
+  t.match(all.stderr, /^::error file=chart\/templates\/budget.yaml,line=6,/m)
+  const [{ physicalLocation }] = JSON.parse(readFileSync(join(root, 'out.sarif'), 'utf8')).runs[0].results[0].locations
+  t.has(physicalLocation, { artifactLocation: { uri: 'chart/templates/budget.yaml' }, region: { startLine: 6 } })
+  t.match(all.findings[0].replayCommand, '--applications helmrelease/shop/shop')
+  const rest = troupe(root, 'check . --exclude release.yaml')
+  t.match(rest, { status: 7, notChecked: [/broken.*none.yaml" does not exist/] })
+  t.equal(troupe(root, 'sim --manifests . --exclude release.yaml').status, 0, 'as before, for the earlier command')
+  t.has(troupe(root, 'check . --exclude helmrelease/* broken'), { status: 0, statuses: { good: 'passed', broken: 'excluded' } })
+  t.match(troupe(root, 'check . --applications none --sarif out.sarif'), { status: 2, stderr: 'there is no application "none"' })
+  t.notOk(existsSync(join(root, 'out.sarif')), 'an error leaves no earlier report')
+  t.equal(troupe(root, 'check . --applications kustomization/flux-system/good --steps drian').status, 7)
+})
+
+t.test('a made-up value neither causes a finding nor hides one [filter: unknown-value]', options, async (t) => {
+  const postBuild = { substituteFrom: [{ kind: 'Secret', name: 'elsewhere' }] }
+  const withImage = (name) => named(name).replace(`image: ${name}`, `image: "\${IMAGE}"`)
+  const root = repository(t, {
+    'flux/all.yaml': ['count', 'typo'].map((name) => kustomization(name, name, { postBuild })),
+    'count/a.yaml': named('count').replace('2', `\${COUNT}`),
+    'typo/a.yaml': withImage('typo').replace('replicas: 2', 'replicas: -2'),
+    'secret.txt': object('v1', 'Secret', 'elsewhere', 'flux-system', { stringData: { COUNT: '2' } }),
+  })
+  t.has(troupe(root, 'check flux --steps validate'), { statuses: { count: 'inconclusive', typo: 'failed' }, found: ['refused typo'] })
+  t.has(troupe(root, 'check flux secret.txt --steps validate --exclude typo'), { status: 0, statuses: { count: 'passed' } })
+})
+
+t.test('a fork is followed under the address of its original, and a missing path is not [filter: own-source]', options, async (t) => {
+  const source = { repoURL: 'http://127.0.0.1:1/original/fleet.git', targetRevision: 'v1' }
+  const root = repository(t, {
+    'argo/all.yaml': ['web', 'wep'].map((path) => application(path, { ...source, path })),
+    'web/a.yaml': [deployment, budget],
+  })
+  const { statuses, hidden } = troupe(root, 'check .')
+  t.has(statuses, { web: 'failed', wep: 'left-out' })
+  t.equal(hidden.find(({ filter }) => filter === 'own-source').count, 2)
+})
+
+t.test('--base checks what differs, with the upgrade, and excuses only what the base has', options, async (t) => {
+  const reader = named('reader').replace('image: reader', 'image: reader, envFrom: [{configMapRef: {name: env}}]')
+  const names = ['same', 'selector', 'known', 'reader', 'shared', 'repaired', 'gone']
+  const applications = (list) => ({
+    'argo/all.yaml': list.map((name) => application(name, { path: name }, { syncPolicy: { automated: { prune: true } } })),
+  })
+  const root = repository(t, {
+    ...applications(names),
+    ...Object.fromEntries(names.map((name) => [`${name}/a.yaml`, named(name)])),
+    'known/budget.yaml': named('known', budget),
+    'reader/a.yaml': reader,
+    'shared/a.yaml': configMap('env', { a: '1' }),
+    'repaired/a.yaml': named('repaired').replace('replicas: 2', 'replicas: -2'),
+  })
+  t.has(troupe(root, 'check . --base HEAD'), { status: 0, statuses: Object.fromEntries(names.map((name) => [name, 'unchanged'])) })
+  write(root, { 'known/a.yaml': named('known').replace('image: known', 'image: newer'), 'repaired/a.yaml': named('repaired') })
+  write(root, { 'shared/a.yaml': configMap('env', { a: '2' }) })
+  const harmless = troupe(root, 'check . --base HEAD')
+  t.strictSame([harmless.status, harmless.found], [0, ['drain-blocked known in base']])
+  t.has(harmless.statuses, { same: 'unchanged', known: 'passed', repaired: 'passed', reader: 'passed' })
+  git(root, 'commit', '-qam', 'Second')
+  write(root, { ...applications([...names.slice(0, -1), 'added']), 'added/a.yaml': [named('added'), named('added', budget)] })
+  write(root, { 'selector/a.yaml': named('selector').replaceAll('app: selector', 'app: other') })
+  rmSync(join(root, 'gone'), { recursive: true })
+  const [status, index] = [git(root, 'status', '--porcelain'), readFileSync(join(root, '.git/index'))]
+  const harmful = troupe(root, 'check . --base HEAD')
+  t.strictSame([harmful.status, harmful.found], [6, ['drain-blocked added', 'upgrade-refused selector']])
+  t.has(harmful.statuses, { known: 'unchanged', gone: 'removed' })
+  t.strictSame(harmful.findings.map(({ location }) => location.file).sort(), ['added/a.yaml', 'selector/a.yaml'])
+  t.strictSame([readFileSync(join(root, '.git/index')), git(root, 'status', '--porcelain')], [index, status])
+  t.match(troupe(root, 'check . --base none'), { status: 2, stderr: 'no revision "none"' })
+})
+
+t.test('--base for a chart, by itself and behind a HelmRelease', options, async (t) => {
+  const root = repository(t, { ...shopChart, 'values.yaml': 'least: 2\n', 'flux/shop.yaml': helmRelease('shop', { chart: 'chart' }) })
+  t.has(troupe(root, 'check chart -f values.yaml --base HEAD'), { status: 0, statuses: { chart: 'unchanged' } })
+  write(root, { 'values.yaml': 'least: 1\n' })
+  t.strictSame(troupe(root, 'check chart -f values.yaml --base HEAD').found, [], 'each side has its own values')
+  write(root, {
+    'chart/templates/web.yaml': deployment
+      .replace('labels: {app: web}', 'labels: {app: web, a: b}')
+      .replace('{app: web}}', '{app: web, a: b}}'),
+  })
+  for (const path of ['chart', 'flux'])
+    t.has(troupe(root, `check ${path} --base HEAD`), {
+      status: 6,
+      found: ['upgrade-refused web'],
+      findings: [{ location: { file: 'chart/templates/web.yaml' } }],
+    })
+})
