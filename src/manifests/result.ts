@@ -174,7 +174,7 @@ function obligationsOf(search: Search): Obligation[] {
   const needsPod = !mayHaveNoPods || after.some(({ object }) => wantsPods(object))
   return [
     ...trials.flatMap((trial) => trial.report.doubts.map((reason) => unmeasured(reason))),
-    ...(needsPod ? [{ measured: started.length, unmet: 'no pod of the input ever ran' }] : []),
+    { measured: needsPod ? started.length : 1, unmet: 'no pod of the input ever ran' },
     ...stepObligationsOf(trials[0] as Trial).filter(({ measured }) => needsPod || measured > 0),
     ...laterObligationsOf(search),
     ...[...remarks.notChecked, ...prepared.skipped].map(outOfScope),

@@ -41,6 +41,7 @@ const benchmarks = [
   'limits',
   'manifests',
   'helm',
+  'pull-request',
   'dashboard',
   'study-site',
   'images',

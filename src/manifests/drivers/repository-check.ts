@@ -7,7 +7,7 @@ import { defaultKubernetesVersion } from '../../base/kubernetes-version.js'
 import { outOfScope } from '../../base/obligations.js'
 import { type FileFilter, pathOf } from '../../cluster/handle/drivers/manifests.js'
 import type { CheckInput } from '../check.js'
-import { type Change, checkChange } from '../gitops/change.js'
+import { allEnded, type Change, checkChange } from '../gitops/change.js'
 import { type CheckedApplication, combine } from '../gitops/combine.js'
 import { type Application, newApplication } from '../gitops/drivers/application.js'
 import { checkApplications, statusOf } from '../gitops/drivers/check-applications.js'
@@ -134,7 +134,7 @@ class RepositoryRun {
     }
     const [current, previous] = await allEnded(
       discover({ ...shared, parts, entries, filter: this.#filter, survivesRoots: caller.needsAll === true }),
-      this.#locations.base ? discoverBase() : Promise.resolve(undefined),
+      this.#locations.base && discoverBase(),
     )
     return this.#checkAll(current, previous)
   }
@@ -197,10 +197,4 @@ class RepositoryRun {
       steps,
     })
   }
-}
-
-/** Like Promise.all(), but it rejects only when both have ended, so that nothing writes to a deleted workspace. */
-async function allEnded<A, B>(a: Promise<A>, b: Promise<B>): Promise<[A, B]> {
-  await Promise.allSettled([a, b])
-  return [await a, await b]
 }

@@ -39,8 +39,7 @@ export async function checkChange({ current, base, doubtOf }: Change, check: Che
       skipped.push(`${what}: ${messageOf(error)}`)
       return undefined
     })
-  const now = await checked(current)
-  const upgraded = base && (await optional(base.upgrade, 'the upgrade from the base revision'))
+  const [now, upgraded] = await allEnded(checked(current), base && optional(base.upgrade, 'the upgrade from the base revision'))
   const needsBase = base && [now, upgraded].some((one) => one?.result.outcome !== 'passed')
   const before = needsBase ? await optional(base.previous, 'the base revision') : undefined
   const wasThere = (finding: ManifestFinding): boolean => before?.result.findings.some((one) => isSame(one, finding)) === true
@@ -65,6 +64,12 @@ export async function checkChange({ current, base, doubtOf }: Change, check: Che
     checked: [...now.result.checked, ...(upgraded ? ['the upgrade from the base revision'] : [])],
     notChecked: [...new Set([...gaps, ...doubts, ...skipped, ...now.result.notChecked])],
   }
+}
+
+/** Like Promise.all(), but it rejects only when both have ended, so that no task outlives the files that it uses. */
+export async function allEnded<A, B>(a: A | Promise<A>, b: B | Promise<B>): Promise<[A, B]> {
+  await Promise.allSettled([a, b])
+  return [await a, await b]
 }
 
 interface Checked {

@@ -33,13 +33,18 @@ function troupe(cwd, line, env = {}) {
 t.test('each application has its own verdict, and one that is left out prevents a pass', options, async (t) => {
   const root = repository(t, {
     ...shopChart,
-    'flux/all.yaml': [kustomization('good', 'good'), kustomization('broken', 'broken')],
+    'flux/all.yaml': [kustomization('good', 'good'), kustomization('broken', 'broken'), kustomization('group', 'group')],
+    'group/a.yaml': kustomization('nested', 'good'),
     'flux/release.yaml': helmRelease('shop', { chart: 'chart' }, { values: { least: 2 } }),
     'good/a.yaml': named('good'),
     'broken/kustomization.yaml': { resources: ['none.yaml'] },
   })
   const all = troupe(root, 'check . --sarif out.sarif', { GITHUB_ACTIONS: 'true' })
-  t.has(all, { status: 6, statuses: { good: 'passed', broken: 'left-out', shop: 'failed' }, found: ['drain-blocked web'] })
+  t.has(all, {
+    status: 6,
+    statuses: { good: 'passed', group: 'passed', nested: 'passed', broken: 'left-out', shop: 'failed' },
+    found: ['drain-blocked web'],
+  })
   t.match(all.stderr, /^::error file=chart\/templates\/budget.yaml,line=6,/m)
   const [{ physicalLocation }] = JSON.parse(readFileSync(join(root, 'out.sarif'), 'utf8')).runs[0].results[0].locations
   t.has(physicalLocation, { artifactLocation: { uri: 'chart/templates/budget.yaml' }, region: { startLine: 6 } })
