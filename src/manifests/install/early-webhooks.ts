@@ -10,6 +10,7 @@ import type { MutatingWebhook, RuleWithOperations } from '../../api/types/admiss
 import { grouped } from '../../base/lists.js'
 import { describeObject } from '../../checks/invariants/cluster-state.js'
 import { hasSelector, isServing, selectorOf } from '../checks/groups.js'
+import { writtenBy } from '../input/plan.js'
 import type { Problem } from '../ledger.js'
 import { assumedDefinition, defines, groupOf, identityOf, isBatch, isKind, itemsOf } from '../objects.js'
 import type { TrackedPod } from '../pod-tracker.js'
@@ -47,7 +48,7 @@ function rulesFor({ rules }: MutatingWebhook, operation: Operation, object: Kube
 export class EarlyWebhooks {
   readonly #run: Rehearsal
   readonly #progress: Progress
-  /** The release's Services that may have no ready pod, by keyOf(). */
+  /** By keyOf(), the Services that these actions create or delete, and that may have no ready pod. */
   readonly #outages = new Map<string, Outage>()
   readonly #suspects: Suspect[] = []
   #hasRunHook = false
@@ -55,8 +56,10 @@ export class EarlyWebhooks {
   constructor(progress: Progress) {
     this.#run = progress.run
     this.#progress = progress
-    for (const service of this.#ofRelease('Service'))
-      if (hasSelector(service) && !this.#isUp(service)) this.#outages.set(keyOf(service), 'starting')
+    // A hook can configure a webhook before its Service exists.
+    const written = progress.remaining.flatMap((action) => (action.type === 'sync' ? [] : writtenBy(action)))
+    for (const service of written.filter((one) => isKind(one, 'Service') && hasSelector(one) && !this.#run.ofHelm.has(identityOf(one))))
+      this.#outages.set(keyOf(service), 'starting')
   }
 
   /** Must be called before each action of the release. */

@@ -152,6 +152,11 @@ const cases = {
     ['never-ready used'],
   ],
   'a webhook that is not ready for an object': [admission('gadgets', 'widgets'), undefined, ['refused one']],
+  'a webhook whose configuration precedes its Service': [
+    [web, service('web'), secret('db'), hook(configuration(webhook('secrets', { group: '' })), 'pre-install')],
+    undefined,
+    ['refused db'],
+  ],
   'a webhook for other objects': [admission('gadgets'), undefined, []],
   'a webhook in a DaemonSet, for a kind whose CRD is made elsewhere': [
     [workload('web', { kind: 'DaemonSet' }), service('web'), configuration(webhook('policies')), object('example.com/v1', 'Policy', 'one')],

@@ -4,9 +4,11 @@
  */
 import t from 'tap'
 import { createRandom } from '../../../src/base/random.js'
+import { check, configuration, definition, webhook } from './charts.js'
 import { affinity, autoscaler, budget, object, requests, service, workload } from './objects.js'
 import { rehearse } from './rehearse.js'
 import { claim, hook, job, secret, using } from './release-objects.js'
+import { needs } from './samples.js'
 
 const seeds = Number(process.env['TROUPE_INVARIANCE_SEEDS'] ?? 4)
 t.setTimeout(120_000 * seeds)
@@ -90,7 +92,7 @@ const bystanders = [
   (_, part) => [object('example.org/v1', 'Database', part)],
 ]
 
-function generate(seed) {
+function generator(seed) {
   const random = createRandom(seed)
   const shuffled = (items) =>
     items
@@ -99,6 +101,11 @@ function generate(seed) {
       .map(([, item]) => item)
   const word = () => Array.from({ length: 5 + random.below(6) }, () => String.fromCharCode(97 + random.below(26))).join('')
   const name = () => [word(), word(), `${random.below(100)}`].slice(0, 1 + random.below(3)).join('-')
+  return { random, shuffled, word, name }
+}
+
+function generate(seed) {
+  const { random, shuffled, name } = generator(seed)
   const within = (namespace, objects) => objects.map((one) => ({ ...one, metadata: { ...one.metadata, namespace } }))
   const shared = name()
   // Two seeds in a row have each application once.
@@ -120,4 +127,23 @@ for (let seed = 0; seed < seeds; seed++)
   t.test(`seed ${seed}`, async (t) => {
     const { objects, expected } = generate(seed)
     t.same((await rehearse(objects, { steps: ['reapply', 'restart', 'drain', 'validate'], skipsAbsentSteps: true })).found, expected)
+  })
+
+const fullName = '{{ ternary .Release.Name (printf `%s-shop` .Release.Name) (contains `shop` .Release.Name) }}'
+
+for (let seed = 0; seed < seeds; seed++)
+  t.test(`a chart under seed ${seed}`, needs('helm'), async (t) => {
+    const { random, shuffled, word, name } = generator(seed)
+    const release = ['shop', word(), `${word()}-shop`, 'web'][seed % 4]
+    const [forgetful, external, early, cleanup] = [name(), name(), name(), name()]
+    const others = bystanders.slice(0, 5).flatMap((objectsOf) => (random.chance(0.5) ? objectsOf(name(), '') : []))
+    const chart = [
+      ...[workload('web', { kind: random.chance(0.5) ? 'DaemonSet' : 'Deployment' }), service('web'), { inCrds: definition() }],
+      configuration(...shuffled(['widgets', `${word()}s`, `${word()}s`]).map((resource) => webhook(resource))),
+      object('example.com/v1', 'Widget', early),
+      ...[workload(forgetful, using(`${fullName}-db`)), workload(external, using(`shop-web-${word()}`))],
+      hook(job(cleanup, using(`${fullName}-token`)), 'pre-delete'),
+    ]
+    const { found } = await check(t, shuffled([...chart, ...others]), undefined, { release, steps: ['uninstall'] })
+    t.same(found, [`never-ready ${forgetful}`, `never-ready ${cleanup}`, `refused ${early}`].sort())
   })
