@@ -12,7 +12,7 @@ import { describeObject } from '../../checks/invariants/cluster-state.js'
 import { hasSelector, isServing, selectorOf } from '../checks/groups.js'
 import { writtenBy } from '../input/plan.js'
 import type { Problem } from '../ledger.js'
-import { assumedDefinition, defines, groupOf, identityOf, isBatch, isKind, itemsOf } from '../objects.js'
+import { assumedDefinition, defines, groupOf, identityOf, isBatch, isKind, itemsOf, valueAt } from '../objects.js'
 import type { TrackedPod } from '../pod-tracker.js'
 import type { Rehearsal } from '../rehearsal.js'
 import type { Action } from '../rehearsal-spec.js'
@@ -76,11 +76,36 @@ export class EarlyWebhooks {
         if (outage && webhook.failurePolicy !== 'Ignore' && rulesFor(webhook, operation, object).length > 0)
           this.#suspects.push({ configuration, webhook, object, operation, outage })
       }
+    if (operation === 'CREATE' && this.#outages.size > 0 && this.#run.installer.isCustom(object)) this.#checkConversion(object)
     if (!isKind(object, 'Service') || !hasSelector(object)) return
     // A hook may have removed the webhook configuration in time.
     if (operation === 'DELETE') this.#outages.set(keyOf(object), this.#hasRunHook ? 'afterHook' : 'deleted')
     else if (operation === 'CREATE' && !this.#hasOldPod(object)) this.#outages.set(keyOf(object), 'starting')
     else if (operation === 'CREATE') this.#outages.delete(keyOf(object))
+  }
+
+  /** The API server calls a CRD's conversion webhook to store an object of another version. That needs no trial. */
+  #checkConversion(object: KubeObject): void {
+    const spec = [...this.#run.ofHelm.values()].find((one) => defines(one, object))?.['spec']
+    const target = valueAt(spec, 'conversion', 'webhook', 'clientConfig', 'service')
+    const outage = this.#outages.get(serviceKey(valueAt(target, 'namespace'), valueAt(target, 'name')))
+    const stored = itemsOf(valueAt(spec, 'versions') as { name: string; storage?: boolean }[]).find(({ storage }) => storage)?.name
+    if (!outage || object.apiVersion === `${groupOf(object)}/${stored}`) return
+    const request = `${outage === 'withoutWait' ? 'Without --wait, ' : ''}Helm creates ${describeObject(object)}`
+    this.#add(outage, {
+      rule: 'refused',
+      object,
+      field: ['apiVersion'],
+      message: `${request} while the webhook that must convert it to ${stored} has no ready pod.`,
+      remedy: `Write the object in the version ${stored}, or create it in a hook after a Job that waits for the webhook.`,
+    })
+  }
+
+  #add(outage: Outage, problem: Problem): void {
+    const { ledger } = this.#run
+    const sentence = 'An earlier hook waits for the webhook of these objects, or removes it'
+    if (outage === 'afterHook') ledger.assumed.assume('waiting-hook', sentence, describeObject(problem.object))
+    else ledger.add(problem)
   }
 
   /** Must be called after each wait: that of --wait, or one for a hook. */
@@ -156,12 +181,7 @@ export class EarlyWebhooks {
     await this.#run.sleep(propagationMs)
     for (const suspect of suspects) {
       const error = await installer.serverErrorOf(suspect.object)
-      if (!error) continue
-      if (suspect.outage !== 'afterHook') ledger.add(problemOf(suspect, error))
-      else {
-        const sentence = 'An earlier hook waits for the webhook of these objects, or removes it'
-        ledger.assumed.assume('waiting-hook', sentence, describeObject(suspect.object))
-      }
+      if (error) this.#add(suspect.outage, problemOf(suspect, error))
     }
     await installer.delete(trial)
     await this.#run.sleep(propagationMs)

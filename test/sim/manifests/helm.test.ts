@@ -122,6 +122,7 @@ const admission = (...resources) => [
   configuration(...resources.map((one) => webhook(one))),
   widget,
 ]
+const converting = { strategy: 'Webhook', webhook: { clientConfig: webhook('').clientConfig, conversionReviewVersions: ['v1'] } }
 const lazy = object('storage.k8s.io/v1', 'StorageClass', 'lazy', {
   provisioner: 'example.com/disk',
   volumeBindingMode: 'WaitForFirstConsumer',
@@ -157,9 +158,19 @@ const cases = {
     undefined,
     ['refused db'],
   ],
+  'a conversion webhook that is not ready': [
+    [web, service('web'), { inCrds: definition({}, { conversion: converting }) }, widget, object('example.com/v2', 'Widget', 'stored')],
+    undefined,
+    ['refused one'],
+  ],
   'a webhook for other objects': [admission('gadgets'), undefined, []],
   'a webhook in a DaemonSet, for a kind whose CRD is made elsewhere': [
-    [workload('web', { kind: 'DaemonSet' }), service('web'), configuration(webhook('policies')), object('example.com/v1', 'Policy', 'one')],
+    [
+      workload('web', { kind: 'DaemonSet' }),
+      service('web'),
+      configuration(webhook('warranties')),
+      object('example.com/v1', 'Warranty', 'one'),
+    ],
     undefined,
     ['refused one'],
   ],

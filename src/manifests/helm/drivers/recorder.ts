@@ -110,7 +110,8 @@ export class Recorder {
       return response
     }
     const stored = decode(response.body)
-    this.#requests.push({ type, object: isApply ? sent : stored })
+    // A stored CRD has lost its conversion webhook.
+    this.#requests.push({ type, object: isApply || (type === 'create' && isDefinition(stored)) ? sent : stored })
     if (isHelmHook(stored) && isKind(stored, 'batch/Job', 'Pod')) this.#unfinishedHooks.push(stored)
     // Otherwise Helm's next request would race with the server, which is about to serve the new kind.
     if (isDefinition(stored)) await this.#cluster.waitFor(stored, ({ status }) => status?.conditions?.length)
