@@ -46,7 +46,7 @@ async function builtInApis(kubeVersion: string): Promise<string> {
 }
 
 /** A cluster that serves `group/version/Kind` also serves `group/version`. */
-export const furtherApis = ({ apiVersions = [] }: HelmRelease): string[] => [
+const furtherApis = ({ apiVersions = [] }: HelmRelease): string[] => [
   ...new Set(apiVersions.flatMap((api) => [api.split('/', 2).join('/'), api])),
 ]
 
