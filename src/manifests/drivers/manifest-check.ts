@@ -6,11 +6,11 @@ import { object, required, string, where } from '../../base/schema.js'
 import { credentialsIn } from '../../checks/masking/credentials.js'
 import { SecretValues } from '../../checks/secrets.js'
 import { readDocument } from '../../client/drivers/user-file.js'
-import { partsOf, pathOf } from '../../cluster/handle/drivers/manifests.js'
+import { partsOf } from '../../cluster/handle/drivers/manifests.js'
 import type { ManifestSource } from '../../config/manifest-source.js'
 import { checkFailOn, checkOptions } from '../check.js'
 import { isFindingId } from '../finding-id.js'
-import { type Entry, entriesIn, isRoot } from '../gitops/drivers/entries.js'
+import { type Entry, entriesIn, isRoot, localPathOf } from '../gitops/drivers/entries.js'
 import { deliveredBy, isDeployer } from '../input/gitops.js'
 import type { ManifestResult } from '../types.js'
 import { ManifestFilter } from './manifest-filter.js'
@@ -58,7 +58,7 @@ async function check(source: ManifestSource, options: CheckManifestsOptions, cal
   const { base, applications, offline = false } = options
   const isRelease = releaseOptions.some((option) => options[option] !== undefined) || chartsIn(source).length > 0
   const filter = new ManifestFilter(options.exclude ?? [], caller.nameOf)
-  const paths = [...partsOf(source), ...partsOf(options.upgradeTo ?? [])].flatMap((part) => pathOf(part) ?? [])
+  const paths = [...partsOf(source), ...partsOf(options.upgradeTo ?? [])].flatMap((part) => localPathOf(part) ?? [])
   const found = isRelease && !offline ? [] : await entriesIn(paths, (path) => filter.excludes(path))
   if (isRelease && offline) refuseDownloads(options, found, caller)
   const entries = !isRelease && found.some((entry) => isRoot(entry, offline)) ? found : undefined

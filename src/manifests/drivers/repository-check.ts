@@ -5,14 +5,14 @@ import { CodedError } from '../../base/errors.js'
 import { matchesGlob } from '../../base/glob.js'
 import { defaultKubernetesVersion } from '../../base/kubernetes-version.js'
 import { outOfScope } from '../../base/obligations.js'
-import { type FileFilter, pathOf } from '../../cluster/handle/drivers/manifests.js'
+import type { FileFilter } from '../../cluster/handle/drivers/manifests.js'
 import type { CheckInput } from '../check.js'
 import { allEnded, type Change, checkChange } from '../gitops/change.js'
 import { type CheckedApplication, combine } from '../gitops/combine.js'
 import { type Application, newApplication } from '../gitops/drivers/application.js'
 import { checkApplications, statusOf } from '../gitops/drivers/check-applications.js'
 import { Discovery, type DiscoverySettings, plainRoot } from '../gitops/drivers/discovery.js'
-import { type Entry, entriesIn, repositoryRootOf } from '../gitops/drivers/entries.js'
+import { type Entry, entriesIn, localPathOf, repositoryRootOf } from '../gitops/drivers/entries.js'
 import { exportRevision, gitRootOf, remotesOf } from '../gitops/drivers/git.js'
 import { Locations } from '../gitops/drivers/locations.js'
 import { plainChange } from '../gitops/drivers/plain-change.js'
@@ -21,7 +21,7 @@ import { discover } from '../gitops/drivers/roots.js'
 import { Tools } from '../gitops/drivers/tools.js'
 import { deliveredBy, isDeployer } from '../input/gitops.js'
 import { listLines } from '../input/remarks.js'
-import type { ManifestResult } from '../types.js'
+import type { Manifest, ManifestResult } from '../types.js'
 import { ManifestFilter } from './manifest-filter.js'
 import { readInput } from './manifest-input.js'
 import type { CheckCaller, CheckManifestsOptions } from './options.js'
@@ -60,7 +60,7 @@ class RepositoryRun {
     const { parts, options, caller, entries = [], input } = check
     this.#check = check
     this.#tools = tools
-    this.#paths = parts.flatMap((part) => pathOf(part) ?? []).filter((path) => path !== '-')
+    this.#paths = parts.flatMap((part) => localPathOf(part) ?? []).filter((path) => path !== '-')
     const deployers = [...entries.flatMap((entry) => entry.deployers), ...(input ? deliveredBy(input).map(({ object }) => object) : [])]
     this.#root = repositoryRootOf([...this.#paths, ...(options.chart ? [options.chart] : [])], deployers.filter(isDeployer))
     this.#filter = new ManifestFilter(options.exclude ?? [], caller.nameOf)
@@ -70,7 +70,13 @@ class RepositoryRun {
   async result(): Promise<ManifestResult> {
     const { options, entries, caller, runner } = this.#check
     const [remotes] = await Promise.all([gitRootOf(this.#root) ? remotesOf(this.#root, options.signal) : [], this.#exportBase()])
-    const settings: DiscoverySettings = { root: this.#root, remotes, tools: this.#tools, excludes: (one) => this.#excludes(one) }
+    const settings: DiscoverySettings = {
+      root: this.#root,
+      remotes,
+      tools: this.#tools,
+      excludes: (one) => this.#excludes(one),
+      excludesObject: (...both) => this.#excludesObject(...both),
+    }
     const applications = entries ? await this.#checkEntries(entries, settings) : await this.#checkInput(settings)
     const { assumed = [], skipped = [] } = (entries && this.#filter.remarks()) ?? {}
     const shown = skipped.map(([title, path]) => [title, this.#locations.own({ file: path })?.file ?? path] as const)
@@ -115,9 +121,19 @@ class RepositoryRun {
     const names = [name, `${root}:${name}`, declaration?.object.metadata.name ?? name]
     if (this.#filter.matchesName((pattern) => names.some((one) => matchesGlob(pattern, one)))) return true
     const files = [...folders, this.#locations.of(application)?.file ?? []].flat().map((path) => resolve(this.#locations.inCurrent(path)))
-    const isExcluded = (path: string): boolean =>
-      path !== this.#root && isWithin(this.#root, path) && (this.#filter.excludes(path) || isExcluded(dirname(path)))
-    return files.some(isExcluded)
+    return files.some((file) => this.#excludesBelow(this.#root, file))
+  }
+
+  /** A pattern can also match a file within the folder of an application. The application is built with it, and loses its objects. */
+  #excludesObject({ folders }: Application, manifest: Manifest): boolean {
+    if (!this.#check.options.exclude?.length) return false
+    const file = this.#locations.own(manifest.locate([]))?.file
+    return file !== undefined && folders.some((folder) => this.#excludesBelow(this.#locations.inCurrent(folder), resolve(file)))
+  }
+
+  /** Whether a pattern matches the path, or a folder between it and `top`. */
+  #excludesBelow(top: string, path: string): boolean {
+    return path !== top && isWithin(top, path) && (this.#filter.excludes(path) || this.#excludesBelow(top, dirname(path)))
   }
 
   async #checkEntries(entries: readonly Entry[], settings: DiscoverySettings): Promise<CheckedApplication[]> {
@@ -148,7 +164,7 @@ class RepositoryRun {
     if (change === 'unchanged') return [{ name, status: 'unchanged' }]
     const followed = (load: () => Promise<CheckInput>) => async (): Promise<CheckInput> => ({ ...(await load()), deployers: 'followed' })
     const input = await followed(change.current)()
-    const base = change.base && { previous: followed(change.base.previous), upgrade: followed(change.base.upgrade) }
+    const base = change.base && { previous: followed(change.base.previous), upgrade: change.base.upgrade && followed(change.base.upgrade) }
     const root = newApplication({ name: plainRoot, root: plainRoot })
     root.content = { manifests: deliveredBy(input), namespace }
     const discovery = new Discovery(settings)

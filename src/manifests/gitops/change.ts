@@ -9,7 +9,7 @@ import { withRunsOf } from './combine.js'
 export interface Change {
   current(): Promise<CheckInput>
   /** Absent for a new application, and in a check without a base revision. */
-  readonly base?: { previous(): Promise<CheckInput>; upgrade(): Promise<CheckInput> } | undefined
+  readonly base?: { previous(): Promise<CheckInput>; readonly upgrade: (() => Promise<CheckInput>) | undefined } | undefined
   /** Why the finding may be caused by a value that the check had to guess. */
   doubtOf?(finding: ManifestFinding): string | undefined
 }
@@ -39,7 +39,7 @@ export async function checkChange({ current, base, doubtOf }: Change, check: Che
       skipped.push(`${what}: ${messageOf(error)}`)
       return undefined
     })
-  const [now, upgraded] = await allEnded(checked(current), base && optional(base.upgrade, 'the upgrade from the base revision'))
+  const [now, upgraded] = await allEnded(checked(current), base?.upgrade && optional(base.upgrade, 'the upgrade from the base revision'))
   const needsBase = base && [now, upgraded].some((one) => one?.result.outcome !== 'passed')
   const before = needsBase ? await optional(base.previous, 'the base revision') : undefined
   const wasThere = (finding: ManifestFinding): boolean => before?.result.findings.some((one) => isSame(one, finding)) === true
@@ -54,7 +54,7 @@ export async function checkChange({ current, base, doubtOf }: Change, check: Che
     .map((finding) => (wasThere(finding) ? { ...finding, isInBase: true } : finding))
   const isFailed = findings.some(isOpen)
   // A base revision that works must also be upgraded. One that is broken is no reason to refuse its repair.
-  const lacksUpgrade = base && !upgraded && before?.result.outcome === 'passed'
+  const lacksUpgrade = base?.upgrade && !upgraded && before?.result.outcome === 'passed'
   const gaps = isFailed ? [] : [...doubts, ...(await gapsOf(now, upgraded, before)), ...(lacksUpgrade ? skipped : [])]
   return {
     ...now.result,

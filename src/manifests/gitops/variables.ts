@@ -10,7 +10,7 @@ import { isEncrypted } from '../input/unknown-values.js'
 import { isKind, valueAt } from '../objects.js'
 import type { Manifest } from '../types.js'
 import { envsubst } from './envsubst.js'
-import { cannotFollow, fieldsAt, listAt, textAt } from './fields.js'
+import { cannotFollow, fieldsAt, listAt, mapStrings, textAt } from './fields.js'
 
 export interface Variables {
   /** A variable whose value is encrypted maps to undefined. */
@@ -87,4 +87,14 @@ export function substitute(manifest: Manifest, { values, mayHaveMore }: Variable
   } catch (error) {
     throw cannotFollow(`the variables of ${describeObject(object)} cannot be substituted: ${messageOf(error)}`)
   }
+}
+
+/**
+ * For a Flux object of a root. The check does not see what applies it, and that may replace its variables. Those in a Kustomization's
+ * patches stay, because its own `postBuild` can define them.
+ */
+export function withGuessedVariables(declaration: Manifest, guesses: Guesses): Manifest {
+  const replace = (text: string): string => text.replace(/(?<!\$)\$\{([A-Z][A-Z\d_]*)\}/g, (_, name: string) => guess(name, guesses))
+  const { patches, ...spec } = fieldsAt(declaration.object, 'spec')
+  return { ...declaration, object: { ...declaration.object, spec: { ...fieldsAt(mapStrings(spec, replace)), patches } } }
 }

@@ -138,6 +138,35 @@ t.test("Argo CD's sources and sets", options, async (t) => {
   t.match(echoOf(found['application/argocd/blue-set']), /^inflated default/)
 })
 
+t.test('what a root or a generator leaves as it is', options, async (t) => {
+  const patch = `- {op: replace, path: /data/values, value: "${variable('OWN')}"}`
+  const values = { a: variable('DOMAIN'), b: variable('__data.fields["x"]') }
+  const root = repository(t, {
+    ...echoChart('echo'),
+    'patched/a.yaml': configMap('a', { values: '' }),
+    'generated/kustomization.yaml': {
+      configMapGenerator: [{ name: 'a', namespace: 'far', literals: ['a=b'], options: { disableNameSuffixHash: true } }],
+    },
+    'empty/kustomization.yaml': { resources: [] },
+    'flux/all.yaml': [
+      kustomization('patched', 'patched', {
+        patches: [{ target: { kind: 'ConfigMap' }, patch }],
+        postBuild: { substitute: { OWN: 'own' } },
+      }),
+      ...['generated', 'empty'].map((name) => kustomization(name, name)),
+      helmRelease('echo', { chart: 'echo' }, { values }),
+      ...[application('own', { path: 'patched' }), application('foreign', { repoURL: 'http://127.0.0.1:1/other.git', path: '.' })],
+    ],
+  })
+  git(root, 'remote', 'remove', 'origin')
+  const found = await follow(root)
+  t.equal(echoOf(found['kustomization/flux-system/patched']), 'own')
+  t.strictSame(namesOf(found['kustomization/flux-system/generated']), ['far/a'])
+  t.strictSame(namesOf(found['kustomization/flux-system/empty']), [])
+  t.equal(echoOf(found['helmrelease/shop/echo']), `unknown-domain ${values.b} default default shop`)
+  t.match(found['application/argocd/foreign'].problem, 'cannot be downloaded')
+})
+
 t.test('an application gets what it depends on, and nothing else', options, async (t) => {
   const definition = (kind) =>
     object('apiextensions.k8s.io/v1', 'CustomResourceDefinition', `${kind}s.example.com`, undefined, {
@@ -158,7 +187,12 @@ t.test('an application gets what it depends on, and nothing else', options, asyn
       ],
       'policy/all.yaml': [budget, budget.replaceAll('web', 'other')],
       'infra/all.yaml': [
-        ...[object('v1', 'Namespace', 'shop'), object('v1', 'Namespace', 'far'), helmRelease('operator', { chart: 'operator' })],
+        ...[
+          object('v1', 'Node', 'labelled'),
+          object('v1', 'Namespace', 'shop'),
+          object('v1', 'Namespace', 'far'),
+          helmRelease('operator', { chart: 'operator' }),
+        ],
         ...[configMap('env', {}), configMap('env', {}, 'far'), configMap('unused', {})],
       ],
     }),

@@ -115,6 +115,22 @@ t.test('--base checks what differs, with the upgrade, and excuses only what the 
   t.match(troupe(root, 'check . --base none'), { status: 2, stderr: 'no revision "none"' })
 })
 
+t.test('an upgrade loses only the objects that the change deletes, and a file can be excluded', options, async (t) => {
+  const reader = (name) => named(name).replace(`image: ${name}`, `image: ${name}, envFrom: [{configMapRef: {name: ${name}}}]`)
+  const root = repository(t, {
+    'flux/all.yaml': ['moved', 'reader', 'shared'].map((name) => kustomization(name, name)),
+    'moved/a.yaml': named('moved').replace('{name: moved}', '{name: moved, namespace: old}'),
+    'reader/a.yaml': reader('reader'),
+    'shared/a.yaml': object('v1', 'Namespace', 'old'),
+    'shared/b.yaml': configMap('reader', { a: '1' }, 'default'),
+  })
+  rmSync(join(root, 'shared/b.yaml'))
+  write(root, { 'moved/a.yaml': named('moved'), 'moved/budget.yaml': named('moved', budget) })
+  const { found, statuses } = troupe(root, 'check . --base HEAD --exclude budget.yaml --steps drain,restart')
+  t.has(statuses, { moved: 'passed', reader: 'failed', shared: 'passed' })
+  t.match(found.join(), /^[\w-]+ reader$/)
+})
+
 t.test('--base for a chart, by itself and behind a HelmRelease', options, async (t) => {
   const root = repository(t, { ...shopChart, 'values.yaml': 'least: 2\n', 'flux/shop.yaml': helmRelease('shop', { chart: 'chart' }) })
   t.has(troupe(root, 'check chart -f values.yaml --base HEAD'), { status: 0, statuses: { chart: 'unchanged' } })

@@ -24,7 +24,7 @@ interface Source {
   readonly local?: { readonly repository: Repository; readonly folder: string }
 }
 
-const sourcesOf = (application: KubeObject): Fields[] =>
+export const sourcesOf = (application: KubeObject): Fields[] =>
   (listAt(application, 'spec', 'sources').length > 0
     ? listAt(application, 'spec', 'sources')
     : [valueAt(application, 'spec', 'source')]

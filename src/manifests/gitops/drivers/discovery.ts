@@ -11,9 +11,9 @@ import { applicationsMax } from '../application-set.js'
 import { isAboutInput } from '../change.js'
 import { inNamespace } from '../dependencies.js'
 import { cannotFollow, listAt, textAt } from '../fields.js'
-import { substitute } from '../variables.js'
+import { withGuessedVariables } from '../variables.js'
 import { type Application, type Content, type Follower, newApplication } from './application.js'
-import { followApplication } from './argo.js'
+import { followApplication, sourcesOf } from './argo.js'
 import { followApplicationSet } from './argo-set.js'
 import { fetchRepository } from './downloads.js'
 import { pathsOf } from './entries.js'
@@ -33,6 +33,7 @@ export interface DiscoverySettings {
   readonly tools: Tools
   /** Whether the user excluded the application. Its `folders` are those that its declaration names. */
   readonly excludes: (application: Application) => boolean
+  readonly excludesObject?: (application: Application, manifest: Manifest) => boolean
 }
 
 /** The root of the input's manifests that no application deploys. Every application can use its objects. */
@@ -71,6 +72,12 @@ export class Discovery {
       if (!isAboutInput(error)) throw error
       application.problem = this.#settings.tools.workspace.withoutPaths(messageOf(error))
     }
+  }
+
+  /** A declaration stays, so that its application is listed as excluded. */
+  withoutExcluded(application: Application, content: Content): Content {
+    const isKept = (one: Manifest): boolean => isDeployer(one.object) || !this.#settings.excludesObject?.(application, one)
+    return { ...content, manifests: content.manifests.filter(isKept) }
   }
 
   /** Follows all that the root declares, apart from HelmReleases. */
@@ -149,10 +156,9 @@ export class Discovery {
       const { object } = declaration
       const follow = getOwn(followers, groupKindOf(object))
       if (!follow) throw cannotFollow(`a check does not follow what ${deployerOf(object)} deploys for a ${object.kind}`)
-      // Whatever applies a root may replace its variables.
-      const isUnresolved = !application.parent?.declaration && isFluxObject(object)
-      const resolved = isUnresolved ? substitute(declaration, { values: new Map(), mayHaveMore: true }, application.guesses) : declaration
-      return follow(resolved, this.#followerOf(application))
+      const isInRoot = !application.parent?.declaration && isFluxObject(object)
+      const resolved = isInRoot ? withGuessedVariables(declaration, application.guesses) : declaration
+      return this.withoutExcluded(application, await follow(resolved, this.#followerOf(application)))
     })
     if (attempt.problem !== undefined) application.problem = attempt.problem
     return attempt.content
@@ -195,21 +201,19 @@ export class Discovery {
     }
   }
 
-  /** A fork, or a copy without Git, names itself by an address that is not among its remotes. Then a path that it has decides. */
+  /** A fork, or a copy without Git, names itself by an address that is not among its remotes. Then the paths that it has decide. */
   #isOwn(url: string, path: string, own: Repository): boolean {
     const { remotes, root } = this.#settings
-    if (remotes.includes(normalizedUrl(url))) return true
-    const names = remotes.map((remote) => remote.replace(/^[^/]*\//, ''))
-    const addresses = this.#written.texts().flatMap((text) => text.match(/(?<=\b(url|repoURL): *["']?)[^\s"']+/g) ?? [])
-    if (
-      addresses.some(
-        (one) =>
-          names.some((name) => normalizedUrl(one).endsWith(`/${name}`)) && basename(normalizedUrl(one)) !== basename(normalizedUrl(url)),
-      )
-    )
-      return false
-    if (/\w/.test(path)) return own.has(join(root, path))
-    return remotes.length === 0 || remotes.some((remote) => basename(remote) === basename(normalizedUrl(url)))
+    const address = normalizedUrl(url)
+    if (remotes.includes(address)) return true
+    const isSameName = remotes.some((remote) => basename(remote) === basename(address))
+    if (!isSameName && remotes.some((remote) => this.#written.addresses().has(remote))) return false
+    const exists = (given: string): boolean => /\w/.test(given) && own.has(join(root, given))
+    const sources = this.applications.flatMap(({ declaration }) => (declaration ? sourcesOf(declaration.object) : []))
+    const likely = sources.flatMap((one) => (exists(textAt(one, 'path') ?? '') ? normalizedUrl(textAt(one, 'repoURL') ?? '') : []))
+    if (exists(path) || likely.includes(address)) return true
+    // The root of a repository always exists, so it says nothing.
+    return !/\w/.test(path) && (isSameName || remotes.length + likely.length === 0)
   }
 }
 

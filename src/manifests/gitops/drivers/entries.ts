@@ -1,12 +1,13 @@
 /** Looks for Flux and Argo CD objects in the paths of a check, without building anything. */
 import { existsSync, statSync } from 'node:fs'
 import { dirname, join, resolve } from 'node:path'
+import { fileURLToPath } from 'node:url'
 import type { KubeObject } from '../../../api/meta/object.js'
 import { readTextFile } from '../../../client/drivers/user-file.js'
 import { parseManifestText } from '../../../client/manifest-text.js'
 import { hasCharts, orNone, remoteEntriesOf, treeOf } from '../../../cluster/handle/drivers/kustomize-tree.js'
 import { isKustomization, manifestFilesIn } from '../../../cluster/handle/drivers/manifest-folder.js'
-import { manifestMiBMax } from '../../../cluster/handle/drivers/manifests.js'
+import { manifestMiBMax, pathOf } from '../../../cluster/handle/drivers/manifests.js'
 import { isDeployer } from '../../input/gitops.js'
 import { listAt, textAt } from '../fields.js'
 import { gitRootOf } from './git.js'
@@ -39,6 +40,12 @@ function deployersIn(file: string): KubeObject[] {
   }).filter(isDeployer)
 }
 
+/** The path, if a part of the source is one or is a file: URL. The reader of manifests reports a URL that is not valid. */
+export function localPathOf(part: unknown): string | undefined {
+  const path = pathOf(part)
+  return path?.startsWith('file:') ? orNone(() => [fileURLToPath(path)])[0] : path
+}
+
 /** A path that cannot be read has no entries. The reader of manifests reports it. */
 export async function entriesIn(paths: readonly string[], excludes: (path: string) => boolean): Promise<Entry[]> {
   const filter = { hint: '', excludes, skip() {}, use() {}, hasSkippedIn: () => false }
@@ -67,8 +74,9 @@ export const pathsOf = ({ spec }: KubeObject): string[] =>
  */
 export function repositoryRootOf(paths: readonly string[], deployers: readonly KubeObject[]): string {
   const folders = paths
+    .filter(existsSync)
     .map((path) => resolve(path))
-    .map((path) => (existsSync(path) && statSync(path).isDirectory() ? path : dirname(path)))
+    .map((path) => (statSync(path).isDirectory() ? path : dirname(path)))
   const [first = resolve()] = folders
   const gitRoot = gitRootOf(first)
   const outermost = gitRoot ?? (isWithin(resolve(), first) ? resolve() : first)

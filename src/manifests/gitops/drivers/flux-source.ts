@@ -25,7 +25,9 @@ export async function sourceFolder(reference: unknown, referrer: KubeObject, pat
   const source = follower.find(kind, namespace, name)
   if (kind === 'GitRepository') {
     const revision = ['commit', 'name', 'tag', 'branch'].map((field) => textAt(source, 'spec', 'ref', field)).find(Boolean)
-    const repository = await follower.repositoryAt(textAt(source, 'spec', 'url'), revision, path)
+    // `flux bootstrap` gives this name to the repository that it writes to.
+    const url = name === 'flux-system' ? undefined : textAt(source, 'spec', 'url')
+    const repository = await follower.repositoryAt(url, revision, path)
     return { repository, folder: folderIn(repository, path, follower), source }
   }
   // A repository often publishes itself as an artifact.

@@ -6,7 +6,7 @@ import { basename, dirname, join, posix, resolve } from 'node:path'
 import { parseYamlDocuments } from '../../../api/codec/yaml.js'
 import { toYaml } from '../../../api/codec/yaml-text.js'
 import { messageOf } from '../../../base/errors.js'
-import { isRecord } from '../../../base/records.js'
+import { isRecord, stringsIn } from '../../../base/records.js'
 import { buildKustomization, kustomizationNames } from '../../../cluster/handle/drivers/kustomize.js'
 import { locatedInSources } from '../../../cluster/handle/drivers/kustomize-sources.js'
 import { isRemote } from '../../../cluster/handle/drivers/kustomize-tree.js'
@@ -81,7 +81,8 @@ class KustomizeCopy {
       fields['resources'] = [...listAt(fields, 'resources'), `troupe-chart-${i}.yaml`]
     }
     // kustomize refuses a kustomization that is empty, and Flux does not.
-    if (listAt(fields, 'resources').length === 0 && edit) fields['namespace'] ??= 'default'
+    const { apiVersion: _version, kind: _kind, ...settings } = fields
+    if (edit && stringsIn(settings).length === 0) fields['namespace'] = 'default'
     const isRewritten = file === undefined || toYaml(fields) !== toYaml(written)
     const content = isRewritten ? toYaml(fields) : repository.read(file)
     this.staging.add(this.#pathOf(folder, 'kustomization.yaml'), { content, origin: file, isRewritten })

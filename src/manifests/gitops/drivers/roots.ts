@@ -3,13 +3,13 @@ import { existsSync, realpathSync, statSync } from 'node:fs'
 import { basename, dirname, join, resolve } from 'node:path'
 import { grouped } from '../../../base/lists.js'
 import { unusedIn } from '../../../cluster/handle/drivers/manifest-folder.js'
-import { type FileFilter, parseAll, pathOf, type readPart } from '../../../cluster/handle/drivers/manifests.js'
+import { type FileFilter, parseAll, type readPart } from '../../../cluster/handle/drivers/manifests.js'
 import { ReleaseSize } from '../../check.js'
 import { isFluxObject } from '../../input/gitops.js'
 import type { Manifest } from '../../types.js'
 import { type Application, newApplication } from './application.js'
 import { Discovery, type DiscoverySettings, plainRoot } from './discovery.js'
-import { type Entry, isRoot, pathsOf } from './entries.js'
+import { type Entry, isRoot, localPathOf, pathsOf } from './entries.js'
 import { gitRootOf } from './git.js'
 import { kustomize } from './kustomize.js'
 import { isWithin, Repository } from './repository.js'
@@ -33,9 +33,9 @@ export async function discover(input: Input): Promise<Discovery> {
     gitRootOf(root) !== undefined &&
     files.some((file) => isWithin(root, files[0] ?? '') && !isWithin(realpathSync(gitRootOf(root) ?? root), realpathSync(file)))
   const candidates = entries.filter((entry) => isRoot(entry, tools.offline) || leavesRepository(entry))
-  const isFolder = (part: unknown): boolean => statSync(pathOf(part) ?? '', { throwIfNoEntry: false })?.isDirectory() === true
-  const isCandidate = (part: unknown): boolean => candidates.some(({ file }) => file === resolve(pathOf(part) ?? ''))
-  const isNamed = (file: string): boolean => parts.some((part) => resolve(pathOf(part) ?? '') === file)
+  const isFolder = (part: unknown): boolean => statSync(localPathOf(part) ?? '', { throwIfNoEntry: false })?.isDirectory() === true
+  const isCandidate = (part: unknown): boolean => candidates.some(({ file }) => file === resolve(localPathOf(part) ?? ''))
+  const isNamed = (file: string): boolean => parts.some((part) => resolve(localPathOf(part) ?? '') === file)
   const plain = newApplication({ name: plainRoot, root: plainRoot })
   const named = await readParts(
     parts.filter((part) => !isFolder(part) && !isCandidate(part)),
@@ -155,6 +155,7 @@ async function addRoot(group: readonly Entry[], siblings: readonly string[], inp
   discovery.applications.push(application)
   if (input.survivesRoots || first.hasCharts || first.urls.length > 0) await discovery.fill(application, load)
   else application.content = await load()
+  if (application.content) application.content = discovery.withoutExcluded(application, application.content)
   await discovery.followFrom(application)
 }
 

@@ -5,7 +5,8 @@ import { some } from '../../../checks/report/parts.js'
 import { type CheckInput, decrypted } from '../../check.js'
 import type { loadRecorder } from '../../helm/drivers/load.js'
 import { unknownFields } from '../../input/unknown-values.js'
-import { annotationOf, isManifestOf, isWorkload } from '../../objects.js'
+import { needsOf } from '../../needs.js'
+import { annotationOf, identityOf, isManifestOf, isWorkload } from '../../objects.js'
 import type { Manifest, ManifestFinding } from '../../types.js'
 import type { Change } from '../change.js'
 import { fieldsAt, listAt, textAt, textsAt } from '../fields.js'
@@ -25,22 +26,24 @@ export interface Recorder {
 }
 
 export async function changeOf(now: Revision, before: Revision | undefined, recorder: Recorder): Promise<Change> {
-  const unit = await now.unit()
+  const [unit, old] = [await now.unit(), await before?.unit().catch(() => undefined)]
+  // Flux replaces a release whose name or namespace changes, and does not upgrade it.
+  const isReplaced = old && (['name', 'namespace'] as const).some((field) => old.release?.[field] !== unit.release?.[field])
   return {
     current: () => inputOf(now, undefined, recorder),
-    base: before && { previous: () => inputOf(before, undefined, recorder), upgrade: () => inputOf(before, now, recorder) },
+    base: before && {
+      previous: () => inputOf(before, undefined, recorder),
+      upgrade: isReplaced ? undefined : () => inputOf(before, now, recorder),
+    },
     doubtOf: (finding) => doubtOf(finding, now.application, unit),
   }
 }
 
-async function inputOf(
-  first: Revision,
-  next: Revision | undefined,
-  { loadRecorder, kubernetesVersion, steps }: Recorder,
-): Promise<CheckInput> {
+async function inputOf(first: Revision, next: Revision | undefined, recorder: Recorder): Promise<CheckInput> {
   const [from, to] = [await first.unit(), await next?.unit()]
   const { application } = next ?? first
-  const [manifests, upgradeTo] = [manifestsOf(first.application, from), to && manifestsOf(application, to)]
+  const manifests = manifestsOf(first.application, from)
+  const upgradeTo = to && manifestsOf(application, { ...to, dependencies: [...to.dependencies, ...noLongerNeeded(from, to)] })
   const input: CheckInput = {
     manifests,
     upgradeTo,
@@ -48,16 +51,19 @@ async function inputOf(
     deployers: application.declaration ? 'resolved' : 'followed',
     remarks: remarksOf(application),
   }
-  const isOtherRelease = (['name', 'namespace'] as const).some((field) => from.release?.[field] !== to?.release?.[field])
-  if (to && isOtherRelease) return { ...input, manifests: upgradeTo ?? [], upgradeTo: undefined, ...(await recorded(to, upgradeTo ?? [])) }
-  return { ...input, ...(await recorded(from, manifests, to)) }
+  if (!from.release) return input
+  const installed = (all: readonly Manifest[]): KubeObject[] => decrypted(all).map(({ object }) => object)
+  const install = { ...from.release, installed: installed(manifests) }
+  const upgrade = to?.release && { ...to.release, isUpgrade: true, installed: installed([...manifests, ...(upgradeTo ?? [])]) }
+  const recordChart = await recorder.loadRecorder()
+  return { ...input, recording: await recordChart(install, upgrade, recorder.kubernetesVersion, recorder.steps) }
+}
 
-  async function recorded(unit: Unit, beside: readonly Manifest[], later?: Unit): Promise<Pick<CheckInput, 'recording'>> {
-    if (!unit.release) return {}
-    const installed = (all: readonly Manifest[]): KubeObject[] => decrypted(all).map(({ object }) => object)
-    const upgrade = later?.release && { ...later.release, isUpgrade: true, installed: installed([...beside, ...(upgradeTo ?? [])]) }
-    return { recording: await (await loadRecorder())({ ...unit.release, installed: installed(beside) }, upgrade, kubernetesVersion, steps) }
-  }
+/** These objects of other applications stay through the upgrade. One that the pods still need is missing because it has been deleted. */
+function noLongerNeeded(from: Unit, to: Unit): Manifest[] {
+  const wanted = [...to.objects.filter(isWorkload).flatMap(needsOf), ...to.dependencies].map(({ object }) => object)
+  const identities = new Set([...to.objects, ...wanted].map(identityOf))
+  return from.dependencies.filter(({ object }) => !identities.has(identityOf(object)))
 }
 
 function manifestsOf(application: Application, { applied, dependencies }: Unit): Manifest[] {

@@ -11,7 +11,7 @@ import { isAboutInput } from '../change.js'
 import * as shared from '../dependencies.js'
 import { listAt, textAt } from '../fields.js'
 import type { Application, Chart, Content } from './application.js'
-import type { Discovery } from './discovery.js'
+import { type Discovery, plainRoot } from './discovery.js'
 import { documentsOf } from './inflate.js'
 import type { Tools } from './tools.js'
 import { digestOf } from './workspace.js'
@@ -84,7 +84,11 @@ export class Units {
   }
 
   #others(application: Application): Manifest[] {
-    return this.#discovery.neighboursOf(application).flatMap((one) => this.#discovery.manifestsOf(one))
+    // A Node that an application deploys usually only adds a label, and does not describe the cluster.
+    const isLent = (one: Application, { object }: Manifest): boolean => one.name === plainRoot || !isKind(object, 'Node')
+    return this.#discovery
+      .neighboursOf(application)
+      .flatMap((one) => this.#discovery.manifestsOf(one).filter((manifest) => isLent(one, manifest)))
   }
 
   async #prepare(application: Application): Promise<Unit> {

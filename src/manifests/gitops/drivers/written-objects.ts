@@ -3,21 +3,38 @@ import { basename } from 'node:path'
 import type { KubeObject } from '../../../api/meta/object.js'
 import { parseManifestText } from '../../../client/manifest-text.js'
 import { orNone } from '../../../cluster/handle/drivers/kustomize-tree.js'
+import { normalizedUrl } from './git.js'
 import { Repository } from './repository.js'
+
+/** Outside a Git repository, the root can be a whole home directory. An object that is not found counts as missing. */
+const foldersMax = 5_000
 
 export class WrittenObjects {
   readonly #root: string
   readonly #parsed = new Map<string, KubeObject[]>()
+  #addresses: Set<string> | undefined
   #texts: readonly string[] | undefined
 
   constructor(root: string) {
     this.#root = root
   }
 
+  /** The addresses of the repositories that Flux and Argo CD objects name, as normalizedUrl() writes them. */
+  addresses(): ReadonlySet<string> {
+    this.#addresses ??= new Set(
+      this.#allTexts()
+        .flatMap((text) => text.match(/(?<=\b(url|repoURL): *["']?)[^\s"',}]+/g) ?? [])
+        .map(normalizedUrl),
+    )
+    return this.#addresses
+  }
+
   /** The text of every YAML file. */
-  texts(): readonly string[] {
+  #allTexts(): readonly string[] {
     const repository = new Repository(this.#root)
-    this.#texts ??= orNone(() => [...repository.walk(this.#root, (folder) => !/^(\.|node_modules$)/.test(basename(folder)))])
+    let folders = 0
+    const enters = (folder: string): boolean => !/^(\.|node_modules$)/.test(basename(folder)) && ++folders <= foldersMax
+    this.#texts ??= orNone(() => [...repository.walk(this.#root, enters)])
       .filter(({ path, isFolder }) => !isFolder && /\.ya?ml$/.test(path))
       .flatMap(({ path }) => orNone(() => [repository.readText(path)]))
     return this.#texts
@@ -26,7 +43,7 @@ export class WrittenObjects {
   /** An object without a namespace matches too, because a kustomization may give it one. */
   find(kind: string, namespace: string, name: string): KubeObject[] {
     const kindLine = new RegExp(`^kind: *["']?${kind.replace(/\W/g, '')}\\b`, 'm')
-    return this.texts()
+    return this.#allTexts()
       .filter((text) => text.includes(name) && kindLine.test(text))
       .flatMap((text) => {
         if (!this.#parsed.has(text))
