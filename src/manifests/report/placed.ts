@@ -8,7 +8,7 @@ export interface RepositoryReportOptions extends ManifestReportOptions {
   readonly root: (file: string) => string | undefined
 }
 
-export interface Place {
+interface Place {
   readonly path: string
   readonly line: number | undefined
 }

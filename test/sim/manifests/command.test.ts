@@ -74,7 +74,7 @@ t.test('standard input and accepted findings', async (t) => {
 })
 
 t.test('a chart', needs('helm'), async (t) => {
-  const stdout = /^chart\/templates\/budget.yaml \(line.*troupe sim --chart chart --set least=2 --upgrade-to chart /s
+  const stdout = /^chart\/templates\/budget.yaml:6.*troupe sim --chart chart --set least=2 --upgrade-to chart /s
   t.match(sh(`troupe sim --chart chart --set least=2 --upgrade-to chart ${short}`), { status: 1, stdout })
 })
 

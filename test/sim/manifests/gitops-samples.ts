@@ -17,7 +17,7 @@ export const repoURL = 'http://127.0.0.1:1/team/fleet.git'
 
 export const object = (apiVersion, kind, name, namespace, fields = {}) => ({ apiVersion, kind, metadata: { name, namespace }, ...fields })
 export const configMap = (name, data, namespace = 'shop') => object('v1', 'ConfigMap', name, namespace, { data })
-export const ownSource = { kind: 'GitRepository', name: 'flux-system', namespace: 'flux-system' }
+const ownSource = { kind: 'GitRepository', name: 'flux-system', namespace: 'flux-system' }
 
 export const kustomization = (name, path, more = {}) =>
   object('kustomize.toolkit.fluxcd.io/v1', 'Kustomization', name, 'flux-system', {

@@ -50,6 +50,16 @@ t.test('launchers of helm', options, async (t) => {
     return readInput([], { chart: join(dir, 'v1'), upgradeTo: join(dir, 'v2'), release: 'shop', steps: ['install'], ...more })
   }
 
+  await t.test("a timeout of Helm's request is tried again, and is never a finding", async (t) => {
+    const timingOut = (condition) => `for word; do case $word in --kube-apiserver=*) server=\${word#*=} ;; esac; done
+      if [ "$1" = install ] && [ "$word" = '${join(dir, 'v1')}' ] && ${condition}; then
+        "$helm" "$@"; echo "Error: Get \\"$server/openapi/v2\\": net/http: TLS handshake timeout" >&2; exit 1
+      fi
+      exec "$helm" "$@"`
+    t.same((await check(timingOut(`mkdir '${join(dir, 'once')}'`))).recording.install.failures, [])
+    await t.rejects(check(timingOut('true')), { code: 'FileUnusable', message: /too busy/ })
+  })
+
   const overridden = {
     variables: `KUBECONFIG='${config}' HELM_KUBECONTEXT=${context} HELM_KUBEAPISERVER=${own.server} HELM_KUBETOKEN=own \\
       HELM_KUBECAFILE=/absent HELM_KUBEASUSER=nobody HELM_NAMESPACE=own exec "$helm" "$@"`,

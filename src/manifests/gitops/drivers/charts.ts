@@ -28,15 +28,17 @@ export const remoteChart = (chart: RemoteChart, tools: Tools): ChartSource => ({
 export function chartIn(repository: Repository, folder: string, tools: Tools): ChartSource {
   const staging = new Staging()
   const missing = new Map<string, RemoteChart>()
-  addChart({ repository, staging, missing }, folder, 'chart', 0)
+  // Helm's messages show the folder of the copy.
+  const name = /^name: *["']?(\w[\w.-]*)/m.exec(repository.readText(join(folder, 'Chart.yaml')))?.[1] ?? 'chart'
+  addChart({ repository, staging, missing }, folder, name, 0)
   return {
     digest: digestOf([staging.digest(), [...missing]]),
     async load(hasDefaults = true) {
       const whole = new Staging()
-      for (const [path, file] of staging.files) if (hasDefaults || path !== 'chart/values.yaml') whole.add(path, file)
+      for (const [path, file] of staging.files) if (hasDefaults || path !== `${name}/values.yaml`) whole.add(path, file)
       const pulled = await Promise.all([...missing].map(async ([path, chart]) => [path, await pullChart(chart, tools)] as const))
       for (const [path, source] of pulled) addFiles({ repository: source, staging: whole, missing }, source.root, path, 0)
-      return join(tools.workspace.write(whole), 'chart')
+      return join(tools.workspace.write(whole), name)
     },
   }
 }

@@ -9,7 +9,7 @@ import type { Tools } from './tools.js'
 import { digestOf } from './workspace.js'
 
 /** The options that name files. */
-export interface Files {
+interface Files {
   readonly chart?: string | undefined
   readonly values?: readonly string[] | undefined
   readonly exclude?: readonly string[] | undefined

@@ -14,6 +14,11 @@ export type HelmVerb = 'install' | 'upgrade' | 'rollback' | 'uninstall'
 
 type Serve = (request: ApiRequest, closed: AbortSignal) => AsyncIterable<ApiFrame>
 
+/** A request of Helm timed out, because this thread or the machine was busy. That says nothing about the chart. */
+export class SlowEndpoint extends Error {}
+
+const goTimeout = /TLS handshake timeout|Client\.Timeout|context deadline exceeded|i\/o timeout/
+
 /** Opens an endpoint for the time of `use`. */
 export async function withEndpoint<T>(system: Started, release: HelmRelease, use: (endpoint: HelmEndpoint) => Promise<T>): Promise<T> {
   // This is also the name of the context, so Helm fails if a launcher gives it any other kubeconfig.
@@ -80,7 +85,10 @@ class HelmEndpoint {
     this.#hasReadRelease = false
     const broken = this.#broken.signal
     const signal = AbortSignal.any([broken, this.#release.signal ?? broken])
-    return runHelm({ ...this.#release, signal }, command, last, this.#target).finally(() => broken.throwIfAborted())
+    const output = await runHelm({ ...this.#release, signal }, command, last, this.#target).finally(() => broken.throwIfAborted())
+    const timeout = output.error?.split('\n').find((line) => line.includes(this.#target.server) && goTimeout.test(line))
+    if (timeout) throw new SlowEndpoint(timeout)
+    return output
   }
 
   async *receive(request: ApiRequest, closed: AbortSignal): AsyncGenerator<ApiFrame> {

@@ -1,5 +1,6 @@
 /** Has the user's Helm take a chart through its life cycle on a temporary cluster, and returns what it did. */
 import type { KubeObject } from '../../../api/meta/object.js'
+import { CodedError } from '../../../base/errors.js'
 import { grouped } from '../../../base/lists.js'
 import { groupKindOf } from '../../../checks/invariants/cluster-state.js'
 import { type HelmRelease, helmTemplate, runHelm } from '../../../cluster/handle/drivers/helm.js'
@@ -8,10 +9,13 @@ import { assumedDefinition, isWorkload, type KindRef } from '../../objects.js'
 import { type ChartRecording, type LaterStep, laterSteps, type Recording } from '../../recording.js'
 import { testedApis } from './capabilities.js'
 import { Definitions } from './definitions.js'
+import { SlowEndpoint } from './endpoint.js'
 import { pinGeneratedValues } from './generated-values.js'
 import { deploy, follow, ignoreInvalid, type Operation, type Outcome } from './operations.js'
 import { ignoreRefusal, startServer } from './server.js'
 import { createOutputReader } from './templates.js'
+
+const timeoutsMax = 3
 
 /** `steps` are those of the check. Helm runs only the later steps that they name, and by default all. */
 export async function recordChart(
@@ -24,7 +28,8 @@ export async function recordChart(
   const helm = `Helm ${/\d+\.\d+\.\d+/.exec((await runHelm(install, ['version', '--short'])).stdout) ?? ''}`.trim()
   const further: KindRef[] = []
   const read = createOutputReader()
-  // Each further round has a CRD for a kind that `helm template` did not show.
+  let timeouts = 0
+  // A further round follows a timeout, or has a CRD for a kind that `helm template` did not show.
   for (;;) {
     const starting = startServer(kubernetesVersion)
     try {
@@ -44,6 +49,10 @@ export async function recordChart(
         absentApis: tested && absentAmong(tested),
         renamed,
       }
+    } catch (error) {
+      if (!(error instanceof SlowEndpoint)) throw error
+      const problem = `the machine is too busy, and Helm's requests timed out ${timeoutsMax} times. ${error.message}`
+      if (++timeouts === timeoutsMax) throw new CodedError('FileUnusable', `Cannot check the chart "${install.chart}": ${problem}`)
     } finally {
       await (await starting).stop()
     }

@@ -18,7 +18,7 @@ export interface BlockStep {
 }
 
 /** A branch may jump, and an `else` does. Both continue at the index `to`. */
-export interface JumpStep {
+interface JumpStep {
   readonly kind: 'branch' | 'else'
   to: number
 }
