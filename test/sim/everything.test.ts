@@ -21,6 +21,8 @@ t.test('every shape of run passes', { timeout }, async (t) => {
     ...['reset', 'restore'].map((rewind) => seedWith((shape) => shape.rewind === rewind)),
     ...['raft', 'operator', 'lost-disk'].map((membership) => seedWith((shape) => shape.membership === membership)),
     seedWith((shape) => shape.types.includes('disk-lost-fsync') && !isStoreOnly(shape)),
+    // Here a replica that has lost its log is still outside the configuration when the faults end.
+    '1401791',
   ])
   for (const seed of chosen) {
     const { outcome, message, checked, judged } = await run({ seed })

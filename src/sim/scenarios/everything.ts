@@ -63,7 +63,7 @@ function startStoreLoad(run: Run, plan: Plan): () => Promise<void> {
   working.catch((error: unknown) => run.sim.context.crash(error))
   return async () => {
     await working
-    await recovered(run.sim, run.members, recoveryMs)
+    await recovered(run.sim, run.members, recoveryMs, run.shape.membership === 'raft')
     await clients.finish()
   }
 }

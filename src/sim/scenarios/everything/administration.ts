@@ -138,7 +138,7 @@ async function inspectDisks(run: Run): Promise<void> {
   }
   for (const disk of disks) await components.defragment(disk, replicas.length)
   await supervisor.restart('store')
-  await recovered(sim, members, recoveryMs)
+  await recovered(sim, members, recoveryMs, false)
   const { items, revision } = await call('range', allKeys)
   mustBe('the keys after the defragmentation', versionsOf(items), versionsOf(keysAt(run, Math.max(revision, ...revisions))))
 }

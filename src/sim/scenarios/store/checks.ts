@@ -30,16 +30,21 @@ function sortedByTime(violations: readonly Violation[]): Violation[] {
 }
 
 /**
- * Checks that every member serves reads and transactions within `recoveryMs`. Members that were removed from the configuration are
- * exempt. Rejects with code 'Violated'.
+ * Checks that every replica serves reads and transactions within `recoveryMs`. With `removesMembers`, one that is not in the configuration
+ * is exempt. Otherwise it has lost its log, and must join again. Rejects with code 'Violated'.
  */
-export async function recovered({ context, replicas }: ScenarioContext, { leader, views }: Members, recoveryMs: number): Promise<void> {
+export async function recovered(
+  { context, replicas }: ScenarioContext,
+  { leader, views }: Members,
+  recoveryMs: number,
+  removesMembers = true,
+): Promise<void> {
   const deadline = context.clock.monotonic() + recoveryMs
   for (const name of replicas)
     for (;;) {
       const { voters = [], match = {} } = views.get(leader() ?? '') ?? {}
       const id = views.get(name)?.id ?? 0
-      if (voters.length > 0 && !voters.flat().includes(id) && match[id] === undefined) break
+      if (removesMembers && voters.length > 0 && !voters.flat().includes(id) && match[id] === undefined) break
       const client = createStoreClient(context, [name])
       const failure = await Promise.all([
         client.range({ key: 'k/' }, { timeoutMs: 500 }),
