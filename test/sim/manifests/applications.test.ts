@@ -167,6 +167,21 @@ t.test('what a root or a generator leaves as it is', options, async (t) => {
   t.match(found['application/argocd/foreign'].problem, 'cannot be downloaded')
 })
 
+t.test('a chart of Applications is a root, unless an Application installs it', options, async (t) => {
+  const root = repository(t, {
+    'apps/Chart.yaml': 'apiVersion: v2\nname: apps\nversion: 1.0.0\n',
+    'apps/values.yaml': 'name: first\n',
+    'apps/templates/a.yaml': application('{{ .Values.name }}', { path: 'web' }),
+    'web/a.yaml': configMap('web', {}),
+  })
+  const applications = async () => Object.keys(await follow(root)).filter((name) => name.startsWith('application/'))
+  t.strictSame(await applications(), ['application/argocd/first'])
+  write(root, {
+    'root.yaml': application('root', { path: 'apps', helm: { values: 'name: second' } }, { destination: { namespace: 'argocd' } }),
+  })
+  t.strictSame(await applications(), ['application/argocd/root', 'application/argocd/second'])
+})
+
 t.test('an application gets what it depends on, and nothing else', options, async (t) => {
   const definition = (kind) =>
     object('apiextensions.k8s.io/v1', 'CustomResourceDefinition', `${kind}s.example.com`, undefined, {

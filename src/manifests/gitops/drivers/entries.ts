@@ -7,16 +7,17 @@ import { readTextFile } from '../../../client/drivers/user-file.js'
 import { parseManifestText } from '../../../client/manifest-text.js'
 import { hasCharts, orNone, remoteEntriesOf, treeOf } from '../../../cluster/handle/drivers/kustomize-tree.js'
 import { isKustomization, manifestFilesIn } from '../../../cluster/handle/drivers/manifest-folder.js'
-import { manifestMiBMax, pathOf } from '../../../cluster/handle/drivers/manifests.js'
+import { manifestMiBMax, pathOf, type SkipReason } from '../../../cluster/handle/drivers/manifests.js'
 import { isDeployer } from '../../input/gitops.js'
 import { listAt, textAt } from '../fields.js'
 import { gitRootOf } from './git.js'
-import { isWithin } from './repository.js'
+import { isWithin, Repository } from './repository.js'
 
-/** A kustomization, or a file that is not in a kustomization's folder. Paths are absolute. */
+/** A kustomization, a chart that declares Applications, or a file that is in the folder of neither. Paths are absolute. */
 export interface Entry {
   readonly file: string
   readonly isKustomization: boolean
+  readonly isChart?: boolean
   /** The entry's file, and those that it includes. */
   readonly files: readonly string[]
   /** The Flux and Argo CD objects in those files, as they are written. */
@@ -48,7 +49,9 @@ export function localPathOf(part: unknown): string | undefined {
 
 /** A path that cannot be read has no entries. The reader of manifests reports it. */
 export async function entriesIn(paths: readonly string[], excludes: (path: string) => boolean): Promise<Entry[]> {
-  const filter = { hint: '', excludes, skip() {}, use() {}, hasSkippedIn: () => false }
+  const charts: string[] = []
+  const skip = (path: string, reason: SkipReason): void => void (reason === 'chart' && charts.push(resolve(path)))
+  const filter = { hint: '', excludes, skip, use() {}, hasSkippedIn: () => false }
   const found = paths
     .filter((path) => existsSync(path) && !excludes(path))
     .map((path) => (statSync(path).isDirectory() ? manifestFilesIn(path, filter).catch(() => []) : [path]))
@@ -61,7 +64,19 @@ export async function entriesIn(paths: readonly string[], excludes: (path: strin
   })
   // A base is read through the kustomizations that use it.
   const included = new Set(entries.flatMap(({ file, files }) => files.filter((one) => one !== file)))
-  return entries.filter(({ file, files }) => !included.has(file) || files.lastIndexOf(file) > 0)
+  const ofCharts = charts.filter(declaresApplications).map((folder): Entry => {
+    const file = join(folder, 'Chart.yaml')
+    return { file, isKustomization: false, isChart: true, files: [file], deployers: [], hasCharts: true, urls: [] }
+  })
+  return [...entries.filter(({ file, files }) => !included.has(file) || files.lastIndexOf(file) > 0), ...ofCharts]
+}
+
+/** Whether it is an "app of apps": a chart whose templates are Applications or ApplicationSets of Argo CD. */
+function declaresApplications(chart: string): boolean {
+  const repository = new Repository(chart)
+  return orNone(() => [...repository.walk(join(chart, 'templates'))])
+    .flatMap(({ path }) => orNone(() => [repository.readText(path)]))
+    .some((text) => /^apiVersion: argoproj\.io\//m.test(text) && /^kind: Application(Set)?\s*$/m.test(text))
 }
 
 /** The paths in its repository that a Flux or Argo CD object names. */

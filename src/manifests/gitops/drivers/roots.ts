@@ -5,9 +5,11 @@ import { grouped } from '../../../base/lists.js'
 import { unusedIn } from '../../../cluster/handle/drivers/manifest-folder.js'
 import { type FileFilter, parseAll, type readPart } from '../../../cluster/handle/drivers/manifests.js'
 import { ReleaseSize } from '../../check.js'
+import { readOutput } from '../../helm/drivers/templates.js'
 import { isFluxObject } from '../../input/gitops.js'
 import type { Manifest } from '../../types.js'
 import { type Application, newApplication } from './application.js'
+import { chartIn } from './charts.js'
 import { Discovery, type DiscoverySettings, plainRoot } from './discovery.js'
 import { type Entry, isRoot, localPathOf, pathsOf } from './entries.js'
 import { gitRootOf } from './git.js'
@@ -91,7 +93,7 @@ export async function discover(input: Input): Promise<Discovery> {
   }
   for (const file of unused) input.filter.skip(file, 'undeployed')
   const used = [...taken, ...discovery.applications.flatMap(({ files }) => [...files])]
-  for (const { file } of candidates.filter((one) => one.isKustomization && !unused.includes(one.file) && !isDeployed(one.file)))
+  for (const { file } of candidates.filter((one) => one.isKustomization && !unused.includes(one.file)))
     for (const path of await unusedIn(dirname(file), used))
       if (!isDeployed(path) && !input.filter.excludes(path)) input.filter.skip(path, 'unused')
   return discovery
@@ -125,6 +127,8 @@ function rankedGroups(candidates: readonly Entry[], root: string): { group: Entr
   const foldersOf = (entry: Entry): string[] => entry.deployers.flatMap(pathsOf).map((path) => join(root, path))
   const names = (entry: Entry, { file }: Entry): boolean => foldersOf(entry).some((folder) => existsSync(folder) && isWithin(folder, file))
   const rankOf = (entry: Entry): number => {
+    // An Application may install the chart with values of its own.
+    if (entry.isChart) return ranks.named
     if (!entry.deployers.some((one) => pathsOf(one).length > 0 || one.kind === 'ApplicationSet')) return ranks.leaf
     if (names(entry, entry)) return ranks.bootstrap
     return candidates.some((other) => names(other, entry)) ? ranks.named : ranks.unnamed
@@ -147,6 +151,10 @@ async function addRoot(group: readonly Entry[], siblings: readonly string[], inp
   const load = async () => {
     if (first.isKustomization)
       return { manifests: await kustomize({ repository, folder, assumed: application.assumed }, input.tools), namespace: input.namespace }
+    if (first.isChart) {
+      const release = input.tools.release(await chartIn(repository, folder, input.tools).load(), 'release-name', 'argocd')
+      return { manifests: await readOutput(release.chart, await input.tools.template(release)), namespace: 'argocd' }
+    }
     const files = group.map(({ file }) => file)
     for (const file of [...files, ...siblings]) application.files.add(repository.require(file))
     const beside = siblings.length > 0 ? await readParts([folder], input, (one) => one !== folder && !siblings.includes(one)) : []
