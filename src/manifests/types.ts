@@ -110,7 +110,7 @@ export interface ManifestApplication {
 }
 
 export interface ManifestResult extends Assessment {
-  /** The problems that were found, the most harmful rule first. Each fails the check unless it is accepted. */
+  /** The problems that were found, the most harmful rule first. Each fails the check unless it is accepted or the base has it too. */
   readonly findings: readonly ManifestFinding[]
   /** Expected consequences, and problems that depend on a guess. They do not fail the check. The most harmful rule is first. */
   readonly notes: readonly ManifestFinding[]

@@ -28,7 +28,9 @@ export interface ManifestInputOptions extends ManifestCheckOptions {
   readonly setString?: readonly string[] | undefined
   /** The version of a chart from a repository. Default: the latest. */
   readonly version?: string | undefined
-  /** API versions that your cluster also serves, such as `monitoring.coreos.com/v1/ServiceMonitor`. The chart sees them in `.Capabilities`. */
+  /**
+   * API versions that your cluster also serves, such as `monitoring.coreos.com/v1/ServiceMonitor`. The chart sees them in `.Capabilities`.
+   */
   readonly apiVersions?: readonly string[] | undefined
   /** The chart's release name. Default 'release-name'. */
   readonly release?: string | undefined

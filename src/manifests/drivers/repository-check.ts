@@ -7,7 +7,7 @@ import { defaultKubernetesVersion } from '../../base/kubernetes-version.js'
 import { outOfScope } from '../../base/obligations.js'
 import type { FileFilter } from '../../cluster/handle/drivers/manifests.js'
 import type { CheckInput } from '../check.js'
-import { allEnded, type Change, checkChange } from '../gitops/change.js'
+import { allEnded, checkChange, ignoreInput } from '../gitops/change.js'
 import { type CheckedApplication, combine } from '../gitops/combine.js'
 import { type Application, newApplication } from '../gitops/drivers/application.js'
 import { checkApplications, statusOf } from '../gitops/drivers/check-applications.js'
@@ -15,7 +15,7 @@ import { Discovery, type DiscoverySettings, plainRoot } from '../gitops/drivers/
 import { type Entry, entriesIn, localPathOf, repositoryRootOf } from '../gitops/drivers/entries.js'
 import { exportRevision, gitRootOf, remotesOf } from '../gitops/drivers/git.js'
 import { Locations } from '../gitops/drivers/locations.js'
-import { plainChange } from '../gitops/drivers/plain-change.js'
+import { type PlainChange, plainChange } from '../gitops/drivers/plain-change.js'
 import { isWithin } from '../gitops/drivers/repository.js'
 import { discover } from '../gitops/drivers/roots.js'
 import { Tools } from '../gitops/drivers/tools.js'
@@ -161,18 +161,22 @@ class RepositoryRun {
     const namespace = options.namespace ?? 'default'
     const name = options.chart ?? (this.#paths.join(' ') || plainRoot)
     const change = await this.#changeOfInput()
-    if (change === 'unchanged') return [{ name, status: 'unchanged' }]
     const followed = (load: () => Promise<CheckInput>) => async (): Promise<CheckInput> => ({ ...(await load()), deployers: 'followed' })
     const input = await followed(change.current)()
     const base = change.base && { previous: followed(change.base.previous), upgrade: change.base.upgrade && followed(change.base.upgrade) }
-    const root = newApplication({ name: plainRoot, root: plainRoot })
-    root.content = { manifests: deliveredBy(input), namespace }
-    const discovery = new Discovery(settings)
-    discovery.applications.push(root)
-    await discovery.followFrom(root)
-    await discovery.followReleases()
-    const declared = await this.#checkAll(discovery, undefined, root)
+    const follow = async (from: CheckInput, root: string): Promise<Discovery> => {
+      const discovery = new Discovery({ ...settings, root })
+      const application = newApplication({ name: plainRoot, root: plainRoot, content: { manifests: deliveredBy(from), namespace } })
+      discovery.applications.push(application)
+      await discovery.followFrom(application)
+      await discovery.followReleases()
+      return discovery
+    }
+    const current = await follow(input, this.#root)
+    const previous = current.applications.length > 1 ? await base?.previous().catch(ignoreInput) : undefined
+    const declared = await this.#checkAll(current, previous && (await follow(previous, this.#inBase(this.#root))), true)
     if (options.applications) return declared
+    if (change.isUnchanged) return [{ name, status: 'unchanged' }, ...declared]
     const result = await checkChange({ current: async () => input, base }, runner.checkIn(namespace, true))
     const inCurrent = <T extends ManifestResult['findings'][number]>(one: T): T => ({
       ...one,
@@ -181,7 +185,7 @@ class RepositoryRun {
     return [{ name, ...statusOf(result), result: { ...result, findings: result.findings.map(inCurrent) } }, ...declared]
   }
 
-  async #changeOfInput(): Promise<Change | 'unchanged'> {
+  async #changeOfInput(): Promise<PlainChange> {
     const { options, caller } = this.#check
     const [{ input }, { base }] = [this.#check, this.#locations]
     if (input || !base) return { current: async () => input as CheckInput }
@@ -194,7 +198,7 @@ class RepositoryRun {
     })
   }
 
-  #checkAll(current: Discovery, previous: Discovery | undefined, skipped?: Application): Promise<CheckedApplication[]> {
+  #checkAll(current: Discovery, previous: Discovery | undefined, skipsPlain = false): Promise<CheckedApplication[]> {
     const { options, caller, runner } = this.#check
     const checkIn = runner.checkIn.bind(runner)
     const { kubernetesVersion = defaultKubernetesVersion, onProgress, steps, applications: selected } = options
@@ -203,7 +207,7 @@ class RepositoryRun {
       ...caller,
       current,
       previous,
-      skipped,
+      skipsPlain,
       tools,
       locations,
       selected,

@@ -10,6 +10,8 @@ export interface Change {
   current(): Promise<CheckInput>
   /** Absent for a new application, and in a check without a base revision. */
   readonly base?: { previous(): Promise<CheckInput>; readonly upgrade: (() => Promise<CheckInput>) | undefined } | undefined
+  /** Whether the finding's object is created again if the upgrade cannot change it. */
+  isRecreated?(finding: ManifestFinding): boolean
   /** Why the finding may be caused by a value that the check had to guess. */
   doubtOf?(finding: ManifestFinding): string | undefined
 }
@@ -21,18 +23,23 @@ export type Check = (input: CheckInput, excused?: readonly string[]) => Promise<
 export const isAboutInput = (error: unknown): boolean =>
   error instanceof YamlError || ['InvalidManifest', 'FileUnusable'].includes(codeOf(error) ?? '')
 
+export function ignoreInput(error: unknown): undefined {
+  if (!isAboutInput(error)) throw error
+  return undefined
+}
+
 /** An id names only a rule and an object. A second invalid field of the same object is a new finding. */
 const isSame = (a: ManifestFinding, b: ManifestFinding): boolean => a.id === b.id && a.field === b.field
 
 /** In an inconclusive result, the first line of `notChecked` is the reason. Rejects if the current revision cannot be checked. */
-export async function checkChange({ current, base, doubtOf }: Change, check: Check): Promise<ManifestResult> {
+export async function checkChange({ current, base, doubtOf, isRecreated }: Change, check: Check): Promise<ManifestResult> {
   const checked = async (load: () => Promise<CheckInput>): Promise<Checked> => {
     const input = await load()
     const result = await check(input)
     const ids = result.findings.map(({ id }) => id)
     return { result, withoutFindings: async () => (result.outcome === 'failed' ? check(input, ids) : result) }
   }
-  const skipped: string[] = []
+  const skipped = base && !base.upgrade ? ['the upgrade from the base revision, because another release replaces that one'] : []
   const optional = (load: () => Promise<CheckInput>, what: string): Promise<Checked | undefined> =>
     checked(load).catch((error: unknown) => {
       if (!isAboutInput(error)) throw error
@@ -43,7 +50,10 @@ export async function checkChange({ current, base, doubtOf }: Change, check: Che
   const needsBase = base && [now, upgraded].some((one) => one?.result.outcome !== 'passed')
   const before = needsBase ? await optional(base.previous, 'the base revision') : undefined
   const wasThere = (finding: ManifestFinding): boolean => before?.result.findings.some((one) => isSame(one, finding)) === true
-  const isOfUpgrade = (finding: ManifestFinding): boolean => !wasThere(finding) && !now.result.findings.some((one) => isSame(one, finding))
+  const isOfUpgrade = (finding: ManifestFinding): boolean =>
+    !(finding.rule === 'upgrade-refused' && isRecreated?.(finding)) &&
+    !wasThere(finding) &&
+    !now.result.findings.some((one) => isSame(one, finding))
   const runs = withRunsOf([
     now.result,
     ...(upgraded ? [{ ...upgraded.result, findings: upgraded.result.findings.filter(isOfUpgrade), notes: [] }] : []),
@@ -52,6 +62,8 @@ export async function checkChange({ current, base, doubtOf }: Change, check: Che
   const findings = runs.findings
     .filter((finding) => !isOpen(finding) || doubtOf?.(finding) === undefined)
     .map((finding) => (wasThere(finding) ? { ...finding, isInBase: true } : finding))
+  const upgradeGaps = (await gapOf(upgraded)).map((gap) => `in the upgrade from the base revision: ${gap}`)
+  const isUpgraded = upgraded !== undefined && upgradeGaps.length === 0
   const isFailed = findings.some(isOpen)
   // A base revision that works must also be upgraded. One that is broken is no reason to refuse its repair.
   const lacksUpgrade = base?.upgrade && !upgraded && before?.result.outcome === 'passed'
@@ -61,8 +73,8 @@ export async function checkChange({ current, base, doubtOf }: Change, check: Che
     ...runs,
     findings,
     outcome: isFailed ? 'failed' : gaps.length > 0 ? 'inconclusive' : 'passed',
-    checked: [...now.result.checked, ...(upgraded ? ['the upgrade from the base revision'] : [])],
-    notChecked: [...new Set([...gaps, ...doubts, ...skipped, ...now.result.notChecked])],
+    checked: [...now.result.checked, ...(isUpgraded ? ['the upgrade from the base revision'] : [])],
+    notChecked: [...new Set([...gaps, ...doubts, ...skipped, ...upgradeGaps, ...now.result.notChecked])],
   }
 }
 
@@ -78,12 +90,17 @@ interface Checked {
   withoutFindings(): Promise<ManifestResult>
 }
 
-/** What prevents a pass, apart from findings. A gap does not count if the base revision has it too because of its own findings. */
+async function gapOf(one: Checked | undefined): Promise<string[]> {
+  const result = await one?.withoutFindings()
+  return result?.outcome === 'inconclusive' ? result.notChecked.slice(0, 1) : []
+}
+
+/**
+ * What prevents a pass, apart from findings. A gap does not count if the base revision has it too because of its own findings. Nor does a
+ * gap in the upgrade from a base revision that does not install.
+ */
 async function gapsOf(now: Checked, upgraded: Checked | undefined, before: Checked | undefined): Promise<string[]> {
-  const gapOf = async (one: Checked | undefined): Promise<string[]> => {
-    const result = await one?.withoutFindings()
-    return result?.outcome === 'inconclusive' ? result.notChecked.slice(0, 1) : []
-  }
   const known = before?.result.outcome === 'failed' ? await gapOf(before) : []
-  return [...(await gapOf(now)), ...(await gapOf(upgraded))].filter((gap) => !known.includes(gap))
+  const canBeUpgraded = !before?.result.findings.some(({ rule }) => rule === 'refused' || rule === 'helm-failed' || rule === 'never-ready')
+  return [...(await gapOf(now)), ...(canBeUpgraded ? await gapOf(upgraded) : [])].filter((gap) => !known.includes(gap))
 }

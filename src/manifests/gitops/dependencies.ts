@@ -62,7 +62,7 @@ export function dependenciesOf(own: readonly KubeObject[], others: readonly Mani
   return [...chosen, ...volumes].filter(({ object }) => seen.size < seen.add(identityOf(object)).size)
 }
 
-/** An operator names what it creates in its custom resource, as cert-manager does, or after that resource, as a database's does. */
+/** Whether an operator may create `name` for this resource: its spec has that name, or `name` contains the resource's name. */
 const mayCreate = (resource: KubeObject, name: string): boolean =>
   !/(Monitor|Rule|Policy|Route)$/.test(resource.kind) &&
   (name.includes(resource.metadata.name) || stringsIn(resource['spec']).includes(name))

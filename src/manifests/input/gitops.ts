@@ -18,7 +18,10 @@ export interface CheckInput {
   readonly upgradeTo?: readonly Manifest[] | undefined
   /** Whether the upgrade deletes the plain manifests that it lacks, as Flux and Argo CD can. */
   readonly prunes?: boolean | undefined
-  /** Set if the Flux and Argo CD objects among the manifests are checked elsewhere. With 'resolved', Flux's variables have been replaced too. */
+  /**
+   * Set if the Flux and Argo CD objects among the manifests are checked elsewhere. With 'resolved', Flux's variables have been replaced
+   * too.
+   */
   readonly deployers?: 'followed' | 'resolved' | undefined
   /** What Helm did with the chart, if there is one. */
   readonly recording?: ChartRecording | undefined

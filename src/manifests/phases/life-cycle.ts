@@ -68,7 +68,7 @@ async function uninstall(run: Rehearsal, release: Release): Promise<void> {
     ledger.beginPhase('uninstall')
     ledger.act(`${release.helm} starts the uninstall`)
     await performActions(progressOf(run, 'uninstall', release))
-    // The recording has the hooks of the upgrade's chart, and not those of the first.
+    // This needs delete hooks. After an upgrade, only the new chart's were recorded, so a failed installation cannot be rehearsed.
     if (spec.upgrade || !release.actions.some(({ type }) => type === 'wait')) return
   }
   const { actions } = spec.release

@@ -131,6 +131,46 @@ t.test('an upgrade loses only the objects that the change deletes, and a file ca
   t.match(found.join(), /^[\w-]+ reader$/)
 })
 
+t.test('what --base must not pass, and what it must', options, async (t) => {
+  const root = repository(t, {
+    ...shopChart,
+    'chart/templates/web.yaml': deployment.replace('image: web', 'image: web, ports: [{containerPort: {{ .Values.port | default 80 }} }]'),
+    'flux/all.yaml': [kustomization('forced', 'forced', { force: true }), application('plugin', { path: 'plugin', plugin: { name: 'a' } })],
+    'flux/releases.yaml': [
+      helmRelease('patched', { chart: 'chart' }),
+      helmRelease('repaired', { chart: 'chart' }, { values: { port: 99_999 } }),
+    ],
+    'forced/a.yaml': named('forced'),
+    'plugin/a.txt': 'first',
+  })
+  const patch = '- {op: add, path: /spec/selector/matchLabels/a, value: b}\n- {op: add, path: /spec/template/metadata/labels/a, value: b}'
+  const postRenderers = [{ kustomize: { patches: [{ target: { kind: 'Deployment' }, patch }] } }]
+  write(root, {
+    'flux/releases.yaml': [helmRelease('patched', { chart: 'chart' }, { postRenderers }), helmRelease('repaired', { chart: 'chart' })],
+    'flux/typo.yaml': kustomization('typo', 'forced', { sourceRef: { kind: 'GitRepository', name: 'flux-sytem' } }),
+    'more/malformed.yaml': 'apiVersion: argoproj.io/v1alpha1\nkind: Application\n  metadata: {}\n',
+    'forced/a.yaml': named('forced').replaceAll('app: forced', 'app: other'),
+    'plugin/a.txt': 'second',
+  })
+  const expected = { forced: 'passed', repaired: 'passed', patched: 'failed', plugin: 'left-out', typo: 'left-out', more: 'left-out' }
+  t.has(troupe(root, 'check . --base HEAD').statuses, expected)
+})
+
+t.test('--base follows the Applications of an unchanged chart, and a named path is never skipped', options, async (t) => {
+  const root = repository(t, {
+    'apps/Chart.yaml': chart['Chart.yaml'],
+    'apps/templates/a.yaml': application('web', { path: 'web' }),
+    'web/a.yaml': deployment,
+    'flux/a.yaml': kustomization('outer', 'outer'),
+    'outer/a.yaml': kustomization('inner', 'web'),
+    'extra/a.yaml': [named('extra'), named('extra', budget)],
+    'more.yaml': helmRelease('named', { chart: 'none' }),
+  })
+  write(root, { 'web/a.yaml': deployment.replaceAll('app: web', 'app: other') })
+  t.has(troupe(root, 'check apps --base HEAD'), { status: 6, statuses: { apps: 'unchanged' }, found: ['upgrade-refused web'] })
+  t.has(troupe(root, 'check flux extra more.yaml').statuses, { 'other manifests': 'failed', named: 'left-out' })
+})
+
 t.test('--base for a chart, by itself and behind a HelmRelease', options, async (t) => {
   const root = repository(t, { ...shopChart, 'values.yaml': 'least: 2\n', 'flux/shop.yaml': helmRelease('shop', { chart: 'chart' }) })
   t.has(troupe(root, 'check chart -f values.yaml --base HEAD'), { status: 0, statuses: { chart: 'unchanged' } })

@@ -37,7 +37,9 @@ export interface HelmRelease {
   readonly signal?: AbortSignal | undefined
 }
 
-/** Without a cluster, Helm knows no kinds, so a chart that tests for `policy/v1/PodDisruptionBudget` would fall back to a removed version. */
+/**
+ * Without a cluster, Helm knows no kinds, so a chart that tests for `policy/v1/PodDisruptionBudget` would fall back to a removed version.
+ */
 async function builtInApis(kubeVersion: string): Promise<string> {
   const { builtinRegistry } = await import('../../../api/registry.js')
   const kubernetesVersion = kubernetesVersions.find((one) => minorOf(one) === minorOf(kubeVersion))

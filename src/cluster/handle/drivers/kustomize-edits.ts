@@ -59,7 +59,7 @@ export class KustomizationEdits {
     return typeof name === 'string' ? name : undefined
   }
 
-  /** Looks at the last transformer that kustomize runs first. */
+  /** Finds the entry that last set the field, by trying the transformers in the reverse of kustomize's order. */
   editOf(subject: Subject, built: KubeObject, field: FieldPath): SourceLocation | undefined {
     const [path, value] = [field.join('.'), valueAt(built, field)]
     const entry = (key: string, matches: (entry: Entry) => boolean): SourceLocation | undefined => {

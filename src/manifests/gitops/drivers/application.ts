@@ -66,7 +66,7 @@ export interface Follower {
   find(kind: string, namespace: string, name: string): KubeObject | undefined
   /** The objects of one kind that the applications of the same root deploy. */
   list(kind: string): KubeObject[]
-  /** The repository at a URL, which is the checked one if the URL is unknown. `path` is what the object wants from it. */
+  /** The checked repository if `url` is undefined or refers to it. Any other is downloaded. `path` is what the object wants from it. */
   repositoryAt(url: string | undefined, revision: string | undefined, path: string): Promise<Repository>
 }
 

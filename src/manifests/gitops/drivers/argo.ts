@@ -105,7 +105,7 @@ async function filesOf({ fields, local: { repository, folder } }: Required<Sourc
   return manifests
 }
 
-/** Helm was told the cluster's API versions, so an object in a removed version is the chart's own choice. */
+/** Drops the `helm` mark, which would excuse removed API versions. Helm knew the cluster's versions here. */
 const read = async (output: string, chart: string): Promise<Manifest[]> =>
   (await readOutput(chart, output)).map(({ helm: _, ...one }) => one)
 

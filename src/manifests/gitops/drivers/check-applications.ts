@@ -12,7 +12,7 @@ import type { CheckedApplication } from '../combine.js'
 import { isDeclaration } from '../dependencies.js'
 import { cannotFollow } from '../fields.js'
 import type { Application } from './application.js'
-import { applicationName, type Discovery } from './discovery.js'
+import { applicationName, type Discovery, plainRoot } from './discovery.js'
 import type { Locations } from './locations.js'
 import type { Tools } from './tools.js'
 import { Units } from './unit.js'
@@ -21,8 +21,8 @@ import { changeOf, type Recorder } from './unit-change.js'
 export interface ApplicationsCheck extends Recorder {
   readonly current: Discovery
   readonly previous: Discovery | undefined
-  /** One of the current applications, which the caller checks itself. */
-  readonly skipped: Application | undefined
+  /** Whether the caller checks the input's own manifests itself. */
+  readonly skipsPlain: boolean
   readonly tools: Tools
   readonly locations: Locations
   /** The names of the applications to check. Default: all. */
@@ -59,7 +59,8 @@ function keysOf(applications: readonly Application[]): Map<string, Application> 
 
 export async function checkApplications(settings: ApplicationsCheck): Promise<CheckedApplication[]> {
   const { current, previous, tools, locations, selected, onProgress } = settings
-  const [now, before] = [keysOf(listed(current).filter((one) => one !== settings.skipped)), keysOf(previous ? listed(previous) : [])]
+  const toCheck = (all: Discovery): Application[] => listed(all).filter(({ name }) => !settings.skipsPlain || name !== plainRoot)
+  const [now, before] = [keysOf(toCheck(current)), keysOf(previous ? toCheck(previous) : [])]
   const names = namesOf([...now.values()])
   const isNamed = (one: Application, name: string): boolean => name === one.name || name === names.get(one)
   const unknown = selected?.find((name) => ![...now.values()].some((one) => isNamed(one, name)))
@@ -76,6 +77,8 @@ export async function checkApplications(settings: ApplicationsCheck): Promise<Ch
 
   async function isUnchanged(one: Application, old: Application | undefined): Promise<boolean> {
     if (!old || !oldUnits) return false
+    // Without its generators, the files of an ApplicationSet are unknown.
+    if (!one.content && one.declaration?.object.kind === 'ApplicationSet') return false
     if (!one.content || !old.content) return units.problemDigest(one) === oldUnits.problemDigest(old)
     if (units.ownDigest(one) !== oldUnits.ownDigest(old)) return false
     if (units.surroundingsDigest(one) === oldUnits.surroundingsDigest(old)) return true
@@ -100,7 +103,7 @@ export async function checkApplications(settings: ApplicationsCheck): Promise<Ch
       const earlier = old?.content && oldUnits && { application: old, unit: () => oldUnits.of(old) }
       const change = await changeOf({ application: one, unit: async () => unit }, earlier, settings)
       const result = await checkChange(change, settings.checkIn(namespace, unit.release !== undefined || unit.objects.some(isWorkload)))
-      // The check follows only the objects that it has seen before it renders a chart of a repository.
+      // These charts are rendered after the discovery, so the applications that they declare are left out.
       const late = unit.objects.filter((object) => isDeployer(object) && object.kind !== 'FluxInstance')
       const unfollowed = late.filter(
         (object) => !current.applications.some(({ name }) => name === applicationName(object)) && one.content?.charts?.length,

@@ -54,11 +54,13 @@ export const applicationName = ({ kind, metadata }: KubeObject): string =>
 
 export class Discovery {
   applications: Application[] = []
+  readonly root: string
   readonly #settings: DiscoverySettings
   readonly #written: WrittenObjects
   readonly #objects = new WeakMap<Content, Manifest[]>()
 
   constructor(settings: DiscoverySettings) {
+    this.root = settings.root
     this.#settings = settings
     this.#written = new WrittenObjects(settings.root)
   }

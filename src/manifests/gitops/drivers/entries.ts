@@ -22,6 +22,8 @@ export interface Entry {
   readonly files: readonly string[]
   /** The Flux and Argo CD objects in those files, as they are written. */
   readonly deployers: readonly KubeObject[]
+  /** Whether it is a file that seems to have such objects, but cannot be parsed. */
+  readonly isMalformed?: boolean
   readonly hasCharts: boolean
   /** What kustomize would download. */
   readonly urls: readonly string[]
@@ -29,16 +31,17 @@ export interface Entry {
 
 /** Whether the entry needs more than the reader of plain manifests. */
 export const isRoot = (entry: Entry, offline: boolean): boolean =>
-  entry.deployers.length > 0 || entry.hasCharts || (offline && entry.urls.length > 0)
+  entry.deployers.length > 0 || entry.isMalformed === true || entry.hasCharts || (offline && entry.urls.length > 0)
 
 const deployerApi =
   /apiVersion["']?\s*:\s*["']?((helm|kustomize)\.(toolkit\.)?fluxcd\.io|fluxcd\.controlplane\.io|argoproj\.io|helm\.cattle\.io)\//
 
-function deployersIn(file: string): KubeObject[] {
-  return orNone(() => {
-    const text = readTextFile(file, { maxMiB: manifestMiBMax, regularOnly: true })
-    return deployerApi.test(text) ? parseManifestText(text, file).map(({ object }) => object) : []
-  }).filter(isDeployer)
+/** Undefined if the file seems to have some, but cannot be parsed. */
+function deployersIn(file: string): KubeObject[] | undefined {
+  const [text = ''] = orNone(() => [readTextFile(file, { maxMiB: manifestMiBMax, regularOnly: true })])
+  if (!deployerApi.test(text)) return []
+  const [manifests] = orNone(() => [parseManifestText(text, file)])
+  return manifests?.map(({ object }) => object).filter(isDeployer)
 }
 
 /** The path, if a part of the source is one or is a file: URL. The reader of manifests reports a URL that is not valid. */
@@ -58,9 +61,19 @@ export async function entriesIn(paths: readonly string[], excludes: (path: strin
   const entries = [...new Set((await Promise.all(found)).flat().map((file) => resolve(file)))].map((file): Entry => {
     const tree = isKustomization(file) ? treeOf(file) : undefined
     const [files, root] = [[file, ...(tree?.uses ?? [])], gitRootOf(dirname(file))]
-    const deployers = files.filter((one) => /\.(ya?ml|json)$/.test(one) && (!root || isWithin(root, one))).flatMap(deployersIn)
+    const parsed = files.filter((one) => /\.(ya?ml|json)$/.test(one) && (!root || isWithin(root, one))).map(deployersIn)
+    // A patch of a kustomization need not be a whole object.
+    const [deployers, isMalformed] = [parsed.flatMap((one) => one ?? []), !tree && parsed.includes(undefined)]
     const urls = tree ? remoteEntriesOf(tree) : []
-    return { file, isKustomization: tree !== undefined, files, deployers, hasCharts: tree !== undefined && hasCharts(tree), urls }
+    return {
+      file,
+      isKustomization: tree !== undefined,
+      files,
+      deployers,
+      isMalformed,
+      hasCharts: tree !== undefined && hasCharts(tree),
+      urls,
+    }
   })
   // A base is read through the kustomizations that use it.
   const included = new Set(entries.flatMap(({ file, files }) => files.filter((one) => one !== file)))

@@ -17,7 +17,7 @@ export async function followKustomization(object: KubeObject, follower: Follower
   const spec = fieldsAt(object, 'spec')
   const built = await build(await sourceFolder(spec['sourceRef'], object, textAt(spec, 'path') ?? '.', follower), spec, follower)
   const namespace = object.metadata.namespace ?? 'flux-system'
-  // Flux needs one attempt to apply such a ConfigMap before the next can use it, so only the first installation needs help.
+  // A Kustomization may deploy the ConfigMap or Secret with its own variables. The cluster is taken to have it already.
   const ownData = (kind: string, name: string): KubeObject | undefined =>
     built.find(({ object: one }) => one.kind === kind && one.metadata.name === name && one.metadata.namespace === namespace)?.object
   const variables = variablesOf(object, (kind, name) => follower.find(kind, namespace, name) ?? ownData(kind, name))

@@ -1,6 +1,7 @@
 /** Finds the files behind the `sourceRef` of a Flux object. */
 import { posix } from 'node:path'
 import type { KubeObject } from '../../../api/meta/object.js'
+import { isMisspelling } from '../../../base/nearest.js'
 import { describeObject } from '../../../checks/invariants/cluster-state.js'
 import { cannotFollow, listAt, textAt } from '../fields.js'
 import { type Follower, folderIn } from './application.js'
@@ -27,7 +28,8 @@ export async function sourceFolder(reference: unknown, referrer: KubeObject, pat
     const revision = ['commit', 'name', 'tag', 'branch'].map((field) => textAt(source, 'spec', 'ref', field)).find(Boolean)
     // `flux bootstrap` gives this name to the repository that it writes to.
     const url = name === 'flux-system' ? undefined : textAt(source, 'spec', 'url')
-    const repository = await follower.repositoryAt(url, revision, path)
+    if (!source && name !== 'flux-system') assumeOwn(namespace, name, follower)
+    const repository = await follower.repositoryAt(url, revision ?? textAt(source, 'spec', 'ref', 'semver'), path)
     return { repository, folder: folderIn(repository, path, follower), source }
   }
   // A repository often publishes itself as an artifact.
@@ -36,6 +38,14 @@ export async function sourceFolder(reference: unknown, referrer: KubeObject, pat
     throw cannotFollow(`its source is the ${kind} ${namespace}/${name}, which a check does not download`)
   follower.application.assumed.assume('own-source', 'These sources have the checked files', `${kind} ${namespace}/${name}`)
   return { repository, folder: folderIn(repository, path, follower), source }
+}
+
+/** A GitRepository that the repository lacks is usually created with the cluster. Throws if its name looks misspelled instead. */
+function assumeOwn(namespace: string, name: string, { application, list }: Follower): void {
+  const known = ['flux-system', ...list('GitRepository').map(({ metadata }) => metadata.name)]
+  const meant = known.find((one) => one !== name && isMisspelling(name, one))
+  if (meant) throw cannotFollow(`the repository has no GitRepository ${namespace}/${name}. Did you mean ${meant}?`)
+  application.assumed.assume('own-source', 'These sources have the checked files', `GitRepository ${namespace}/${name}`)
 }
 
 /** An ArtifactGenerator copies folders of other sources into an artifact. This finds the folder from which `path` was copied. */

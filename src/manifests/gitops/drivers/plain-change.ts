@@ -2,7 +2,7 @@
 import { existsSync, readFileSync, statSync } from 'node:fs'
 import { isAbsolute, resolve } from 'node:path'
 import type { CheckInput } from '../../check.js'
-import { type Change, isAboutInput } from '../change.js'
+import { type Change, ignoreInput } from '../change.js'
 import { chartIn } from './charts.js'
 import { Repository } from './repository.js'
 import type { Tools } from './tools.js'
@@ -28,8 +28,10 @@ export interface PlainInput extends Files {
   readonly read: (paths: readonly string[], files: Files) => Promise<CheckInput>
 }
 
-/** Returns 'unchanged' if the base revision has the same objects, chart and values. */
-export async function plainChange(input: PlainInput): Promise<Change | 'unchanged'> {
+/** With `isUnchanged`, the base revision has the same objects, chart and values. */
+export type PlainChange = Change & { readonly isUnchanged?: boolean }
+
+export async function plainChange(input: PlainInput): Promise<PlainChange> {
   const { paths, chart, values = [], exclude, inBase, read } = input
   const current = (): Promise<CheckInput> => read(paths, { chart, values, exclude })
   const isFolder = chart !== undefined && statSync(chart, { throwIfNoEntry: false })?.isDirectory() === true
@@ -48,12 +50,9 @@ export async function plainChange(input: PlainInput): Promise<Change | 'unchange
     const contents = files.map((file) => (existsSync(file) ? readFileSync(file, 'base64') : file))
     return digestOf([manifests.map(({ object }) => object), contents, isFolder && staged(root, side.chart).digest])
   }
-  const digests = await Promise.all([digest(input.root, input), digest(inBase(input.root), old)]).catch((error: unknown) => {
-    if (!isAboutInput(error)) throw error
-    return undefined
-  })
-  // A chart of a repository can have changed there.
-  if (digests && digests[0] === digests[1] && (chart === undefined || existsSync(chart))) return 'unchanged'
+  const digests = await Promise.all([digest(input.root, input), digest(inBase(input.root), old)]).catch(ignoreInput)
+  // A remote chart may have changed in its registry, so it never counts as unchanged.
+  const isUnchanged = digests !== undefined && digests[0] === digests[1] && (chart === undefined || existsSync(chart))
   // Git rarely has a chart's dependencies, so they are downloaded for the base revision.
   const oldFiles = async (): Promise<Files> => ({
     ...old,
@@ -62,6 +61,7 @@ export async function plainChange(input: PlainInput): Promise<Change | 'unchange
   const upgradeTo = [...(chart === undefined ? [] : [chart]), ...paths]
   return {
     current,
+    isUnchanged,
     base: {
       previous: async () => read(old.paths, await oldFiles()),
       upgrade: async () =>

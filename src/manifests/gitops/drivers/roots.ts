@@ -57,14 +57,19 @@ export async function discover(input: Input): Promise<Discovery> {
   // Flux applies a whole folder, so the files beside its objects belong to them.
   const siblingsOf = (group: readonly Entry[]): string[] =>
     group.some(({ isKustomization, deployers }) => !isKustomization && deployers.some(isFluxObject))
-      ? entries.flatMap(({ file }) => (dirname(file) === dirname(group[0]?.file ?? '') && !taken.has(file) && !isNamed(file) ? file : []))
+      ? entries.flatMap(({ file, isMalformed }) =>
+          dirname(file) === dirname(group[0]?.file ?? '') && !isMalformed && !taken.has(file) && !isNamed(file) ? file : [],
+        )
       : []
   const unused: string[] = []
   for (const { group, rank } of rankedGroups(candidates, root)) {
     const open = group.filter(({ file }) => !isDeployed(file))
     for (const { files } of group) for (const file of files) taken.add(file)
     if (open.length === 0) continue
-    if (rank >= ranks.named && isManaged()) unused.push(...open.map(({ file }) => file))
+    const isWanted = open.some(
+      ({ file, isMalformed, isKustomization }) => isMalformed || isNamed(file) || (isKustomization && isNamed(dirname(file))),
+    )
+    if (rank >= ranks.named && isManaged() && !isWanted) unused.push(...open.map(({ file }) => file))
     else await addRoot(open, siblingsOf(open), input, discovery)
   }
   dropDeployedRoots(discovery)
@@ -80,12 +85,16 @@ export async function discover(input: Input): Promise<Discovery> {
     )
   }
   const rest = entries.filter(({ file }) => !isHidden(file) && !isNamed(file))
-  if (isManaged()) unused.push(...rest.map(({ file }) => file))
-  else if (rest.length > 0) {
+  // A folder that the user has named is checked in any case if it has no Flux or Argo CD objects.
+  const contains = (part: unknown, { file }: Entry): boolean => isWithin(resolve(localPathOf(part) ?? ''), file)
+  const folders = parts.filter((part) => isFolder(part) && !(isManaged() && candidates.some((one) => contains(part, one))))
+  const isRead = (entry: Entry): boolean => folders.some((part) => contains(part, entry))
+  unused.push(...rest.filter((entry) => !isRead(entry)).map(({ file }) => file))
+  if (rest.some(isRead)) {
     const hidesFolder = (path: string): boolean =>
       isHidden(path) || entries.some((one) => one.isKustomization && dirname(one.file) === resolve(path) && isHidden(one.file))
     const load = async () => ({
-      manifests: [...named, ...(await readParts(parts.filter(isFolder), input, hidesFolder))],
+      manifests: [...named, ...(await readParts(folders, input, hidesFolder))],
       namespace: input.namespace,
     })
     if (input.survivesRoots) await discovery.fill(plain, load)
@@ -117,8 +126,8 @@ async function readParts(parts: readonly unknown[], { read, filter, tools }: Inp
 }
 
 /**
- * The order in which entries become roots. First come those that an object of their own names, as after `flux bootstrap`. Then come those
- * that name paths and that no object names, those that name paths and are named, and those that name no path.
+ * The order in which entries become roots. First come those that deploy their own folder, as after `flux bootstrap`. Then come those that
+ * deploy a folder and that no entry deploys, then those that another entry deploys, and last those that deploy no folder.
  */
 const ranks = { bootstrap: 0, unnamed: 1, named: 2, leaf: 3 } as const
 
@@ -133,7 +142,7 @@ function rankedGroups(candidates: readonly Entry[], root: string): { group: Entr
     if (names(entry, entry)) return ranks.bootstrap
     return candidates.some((other) => names(other, entry)) ? ranks.named : ranks.unnamed
   }
-  const groups = grouped(candidates, ({ file, isKustomization }) => (isKustomization ? file : dirname(file)))
+  const groups = grouped(candidates, ({ file, isKustomization, isMalformed }) => (isKustomization || isMalformed ? file : dirname(file)))
   return [...groups.values()].map((group) => ({ group, rank: Math.min(...group.map(rankOf)) })).sort((a, b) => a.rank - b.rank)
 }
 

@@ -1,6 +1,7 @@
 /** Turns the units of an application, in one or two revisions, into the inputs of its checks. */
 import type { KubeObject } from '../../../api/meta/object.js'
 import { isHook } from '../../../api/meta/release-hooks.js'
+import { describeObject } from '../../../checks/invariants/cluster-state.js'
 import { some } from '../../../checks/report/parts.js'
 import { type CheckInput, decrypted } from '../../check.js'
 import type { loadRecorder } from '../../helm/drivers/load.js'
@@ -28,19 +29,25 @@ export interface Recorder {
 export async function changeOf(now: Revision, before: Revision | undefined, recorder: Recorder): Promise<Change> {
   const [unit, old] = [await now.unit(), await before?.unit().catch(() => undefined)]
   // Flux replaces a release whose name or namespace changes, and does not upgrade it.
-  const isReplaced = old && (['name', 'namespace'] as const).some((field) => old.release?.[field] !== unit.release?.[field])
+  const isReplaced =
+    old?.release && unit.release && (['name', 'namespace'] as const).some((field) => old.release?.[field] !== unit.release?.[field])
   return {
     current: () => inputOf(now, undefined, recorder),
     base: before && {
       previous: () => inputOf(before, undefined, recorder),
       upgrade: isReplaced ? undefined : () => inputOf(before, now, recorder),
     },
+    isRecreated: (finding) => isForced(finding, now.application, unit),
     doubtOf: (finding) => doubtOf(finding, now.application, unit),
   }
 }
 
 async function inputOf(first: Revision, next: Revision | undefined, recorder: Recorder): Promise<CheckInput> {
-  const [from, to] = [await first.unit(), await next?.unit()]
+  const units = [await first.unit(), await next?.unit()] as const
+  // If Helm installs only one of the two revisions, as when a post-renderer is added, the upgrade is between their rendered objects.
+  const isMixed = units[1] !== undefined && !units[0].release !== !units[1].release
+  const comparable = (unit: Unit): Unit => (isMixed ? { ...unit, applied: unit.rendered, release: undefined } : unit)
+  const [from, to] = [comparable(units[0]), units[1] && comparable(units[1])]
   const { application } = next ?? first
   const manifests = manifestsOf(first.application, from)
   const upgradeTo = to && manifestsOf(application, { ...to, dependencies: [...to.dependencies, ...noLongerNeeded(from, to)] })
@@ -49,7 +56,7 @@ async function inputOf(first: Revision, next: Revision | undefined, recorder: Re
     upgradeTo,
     prunes: application.content?.prunes,
     deployers: application.declaration ? 'resolved' : 'followed',
-    remarks: remarksOf(application),
+    remarks: remarksOf(application, (to ?? from).applied),
   }
   if (!from.release) return input
   const installed = (all: readonly Manifest[]): KubeObject[] => decrypted(all).map(({ object }) => object)
@@ -59,7 +66,7 @@ async function inputOf(first: Revision, next: Revision | undefined, recorder: Re
   return { ...input, recording: await recordChart(install, upgrade, recorder.kubernetesVersion, recorder.steps) }
 }
 
-/** These objects of other applications stay through the upgrade. One that the pods still need is missing because it has been deleted. */
+/** The earlier dependencies that stay through the upgrade. One that the pods still need, but `to` lacks, was deleted and does not stay. */
 function noLongerNeeded(from: Unit, to: Unit): Manifest[] {
   const wanted = [...to.objects.filter(isWorkload).flatMap(needsOf), ...to.dependencies].map(({ object }) => object)
   const identities = new Set([...to.objects, ...wanted].map(identityOf))
@@ -83,7 +90,10 @@ function withoutOrder(object: KubeObject): KubeObject {
 
 const waveAnnotation = 'argocd.argoproj.io/sync-wave'
 
-/** Writes out the default sync wave, by which the check recognises Argo CD's order. Argo CD can also be told to leave `replicas` alone. */
+/**
+ * Gives each hook without a sync wave its Helm weight, or 0, as the wave, so that the check uses Argo CD's order. It also removes the
+ * `replicas` of an autoscaled workload if Argo CD is told to leave that field alone.
+ */
 function asSynced(manifests: readonly Manifest[], application: KubeObject | undefined): Manifest[] {
   const ignoring = listAt(application, 'spec', 'ignoreDifferences').filter(
     (rule) => textsAt(rule, 'jsonPointers').includes('/spec/replicas') || textsAt(rule, 'jqPathExpressions').includes('.spec.replicas'),
@@ -109,17 +119,34 @@ function asSynced(manifests: readonly Manifest[], application: KubeObject | unde
 const guessesOf = (application: Application | undefined): [string, string][] =>
   application ? [...application.guesses, ...guessesOf(application.parent)] : []
 
-function remarksOf({ assumed, guesses, unknownValues }: Application): CheckInput['remarks'] {
+function remarksOf({ assumed, guesses, unknownValues, declaration }: Application, applied: readonly Manifest[]): CheckInput['remarks'] {
   for (const name of guesses.values()) assumed.assume('unknown-value', 'These values are not in the repository, and are made up', name)
   for (const name of unknownValues)
     assumed.assume('unknown-value', 'These have values for the chart, which are unknown and change nothing', name)
-  return { assumed: assumed.lines(), hidden: assumed.counts(), skipped: [] }
+  const unplaced =
+    declaration?.object.kind === 'Kustomization' ? applied.filter(({ object }) => isWorkload(object) && !object.metadata.namespace) : []
+  const title = 'the namespace of these, which Flux requires. They were checked in default'
+  return { assumed: assumed.lines(), hidden: assumed.counts(), skipped: unplaced.map(({ object }) => [title, describeObject(object)]) }
+}
+
+const objectOf = ({ object }: ManifestFinding, { objects }: Unit): KubeObject | undefined =>
+  objects.find((one) => isManifestOf(one, { kind: object.kind, metadata: object }, 'default'))
+
+/** Whether Flux or Argo CD is told to delete and create an object again if the API server refuses a change to it. */
+function isForced(finding: ManifestFinding, { declaration }: Application, unit: Unit): boolean {
+  const options = textsAt(declaration?.object, 'spec', 'syncPolicy', 'syncOptions')
+  if (declaration?.object.kind !== 'Kustomization') return options.includes('Force=true') && options.includes('Replace=true')
+  const marks = ['labels', 'annotations'].map((field) =>
+    textAt(objectOf(finding, unit), 'metadata', field, 'kustomize.toolkit.fluxcd.io/force'),
+  )
+  return fieldsAt(declaration.object, 'spec')['force'] === true || marks.some((mark) => mark?.toLowerCase() === 'enabled')
 }
 
 /** The API server or Helm may have refused only what the check made up or lacks. */
-function doubtOf({ rule, object, field, message }: ManifestFinding, application: Application, { objects }: Unit): string | undefined {
+function doubtOf(finding: ManifestFinding, application: Application, unit: Unit): string | undefined {
+  const { rule, field, message } = finding
   if (rule !== 'refused' && rule !== 'upgrade-refused' && rule !== 'helm-failed') return undefined
-  const written = objects.find((one) => isManifestOf(one, { kind: object.kind, metadata: object }, 'default'))
+  const written = objectOf(finding, unit)
   const path = field && `.${field.replace(/\[(\d+)\]/g, '.$1')}`
   const causes = guessesOf(application).filter(([value]) => {
     const fields = unknownFields(written, (text) => text.includes(value))

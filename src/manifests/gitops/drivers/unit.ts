@@ -7,18 +7,21 @@ import { readOutput } from '../../helm/drivers/templates.js'
 import { isDeployer } from '../../input/gitops.js'
 import { groupOf, isDefinition, isKind } from '../../objects.js'
 import type { Manifest } from '../../types.js'
-import { isAboutInput } from '../change.js'
+import { ignoreInput } from '../change.js'
 import * as shared from '../dependencies.js'
 import { listAt, textAt } from '../fields.js'
 import type { Application, Chart, Content } from './application.js'
 import { type Discovery, plainRoot } from './discovery.js'
 import { documentsOf } from './inflate.js'
+import { Repository } from './repository.js'
 import type { Tools } from './tools.js'
 import { digestOf } from './workspace.js'
 
 export interface Unit {
   /** What Flux or Argo CD applies itself. */
   readonly applied: readonly Manifest[]
+  /** Those, and the output of `helm template` for the release. */
+  readonly rendered: readonly Manifest[]
   /** The chart that Helm installs, if there is one. */
   readonly release: HelmRelease | undefined
   /** All of its own objects, with their namespaces filled in. */
@@ -32,11 +35,6 @@ const digests = new WeakMap<KubeObject, string>()
 function digestsOf(manifests: readonly Manifest[]): string[] {
   for (const { object } of manifests) if (!digests.has(object)) digests.set(object, digestOf(object))
   return manifests.map(({ object }) => digests.get(object) ?? '').sort()
-}
-
-const ignoreInput = (error: unknown): undefined => {
-  if (!isAboutInput(error)) throw error
-  return undefined
 }
 
 export class Units {
@@ -55,9 +53,18 @@ export class Units {
     return this.#units.get(application) as Promise<Unit>
   }
 
-  /** For an application that cannot be built: changes with its problem, its declaration and the files that were read. */
-  problemDigest({ problem, declaration, files }: Application): string {
-    return digestOf([problem, declaration?.object, [...files].map((file) => digestOf(readFileSync(file, 'base64'))).sort()])
+  /**
+   * For an application that cannot be built: changes with its problem, its declaration, the files that it read, and those in its folders.
+   */
+  problemDigest({ problem, declaration, files, folders }: Application): string {
+    const repository = new Repository(this.#discovery.root)
+    const below = folders.filter((folder) => repository.hasFolder(folder)).flatMap((folder) => [...repository.walk(folder)])
+    const all = new Set([...files, ...below.map(({ path }) => path)].filter((path) => repository.hasFile(path)))
+    return digestOf([
+      problem,
+      declaration?.object,
+      [...all].map((file) => digestOf([repository.nameOf(file), readFileSync(file, 'base64')])).sort(),
+    ])
   }
 
   /** Changes with the application itself. A declaration among its objects counts only if there is a CRD to validate it. */
@@ -71,12 +78,14 @@ export class Units {
 
   /** Changes with every object that the application could depend on. Unlike dependenciesDigest(), it needs no chart to be rendered. */
   surroundingsDigest(application: Application): string {
-    const own = this.#discovery.manifestsOf(application).map(({ object }) => object.metadata.namespace)
-    const namespaces = new Set([undefined, application.content?.namespace, ...own])
+    const own = this.#discovery.manifestsOf(application).map(({ object }) => object)
+    const namespaces = new Set([undefined, application.content?.namespace, ...own.map(({ metadata }) => metadata.namespace)])
+    const providers = [...this.#awaitedBy(application), ...this.#providersOf(application, own, [])]
+    const charts = providers.flatMap(({ content }) => content?.charts ?? []).map(({ digest }) => digest)
     const isNear = ({ object }: Manifest): boolean =>
       isDefinition(object) ||
       (shared.isShareable(object) && namespaces.has(isKind(object, 'Namespace') ? object.metadata.name : object.metadata.namespace))
-    return digestOf(digestsOf(this.#others(application).filter(isNear)))
+    return digestOf([digestsOf(this.#others(application).filter(isNear)), charts])
   }
 
   async dependenciesDigest(application: Application): Promise<string> {
@@ -116,6 +125,7 @@ export class Units {
     const apiVersions = [...new Set([...(installed?.apiVersions ?? []), ...shared.apiVersionsOf(definitions).filter(usesApi)])]
     return {
       applied: [...manifests, ...rendered.flatMap((one) => (one.chart.read ? one.manifests : []))],
+      rendered: [...manifests, ...rendered.flatMap((one) => one.manifests)],
       release: installed && { ...installed, apiVersions },
       objects,
       dependencies: [...shared.definitionsFor(objects, definitions), ...shared.dependenciesOf(objects, others)],
@@ -133,6 +143,15 @@ export class Units {
     const defined = new Set([...objects, ...definitions.map(({ object }) => object)].filter(isDefinition).map(shared.definedKind))
     const lacking = objects.filter((one) => shared.mayNeedDefinition(one) && !isDeployer(one) && !defined.has(groupKindOf(one)))
     if (lacking.length === 0) return []
+    const words = lacking.flatMap((one) => groupOf(one).split('.').slice(0, -1))
+    const named = this.#discovery
+      .neighboursOf(application)
+      .filter(({ content }) => content?.charts?.some(({ name }) => words.includes(name)))
+    return [...new Set([...this.#awaitedBy(application), ...named])]
+  }
+
+  /** The applications that it or its parents wait for with `dependsOn`, and all that those declare. */
+  #awaitedBy(application: Application): Application[] {
     const neighbours = this.#discovery.neighboursOf(application)
     const awaited = new Set<Application>()
     const visit = (one: Application | undefined): void => {
@@ -146,8 +165,7 @@ export class Units {
     }
     visit(application)
     const isAwaited = (one: Application | undefined): boolean => one !== undefined && (awaited.has(one) || isAwaited(one.parent))
-    const words = lacking.flatMap((one) => groupOf(one).split('.').slice(0, -1))
-    return neighbours.filter((one) => isAwaited(one) || one.content?.charts?.some(({ name }) => words.includes(name)))
+    return neighbours.filter(isAwaited)
   }
 
   /** A chart that cannot be rendered has none. Its own application reports that. */

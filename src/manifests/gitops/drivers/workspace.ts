@@ -44,7 +44,7 @@ export class Workspace {
   readonly #results = new Map<string, Promise<unknown>>()
   readonly #written = new Set<string>()
 
-  /** A path that does not exist yet. */
+  /** A path inside the workspace. This does not create it. */
   pathOf(name: string): string {
     return join(this.#folder, name)
   }

@@ -52,7 +52,10 @@ class HelmEndpoint {
     this.#target = target
   }
 
-  /** Runs a command that changes the release. Throws 'FileUnusable' if Helm does not use this endpoint. `isRenderable` is about the chart. */
+  /**
+   * Runs a command that changes the release. Throws 'FileUnusable' if Helm does not use this endpoint. `isRenderable` says whether `helm
+   * template` succeeded.
+   */
   async write(verb: HelmVerb, serve: Serve, isRenderable: boolean): Promise<HelmOutput & { readonly hasReadRelease: boolean }> {
     const release = this.#release
     const command = verb === 'install' ? [verb, '--create-namespace'] : [verb]

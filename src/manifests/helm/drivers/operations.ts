@@ -44,7 +44,9 @@ export function ignoreInvalid(error: unknown): undefined {
 
 const systemOf = (cluster: Cluster): Started => defined(internals.get(cluster), 'the cluster has started')
 
-/** `installation` is set for an upgrade. Throws 'InvalidManifest' if the chart cannot be read, or cannot be rendered for an installation. */
+/**
+ * `installation` is set for an upgrade. Throws 'InvalidManifest' if the chart cannot be read, or cannot be rendered for an installation.
+ */
 export async function deploy(cluster: Cluster, operation: Operation, installation?: Outcome): Promise<Outcome> {
   const { release, template } = operation
   if (installation?.failures.length)

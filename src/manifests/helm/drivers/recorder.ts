@@ -110,7 +110,7 @@ export class Recorder {
       return response
     }
     const stored = decode(response.body)
-    // A stored CRD has lost its conversion webhook.
+    // A CRD is recorded as Helm sent it, because the stored copy lacks its conversion webhook.
     this.#requests.push({ type, object: isApply || (type === 'create' && isDefinition(stored)) ? sent : stored })
     if (isHelmHook(stored) && isKind(stored, 'batch/Job', 'Pod')) this.#unfinishedHooks.push(stored)
     // Otherwise Helm's next request would race with the server, which is about to serve the new kind.

@@ -119,7 +119,9 @@ async function sortAndFilter(run: Run): Promise<void> {
   }
 }
 
-/** Stops the store, rebuilds two revisions from a disk and compares them with the commit log. Then it defragments the disks and restarts. */
+/**
+ * Stops the store, rebuilds two revisions from a disk and compares them with the commit log. Then it defragments the disks and restarts.
+ */
 async function inspectDisks(run: Run): Promise<void> {
   const { sim, components, members } = run
   const { context, replicas, supervisor } = sim
