@@ -4,7 +4,6 @@ import type { KubeObject } from '../api/meta/object.js'
 import type { Taint } from '../api/types/core-v1.js'
 import type { HiddenCount } from '../base/obligations.js'
 import type { RunResult } from '../sim/run.js'
-import type { Assumption } from './input/assumptions.js'
 import type { HelmFailure, HelmWrite, LaterStep } from './recording.js'
 import type { FieldPath, ManifestFinding, PodTimeline } from './types.js'
 
@@ -89,7 +88,9 @@ export interface RehearsalReport {
   /** By step, the number of objects or pods that it acted on. */
   readonly hits: Readonly<Record<string, number>>
   /** What the run could not know, and took to be so. */
-  readonly assumed: readonly Assumption[]
+  readonly assumed: readonly string[]
+  /** The parts of those lines: each assumption's filter, its sentence, and the object that it is about. */
+  readonly assumptions?: readonly { readonly filter: string; readonly sentence: string; readonly subject?: string | undefined }[]
   /** The workloads that missed later steps because of a lasting problem. */
   readonly broken: readonly string[]
   /** What was left out, and why. */

@@ -8,7 +8,7 @@ import { hiddenLine, highestCounts } from '../checks/hidden.js'
 import { describeObject } from '../checks/invariants/cluster-state.js'
 import { count, some } from '../checks/report/parts.js'
 import { accepts, findingId } from './finding-id.js'
-import { Assumptions } from './input/assumptions.js'
+import { type Assumption, Assumptions } from './input/assumptions.js'
 import type { Prepared } from './input/prepare.js'
 import type { InputRemarks } from './input/remarks.js'
 import { isWorkload, replicasOf, valueAt } from './objects.js'
@@ -51,7 +51,7 @@ export function resultOf(search: Search): ManifestResult {
   const failures = findings.filter((one) => one.accepted === undefined).map(({ message }) => message)
   const hidden = highestCounts([...trials, ...laterTrials].flatMap(({ report }) => report.hidden ?? []))
   const assumed = new Assumptions()
-  const ofRuns = [...trials.slice(0, 1), ...laterTrials].flatMap(({ report }) => report.assumed)
+  const ofRuns = [...trials.slice(0, 1), ...laterTrials].flatMap(({ report }) => (report.assumptions ?? []) as readonly Assumption[])
   for (const { filter, sentence, subject } of [...prepared.assumed, ...ofRuns]) assumed.assume(filter, sentence, subject)
   const { reasons: _, ...assessment } = decide(failures, [...obligationsOf(search), ...unmetNamedSteps(search), ...hiddenLine(hidden)])
   return {
