@@ -50,8 +50,11 @@ export async function checkChange({ current, base, doubtOf, isRecreated }: Chang
   const needsBase = base && [now, upgraded].some((one) => one?.result.outcome !== 'passed')
   const before = needsBase ? await optional(base.previous, 'the base revision') : undefined
   const wasThere = (finding: ManifestFinding): boolean => before?.result.findings.some((one) => isSame(one, finding)) === true
+  // An object that is invalid in itself is refused in the upgrade too.
+  const isInvalid = ({ id, field }: ManifestFinding): boolean =>
+    now.result.findings.some((one) => `upgrade-${one.id}` === id && one.field === field)
   const isOfUpgrade = (finding: ManifestFinding): boolean =>
-    !(finding.rule === 'upgrade-refused' && isRecreated?.(finding)) &&
+    !(finding.rule === 'upgrade-refused' && (isRecreated?.(finding) || isInvalid(finding))) &&
     !wasThere(finding) &&
     !now.result.findings.some((one) => isSame(one, finding))
   const runs = withRunsOf([
