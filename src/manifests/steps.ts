@@ -10,17 +10,19 @@ import type { LaterStep } from './recording.js'
 import type { NodeModel, RehearsalSpec } from './rehearsal-spec.js'
 
 /** The kinds of step, in the order in which they run. */
-export type StepKind =
-  | 'upgrade'
-  | 'reapply'
-  | 'restart'
-  | 'scale'
-  | 'drain'
-  | 'stop-node'
-  | 'stop-zone'
-  | 'validate'
-  | 'rollback'
-  | 'uninstall'
+export const stepKinds = [
+  'upgrade',
+  'reapply',
+  'restart',
+  'scale',
+  'drain',
+  'stop-node',
+  'stop-zone',
+  'validate',
+  'rollback',
+  'uninstall',
+] as const
+export type StepKind = (typeof stepKinds)[number]
 
 export const kindOfStep = (step: string): string => step.split(':', 1)[0] ?? ''
 

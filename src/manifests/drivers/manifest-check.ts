@@ -66,7 +66,7 @@ async function check(source: ManifestSource, options: CheckManifestsOptions, cal
   if (input && !applications && !deliveredBy(input).some(({ object }) => isDeployer(object))) return runner.check(input)
   checkOptions(options)
   const { checkRepository } = await import('./repository-check.js')
-  return checkRepository({ parts: partsOf(source), options, caller, runner, entries, input })
+  return checkRepository({ parts: partsOf(source), options, caller, runner, filter, entries, input })
 }
 
 /** Helm and kustomize would download these themselves. */

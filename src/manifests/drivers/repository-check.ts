@@ -22,7 +22,7 @@ import { Tools } from '../gitops/drivers/tools.js'
 import { deliveredBy, isDeployer } from '../input/gitops.js'
 import { listLines } from '../input/remarks.js'
 import type { Manifest, ManifestResult } from '../types.js'
-import { ManifestFilter } from './manifest-filter.js'
+import type { ManifestFilter } from './manifest-filter.js'
 import { readInput } from './manifest-input.js'
 import type { CheckCaller, CheckManifestsOptions } from './options.js'
 import type { Runner } from './runner.js'
@@ -32,6 +32,8 @@ export interface RepositoryCheck {
   readonly options: CheckManifestsOptions
   readonly caller: CheckCaller
   readonly runner: Runner
+  /** It has recorded what the search for `entries` excluded. */
+  readonly filter: ManifestFilter
   /** The entries of the paths, if one of them has applications. */
   readonly entries?: readonly Entry[] | undefined
   /** Otherwise the input, if it has been read. */
@@ -57,13 +59,13 @@ class RepositoryRun {
   readonly #locations: Locations
 
   constructor(check: RepositoryCheck, tools: Tools) {
-    const { parts, options, caller, entries = [], input } = check
+    const { parts, options, entries = [], input } = check
     this.#check = check
     this.#tools = tools
     this.#paths = parts.flatMap((part) => localPathOf(part) ?? []).filter((path) => path !== '-')
     const deployers = [...entries.flatMap((entry) => entry.deployers), ...(input ? deliveredBy(input).map(({ object }) => object) : [])]
     this.#root = repositoryRootOf([...this.#paths, ...(options.chart ? [options.chart] : [])], deployers.filter(isDeployer))
-    this.#filter = new ManifestFilter(options.exclude ?? [], caller.nameOf)
+    this.#filter = check.filter
     this.#locations = new Locations(this.#root, tools.workspace)
   }
 

@@ -9,9 +9,9 @@ import { createJobPool } from '../../nodejs/job-pool.js'
 import { type CheckInput, type ManifestCheck, recordingsOf, runManifestCheck } from '../check.js'
 import type { Check } from '../gitops/change.js'
 import type { RehearsalResult, RehearsalRun } from '../rehearsal-spec.js'
-import { selects } from '../steps.js'
+import { selects, stepKinds } from '../steps.js'
 import type { AcceptedManifestFinding, ManifestResult } from '../types.js'
-import type { ManifestInputOptions } from './manifest-input.js'
+import type { CheckManifestsOptions } from './options.js'
 
 /** A thread that waits for the slowest seed is needed again to shorten stories, and a new one would have to load the simulator. */
 const idleMs = 60_000
@@ -22,12 +22,12 @@ const alwaysActing = ['validate', 'upgrade', 'rollback', 'uninstall']
 export class Runner {
   readonly accepted: readonly AcceptedManifestFinding[]
   readonly secrets: SecretValues
-  readonly #options: ManifestInputOptions
+  readonly #options: CheckManifestsOptions
   readonly #pool = createJobPool({ entry: jobsEntry, threadsMax: availableParallelism(), idleMs })
   /** The steps that have acted on something, or have shown a problem, in a check from checkIn(). */
   readonly #steps = new Set<string>()
 
-  constructor(options: ManifestInputOptions, accepted: readonly AcceptedManifestFinding[], secrets: SecretValues) {
+  constructor(options: CheckManifestsOptions, accepted: readonly AcceptedManifestFinding[], secrets: SecretValues) {
     this.#options = options
     this.accepted = accepted
     this.secrets = secrets
@@ -72,9 +72,10 @@ export class Runner {
     }
   }
 
-  /** Each step that the user named must have acted in some check from checkIn(). */
+  /** Each step that the user named must have acted in some check from checkIn(). A change need not have pods, so there any kind passes. */
   namedSteps(): Obligation[] {
-    const { steps = [] } = this.#options
+    const { steps: named = [], base } = this.#options
+    const steps = named.filter((name) => base === undefined || !stepKinds.some((kind) => kind === name))
     const idle = steps.filter((name) => name !== 'install' && this.#steps.size > 0 && ![...this.#steps].some((step) => selects(name, step)))
     return idle.map((name) => unmeasured(`the step ${name} had nothing to act on in any application. Leave it out of --steps`))
   }

@@ -51,6 +51,7 @@ t.test('each application has its own verdict, and one that is left out prevents 
   t.match(all.findings[0].replayCommand, '--applications helmrelease/shop/shop')
   const rest = troupe(root, 'check . --exclude release.yaml')
   t.match(rest, { status: 7, notChecked: [/broken.*none.yaml" does not exist/] })
+  t.notMatch(rest.assumed.join(), 'matches nothing')
   t.equal(troupe(root, 'sim --manifests . --exclude release.yaml').status, 0, 'as before, for the earlier command')
   t.has(troupe(root, 'check . --exclude helmrelease/* broken'), { status: 0, statuses: { good: 'passed', broken: 'excluded' } })
   t.match(troupe(root, 'check . --applications none --sarif out.sarif'), { status: 2, stderr: 'there is no application "none"' })
@@ -170,6 +171,11 @@ t.test('--base follows the Applications of an unchanged chart, and a named path 
   write(root, { 'web/a.yaml': deployment.replaceAll('app: web', 'app: other') })
   t.has(troupe(root, 'check apps --base HEAD'), { status: 6, statuses: { apps: 'unchanged' }, found: ['upgrade-refused web'] })
   t.has(troupe(root, 'check flux extra more.yaml').statuses, { 'other manifests': 'failed', named: 'left-out' })
+  git(root, 'commit', '-qam', 'Second')
+  write(root, { 'outer/b.yaml': configMap('added', {}), 'spare/Chart.yaml': chart['Chart.yaml'] })
+  const { status, notChecked } = troupe(root, 'check . --base HEAD')
+  t.equal(status, 0, 'a change without pods has nothing to drain')
+  t.match(notChecked.join(), 'spare/Chart.yaml')
 })
 
 t.test('--base for a chart, by itself and behind a HelmRelease', options, async (t) => {

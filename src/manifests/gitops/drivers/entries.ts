@@ -13,7 +13,7 @@ import { listAt, textAt } from '../fields.js'
 import { gitRootOf } from './git.js'
 import { isWithin, Repository } from './repository.js'
 
-/** A kustomization, a chart that declares Applications, or a file that is in the folder of neither. Paths are absolute. */
+/** A kustomization, a chart, or a file that is in the folder of neither. Paths are absolute. */
 export interface Entry {
   readonly file: string
   readonly isKustomization: boolean
@@ -24,6 +24,7 @@ export interface Entry {
   readonly deployers: readonly KubeObject[]
   /** Whether it is a file that seems to have such objects, but cannot be parsed. */
   readonly isMalformed?: boolean
+  /** Whether Helm must render it: a kustomization with `helmCharts`, or a chart of Applications. */
   readonly hasCharts: boolean
   /** What kustomize would download. */
   readonly urls: readonly string[]
@@ -77,9 +78,9 @@ export async function entriesIn(paths: readonly string[], excludes: (path: strin
   })
   // A base is read through the kustomizations that use it.
   const included = new Set(entries.flatMap(({ file, files }) => files.filter((one) => one !== file)))
-  const ofCharts = charts.filter(declaresApplications).map((folder): Entry => {
+  const ofCharts = charts.map((folder): Entry => {
     const file = join(folder, 'Chart.yaml')
-    return { file, isKustomization: false, isChart: true, files: [file], deployers: [], hasCharts: true, urls: [] }
+    return { file, isKustomization: false, isChart: true, files: [file], deployers: [], hasCharts: declaresApplications(folder), urls: [] }
   })
   return [...entries.filter(({ file, files }) => !included.has(file) || files.lastIndexOf(file) > 0), ...ofCharts]
 }
