@@ -38,10 +38,11 @@ export const flagGroups: Readonly<Record<string, Readonly<Record<string, string>
     'Advanced:': 'coverage mutant',
   },
   check: {
-    'Common options:': 'namespace upgrade-to exclude kubernetes-version',
-    'Charts:': 'values set release chart',
+    'Common options:': 'namespace base upgrade-to exclude kubernetes-version',
+    'Charts:': 'values set set-string release chart version api-versions upgrade-values upgrade-set',
+    'Flux and Argo CD:': 'applications offline',
     'Verdict:': 'accepted fail-on',
-    'Output:': 'report junit json help',
+    'Output:': 'report junit sarif json help',
     'Advanced:': 'steps seed seeds shrink no-shrink',
   },
   'chaos search': {
