@@ -4,6 +4,7 @@ import { messageOf } from '../base/errors.js'
 import { requireNode } from '../base/require-node.js'
 import { exitCodeOf, exitCodes } from './exit-codes.js'
 /** `troupe`: parses the command line, runs one command, turns failures into exit codes. Commands live in commands/. */
+import { afterUsageError } from './program/check.js'
 import { refuseOtherToolsCommand } from './program/other-tools.js'
 import { buildProgram } from './program/program.js'
 
@@ -23,8 +24,10 @@ async function main(): Promise<void> {
     refuseOtherToolsCommand(program, process.argv.slice(2))
     await program.parseAsync()
   } catch (error) {
-    if (error instanceof CommanderError) code = error.exitCode === 0 ? exitCodes.ok : exitCodes.usage
-    else {
+    if (error instanceof CommanderError) {
+      code = error.exitCode === 0 ? exitCodes.ok : exitCodes.usage
+      if (code !== exitCodes.ok) await afterUsageError(process.argv.slice(2))
+    } else {
       process.stderr.write(`troupe: ${messageOf(error)}\n`)
       code = exitCodeOf(error)
     }

@@ -4,6 +4,7 @@
  */
 
 import type { KubeObject } from '../api/meta/object.js'
+import { isDns1123Label } from '../api/validation/names.js'
 import { CodedError } from '../base/errors.js'
 import { isKubernetesVersion, kubernetesVersions } from '../base/kubernetes-version.js'
 import { createLimiter } from '../base/limiter.js'
@@ -48,7 +49,7 @@ const seedsMax = 1_000
 export async function runManifestCheck(check: ManifestCheck): Promise<ManifestResult> {
   checkOptions(check)
   const { manifests, upgradeTo, remarks } = asDelivered(check)
-  const prepared = prepare({ manifests, upgradeTo, recording: check.recording, prunes: check.prunes, deployers: check.deployers }, check)
+  const prepared = prepare({ ...check, manifests, upgradeTo }, check)
   const { spec, pods } = prepared
   const defaultSeeds = defaultSeedsOf(prepared)
   const { seed = '1', seeds = defaultSeeds, onProgress } = check
@@ -120,7 +121,7 @@ export function checkOptions({ seeds = 1, namespace = 'default', kubernetesVersi
     })
   }
   if (!Number.isInteger(seeds) || seeds < 1 || seeds > seedsMax) refuse('seeds', seeds, `an integer from 1 to ${seedsMax}`)
-  if (!/^[a-z0-9]([-a-z0-9]{0,61}[a-z0-9])?$/.test(namespace)) refuse('namespace', namespace, 'a DNS label in lower case')
+  if (isDns1123Label(namespace).length > 0) refuse('namespace', namespace, 'a DNS label in lower case')
   if (kubernetesVersion !== undefined && !isKubernetesVersion(kubernetesVersion))
     refuse('kubernetesVersion', kubernetesVersion, `one of ${kubernetesVersions.join(', ')}`)
   if (steps?.length === 0) refuse('steps', steps, 'a list with at least one step')

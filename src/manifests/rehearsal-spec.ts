@@ -56,6 +56,8 @@ export interface RehearsalSpec {
   readonly release: Release
   /** The release to upgrade to. `removed` has the objects of the first release that the upgrade deletes. */
   readonly upgrade?: Release & { readonly removed: readonly KubeObject[] }
+  /** The objects that name no namespace, if the program that applies them has no default for it. Some may be cluster-scoped. */
+  readonly withoutNamespace?: readonly KubeObject[]
   /** The later steps of a chart. A run that has this field performs them in place of the other steps. */
   readonly later?: Readonly<Partial<Record<LaterStep, Release | undefined>>> | undefined
   /** The workloads whose `spec.replicas` was read from a running cluster. Applying them again cannot conflict with an autoscaler. */

@@ -1,11 +1,13 @@
 /** The report files of `troupe check`, and its annotations in GitHub Actions. */
-import { statSync } from 'node:fs'
-import { access, constants, lstat, realpath, rm, stat, truncate } from 'node:fs/promises'
+import { existsSync, statSync } from 'node:fs'
+import { access, constants, lstat, readFile, realpath, rm, stat, truncate } from 'node:fs/promises'
 import { dirname, relative, resolve, sep } from 'node:path'
+import { parseArgs } from 'node:util'
 import { printable } from '../../api/causes/format.js'
 import { CodedError, messageOf } from '../../base/errors.js'
 import { makeDirectory } from '../../machine/make-directory.js'
 import { gitRootOf } from '../../manifests/gitops/drivers/git.js'
+import { isWithin } from '../../manifests/gitops/drivers/repository.js'
 import type { ManifestReportOptions } from '../../manifests/report/text.js'
 import type { ManifestResult } from '../../manifests/types.js'
 
@@ -20,14 +22,15 @@ export interface ReportFlags {
  * 'FileUnusable' now if a report could not be written later. `inputs` are the paths that the check reads.
  */
 export async function prepareReports({ junit, report, sarif }: ReportFlags, inputs: readonly string[]): Promise<void> {
-  const taken = await Promise.all(inputs.map((path) => realpath(path).catch(() => resolve(path))))
+  const taken = await Promise.all(inputs.map(realPathOf))
   const problems: CodedError[] = []
   for (const file of [junit, report, sarif].filter((one) => one !== undefined)) {
-    const path = await realpath(file).catch(() => resolve(file))
+    const path = await realPathOf(file)
     try {
       const existing = await stat(path).catch(() => undefined)
       if (existing?.isDirectory() || file.endsWith('/')) throw new Error('it is a directory')
       if (taken.includes(path)) throw new Error('another option names the same file')
+      if (existing?.isFile() && (await mayBeInput(path, taken))) throw new Error('it is a manifest or another input, and not a report')
       makeDirectory(dirname(file))
       await access(existing ? file : dirname(file), constants.W_OK)
       // A link such as /dev/stdout can lead to a file that another program has open.
@@ -38,6 +41,25 @@ export async function prepareReports({ junit, report, sarif }: ReportFlags, inpu
     taken.push(path)
   }
   if (problems[0]) throw problems[0]
+}
+
+/** Deletes the earlier reports that a command line names, after Commander has refused that command line. */
+export async function removeReportsAfterUsageError(args: string[]): Promise<void> {
+  const path = { type: 'string' } as const
+  const { values, positionals } = parseArgs({ args, options: { junit: path, report: path, sarif: path }, strict: false })
+  const existing = Object.entries(values).filter(([, file]) => typeof file === 'string' && existsSync(file))
+  // The usage error has been printed, and is what the user must correct first.
+  await prepareReports(Object.fromEntries(existing), positionals).catch(() => undefined)
+}
+
+const realPathOf = (path: string): Promise<string> => realpath(path).catch(() => resolve(path))
+
+/** Whether the check could read this file: it is in one of the folders, or has Kubernetes objects, which a kustomization can refer to. */
+async function mayBeInput(file: string, folders: readonly string[]): Promise<boolean> {
+  if (!/\.(ya?ml|json|tpl)$/i.test(file)) return false
+  const text = await readFile(file, 'utf8').catch(() => '')
+  const isReport = /^\s*($|<|\{\s*"\$schema":\s*"[^"]*sarif)/.test(text)
+  return !isReport && (folders.some((folder) => isWithin(folder, file)) || /\bapiVersion"?\s*:/.test(text))
 }
 
 /** A file's path from the root of its Git repository, or else from the current folder. */

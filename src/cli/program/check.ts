@@ -26,6 +26,12 @@ export function addCheck(program: Command, run: Run): void {
   check.action((paths: string[], options) => run(async () => (await import('../commands/check.js')).check(paths, options, loadRecorder)))
 }
 
+/** A check that ends with a usage error must not leave the passing report of an earlier one in place. */
+export async function afterUsageError([command, ...args]: readonly string[]): Promise<void> {
+  const isCheck = command === 'check' || (command === 'sim' && args.some((word) => /^--(manifests|chart)(=|$)/.test(word)))
+  if (isCheck) await (await import('../commands/check-reports.js')).removeReportsAfterUsageError(args)
+}
+
 /** The flags that `troupe sim --manifests` takes too. */
 export const manifestFlags = (): Option[] => [
   new Option('--exclude <patterns...>', 'Leave out these files, folders and applications, such as tests or "*.dev.yaml"'),

@@ -37,6 +37,7 @@ export async function checkManifestSource(
   try {
     signal?.throwIfAborted()
     checkFailOn(failOn ?? [], caller.nameOf('failOn'))
+    checkApiVersions(options, caller)
     const accepted = await readAcceptedList(options.accepted ?? [], readDocument, acceptedEntry)
     learnChartValues(
       secrets,
@@ -49,6 +50,14 @@ export async function checkManifestSource(
   } finally {
     await runner?.close()
   }
+}
+
+function checkApiVersions({ apiVersions }: CheckManifestsOptions, { nameOf }: Caller): void {
+  const malformed = apiVersions?.find((api) => !/^[\w.-]+(\/[\w-]+){0,2}$/.test(api))
+  if (malformed === undefined) return
+  throw new CodedError('InvalidOption', `Cannot use ${nameOf('apiVersions')}: "${malformed}" must be GROUP/VERSION or GROUP/VERSION/KIND`, {
+    details: { option: 'apiVersions' },
+  })
 }
 
 /** With one of these, the input is a single release. */

@@ -11,7 +11,7 @@ import { parseAll, partsOf, pathOf, type readPart, type Unparsed } from '../../c
 import type { ManifestSource } from '../../config/manifest-source.js'
 import { type CheckInput, decrypted, ReleaseSize } from '../check.js'
 import type { loadRecorder } from '../helm/drivers/load.js'
-import { emptyChart, outputOrigin, renderChart } from '../helm/drivers/templates.js'
+import { emptyChart, helmSettings, outputOrigin, renderChart } from '../helm/drivers/templates.js'
 import type { Manifest, ManifestCheckOptions } from '../types.js'
 import { ManifestFilter } from './manifest-filter.js'
 
@@ -53,8 +53,6 @@ export interface Caller {
   readonly nameOf: (option: string) => string
   readonly loadRecorder: typeof loadRecorder
 }
-
-const helmTimeoutMs = 120_000
 
 export async function readInput(
   source: ManifestSource,
@@ -112,8 +110,6 @@ function checkCharts(source: ManifestSource, options: ManifestInputOptions, name
   if (options.version === '') refuse('version', 'it is empty')
   if (options.version !== undefined && !takesVersion(chart ?? next))
     refuse('version', 'it requires a chart from a repository, and not a folder, an archive or a reference with a tag')
-  const malformed = options.apiVersions?.find((api) => !/^[\w.-]+(\/[\w-]+){0,2}$/.test(api))
-  if (malformed !== undefined) refuse('apiVersions', `"${malformed}" must be GROUP/VERSION or GROUP/VERSION/KIND`)
   if ((chart ?? next) === undefined) {
     for (const option of ['values', 'set', 'setString', 'apiVersions', 'release'] as const)
       if (options[option]?.length) refuse(option, 'it requires a chart')
@@ -148,7 +144,7 @@ function releaseOf(chart: string, options: ManifestInputOptions, others: readonl
     values: isUpgrade && options.upgradeValues?.length ? options.upgradeValues : options.values,
     set: [...(options.set ?? []), ...upgradeSet],
     setString: withoutKeysOf(upgradeSet, options.setString ?? []),
-    kubeVersion: `v${options.kubernetesVersion ?? defaultKubernetesVersion}.0`,
+    ...helmSettings(options.kubernetesVersion ?? defaultKubernetesVersion),
     installed: decrypted(others).map(({ object }) => object),
     checkSize(output) {
       const counter = new ReleaseSize()
@@ -160,8 +156,6 @@ function releaseOf(chart: string, options: ManifestInputOptions, others: readonl
       skimManifests(output, outputOrigin(chart), counter)
       counter.checkPodsAndNodes(namespace, isUpgrade ? 'upgrade' : 'install')
     },
-    timeoutMs: helmTimeoutMs,
-    wording: { timeout: `${helmTimeoutMs / 1_000} s`, instead: 'rendered manifests' },
   }
 }
 

@@ -23,6 +23,8 @@ export interface CheckInput {
    * too.
    */
   readonly deployers?: 'followed' | 'resolved' | undefined
+  /** Whether a namespaced object must name its namespace, as it must for a Flux Kustomization. */
+  readonly requiresNamespaces?: boolean | undefined
   /** What Helm did with the chart, if there is one. */
   readonly recording?: ChartRecording | undefined
   readonly remarks?: (Omit<InputRemarks, 'notChecked'> & { readonly skipped: readonly Skipped[] }) | undefined

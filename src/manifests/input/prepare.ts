@@ -22,7 +22,7 @@ import type { ManifestCheckOptions, SourceLocation } from '../types.js'
 import { assumedNodes } from './assumed-nodes.js'
 import { type Assumption, Assumptions } from './assumptions.js'
 import { affectsPods, type Entry, entriesOf, isExported } from './entries.js'
-import type { CheckInput } from './gitops.js'
+import { type CheckInput, existsAlready } from './gitops.js'
 import { ownNode } from './own-nodes.js'
 import { objectsOf } from './plan.js'
 import { completeReleases, type Plans, planReleases } from './releases.js'
@@ -46,8 +46,11 @@ export interface Prepared {
 
 const isNode = ({ object }: { readonly object: KubeObject }): boolean => isKind(object, 'Node')
 
+const lacksNamespace = ({ manifest }: Entry): boolean => !existsAlready(manifest) && !manifest.object.metadata.namespace
+
 /** Throws 'InvalidManifest'. */
-export function prepare({ manifests, upgradeTo, recording, prunes, deployers }: CheckInput, options: ManifestCheckOptions): Prepared {
+export function prepare(input: CheckInput, options: ManifestCheckOptions): Prepared {
+  const { manifests, upgradeTo, recording, prunes, deployers, requiresNamespaces } = input
   const { namespace = 'default', kubernetesVersion } = options
   // An application can be empty.
   if (!recording && !deployers && manifests.length === 0) refuse('the input has no Kubernetes object')
@@ -95,6 +98,7 @@ export function prepare({ manifests, upgradeTo, recording, prunes, deployers }: 
       .filter((one) => !appliesReplicas(one))
       .map(describeObject),
     served: objectsOf(served).map(describeObject),
+    withoutNamespace: requiresNamespaces ? objectsOf((next ?? given).filter(lacksNamespace)) : [],
     longestWaitMs: longestWaitMsOf(everything),
     steps: allSteps(objectsOf(after), nodes, next !== undefined, recording !== undefined),
   }

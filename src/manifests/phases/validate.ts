@@ -31,14 +31,34 @@ import type { Rehearsal } from '../rehearsal.js'
 import { rangeOf, withoutIpv6 } from '../service-ranges.js'
 
 export async function validate(run: Rehearsal): Promise<void> {
+  if (!run.spec.steps.includes('validate')) return
+  await applyUnvalidated(run)
+  reportMissingNamespaces(run)
+}
+
+/** The scope of a custom resource is known only once its CRD has been applied. */
+function reportMissingNamespaces({ spec, installer, ledger }: Rehearsal): void {
+  const namespaced = spec.withoutNamespace?.filter((object) => installer.typeOf(object)?.namespaced) ?? []
+  if (namespaced.length > 0) ledger.beginPhase('validate')
+  for (const object of namespaced)
+    ledger.add({
+      rule: 'refused',
+      object,
+      field: ['metadata', 'namespace'],
+      message: `Flux refuses to apply ${object.kind} ${object.metadata.name}, because it names no namespace.`,
+      remedy: 'Set metadata.namespace, the namespace of the kustomization, or spec.targetNamespace of the Flux Kustomization.',
+    })
+}
+
+async function applyUnvalidated(run: Rehearsal): Promise<void> {
   const {
     ledger,
     installer,
-    spec: { release, upgrade, steps },
+    spec: { release, upgrade },
   } = run
   const releases = upgrade ? [release, upgrade] : [release]
   const all = releases.flatMap(({ unvalidated }) => unvalidated)
-  if (!steps.includes('validate') || all.length === 0) return
+  if (all.length === 0) return
   ledger.beginPhase('validate')
   // The garbage collector would start a watch for every new CRD, which only costs time.
   await run.sim.supervisor.stopChild(collectorActor)

@@ -195,3 +195,57 @@ t.test('--base for a chart, by itself and behind a HelmRelease', options, async 
       findings: [{ location: { file: 'chart/templates/web.yaml' } }],
     })
 })
+
+t.test('Flux refuses a namespaced object that names no namespace, and Argo CD does not', options, async (t) => {
+  const schema = { openAPIV3Schema: { type: 'object' } }
+  const definition = (kind, scope, plural = `${kind.toLowerCase()}s`) =>
+    object('apiextensions.k8s.io/v1', 'CustomResourceDefinition', `${plural}.example.com`, undefined, {
+      spec: { group: 'example.com', scope, names: { kind, plural }, versions: [{ name: 'v1', served: true, storage: true, schema }] },
+    })
+  const root = repository(t, {
+    'flux/all.yaml': [kustomization('bare', 'app'), kustomization('placed', 'app', { targetNamespace: 'default' })],
+    'flux/argo.yaml': application('argo', { path: 'app' }),
+    'app/a.yaml': [
+      deployment,
+      object('rbac.authorization.k8s.io/v1', 'Role', 'role'),
+      object('rbac.authorization.k8s.io/v1', 'ClusterRole', 'cluster-role'),
+      ...[definition('Lamp', 'Namespaced'), definition('Sun', 'Cluster')],
+      ...[object('example.com/v1', 'Lamp', 'lamp'), object('example.com/v1', 'Sun', 'sun')],
+    ],
+  })
+  t.has(troupe(root, 'check flux --steps validate'), {
+    statuses: { bare: 'failed', placed: 'passed', argo: 'passed' },
+    found: ['refused lamp', 'refused role', 'refused web'],
+  })
+})
+
+t.test('--base upgrades an application whose root was moved, or whose objects outlive its old name', options, async (t) => {
+  const names = ['kept', 'orphaned', 'pruned']
+  const declared = (suffix) => [
+    kustomization('kept', 'kept'),
+    kustomization(`orphaned${suffix}`, 'orphaned', { prune: false }),
+    kustomization(`pruned${suffix}`, 'pruned'),
+  ]
+  const root = repository(t, { 'flux/all.yaml': declared(''), ...Object.fromEntries(names.map((one) => [`${one}/a.yaml`, named(one)])) })
+  git(root, 'mv', 'flux', 'cluster')
+  write(root, { 'cluster/all.yaml': declared('-2') })
+  for (const one of names) write(root, { [`${one}/a.yaml`]: named(one).replaceAll(`app: ${one}`, 'app: other') })
+  const { found, statuses } = troupe(root, 'check . --base HEAD')
+  t.strictSame(found, ['upgrade-refused kept', 'upgrade-refused orphaned'])
+  t.strictSame(statuses, { kept: 'failed', 'orphaned-2': 'failed', 'pruned-2': 'passed', pruned: 'removed' })
+})
+
+t.test('a usage error removes the earlier report, and no report replaces an input', options, async (t) => {
+  const inputs = { 'app/a.yaml': deployment, 'app/values.json': '{}' }
+  const root = repository(t, { 'flux/all.yaml': kustomization('web', 'app'), ...inputs })
+  for (const line of ['check . --seeds x --junit=old.xml', 'check . --junit old.xml --typo', 'sim --manifests . --typo --junit old.xml']) {
+    write(root, { 'old.xml': '<testsuites/>' })
+    t.strictSame([troupe(root, line).status, existsSync(join(root, 'old.xml'))], [2, false], line)
+  }
+  for (const line of ['check flux --junit app/a.yaml', 'check . --sarif app/values.json'])
+    t.match(troupe(root, line).stderr, 'it is a manifest or another input')
+  t.equal(troupe(root, 'check . --typo --junit app/a.yaml').status, 2)
+  for (const [file, text] of Object.entries(inputs)) t.equal(readFileSync(join(root, file), 'utf8'), text)
+  for (const time of ['first', 'second']) t.equal(troupe(root, 'check . --exclude out.json --sarif out.json').status, 0, time)
+  t.match(troupe(root, 'check . --api-versions not:valid'), { status: 2, stderr: 'must be GROUP/VERSION' })
+})

@@ -25,6 +25,8 @@ export interface Content {
   readonly charts?: readonly Chart[]
   /** The namespace of objects that name none. */
   readonly namespace: string
+  /** Whether the deployer refuses a namespaced object that names none. The check then reports it, and goes on with `namespace`. */
+  readonly requiresNamespaces?: boolean
   /** Whether a new revision deletes the objects that it lacks. */
   readonly prunes?: boolean
   /** Whether Argo CD applies it. */

@@ -1,5 +1,6 @@
 /** Checks the applications of a repository side by side. With a base revision, it checks only those that differ from it. */
 import { availableParallelism } from 'node:os'
+import { isDns1123Label } from '../../../api/validation/names.js'
 import { CodedError, messageOf } from '../../../base/errors.js'
 import { createLimiter } from '../../../base/limiter.js'
 import { tally } from '../../../base/lists.js'
@@ -14,6 +15,7 @@ import { cannotFollow } from '../fields.js'
 import type { Application } from './application.js'
 import { applicationName, type Discovery, plainRoot } from './discovery.js'
 import type { Locations } from './locations.js'
+import { pairRevisions } from './pairs.js'
 import type { Tools } from './tools.js'
 import { Units } from './unit.js'
 import { changeOf, type Recorder } from './unit-change.js'
@@ -46,24 +48,14 @@ function namesOf(applications: readonly Application[]): Map<Application, string>
   return new Map(applications.map((one) => [one, uses.get(one.name) === 1 ? one.name : `${one.root}:${one.name}`]))
 }
 
-/** The nth application of a name in its root. Two have one name if they deploy to different clusters. */
-function keysOf(applications: readonly Application[]): Map<string, Application> {
-  const keys = new Map<string, Application>()
-  for (const one of applications) {
-    let key = `${one.root}:${one.name}`
-    while (keys.has(key)) key += '+'
-    keys.set(key, one)
-  }
-  return keys
-}
-
 export async function checkApplications(settings: ApplicationsCheck): Promise<CheckedApplication[]> {
   const { current, previous, tools, locations, selected, onProgress } = settings
   const toCheck = (all: Discovery): Application[] => listed(all).filter(({ name }) => !settings.skipsPlain || name !== plainRoot)
-  const [now, before] = [keysOf(toCheck(current)), keysOf(previous ? toCheck(previous) : [])]
-  const names = namesOf([...now.values()])
+  const [now, before] = [toCheck(current), previous ? toCheck(previous) : []]
+  const earlierOf = pairRevisions(now, before, { now: current.applications, before: previous?.applications ?? [] })
+  const names = namesOf(now)
   const isNamed = (one: Application, name: string): boolean => name === one.name || name === names.get(one)
-  const unknown = selected?.find((name) => ![...now.values()].some((one) => isNamed(one, name)))
+  const unknown = selected?.find((name) => !now.some((one) => isNamed(one, name)))
   if (unknown !== undefined) {
     const problem = `there is no application "${unknown}". There are ${some([...names.values()])}`
     throw new CodedError('InvalidOption', `Cannot use ${settings.nameOf('applications')}: ${problem}`, {
@@ -97,7 +89,7 @@ export async function checkApplications(settings: ApplicationsCheck): Promise<Ch
     try {
       tools.signal?.throwIfAborted()
       const { namespace } = one.content
-      if (!/^[a-z\d]([-a-z\d]{0,61}[a-z\d])?$/.test(namespace)) throw cannotFollow(`its namespace "${namespace}" is not a valid name`)
+      if (isDns1123Label(namespace).length > 0) throw cannotFollow(`its namespace "${namespace}" is not a valid name`)
       const unit = await units.of(one)
       for (const { object } of unit.dependencies) lent.add(`${object.kind}/${object.metadata.namespace}/${object.metadata.name}`)
       const earlier = old?.content && oldUnits && { application: old, unit: () => oldUnits.of(old) }
@@ -122,27 +114,29 @@ export async function checkApplications(settings: ApplicationsCheck): Promise<Ch
     }
   }
 
-  onProgress?.(`Found ${count(now.size, 'application')}`)
+  onProgress?.(`Found ${count(now.length, 'application')}`)
   const failures: unknown[] = []
   const checked = await Promise.all(
-    [...now].map(([key, one]) =>
+    now.map((one) =>
       limited(async () => {
         // After an error, the running checks must still end before their files are deleted.
-        const outcome = failures.length > 0 ? [] : await checkOne(one, before.get(key)).catch((error: unknown) => void failures.push(error))
+        const outcome =
+          failures.length > 0 ? [] : await checkOne(one, earlierOf.get(one)).catch((error: unknown) => void failures.push(error))
         const [{ name, status } = { name: '', status: 'excluded' }] = outcome ?? []
-        if (++finished && status !== 'unchanged' && status !== 'excluded') onProgress?.(`${finished} of ${now.size}: ${name}: ${status}`)
+        if (++finished && status !== 'unchanged' && status !== 'excluded') onProgress?.(`${finished} of ${now.length}: ${name}: ${status}`)
         return outcome ?? []
       }),
     ),
   )
   if (failures.length > 0) throw failures[0]
-  const removed = [...before].filter(([key, old]) => !now.has(key) && !old.isExcluded && !selected)
+  const continued = new Set(earlierOf.values())
+  const removed = before.filter((old) => !continued.has(old) && !old.isExcluded && !selected)
   // A budget or a Service selects nothing in its own application if its pods are in another.
   const isExplained = ({ rule, object, field }: ManifestFinding): boolean =>
     rule === 'selects-nothing' && !field.startsWith('spec.ports') && lent.has(`${object.kind}/${object.namespace}/${object.name}`)
   const explained = (one: CheckedApplication): CheckedApplication =>
     one.result ? { ...one, result: { ...one.result, notes: one.result.notes.filter((note) => !isExplained(note)) } } : one
-  return [...checked.flat().map(explained), ...removed.map(([, { name }]): CheckedApplication => ({ name, status: 'removed' }))]
+  return [...checked.flat().map(explained), ...removed.map(({ name }): CheckedApplication => ({ name, status: 'removed' }))]
 }
 
 export const statusOf = ({ outcome, notChecked }: ManifestResult): Pick<CheckedApplication, 'status' | 'reason'> =>

@@ -22,7 +22,7 @@ export async function followKustomization(object: KubeObject, follower: Follower
     built.find(({ object: one }) => one.kind === kind && one.metadata.name === name && one.metadata.namespace === namespace)?.object
   const variables = variablesOf(object, (kind, name) => follower.find(kind, namespace, name) ?? ownData(kind, name))
   const manifests = built.map((one) => withCommonMetadata(substitute(one, variables, application.guesses), spec))
-  return { manifests, namespace: 'default', prunes: spec['prune'] === true }
+  return { manifests, namespace: 'default', requiresNamespaces: true, prunes: spec['prune'] === true }
 }
 
 /** The Flux Operator creates a Kustomization for the `sync` of a FluxInstance. */
@@ -36,7 +36,8 @@ export async function followInstance(object: KubeObject, follower: Follower): Pr
     path,
   )
   const folder = folderIn(repository, path, follower)
-  return { manifests: await build({ repository, folder, source: undefined }, {}, follower), namespace: 'default', prunes: true }
+  const manifests = await build({ repository, folder, source: undefined }, {}, follower)
+  return { manifests, namespace: 'default', requiresNamespaces: true, prunes: true }
 }
 
 function build(source: SourceFolder, spec: Fields, { application, tools }: Follower): Promise<Manifest[]> {

@@ -3,6 +3,7 @@ import { availableParallelism } from 'node:os'
 import { createLimiter, type Limiter } from '../../../base/limiter.js'
 import type { SecretValues } from '../../../checks/secrets.js'
 import { type HelmRelease, helmTemplate } from '../../../cluster/handle/drivers/helm.js'
+import { helmSettings } from '../../helm/drivers/templates.js'
 import { Workspace } from './workspace.js'
 
 export interface ToolSettings {
@@ -13,7 +14,6 @@ export interface ToolSettings {
   readonly signal?: AbortSignal | undefined
 }
 
-const helmTimeoutMs = 120_000
 const downloadsAtOnce = 8
 
 export class Tools {
@@ -36,11 +36,9 @@ export class Tools {
   release(chart: string, name: string, namespace: string): HelmRelease {
     const { kubernetesVersion, apiVersions, signal } = this.#settings
     return {
-      ...{ chart, name, namespace, apiVersions, installed: [], kubeVersion: `v${kubernetesVersion}.0` },
+      ...{ chart, name, namespace, apiVersions, installed: [], ...helmSettings(kubernetesVersion) },
       // Each release gets its own signal, because Node warns about more than ten listeners on the caller's.
       signal: signal && AbortSignal.any([signal]),
-      timeoutMs: helmTimeoutMs,
-      wording: { timeout: `${helmTimeoutMs / 1_000} s`, instead: 'rendered manifests' },
     }
   }
 

@@ -1,7 +1,6 @@
 /** Turns the units of an application, in one or two revisions, into the inputs of its checks. */
 import type { KubeObject } from '../../../api/meta/object.js'
 import { isHook } from '../../../api/meta/release-hooks.js'
-import { describeObject } from '../../../checks/invariants/cluster-state.js'
 import { some } from '../../../checks/report/parts.js'
 import { type CheckInput, decrypted } from '../../check.js'
 import type { loadRecorder } from '../../helm/drivers/load.js'
@@ -56,7 +55,8 @@ async function inputOf(first: Revision, next: Revision | undefined, recorder: Re
     upgradeTo,
     prunes: application.content?.prunes,
     deployers: application.declaration ? 'resolved' : 'followed',
-    remarks: remarksOf(application, (to ?? from).applied),
+    requiresNamespaces: application.content?.requiresNamespaces,
+    remarks: remarksOf(application),
   }
   if (!from.release) return input
   const installed = (all: readonly Manifest[]): KubeObject[] => decrypted(all).map(({ object }) => object)
@@ -119,14 +119,11 @@ function asSynced(manifests: readonly Manifest[], application: KubeObject | unde
 const guessesOf = (application: Application | undefined): [string, string][] =>
   application ? [...application.guesses, ...guessesOf(application.parent)] : []
 
-function remarksOf({ assumed, guesses, unknownValues, declaration }: Application, applied: readonly Manifest[]): CheckInput['remarks'] {
+function remarksOf({ assumed, guesses, unknownValues }: Application): CheckInput['remarks'] {
   for (const name of guesses.values()) assumed.assume('unknown-value', 'These values are not in the repository, and are made up', name)
   for (const name of unknownValues)
     assumed.assume('unknown-value', 'These have values for the chart, which are unknown and change nothing', name)
-  const unplaced =
-    declaration?.object.kind === 'Kustomization' ? applied.filter(({ object }) => isWorkload(object) && !object.metadata.namespace) : []
-  const title = 'the namespace of these, which Flux requires. They were checked in default'
-  return { assumed: assumed.lines(), hidden: assumed.counts(), skipped: unplaced.map(({ object }) => [title, describeObject(object)]) }
+  return { assumed: assumed.lines(), hidden: assumed.counts(), skipped: [] }
 }
 
 const objectOf = ({ object }: ManifestFinding, { objects }: Unit): KubeObject | undefined =>

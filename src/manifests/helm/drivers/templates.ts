@@ -67,3 +67,12 @@ export async function renderChart(release: HelmRelease): Promise<Manifest[]> {
 
 export const emptyChart = (chart: string): CodedError =>
   new CodedError('InvalidManifest', `The chart "${chart}" renders no Kubernetes object with these values`)
+
+const helmTimeoutMs = 120_000
+
+/** The settings that every release of a check has. */
+export const helmSettings = (kubernetesVersion: string): Pick<HelmRelease, 'kubeVersion' | 'timeoutMs' | 'wording'> => ({
+  kubeVersion: `v${kubernetesVersion}.0`,
+  timeoutMs: helmTimeoutMs,
+  wording: { timeout: `${helmTimeoutMs / 1_000} s`, instead: 'rendered manifests' },
+})
