@@ -34,6 +34,7 @@ export interface HuntFlags extends Pick<HuntOptions, SameName>, Readonly<Partial
   readonly workload?: string
   readonly workloadCommand?: string
   readonly standIns?: string
+  readonly service?: string
   readonly check?: string
   readonly reset?: string
   readonly image?: readonly string[]
@@ -58,13 +59,14 @@ const needsCrds = ({ manifests = [], chart, workloadCommand }: HuntFlags): boole
 
 export function optionsOf(flags: HuntFlags, command: readonly string[], name: string, resultFile: string): HuntOptions {
   const { workloadCommand, check, reset, image, field, resume, nodes, runtime, out, report, junit, json, quiet, name: _, ...rest } = flags
-  const { budget, settle, recovery, repairTimeout, timeout, startTimeout, resetTimeout, installTimeout, standIns, ...same } = rest
+  const { budget, settle, recovery, repairTimeout, timeout, startTimeout, resetTimeout, installTimeout, standIns, service, ...same } = rest
   const workload = workloadCommand ? { command: inShell(workloadCommand) } : flags.workload
   return {
     ...(needsCrds(flags) && existsSync('config/crd/bases') && { project: '.' }),
     ...same,
     command: command.length > 0 ? command : undefined,
     workload,
+    service: inShell(service),
     check: inShell(check),
     reset: inShell(reset),
     images: image,

@@ -1,5 +1,5 @@
 /** Ranks what is wrong by the harm that it does. docs/reference/hunt.md has the same rules as a table. */
-import { isOfCheck } from './outside-state.js'
+import { isOfCheck } from './check-output.js'
 import { type Difference, type Harm, harms } from './types.js'
 
 type Field = Difference['fields'][number]

@@ -86,6 +86,7 @@ const schema = object<Record<keyof HuntOptions, Schema<unknown>>>({
     'a list of Kind, Kind/NAME or Kind:field.path',
     (value) => isTextList(value) && value.every((one) => /^[A-Z*][\w*]*(\/[^/:]+)?(:.+)?$/.test(one)),
   ),
+  service: command,
   check: command,
   reset: command,
   random: count(10_000),
@@ -127,7 +128,7 @@ export function resolveSettings(options: HuntOptions): Settings {
   return settings
 }
 
-function combinationProblem(given: HuntOptions, { jobs = 1, faults, check, reset }: Settings): string | undefined {
+function combinationProblem(given: HuntOptions, { jobs = 1, faults, check, reset, service }: Settings): string | undefined {
   const has = (name: keyof HuntOptions): boolean => given[name] !== undefined && given[name] !== false
   const excluded = (['faults', 'allowDrift', 'random', 'explore', 'fields', 'shard', 'resume'] as const).find(has)
   if (has('plan') && (excluded || jobs > 1)) return `plan and ${excluded ?? 'jobs'} cannot be used together`
@@ -142,7 +143,8 @@ function combinationProblem(given: HuntOptions, { jobs = 1, faults, check, reset
   if (option) return `${option} needs ${needed}`
   if (has('installTimeoutMs') && !has('chart') && !has('deployment')) return 'installTimeoutMs needs a chart or a deployment'
   if (has('allowDrift') && !faults.includes('drift')) return 'allowDrift needs the drift fault'
-  if (jobs > 1 && [check, reset].some((command) => command?.every((word) => !word.includes('{job}'))))
+  if (has('faults') && faults.includes('stale-read') && !service) return 'the fault stale-read needs service'
+  if (jobs > 1 && !service && [check, reset].some((command) => command?.every((word) => !word.includes('{job}'))))
     return "with several jobs, check and reset must contain {job}, so that one job does not see or clear another's state"
   return undefined
 }
@@ -151,10 +153,11 @@ function combinationProblem(given: HuntOptions, { jobs = 1, faults, check, reset
 export function settingsOfJob(settings: Settings, job: number): Settings {
   const number = settings.jobs === undefined ? '{job}' : String(job)
   const numbered = (words: readonly string[]): string[] => words.map((word) => word.replaceAll('{job}', number))
-  const { command, check, reset, cluster } = settings
+  const { command, service, check, reset, cluster } = settings
   return {
     ...settings,
     command: numbered(command),
+    ...(service && { service: numbered(service) }),
     ...(check && { check: numbered(check) }),
     ...(reset && { reset: numbered(reset) }),
     ...(job > 1 && { cluster: { ...cluster, name: `${cluster?.name ?? 'hunt'}-job-${job}` } }),

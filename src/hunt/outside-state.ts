@@ -2,11 +2,9 @@
 import type { KubeObject } from '../api/meta/object.js'
 import { CodedError } from '../base/errors.js'
 import { formatDuration } from '../checks/duration.js'
+import { objectsOfCheck } from './check-output.js'
 import type { Testbed } from './testbed.js'
-import type { Difference } from './types.js'
 
-const checkKind = 'Check'
-export const isOfCheck = ({ object }: Pick<Difference, 'object'>): boolean => object === `${checkKind} command`
 const linesMax = 1_000
 
 interface Outcome {
@@ -51,7 +49,7 @@ export async function resetOutsideState(testbed: Testbed, signal: AbortSignal): 
 }
 
 export interface OutsideState {
-  readonly object: KubeObject
+  readonly objects: readonly KubeObject[]
   /** Set if the command did not exit with 0. */
   readonly problem: string | undefined
 }
@@ -63,17 +61,5 @@ export async function readOutsideState(testbed: Testbed, command: readonly strin
   if (!outcome) throw new CodedError('CheckFailed', `The check command did not finish within ${formatDuration(timeoutMs)} (--timeout)`)
   const { ok, message, lines } = outcome
   if (lines.length > linesMax) throw new CodedError('CheckFailed', `The check command printed more than ${linesMax} lines`)
-  const object = { apiVersion: 'hunt.troupe.dev/v1', kind: checkKind, metadata: { name: 'command' }, exit: message, ...parsed(lines) }
-  return { object, problem: ok ? undefined : withOutput(`The check command ${message}`, lines) }
-}
-
-/** The items themselves may be generated ids, so their number is compared too. */
-function parsed(lines: readonly string[]): { readonly count: number; readonly output: unknown } {
-  try {
-    const output: unknown = JSON.parse(lines.join('\n'))
-    if (typeof output === 'object' && output !== null) return { count: Object.keys(output).length, output }
-  } catch {
-    // It is plain text.
-  }
-  return { count: lines.length, output: lines.toSorted() }
+  return { objects: objectsOfCheck(message, lines), problem: ok ? undefined : withOutput(`The check command ${message}`, lines) }
 }

@@ -76,6 +76,7 @@ export const acceptEntry = ({ id = '', fault }: Finding): string =>
 /** What a reader may not expect of this fault's findings. */
 export function hintsFor({ fault, plan }: Finding): string[] {
   if (fault === 'drift') return ['If the operator need not repair this, declare it with --allow-drift KIND[/NAME][:FIELD].']
+  if (fault === 'stale-read') return ['If a read of the real service always shows the last write, leave stale-read out of --faults.']
   const { point } = plan as Partial<HuntPlan>
   const skips = point?.fault === 'missed-event' ? point.through > point.change : fault === 'early-change'
   return skips

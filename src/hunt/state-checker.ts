@@ -2,10 +2,11 @@
 
 import { sleep } from '../base/clock.js'
 import type { Hidden } from '../checks/hidden.js'
+import { isOfCheck } from './check-output.js'
 import { connectionErrorsOf, unansweredOf } from './connection-errors.js'
 import { type Judgement, judge } from './judgement.js'
 import type { State } from './oracle.js'
-import { isOfCheck, type OutsideState, readOutsideState } from './outside-state.js'
+import { type OutsideState, readOutsideState } from './outside-state.js'
 import { outlastPauses } from './pauses.js'
 import type { Recording } from './recording.js'
 import type { RunLog } from './run-log.js'
@@ -231,6 +232,6 @@ export class StateChecker {
       connectionErrors: connectionErrorsOf(this.#testbed),
       unanswered: unansweredOf(this.#testbed),
     }
-    return this.outside ? { ...state, objects: [...state.objects, this.outside.object] } : state
+    return this.outside ? { ...state, objects: [...state.objects, ...this.outside.objects] } : state
   }
 }

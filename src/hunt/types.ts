@@ -22,6 +22,8 @@ export const huntFaults = [
   'hand-over',
   'deposed-leader',
   'slow-response',
+  'stale-read',
+  'late-collection',
 ] as const
 export type HuntFault = (typeof huntFaults)[number]
 /** From the worst to the mildest. */
@@ -91,9 +93,14 @@ export interface HuntOptions {
   readonly ignore?: readonly string[]
   /** `Kind`, `Kind/NAME`, or either with `:field.path`: drift that the operator need not repair. `*` matches any text. */
   readonly allowDrift?: readonly string[]
+  /**
+   * A command that starts a mock or an emulator of an outside HTTP service on `{port}`, afresh for each run. The operator's calls to it
+   * get faults. Its address is $SERVICE_URL, and replaces `{service}` in `command`, `env`, `set`, `manifests`, `check` and `reset`.
+   */
+  readonly service?: readonly string[]
   /** A command that prints state outside the API. Its output and exit status are compared like an object. */
   readonly check?: readonly string[]
-  /** A command that clears state outside the API before each run. */
+  /** A command that clears state outside the API before each run. With `service`, it can prepare the new service. */
   readonly reset?: readonly string[]
   /** Instead of each point, tests this many runs with two to four random points each. At most 10,000. */
   readonly random?: number
@@ -169,7 +176,17 @@ export interface HuntProgress {
 }
 
 /** A fault and the moment at which it happens. `change` counts the workload's changes from 1; 0 is the operator's start. */
-export type Point = WritePoint | ErrorPoint | LagPoint | EarlyPoint | StalePoint | MissedPoint | DriftPoint | ChangePoint | SlowPoint
+export type Point =
+  | WritePoint
+  | ErrorPoint
+  | LagPoint
+  | EarlyPoint
+  | StalePoint
+  | MissedPoint
+  | DriftPoint
+  | ChangePoint
+  | SlowPoint
+  | StaleReadPoint
 
 /** One request of the operator. */
 export interface RequestPosition {
@@ -181,6 +198,8 @@ export interface RequestPosition {
   readonly object?: string
   /** From 1. An api-error point counts all matching requests, and other points count the writes that changed an object. */
   readonly occurrence: number
+  /** Set for a call to the outside service. `request` is then its operation, or its method and path, with `*` for generated parts. */
+  readonly service?: true
 }
 
 export interface WritePoint extends RequestPosition {
@@ -210,6 +229,11 @@ export interface EarlyPoint extends RequestPosition {
 export interface SlowPoint extends RequestPosition {
   /** Delays the response to the request. */
   readonly fault: 'slow-response'
+}
+
+export interface StaleReadPoint extends RequestPosition {
+  /** After this call, reads of the outside service return the state from before it. */
+  readonly fault: 'stale-read'
 }
 
 export interface StalePoint {
@@ -247,7 +271,7 @@ export interface DriftPoint {
 
 export interface ChangePoint {
   /** The kind of fault. See docs/reference/hunt.md. */
-  readonly fault: 'restart' | 'unready-pods' | 'hand-over' | 'deposed-leader'
+  readonly fault: 'restart' | 'unready-pods' | 'hand-over' | 'deposed-leader' | 'late-collection'
   /** The number of the workload's change that it belongs to, from 1. 0 is the operator's start. */
   readonly change: number
 }
@@ -304,7 +328,7 @@ export interface TimelineEntry {
   readonly source: 'workload' | 'operator' | 'fault'
   /** A workload's change or other step, the operator's start, exit or request, or a fault. Versions before 0.3.0 left it out. */
   readonly kind?: 'change' | 'step' | 'start' | 'exit' | 'request' | 'fault'
-  /** For a request: its verb, resource and object, as in 'create services default/web'. */
+  /** For a request: its verb, resource and object, as in 'create services default/web'. A call to the outside service begins with 'service'. */
   readonly subject?: string
   /** For a request: the HTTP status of the response. */
   readonly status?: number

@@ -23,7 +23,7 @@ export const flagGroups: Readonly<Record<string, Readonly<Record<string, string>
     'Common options:': 'project manifests sample budget jobs plan',
     'Running the operator:': 'chart values set namespace deployment image in-cluster service-account replicas',
     'Workload:': 'workload workload-command explore field',
-    'Faults:': 'faults random seed',
+    'Faults:': 'faults service random seed',
     'Verdict:': 'accepted fail-on allow-partial ignore allow-drift check reset',
     'Output:': 'out report junit json quiet help',
     'Cluster:': 'runtime nodes stand-ins name',

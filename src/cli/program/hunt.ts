@@ -32,6 +32,10 @@ export function addHunt(program: Command, run: Run): void {
     .option('--faults <list>', `Faults to inject (default: ${huntFaults.join(', ')})`, wordsOf(huntFaults))
     .option('--ignore <rule>', 'Kind or Kind:field.path to leave out of comparisons (repeatable)', collected, [])
     .option('--allow-drift <rule>', 'Kind, Kind/NAME or Kind:field.path that the operator need not repair (repeatable)', repeated)
+    .option(
+      '--service <command>',
+      'Shell command that starts a mock of an outside HTTP service on {port}; the operator gets its address as {service} and $SERVICE_URL',
+    )
     .option('--check <command>', 'Shell command that prints or checks state outside the API')
     .option('--reset <command>', 'Shell command that clears state outside the API before each run')
     .addOption(new Option('--random [runs]', 'Test random combinations of two to four faults instead').preset('50').argParser(integer))

@@ -6,12 +6,14 @@ import { chaosPlan } from './chaos-plan.js'
 import { drift } from './drift.js'
 import type { Candidate, Fault, Hooks, Learned, RunControl } from './fault.js'
 import { laggingCache } from './lagging-cache.js'
+import { lateCollection } from './late-collection.js'
 import { deposedLeader, handOver } from './leader.js'
 import { createLikelihood } from './likelihood.js'
 import { missedEvent } from './missed-event.js'
 import { prune } from './prune.js'
 import { rank } from './rank.js'
 import { slowResponse } from './slow-response.js'
+import { staleRead } from './stale-read.js'
 import { staleView } from './stale-view.js'
 import { earlyChange, restart, unreadyPods } from './timing.js'
 import { writeFault } from './writes.js'
@@ -32,6 +34,8 @@ export const faults: Readonly<Record<HuntFault, Fault<Point>>> = {
   'hand-over': handOver,
   'deposed-leader': deposedLeader,
   'slow-response': slowResponse,
+  'stale-read': staleRead,
+  'late-collection': lateCollection,
 }
 
 export const pointsOf = (plan: HuntPlan): Point[] => [plan.point, ...(plan.morePoints ?? [])]

@@ -31,7 +31,7 @@ export const restart: Fault<ChangePoint> = {
 const namesIn = (run: Recording, change: number): readonly string[] => run.changes[change - 1]?.names ?? []
 
 /** Whether the change deletes an object that it names. The operator's objects can share that name, so the first event gives the kind. */
-function deletesItsObject(run: Recording, change: number): boolean {
+export function deletesItsObject(run: Recording, change: number): boolean {
   return namesIn(run, change).some((name) => {
     const events = eventsOf(run, change).filter(({ object }) => object.metadata.name === name)
     return events.some(({ type, object }) => type === 'DELETED' && object.kind === events[0]?.object.kind)
@@ -50,7 +50,7 @@ function canHurryAfter(run: Recording, change: number): boolean {
   return nextTarget !== undefined && !isCreatedByOperator
 }
 
-function hasSteps({ testbed, note }: Learned, fault: string): boolean {
+export function hasSteps({ testbed, note }: Learned, fault: string): boolean {
   if ('command' in testbed.workload) note(`No ${fault} points: they need a workload of steps.`)
   return 'steps' in testbed.workload
 }

@@ -13,11 +13,13 @@ const free: readonly (keyof Settings)[] = [
   ...(['accepted', 'failOn', 'allowPartial', 'project', 'onProject'] as const),
 ]
 
+/** Results that were saved before these faults became defaults can still be resumed. */
+const laterDefaults: Settings['faults'] = ['slow-response', 'stale-read', 'late-collection']
+
 /** `inputs` is the content of the files that the options name. The operator's program is not part of it. */
 export function fingerprintOf(settings: Settings, inputs: unknown): string {
   const { name: _, startTimeoutMs: __, ...cluster } = settings.cluster ?? {}
-  // Results that were saved before slow-response became a default can still be resumed.
-  const faults = namedFaults(settings).length > 0 ? settings.faults : settings.faults.filter((fault) => fault !== 'slow-response')
+  const faults = namedFaults(settings).length > 0 ? settings.faults : settings.faults.filter((fault) => !laterDefaults.includes(fault))
   const options = Object.entries({ ...settings, faults, cluster }).filter(([name]) => !free.some((one) => one === name))
   return digestOf([options.sort(([a], [b]) => a.localeCompare(b, 'en')), inputs])
 }
