@@ -1,7 +1,8 @@
 /**
  * `npm run bench -- [--peer DIR [--kwok FILE]] [--baseline DIR] [--node FILE]... [--chart DIR]... [NAME...]` runs the benchmarks, each in
  * its own process. It prints the machine's description and then the results as JSON lines on stdout, and a final table on stderr.
- * The exit status shows whether all benchmarks ran, and whether reset-soak found a difference. Its options (see reset-soak.ts) are passed on.
+ * The exit status shows whether all benchmarks ran, and whether reset-soak found a difference. The options of reset-soak.ts and
+ * hunt-mutants.ts are passed on.
  */
 import { execFileSync } from 'node:child_process'
 import { resolve } from 'node:path'
@@ -50,12 +51,15 @@ const benchmarks = [
   'cri',
   'edit-loop',
 ]
-const timeoutMs = 3_600_000
+/** These take hours, so they run only by name. */
+const longBenchmarks = ['hunt-mutants']
+const hourMs = 3_600_000
 
-async function main(names: readonly string[], soakArgs: readonly string[]): Promise<number> {
-  const unknown = names.filter((name) => !benchmarks.includes(name))
+async function main(names: readonly string[], args: Record<string, readonly string[]>): Promise<number> {
+  const known = [...benchmarks, ...longBenchmarks]
+  const unknown = names.filter((name) => !known.includes(name))
   if (unknown.length > 0) {
-    process.stderr.write(`Cannot run ${unknown.join(', ')}: the benchmarks are ${benchmarks.join(', ')}\n`)
+    process.stderr.write(`Cannot run ${unknown.join(', ')}: the benchmarks are ${known.join(', ')}\n`)
     return 2
   }
   const before = machine()
@@ -68,7 +72,8 @@ async function main(names: readonly string[], soakArgs: readonly string[]): Prom
       process.stdout.write(`${line}\n`)
       figures.push(JSON.parse(line) as Figure)
     }
-    await runProgram(name, name === 'reset-soak' ? soakArgs : [], take, timeoutMs).catch((error: unknown) => {
+    const timeoutMs = longBenchmarks.includes(name) ? 24 * hourMs : hourMs
+    await runProgram(name, args[name] ?? [], take, timeoutMs).catch((error: unknown) => {
       failed++
       process.stderr.write(`${error instanceof Error ? error.message : String(error)}\n`)
     })
@@ -84,8 +89,9 @@ async function main(names: readonly string[], soakArgs: readonly string[]): Prom
 const text = { type: 'string' } as const
 const texts = { ...text, multiple: true } as const
 const soakFlags = { seed: text, resets: text, runtime: text, package: text, busy: { type: 'boolean' } } as const
+const mutantFlags = { seed: text, count: text, results: text } as const
 const { values, positionals } = parseArgs({
-  options: { peer: text, kwok: text, baseline: text, node: texts, chart: texts, ...soakFlags },
+  options: { peer: text, kwok: text, baseline: text, node: texts, chart: texts, ...soakFlags, ...mutantFlags },
   allowPositionals: true,
 })
 if (values.kwok && !values.peer) {
@@ -103,7 +109,8 @@ if (values.peer) {
 if (values.baseline) process.env['TROUPE_BENCH_BASELINE'] = resolve(values.baseline)
 if (values.node) process.env['TROUPE_BENCH_NODES'] = JSON.stringify(values.node.map((file) => resolve(file)))
 if (values.chart) process.env['TROUPE_BENCH_CHARTS'] = JSON.stringify(values.chart.map((dir) => resolve(dir)))
-const soakArgs = Object.entries(values)
-  .filter(([name]) => name in soakFlags)
-  .map(([name, value]) => (value === true ? `--${name}` : `--${name}=${value}`))
-process.exitCode = await main(positionals, soakArgs)
+const argsOf = (flags: object) =>
+  Object.entries(values)
+    .filter(([name]) => name in flags)
+    .map(([name, value]) => (value === true ? `--${name}` : `--${name}=${value}`))
+process.exitCode = await main(positionals, { 'reset-soak': argsOf(soakFlags), 'hunt-mutants': argsOf(mutantFlags) })

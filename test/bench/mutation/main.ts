@@ -7,11 +7,12 @@
  * then the score. With `--live`, it also runs the first N harmful mutants through the search on threads.
  */
 import { execFileSync } from 'node:child_process'
-import { existsSync, mkdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
+import { readFileSync, rmSync } from 'node:fs'
 import { join, resolve } from 'node:path'
 import { parseArgs } from 'node:util'
 import { buildWithMutants, extract } from './copy.js'
 import { searchLive } from './live.js'
+import { savedIn } from './saved.js'
 import { reference, tryMutant } from './simulated.js'
 import { areas, drawSites } from './sites.js'
 
@@ -26,14 +27,7 @@ if (positionals.length !== 1 || !(count > 0 && jobs > 0 && liveCount >= 0))
 const folder = resolve(positionals[0])
 const copy = join(folder, 'copy')
 const commit = execFileSync('git', ['rev-parse', values.revision], { encoding: 'utf8' }).trim()
-mkdirSync(folder, { recursive: true })
-
-/** Returns the saved result of this name, or computes and saves it. */
-async function saved(name, compute) {
-  const file = join(folder, `${name}.json`)
-  if (!existsSync(file)) writeFileSync(file, JSON.stringify(await compute()))
-  return JSON.parse(readFileSync(file, 'utf8'))
-}
+const saved = savedIn(folder)
 
 const wanted = { commit, seed: values.seed, count }
 if (JSON.stringify(await saved('sample', () => wanted)) !== JSON.stringify(wanted))

@@ -5,7 +5,7 @@ import { createRequire } from 'node:module'
 import { join } from 'node:path'
 import { build } from 'esbuild'
 
-const ts = createRequire(import.meta.url)('typescript')
+export const ts = createRequire(import.meta.url)('typescript')
 const { SyntaxKind } = ts
 
 /** The code to change, by area. The store's excluded files only inject faults or observe. */
@@ -31,7 +31,7 @@ function conditionOf(node) {
 }
 
 /** Yields [operator, the expression to replace, its replacement] for one node. `$0` stands for the expression. */
-function* changesAt(node) {
+export function* changesAt(node) {
   const condition = conditionOf(node)
   if (condition) {
     yield ['negated condition', condition, '!$0']
@@ -54,15 +54,16 @@ function* changesAt(node) {
 const digest = (...parts) => createHash('sha256').update(JSON.stringify(parts)).digest('hex')
 const oneLine = (text) => text.replace(/\s+/g, ' ')
 
-function sitesIn(root, file) {
+/** `changesOf` is like changesAt(). */
+export function sitesIn(root, file, changesOf = changesAt) {
   const source = ts.createSourceFile(file, readFileSync(join(root, file), 'utf8'), ts.ScriptTarget.Latest, true)
   /** Every node's position, by its text. A patch names one of several equal expressions by its number. */
   const positions = new Map()
   const changes = []
   const visit = (node, isInertHere) => {
     const text = oneLine(node.getText())
-    if (ts.isExpression(node) || ts.isIdentifier(node)) positions.set(text, [...(positions.get(text) ?? []), node])
-    if (!isInertHere) changes.push(...changesAt(node))
+    if (ts.isExpression(node) || ts.isIdentifier(node) || ts.isBlock(node)) positions.set(text, [...(positions.get(text) ?? []), node])
+    if (!isInertHere) changes.push(...changesOf(node))
     node.forEachChild((child) => visit(child, isInertHere || isInert(node)))
   }
   visit(source, false)
@@ -83,15 +84,16 @@ async function simulatedFiles(root) {
   return Object.keys(metafile.inputs).sort()
 }
 
-/** Draws `perArea` sites of each area, and lists the areas in turn. A site's rank depends only on it and the seed, not on other sites. */
+/** A site's rank depends only on it and the seed, not on other sites. */
+export const shuffled = (sites, seed) =>
+  sites.map((site) => ({ ...site, rank: digest(seed, site.id) })).sort((a, b) => (a.rank < b.rank ? -1 : 1))
+
+/** Draws `perArea` sites of each area, and lists the areas in turn. */
 export async function drawSites(root, seed, perArea) {
   const files = await simulatedFiles(root)
-  const drawn = Object.entries(areas).map(([area, pattern]) =>
-    files
-      .filter((file) => pattern.test(file))
-      .flatMap((file) => sitesIn(root, file))
-      .map((site) => ({ ...site, area, rank: digest(seed, site.id) }))
-      .sort((a, b) => (a.rank < b.rank ? -1 : 1)),
-  )
+  const drawn = Object.entries(areas).map(([area, pattern]) => {
+    const sites = files.filter((file) => pattern.test(file)).flatMap((file) => sitesIn(root, file))
+    return shuffled(sites, seed).map((site) => ({ ...site, area }))
+  })
   return Array.from({ length: perArea }, (_, i) => drawn.flatMap((sites) => sites[i] ?? [])).flat()
 }
