@@ -14,6 +14,7 @@ import { Locks } from './operator/locks.js'
 import type { Settings } from './options.js'
 import type { RunningProcess } from './ports.js'
 import { type ClientRequest, classify } from './requests.js'
+import type { OutsideService } from './service/http.js'
 import { isWebhookDown } from './webhook-errors.js'
 
 export const operatorName = 'operator'
@@ -21,6 +22,8 @@ export const operatorName = 'operator'
 export interface OperatorListener {
   /** Decides whether, when and in what form a request is sent. Throwing breaks the connection. */
   serve(request: ClientRequest, raw: ApiRequest, send: (raw: ApiRequest) => AsyncIterable<ApiFrame>): AsyncIterable<ApiFrame>
+  /** The number of different writes to the outside service so far. */
+  serviceWrites?(): number
   onStart(): void
   /** A process ended by itself. */
   onExit(message: string): void
@@ -65,6 +68,7 @@ export class Operator {
   readonly #settings: Settings
   readonly #observer: Observer
   readonly #host: OperatorHost
+  readonly #service: OutsideService | undefined
   readonly #senders = new WeakMap<ClientRequest, RunningProcess>()
   readonly #leaders = new WeakSet<RunningProcess>()
   /** The watches that have been opened since a process last started. */
@@ -76,7 +80,8 @@ export class Operator {
   #lastWriter: Replica | undefined
   #starts = 0
 
-  constructor(cluster: Cluster, system: Started, settings: Settings, observer: Observer, host: OperatorHost) {
+  constructor(cluster: Cluster, system: Started, settings: Settings, observer: Observer, host: OperatorHost, service?: OutsideService) {
+    this.#service = service
     this.#host = host
     this.#observer = observer
     this.#cluster = cluster
@@ -185,12 +190,16 @@ export class Operator {
     return (this.#awaited.size > 0 || isElecting) && silentMs < Math.max(rewatchMsMin, this.#settings.recoveryMs)
   }
 
-  /** A client may start a cache only at its first read, and sleep until it is filled. So a new cache is a sign of work. */
-  get caches(): number {
-    return this.#watched.size
+  /**
+   * Changes with each sign of work that the cluster's objects do not show. One is a new write to the outside service. Another is a new
+   * cache, because a client may start one only at its first read, and sleep until it is filled.
+   */
+  get progress(): number {
+    return this.#watched.size + (this.#listener?.serviceWrites?.() ?? 0)
   }
 
   isBusy(): boolean {
+    if (this.#service?.isAwaited()) return true
     return this.replicas.some(({ open, process }) => [...open].some(({ isStream }) => !isStream) || process?.isRunnable() === true)
   }
 

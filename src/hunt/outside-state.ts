@@ -3,28 +3,46 @@ import type { KubeObject } from '../api/meta/object.js'
 import { CodedError } from '../base/errors.js'
 import { formatDuration } from '../checks/duration.js'
 import { objectsOfCheck } from './check-output.js'
+import type { ProcessOptions } from './ports.js'
+import { serviceVariable, withAddress, withoutAddress } from './service/address.js'
 import type { Testbed } from './testbed.js'
 
-const linesMax = 1_000
+const outputLengthMax = 2 ** 20
 
 interface Outcome {
   readonly ok: boolean
   /** Such as 'exited with code 1'. */
   readonly message: string
+  /** Of both streams. */
   readonly lines: readonly string[]
+  readonly stdout: readonly string[]
+  /** Whether some of the output is missing, because there was too much. */
+  readonly isCut: boolean
 }
 
 async function runCommand(
-  { launcher, cluster, clock }: Testbed,
+  { launcher, cluster, clock, service }: Testbed,
   command: readonly string[],
   limitMs: number,
   signal: AbortSignal,
 ): Promise<Outcome | undefined> {
-  const lines: string[] = []
-  const onOutput = (some: readonly string[]): void => void lines.push(...some.slice(0, linesMax + 1 - lines.length))
+  const [lines, stdout]: [string[], string[]] = [[], []]
+  let length = 0
+  const onOutput: ProcessOptions['onOutput'] = (some, stream) => {
+    for (const line of some) {
+      length += line.length + 1
+      if (length > outputLengthMax) return
+      for (const list of stream === 'stdout' ? [lines, stdout] : [lines]) list.push(service ? withoutAddress(line, service) : line)
+    }
+  }
   const words = await launcher.guard(command, cluster.kubeconfigPath)
+  const env = { KUBECONFIG: cluster.kubeconfigPath, ...(service && { [serviceVariable]: service.directUrl }) }
   signal.throwIfAborted()
-  const child = launcher.startProcess(words, { env: { KUBECONFIG: cluster.kubeconfigPath }, onOutput })
+  const child = launcher.startProcess(service ? withAddress(words, service.directUrl) : words, {
+    env,
+    onOutput,
+    lineLengthMax: outputLengthMax,
+  })
   let isLate = false
   const timer = clock.after(limitMs, () => {
     isLate = true
@@ -35,10 +53,11 @@ async function runCommand(
   signal.removeEventListener('abort', child.kill)
   timer.cancel()
   signal.throwIfAborted()
-  return isLate ? undefined : { ...exit, lines }
+  return isLate ? undefined : { ...exit, lines, stdout, isCut: length > outputLengthMax }
 }
 
-const withOutput = (message: string, lines: readonly string[]): string => [message, ...lines.slice(-20)].join('\n  ')
+const withOutput = (message: string, lines: readonly string[]): string =>
+  [message, ...lines.slice(-20).map((line) => line.slice(0, 2_000))].join('\n  ')
 
 export async function resetOutsideState(testbed: Testbed, signal: AbortSignal): Promise<void> {
   const { reset, resetTimeoutMs } = testbed.settings
@@ -59,7 +78,12 @@ export async function readOutsideState(testbed: Testbed, command: readonly strin
   const { timeoutMs } = testbed.settings
   const outcome = await runCommand(testbed, command, timeoutMs, signal)
   if (!outcome) throw new CodedError('CheckFailed', `The check command did not finish within ${formatDuration(timeoutMs)} (--timeout)`)
-  const { ok, message, lines } = outcome
-  if (lines.length > linesMax) throw new CodedError('CheckFailed', `The check command printed more than ${linesMax} lines`)
-  return { objects: objectsOfCheck(message, lines), problem: ok ? undefined : withOutput(`The check command ${message}`, lines) }
+  const { ok, message, lines, stdout, isCut } = outcome
+  if (isCut) throw new CodedError('CheckFailed', 'The check command printed more than 1 MiB')
+  // A warning on stderr must not turn JSON into plain text.
+  const isJson = /^\s*[[{]/.test(stdout.join(''))
+  return {
+    objects: objectsOfCheck(message, isJson ? stdout : lines),
+    problem: ok ? undefined : withOutput(`The check command ${message}`, lines),
+  }
 }

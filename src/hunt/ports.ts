@@ -56,7 +56,9 @@ export interface FailedConnections {
 
 export interface ProcessOptions {
   readonly env: Readonly<Record<string, string>>
-  onOutput(lines: readonly string[]): void
+  /** Longer lines are cut. Default 2,000. */
+  readonly lineLengthMax?: number
+  onOutput(lines: readonly string[], stream?: 'stdout' | 'stderr'): void
 }
 
 /** The first process of a container on the oci runtime. */

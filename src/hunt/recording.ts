@@ -20,6 +20,22 @@ export interface Write extends Exchange {
   readonly event: StoredEvent
 }
 
+/** A call of the operator to its outside service. It has none of the call's headers, query values or bodies. */
+export interface Call {
+  readonly change: number
+  /** Such as 'CreateQueue' or 'DELETE /buckets/b-17'. */
+  readonly label: string
+  readonly isWrite: boolean
+  /** A write that an earlier reconcile of this change made too, or a read whose label has occurred since the last new write. */
+  readonly isRepeat: boolean
+  /** The number of the recording's `writes` before it. */
+  readonly writesBefore: number
+  /** Undefined until the response begins. */
+  status?: number
+  /** Set on a write if a read showed its effect before the next write. */
+  isReadBack?: boolean
+}
+
 export interface Change {
   readonly description: string
   readonly names: readonly string[]
@@ -31,6 +47,7 @@ export interface Recording {
   /** In order of arrival, without those for events, leases and discovery. */
   readonly requests: readonly Exchange[]
   readonly writes: readonly Write[]
+  readonly calls: readonly Call[]
   readonly changes: readonly Change[]
   readonly events: readonly StoredEvent[]
 }

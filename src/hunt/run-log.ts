@@ -9,7 +9,7 @@ import type { Hooks } from './faults/fault.js'
 import { type Creation, creationsOf, deletionsOf, nameOf, transientsOf } from './lifetimes.js'
 import type { StoredEvent } from './observer.js'
 import type { State } from './oracle.js'
-import { type Change, type Exchange, effectOf, type Recording, statusOf, type Write } from './recording.js'
+import { type Call, type Change, type Exchange, effectOf, type Recording, statusOf, type Write } from './recording.js'
 import { type ClientRequest, objectId, stableId } from './requests.js'
 import { actionsOf } from './skipped-actions.js'
 import type { Testbed } from './testbed.js'
@@ -33,6 +33,7 @@ const requestsMax = 5_000
 export class RunLog implements Recording {
   readonly requests: Exchange[] = []
   readonly writes: Write[] = []
+  readonly calls: Call[] = []
   readonly changes: Change[] = []
   readonly timeline: TimelineEntry[] = []
   events: readonly StoredEvent[] = []
@@ -62,7 +63,13 @@ export class RunLog implements Recording {
   }
 
   snapshot(): Recording {
-    return { requests: [...this.requests], writes: [...this.writes], changes: [...this.changes], events: [...this.events] }
+    return {
+      requests: [...this.requests],
+      writes: [...this.writes],
+      calls: [...this.calls],
+      changes: [...this.changes],
+      events: [...this.events],
+    }
   }
 
   /** The observer goes on to see the next reset. */

@@ -48,8 +48,11 @@ export interface RunOptions {
     repairMs(symptoms: readonly Symptom[]): number
     /** Called again and again while the run waits for a repair. */
     onUnrepaired(symptoms: readonly Symptom[], waitedMs: number): void
-    /** Asked at the end of the run: whether to find out if a restart of the operator repairs a wrong state. */
-    triesRestart(): boolean
+    /**
+     * Asked at the end of the run: whether to find out if a restart of the operator repairs a wrong state. `isUnretried` says that the
+     * operator has not repeated a request that the fault made fail.
+     */
+    triesRestart(isUnretried: boolean): boolean
   }
 }
 

@@ -7,18 +7,20 @@ import type { RequestSelector } from '../chaos/faults/api.js'
 import type { Diagnostics } from '../checks/diagnostics/types.js'
 import { explainRun } from './causes.js'
 import type { RunCheckpoint } from './checkpoints.js'
-import { createInjector, type PlanInjector, pointsOf } from './faults/catalog.js'
+import { createInjector, isOfService, type PlanInjector, pointsOf } from './faults/catalog.js'
 import type { RunControl } from './faults/fault.js'
 import { violationsOf } from './invariants.js'
 import { inOrderOfCause, type Judgement, judge } from './judgement.js'
 import { type OperatorListener, operatorName } from './operator.js'
 import type { Oracle, State } from './oracle.js'
 import { resetOutsideState } from './outside-state.js'
-import type { Recording } from './recording.js'
+import type { Call, Recording } from './recording.js'
 import type { ClientRequest } from './requests.js'
-import { referenceRunError, symptomCodes, throwWithDiagnostics } from './run-errors.js'
+import { operatorError, referenceRunError, symptomCodes, throwWithDiagnostics } from './run-errors.js'
 import { RunLog, type Send } from './run-log.js'
 import { isReference, type RunOptions } from './run-options.js'
+import { CallLog } from './service/call-log.js'
+import { adviceOnService, checkService } from './service/health.js'
 import { StateChecker } from './state-checker.js'
 import type { Testbed } from './testbed.js'
 import type { Effect, Failure, Point } from './types.js'
@@ -47,9 +49,12 @@ export class Run extends RunLog implements RunControl, OperatorListener {
   doubt: string | undefined
   /** Set only if RunOptions asked for that trial. */
   isRepairedByRestart = false
+  /** The last request or call that a fault made fail, unless the operator has sent another with its label since. */
+  unretried: string | undefined
   exits = 0
   readonly #options: RunOptions
   readonly #injector: PlanInjector
+  readonly #callLog: CallLog | undefined
   readonly #ended: AbortController
   readonly #faults = new Set<string>()
   readonly #tracked: Promise<unknown>[] = []
@@ -57,6 +62,7 @@ export class Run extends RunLog implements RunControl, OperatorListener {
   #loopExits = 0
   /** The later of the operator's start and the fault. */
   #lifeBegan = 0
+  #lastError: ClientRequest | Call | undefined
 
   constructor(testbed: Testbed, options: RunOptions) {
     const ended = new AbortController()
@@ -72,6 +78,9 @@ export class Run extends RunLog implements RunControl, OperatorListener {
     this.#options = options
     this.points = test && 'point' in test.plan ? pointsOf(test.plan) : []
     this.hasSeveralFaults = this.points.length > 1
+    if (!testbed.service && this.points.some(isOfService))
+      throw new CodedError('InvalidPlan', 'Cannot run the plan: it has a fault at a call to an outside service, so it needs --service')
+    this.#callLog = testbed.service && new CallLog(this, testbed.service, testbed.observer.secrets)
     this.checker = new StateChecker(this, testbed, options)
     this.#injector = test ? createInjector(test.plan, this) : { effects: () => [] }
     this.workload = new WorkloadRunner(this, this.#injector, options)
@@ -79,27 +88,33 @@ export class Run extends RunLog implements RunControl, OperatorListener {
 
   /** Throws 'ResetFailed' if the run could not begin. */
   async execute(): Promise<this> {
-    const { cluster, observer, operator } = this.testbed
+    const { cluster, observer, operator, service } = this.testbed
     observer.recorder.stop()
     await this.#reset()
     observer.restartRecorder()
     this.begin(this.start?.recording)
     const initial = observer.objects()
     this.checker.changedAt = this.began
+    if (service) service.handler = this.#callLog?.serve.bind(this.#callLog, this.#injector)
     try {
       await operator
         .start(this)
         .then(() => this.workload.run())
+        .then(() => this.#checkCalls())
         .catch((error: unknown) => this.#fail(this.signal.aborted ? this.signal.reason : error))
         .catch((error: unknown) => throwWithDiagnostics(this.testbed, error))
       if (this.checker.isWrong) this.diagnostics = await observer.recorder.collect()
-      if (this.checker.isWrong && !this.signal.aborted && this.#options.test?.triesRestart()) await this.#tryRestart()
+      this.unretried = this.#findUnretried()
+      if (this.checker.isWrong && !this.signal.aborted && this.#options.test?.triesRestart(this.unretried !== undefined))
+        await this.#tryRestart()
     } finally {
       this.#ended.abort()
       this.workload.hurry.end()
       await operator.stop()
       await Promise.all(this.#tracked)
+      if (service) service.handler = undefined
     }
+    checkService(this.testbed)
     this.end()
     this.output = operator.output
     const violations = violationsOf(this.testbed.settings, initial, this.began, this.events.slice(this.start?.recording.events.length))
@@ -145,9 +160,12 @@ export class Run extends RunLog implements RunControl, OperatorListener {
   }
 
   async #reset(): Promise<void> {
-    const { cluster, checkpoint, observer, settings } = this.testbed
+    const { cluster, checkpoint, observer, settings, service } = this.testbed
     try {
-      await cluster.reset(this.start?.cluster ?? checkpoint, { timeoutMs: settings.resetTimeoutMs })
+      const resetting = cluster.reset(this.start?.cluster ?? checkpoint, { timeoutMs: settings.resetTimeoutMs })
+      const parts = [resetting, service?.restart(this.signal)]
+      // After a failure of one, the other must end before the next attempt begins.
+      await Promise.allSettled(parts).then(() => Promise.all(parts))
       await resetOutsideState(this.testbed, this.signal)
       await observer.catchUp()
     } catch (error) {
@@ -155,6 +173,19 @@ export class Run extends RunLog implements RunControl, OperatorListener {
       const message = `Cannot reset before a run (--reset-timeout sets the limit): ${messageOf(error)}`
       throw new CodedError('ResetFailed', observer.secrets.mask(message))
     }
+  }
+
+  /** An operator that ignores the service's address may be calling the real service instead. */
+  #checkCalls(): void {
+    const advice = adviceOnService(this.testbed, this)
+    if (isReference(this.#options) && this.calls.length === 0 && advice.length > 0)
+      throw operatorError(this.testbed, 'NoWrites', advice.join('\n'))
+  }
+
+  #findUnretried(): string | undefined {
+    const failed = this.#lastError
+    const all = [...this.requests.map(({ request }) => request), ...this.calls]
+    return failed && all.findLast(({ label }) => label === failed.label) === failed ? failed.label : undefined
   }
 
   /** What the new process does is no part of the recording, and its failure is no symptom. */
@@ -171,9 +202,15 @@ export class Run extends RunLog implements RunControl, OperatorListener {
   #fail(error: unknown): void {
     const check = codeOf(error) ?? ''
     if (!symptomCodes.includes(check)) throw error
+    checkService(this.testbed)
     const { isTimeout = false, cause } = ((error as CodedError).details ?? {}) as { isTimeout?: boolean; cause?: string }
     if (isTimeout && this.testbed.operator.isStarved()) this.doubt = overloadAdvice
-    if (isReference(this.#options)) throw referenceRunError(this.testbed, check, [messageOf(error), this.doubt ?? []].flat().join('\n'))
+    if (isReference(this.#options))
+      throw referenceRunError(
+        this.testbed,
+        check,
+        [messageOf(error), this.doubt ?? [], adviceOnService(this.testbed, this)].flat().join('\n'),
+      )
     this.failures.push({ check, ...(cause && { cause }), message: messageOf(error) })
     // The outside state is that of an earlier stage.
     this.checker.outside = undefined
@@ -182,6 +219,10 @@ export class Run extends RunLog implements RunControl, OperatorListener {
 
   serve(request: ClientRequest, raw: ApiRequest, send: Send): AsyncIterable<ApiFrame> {
     return this.relay(this.#injector, request, raw, send)
+  }
+
+  serviceWrites(): number {
+    return this.#callLog?.progress ?? 0
   }
 
   onStart(): void {
@@ -204,6 +245,10 @@ export class Run extends RunLog implements RunControl, OperatorListener {
     this.checker.isRecovering = true
     this.#lifeBegan = this.testbed.clock.monotonic()
     this.record('fault', message)
+  }
+
+  noteError(failed: ClientRequest | Call): void {
+    this.#lastError = failed
   }
 
   fail(check: string, message: string): void {

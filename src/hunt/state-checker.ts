@@ -11,6 +11,7 @@ import { outlastPauses } from './pauses.js'
 import type { Recording } from './recording.js'
 import type { RunLog } from './run-log.js'
 import type { Moment, RunOptions } from './run-options.js'
+import { objectWithoutAddress } from './service/address.js'
 import { isAmong, isRepairable, keyOf, matter, type Symptom } from './symptoms.js'
 import { type Testbed, untilContainersRest, untilIdle, untilPodsRest } from './testbed.js'
 import type { Difference, Failure, Point } from './types.js'
@@ -227,8 +228,11 @@ export class StateChecker {
   }
 
   state(hidden?: Hidden): State {
+    const { service } = this.#testbed
+    const own = this.#run.state(hidden)
     const state = {
-      ...this.#run.state(hidden),
+      ...own,
+      ...(service && { objects: own.objects.map((object) => objectWithoutAddress(object, service)) }),
       connectionErrors: connectionErrorsOf(this.#testbed),
       unanswered: unansweredOf(this.#testbed),
     }

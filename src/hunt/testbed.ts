@@ -16,6 +16,7 @@ import type { Operator } from './operator.js'
 import type { Settings } from './options.js'
 import { hasPendingContainer } from './pending-containers.js'
 import type { Launcher } from './ports.js'
+import type { OutsideService } from './service/http.js'
 import type { WorkQueues } from './work-queues.js'
 import type { Workload } from './workload.js'
 
@@ -32,6 +33,7 @@ export interface Testbed {
   /** Absent for an operator in pods, which have their own network. */
   readonly network?: OperatorNetwork
   readonly queues?: WorkQueues
+  readonly service?: OutsideService | undefined
   readonly read: FieldReader
   /** For the report. */
   readonly notes: Set<string>
@@ -58,13 +60,13 @@ export async function untilIdle(testbed: Testbed, neededMs: () => number, signal
   const { observer, operator, clock, settings } = testbed
   const began = clock.monotonic()
   await observer.catchUp()
-  let [seen, caches, idleMs, longestMs] = [observer.lastChange, operator.caches, 0, 0]
+  let [seen, progress, idleMs, longestMs] = [observer.lastChange, operator.progress, 0, 0]
   let goalMs: number | undefined
   while (!isEnough()) {
     const stepMs = idleMs < longIdleMs ? tickMs : longTickMs
     await sleep(clock, stepMs, signal)
     const isLast = goalMs !== undefined && idleMs + stepMs >= goalMs
-    const hasChanged = (): boolean => seen !== observer.lastChange || caches !== operator.caches
+    const hasChanged = (): boolean => seen !== observer.lastChange || progress !== operator.progress
     let isBusy = hasChanged() || operator.isStarting() || operator.isBusy()
     if (!isBusy && (isLast || idleMs === drainAfterMs)) {
       const isSettled = await testbed.settle(signal)
@@ -74,7 +76,7 @@ export async function untilIdle(testbed: Testbed, neededMs: () => number, signal
     if (hasChanged() || operator.isStarting()) {
       longestMs = Math.max(longestMs, idleMs)
       seen = observer.lastChange
-      caches = operator.caches
+      progress = operator.progress
       idleMs = 0
       goalMs = undefined
     } else if (!isBusy) {

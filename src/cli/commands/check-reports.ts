@@ -7,7 +7,6 @@ import { printable } from '../../api/causes/format.js'
 import { CodedError, messageOf } from '../../base/errors.js'
 import { makeDirectory } from '../../machine/make-directory.js'
 import { gitRootOf } from '../../manifests/gitops/drivers/git.js'
-import { isWithin } from '../../manifests/gitops/drivers/repository.js'
 import type { ManifestReportOptions } from '../../manifests/report/text.js'
 import type { ManifestResult } from '../../manifests/types.js'
 
@@ -59,7 +58,7 @@ async function mayBeInput(file: string, folders: readonly string[]): Promise<boo
   if (!/\.(ya?ml|json|tpl)$/i.test(file)) return false
   const text = await readFile(file, 'utf8').catch(() => '')
   const isReport = /^\s*($|<|\{\s*"\$schema":\s*"[^"]*sarif)/.test(text)
-  return !isReport && (folders.some((folder) => isWithin(folder, file)) || /\bapiVersion"?\s*:/.test(text))
+  return !isReport && (folders.some((folder) => file.startsWith(folder + sep)) || /\bapiVersion"?\s*:/.test(text))
 }
 
 /** A file's path from the root of its Git repository, or else from the current folder. */

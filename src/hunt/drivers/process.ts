@@ -7,11 +7,11 @@ import { spawnProblem } from '../../machine/host-tools.js'
 import type { ProcessOptions, RunningProcess } from '../ports.js'
 import { setSuspended, signalGroup } from './signals.js'
 
-const lineLengthMax = 2_000
 /** A descendant that left the group can hold the output pipes open. */
 const drainMs = 500
 
-export function startProcess([program = '', ...args]: readonly string[], { env, onOutput }: ProcessOptions): RunningProcess {
+export function startProcess([program = '', ...args]: readonly string[], options: ProcessOptions): RunningProcess {
+  const { env, onOutput, lineLengthMax = 2_000 } = options
   const inherited = withoutOtherClusters(process.env)
   const notRun = (error: unknown) => ({ ok: false, message: `could not be run: ${spawnProblem(program, error)}` })
   let child: ChildProcessByStdio<null, Readable, Readable>
@@ -28,7 +28,7 @@ export function startProcess([program = '', ...args]: readonly string[], { env, 
   const kill = (): void => {
     if (pid !== undefined && !hasExited) signalGroup(pid, 'SIGKILL')
   }
-  for (const stream of [child.stdout, child.stderr]) readLines(stream, onOutput)
+  for (const name of ['stdout', 'stderr'] as const) readLines(child[name], lineLengthMax, (lines) => onOutput(lines, name))
   child.once('exit', () => {
     kill()
     hasExited = true
@@ -56,7 +56,7 @@ function startReaper(pid: number): { kill(signal: NodeJS.Signals): unknown } {
   return spawn('/bin/sh', args, { detached: true, stdio: ['pipe', 'ignore', 'ignore'] }).on('error', () => {})
 }
 
-function readLines(stream: Readable, onOutput: ProcessOptions['onOutput']): void {
+function readLines(stream: Readable, lineLengthMax: number, onOutput: (lines: readonly string[]) => void): void {
   let rest = ''
   stream.setEncoding('utf8').on('data', (chunk: string) => {
     const lines = (rest + chunk).split('\n').map((line) => line.slice(0, lineLengthMax))

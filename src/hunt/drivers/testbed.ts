@@ -33,25 +33,48 @@ import { findContainer } from './operator/container.js'
 import { inCluster, inheritedVariables } from './operator/in-cluster.js'
 import { addNodes, importImages, podClusterOptions, readRelease } from './operator/pod-cluster.js'
 import { startProcess } from './process.js'
+import { openService, settingsWithService } from './service/open.js'
+import type { ServiceProxy } from './service/proxy.js'
 
-type Base = Pick<Testbed, 'settings' | 'cluster' | 'system' | 'clock' | 'launcher'> & { readonly secrets: SecretValues }
+type Base = Pick<Testbed, 'settings' | 'cluster' | 'system' | 'clock' | 'launcher' | 'service'> & { readonly secrets: SecretValues }
 type Installed = Pick<Testbed, 'observer' | 'operator' | 'network' | 'read'>
 
-function createLauncher(notes: Set<string>): Launcher {
+function createLauncher(notes: Set<string>, service: ServiceProxy | undefined): Launcher {
   const warn = (message: string): void => {
     notes.add(message)
     warnOfOtherCluster(message)
   }
   const guard = new CommandGuard({ env: withoutOtherClusters(process.env), code: 'InvalidOption', warn })
-  return { openGateway, startProcess, warn, guard: async (command, kubeconfig) => (await guard.check(command))(kubeconfig) }
+  return {
+    openGateway: (cluster, options) => openGateway(cluster, options, service ? [[service.port, service.server]] : []),
+    startProcess,
+    warn,
+    guard: async (command, kubeconfig) => (await guard.check(command))(kubeconfig),
+  }
 }
 
-/** Stopping its cluster releases everything. Several testbeds can be open at once, and those with the same `secrets` share stand-ins. */
+/** closeTestbed() releases everything. Several testbeds can be open at once, and those with the same `secrets` share stand-ins. */
 export async function openTestbed(settings: Settings, clock: Clock, secrets = new SecretValues()): Promise<Omit<Testbed, 'workload'>> {
-  const { manifests = [], signal } = settings
   checkOperatorOptions(settings)
+  if (!settings.service) return openCluster(settings, clock, secrets, undefined)
+  const service = await openService(settings.service, settings)
+  try {
+    return await openCluster(await settingsWithService(settings, service), clock, secrets, service)
+  } catch (error) {
+    await service.close()
+    throw error
+  }
+}
+
+async function openCluster(
+  settings: Settings,
+  clock: Clock,
+  secrets: SecretValues,
+  service: ServiceProxy | undefined,
+): Promise<Omit<Testbed, 'workload'>> {
+  const { manifests = [], signal } = settings
   const notes = new Set<string>()
-  const launcher = createLauncher(notes)
+  const launcher = createLauncher(notes, service)
   // guard() runs kubectl and helm to check that they follow KUBECONFIG, and caches the result. Call it now, without a kubeconfig, so that
   // the check does not add to the duration of the first run.
   const commands = [settings.command, settings.check, settings.reset]
@@ -83,7 +106,7 @@ export async function openTestbed(settings: Settings, clock: Clock, secrets = ne
     await settings.onCluster?.(cluster, system.signal)
     // A checkpoint does not hold a server's state.
     const wholeRuns = system.standIns?.config.list.some(({ fresh }) => fresh)
-    const base = { settings: wholeRuns ? { ...settings, wholeRuns } : settings, cluster, system, clock, launcher, secrets }
+    const base = { settings: wholeRuns ? { ...settings, wholeRuns } : settings, cluster, system, clock, launcher, secrets, service }
     const installed = await (port === undefined ? installCommand(base) : installPods(base, port))
     const settle: Testbed['settle'] = (own) => settleActors(base, own)
     return {
@@ -146,7 +169,7 @@ async function installCommand(base: Base): Promise<Installed> {
     simulated: cluster.runtime.name === 'sim' ? { view, standIns: system.standIns } : undefined,
     inCluster: (gateway, replica) => inCluster(gateway, identities[replica] as PodIdentity, pods.notes),
   })
-  const operator = new Operator(cluster, system, settings, observer, host)
+  const operator = new Operator(cluster, system, settings, observer, host, base.service)
   await operator.install()
   operator.notes.push(...pods.notes)
   return { observer, operator, network: host.network, read }
@@ -159,7 +182,7 @@ async function installPods(base: Base, port: number): Promise<Installed> {
   const { observer, read } = observe(base, (object) => isOfInstallation(release, object))
   const parts = { ...base, observer, release, port, findContainer }
   const host = new PodHost(parts)
-  const operator = new Operator(cluster, system, settings, observer, host)
+  const operator = new Operator(cluster, system, settings, observer, host, base.service)
   await operator.install()
   await new Installer({ ...parts, operator, host }).run().catch((error: unknown) => throwWithDiagnostics(parts, error))
   return { observer, operator, read }

@@ -12,7 +12,7 @@ import { housekeepingOf, isOfInformer } from './housekeeping.js'
 import { commonPlaces, type Placed, placeFields, selects } from './places.js'
 
 /** controller-runtime's back-off after this many errors is 640 ms. */
-const errorsMax = 8
+export const errorsMax = 8
 
 export const apiError: Fault<ErrorPoint> = {
   fields: { ...placeFields, code: (value) => errorCodes.some((code) => code === value) },
@@ -65,15 +65,20 @@ function isAbsorbed(request: ClientRequest, { references }: RunControl): boolean
   return references.some((reference) => isOfInformer(request, reference) || reference.events.some(isOfLock))
 }
 
+/** The errors last until the operator is idle, has exited, or has had enough of them. */
+export async function untilErrorsEnd(run: RunControl, errors: () => number): Promise<void> {
+  const { exits } = run
+  const isEnough = (): boolean => errors() >= errorsMax || run.exits > exits
+  await untilIdle(run.testbed, () => run.settleMs, run.signal, isEnough).catch(() => run.signal.throwIfAborted())
+}
+
 function inject(point: ErrorPoint, run: RunControl): Injector {
   let matches = 0
   let returned = 0
   let isOver = false
   const errors = (): number => matches - point.occurrence + 1
   async function lastUntilIdle(): Promise<void> {
-    const { exits } = run
-    const isEnough = (): boolean => errors() >= errorsMax || run.exits > exits
-    await untilIdle(run.testbed, () => run.settleMs, run.signal, isEnough).catch(() => run.signal.throwIfAborted())
+    await untilErrorsEnd(run, errors)
     isOver = true
     run.acted(`"${point.request}" works again`)
   }
@@ -88,6 +93,7 @@ function inject(point: ErrorPoint, run: RunControl): Injector {
       }
       // Beside a restart, a cache that fills late is an effect too.
       if (run.hasSeveralFaults || !isAbsorbed(request, run)) returned++
+      run.noteError(request)
       return response(point.code)
     },
   }

@@ -2,6 +2,7 @@
 import type { Plan } from '../../chaos/plan/plan.js'
 import type { Effect, HuntFault, HuntPlan, Point } from '../types.js'
 import { apiError } from './api-error.js'
+import { callFaults } from './calls.js'
 import { chaosPlan } from './chaos-plan.js'
 import { drift } from './drift.js'
 import type { Candidate, Fault, Hooks, Learned, RunControl } from './fault.js'
@@ -16,6 +17,7 @@ import { slowResponse } from './slow-response.js'
 import { staleRead } from './stale-read.js'
 import { staleView } from './stale-view.js'
 import { earlyChange, restart, unreadyPods } from './timing.js'
+import { createUnrecordedTest } from './unrecorded.js'
 import { writeFault } from './writes.js'
 
 export const faults: Readonly<Record<HuntFault, Fault<Point>>> = {
@@ -42,9 +44,9 @@ export const pointsOf = (plan: HuntPlan): Point[] => [plan.point, ...(plan.moreP
 
 /** In the order of testing. Random runs draw from an order that timing cannot change, so that a seed repeats. */
 export function candidatesOf(names: readonly HuntFault[], learned: Learned): Candidate[] {
-  const all = [...new Set(names)].flatMap((name) => faults[name].points(learned))
+  const all = [...new Set(names)].flatMap((name) => [...faults[name].points(learned), ...(callFaults[name]?.points(learned) ?? [])])
   const kept = prune(all, learned)
-  return learned.testbed.settings.random ? kept : rank(kept, createLikelihood(learned))
+  return learned.testbed.settings.random ? kept : rank(kept, createLikelihood(learned), createUnrecordedTest(learned))
 }
 
 export const effectName = (fault: Effect['fault']): string => (fault === 'plan' ? 'hits' : faults[fault].effect)
@@ -54,10 +56,14 @@ export interface PlanInjector extends Hooks {
   effects(): Effect[]
 }
 
+export const isOfService = (point: Point): boolean => 'service' in point || point.fault === 'stale-read'
+
+const kindOf = (point: Point): Pick<Fault<Point>, 'inject'> => (isOfService(point) && callFaults[point.fault]) || faults[point.fault]
+
 export function createInjector(plan: HuntPlan | Plan, run: RunControl): PlanInjector {
   const all =
     'point' in plan
-      ? pointsOf(plan).map((point) => ({ fault: point.fault, injector: faults[point.fault].inject(point, run) }))
+      ? pointsOf(plan).map((point) => ({ fault: point.fault, injector: kindOf(point).inject(point, run) }))
       : [{ fault: 'plan' as const, injector: chaosPlan(plan, run) }]
   return {
     ...combine(all.map(({ injector }) => injector)),
@@ -76,6 +82,14 @@ function combine(injectors: readonly Hooks[]): Required<Hooks> {
     rewrite: (request, raw) => first((one) => one.rewrite?.(request, raw)),
     beforeWrite: (request) => inTurn((one) => one.beforeWrite?.(request)),
     afterWrite: (request, status) => inTurn((one) => one.afterWrite?.(request, status)),
+    async beforeCall(open) {
+      for (const one of injectors) {
+        const response = await one.beforeCall?.(open)
+        if (response) return response
+      }
+      return undefined
+    },
+    afterCall: (open) => inTurn((one) => one.afterCall?.(open)),
     afterStart: () => void injectors.map((one) => one.afterStart?.()),
     beforeChange: () => inTurn((one) => one.beforeChange?.()),
     afterStep: () => void injectors.map((one) => one.afterStep?.()),

@@ -5,8 +5,9 @@ import type { ApiFrame, ApiRequest } from '../../apiserver/protocol.js'
 import type { RequestSelector } from '../../chaos/faults/api.js'
 import type { DetourKind } from '../detour.js'
 import { outlastPauses } from '../pauses.js'
-import type { Recording } from '../recording.js'
+import type { Call, Recording } from '../recording.js'
 import type { ClientRequest } from '../requests.js'
+import type { CallHooks } from '../service/call-log.js'
 import { type Testbed, untilIdle } from '../testbed.js'
 import type { Point } from '../types.js'
 
@@ -43,7 +44,7 @@ export interface Injector extends Hooks {
 }
 
 /** A run calls these hooks and waits for them, so a fault lands at an exact place without timing. */
-export interface Hooks {
+export interface Hooks extends CallHooks {
   /** Returns a response to send instead of the API server's. */
   respond?(request: ClientRequest): readonly ApiFrame[] | undefined
   /** Returns a request to send instead of this read. */
@@ -80,6 +81,8 @@ export interface RunControl extends Recording {
   pauseMsIn(change?: number): number
   /** Records a step of the fault in the timeline. From the first one on, a symptom counts as caused by the fault. */
   acted(message: string): void
+  /** Records that the fault made this request or call fail, so that the operator should try it again. */
+  noteError(failed: ClientRequest | Call): void
   /** Records a symptom that comparing states cannot show. */
   fail(check: string, message: string): void
   /** Injects an API fault, by default for the operator's requests. The returned function heals it and gives its hits. The run's end heals it too. */

@@ -1,6 +1,7 @@
 /** Estimates from a fault-free run how likely a point is to show a bug. Only the ratios of the numbers matter. */
-import { eventsOf, type Write } from '../recording.js'
+import { type Call, eventsOf, type Write } from '../recording.js'
 import type { HuntFault, Point } from '../types.js'
+import { callAt } from './call-places.js'
 import { targetsOf } from './changes.js'
 import { createEditReader, type EditReader } from './edits.js'
 import type { Learned } from './fault.js'
@@ -37,10 +38,23 @@ export function createLikelihood(learned: Learned): (point: Point) => number {
   const editsOf = createEditReader(learned)
   const changes = traitsOf(learned, editsOf)
   const substantial = run.writes.filter(({ request, event }) => request.subresource !== 'status' && editsOf(event).length > 0)
-  return (point) =>
-    (faultWeights[point.fault] ?? 1) *
-    ('request' in point ? ofWrite(writeAt(point, run), substantial, point.fault) : ofChange(point, changes))
+  return (point) => {
+    if ('request' in point && point.service) return ofCall(point, callAt(point, run))
+    const ofPlace = 'request' in point ? ofWrite(writeAt(point, run), substantial, point.fault) : ofChange(point, changes)
+    return (faultWeights[point.fault] ?? 1) * ofPlace
+  }
 }
+
+const callWeights: Readonly<Partial<Record<HuntFault, number>>> = {
+  'crash-after': 2,
+  'api-error': 2,
+  'stale-read': 2,
+  'slow-response': 0.25,
+}
+
+/** A call that creates something can leak it, or be made twice. */
+const ofCall = ({ fault }: Point, call: Call | undefined): number =>
+  (callWeights[fault] ?? 1) * (/^(POST|Create|Run|Allocate|mutation create)/.test(call?.label ?? '') ? 2 : 1)
 
 function traitsOf({ runs: [run], testbed }: Learned, editsOf: EditReader): ChangeTraits[] {
   const fields = run.changes.map((_, i) => {

@@ -21,6 +21,7 @@ export type RequestPoint = Extract<Point, RequestPosition>
 
 /** The request of a fault-free run at which the point would act. */
 export function exchangeAt(point: RequestPoint, { requests, writes }: Recording): Exchange | undefined {
+  if (point.service) return undefined
   const counted: readonly Exchange[] = point.fault === 'api-error' ? requests : writes
   return counted.filter((exchange) => selects(point, exchange))[point.occurrence - 1]
 }
@@ -41,7 +42,7 @@ export interface Placed<E extends Exchange> {
   textDuring(change: number): string
 }
 
-const describeTime = (change: number): string => (change === 0 ? 'at start' : `change ${change}`)
+export const describeTime = (change: number): string => (change === 0 ? 'at start' : `change ${change}`)
 
 /** Leaves out what only some runs did. `object` is the name to show. */
 export function commonPlaces<E extends Exchange>(

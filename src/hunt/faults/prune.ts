@@ -44,7 +44,7 @@ export function prune(candidates: readonly Candidate[], learned: Learned): Candi
 
 /** Whether there is state outside the API, as in a database or a real pod. If so, equal API objects do not make two moments equal. */
 const hasOutsideState = ({ testbed: { settings, cluster } }: Learned): boolean =>
-  Boolean(settings.check ?? settings.reset) || cluster.runtime.name !== 'sim'
+  Boolean(settings.service ?? settings.check ?? settings.reset) || cluster.runtime.name !== 'sim'
 
 const keyOf = (point: RequestPoint, changed: object = {}): string => JSON.stringify({ ...point, ...changed })
 

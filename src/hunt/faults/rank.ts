@@ -16,14 +16,19 @@ function groupsOf(point: Point): (readonly [group: string, decay: number])[] {
   ]
 }
 
-/** The points of the operator's start come last. Equal points keep their order. */
-export function rank(candidates: readonly Candidate[], likelihoodOf: (point: Point) => number): Candidate[] {
+/** The urgent points come first, and those of the operator's start come last. Equal points keep their order. */
+export function rank(
+  candidates: readonly Candidate[],
+  likelihoodOf: (point: Point) => number,
+  isUrgent: (point: Point) => boolean = () => false,
+): Candidate[] {
   const counts = new Map<string, number>()
   const ranked: Candidate[] = []
   const isUncovered = ({ point }: Candidate): boolean => !counts.has(point.fault) || !counts.has(`${point.change}`)
-  for (const isAtStart of [false, true]) {
+  const tierOf = (point: Point): number => (point.change === 0 ? 2 : isUrgent(point) ? 0 : 1)
+  for (const tier of [0, 1, 2]) {
     const left = candidates
-      .filter(({ point }) => (point.change === 0) === isAtStart)
+      .filter(({ point }) => tierOf(point) === tier)
       .map((candidate) => ({ candidate, likelihood: likelihoodOf(candidate.point), groups: groupsOf(candidate.point) }))
     while (left.length > 0) {
       const mustCover = (ranked.length + 1) % coverageEvery === 0 && left.some(({ candidate }) => isUncovered(candidate))

@@ -1,10 +1,84 @@
+/**
+ * After a write to the outside service, each read returns the state from before that write once, as in an eventually consistent API.
+ * The fault ends with the next write or change. Hunt does not know the API, so the service itself makes every stale response.
+ */
+import type { OpenCall } from '../service/call-log.js'
+import { type HttpRequest, type OutsideService, textOf, type WholeResponse, whole } from '../service/http.js'
 import type { StaleReadPoint } from '../types.js'
-import type { Fault } from './fault.js'
+import { callAt, commonCalls } from './call-places.js'
+import type { Fault, Injector, RunControl } from './fault.js'
 import { placeFields } from './places.js'
+
+const readsMax = 50
+/** A read that takes longer, such as a long poll, is not kept. */
+const readMsMax = 5_000
 
 export const staleRead: Fault<StaleReadPoint> = {
   fields: placeFields,
   effect: 'stale responses',
-  points: () => [],
-  inject: () => ({ measure: () => 0 }),
+  points: (learned) =>
+    commonCalls(learned)
+      .filter(({ calls }) => calls.every(({ isReadBack }) => isReadBack))
+      .map(({ place, text }) => ({ description: `Stale reads after ${text}`, point: { fault: 'stale-read', ...place } })),
+  inject,
+}
+
+function inject(point: StaleReadPoint, run: RunControl): Injector {
+  /** By key, the different reads before the write, the latest last. */
+  const reads = new Map<string, HttpRequest>()
+  /** By key, what those returned just before the write. */
+  const earlier = new Map<string, WholeResponse | undefined>()
+  const answered = new Set<string>()
+  let phase: 'before' | 'stale' | 'over' = 'before'
+  let served = 0
+  async function staleResponse({ key, request, newId }: OpenCall): Promise<WholeResponse | undefined> {
+    if (answered.size === answered.add(key).size) return undefined
+    const response = earlier.get(key) ?? (newId === undefined ? undefined : await readAsMissing(request, newId, run))
+    if (response) served++
+    return response
+  }
+  return {
+    measure: () => served,
+    async beforeCall(open) {
+      const { call, key, request } = open
+      if (phase === 'stale' && (call.isWrite || call.change !== point.change)) phase = 'over'
+      if (phase !== 'before') return phase === 'stale' ? staleResponse(open) : undefined
+      if (!call.isWrite) {
+        reads.delete(key)
+        reads.set(key, request)
+      } else if (callAt(point, run) === call)
+        await Promise.all([...reads].slice(-readsMax).map(async ([one, sent]) => earlier.set(one, await read(sent, run))))
+      return undefined
+    },
+    async afterCall({ call }) {
+      if (callAt(point, run) !== call) return
+      phase = 'stale'
+      run.acted(`Reads of the service return the state from before "${point.request}"`)
+    },
+  }
+}
+
+async function read(request: HttpRequest, { testbed, signal }: RunControl): Promise<WholeResponse | undefined> {
+  const late = new AbortController()
+  const timer = testbed.clock.after(readMsMax, () => late.abort())
+  const response = await (testbed.service as OutsideService)
+    .forward(request, AbortSignal.any([signal, late.signal]))
+    .then(whole)
+    .catch(() => undefined)
+  timer.cancel()
+  // The service has refused hunt's copy of the request, for example because of its signature.
+  return response && ![401, 403].includes(response.status) && response.status < 500 ? response : undefined
+}
+
+/** Before the write, its new id named nothing. So this asks for an id that differs in one character, and restores the id in the response. */
+async function readAsMissing(request: HttpRequest, id: string, run: RunControl): Promise<WholeResponse | undefined> {
+  const other = id.replace(/[\dA-Z](?=[^\dA-Z]*$)/, (last) =>
+    /\d/.test(last) ? String((Number(last) + 5) % 10) : last === 'A' ? 'B' : 'A',
+  )
+  const replaced = (body: Uint8Array, from: string, to: string): Uint8Array =>
+    textOf(body).includes(from) ? new TextEncoder().encode(new TextDecoder().decode(body).replaceAll(from, to)) : body
+  const response = await read({ ...request, target: request.target.replaceAll(id, other), body: replaced(request.body, id, other) }, run)
+  // If ids count up, the other one can exist.
+  if (!response || (response.status < 400 && textOf(response.body[0]).includes(other))) return undefined
+  return { ...response, body: [replaced(response.body[0], other, id)] }
 }

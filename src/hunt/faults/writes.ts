@@ -35,7 +35,10 @@ function injectConflict(point: WritePoint, run: RunControl): Injector {
     ...hooks,
     measure: () => refused,
     afterWrite(request, status) {
-      if (request === overtaken && status === 409) refused++
+      if (request === overtaken && status === 409) {
+        refused++
+        run.noteError(request)
+      }
       return hooks.afterWrite(request)
     },
   }
@@ -46,6 +49,7 @@ function injectDrop(point: WritePoint, run: RunControl): Injector {
   const measure = (): number => effects
   async function drop(message: string, request: ClientRequest): Promise<never> {
     run.acted(message)
+    if (point.fault === 'lost-response') run.noteError(request)
     effects = point.fault === 'lost-response' ? 1 : await run.testbed.operator.crash(message, request)
     throw new CodedError('Aborted', message)
   }

@@ -30,12 +30,13 @@ interface Prefix {
   readonly plans: readonly AnyPlan[]
 }
 
-function prefixOf({ requests, writes, changes, events, states, testbed, checker, workload }: Run, count: number): Reference {
+function prefixOf({ requests, writes, calls, changes, events, states, testbed, checker, workload }: Run, count: number): Reference {
   const isEarly = ({ change }: { readonly change: number }): boolean => change <= count
   return {
     ...{ testbed, checker, workload, failures: [] },
     requests: requests.filter(isEarly),
     writes: writes.filter(isEarly),
+    calls: calls.filter(isEarly),
     changes: changes.slice(0, count),
     events: events.slice(0, changes[count]?.offset),
     states: states.slice(0, count + 1),

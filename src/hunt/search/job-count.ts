@@ -27,7 +27,7 @@ export function jobsWhileIdle({ freeBytes }: Machine, { cluster, replicas = 1 }:
 
 /** Why only the user can know that several jobs are safe. */
 export function reasonForOneJob({ settings, workload, cluster }: Testbed): string | undefined {
-  if (settings.check || settings.reset) return 'jobs would share the state of --check and --reset'
+  if (!settings.service && (settings.check || settings.reset)) return 'jobs would share the state of --check and --reset'
   if ('command' in workload) return 'the workload is a command'
   if (runsInPods(settings) || cluster.runtime.name !== 'sim') return 'pods run for real'
   if (settings.setup) return 'setup would be called for each job'

@@ -23,8 +23,11 @@ export interface PoolOptions {
 const pointsPerJobMin = 2
 const pollMs = 250
 
-export async function closeTestbed({ cluster, operator, network }: Omit<Testbed, 'workload'>): Promise<void> {
-  await cluster.stop().finally(() => operator.stop())
+export async function closeTestbed({ cluster, operator, network, service }: Omit<Testbed, 'workload'>): Promise<void> {
+  await cluster
+    .stop()
+    .finally(() => operator.stop())
+    .finally(() => service?.close())
   network?.share()
 }
 

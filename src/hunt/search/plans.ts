@@ -9,10 +9,11 @@ import { inPlanFile } from '../../chaos/plan/plan-reader.js'
 import { isInShard as isHashInShard } from '../../checks/search/shard.js'
 import { digestOf } from '../digest.js'
 import { type ExplorePoint, explorePointProblem, sampleChangesProblem } from '../explore/point.js'
+import { callFaults } from '../faults/calls.js'
 import { faults } from '../faults/catalog.js'
-import { isAtLeast } from '../faults/fault.js'
+import { type Fault, isAtLeast } from '../faults/fault.js'
 import type { Files } from '../ports.js'
-import { type HuntPlan, huntFaults, type PointResult } from '../types.js'
+import { type HuntPlan, huntFaults, type Point, type PointResult } from '../types.js'
 import type { Step, Workload } from '../workload.js'
 
 export interface ExplorePlan {
@@ -95,7 +96,8 @@ function pointProblem(point: unknown, path: string): string | undefined {
   if (!isRecord(point)) return `${path} must be an object`
   const fault = huntFaults.find((name) => name === point['fault'])
   if (!fault) return `${path}.fault is missing or invalid`
-  const { fields } = faults[fault]
+  const mayBeOfService = fault in callFaults || fault === 'stale-read'
+  const fields: Fault<Point>['fields'] = { ...faults[fault].fields, ...(mayBeOfService && { service: (value = true) => value === true }) }
   const wrong = Object.keys(fields).find((name) => !fields[name]?.(point[name], point))
   if (wrong) return `${path}.${wrong} is missing or invalid`
   const extra = Object.keys(point).find((name) => name !== 'fault' && !Object.hasOwn(fields, name))

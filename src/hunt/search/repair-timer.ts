@@ -4,6 +4,7 @@
  */
 import { formatDuration } from '../../checks/duration.js'
 import { hasDefaultPatience, type Settings } from '../options.js'
+import type { Failure } from '../types.js'
 
 /** Covers the usual periods of 30 and 60 seconds, with jitter. */
 const defaultTimeoutMs = 75_000
@@ -15,6 +16,15 @@ const margin = 1.25
 /** How long a wrong state may last after the recovery time before it is a symptom. */
 export function repairTimeoutOf({ repairTimeoutMs, recoveryMs }: Settings): number {
   return repairTimeoutMs ?? Math.max(2 * recoveryMs, Math.min(defaultTimeoutMs, recoveryFactorMax * recoveryMs))
+}
+
+export const noRetry = 'NoRetry'
+
+/** Unlike a repair of drift, a retry after an error is not expected to wait for a slow timer. */
+export function noRetryFailure(request: string, settings: Settings): Failure {
+  const limit = formatDuration(repairTimeoutOf(settings))
+  const advice = 'A restart repaired the state. If the operator retries later than that, raise --repair-timeout'
+  return { check: noRetry, message: `After "${request}" failed, the operator made no new attempt within ${limit}. ${advice}` }
 }
 
 export class RepairTimer {

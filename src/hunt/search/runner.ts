@@ -31,7 +31,7 @@ export interface AttemptOptions {
   /** Replaces that of the settings. */
   readonly repairTimeoutMs?: number
   /** See RunOptions. */
-  triesRestart?(): boolean
+  triesRestart?(isUnretried: boolean): boolean
   /** Called when a wrong state has outlasted the operator's known period, and the wait for a repair goes on. */
   onOverdue?(symptoms: readonly Symptom[]): void
 }
@@ -67,7 +67,8 @@ export class Runner {
   /** A run without faults, which the caller may add to the baseline. */
   async record(lingerUntil?: Moment): Promise<Run> {
     const run = await this.#executeReference(lingerUntil)
-    if (run.writes.some(({ change }) => change > 0 || run.changes.length === 0)) return run
+    const writes = [...run.writes, ...run.calls.filter(({ isWrite }) => isWrite)]
+    if (writes.some(({ change }) => change > 0 || run.changes.length === 0)) return run
     throw operatorError(
       this.testbed,
       'NoWrites',

@@ -14,8 +14,8 @@ export const losesMemory = (plan: HuntPlan | Plan): boolean =>
 
 /** A checkpoint holds only API objects: no outside state, no data of real pods, and no position in a command. */
 export function allowsShortRuns({ settings, workload, cluster }: Testbed): boolean {
-  const { wholeRuns, check, reset, plan, random } = settings
-  return !wholeRuns && !check && !reset && !plan && !random && 'steps' in workload && cluster.runtime.name === 'sim'
+  const { wholeRuns, service, check, reset, plan, random } = settings
+  return !wholeRuns && !service && !check && !reset && !plan && !random && 'steps' in workload && cluster.runtime.name === 'sim'
 }
 
 export function needsWholeRun(plan: HuntPlan | Plan, references: readonly Recording[]): boolean {

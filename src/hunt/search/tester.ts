@@ -26,7 +26,7 @@ import { maskEvidence } from '../mask-evidence.js'
 import type { Run } from '../run.js'
 import { isAmong, keyOf, rootsOf, type Symptom } from '../symptoms.js'
 import { type FaultPlan, titleOf } from './plans.js'
-import { repairTimeoutOf } from './repair-timer.js'
+import { noRetryFailure, repairTimeoutOf } from './repair-timer.js'
 import type { AttemptOptions, Runner } from './runner.js'
 import { losesMemory } from './short-runs.js'
 import type { TestContext, Tested } from './tested.js'
@@ -67,6 +67,8 @@ export class Tester {
   readonly #notes: string[] = []
   /** Whether the latest wrong state was given the whole repair timeout. */
   #hasAwaitedRepair = false
+  /** The request that the operator did not repeat after its error, although a restart then repaired the state. */
+  #unretried: string | undefined
   #suspected: readonly Symptom[] | undefined
 
   constructor(runner: Runner, plan: FaultPlan, context: TestContext) {
@@ -132,7 +134,8 @@ export class Tester {
       this.#hasAwaitedRepair = !mayBeHarmless && !this.#context.isKnown(symptoms) && this.#context.claim(symptoms)
       return this.#hasAwaitedRepair
     }
-    const triesRestart = (): boolean => this.#hasAwaitedRepair && this.#runner.baseline.timer.slowTimeoutMs > 0
+    const triesRestart = (isUnretried: boolean): boolean =>
+      this.#hasAwaitedRepair && (isUnretried || this.#runner.baseline.timer.slowTimeoutMs > 0)
     this.#hasAwaitedRepair = false
     return this.#runner.attempt(this.#plan, {
       mayBeShort: this.#runner.baseline.isLong ? round < attemptsMax - 1 : round === 0 && watchMs === 0,
@@ -174,8 +177,10 @@ export class Tester {
     this.#context.onSuspect(baseline.symptoms(first), maskEvidence(testbed.observer.secrets, baseline.evidence(first)))
     this.#context.onConfirming()
     const usualMs = repairTimeoutOf(testbed.settings)
-    const neededMs = first.isRepairedByRestart ? baseline.timer.slowTimeoutMs : this.#hasAwaitedRepair ? 0 : usualMs
-    const repairTimeoutMs = first.isRepairedByRestart ? Math.min(neededMs, this.#context.budgetLeftMs()) : neededMs
+    this.#unretried = first.isRepairedByRestart ? first.unretried : undefined
+    const mayHaveSlowTimer = first.isRepairedByRestart && this.#unretried === undefined
+    const neededMs = mayHaveSlowTimer ? baseline.timer.slowTimeoutMs : this.#hasAwaitedRepair ? 0 : usualMs
+    const repairTimeoutMs = mayHaveSlowTimer ? Math.min(neededMs, this.#context.budgetLeftMs()) : neededMs
     const isCut = repairTimeoutMs < neededMs
     if (isCut && repairTimeoutMs <= usualMs) return this.#cutShort(first)
     const patience = repairTimeoutMs > 0 ? { isNew: () => true, repairTimeoutMs } : {}
@@ -235,7 +240,12 @@ export class Tester {
     const { baseline, testbed } = this.#runner
     if (baseline.symptoms(run).length === 0) return undefined
     const error = baseline.blockedRepair(run)
-    if (!error) return { outcome: 'failed', symptoms: baseline.symptoms(run), evidence: baseline.evidence(run) }
+    if (!error) {
+      const evidence = baseline.evidence(run)
+      // This explains the symptoms. It is not one of them, so it does not change the finding's id.
+      const cause = this.#unretried === undefined ? [] : [noRetryFailure(this.#unretried, testbed.settings)]
+      return { outcome: 'failed', symptoms: baseline.symptoms(run), evidence: { ...evidence, failures: [...evidence.failures, ...cause] } }
+    }
     const reason = `the repair may need real pods, because the operator logged: ${testbed.observer.secrets.mask(error).slice(0, 400)}`
     return { outcome: 'not-reached', reasons: [reason], symptoms: baseline.symptoms(run) }
   }

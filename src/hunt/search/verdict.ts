@@ -11,6 +11,7 @@ import type { Testbed } from '../testbed.js'
 import type { Finding, PointKind, PointResult } from '../types.js'
 import { failsHunt } from './findings.js'
 import { isSettled } from './ledger.js'
+import { noRetry } from './repair-timer.js'
 
 export interface HuntFacts {
   readonly points: readonly PointResult[]
@@ -114,7 +115,8 @@ function ofChosenKinds(settings: Settings, { derived, idle }: HuntFacts): Obliga
   const count = (kind: PointKind): number =>
     derived.filter((one) => one === kind).length - idle.filter(({ fault }) => fault === kind).length
   const named = namedFaults(settings)
-  const unused = settings.faults.filter((fault) => !named.includes(fault) && count(fault) <= 0)
+  const applies = (fault: PointKind): boolean => fault !== 'stale-read' || settings.service !== undefined
+  const unused = settings.faults.filter((fault) => applies(fault) && !named.includes(fault) && count(fault) <= 0)
   return [
     ...named.map((fault) => ({
       measured: count(fault),
@@ -147,16 +149,27 @@ function limitsOf({ settings, cluster }: Testbed, { points, idle, inOtherShards 
     ...idle.map(({ description, symptoms = [] }) => `${description}: ${symptoms.join(', ')}`),
     ...(inherited > 0 ? [`the fault's effect at the points that an earlier release passed (${inherited})`] : []),
     ...(inOtherShards > 0 ? [`the points of other shards (${inOtherShards})`] : []),
-    settings.check ? 'what is outside the API and not printed by the check command' : 'anything outside the API',
+    ...outsideLimitsOf(settings),
     ...(settings.allowDrift.length > 0 ? [`the allowed drift (${settings.allowDrift.join(', ')})`] : []),
     ...(cluster.runtime.name === 'sim' ? ['the programs in pods, which are simulated'] : []),
     ...(settings.ignore.length > 0 ? [`what is ignored (${settings.ignore.join(', ')})`] : []),
   ]
 }
 
+function outsideLimitsOf({ service, check, reset }: Settings): string[] {
+  const unseen = service ? 'the state of the service, such as leaked resources (--check prints it)' : 'anything outside the API'
+  return [
+    check ? 'what is outside the API and not printed by the check command' : unseen,
+    ...(!service && (check ?? reset) ? ["the operator's calls to other servers, which got no faults (see --service)"] : []),
+  ]
+}
+
 /** A state that is only late looks like a bug. */
 export function timerAdvice(findings: readonly Finding[], waitedMs: number): string[] {
-  const mayHeal = findings.some(({ accepted, differences }) => !accepted && differences.length > 0 && differences.every(isRepairable))
+  const mayHeal = findings.some(
+    ({ accepted, differences, failures }) =>
+      !accepted && differences.length > 0 && differences.every(isRepairable) && !failures.some(({ check }) => check === noRetry),
+  )
   return mayHeal
     ? [`If the operator retries or repairs on a timer that is longer than ${formatDuration(waitedMs)}, raise --repair-timeout above it.`]
     : []

@@ -63,7 +63,7 @@ t.test('a made-up value neither causes a finding nor hides one [filter: unknown-
   const postBuild = { substituteFrom: [{ kind: 'Secret', name: 'elsewhere' }] }
   const withImage = (name) => named(name).replace(`image: ${name}`, `image: "\${IMAGE}"`)
   const root = repository(t, {
-    'flux/all.yaml': ['count', 'typo'].map((name) => kustomization(name, name, { postBuild })),
+    'flux/all.yaml': ['count', 'typo'].map((name) => kustomization(name, name, { postBuild, targetNamespace: 'default' })),
     'count/a.yaml': named('count').replace('2', `\${COUNT}`),
     'typo/a.yaml': withImage('typo').replace('replicas: 2', 'replicas: -2'),
     'secret.txt': object('v1', 'Secret', 'elsewhere', 'flux-system', { stringData: { COUNT: '2' } }),

@@ -5,6 +5,8 @@ import type { StandIn, StandInsConfig } from '../../../stand-ins/config.js'
 import { type RunningCommand, startCommand } from '../../../stand-ins/drivers/command.js'
 import { readFailure, recordFailure } from '../../../stand-ins/drivers/record.js'
 
+export type { RunningCommand }
+
 const pollMs = 50
 const startSecondsDefault = 120
 /** A command prefix that sends standard output to standard error. Many servers log their errors to standard output. */
@@ -15,6 +17,19 @@ export function isListening(port: number): Promise<boolean> {
   return new Promise<boolean>((resolve) => socket.once('connect', () => resolve(true)).on('error', () => resolve(false))).finally(() =>
     socket.destroy(),
   )
+}
+
+interface ServerPlace {
+  readonly port: number
+  readonly folder: string
+  readonly cwd: string
+  readonly env?: Readonly<Record<string, string>>
+}
+
+/** Replaces {port} and {dir}, except after a dollar sign, where they are a shell's variables. */
+export function startServer(words: readonly string[], { port, folder, cwd, env }: ServerPlace): RunningCommand {
+  const filled = words.map((word) => word.replace(/(?<!\$)\{(port|dir)\}/g, (_, key) => (key === 'dir' ? folder : String(port))))
+  return startCommand([...mergingOutput, ...filled], cwd, env)
 }
 
 export class ServerCommand {
@@ -39,9 +54,7 @@ export class ServerCommand {
     await rm(folder, { recursive: true, force: true, maxRetries: 3 })
     await mkdir(folder)
     signal.throwIfAborted()
-    // Replace {port} and {dir}, except after a dollar sign, where they are a shell's variables.
-    const filled = words.map((word) => word.replace(/(?<!\$)\{(port|dir)\}/g, (_, key) => (key === 'dir' ? folder : String(this.port))))
-    const command = startCommand([...mergingOutput, ...filled], cwd)
+    const command = startServer(words, { port: this.port, folder, cwd })
     this.#command = command
     void command.exit.then(({ message }) => this.#command === command && fail(`must keep running, but ${message}`))
     const deadline = performance.now() + 1_000 * startSeconds

@@ -1,4 +1,4 @@
-/** A network namespace for a command, on whose loopback a gateway listens. No traffic goes through a helper process. */
+/** A network namespace for a command, on whose loopback some of our servers listen. No traffic goes through a helper process. */
 
 import { spawn } from 'node:child_process'
 import type { Server } from 'node:net'
@@ -16,7 +16,7 @@ const nameServer = '127.0.0.153'
 /** A socket stays in the namespace where it was made, so this program makes them and passes them on. */
 const listenScript = `(async () => {
   const pass = (name, socket) => new Promise((resolve) => socket.once('listening', () => process.send(name, socket, resolve)))
-  await pass('gateway', net.createServer().listen(process.argv[1], '127.0.0.1'))
+  for (const port of process.argv[1].split(',')) await pass(port, net.createServer().listen(port, '127.0.0.1'))
   if (process.argv[2]) await pass('names', net.createServer().listen(53, process.argv[2]))
   if (process.argv[2]) await pass('names', dgram.createSocket('udp4').bind(53, process.argv[2]))
   process.send('done', () => process.exit())
@@ -24,10 +24,10 @@ const listenScript = `(async () => {
 /** The shell keeps the namespace until its input closes, which happens however this process dies. */
 const holdScript = '"$0" link set lo up && "$@" && echo && read _'
 
-/** `folder` is for its files. Rejects with the cause if this machine does not allow it. */
-export async function openLoopback(port: number, gateway: Server, folder: string, simulated?: SimulatedNetwork): Promise<Loopback> {
+/** `servers` is by port, and `folder` is for its files. Rejects with the cause if this machine does not allow it. */
+export async function openLoopback(servers: ReadonlyMap<number, Server>, folder: string, simulated?: SimulatedNetwork): Promise<Loopback> {
   if (process.platform !== 'linux') throw new Error('it needs the network namespaces of Linux')
-  const listen = [process.execPath, '-e', listenScript, String(port), simulated ? nameServer : '']
+  const listen = [process.execPath, '-e', listenScript, [...servers.keys()].join(), simulated ? nameServer : '']
   const args = [isRoot() ? '-n' : '-Urn', '/bin/sh', '-c', holdScript, tool('ip'), ...listen]
   const holder = spawn(tool('unshare'), args, { detached: true, env: {}, stdio: ['pipe', 'pipe', 'pipe', 'ipc'] })
   let relay: StandInRelay | undefined
@@ -49,7 +49,7 @@ export async function openLoopback(port: number, gateway: Server, folder: string
   holder.on('message', (name, listener: Server) => {
     if (name === 'done') return
     if (name === 'names') serveNames(listener.unref(), answer)
-    else listener.unref().on('connection', (socket) => gateway.emit('connection', socket.setNoDelay()))
+    else listener.unref().on('connection', (socket) => servers.get(Number(name))?.emit('connection', socket.setNoDelay()))
     holder.once('close', () => listener.close())
   })
   async function tryPrefix(mounts: readonly string[]): Promise<string[]> {

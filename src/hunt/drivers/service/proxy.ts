@@ -1,0 +1,128 @@
+/** The HTTP server in front of an outside service. Whatever host a request names, it goes only to that service. */
+import { once } from 'node:events'
+import { createServer, type IncomingMessage, type Server, type ServerResponse, request as send } from 'node:http'
+import type { AddressInfo } from 'node:net'
+import { pipeline } from 'node:stream/promises'
+import type { CallHandler, HttpHeaders, HttpRequest, HttpResponse, OutsideService } from '../../service/http.js'
+import type { ServiceCommand } from './command.js'
+
+const bodyMiBMax = 64
+/** A call that an idle service has left unanswered for this long is taken for a long poll. */
+const responseMsMax = 2_000
+/** These describe one connection. All others are passed on unchanged, including Host, because a signature can cover them. */
+const connectionHeaders = ['connection', 'keep-alive', 'transfer-encoding', 'expect', 'upgrade', 'proxy-connection']
+
+const endToEnd = (headers: HttpHeaders): Record<string, string | string[] | undefined> =>
+  Object.fromEntries(Object.entries(headers).filter(([name]) => !connectionHeaders.includes(name)))
+
+export class ServiceProxy implements OutsideService {
+  handler: CallHandler | undefined
+  readonly problems = new Set<string>()
+  readonly server: Server
+  readonly #command: ServiceCommand
+  readonly #host: string
+  /** When each call that has no response yet arrived. */
+  readonly #open = new Map<ServerResponse, number>()
+  #port = 0
+  #isFresh = false
+
+  /** `host` is the address at which the operator reaches this machine's loopback. */
+  constructor(command: ServiceCommand, host: string) {
+    this.#command = command
+    this.#host = host
+    // Closing an idle connection could break a call that is just being sent, which would be a fault that nobody injected.
+    this.server = createServer({ keepAliveTimeout: 0, requireHostHeader: false }, (request, response) => {
+      this.#open.set(response, performance.now())
+      this.#serve(request, response)
+        .catch(() => response.destroy())
+        .finally(() => this.#open.delete(response))
+    })
+    this.server.on('clientError', (error: NodeJS.ErrnoException, socket) => {
+      if (error.code?.startsWith('HPE_') && error.code !== 'HPE_INVALID_EOF_STATE')
+        this.problems.add("The operator sent something other than plain HTTP/1.1 to the service's address, such as TLS or gRPC.")
+      socket.destroy()
+    })
+  }
+
+  get port(): number {
+    return this.#port
+  }
+
+  get url(): string {
+    return `http://${this.#host}:${this.#port}`
+  }
+
+  get directUrl(): string {
+    return `http://127.0.0.1:${this.#command.port ?? 0}`
+  }
+
+  async open(signal: AbortSignal): Promise<void> {
+    await once(this.server.listen(0, '127.0.0.1'), 'listening')
+    this.#port = (this.server.address() as AddressInfo).port
+    await this.#command.restart(signal)
+    this.#isFresh = true
+  }
+
+  async close(): Promise<void> {
+    this.server.close().closeAllConnections()
+    // A server that cannot be stopped has been reported by restart(), and must not cost the hunt its result.
+    await this.#command.stop().catch(() => {})
+  }
+
+  async restart(signal: AbortSignal): Promise<void> {
+    const isFresh = this.#isFresh && !this.failure()
+    this.#isFresh = false
+    if (!isFresh) await this.#command.restart(signal)
+  }
+
+  failure(): string | undefined {
+    return this.#command.failure
+  }
+
+  isAwaited(): boolean {
+    const times = [...this.#open.values()]
+    return times.some((since) => performance.now() - since < responseMsMax) || (times.length > 0 && this.#command.isComputing())
+  }
+
+  async forward({ method, target, headers, body }: HttpRequest, signal: AbortSignal): Promise<HttpResponse> {
+    const { port } = this.#command
+    if (port === undefined) throw new Error('The service is not running')
+    this.#isFresh = false
+    const hasBody = body.length > 0 || 'transfer-encoding' in headers
+    const sent = { ...endToEnd(headers), ...(hasBody && { 'content-length': String(body.length) }) }
+    const outgoing = send({ host: '127.0.0.1', port, method, path: target, headers: sent, agent: false, signal })
+    const [response] = (await once(outgoing.on('error', () => {}).end(body), 'response')) as [IncomingMessage]
+    return { status: response.statusCode ?? 502, headers: response.headers, body: response }
+  }
+
+  async #serve(incoming: IncomingMessage, response: ServerResponse): Promise<void> {
+    const closed = new AbortController()
+    response.once('close', () => closed.abort())
+    // A call belongs to the run in which it began.
+    const handler = this.handler ?? this.forward.bind(this)
+    const request = await this.#read(incoming)
+    if (typeof request === 'string') {
+      this.problems.add(request)
+      return void response.writeHead(501, { connection: 'close' }).end(`${request}\n`)
+    }
+    const { status, headers, body } = await handler(request, closed.signal)
+    this.#open.delete(response)
+    response.writeHead(status, endToEnd(headers)).flushHeaders()
+    await pipeline(body, response)
+  }
+
+  /** The request, or why it cannot be forwarded. */
+  async #read(incoming: IncomingMessage): Promise<HttpRequest | string> {
+    const { method = 'GET', url: target = '/', headers } = incoming
+    if (!target.startsWith('/')) return "The operator used the service's address as an HTTP proxy. Hunt forwards only to the service."
+    if (headers.upgrade?.toLowerCase() === 'websocket') return 'The operator tried to open a WebSocket to the service, which hunt refuses.'
+    const chunks: Buffer[] = []
+    let size = 0
+    for await (const chunk of incoming) {
+      size += chunk.length
+      if (size <= bodyMiBMax * 2 ** 20) chunks.push(chunk)
+    }
+    if (size > bodyMiBMax * 2 ** 20) return `A call to the service had a body of more than ${bodyMiBMax} MiB, which hunt refuses.`
+    return { method, target, headers, body: Buffer.concat(chunks) }
+  }
+}

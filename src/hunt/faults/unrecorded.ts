@@ -1,0 +1,28 @@
+/** Recognises the points between a write to the outside service and the API write that records it. A fault there loses track of a resource. */
+import type { Write } from '../recording.js'
+import type { HuntFault, Point } from '../types.js'
+import type { Learned } from './fault.js'
+import { writeAt } from './places.js'
+
+const afterCall: readonly HuntFault[] = ['crash-after', 'lost-response']
+const beforeWrite: readonly HuntFault[] = ['crash-before', 'api-error', 'conflict']
+
+export function createUnrecordedTest(learned: Learned): (point: Point) => boolean {
+  const [run] = learned.runs
+  const records = recordingWrites(learned)
+  return (point) => {
+    if (!('request' in point)) return false
+    if (point.service) return afterCall.includes(point.fault)
+    return beforeWrite.includes(point.fault) && records.some((write) => write === writeAt(point, run))
+  }
+}
+
+/** The first API write after each write to the service. If only --check sees the outside, it is probably a change's first status write. */
+function recordingWrites({ runs: [{ calls, writes, changes }], testbed }: Learned): Write[] {
+  if (testbed.service)
+    return calls.flatMap(({ isWrite, change, writesBefore }) =>
+      writes.slice(writesBefore, writesBefore + 1).filter((write) => isWrite && write.change === change),
+    )
+  const firstStatus = (change: number): Write[] => writes.filter((one) => one.change === change && one.request.subresource === 'status')
+  return testbed.settings.check ? changes.flatMap((_, i) => firstStatus(i + 1).slice(0, 1)) : []
+}

@@ -1,0 +1,143 @@
+/** Records the operator's calls to its outside service in one run, and passes each through the hooks of the run's faults. */
+import { joinBytes } from '../../base/bytes.js'
+import type { SecretValues } from '../../checks/secrets.js'
+import { digestOf } from '../digest.js'
+import type { Call, Recording } from '../recording.js'
+import { classifyCall } from './classify.js'
+import { credentialsInBody, credentialsInHeaders, credentialsInParameters } from './credentials.js'
+import { type HttpRequest, type HttpResponse, type OutsideService, searchedBytesMax, textOf, whole } from './http.js'
+
+/** A call that is under way. */
+export interface OpenCall {
+  readonly call: Call
+  readonly request: HttpRequest
+  /** Equal for requests that ask for the same thing. */
+  readonly key: string
+  /** Aborts if the operator closes the connection. */
+  readonly closed: AbortSignal
+  /** For a read: an id in it that the service first gave out in its response to the last write. */
+  readonly newId: string | undefined
+}
+
+export interface CallHooks {
+  /** Returns a response to send instead of the service's. Rejecting drops the request. */
+  beforeCall?(open: OpenCall): Promise<HttpResponse | undefined>
+  /** The service has responded to a write. Rejecting drops the response. */
+  afterCall?(open: OpenCall): Promise<void>
+}
+
+export interface CallRun extends Pick<Recording, 'changes' | 'writes'> {
+  readonly calls: Call[]
+  readonly signal: AbortSignal
+  record(kind: 'request', message: string, request: { readonly subject: string; readonly status: number }): void
+}
+
+const callsMax = 5_000
+/** The words that can be generated ids. */
+const idsIn = (text: string): string[] => text.match(/[\w-]{6,}/g)?.filter((word) => /\d|^[A-Z]{16}/.test(word)) ?? []
+
+export class CallLog {
+  /** The number of different writes so far. A repeated write can be a heartbeat, but a new one shows that the operator is at work. */
+  progress = 0
+  readonly #run: CallRun
+  readonly #service: OutsideService
+  readonly #secrets: SecretValues
+  /** For each write of the current change, by its key: the number of reads and API writes before it. */
+  readonly #written = new Map<string, number>()
+  /** The labels of the reads since the last new write of the current change. */
+  readonly #readLabels = new Set<string>()
+  /** By key, a digest of the last response to each read. */
+  readonly #responses = new Map<string, string>()
+  readonly #knownIds = new Set<string>()
+  readonly #workLabels = new Set<string>()
+  #lastWrite: { readonly call: Call; readonly newIds: readonly string[] } | undefined
+  #change = 0
+  #reads = 0
+
+  constructor(run: CallRun, service: OutsideService, secrets: SecretValues) {
+    this.#run = run
+    this.#service = service
+    this.#secrets = secrets
+  }
+
+  async serve(hooks: CallHooks, request: HttpRequest, closed: AbortSignal): Promise<HttpResponse> {
+    const { open, subject } = this.#begin(request, closed)
+    const { call } = open
+    const { signal } = this.#run
+    const replaced = await hooks.beforeCall?.(open)
+    // A write reaches the service even if its sender has been killed meanwhile.
+    const response = replaced ?? (await this.#service.forward(request, call.isWrite ? signal : AbortSignal.any([signal, closed])))
+    const { status, headers } = response
+    call.status = status
+    if (call.isWrite || replaced || status >= 400) this.#run.record('request', `${subject}: ${status}`, { subject, status })
+    if (replaced) return replaced
+    this.#learn(credentialsInHeaders(headers))
+    if (!call.isWrite) return { ...response, body: this.#passRead(open, response) }
+    const received = await whole(response)
+    const newIds = this.#scan(`${headers['location'] ?? ''} ${textOf(received.body[0])}`)
+    if (status < 400) this.#lastWrite = { call, newIds }
+    await hooks.afterCall?.(open)
+    return received
+  }
+
+  #begin(request: HttpRequest, closed: AbortSignal): { open: OpenCall; subject: string } {
+    const { calls, changes, writes } = this.#run
+    if (this.#change !== changes.length) this.#enterChange(changes.length)
+    const { label, isWrite, object } = classifyCall(request)
+    const text = `${request.target} ${textOf(request.body)}`
+    const key = digestOf([request.method, label, text, request.body.length])
+    const call: Call = { change: this.#change, label, isWrite, isRepeat: this.#isRepeat(label, isWrite, key), writesBefore: writes.length }
+    if (calls.length < callsMax) calls.push(call)
+    if (isWrite && this.#workLabels.size < this.#workLabels.add(label).size) this.progress++
+    this.#learn([...credentialsInHeaders(request.headers), ...credentialsInParameters(request)])
+    this.#scan(text)
+    const newId = isWrite ? undefined : idsIn(text).find((id) => this.#lastWrite?.newIds.includes(id))
+    return { open: { call, request, key, closed, newId }, subject: `service ${label} ${object}`.trim() }
+  }
+
+  #enterChange(change: number): void {
+    this.#change = change
+    this.#lastWrite = undefined
+    for (const collection of [this.#written, this.#readLabels, this.#workLabels]) collection.clear()
+  }
+
+  /** Two equal writes in a row may create two resources. With a read or an API write between them, they belong to two reconciles. */
+  #isRepeat(label: string, isWrite: boolean, key: string): boolean {
+    if (!isWrite) {
+      this.#reads++
+      return this.#readLabels.size === this.#readLabels.add(label).size
+    }
+    const others = this.#reads + this.#run.writes.length
+    if ((this.#written.get(key) ?? others) < others) return true
+    this.#written.set(key, others)
+    this.#readLabels.clear()
+    return false
+  }
+
+  /** Streams the response, and then notes whether it showed the effect of the last write. */
+  async *#passRead({ key, newId }: OpenCall, { status, body }: HttpResponse): AsyncGenerator<Uint8Array> {
+    const write = this.#lastWrite?.call
+    const kept: Uint8Array[] = []
+    let size = 0
+    for await (const chunk of body) {
+      if (size < searchedBytesMax) kept.push(chunk)
+      size += chunk.length
+      yield chunk
+    }
+    const text = textOf(joinBytes(kept))
+    const digest = digestOf([status, text])
+    if (write && (newId !== undefined || (this.#responses.get(key) ?? digest) !== digest)) write.isReadBack = true
+    if (this.#responses.size < callsMax) this.#responses.set(key, digest)
+    this.#scan(text)
+  }
+
+  /** Learns the credentials and ids in a text. Returns the ids that no earlier call had. */
+  #scan(text: string): string[] {
+    this.#learn(credentialsInBody(text))
+    return idsIn(text).filter((id) => this.#knownIds.size < this.#knownIds.add(id).size)
+  }
+
+  #learn(credentials: readonly string[]): void {
+    for (const value of credentials) this.#secrets.add({ secret: '', key: 'password', value, isBase64: false })
+  }
+}

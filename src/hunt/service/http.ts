@@ -1,0 +1,53 @@
+/** The HTTP messages between the operator and its outside service, and the service as a run sees it. */
+import { joinBytes } from '../../base/bytes.js'
+
+/** As in Node: names are in lower case. */
+export type HttpHeaders = Readonly<Record<string, string | string[] | undefined>>
+
+export interface HttpRequest {
+  readonly method: string
+  /** The path and the query. */
+  readonly target: string
+  readonly headers: HttpHeaders
+  readonly body: Uint8Array
+}
+
+export interface HttpResponse<Body = Iterable<Uint8Array> | AsyncIterable<Uint8Array>> {
+  readonly status: number
+  readonly headers: HttpHeaders
+  readonly body: Body
+}
+
+export type WholeResponse = HttpResponse<readonly [Uint8Array]>
+
+/** Decides whether and when a request is forwarded. Rejecting breaks the connection. `closed` aborts if the client closes it. */
+export type CallHandler = (request: HttpRequest, closed: AbortSignal) => Promise<HttpResponse>
+
+export interface OutsideService {
+  /** The service's own address. The check and reset commands use it, so that their calls get no faults. */
+  readonly directUrl: string
+  /** The address in front of it, which the operator gets. */
+  readonly url: string
+  /** Without one, calls are forwarded as they are. */
+  handler: CallHandler | undefined
+  /** What the address in front of it could not handle, as sentences for the report. */
+  readonly problems: ReadonlySet<string>
+  forward(request: HttpRequest, signal: AbortSignal): Promise<HttpResponse>
+  /** Replaces it with a new one, unless nothing has used it yet. */
+  restart(signal: AbortSignal): Promise<void>
+  /** Whether the operator is waiting for a response. A long poll does not count. */
+  isAwaited(): boolean
+  /** Says how the service's process ended, if it did so by itself. */
+  failure(): string | undefined
+  close(): Promise<void>
+}
+
+/** Only this much of a body is searched for names, ids and credentials. */
+export const searchedBytesMax = 256 * 1024
+export const textOf = (body: Uint8Array): string => new TextDecoder().decode(body.subarray(0, searchedBytesMax))
+
+export async function whole({ body, ...head }: HttpResponse): Promise<WholeResponse> {
+  const chunks: Uint8Array[] = []
+  for await (const chunk of body) chunks.push(chunk)
+  return { ...head, body: [joinBytes(chunks)] }
+}
