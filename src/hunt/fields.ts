@@ -11,7 +11,10 @@ import { digestOf } from './digest.js'
 import { exceptions, generations } from './exceptions.js'
 
 /** Dotted path to JSON text. */
-export type Fields = ReadonlyMap<string, string>
+export interface Fields extends ReadonlyMap<string, string> {
+  /** Whether --ignore names the path. */
+  isIgnored?(path: string): boolean
+}
 /** Returns undefined for an object that is not compared. */
 export type FieldReader = (object: KubeObject) => Fields | undefined
 
@@ -48,7 +51,8 @@ export function createFieldReader(ignore: readonly string[], { exact = false } =
   function read(object: KubeObject): Fields | undefined {
     const paths = rules.filter(([kind = '']) => matchesGlob(kind, object.kind)).map(([, path = '*']) => path)
     if (paths.includes('*') || isDerived(object)) return undefined
-    return flatten(object, [...paths, ...maskOf(object, exact)], exact)
+    const isIgnored = (path: string): boolean => paths.some((glob) => matchesGlob(glob, path))
+    return Object.assign(flatten(object, [...paths, ...maskOf(object, exact)], exact), { isIgnored })
   }
   return (object) => {
     if (!cache.has(object)) cache.set(object, read(object))

@@ -20,6 +20,7 @@ type Location = { readonly id: string; readonly path: string }
 
 /** Shorter values can agree by chance. */
 const copyLengthMin = 8
+const idLengthMin = 3
 const locationsMax = 200
 const nameOf = ({ id, path }: Location): string => `${id}: ${path}`
 
@@ -66,13 +67,14 @@ export class GeneratedValues {
     )
   }
 
-  /** The values that the operator replaced, although it never does without faults. It only passes on the `assigned` ones. */
-  regenerated(updates: readonly IdentifiedUpdate[], assigned: ReadonlySet<string | undefined>): Difference[] {
+  /** The values that the operator replaced, although it never does without faults. It only passes on the `assigned` ones, and the `ids` of outside resources. */
+  regenerated(updates: readonly IdentifiedUpdate[], assigned: ReadonlySet<string | undefined>, ids: readonly string[] = []): Difference[] {
     const found = new Map<string, Difference>()
     for (const update of updates) {
       const { id, before, after } = update
       const fields = this.#replaced(update)
         .filter((path) => !this.#renewed.has(nameOf({ id, path })) && !assigned.has(after.get(path)))
+        .filter((path) => !ids.some((one) => one.length >= idLengthMin && after.get(path)?.includes(one)))
         .map((path) => ({ path, expected: before.get(path) ?? '', actual: after.get(path) ?? '' }))
       if (fields.length > 0) found.set(id, { object: id, type: 'regenerated', fields })
     }

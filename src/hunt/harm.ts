@@ -1,5 +1,5 @@
 /** Ranks what is wrong by the harm that it does. docs/reference/hunt.md has the same rules as a table. */
-import { isOfCheck } from './check-output.js'
+import { isOfCheck, isOfResource } from './check-output.js'
 import { type Difference, type Harm, harms } from './types.js'
 
 type Field = Difference['fields'][number]
@@ -68,6 +68,7 @@ export function isRecordOnly({ path, expected, actual }: Field): boolean {
 
 function harmOfField(object: string, field: Field, run: Circumstances | undefined): Harm {
   const { path, expected, actual } = field
+  if (isOfResource({ object })) return 'misconfiguration'
   if (isOfCheck({ object }) && path === 'count') return Number(actual) > Number(expected) ? 'leak' : 'data-loss'
   if (path.startsWith(annotationPrefix)) {
     const isAskedFor = run?.isAskedFor(path.slice(annotationPrefix.length)) ?? true
@@ -93,6 +94,7 @@ export function harmOf({ object, type, fields }: Difference, field: Field | unde
   if (type === 'regenerated' || type === 'inconsistent')
     return fields.every((one) => isRecordOnly(one) && harmOfField(object, one, run) === 'no-effect') ? 'no-effect' : 'data-loss'
   if (type === 'recreated') return harmOfReplacing(object)
+  if (isOfResource({ object })) return 'data-loss'
   if (servingKinds.includes(kindOf(object))) return 'outage'
   return run?.wasDeleted(object) && dataKinds.includes(kindOf(object)) ? 'data-loss' : 'misconfiguration'
 }

@@ -4,10 +4,11 @@ import { Hidden } from '../checks/hidden.js'
 import { describeObject } from '../checks/invariants/cluster-state.js'
 import { isDeletion, targetsOf } from './faults/changes.js'
 import type { FieldReader } from './fields.js'
+import type { Circumstances } from './harm.js'
 import type { StoredEvent } from './observer.js'
 import type { Oracle, State } from './oracle.js'
 import { eventsOf, type Recording } from './recording.js'
-import { rootsOf, type Symptom, symptomsOf } from './symptoms.js'
+import { rootsOf, type Symptom, symptomsOf, withFormer } from './symptoms.js'
 import type { Difference } from './types.js'
 
 /** The workload's own writes, from this change on. */
@@ -35,12 +36,14 @@ export function judge(
     [...(read(object) ?? [])].some(
       ([path, value]) => path.endsWith(`nnotations.${key}`) && value !== (previous && read(previous)?.get(path)),
     )
-  const symptoms = symptomsOf(differences, {
+  const circumstances: Circumstances = {
     isAskedFor: (annotation) => workloadWritesOf(run, read).some((event) => sets(event, annotation)),
     wasDeleted: (object) => oracle.hasExtraDeletion(stage, { ...state, deleted: [...state.deleted, ...(state.terminating ?? [])] }, object),
     hasConditionLog: (object) => oracle.hasConditionLog(object),
     driftedKinds: state.driftedKinds ?? [],
-  })
+  }
+  const former = differences.length > 0 ? oracle.formerDifferences(stage, state) : []
+  const symptoms = withFormer(symptomsOf(differences, circumstances), symptomsOf(former, circumstances))
   // An action that was skipped beside other damage follows from that, and must not change the finding's id.
   const isDamaged = run.failures?.length || symptoms.some(({ harm }) => harm !== 'no-effect')
   const skipped = isDamaged ? [] : oracle.skippedActions(stage, state, hidden)

@@ -4,15 +4,17 @@ import type { KubeObject } from '../api/meta/object.js'
 import { Hidden } from '../checks/hidden.js'
 import { describeObject } from '../checks/invariants/cluster-state.js'
 import type { Unstructured } from '../cluster/handle/kinds.js'
-import { isOfCheck } from './check-output.js'
+import { checkId, isOfCheck } from './check-output.js'
 import type { Unanswered } from './cut-off.js'
 import { type Detour, leftoversOf } from './detour.js'
 import { excuseFor } from './exceptions.js'
 import { type FieldReader, type Fields, orderKey } from './fields.js'
 import { GeneratedValues, type Group, type IdentifiedUpdate } from './generated.js'
 import { type Creation, isRetry, nameOf } from './lifetimes.js'
+import { OutsideResources } from './outside/resources.js'
 import { type Actions, skippedActions } from './skipped-actions.js'
 import type { Difference } from './types.js'
+import { workloadValuesOf } from './workload-values.js'
 
 export interface State {
   readonly objects: readonly KubeObject[]
@@ -59,15 +61,23 @@ export class Oracle {
   /** By stage, then by run. */
   readonly #samples: Map<string, Group>[][]
   readonly #generated: GeneratedValues
+  /** Absent in the oracle that compares as earlier releases did. */
+  readonly #outside: OutsideResources | undefined
+  readonly #createFormer: () => Oracle
+  #former: Oracle | undefined
 
   /** Each run has one state per stage. `varying` is what is known to vary although these runs may agree on it. */
-  constructor(runs: readonly (readonly State[])[], read: FieldReader, varying: Iterable<string> = []) {
-    this.varying = new Set(varying)
+  constructor(given: readonly (readonly State[])[], read: FieldReader, varying: Iterable<string> = [], { isFormer = false } = {}) {
+    const known = [...varying]
+    this.varying = new Set(known)
     this.#read = read
+    this.#createFormer = () => new Oracle(given, read, known, { isFormer: true })
+    this.#outside = isFormer ? undefined : new OutsideResources(given, read, () => workloadValuesOf(given).flat())
+    const runs = this.#outside?.runs ?? given
     this.#runs = runs
     const seen = runs.map((states) => new Map(states.flatMap(({ objects }) => objects.map((object) => [describeObject(object), object]))))
     for (const [id, object] of seen.flatMap((run) => [...run]))
-      if (seen.every((run) => run.has(id))) this.#stableNames.add(id)
+      if (seen.every((run) => run.has(id)) || isOfCheck({ object: id })) this.#stableNames.add(id)
       else if (!object.metadata.generateName) this.#randomNames.add(withName(object, '*'))
     this.#samples = (runs[0] ?? []).map((_, stage) => runs.map((states) => this.#group(states[stage]?.objects ?? [])))
     for (const [stage, samples] of this.#samples.entries())
@@ -90,14 +100,23 @@ export class Oracle {
   }
 
   /** `hidden` counts the differences that are excused. */
-  compare(stage: number, state: State, hidden = new Hidden()): Difference[] {
+  compare(stage: number, given: State, hidden = new Hidden()): Difference[] {
+    const aligned = this.#outside?.align(stage, given)
+    const state = aligned?.state ?? given
     const actual = this.#group(state.objects)
-    return [
+    const differences = [
       ...this.#compareGroups(stage, state, actual, hidden),
       ...this.#transients(stage, state, hidden),
-      ...this.#generated.regenerated(this.#updates(state), assignedValues(state)),
+      ...this.#generated.regenerated(this.#updates(state), assignedValues(state), aligned?.ids),
       ...(state.updates ? this.#generated.inconsistent(stage, actual) : []),
     ]
+    return aligned?.explain(differences) ?? differences
+  }
+
+  /** The differences as earlier releases saw them. Users have accepted findings under ids that depend on those. */
+  formerDifferences(stage: number, state: State): Difference[] {
+    this.#former ??= this.#createFormer()
+    return this.#former.compare(stage, state)
   }
 
   skippedActions(stage: number, state: State, hidden: Hidden): Difference[] {
@@ -146,7 +165,7 @@ export class Oracle {
     }
     // The check command has no result while the run is still waiting.
     return keysOf([...samples, actual])
-      .filter((object) => actual.has(object) || !isOfCheck({ object }))
+      .filter((object) => actual.has(object) || object !== checkId)
       .sort()
       .flatMap((id): Difference[] => {
         const found = actual.get(id) ?? absent

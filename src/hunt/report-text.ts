@@ -5,6 +5,7 @@ import { producerOf } from '../base/version.js'
 import { causeLines } from '../chaos/causes.js'
 import { formatDuration } from '../checks/duration.js'
 import { count, limited } from '../checks/report/parts.js'
+import { isLabel, isOfResource, labelPaths } from './check-output.js'
 import { harmTitles } from './harm.js'
 import { classOfFault, classOfId } from './search/finding-id.js'
 import { failsHunt } from './search/findings.js'
@@ -31,7 +32,23 @@ const skippedActions = [
   [actionPaths.renewed, 'was not renewed'],
 ] as const
 
+/** Such as 'Outside resource b-2 (demo) in buckets leaked'. Undefined for any other difference. */
+function resourceHeadline({ object, type, fields }: Difference): string | undefined {
+  const [name, original] = [labelPaths.resource, labelPaths.original].map((label) => {
+    const field = fields.find(({ path }) => path === label)
+    return field && shortened(field.actual ?? field.expected ?? '')
+  })
+  if (!name || !isOfResource({ object })) return undefined
+  const list = object.replace(/^\S+ /, '')
+  const resource = `Outside resource ${name}${list === 'resource' ? '' : ` in ${list}`}`
+  if (type === 'extra') return original ? `${resource} exists twice: it duplicates ${original}` : `${resource} leaked`
+  const paths = fields.filter((field) => !isLabel(field)).map(({ path }) => path)
+  return type === 'changed' ? `${resource} is wrong: ${shortened(paths.join(', '))}` : `${resource} ${effects[type]}`
+}
+
 export function headline({ object, type, fields }: Difference): string {
+  const ofResource = resourceHeadline({ object, type, fields })
+  if (ofResource) return ofResource
   const skipped = skippedActions.find(([path]) => fields[0]?.path.endsWith(path))
   if (skipped) return `${object} ${skipped[1]}`
   if (object.endsWith('*') && (type === 'extra' || type === 'missing')) return `${object}: too ${type === 'extra' ? 'many' : 'few'} objects`
@@ -40,7 +57,8 @@ export function headline({ object, type, fields }: Difference): string {
 
 /** `-` is the run without faults, and `+` the run with the fault. */
 export function diffLines({ fields }: Difference): string[] {
-  return fields.flatMap(({ path, expected, actual }) => [
+  const shown = fields.filter(({ path }) => path !== labelPaths.resource && path !== labelPaths.original)
+  return shown.flatMap(({ path, expected, actual }) => [
     ...(expected ? [`- ${path}: ${shortened(expected)}`] : []),
     ...(actual ? [`+ ${path}: ${shortened(actual)}`] : []),
   ])

@@ -1,4 +1,5 @@
 /** A symptom says what is wrong without its values, so that runs can be compared by their symptoms. */
+import { isLabel } from './check-output.js'
 import { orderKey } from './fields.js'
 import {
   type Circumstances,
@@ -22,6 +23,8 @@ export interface Symptom {
   readonly harm: Harm
   /** The object is missing or terminating because of a wrong deletion. At best, it will be 'recreated'. */
   readonly isLost?: boolean
+  /** Set if earlier releases did not have this symptom: those that they had instead, if any. */
+  readonly former?: readonly Symptom[]
 }
 
 /** The form in results and in `varying`. Finding ids are digests of it, so it must never change. */
@@ -42,7 +45,7 @@ export function withChecks(symptoms: readonly Symptom[], checks: readonly string
 export function symptomsOf(differences: readonly Difference[], run?: Circumstances): Symptom[] {
   const symptoms = differences.flatMap((difference) => {
     const { object: subject, type, fields } = difference
-    return (type === 'changed' ? fields : [undefined]).map(
+    return (type === 'changed' ? fields.filter((field) => !isLabel(field)) : [undefined]).map(
       (field): Symptom => ({
         type,
         subject,
@@ -59,6 +62,15 @@ export function symptomsOf(differences: readonly Difference[], run?: Circumstanc
     kindOf(one.subject) === 'Pod' || one.type === 'changed' || (one.type === 'missing' && (hasDrifted(one) || one.harm !== 'data-loss'))
   return symptoms.map((one) => (one.harm !== 'no-effect' && followsFromEdit(one) ? { ...one, harm: 'unrepaired-edit' } : one))
 }
+
+/** Marks the symptoms that are not among `former`, which earlier releases saw in the same state. */
+export function withFormer(symptoms: readonly Symptom[], former: readonly Symptom[]): Symptom[] {
+  const replaced = former.filter((one) => !isAmong(one, symptoms))
+  return symptoms.map((one) => (isAmong(one, former) ? one : { ...one, former: replaced }))
+}
+
+/** The reverse of withFormer(). */
+export const formerOf = (symptoms: readonly Symptom[]): Symptom[] => [...new Set(symptoms.flatMap((one) => one.former ?? one))]
 
 /** Whether they are more than a note. */
 export const matter = (symptoms: readonly Symptom[], failOn: Harm): boolean =>

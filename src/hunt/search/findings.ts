@@ -1,6 +1,6 @@
 /** Groups the failures of points into one finding for each cause, and decides which findings fail the hunt. */
 import { isAtLeast, worstOf } from '../harm.js'
-import { keyOf, rootsOf, type Symptom } from '../symptoms.js'
+import { formerOf, keyOf, rootsOf, type Symptom } from '../symptoms.js'
 import { type AcceptedFinding, type Evidence, type Finding, type Harm, harms, type Point } from '../types.js'
 import { classOfId, findingId, keysWithoutPlace, releasedId, symptomOfKey } from './finding-id.js'
 import { type AnyPlan, isExplorePlan, titleOf } from './plans.js'
@@ -15,7 +15,7 @@ export interface FindingRules {
 /** What one point showed. */
 interface Sighting {
   readonly id: string
-  /** With its ids in 0.2.0. */
+  /** With its ids in earlier releases. */
   readonly ids: Set<string>
   harm: Harm
   /** The keys of its root symptoms. Empty if it cannot be compared with others by them. */
@@ -154,11 +154,13 @@ export class Findings {
 
   #sightingOf(plan: AnyPlan, symptoms: readonly Symptom[]): Sighting {
     const [id, roots] = [findingId(plan, symptoms), rootsOf(symptoms)]
-    const steady = symptoms.filter((one) => !this.#rules.varies(one))
+    const former = formerOf(symptoms)
+    const steady = former.filter((one) => !this.#rules.varies(one))
+    const aliases = former.length > 0 ? [findingId(plan, former), releasedId(plan, former)] : []
     const point = 'point' in plan && !isExplorePlan(plan) ? plan.point : undefined
     return {
       id,
-      ids: new Set([id, releasedId(plan, symptoms), ...(steady.length > 0 ? [releasedId(plan, steady)] : [])]),
+      ids: new Set([id, ...aliases, ...(steady.length > 0 ? [releasedId(plan, steady)] : [])]),
       harm: worstOf(symptoms),
       roots: roots.some(({ subject }) => subject) ? keysWithoutPlace(roots) : [],
       damage: keysWithoutPlace([...roots, ...symptoms.filter(({ type }) => type === 'recreated')]),

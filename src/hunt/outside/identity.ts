@@ -1,0 +1,99 @@
+/** Tells which field of an outside resource is its name, and which is the id that the service gave it. */
+import { columnPath, keyPath, type Resource } from './listing.js'
+
+export const textAt = (resource: Resource | undefined, path: string | undefined): string | undefined => {
+  const value = path === undefined ? undefined : resource?.fields.get(path)
+  return value === undefined ? undefined : String(value)
+}
+
+/** Such as 'id', 'status.VpcId' or 'subnet_ids.0'. */
+export const isIdPath = (path: string): boolean => /((^|[._/-])(id|ID|Id)|[a-z\d](Id|ID))s?(\.\d+)?$/.test(path)
+
+/** Whether the path mentions what the list holds, as 'VpcId' does for 'Vpcs'. */
+export function mentions(path: string, list: string): boolean {
+  const plain = (text: string): string => text.toLowerCase().replace(/[_-]/g, '')
+  const noun = plain(list.replace(/.*\./, '')).replace(/(ies|es|s)$/, '')
+  return noun !== '' && plain(path).includes(noun)
+}
+
+const counted = /^(\w+=)?([a-z]+[-_/]?)*\d+(\.\w+)?$/i
+const timeLike = /\d:\d\d|\d{4}-\d\d-\d\d/
+/** A line that reads 'id=7' has the id 7. */
+export const idAt = (resource: Resource | undefined, path: string | undefined): string | undefined =>
+  textAt(resource, path)?.replace(/^\w+=(?=.)/, '')
+
+const namePathOf = ({ fields, list }: Resource): string | undefined => {
+  const paths = [...fields.keys()]
+  return (
+    paths.find((path) => /^(metadata\.)?name$/i.test(path)) ??
+    paths.find((path) => /^[^.]*(name|identifier)$/i.test(path) && mentions(path, list)) ??
+    paths.find((path) => /^tags\.name$/i.test(path))
+  )
+}
+
+/** The fields that may hold the resource's own id, the most likely first. */
+export function idPathsOf(resource: Resource): string[] {
+  const { fields, list, line } = resource
+  const paths = [...fields.keys()].filter((path) => !Array.isArray(fields.get(path)))
+  if (line !== undefined) return paths
+  const ids = paths.filter((path) => isIdPath(path) && !path.includes('.'))
+  const own = ids.filter((path) => mentions(path, list) || mentions(list, path.replace(/_?id$/i, '')))
+  const others = paths.filter((path) => /^(metadata\.)?(uu?id|guid|id)$/i.test(path))
+  return [keyPath, ...others, ...own, ...(list ? [] : ids), namePathOf(resource) ?? []].flat().filter((path) => fields.has(path))
+}
+
+export interface Identity {
+  /** The field with the id that the service or the operator generated. */
+  readonly idPath: string | undefined
+  /** The field with a name that is the same in every run. */
+  readonly namePath: string | undefined
+}
+
+export interface Known {
+  /** Whether the workload wrote this text. */
+  isWritten(text: string): boolean
+  /** Whether the text has the name of one of the workload's objects in it. */
+  isDerived(text: string): boolean
+  /** Whether Kubernetes assigned it, as a uid. */
+  isAssigned(text: string): boolean
+}
+
+/**
+ * `versions` are the same resource in each run without faults. An id that a new mock counts from 1 is the same in all of them, so there the
+ * name of the field and the form of the value decide.
+ */
+export function identityOf(versions: readonly Resource[], known: Known): Identity {
+  const [first] = versions
+  if (!first) return { idPath: undefined, namePath: undefined }
+  const isSteady = (path: string): boolean => versions.every((one) => textAt(one, path) === textAt(first, path))
+  function isGenerated(path: string): boolean {
+    const text = idAt(first, path) ?? ''
+    if (known.isAssigned(text)) return false
+    const isColumn = first?.line !== undefined
+    if (!isSteady(path)) return !isColumn || (!timeLike.test(text) && (text.length >= 4 || path === columnPath(0)))
+    if (/^\d+$/.test(text)) return !isColumn || path === columnPath(0) || /^\w*id=/i.test(textAt(first, path) ?? '')
+    if (known.isWritten(text)) return false
+    if (isIdPath(path)) return /\d/.test(text)
+    const isCounted = isColumn && path !== columnPath(0) ? /^[a-z]+[-_]\d+$/i.test(text) : counted.test(text)
+    return isCounted && !known.isDerived(text) && path !== namePathOf(first as Resource)
+  }
+  const idPath = idPathsOf(first).find(isGenerated)
+  const names = [namePathOf(first), keyPath, columnPath(0), 'id']
+  return { idPath, namePath: names.find((path) => path && path !== idPath && first.fields.has(path) && isSteady(path)) }
+}
+
+/** Its id and name, for a report. `like` is the identity of another resource of its list. */
+export function labelOf(resource: Resource, like: Identity | undefined): string {
+  if (resource.line !== undefined) return resource.line
+  const paths = [
+    [like?.idPath, ...idPathsOf(resource)],
+    [like?.namePath, namePathOf(resource)],
+  ].map((some) => some.find((path) => path && resource.fields.has(path)))
+  const [id, name] = new Set(paths.flatMap((path) => textAt(resource, path) ?? []))
+  if (id === undefined)
+    return [...resource.fields]
+      .slice(0, 3)
+      .map(([path, value]) => `${path}=${value}`)
+      .join(' ')
+  return name === undefined ? id : `${id} (${name})`
+}

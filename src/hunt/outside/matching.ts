@@ -1,0 +1,94 @@
+/** Pairs the resources of two runs by their content, whatever their order and their ids. */
+import type { KubeObject } from '../../api/meta/object.js'
+import { grouped } from '../../base/lists.js'
+import { isCustom } from '../../checks/custom-resources.js'
+import { describeObject } from '../../checks/invariants/cluster-state.js'
+import { maskGenerated } from '../../checks/invariants/kubernetes/generated-values.js'
+import { scalarsOf } from '../workload-values.js'
+import { idPathsOf, isIdPath, labelOf } from './identity.js'
+import { keyPath, type Resource, withDescendants } from './listing.js'
+
+/** Facts about a resource, each with its weight. */
+export type Features = ReadonlyMap<string, number>
+
+/** Equal ids only break a tie, since a service that counts gives the same id to another resource after a fault. */
+const weights = { name: 3, field: 1, nested: 0.5, mention: 0.1, id: 0.001 }
+const looksCounted = (text: string): boolean => /^(id=)?[a-z]*[-_]?\d+$/i.test(text)
+
+/** Returns the features of a resource among the `resources` and `objects` of one state. */
+export function createDescriber(resources: readonly Resource[], objects: readonly KubeObject[]): (resource: Resource) => Features {
+  const owners = new Map(objects.map((object) => [object.metadata.uid, describeObject(object)]))
+  const records = objects
+    .filter((object) => object.metadata.uid && (isCustom(object) || object.kind === 'ConfigMap'))
+    .flatMap((object) =>
+      scalarsOf({ status: object['status'], data: object['data'], annotations: object.metadata.annotations }).map(({ path, value }) => ({
+        text: String(value),
+        place: `${describeObject(object)}: ${path}`,
+      })),
+    )
+  const places = grouped(records, ({ text }) => text)
+  const all = withDescendants(resources)
+  const ownIdOf = (resource: Resource): string => labelOf(resource, undefined).replace(/ .*/, '')
+  const byId = grouped(all, ownIdOf)
+  const referencesOf = (user: Resource) =>
+    [...user.fields]
+      .filter(([path]) => isIdPath(path) && path !== idPathsOf(user)[0])
+      .flatMap(([path, value]) => [value].flat().map((id) => ({ user, path, id: String(id) })))
+  const uses = grouped(all.flatMap(referencesOf), ({ id }) => id)
+
+  function ownFeatures(resource: Resource): [string, number][] {
+    return [...resource.fields].flatMap(([path, value]) =>
+      [value].flat().flatMap((item): [string, number][] => {
+        const text = String(item)
+        const isId = isIdPath(path)
+          ? /\d/.test(text)
+          : (path === keyPath || text === ownIdOf(resource)) && looksCounted(text) && !/name$/i.test(path)
+        if (isId) return [[`${path}=${text}`, weights.id]]
+        const words = (owners.get(text) ?? maskGenerated(text)).match(/[\p{L}\p{N}]+/gu) ?? ['']
+        const weight = /name$/i.test(path) || path === keyPath ? weights.name : weights.field
+        return [...words.map((word): [string, number] => [`${path}~${word}`, weight / words.length]), [`${path}=${text}`, weights.id]]
+      }),
+    )
+  }
+
+  return (resource) => {
+    const features = new Map(ownFeatures(resource))
+    const addNested = (prefix: string, other: Resource): void => {
+      for (const [key, weight] of ownFeatures(other)) features.set(`${prefix}>${key}`, weight * weights.nested)
+    }
+    for (const child of withDescendants(resource.children)) addNested(child.list, child)
+    // Of two equal resources, the one that an object records or another resource refers to is the one in use.
+    for (const { place } of places.get(ownIdOf(resource)) ?? []) features.set(place, weights.mention)
+    for (const { path, id } of referencesOf(resource)) for (const target of byId.get(id) ?? []) addNested(path, target)
+    for (const { user } of uses.get(ownIdOf(resource)) ?? []) features.set(`used by ${user.list}`, weights.mention)
+    return features
+  }
+}
+
+function similarity(a: Features, b: Features): number {
+  let sum = 0
+  for (const [key, weight] of a) if (b.has(key)) sum += weight
+  return sum
+}
+
+/** For each of `expected`, the index of its partner in `actual`, or undefined. The most similar pairs are made first. */
+export function pairUp(
+  expected: readonly Features[],
+  actual: readonly Features[],
+  mayPair: (expected: number, actual: number) => boolean,
+): (number | undefined)[] {
+  const partners: (number | undefined)[] = expected.map(() => undefined)
+  const free = new Set(actual.keys())
+  const take = (i: number, j: number): void => {
+    if (partners[i] === undefined && free.has(j) && mayPair(i, j) && free.delete(j)) partners[i] = j
+  }
+  // Most resources are equal, which spares comparing each with all others.
+  const textOf = (features: Features | undefined): string => [...(features?.keys() ?? [])].sort().join('\n')
+  const equals = grouped([...free], (j) => textOf(actual[j]))
+  for (const [i, features] of expected.entries()) for (const j of equals.get(textOf(features)) ?? []) take(i, j)
+  const pairs = expected.flatMap((features, i) =>
+    partners[i] === undefined ? [...free].map((j) => ({ i, j, score: similarity(features, actual[j] ?? new Map()) })) : [],
+  )
+  for (const { i, j } of pairs.sort((a, b) => b.score - a.score)) take(i, j)
+  return partners
+}

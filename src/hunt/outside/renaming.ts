@@ -1,0 +1,79 @@
+/** Replaces the ids of outside resources with placeholders that are the same in every run, wherever a state mentions them. */
+import type { KubeObject } from '../../api/meta/object.js'
+import { textOfBase64, toBase64 } from '../../base/bytes.js'
+import { grouped } from '../../base/lists.js'
+import { isRecord } from '../../base/records.js'
+import { isIdPath, mentions } from './identity.js'
+
+export interface Alias {
+  readonly id: string
+  readonly list: string
+  readonly placeholder: string
+  /** Whether the id alone does not tell its list, as when each list counts from 1. */
+  readonly isAmbiguous: boolean
+}
+
+/** Stands for an ambiguous id in a field whose name does not tell the list either. */
+export const anyId = '<id of a resource>'
+export const placeholderOf = (name: string): string => `<id of ${name}>`
+export const hasPlaceholder = (text = ''): boolean => text.includes('<id of ')
+
+const escaped = (text: string): string => text.replace(/[^\w\s]/g, '\\$&')
+const isNumber = (id: string): boolean => /^\d{1,5}$/.test(id)
+const texts = new WeakMap<KubeObject, string>()
+
+export class Renamer {
+  readonly #aliases: ReadonlyMap<string, readonly Alias[]>
+  readonly #lists: readonly string[]
+  readonly #pattern: RegExp
+
+  /** Of several aliases for one id, the first has priority. */
+  constructor(aliases: readonly Alias[]) {
+    this.#aliases = grouped(aliases, ({ id }) => id)
+    this.#lists = [...new Set(aliases.map(({ list }) => list))]
+    const ids = [...this.#aliases.keys()].sort((a, b) => b.length - a.length)
+    this.#pattern = new RegExp(ids.length > 0 ? `(?<![A-Za-z\\d])(?:${ids.map(escaped).join('|')})(?![A-Za-z\\d])` : '(?!)', 'g')
+  }
+
+  /** Returns the same value if it has no id. */
+  scalar<T>(value: T, path: string): T | string {
+    if (typeof value !== 'string' && typeof value !== 'number') return value
+    const text = String(value)
+    const renamed = text.replace(this.#pattern, (id, at: number) => {
+      const [aliases, before] = [this.#aliases.get(id) ?? [], text.slice(0, at)]
+      const isNamed = (list: string): boolean => mentions(`${path.replace(/\.\d+$/, '').replace(/.*\./, '')} ${before}`, list)
+      const named = aliases.find(({ list }) => isNamed(list))
+      // A small number is an id only in a field for ids, or in a URL such as /buckets/7.
+      if (isNumber(id) && !(text === id ? isIdPath(path) : named && /[a-z][/:]$/i.test(before))) return id
+      if (!aliases.some((one) => one.isAmbiguous)) return aliases[0]?.placeholder ?? id
+      return named?.placeholder ?? (this.#lists.some(isNamed) ? id : anyId)
+    })
+    return renamed === text ? value : renamed
+  }
+
+  /** Returns the same object if it has no id. */
+  object(object: KubeObject): KubeObject {
+    if (this.#aliases.size === 0) return object
+    const text = texts.get(object) ?? JSON.stringify(object)
+    texts.set(object, text)
+    const isSecret = object.kind === 'Secret' && object.apiVersion === 'v1'
+    if (!isSecret && text.replace(/\\[nt]/g, ' ').search(this.#pattern) < 0) return object
+    const visit = (value: unknown, path: string): unknown => {
+      if (path === 'metadata.uid' || path === 'metadata.managedFields' || path.endsWith('.openAPIV3Schema')) return value
+      if (isSecret && path.startsWith('data.') && typeof value === 'string') return this.#encoded(value, path)
+      if (!Array.isArray(value) && !isRecord(value)) return this.scalar(value, path)
+      const before = Object.entries(value)
+      const after = before.map(([key, item]) => [this.scalar(key, ''), visit(item, path ? `${path}.${key}` : key)] as const)
+      if (after.every(([key, item], i) => key === before[i]?.[0] && item === before[i]?.[1])) return value
+      return Array.isArray(value) ? after.map(([, item]) => item) : Object.fromEntries(after)
+    }
+    return visit(object, '') as KubeObject
+  }
+
+  #encoded(base64: string, path: string): string {
+    if (!/^[A-Za-z\d+/]*={0,2}$/.test(base64) || base64.length % 4 !== 0) return base64
+    const text = textOfBase64(base64)
+    const renamed = this.scalar(text, path)
+    return renamed === text ? base64 : toBase64(new TextEncoder().encode(renamed))
+  }
+}

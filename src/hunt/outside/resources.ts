@@ -1,0 +1,280 @@
+/**
+ * Lets the oracle compare the resources in the output of the `check` command like objects. Each resource of the runs without faults has a
+ * slot, such as 'buckets#1'. A state is aligned by putting its resources into the slots, and by replacing their ids with the slots' names.
+ */
+import type { KubeObject } from '../../api/meta/object.js'
+import { grouped } from '../../base/lists.js'
+import { describeObject } from '../../checks/invariants/cluster-state.js'
+import { checkId, isOfCheck, isOfResource, labelPaths, outsideKind } from '../check-output.js'
+import type { FieldReader } from '../fields.js'
+import type { State } from '../oracle.js'
+import type { Difference } from '../types.js'
+import type { Written } from '../workload-values.js'
+import { type Identity, idAt, identityOf, type Known, labelOf, textAt } from './identity.js'
+import { type Listing, ListingReader, type Resource } from './listing.js'
+import { createDescriber, type Features, pairUp } from './matching.js'
+import { type Alias, anyId, hasPlaceholder, placeholderOf, Renamer } from './renaming.js'
+
+interface Slot {
+  readonly name: string
+  readonly list: string
+  readonly parent: Slot | undefined
+  readonly features: Features
+  /** By the number of the run without faults. */
+  readonly versions: Map<number, Resource>
+  identity?: Identity
+}
+
+/** Where the resources of one state went. */
+interface Placement {
+  readonly filled: Map<Slot, Resource>
+  readonly extra: { readonly resource: Resource; readonly parent: Slot | undefined }[]
+}
+
+export interface Aligned {
+  readonly state: State
+  /** The ids of its resources. */
+  readonly ids: readonly string[]
+  /** Turns the differences of `state` into those to report: it adds the extra resources, and puts real ids in the place of slots. */
+  explain(differences: readonly Difference[]): Difference[]
+}
+
+const checkOf = (state: State | undefined): KubeObject | undefined => state?.objects.findLast((one) => describeObject(one) === checkId)
+const listName = (list: string): string => list || 'resource'
+const subjectOf = ({ list }: { readonly list: string }): string => `${outsideKind} ${listName(list)}`
+const fieldPrefix = 'output.'
+
+export class OutsideResources {
+  /** The runs without faults, aligned. */
+  readonly runs: readonly (readonly State[])[]
+  readonly #given: readonly (readonly State[])[]
+  readonly #read: FieldReader
+  readonly #reader: ListingReader
+  /** By stage. */
+  readonly #slots: Slot[][] = []
+  readonly #ambiguousLists = new Set<string>()
+
+  constructor(runs: readonly (readonly State[])[], read: FieldReader, written: () => readonly Written[]) {
+    this.#given = runs
+    this.#read = read
+    const checks = runs.flat().flatMap((state) => checkOf(state) ?? [])
+    this.#reader = new ListingReader(checks.map((check) => check['output']))
+    const placements = runs.map((states, run) => states.map((state, stage) => this.#place(stage, state, run)))
+    if (checks.length > 0) this.#learnIdentities(written())
+    this.runs = runs.map((states, run) =>
+      states.map((state, stage) => {
+        const [own, ...earlier] = (placements[run] ?? []).slice(0, stage + 1).reverse()
+        // An object may keep the id of a deleted resource. Any id is right there, so each run gets a placeholder of its own.
+        const former = earlier.flatMap((one) => this.#aliases(one)).map((one) => ({ ...one, placeholder: placeholderOf(`former ${run}`) }))
+        const current = this.#aliases(own)
+        const aliases = [...current, ...former.filter(({ id }) => !current.some((one) => one.id === id))]
+        return this.#aligned(
+          state,
+          own,
+          new Renamer(aliases.map((one) => ({ ...one, isAmbiguous: one.isAmbiguous && current.includes(one) }))),
+        )
+      }),
+    )
+  }
+
+  align(stage: number, state: State): Aligned {
+    const placement = this.#place(stage, state)
+    if (!placement) return { state, ids: [], explain: withoutOutside }
+    const aliases = this.#aliases(placement)
+    return {
+      state: this.#aligned(state, placement, new Renamer(aliases)),
+      ids: aliases.map(({ id }) => id),
+      explain: (differences) => this.#explain(stage, state, placement, differences),
+    }
+  }
+
+  #listingOf(check: KubeObject): Listing {
+    const output = this.#isCompared(check, 'output') ? check['output'] : []
+    return this.#reader.read(output, (path) => this.#isCompared(check, path))
+  }
+
+  #isCompared(check: KubeObject, path: string): boolean {
+    return this.#read(check)?.isIgnored?.(path) === false
+  }
+
+  /** With `run`, the state is of a run without faults, and a resource without a slot gets a new one. Undefined if it has no output. */
+  #place(stage: number, state: State, run?: number): Placement | undefined {
+    const check = checkOf(state)
+    if (!check) return undefined
+    const { resources } = this.#listingOf(check)
+    const describe = createDescriber(resources, state.objects)
+    const slots = this.#slots[stage] ?? []
+    this.#slots[stage] = slots
+    const placement: Placement = { filled: new Map(), extra: [] }
+    const fill = (all: readonly Resource[], parent: Slot | undefined): void => {
+      for (const [list, some] of grouped(all, (one) => one.list)) {
+        const own = slots.filter((slot) => slot.list === list && slot.parent === parent)
+        const features = some.map(describe)
+        const partners = pairUp(
+          own.map((slot) => slot.features),
+          features,
+          (i, j) => mayFill(own[i] as Slot, some[j] as Resource),
+        )
+        for (const [j, resource] of some.entries()) {
+          let slot = own[partners.indexOf(j)]
+          if (!slot && run !== undefined) {
+            const name = `${listName(list)}#${slots.filter((one) => one.list === list).length + 1}`
+            slot = { name, list, parent, features: features[j] as Features, versions: new Map() }
+            slots.push(slot)
+          }
+          if (!slot) placement.extra.push({ resource, parent })
+          else {
+            if (run !== undefined) slot.versions.set(run, resource)
+            placement.filled.set(slot, resource)
+            fill(resource.children, slot)
+          }
+        }
+      }
+    }
+    fill(resources, undefined)
+    return placement
+  }
+
+  #learnIdentities(written: readonly Written[]): void {
+    const texts = new Set(written.map(({ text }) => text))
+    const atStart = new Set(this.#given[0]?.length === 1 ? [] : this.#given[0]?.[0]?.objects.map(describeObject))
+    const names = new Set(written.filter(({ object, path }) => path === 'metadata.name' && !atStart.has(object)).map(({ text }) => text))
+    const uids = new Set(this.#given.flat().flatMap(({ objects }) => objects.map(({ metadata }) => metadata.uid)))
+    const known: Known = {
+      isWritten: (text) => texts.has(text),
+      isDerived: (text) => [...names].some((name) => `-${text.replace(/[_/.]/g, '-')}-`.includes(`-${name}-`)),
+      isAssigned: (text) => [...uids].some((uid) => uid && text.includes(uid)),
+    }
+    const slots = this.#slots.flat()
+    for (const slot of slots) slot.identity = identityOf([...slot.versions.values()], known)
+    const ids = slots.flatMap(({ list, versions, identity }) =>
+      [...versions.values()].map((one) => ({ list, id: idAt(one, identity?.idPath) })),
+    )
+    for (const [id, same] of grouped(ids, (one) => one.id))
+      if (id && (/^\d{1,5}$/.test(id) || same.some(({ list }) => list !== same[0]?.list)))
+        for (const { list } of same) this.#ambiguousLists.add(list)
+  }
+
+  #aliases(placement: Placement | undefined): Alias[] {
+    return [...(placement?.filled ?? [])].flatMap(([{ name, list, identity }, resource]) => {
+      const id = idAt(resource, identity?.idPath)
+      return id ? [{ id, list, placeholder: placeholderOf(name), isAmbiguous: this.#ambiguousLists.has(list) }] : []
+    })
+  }
+
+  #aligned(state: State, placement: Placement | undefined, renamer: Renamer): State {
+    const check = checkOf(state)
+    if (!check || !placement) return state
+    const { count, output: _, ...head } = check
+    const rest = [...this.#listingOf(check).rest].map(([path, value]) => [path, renamer.scalar(value, path)])
+    const resources = [...placement.filled].map(([{ name, identity }, { fields }]): KubeObject => {
+      const output = [...fields].map(([path, value]) => {
+        if (path === identity?.idPath) return [path, placeholderOf(name)]
+        if (!Array.isArray(value)) return [path, renamer.scalar(value, path)]
+        const items = value.map((item) => renamer.scalar(item, path))
+        return [path, items.sort().join(', ')]
+      })
+      return { apiVersion: check.apiVersion, kind: outsideKind, metadata: { name }, output: Object.fromEntries(output) }
+    })
+    // The number of items is all that is left to compare if --ignore names the whole output.
+    const summary = { ...head, ...(!this.#isCompared(check, 'output') && { count }), output: Object.fromEntries(rest) }
+    return { ...state, objects: [...state.objects.filter((one) => one !== check).map((one) => renamer.object(one)), summary, ...resources] }
+  }
+
+  #explain(stage: number, state: State, placement: Placement, differences: readonly Difference[]): Difference[] {
+    const exit = differences.find(({ object }) => object === checkId)?.fields.find(({ path }) => path === 'exit')
+    if (exit) {
+      // What a failed command prints is a message, and no list of resources.
+      const output = { path: labelPaths.output, actual: JSON.stringify(checkOf(state)?.['output']) }
+      return [...withoutOutside(differences), { object: checkId, type: 'changed', fields: [exit, output] }]
+    }
+    const slots = this.#slots[stage] ?? []
+    const runs = this.#given.filter((states) => checkOf(states[stage])).length
+    const isSteady = (list: string): boolean => slots.every((slot) => slot.list !== list || slot.versions.size === runs)
+    const shown = (text: string, isActual: boolean): string =>
+      text.replace(/<id of (.+?#\d+)>/g, (all, name) => {
+        const slot = slots.find((one) => one.name === name)
+        const resource = slot && placement.filled.get(slot)
+        const id = idAt(resource, slot?.identity?.idPath)
+        return id ?? (slot && !isActual ? `<id of the missing ${listName(slot.list)}>` : all)
+      })
+    const reported = differences.flatMap((difference): Difference[] => {
+      const fields = difference.fields.map(({ path, expected, actual }) => ({
+        path,
+        ...(expected && { expected: shown(expected, false) }),
+        ...(actual && { actual: shown(actual, true) }),
+      }))
+      const slot = slots.find(({ name }) => difference.object === `${outsideKind} ${name}`)
+      if (!slot) return [{ ...difference, fields }]
+      const isConsequence = difference.type === 'missing' && slot.parent !== undefined && !placement.filled.has(slot.parent)
+      return isConsequence ? [] : differenceOfSlot(slot, placement.filled.get(slot), { ...difference, fields })
+    })
+    const extra = placement.extra.filter(({ resource }) => isSteady(resource.list))
+    return [...extra.map(({ resource, parent }) => this.#extraDifference(resource, parent, placement)), ...reported]
+  }
+
+  #extraDifference(resource: Resource, parent: Slot | undefined, { filled }: Placement): Difference {
+    const like = this.#slots.flat().find(({ list }) => list === resource.list)?.identity
+    const original = [...filled].find(([slot]) => slot.list === resource.list && slot.parent === parent && isDuplicate(slot, resource))
+    return {
+      object: subjectOf(resource),
+      type: 'extra',
+      fields: [
+        { path: labelPaths.resource, actual: JSON.stringify(labelOf(resource, like)) },
+        ...(original ? [{ path: labelPaths.original, actual: JSON.stringify(labelOf(original[1], original[0].identity)) }] : []),
+        ...[...(resource.line ? [] : resource.fields)].map(([path, value]) => ({ path, actual: JSON.stringify(value) })),
+      ],
+    }
+  }
+}
+
+/** Without the output, as while a run still waits, neither the resources nor their ids in other objects can be compared. */
+function withoutOutside(differences: readonly Difference[]): Difference[] {
+  return differences.flatMap((difference) => {
+    if (isOfCheck(difference) || hasPlaceholder(difference.object)) return []
+    if (difference.type !== 'changed') return [difference]
+    const fields = difference.fields.filter(({ path, expected, actual }) => !hasPlaceholder(path) && !(hasPlaceholder(expected) && actual))
+    return fields.length > 0 ? [{ ...difference, fields }] : []
+  })
+}
+
+/** The fields that are the same in all runs without faults, apart from the id. */
+function steadyFieldsOf({ versions, identity }: Slot): [string, string | undefined][] {
+  const [first, ...others] = versions.values()
+  return [...(first?.fields.keys() ?? [])]
+    .filter((path) => path !== identity?.idPath && others.every((one) => textAt(one, path) === textAt(first, path)))
+    .map((path) => [path, textAt(first, path)])
+}
+
+/** A resource with another name is another resource. */
+function mayFill({ identity, versions }: Slot, resource: Resource): boolean {
+  const name = textAt(resource, identity?.namePath)
+  return name === undefined || name === textAt([...versions.values()][0], identity?.namePath)
+}
+
+function isDuplicate(slot: Slot, resource: Resource): boolean {
+  const { identity } = slot
+  const [usual] = slot.versions.values()
+  if (!resource.line && textAt(resource, identity?.namePath) !== undefined) return mayFill(slot, resource)
+  // A duplicate often lacks the tags that its original got later. A field that holds the id cannot be equal.
+  const id = idAt(usual, identity?.idPath)
+  const shared = steadyFieldsOf(slot).filter(([path, text]) => resource.fields.has(path) && !(id && id.length > 2 && text?.includes(id)))
+  return shared.length > 0 && shared.every(([path, text]) => textAt(resource, path) === text)
+}
+
+function differenceOfSlot(slot: Slot, resource: Resource | undefined, difference: Difference): Difference[] {
+  const [usual] = slot.versions.values()
+  if (!usual || !isOfResource(difference)) return [difference]
+  const fields = difference.fields
+    .map((field) => ({ ...field, path: field.path.replace(fieldPrefix, '') }))
+    .filter(({ path }) => (resource ? true : path !== slot.identity?.idPath && !usual.line))
+    // An equal number is no difference if nothing shows that it is an id.
+    .filter(({ path, expected, actual }) => ![expected, actual].includes(`"${anyId}"`) || textAt(resource, path) !== textAt(usual, path))
+  if (resource && fields.length === 0) return []
+  // The id that a missing resource had in another run would mislead.
+  const label = resource
+    ? labelOf(resource, slot.identity)
+    : (textAt(usual, usual.line ? undefined : slot.identity?.namePath) ?? labelOf(usual, slot.identity))
+  const name = { path: labelPaths.resource, [resource ? 'actual' : 'expected']: JSON.stringify(label) }
+  return [{ object: subjectOf(slot), type: difference.type, fields: [name, ...fields] }]
+}

@@ -1,0 +1,70 @@
+/** Finds the values that the workload wrote. Such a value is a setting, however much it looks like a generated one. */
+import type { KubeObject } from '../api/meta/object.js'
+import { describeObject } from '../checks/invariants/cluster-state.js'
+import { isOfCheck } from './check-output.js'
+import type { State } from './oracle.js'
+
+export interface Scalar {
+  /** Dotted. */
+  readonly path: string
+  readonly value: string | number | boolean
+}
+
+export function scalarsOf(value: unknown, path = ''): Scalar[] {
+  if (value === null || value === undefined) return []
+  if (typeof value !== 'object') return [{ path, value: value as Scalar['value'] }]
+  return Object.entries(value).flatMap(([key, item]) => scalarsOf(item, path ? `${path}.${key}` : key))
+}
+
+export interface Written {
+  /** Such as 'Widget default/demo'. */
+  readonly object: string
+  readonly path: string
+  readonly text: string
+}
+
+const unwrittenKinds = ['CustomResourceDefinition', 'Event', 'Lease', 'Node', 'PersistentVolume', 'ClusterRole', 'FlowSchema']
+/** Kubernetes fills these in if the workload does not. */
+const defaulted = /^spec\.(clusterIP|nodeName|volumeName|ports\.\d+\.nodePort)/
+const known = new WeakMap<KubeObject, Written[]>()
+
+/** What a user can write of the object. */
+export function settingsOf(one: KubeObject): Written[] {
+  const { status: _, metadata, ...rest } = one
+  const [{ name, labels, annotations }, object] = [metadata, describeObject(one)]
+  const settings =
+    known.get(one) ??
+    scalarsOf({ ...rest, metadata: { name, labels, annotations } })
+      .filter(({ path }) => one.kind !== 'Secret' || !path.startsWith('data.'))
+      .filter(({ path }) => one.apiVersion !== 'v1' || !defaulted.test(path))
+      .map(({ path, value }) => ({ object, path, text: String(value) }))
+  known.set(one, settings)
+  return settings
+}
+
+const placeOf = ({ object, path, text }: Written): string => `${object}: ${path}: ${text}`
+
+/** The settings of the objects that have no owner, apart from what the operator wrote. */
+function writtenIn({ objects, created = [], updates = [] }: State): Written[] {
+  const made = new Set(created.map(({ object }) => describeObject(object)))
+  const edited = new Set(
+    updates.flatMap(({ before, after }) => {
+      const old = new Set(settingsOf(before).map(placeOf))
+      return settingsOf(after)
+        .map(placeOf)
+        .filter((place) => !old.has(place))
+    }),
+  )
+  return objects
+    .filter(({ kind, metadata }) => !metadata.ownerReferences?.length && !unwrittenKinds.includes(kind))
+    .flatMap(settingsOf)
+    .filter((one) => !made.has(one.object) && !isOfCheck(one) && !edited.has(placeOf(one)))
+}
+
+/** By stage, what the workload wrote alike in all of these runs. */
+export function workloadValuesOf([first = [], ...others]: readonly (readonly State[])[]): Written[][] {
+  return first.map((state, stage) => {
+    const places = others.flatMap(({ [stage]: other }) => (other ? [new Set(writtenIn(other).map(placeOf))] : []))
+    return writtenIn(state).filter((one) => places.every((some) => some.has(placeOf(one))))
+  })
+}
