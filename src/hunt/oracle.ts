@@ -5,38 +5,18 @@ import { Hidden } from '../checks/hidden.js'
 import { describeObject } from '../checks/invariants/cluster-state.js'
 import type { Unstructured } from '../cluster/handle/kinds.js'
 import { checkId, isOfCheck } from './check-output.js'
-import type { Unanswered } from './cut-off.js'
-import { type Detour, leftoversOf } from './detour.js'
+import { leftoversOf } from './detour.js'
 import { excuseFor } from './exceptions.js'
 import { type FieldReader, type Fields, orderKey } from './fields.js'
 import { GeneratedValues, type Group, type IdentifiedUpdate } from './generated.js'
-import { type Creation, isRetry, nameOf } from './lifetimes.js'
+import { isRetry, nameOf } from './lifetimes.js'
 import { OutsideResources } from './outside/resources.js'
-import { type Actions, skippedActions } from './skipped-actions.js'
+import { skippedActions } from './skipped-actions.js'
+import type { State } from './state.js'
 import type { Difference } from './types.js'
 import { workloadValuesOf } from './workload-values.js'
 
-export interface State {
-  readonly objects: readonly KubeObject[]
-  /** Objects deleted so far; see deletionsOf(). */
-  readonly deleted: readonly KubeObject[]
-  /** The objects from before the fault whose deletion has begun, apart from pods. */
-  readonly terminating?: readonly KubeObject[]
-  readonly created?: readonly Creation[]
-  /** See transientsOf(). */
-  readonly transient?: readonly Creation[]
-  readonly detour?: Detour
-  /** See Circumstances. */
-  readonly driftedKinds?: readonly string[]
-  /** See connectionErrorsOf(). */
-  readonly connectionErrors?: readonly string[]
-  /** Absent if all of the operator's connections to its application are answered. */
-  readonly unanswered?: Unanswered | undefined
-  /** Absent after drift, which makes the operator take other actions. */
-  readonly actions?: Actions
-  /** The operator's updates so far. Absent if generated values may change. */
-  readonly updates?: readonly { readonly before: KubeObject; readonly after: KubeObject }[]
-}
+export type { State }
 
 const absent: Group = { count: 0, fields: new Map() }
 const keysOf = (maps: readonly ReadonlyMap<string, unknown>[]): string[] => [...new Set(maps.flatMap((map) => [...map.keys()]))]

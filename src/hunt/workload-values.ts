@@ -2,7 +2,7 @@
 import type { KubeObject } from '../api/meta/object.js'
 import { describeObject } from '../checks/invariants/cluster-state.js'
 import { isOfCheck } from './check-output.js'
-import type { State } from './oracle.js'
+import type { State } from './state.js'
 
 export interface Scalar {
   /** Dotted. */
