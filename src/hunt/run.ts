@@ -7,7 +7,7 @@ import type { RequestSelector } from '../chaos/faults/api.js'
 import type { Diagnostics } from '../checks/diagnostics/types.js'
 import { explainRun } from './causes.js'
 import type { RunCheckpoint } from './checkpoints.js'
-import { createInjector, isOfService, type PlanInjector, pointsOf } from './faults/catalog.js'
+import { createInjector, type PlanInjector, pointsOf } from './faults/catalog.js'
 import type { RunControl } from './faults/fault.js'
 import { violationsOf } from './invariants.js'
 import { inOrderOfCause, type Judgement, judge } from './judgement.js'
@@ -78,8 +78,6 @@ export class Run extends RunLog implements RunControl, OperatorListener {
     this.#options = options
     this.points = test && 'point' in test.plan ? pointsOf(test.plan) : []
     this.hasSeveralFaults = this.points.length > 1
-    if (!testbed.service && this.points.some(isOfService))
-      throw new CodedError('InvalidPlan', 'Cannot run the plan: it has a fault at a call to an outside service, so it needs --service')
     this.#callLog = testbed.service && new CallLog(this, testbed.service, testbed.observer.secrets)
     this.checker = new StateChecker(this, testbed, options)
     this.#injector = test ? createInjector(test.plan, this) : { effects: () => [] }

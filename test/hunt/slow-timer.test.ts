@@ -1,4 +1,4 @@
-/** A wrong state that a restart repairs gets a longer wait for a timer. The times are scaled down. */
+/** A wrong state that a restart repairs gets a longer wait for a timer, unless it follows an error that was never retried. The times are scaled down. */
 import { join } from 'node:path'
 import t from 'tap'
 import { openTestbed } from '../../src/hunt/drivers/testbed.js'
@@ -21,12 +21,14 @@ t.test('only the default times allow the longer wait', async (t) => {
 })
 
 for (const [title, behaviour, steps, slowTimeoutMs, budgetMs, outcome, note] of [
-  ['a slow timer passes', 'retries-slowly', [create], 30_000, Infinity, 'passed', /repairs some faults on a timer/],
-  ['also during a wait step', 'retries-slowly', [create, wait], 30_000, Infinity, 'passed', /repairs some faults on a timer/],
-  ['no timer is a finding', 'gives-up', [create], 2_000, Infinity, 'failed', /^$/],
-  ['a budget that allows no further wait makes no finding', 'retries-slowly', [create], 30_000, 100, 'unconfirmed', /Raise --budget/],
-  ['nor does one that allows a part of it', 'gives-up', [create], 30_000, 1_500, 'unconfirmed', /Raise --budget/],
-  ['a timer within that part passes', 'retries-slowly', [create], 300_000, 30_000, 'passed', /repairs some faults on a timer/],
+  ['a slow timer passes', 'finishes-slowly', [create], 30_000, Infinity, 'passed', /repairs some faults on a timer/],
+  ['also during a wait step', 'finishes-slowly', [create, wait], 30_000, Infinity, 'passed', /repairs some faults on a timer/],
+  ['no timer is a finding', 'half-retries', [create], 2_000, Infinity, 'failed', /^$/],
+  ['a budget that allows no further wait makes no finding', 'finishes-slowly', [create], 30_000, 100, 'unconfirmed', /Raise --budget/],
+  ['nor does one that allows a part of it', 'half-retries', [create], 30_000, 1_500, 'unconfirmed', /Raise --budget/],
+  ['a timer within that part passes', 'finishes-slowly', [create], 300_000, 30_000, 'passed', /repairs some faults on a timer/],
+  ['no new attempt is a finding within any budget', 'gives-up', [create], 3_600_000, 100, 'failed', /no new attempt within 400 ms/],
+  ['also if a step waits for it', 'gives-up', [create, wait], 3_600_000, 3_000_000, 'failed', /no new attempt within 400 ms/],
   ['what a restart does not repair gets no such wait', 'trusts-draft', [create], 3_600_000, 3_000_000, 'failed', /^$/],
 ])
   t.test(title, { ...needsPython }, async (t) => {
@@ -48,6 +50,7 @@ for (const [title, behaviour, steps, slowTimeoutMs, budgetMs, outcome, note] of 
     }
     const tested = await job.test(plan, context)
     t.equal(tested.outcome, outcome)
-    t.match([...tested.notes, ...baseline.timer.notes()].join('\n'), note)
+    const failures = tested.evidence?.failures.map(({ message }) => message) ?? []
+    t.match([...tested.notes, ...baseline.timer.notes(), ...failures].join('\n'), note)
     t.equal(baseline.timer.waitMs, 0, 'runs with known symptoms do not wait for a slow timer')
   })

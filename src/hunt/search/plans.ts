@@ -10,7 +10,7 @@ import { isInShard as isHashInShard } from '../../checks/search/shard.js'
 import { digestOf } from '../digest.js'
 import { type ExplorePoint, explorePointProblem, sampleChangesProblem } from '../explore/point.js'
 import { callFaults } from '../faults/calls.js'
-import { faults } from '../faults/catalog.js'
+import { faults, isOfService, pointsOf } from '../faults/catalog.js'
 import { type Fault, isAtLeast } from '../faults/fault.js'
 import type { Files } from '../ports.js'
 import { type HuntPlan, huntFaults, type Point, type PointResult } from '../types.js'
@@ -63,6 +63,12 @@ export async function readPlan(given: string | object, files: Files): Promise<An
   if (typeof given !== 'string') return planOf(given)
   const document = await files.readDocument(given, undefined, (text) => inPlanFile(given, () => checkSize(text)))
   return inPlanFile(given, () => planOf(document))
+}
+
+/** Throws 'InvalidPlan' if the plan cannot act in a hunt that has no outside service. */
+export function checkWithoutService(plan: AnyPlan): void {
+  if ('point' in plan && !isExplorePlan(plan) && pointsOf(plan).some(isOfService))
+    throw invalid('it has a fault at a call to an outside service, so it needs --service')
 }
 
 function checkSize(text: string): void {

@@ -55,9 +55,11 @@ for line in send("GET", "?watch=1&fieldSelector=metadata.name%3Dsource"):
         if BEHAVIOUR.endswith("application"):
             print("repair: dial tcp db.default.svc:5432: connection refused", flush=True)
             continue
-        if BEHAVIOUR == "gives-up" or (BEHAVIOUR == "retries-if-it-saw-a" and "a" not in seen):
+        if BEHAVIOUR in ("half-retries", "finishes-slowly"):
+            apply("draft", value)
+        if BEHAVIOUR in ("gives-up", "half-retries") or (BEHAVIOUR == "retries-if-it-saw-a" and "a" not in seen):
             continue
-        time.sleep({"retries-late": 3, "retries-slowly": 8}.get(BEHAVIOUR, 0))
+        time.sleep({"retries-late": 3, "retries-slowly": 8, "finishes-slowly": 8}.get(BEHAVIOUR, 0))
         reconcile(value)
         if BEHAVIOUR == "hangs-after-b" and value == "b":
             time.sleep(600)

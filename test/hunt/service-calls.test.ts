@@ -1,0 +1,114 @@
+/** How calls to an outside service are named, counted and searched for credentials. No cluster runs here. */
+import t from 'tap'
+import { Hidden } from '../../src/checks/hidden.js'
+import { SecretValues } from '../../src/checks/secrets.js'
+import { callAt, commonCalls } from '../../src/hunt/faults/call-places.js'
+import { withAddress, withoutAddress } from '../../src/hunt/service/address.js'
+import { CallLog } from '../../src/hunt/service/call-log.js'
+import { classifyCall } from '../../src/hunt/service/classify.js'
+import { whole } from '../../src/hunt/service/http.js'
+
+const form = { 'content-type': 'application/x-www-form-urlencoded; charset=utf-8' }
+function request(line, body = '', headers = {}) {
+  const [method, target] = line.split(' ')
+  return { method, target, headers, body: Buffer.from(typeof body === 'string' ? body : JSON.stringify(body)) }
+}
+const query = (action, more = '') => request('POST /', `Action=${action}&Version=2016-11-15${more}`, form)
+const json = (operation, body = {}) => request('POST /', body, { 'x-amz-target': `DynamoDB_20120810.${operation}` })
+
+t.test('a read is told from a write, also where both are a POST', async (t) => {
+  for (const [sent, expected] of [
+    [query('DescribeVpcs'), 'read DescribeVpcs'],
+    [query('CreateTags', '&ResourceId.1=vpc-1'), 'write CreateTags ResourceId.1=vpc-1'],
+    [query('DeleteAccessKey', '&AccessKeyId=AKIA1&UserName=a'), 'write DeleteAccessKey UserName=a'],
+    [request('GET /?Action=DeleteQueue&Version=2012-11-05'), 'write DeleteQueue'],
+    [json('BatchGetItem'), 'read BatchGetItem'],
+    [json('BatchWriteItem'), 'write BatchWriteItem'],
+    [json('CreateListener', { TableName: 'a' }), 'write CreateListener TableName=a'],
+    [json('ListenToEvents'), 'write ListenToEvents'],
+    [json('ReceiveMessage'), 'write ReceiveMessage'],
+    [json('GetOrCreateUser'), 'write GetOrCreateUser'],
+    [request('POST /service/Granite/operation/ListMetrics'), 'read ListMetrics'],
+    [request('POST /twirp/acme.v1.Users/DeleteUser'), 'write DeleteUser'],
+    [request('POST /api', { jsonrpc: '2.0', method: 'host.get' }), 'read host.get'],
+    [request('POST /api', { jsonrpc: '2.0', method: 'host.create' }), 'write host.create'],
+    [request('POST /graphql', { query: '{ users(note: "} mutation") { id } }' }), 'read query users'],
+    [request('POST /graphql', { query: '# a\nmutation Add { addUser { id } }' }), 'write mutation addUser'],
+    [request('POST /v1/topics/a:getIamPolicy'), 'read POST /v1/topics/a:getIamPolicy'],
+    [request('POST /v1/topics/a:setIamPolicy'), 'write POST /v1/topics/a:setIamPolicy'],
+    [request('POST /logs/_search?q=a'), 'read POST /logs/_search'],
+    [request('PUT /indexes/search'), 'write PUT /indexes/search'],
+    [request('POST /rules', { Action: 'List', query: 'a' }), 'write POST /rules'],
+    [request('LIST /v1/sys/policies'), 'read LIST /v1/sys/policies'],
+    [request('PUT /photos?tagging=&token=hunter2hunter2'), 'write PUT /photos?tagging'],
+  ]) {
+    const { isWrite, label, object } = classifyCall(sent)
+    t.equal(`${isWrite ? 'write' : 'read'} ${label} ${object}`.trim(), expected)
+  }
+})
+
+/** Each exchange is a request and the body of its response. */
+async function recorded(exchanges) {
+  const [secrets, timeline] = [new SecretValues(), []]
+  const { signal } = new AbortController()
+  const run = { calls: [], changes: [{}], writes: [], signal, record: (_, message) => timeline.push(message) }
+  let reply = ''
+  const log = new CallLog(run, { forward: async () => ({ status: 200, headers: {}, body: [Buffer.from(reply)] }) }, secrets)
+  for (const [sent, body = ''] of exchanges) {
+    reply = body
+    await whole(await log.serve({}, sent, signal))
+  }
+  return { ...run, secrets, timeline }
+}
+
+t.test('credentials are masked, and the names and ids of resources are not', async (t) => {
+  const { secrets, timeline, calls } = await recorded([
+    [request('POST /users?api_key=query-key-1', { user: { password: 'pass"word-2' } }, { authorization: 'Bearer bearer-token-3' })],
+    [request('POST /login', '', { 'x-vault-token': 'vault-token-4' }), '{"auth":{"client_token":"issued-token-5"}}'],
+    [
+      query('CreateAccessKey', '&ClientToken=client-token-6'),
+      '<SecretAccessKey>secret&amp;7</SecretAccessKey><Key>team-name</Key><Id>AIDA7xK2p9</Id>',
+    ],
+  ])
+  const hidden = ['query-key-1', 'pass"word-2', 'bearer-token-3', 'vault-token-4', 'issued-token-5', 'secret&7']
+  for (const value of hidden) t.notMatch(secrets.mask(`failed with ${value}.`), value)
+  for (const value of ['client-token-6', 'team-name', 'AIDA7xK2p9']) t.equal(secrets.mask(value), value)
+  t.strictSame(timeline, ['service POST /users: 200', 'service POST /login: 200', 'service CreateAccessKey: 200'])
+  for (const value of hidden) t.notMatch(JSON.stringify(calls), value)
+})
+
+t.test('places have no generated ids, and leave out what later reconciles repeat', async (t) => {
+  const runOf = (id, more = []) =>
+    recorded([
+      [request('GET /buckets'), '[]'],
+      [request('POST /buckets', { name: 'a' }), `{"id":"${id}"}`],
+      [request(`GET /buckets/${id}`), '{}'],
+      [request(`POST /buckets/${id}/keys`)],
+      [request(`POST /buckets/${id}/keys`)],
+      [request('PUT /policies/fixed')],
+      [request('GET /buckets'), '[]'],
+      [request('GET /buckets'), '[]'],
+      [request('PUT /policies/fixed')],
+      ...more,
+    ])
+  const runs = [await runOf('b-111111', [[request('DELETE /rare')]]), await runOf('b-222222')]
+  const hidden = new Hidden()
+  const placed = commonCalls({ runs, testbed: { hidden } })
+  t.strictSame(
+    placed.map(({ place, calls }) => `${place.request} ${place.occurrence}${calls[0].isReadBack ? ' read back' : ''}`),
+    [
+      ...['GET /buckets 1', 'POST /buckets 1 read back', 'GET /buckets/* 1', 'POST /buckets/*/keys 1', 'POST /buckets/*/keys 2'],
+      ...['PUT /policies/fixed 1', 'GET /buckets 2'],
+    ],
+  )
+  t.same(Object.fromEntries(hidden.counts().map(({ filter, count }) => [filter, count])), { 'repeated-request': 2, 'unsteady-request': 1 })
+  const later = await runOf('b-333333')
+  t.equal(callAt(placed[4].place, later), later.calls[4])
+  t.equal(callAt({ ...placed[4].place, change: 2 }, later), undefined)
+})
+
+t.test("only the job's own addresses are filled in and taken out", async (t) => {
+  const service = { url: 'http://127.0.0.1:4000', directUrl: 'http://127.0.0.1:5000' }
+  t.strictSame(withAddress(['--url={service}/v1', `\${service}`], service.url), ['--url=http://127.0.0.1:4000/v1', `\${service}`])
+  t.equal(withoutAddress('http://127.0.0.1:4000/a 127.0.0.1:5000 127.0.0.1:40001', service), 'http://<service>/a <service> 127.0.0.1:40001')
+})

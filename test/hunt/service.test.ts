@@ -1,0 +1,99 @@
+/** Hunts with an outside service. Each bug is a change of one line in the correct operator. */
+import { copyFileSync, readFileSync, writeFileSync } from 'node:fs'
+import { join } from 'node:path'
+import t from 'tap'
+import { hunt, textReport } from '../../src/entry/hunt.js'
+import { base, operators } from './fixtures.js'
+
+t.setTimeout(900_000)
+const slow = { timeout: 600_000 }
+const create = { apply: { apiVersion: 'example.com/v1', kind: 'Bucket', metadata: { name: 'photos' }, spec: { tags: { team: 'red' } } } }
+const outside = {
+  ...base,
+  command: [process.execPath, join(operators, 'bucket.mjs')],
+  manifests: join(operators, 'bucket-crd.yaml'),
+  workload: [create],
+  service: [process.execPath, join(operators, 'cloud.mjs')],
+  check: ['curl', '-s', '{service}/state'],
+}
+const at = (fault, request, more = {}) => ({
+  kind: 'HuntPlan',
+  point: { fault, change: 1, request, occurrence: 1, service: true, ...more },
+})
+
+function changed(t, ...edits) {
+  const folder = t.testdir()
+  copyFileSync(join(operators, 'controller.mjs'), join(folder, 'controller.mjs'))
+  let source = readFileSync(join(operators, 'bucket.mjs'), 'utf8')
+  for (const [line, replacement] of edits) {
+    t.match(source, line)
+    source = source.replace(line, replacement)
+  }
+  writeFileSync(join(folder, 'bucket.mjs'), source)
+  return [process.execPath, join(folder, 'bucket.mjs')]
+}
+
+const keepsKeys = ['  await deleteKeys(remote.id, keyId)\n', '']
+const noToken = [', clientToken: uid', '']
+const hidesErrors = [/`\/buckets\?owner=\$\{uid\}`\)/, '$&.catch(() => ({ items: [] }))']
+const readsBack = [
+  /return (cloud\('POST', '\/buckets'.*)/,
+  `return cloud('GET', '/buckets/' + (await $1).id).catch(() => cloud('POST', '/buckets', { name }))`,
+]
+const impatient = [
+  /await (cloud\('POST', `\/buckets\/\$\{bucketId\}\/keys`.*)/,
+  'await Promise.race([$1, new Promise((_, no) => setTimeout(no, 2500, new Error()))])',
+]
+
+for (const [title, edits, plan, more] of [
+  ['a crash after a call', [keepsKeys], at('crash-after', 'POST /buckets/*/keys')],
+  ['a lost response', [keepsKeys], at('lost-response', 'POST /buckets/*/keys')],
+  ['a slow response', [keepsKeys, impatient], at('slow-response', 'POST /buckets/*/keys'), { recoveryMs: 3_500 }],
+  [
+    'an error of a read',
+    [noToken, hidesErrors],
+    at('api-error', 'GET /buckets', { change: 2, code: 500 }),
+    { workload: [create, { patch: 'bucket/photos', merge: { spec: { versioning: true } } }] },
+  ],
+  ['a stale read of a new id', [readsBack], at('stale-read', 'POST /buckets')],
+])
+  t.test(`${title} shows a leak`, slow, async (t) => {
+    const result = await hunt({ ...outside, command: changed(t, ...edits), plan, ...more })
+    t.equal(result.findings.length, 1, 'one finding', { report: textReport(result) })
+    t.match(result.findings[0].differences, [{ type: 'extra' }])
+    const subjects = result.findings[0].timeline.flatMap(({ subject }) => subject ?? [])
+    t.ok(subjects.includes('service POST /buckets') && subjects.includes('create secrets default/photos'), 'both kinds of request')
+  })
+
+t.test('the correct operator passes on several jobs, and the gap before a record is tested first', slow, async (t) => {
+  const result = await hunt({ ...outside, jobs: 3, faults: ['crash-before', 'crash-after', 'stale-read'] })
+  t.has(result, { outcome: 'passed', jobs: 3 }, 'passed', { report: textReport(result) })
+  const descriptions = result.points.map(({ description }) => description)
+  const isInGap = (text) => /^Crash after the service|^Crash before "create secrets/.test(text)
+  t.ok(descriptions.findLastIndex(isInGap) < descriptions.findIndex((text) => /^Crash after "|^Stale/.test(text)), descriptions.join('\n'))
+  t.match(result.checked.join(), /stale-read \(stale responses: [1-9]/)
+  t.notMatch(result.notChecked.join(), 'other servers')
+})
+
+t.test('an operator that never retries is a finding that states the bound', slow, async (t) => {
+  const command = changed(t, ['setTimeout(enqueue, retryMs, name)', ''])
+  const result = await hunt({ ...outside, command, plan: at('api-error', 'POST /buckets/*/keys', { code: 500 }) })
+  t.match(result.findings, [{ failures: [{ check: 'NoRetry', message: /"POST \/buckets\/.*\/keys" failed.* within 600 ms/ }] }])
+  t.notMatch(result.findings[0].symptoms.join(), 'NoRetry')
+})
+
+t.test('what cannot be tested is an error', slow, async (t) => {
+  const plan = at('crash-after', 'POST /buckets')
+  const elsewhere = changed(t, [/await addFinalizer\(bucket\)/, 'return addFinalizer(bucket)'])
+  await t.rejects(hunt({ ...outside, command: elsewhere }), { code: 'NoWrites', message: /made no call to the service/ })
+  await t.rejects(hunt({ ...outside, service: undefined, faults: ['stale-read'] }), { code: 'InvalidOption' })
+  await t.rejects(hunt({ ...outside, service: undefined, plan }), { code: 'InvalidPlan', message: /needs --service/ })
+  await t.rejects(hunt({ ...outside, plan: at('conflict', 'POST /buckets') }), { code: 'InvalidPlan' })
+  await t.rejects(hunt({ ...outside, plan, check: ['head', '-c', '2000000', '/dev/zero'] }), { code: 'CheckFailed', message: /1 MiB/ })
+})
+
+t.test('a leak at the end of a long line is found, beside a warning on stderr', slow, async (t) => {
+  const check = ['/bin/sh', '-c', `echo old version >&2; printf '%3000s'; curl -s $SERVICE_URL/state`]
+  const result = await hunt({ ...outside, check, command: changed(t, keepsKeys), plan: at('crash-after', 'POST /buckets/*/keys') })
+  t.match(result.findings, [{ differences: [{ type: 'extra' }] }])
+})
