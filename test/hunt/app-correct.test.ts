@@ -9,7 +9,8 @@ import { app, base, createApp, needsPython, repaint } from './fixtures.js'
 const runs = Number(process.env.TROUPE_HUNT_RUNS ?? 1)
 t.setTimeout(runs * 1_200_000)
 const workload = [createApp({ replicas: 1 }), { wait: 'widget/demo', for: 'Ready' }, repaint]
-const needsReplicas = ['deposed-leader', 'hand-over']
+/** These need replicas, a deletion or an outside service. */
+const unused = ['deposed-leader', 'hand-over', 'slow-response', 'late-collection', 'stale-read']
 /** app-bugs.test.ts replays such points, so a search must offer them. */
 const revealingPoints = [
   /The cache of pods lags from "create pods/,
@@ -29,10 +30,7 @@ for (let run = 1; run <= runs; run++) {
     const command = ['env', `CLOUD=${cloud}`, ...app()]
     const result = await hunt({ ...base, command, workload, jobs: 2, check: ['ls', cloud], reset: ['sh', '-c', 'rm -f "$0"/*', cloud] })
     t.equal(result.verdict, 'passed', textReport(result))
-    t.same(
-      new Set(result.points.map(({ fault }) => fault)),
-      new Set(huntFaults.filter((fault) => !needsReplicas.includes(fault) && fault !== 'slow-response')),
-    )
+    t.same(new Set(result.points.map(({ fault }) => fault)), new Set(huntFaults.filter((fault) => !unused.includes(fault))))
     for (const point of revealingPoints) t.match(result.points.map(({ description }) => description).join('\n'), point)
     const isAtStart = result.points.map(({ description }) => description.includes('(at start'))
     t.same([isAtStart, isAtStart.at(-1)], [isAtStart.toSorted(), true], "the points of the operator's start come last")

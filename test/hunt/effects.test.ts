@@ -62,7 +62,10 @@ const rows = {
 /** A slow machine can show the operator the same without a fault. */
 const alsoByChance = ['slow-response', 'conflict', 'lagging-cache']
 
-t.same(Object.keys(rows).sort(), Object.keys(faults).sort(), 'every fault has a row')
+/** The operator has no outside service and deletes nothing. These faults are in service.test.ts and late-collection.test.ts. */
+const elsewhere = ['stale-read', 'late-collection']
+
+t.same([...Object.keys(rows), ...elsewhere].sort(), Object.keys(faults).sort(), 'every fault has a row')
 
 t.test('on one testbed', { skip, timeout }, async (t) => {
   const command = [await buildWitness(t.testdir())]

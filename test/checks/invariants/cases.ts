@@ -91,6 +91,8 @@ export const cases: Readonly<Record<string, Case>> = {
       deployment(s, 2, { observedGeneration: 1 })
       deployment(s, 2, { observedGeneration: 2 })
       deployment(s, 2, { observedGeneration: 2 }, { ...terminating, generation: 3 })
+      for (const generation of [1, 2])
+        s.put('admissionregistration.k8s.io/v1', 'ValidatingWebhookConfiguration', { name: 'empty', uid: 'w', generation }, {})
     },
     planted: {
       'a spec that is not counted': [

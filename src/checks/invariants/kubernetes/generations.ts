@@ -56,6 +56,8 @@ function wrongGeneration(object: KubeObject, before: KubeObject): string[] {
   if (object.metadata.deletionTimestamp !== before.metadata.deletionTimestamp) return []
   // A Deployment's generation also increases when its annotations change.
   if (groupKind === 'apps/Deployment' && !isSame(object.metadata.annotations, before.metadata.annotations)) return []
+  // For these, upstream also counts an empty list that replaces an absent one, although the stored object does not change.
+  if (/^admissionregistration\.k8s\.io\/\w+WebhookConfiguration$/.test(groupKind)) return []
   // Other kinds may keep desired state outside `spec`, and their status counts if it is not a subresource.
   const { metadata: _, status: own, ...desired } = object
   const { metadata: __, status: other, ...desiredBefore } = before

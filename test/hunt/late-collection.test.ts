@@ -1,0 +1,24 @@
+/** A Widget is deleted and created again while its old dependents still exist. */
+import t from 'tap'
+import { hunt, textReport } from '../../src/entry/hunt.js'
+import { app, base, createApp, needsPython, repaint } from './fixtures.js'
+
+t.setTimeout(600_000)
+const workload = [createApp({ replicas: 1 }), { delete: 'widget/demo' }, createApp({ replicas: 1 })]
+const options = { ...base, workload, faults: ['late-collection'] }
+
+t.test('an operator that takes the old dependents for its own is found', needsPython, async (t) => {
+  const result = await hunt({ ...options, command: app('ignored-deletion') })
+  t.match(textReport(result), /garbage collector is late in "delete widget\/demo".*is missing/s)
+})
+
+t.test('one that creates them again passes', needsPython, async (t) => {
+  const result = await hunt({ ...options, command: app() })
+  t.match(result, { outcome: 'passed', points: [{ effects: [{ measured: 3 }] }] }, 'passed', { report: textReport(result) })
+})
+
+t.test('without a deletion, the fault does not pass', needsPython, async (t) => {
+  const plan = { kind: 'HuntPlan', point: { fault: 'late-collection', change: 2 } }
+  const result = await hunt({ ...base, command: app(), workload: [createApp(), repaint], plan })
+  t.match(result, { outcome: 'inconclusive', points: [{ outcome: 'not-reached' }] })
+})
