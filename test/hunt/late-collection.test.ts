@@ -4,16 +4,19 @@ import { hunt, textReport } from '../../src/entry/hunt.js'
 import { app, base, createApp, needsPython, repaint } from './fixtures.js'
 
 t.setTimeout(600_000)
-const workload = [createApp({ replicas: 1 }), { delete: 'widget/demo' }, createApp({ replicas: 1 })]
-const options = { ...base, workload, faults: ['late-collection'] }
+const optionsOf = (spec) => ({
+  ...base,
+  workload: [createApp(spec), { delete: 'widget/demo' }, createApp(spec)],
+  faults: ['late-collection'],
+})
 
 t.test('an operator that takes the old dependents for its own is found', needsPython, async (t) => {
-  const result = await hunt({ ...options, command: app('ignored-deletion') })
+  const result = await hunt({ ...optionsOf({}), command: app('ignored-deletion') })
   t.match(textReport(result), /garbage collector is late in "delete widget\/demo".*is missing/s)
 })
 
 t.test('one that creates them again passes', needsPython, async (t) => {
-  const result = await hunt({ ...options, command: app() })
+  const result = await hunt({ ...optionsOf({ replicas: 1 }), command: app() })
   t.match(result, { outcome: 'passed', points: [{ effects: [{ measured: 3 }] }] }, 'passed', { report: textReport(result) })
 })
 
