@@ -1,5 +1,5 @@
-/** searchChaos(). It loads the search on demand, so that a program that only starts a cluster does not. */
-import type { ChaosSearchOptions, ChaosSearchResult } from './types.js'
+/** searchChaos() and mergeChaosSearches(). They load their code on demand, so that a program that only starts a cluster does not. */
+import type { ChaosSearchOptions, ChaosSearchReport, ChaosSearchResult } from './types.js'
 
 /**
  * Tries faults on temporary clusters until one causes a failure or the budget ends, as `troupe chaos search` does. It prints nothing, and
@@ -7,4 +7,12 @@ import type { ChaosSearchOptions, ChaosSearchResult } from './types.js'
  */
 export async function searchChaos(options: ChaosSearchOptions = {}): Promise<ChaosSearchResult> {
   return (await import('./library-search.js')).runLibrarySearch(options)
+}
+
+/**
+ * Merges what `troupe chaos search --shard --json` printed for each shard, as `troupe merge` does. The verdict is `search.outcome`.
+ * Rejects with 'InvalidOption' if the list is empty or holds anything else.
+ */
+export async function mergeChaosSearches(reports: readonly ChaosSearchReport[]): Promise<ChaosSearchReport> {
+  return (await import('./merge.js')).mergeSearches(reports)
 }

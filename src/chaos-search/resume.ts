@@ -18,6 +18,11 @@ export interface SavedSearch extends SearchProgress {
   readonly settings: string
 }
 
+export const hashOf = (data: readonly unknown[]): string =>
+  createHash('sha256')
+    .update(JSON.stringify(data, (_, value) => (typeof value === 'bigint' ? String(value) : value)))
+    .digest('hex')
+
 const cannotResume = (file: string, problem: string): CodedError => new CodedError('InvalidOption', `Cannot resume "${file}": ${problem}`)
 
 /**
@@ -50,8 +55,7 @@ export async function keepSearch(
 ): Promise<(progress: SearchProgress) => Promise<void>> {
   const { faults, shard, namespace, nodes, apiServers, runtime, powerLoss, ephemeral } = options
   const decisive = [base, objects, faults, shard, namespace, nodes, apiServers, runtime, powerLoss, ephemeral]
-  const text = JSON.stringify(decisive, (_, value) => (typeof value === 'bigint' ? String(value) : value))
-  const head = { troupeChaosSearch: 1, troupeVersion, seed: base.seed, settings: createHash('sha256').update(text).digest('hex') }
+  const head = { troupeChaosSearch: 1, troupeVersion, seed: base.seed, settings: hashOf(decisive) }
   const startOver = 'Delete the file to start again'
   if (saved && saved.troupeVersion !== troupeVersion)
     throw cannotResume(file, `Troupe ${saved.troupeVersion} wrote it, and a seed gives other plans in ${troupeVersion}. ${startOver}`)

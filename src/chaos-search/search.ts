@@ -3,7 +3,6 @@ import { defined } from '../base/assert.js'
 import { isProven } from '../chaos/confirmation.js'
 import type { Plan } from '../chaos/plan/plan.js'
 import { describeEvent } from '../chaos/report/event.js'
-import type { SearchSummary } from '../chaos/report/search.js'
 import type { ChaosEvent, ChaosResult } from '../chaos/result.js'
 import type { SearchPlans } from '../chaos/search/candidate.js'
 import { faultTypesOf } from '../chaos/search/fault-groups.js'
@@ -21,9 +20,10 @@ import type { PlanCluster } from './plan-cluster.js'
 import { keepSearch, readSavedSearch } from './resume.js'
 import { searchable } from './searchable.js'
 import { mayHaveJobs, runtimeOf, type SearchSettings, searchesActors } from './settings.js'
+import { shardOf } from './shard.js'
 import { sideJobs } from './side-jobs.js'
 import { ephemeralCluster } from './temporary-cluster.js'
-import type { ChaosSearchProgress } from './types.js'
+import type { ChaosSearchProgress, ChaosSearchReport } from './types.js'
 
 const earlierRelease =
   'an earlier release of Troupe started the cluster, and does not report the strong faults that cannot run. Restart it with "troupe down" and "troupe up", or use --allow-partial'
@@ -56,7 +56,7 @@ export interface OpenSearch<Settings> {
   /** `onFailure` gets the result so far when a try fails, and again when that is confirmed. */
   run(
     onFailure?: (soFar: SearchResult) => Promise<void>,
-  ): Promise<{ readonly run: ChaosResult; readonly summary: SearchSummary & { readonly searchMs: number }; readonly found: SearchResult }>
+  ): Promise<{ readonly run: ChaosResult; readonly summary: ChaosSearchReport['search']; readonly found: SearchResult }>
 }
 
 type Report = (progress: Omit<ChaosSearchProgress, 'spentMs'>) => void
@@ -111,9 +111,16 @@ async function open<Settings extends SearchSettings>(request: SearchRequest<Sett
     },
     async run(onFailure) {
       if (!cluster.isFresh) onNotice('The data is kept between tries. To start each from empty data, use --ephemeral or --delete-data.')
+      const job = jobOf(cluster)
+      let offered: SearchPlans | undefined
       const found = await search(base, {
         ...{ isOutOfTime, deadline, onFirstResult, signal: request.signal, faults, shard, allowPartial, earlier, isFresh: cluster.isFresh },
-        ...jobOf(cluster),
+        ...job,
+        async plansFor(plan) {
+          const plans = await job.plansFor(plan)
+          offered ??= plans
+          return plans
+        },
         ...(onProgress && { onProgress }),
         ...(onFailure && { onFailure }),
         sideJobs: first && mayHaveJobs(given) ? () => first.reasonForOneJob().then(jobsUnless) : undefined,
@@ -122,7 +129,8 @@ async function open<Settings extends SearchSettings>(request: SearchRequest<Sett
         onFinding: (title) => report({ type: 'finding', message: `Found: ${title}` }),
       })
       const { run = emptyRun(base), ...summary } = { ...found, searchMs: Math.round(budget.spentMs()) }
-      return { run, summary, found }
+      const own = shard && { shard: shardOf(shard, { base, settings, objects, offered, found, isFinished: !request.signal.aborted }) }
+      return { run, summary: { ...summary, ...own }, found }
     },
   }
 }

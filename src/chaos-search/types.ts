@@ -1,8 +1,9 @@
 /** The options, progress and result of searchChaos(). */
 import type { Shrunk } from '../chaos/live-shrink.js'
 import type { PlanInput } from '../chaos/plan/plan-input.js'
-import type { ChaosEvent } from '../chaos/result.js'
+import type { ChaosEvent, ChaosResult } from '../chaos/result.js'
 import type { SearchResult } from '../chaos/search/search.js'
+import type { ShardRecord } from '../checks/search/merge.js'
 
 export const searchBudgetMsDefault = 120_000
 
@@ -47,6 +48,26 @@ export interface ChaosSearchOptions {
   readonly onProgress?: ((progress: ChaosSearchProgress) => void) | undefined
   /** Aborting it stops the search and its clusters. The call then rejects with code 'Aborted'. */
   readonly signal?: AbortSignal | undefined
+}
+
+/** What mergeChaosSearches() needs to know about a shard. */
+export interface ChaosSearchShard extends ShardRecord {
+  /** Digests of the seed, the plan, the manifests and the other options. */
+  readonly digests: Readonly<Record<string, string>>
+  /** The plans of the first round, in all shards. A search does not pass without those that are `required`. */
+  readonly plans: readonly { readonly title: string; readonly required: boolean; readonly isOwn: boolean }[]
+  /** The faults that `--faults` names. */
+  readonly namedFaults: readonly string[]
+  /** Whether `--allow-partial` was given. */
+  readonly allowPartial: boolean
+}
+
+/** What `troupe chaos search --json` prints: the run that the reports show, without its histories, and the whole search. */
+export interface ChaosSearchReport extends ChaosResult {
+  /** The verdict and the tries. Only a search with `--shard` has `shard`, and versions up to 0.4.0 left it out. */
+  readonly search: Omit<SearchResult, 'run'> & { readonly searchMs: number; readonly shard?: ChaosSearchShard }
+  /** After a failure, the smallest plan that has the same symptom. */
+  readonly shrunk?: Shrunk
 }
 
 /** The result of searchChaos(). A failure is an `outcome`, and not a rejection. */

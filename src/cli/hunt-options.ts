@@ -1,5 +1,6 @@
 /** Turns the flags of `troupe hunt` into the options of hunt(), which validates them. */
 import { existsSync } from 'node:fs'
+import { join } from 'node:path'
 import type { HuntOptions } from '../entry/hunt.js'
 import type { RuntimePreference } from '../index.js'
 
@@ -24,6 +25,7 @@ type SameName =
   | 'wholeRuns'
   | 'jobs'
   | 'shard'
+  | 'learnOnly'
   | 'project'
   | 'accepted'
   | 'failOn'
@@ -72,6 +74,7 @@ export function optionsOf(flags: HuntFlags, command: readonly string[], name: st
     images: image,
     fields: field,
     resume: resume ? resultFile : undefined,
+    learning: flags.plan ? undefined : join(out, 'hunt-learning.bin'),
     budgetMs: budget,
     settleMs: settle,
     recoveryMs: recovery,

@@ -7,6 +7,8 @@ import { SecretValues } from '../checks/secrets.js'
 import { readDocument } from '../client/drivers/user-file.js'
 import { readManifests } from '../cluster/handle/drivers/manifests.js'
 import { besideFile, readJson } from '../hunt/drivers/files.js'
+import { hasPipe, type Identity, identify } from '../hunt/drivers/input-digests.js'
+import { readLearning, writeLearning } from '../hunt/drivers/learning-file.js'
 import { readMachine } from '../hunt/drivers/machine.js'
 import { withProject } from '../hunt/drivers/project.js'
 import { openTestbed } from '../hunt/drivers/testbed.js'
@@ -18,17 +20,19 @@ import type { Files } from '../hunt/ports.js'
 import { readAccepted } from '../hunt/search/accepted.js'
 import { Job } from '../hunt/search/job.js'
 import { closeTestbed, JobPool } from '../hunt/search/job-pool.js'
+import type { Learning } from '../hunt/search/learning.js'
 import { type AnyPlan, isExplorePlan, readPlan, withoutChanges } from '../hunt/search/plans.js'
 import { fingerprintOf, readEarlier } from '../hunt/search/resume.js'
 import { Search, type SearchOptions } from '../hunt/search/search.js'
 import type { Testbed } from '../hunt/testbed.js'
-import type { HuntOptions, HuntResult } from '../hunt/types.js'
+import type { HuntOptions, HuntResult, InputDigests } from '../hunt/types.js'
 import { readWorkload, type Workload } from '../hunt/workload.js'
 import { createSystemClock } from '../nodejs/system-clock.js'
 
 export { htmlReport } from '../hunt/report-html.js'
 export { junitReport } from '../hunt/report-junit.js'
 export { textReport } from '../hunt/report-text.js'
+export { mergeHunts } from '../hunt/search/merge.js'
 export type {
   AcceptedFinding,
   AcceptedResult,
@@ -41,6 +45,8 @@ export type {
   HuntPlan,
   HuntProgress,
   HuntResult,
+  HuntShard,
+  InputDigests,
   PointResult,
   SampleChange,
   TimelineEntry,
@@ -52,11 +58,16 @@ import { invalidOption } from '../hunt/options.js'
 import { requireThreads } from '../nodejs/environment.js'
 
 const files: Files = { readDocument, readManifests, besideFile }
+const unknownInputs = 'An earlier release saved the resumed result, so hunt cannot tell whether the operator or its manifests have changed.'
 
 interface Inputs {
   readonly workload: Workload | undefined
   readonly sample: Sample | undefined
   readonly only: AnyPlan | undefined
+  /** What was read for the workload, apart from its own file. */
+  readonly workloadParts: readonly unknown[]
+  /** Undefined if they cannot be read. The first cluster then reports the error. */
+  readonly manifests: Awaited<ReturnType<typeof readManifests>> | undefined
   readonly earlier?: HuntResult | undefined
 }
 
@@ -84,29 +95,59 @@ async function huntWithin(given: Settings, clock: Clock, budget: Budget): Promis
   const fingerprint = fingerprintOf(given, contents)
   // The command of 0.2.0 always passed a number of nodes.
   const released = fingerprintOf({ ...given, cluster: { nodes: 1, ...given.cluster } }, contents)
-  const earlier = resume === undefined ? undefined : await readEarlier(resume, [fingerprint, released], readJson)
+  const { shard: _, ...whole } = given
+  const identity = await identify(settings, {
+    manifests: inputs.manifests,
+    workloadCommand: inputs.workload && 'command' in inputs.workload ? inputs.workload.command : [],
+    workload: [workloadFile ?? settings.workload, contents.slice(1), inputs.workloadParts, typeof standIns === 'string' || standIns],
+  })
+  const { digests } = identity
+  const earlier = resume === undefined ? undefined : await readEarlier(resume, { fingerprints: [fingerprint, released], digests }, readJson)
   if (process.platform === 'win32') throw invalidOption('it needs process groups, which Windows lacks; use WSL')
   const mayAddNodes = settings.cluster?.nodes === undefined && simulatesPods(settings)
-  const first = { settings, clock, budget, fingerprint, only: inputs.only, earlier, accepted, choices, mayAddNodes }
+  const { saved, save, notes } = await openLearning(settings, identity)
+  if (earlier && !earlier.digests) notes.push(unknownInputs)
+  for (const notice of notes) settings.onProgress?.({ phase: 'installing', done: 0, of: 1, findings: 0, description: 'Starting', notice })
+  const first = {
+    ...{ clock, budget, fingerprint, only: inputs.only, earlier, accepted, mayAddNodes, saved, save },
+    settings: mayAddNodes && saved?.nodes ? { ...settings, cluster: { ...settings.cluster, nodes: saved.nodes } } : settings,
+    wholeFingerprint: fingerprintOf(whole, contents),
+    choices: [...choices, ...notes],
+  }
   for (let search: SearchOptions = first; ; )
     try {
-      return await runSearch(search, inputs)
+      return await runSearch(search, inputs, digests)
     } catch (error) {
       if (!(error instanceof TooFewNodes)) throw error
       const { nodes, message: notice } = error
       settings.onProgress?.({ phase: 'installing', done: 0, of: 1, findings: 0, description: `Starting ${nodes} nodes`, notice })
-      search = { ...first, settings: { ...settings, cluster: { ...settings.cluster, nodes } }, choices: [...choices, notice] }
+      search = { ...first, settings: { ...settings, cluster: { ...settings.cluster, nodes } }, choices: [...first.choices, notice] }
     }
 }
 
-async function runSearch(options: SearchOptions, inputs: Inputs): Promise<HuntResult> {
+/** Only a shard or a resumed hunt reads the file. */
+async function openLearning(
+  { learning: path, shard, resume }: Settings,
+  identity: Identity,
+): Promise<Pick<SearchOptions, 'saved' | 'save'> & { readonly notes: string[] }> {
+  if (path === undefined) return { saved: undefined, save: undefined, notes: [] }
+  const found = (shard ?? resume) === undefined ? undefined : await readLearning(path, identity)
+  const save = (learning: Learning): Promise<void> => writeLearning(path, learning, identity)
+  if (typeof found !== 'string') return { saved: found, save, notes: [] }
+  return { saved: undefined, save, notes: [`Hunt learned afresh instead of using ${path}, because ${found}.`] }
+}
+
+async function runSearch(options: SearchOptions, inputs: Inputs, digests: InputDigests): Promise<HuntResult> {
   const { clock, budget } = options
   const { signal } = options.settings
   // A hunt that ended before it had points may not have chosen the changes to its sample.
   const earlier = options.earlier?.points.length ? options.earlier : undefined
   const overdue = new AbortController()
   const secrets = new SecretValues()
-  const reported = withMaskedReports(options.settings, secrets)
+  for (const entry of options.saved?.secrets ?? []) secrets.add(entry)
+  // Masking could change a digest that happens to contain a short Secret.
+  const finish = (result: HuntResult): HuntResult => ({ ...secrets.maskData(result), digests })
+  const reported = withMaskedReports(options.settings, secrets, finish)
   const settings = { ...reported, signal: AbortSignal.any([overdue.signal, ...(signal ? [signal] : [])]) }
   let manifests: ReturnType<typeof readManifests> | undefined
   const pool = new JobPool({
@@ -114,7 +155,7 @@ async function runSearch(options: SearchOptions, inputs: Inputs): Promise<HuntRe
     machine: readMachine(),
     async openTestbed(job) {
       // The first cluster reports errors by file. The others share one parse, which takes seconds for large CRDs.
-      if (job > 1) manifests ??= readManifests(settings.manifests ?? [])
+      if (job > 1) manifests ??= inputs.manifests ? Promise.resolve(inputs.manifests) : readManifests(settings.manifests ?? [])
       const own = { ...settingsOfJob(settings, job), ...(manifests && { manifests: await manifests }) }
       return openWithWorkload(own, { ...inputs, earlier }, clock, secrets)
     },
@@ -122,12 +163,12 @@ async function runSearch(options: SearchOptions, inputs: Inputs): Promise<HuntRe
   })
   const search = new Search(pool, { ...options, settings: reported })
   try {
-    return secrets.maskData(await search.run())
+    return finish(await search.run())
   } catch (error) {
     if (!signal?.aborted) throw secrets.maskError(error)
     throw new CodedError('Aborted', 'The hunt was aborted', {
       cause: signal.reason,
-      ...(search.hasPoints && { details: { result: secrets.maskData(search.result()) } }),
+      ...(search.hasPoints && { details: { result: finish(search.result()) } }),
     })
   } finally {
     // This also ends a cluster that is still starting.
@@ -136,18 +177,26 @@ async function runSearch(options: SearchOptions, inputs: Inputs): Promise<HuntRe
   }
 }
 
-function withMaskedReports(settings: Settings, secrets: SecretValues): Settings {
+function withMaskedReports(settings: Settings, secrets: SecretValues, finish: (result: HuntResult) => HuntResult): Settings {
   const { onProgress, onResult } = settings
   return {
     ...settings,
     ...(onProgress && { onProgress: (progress) => onProgress(secrets.maskData(progress)) }),
-    ...(onResult && { onResult: (result) => onResult(secrets.maskData(result)) }),
+    ...(onResult && { onResult: (result) => onResult(finish(result)) }),
   }
 }
 
-async function readInputs({ workload, sample, plan }: Settings): Promise<Inputs> {
+async function readInputs({ workload, sample, plan, manifests = [] }: Settings): Promise<Inputs> {
+  const workloadParts: unknown[] = []
+  const keeping: Files['readManifests'] = async (source) => {
+    const objects = await readManifests(source)
+    workloadParts.push(objects)
+    return objects
+  }
   return {
-    workload: workload === undefined ? undefined : await readWorkload(workload, files),
+    workload: workload === undefined ? undefined : await readWorkload(workload, { ...files, readManifests: keeping }),
+    workloadParts,
+    manifests: hasPipe(manifests) ? undefined : await readManifests(manifests).catch(() => undefined),
     sample: sample === undefined ? undefined : await readSample(sample, files),
     only: plan === undefined ? undefined : await readPlan(plan, files),
   }

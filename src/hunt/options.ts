@@ -95,6 +95,8 @@ const schema = object<Record<keyof HuntOptions, Schema<unknown>>>({
   jobs: count(16),
   shard: where(string, shardFormat, isShard),
   resume: source,
+  learning: string,
+  learnOnly: boolean,
   resetTimeoutMs: duration,
   budgetMs: duration,
   allowPartial: boolean,
@@ -130,14 +132,17 @@ export function resolveSettings(options: HuntOptions): Settings {
 
 function combinationProblem(given: HuntOptions, { jobs = 1, faults, check, reset, service }: Settings): string | undefined {
   const has = (name: keyof HuntOptions): boolean => given[name] !== undefined && given[name] !== false
-  const excluded = (['faults', 'allowDrift', 'random', 'explore', 'fields', 'shard', 'resume'] as const).find(has)
+  const excluded = (['faults', 'allowDrift', 'random', 'explore', 'fields', 'shard', 'resume', 'learnOnly', 'learning'] as const).find(has)
   if (has('plan') && (excluded || jobs > 1)) return `plan and ${excluded ?? 'jobs'} cannot be used together`
+  const ofTesting = (['shard', 'resume'] as const).find(has)
+  if (has('learnOnly') && ofTesting) return `learnOnly and ${ofTesting} cannot be used together`
   if (has('explore') && has('workload') && !has('sample') && !has('project')) return 'explore needs sample'
   if (has('allowPartial') && !has('budgetMs')) return 'allowPartial needs a budget'
   if (has('workload') && has('sample') && !has('explore') && !has('plan')) return 'with a workload, sample is used only by explore'
   const needs = [
     ['fields', 'explore'],
     ['seed', 'random'],
+    ['learnOnly', 'learning'],
   ] as const
   const [option, needed] = needs.find(([one, other]) => has(one) && !has(other)) ?? []
   if (option) return `${option} needs ${needed}`

@@ -2,6 +2,7 @@
 import type { Explanation } from '../api/causes/explanation.js'
 import type { Assessment } from '../base/obligations.js'
 import type { Diagnostics } from '../checks/diagnostics/types.js'
+import type { ShardRecord } from '../checks/search/merge.js'
 import type { Cluster } from '../cluster/types.js'
 import type { ManifestSource } from '../config/manifest-source.js'
 import type { ClusterOptions } from '../config/options.js'
@@ -117,6 +118,10 @@ export interface HuntOptions {
   readonly shard?: string
   /** The result of an earlier hunt with the same options, or the path of its JSON. Points that passed or failed are not tested again. */
   readonly resume?: string | ReportedResult
+  /** The file in which the runs without faults are saved. With `shard` or `resume`, they are reused if the operator is still the same. */
+  readonly learning?: string
+  /** Only saves `learning`. All points are skipped, so the result is inconclusive. */
+  readonly learnOnly?: boolean
   /** Runs only this: a finding's plan or a chaos plan, or the path of either. */
   readonly plan?: string | object
   /** No new point starts after this time, and those that are still running are stopped 10 s later. Default: no limit. */
@@ -426,6 +431,34 @@ export interface PointResult {
   readonly symptoms?: readonly string[]
 }
 
+/** Digests of what a hunt tested. */
+export interface InputDigests {
+  /** Its command with the programs and scripts that it names, or its chart, values files and image archives. */
+  readonly operator: string
+  /** The objects of `manifests`. */
+  readonly manifests: string
+  /** The workload, the sample and the stand-ins. */
+  readonly workload: string
+  /** The other options that decide what is tested, apart from `shard`. */
+  readonly options: string
+}
+
+/** What mergeHunts() needs to know about a shard. */
+export interface HuntShard extends ShardRecord {
+  /** That of the same hunt without `shard`. */
+  readonly fingerprint: string
+  /** A digest of `accepted`, `failOn` and `allowPartial`. */
+  readonly rules: { readonly id: string; readonly allowPartial: boolean }
+  /** The points that it derived and left to other shards. */
+  readonly otherPoints: readonly Required<Pick<PointResult, 'id' | 'fault' | 'description'>>[]
+  /** Its points that turned out to have nothing to act on. */
+  readonly idlePoints: readonly Pick<PointResult, 'id'>[]
+  /** The kinds that the options name. Some shard must have a point of each. */
+  readonly needs: readonly Pick<PointResult, 'fault'>[]
+  /** The entries of `accepted`, as they would be if there were no other shards. */
+  readonly accepted: readonly AcceptedResult[]
+}
+
 export interface HuntResult extends Assessment {
   /** The same as `outcome`. 'passed' means that every point passed, apart from what `accepted`, `failOn` and `allowPartial` permit. */
   readonly verdict: 'passed' | 'failed' | 'inconclusive'
@@ -445,6 +478,10 @@ export interface HuntResult extends Assessment {
   readonly notes: readonly string[]
   /** Identifies the options that must be the same to resume this hunt. */
   readonly fingerprint?: string
+  /** They must also be the same to resume it. Versions up to 0.4.0 left them out. */
+  readonly digests?: InputDigests
+  /** Set with the option `shard`. Versions up to 0.4.0 left it out. */
+  readonly shard?: HuntShard
   /** For a workload made from a sample, the changes between its creation and deletion. */
   readonly sampleChanges?: readonly SampleChange[]
   /** The length of the whole hunt. */

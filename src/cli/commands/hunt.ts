@@ -8,6 +8,7 @@ import { toYaml } from '../../api/codec/yaml-text.js'
 import { CodedError, codeOf, messageOf } from '../../base/errors.js'
 import { shellOf } from '../../base/shell.js'
 import { failedStartHtml } from '../../checks/report/diagnostics.js'
+import { count } from '../../checks/report/parts.js'
 import { type HuntProgress, type HuntResult, htmlReport, hunt, junitReport, textReport } from '../../entry/hunt.js'
 import type { Cluster } from '../../index.js'
 import { publish } from '../../local-clusters/publish.js'
@@ -19,14 +20,14 @@ import { type HuntFlags, optionsOf } from '../hunt-options.js'
 import { print } from '../output.js'
 import { progressBar } from '../progress.js'
 
-const exitCodeByVerdict = { passed: exitCodes.ok, failed: exitCodes.violated, inconclusive: exitCodes.inconclusive }
+export const exitCodeByVerdict = { passed: exitCodes.ok, failed: exitCodes.violated, inconclusive: exitCodes.inconclusive }
 const barWidth = 20
 
 export async function runHunt(flags: HuntFlags, command: readonly string[]): Promise<number> {
   const { out, report = join(out, flags.plan ? 'replay.html' : 'report.html'), junit, quiet, json = false } = flags
   const resultFile = join(out, 'hunt-result.json')
   const options = optionsOf(flags, command, await freeName(flags.name), resultFile)
-  for (const folder of [out, dirname(report), ...(junit ? [dirname(junit)] : [])]) await writing(folder, makeWritable(folder))
+  await makeFolders(out, report, junit)
   const stopped = new AbortController()
   for (const signal of ['SIGINT', 'SIGTERM'] as const) process.once(signal, () => stopped.abort(128 + os.signals[signal]))
   const unpublished = new Map<string, Promise<unknown>>()
@@ -44,7 +45,7 @@ export async function runHunt(flags: HuntFlags, command: readonly string[]): Pro
     result = await hunt({
       ...options,
       onCluster,
-      onResult,
+      ...(!flags.learnOnly && { onResult }),
       signal: stopped.signal,
       ...(!quiet && { onProgress: showProgress, onProject: showChoices }),
     })
@@ -59,18 +60,32 @@ export async function runHunt(flags: HuntFlags, command: readonly string[]): Pro
     await Promise.all(unpublished.values())
   }
   if (!result) return stopped.signal.reason
+  if (flags.learnOnly && result.points.length > 0) {
+    print(result, json, ({ points }) => `Saved the runs without faults in ${options.learning}. They give ${count(points.length, 'point')}.`)
+    return exitCodes.ok
+  }
+  if (flags.learnOnly) print(result, json, textReport)
+  else await reportHunt(result, { report, junit, json, quiet }, save)
+  return stopped.signal.aborted ? stopped.signal.reason : exitCodeByVerdict[result.verdict]
+}
+
+/** Prints a final result, and writes its files. */
+export async function reportHunt(
+  result: HuntResult,
+  { report, junit, json, quiet }: { report: string; junit: string | undefined; json: boolean; quiet?: boolean | undefined },
+  save: ReturnType<typeof resultWriter>,
+): Promise<void> {
   print(result, json, textReport)
   for (const [i, file] of (await save(result, report, junit)).entries())
     process.stderr.write(`Reproduce finding ${i + 1} with --plan ${shellOf(process).word(file)}\n`)
   if (!quiet) process.stderr.write(`Report: ${report}\n`)
-  return stopped.signal.aborted ? stopped.signal.reason : exitCodeByVerdict[result.verdict]
 }
 
 /**
  * The function writes the reports, and resolves with the findings' plan files. A replay has no `resultFile` and writes no plans, so that
  * the files of the hunt that it came from stay.
  */
-function resultWriter(resultFile: string | undefined) {
+export function resultWriter(resultFile: string | undefined) {
   let plans: string[] = []
   return async (result: HuntResult, report: string | undefined, junit: string | undefined): Promise<string[]> => {
     if (resultFile) {
@@ -91,6 +106,10 @@ async function freeName(name: string | undefined): Promise<string> {
   if (!(await find(name ?? 'hunt'))) return name ?? 'hunt'
   if (name === undefined) return `hunt-${process.pid}`
   throw new CodedError('InvalidOption', `Cannot start the hunt: cluster "${name}" is already running`)
+}
+
+export async function makeFolders(out: string, report: string, junit: string | undefined): Promise<void> {
+  for (const folder of [out, dirname(report), ...(junit ? [dirname(junit)] : [])]) await writing(folder, makeWritable(folder))
 }
 
 async function makeWritable(folder: string): Promise<void> {

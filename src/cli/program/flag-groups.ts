@@ -28,7 +28,7 @@ export const flagGroups: Readonly<Record<string, Readonly<Record<string, string>
     'Output:': 'out report junit json quiet help',
     'Cluster:': 'runtime nodes stand-ins name',
     'Time limits:': 'timeout settle recovery repair-timeout install-timeout start-timeout reset-timeout',
-    'Advanced:': 'resume shard no-shrink shrink whole-runs',
+    'Advanced:': 'resume shard learn-only no-shrink shrink whole-runs',
   },
   sim: {
     'Common options:': 'seed seeds shrink no-shrink json help',

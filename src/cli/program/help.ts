@@ -6,7 +6,7 @@ import { pathOf } from './command-path.js'
 const groups: Readonly<Record<string, readonly string[]>> = {
   'Run a cluster:': ['start', 'stop', 'up', 'down', 'list', 'delete', 'status', 'kubeconfig', 'image', 'doctor'],
   'Inspect a cluster:': ['ps', 'logs', 'events', 'export', 'why', 'dashboard', 'search'],
-  'Inject faults and find bugs:': ['check', 'kill', 'chaos', 'hunt'],
+  'Inject faults and find bugs:': ['check', 'kill', 'chaos', 'hunt', 'merge'],
   'Use a cluster in tests:': ['checkpoint', 'reset', 'clock', 'envtest'],
   'Manage nodes, hosts and the store:': ['node', 'instance', 'token', 'join', 'leave', 'federation', 'store'],
   'Simulate and study:': ['sim', 'trace', 'step', 'study'],
@@ -86,6 +86,7 @@ const examples: Readonly<Record<string, readonly string[]>> = {
   'chaos heal': ['troupe chaos heal', 'troupe chaos heal fault-1'],
   'chaos list-faults': ['troupe chaos list-faults'],
   hunt: ['troupe hunt --manifests config/crd --workload workload.yaml -- ./bin/manager'],
+  merge: ['troupe merge shard-1 shard-2 --junit hunt.xml', 'troupe merge search-*.json --report report.html'],
   'trace export': [
     'troupe trace export --seed 7 --format html -o run.html',
     'troupe trace export --name troupe --duration 10s -o live.ndjson',

@@ -49,6 +49,7 @@ export function addHunt(program: Command, run: Run): void {
       integer,
     )
     .option('--shard <i/n>', 'Test only the Ith of N parts of the points')
+    .option('--learn-only', 'Only make the runs without faults, and save them in the --out folder for shards to reuse')
     .option('--resume', 'Continue the hunt whose hunt-result.json is in the --out folder')
     .option('--plan <file>', "Run only this plan: a finding's plan file or a chaos plan")
     .option('--budget <duration>', 'Start no new point after this time, and stop the running ones 10s later', duration)

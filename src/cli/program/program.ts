@@ -20,6 +20,7 @@ import { addImage } from './image.js'
 import { addInspect } from './inspect.js'
 import { addJoin } from './join.js'
 import { addLifeCycle } from './life-cycle.js'
+import { addMerge } from './merge.js'
 import { addSearch } from './search.js'
 import { addSim } from './sim.js'
 import { addStore } from './store.js'
@@ -55,6 +56,7 @@ export function buildProgram(run: Run): Command {
   addCheck(program, run)
   addChaos(program, run)
   addHunt(program, run)
+  addMerge(program, run)
   addSim(program, run)
   addTrace(program, run)
   addStudy(program, run)

@@ -27,6 +27,7 @@ const rules: Readonly<Record<string, readonly Rule[]>> = {
     [['--save-plan'], ({ dryRun, budget }) => dryRun && budget, 'with --dry-run and --budget'],
     [['--name', '--delete-data'], ({ ephemeral }) => ephemeral, 'with --ephemeral'],
   ],
+  hunt: [[['--report', '--junit'], ({ learnOnly }) => learnOnly, 'with --learn-only']],
   delete: [stoppedCluster],
   federation: [[['--name'], ({ kubeconfig }) => kubeconfig, 'with --kubeconfig']],
   sim: [

@@ -23,8 +23,11 @@ const referencesEnough = 6
 
 type Config = Pick<Testbed, 'settings' | 'read'>
 
-/** A run without faults, or its first changes. */
-export type Reference = Recording & Pick<Run, 'states' | 'failures' | 'testbed' | 'checker' | 'workload'>
+/** A run without faults, or its first changes. One that an earlier hunt has saved lacks `testbed` and `snapshot`. */
+export interface Reference extends Recording, Pick<Run, 'states' | 'failures'>, Partial<Pick<Run, 'testbed' | 'snapshot'>> {
+  readonly checker: Pick<Run['checker'], 'pausesMs' | 'unfinished'>
+  readonly workload: Pick<Run['workload'], 'longestStepMs'>
+}
 
 export class Baseline {
   readonly references: Reference[] = []
@@ -51,6 +54,7 @@ export class Baseline {
   readonly #pausesMs: Map<number, number>
   /** By run and change; see longestPauseMs(). */
   readonly #writePausesMs: number[][] = []
+  #fixed: Baseline['forPoints'] | undefined
 
   /** `related` has learned a longer form of the workload. */
   constructor(config: Config, related?: Baseline) {
@@ -80,6 +84,16 @@ export class Baseline {
     return this.references.length >= referencesEnough
   }
 
+  /** What points are derived from. */
+  get forPoints(): { readonly runs: readonly Reference[]; readonly varying: ReadonlySet<string> } {
+    return this.#fixed ?? { runs: [...this.references], varying: this.oracle.varying }
+  }
+
+  /** Later references do not change the points, so that all shards with the same saved runs derive the same ones. */
+  fixPoints(): void {
+    this.#fixed = this.forPoints
+  }
+
   hasLingered({ stage, afterMs }: Moment): boolean {
     return afterMs <= (this.#lingeredMs.get(stage) ?? 0)
   }
@@ -93,7 +107,7 @@ export class Baseline {
   add(run: Reference, lingered?: Moment): void {
     if (this.references.length < referenceRuns)
       this.#writePausesMs.push(run.changes.map((_, i) => longestPauseMs(run, i + 1, this.#config.read)))
-    if (this.references.length < referenceRuns) this.missesNetwork ||= run.testbed.network?.hasFailed('unreachable') === true
+    if (this.references.length < referenceRuns) this.missesNetwork ||= run.testbed?.network?.hasFailed('unreachable') === true
     // A longer settle time would catch longer pauses of a timer or back-off, and grow with each reference.
     for (const [stage, ms] of this.references.length < referenceRuns ? run.checker.pausesMs : [])
       this.#pausesMs.set(stage, Math.max(ms, this.#pausesMs.get(stage) ?? 0))

@@ -1,6 +1,7 @@
 /**
  * Tests points while the runs without faults are still going on, if cores are idle. The changes that all of those runs have finished form
- * a shorter workload with a baseline of its own. A result counts only if the whole baseline later bears it out.
+ * a shorter workload with a baseline of its own. The saved runs of an earlier hunt form one for the whole workload.
+ * A result counts only if the whole baseline later bears it out.
  */
 
 import { sleep } from '../../base/clock.js'
@@ -12,6 +13,7 @@ import { stepsThrough } from '../workload.js'
 import { Baseline, type Reference, referenceRuns } from './baseline.js'
 import type { Job } from './job.js'
 import type { JobPool } from './job-pool.js'
+import { type Learning, restore, teach } from './learning.js'
 import { type AnyPlan, isInShard, titleOf } from './plans.js'
 import { planOfAll } from './random.js'
 import { allowsShortRuns } from './short-runs.js'
@@ -24,10 +26,16 @@ const delayMs = 15_000
 const pollMs = 500
 
 interface Prefix {
-  readonly changes: number
-  readonly runs: readonly Run[]
+  /** Undefined for the whole workload. */
+  readonly changes: number | undefined
+  readonly runs: readonly Reference[]
   readonly baseline: Baseline
   readonly plans: readonly AnyPlan[]
+}
+
+interface Next {
+  readonly plan: AnyPlan
+  readonly prefix: Prefix
 }
 
 function prefixOf({ requests, writes, calls, changes, events, states, testbed, checker, workload }: Run, count: number): Reference {
@@ -49,7 +57,11 @@ function review(result: Tested, prefix: Prefix, baseline: Baseline): Tested | un
   const variesLater = (key: string): boolean => baseline.oracle.varying.has(key) && !prefix.baseline.oracle.varying.has(key)
   const isExplained = rootsOf(result.symptoms ?? []).some((one) => variesLater(keyOf(one)) || baseline.broken.has(one.detail))
   if (isExplained || result.needsNetwork) return result.symptoms && { outcome: 'unconfirmed', symptoms: result.symptoms }
-  return { ...result, isShort: result.outcome === 'passed' }
+  if (prefix.changes !== undefined) return { ...result, isShort: result.outcome === 'passed' }
+  // The result must list what was not compared at this point.
+  const learned = [...prefix.baseline.oracle.varying].filter((key) => !baseline.oracle.varying.has(key))
+  if (learned.length > 0) baseline.addVarying(learned)
+  return result
 }
 
 export class EarlyPoints {
@@ -71,7 +83,31 @@ export class EarlyPoints {
     const { testbed } = this.#pool.jobs[0].runner
     if (!allowsShortRuns(testbed) || this.#settings.resume) return
     for (await sleep(testbed.clock, delayMs, learned); ; await sleep(testbed.clock, pollMs, learned))
-      if (this.#next()) await this.#pool.lend((job) => this.#work(job, learned))
+      if (this.#next()) await this.#pool.lend((job) => this.#work(job, () => this.#next(), learned))
+  }
+
+  /** Starts on the points of saved runs that are `isOpen`, until `learned` aborts. `onBegin` gets each, with its place among them. */
+  runSaved(
+    saved: Learning,
+    isOpen: (plan: AnyPlan) => boolean,
+    onBegin: (plan: AnyPlan, position: number, total: number) => void,
+    learned: AbortSignal,
+  ): void {
+    const [first] = this.#pool.jobs
+    const baseline = restore(saved, new Baseline(first.runner.testbed, first.runner.baseline))
+    const plans = this.#shortened(first, { changes: undefined, baseline })
+      .faultPlans(() => {})
+      .plans.filter(isOpen)
+    const prefix = { changes: undefined, runs: saved.runs, baseline, plans }
+    const next = (): Next | undefined => {
+      const found = this.#nextOf(prefix)
+      if (found) onBegin(found.plan, this.#begun.size, plans.length)
+      return found
+    }
+    this.#pool.lendAll(plans.length, (job) => {
+      teach(job.runner.testbed, saved)
+      return this.#work(job, next, learned)
+    })
   }
 
   /** The points that have begun. One that neither passes, fails nor waits for another must be tested again. */
@@ -82,10 +118,10 @@ export class EarlyPoints {
     }))
   }
 
-  async #work(job: Job, learned: AbortSignal): Promise<void> {
-    for (let next = this.#next(); next && !learned.aborted; next = this.#next()) {
+  async #work(job: Job, take: () => Next | undefined, learned: AbortSignal): Promise<void> {
+    for (let next = !learned.aborted && take(); next; next = !learned.aborted && take()) {
       const { plan, prefix } = next
-      const context = { ...this.#contextOf(plan), begun: new Set(earlyFaults) }
+      const context = { ...this.#contextOf(plan), ...(prefix.changes !== undefined && { begun: new Set(earlyFaults) }) }
       if (context.budgetLeftMs() <= 0) return
       // The pool closes this job if the operator turns out to need a single one. Any other error returns when the point is tested again.
       const tested = this.#shortened(job, prefix)
@@ -99,11 +135,15 @@ export class EarlyPoints {
 
   #shortened(job: Job, { changes, baseline }: Pick<Prefix, 'changes' | 'baseline'>): Job {
     const { workload } = job.runner.testbed
-    return job.withPrefix('steps' in workload ? { ...workload, steps: stepsThrough(workload.steps, changes) } : workload, baseline)
+    const isWhole = changes === undefined || !('steps' in workload)
+    return job.withPrefix(isWhole ? workload : { ...workload, steps: stepsThrough(workload.steps, changes) }, baseline)
   }
 
-  #next(): { readonly plan: AnyPlan; readonly prefix: Prefix } | undefined {
-    const prefix = this.#learned()
+  #next(): Next | undefined {
+    return this.#nextOf(this.#learned())
+  }
+
+  #nextOf(prefix: Prefix | undefined): Next | undefined {
     const plan = prefix?.plans.find((one) => !this.#begun.has(titleOf(one).id))
     return prefix && plan && { plan, prefix }
   }

@@ -2,14 +2,17 @@
 
 import { assert } from '../../base/assert.js'
 import { sleep } from '../../base/clock.js'
-import { messageOf } from '../../base/errors.js'
+import { codeOf, messageOf } from '../../base/errors.js'
 import { Load, type Machine } from '../../checks/search/load.js'
 import type { Settings } from '../options.js'
+import type { Run } from '../run.js'
 import type { Testbed } from '../testbed.js'
 import { Baseline, referenceRuns } from './baseline.js'
 import type { Job } from './job.js'
 import { jobsFor, jobsWhileIdle, reasonForOneJob } from './job-count.js'
 import { needForNetwork, type Runners, recordFirst, type Trial, tryIsolation, trySharing } from './job-trial.js'
+import { findMismatch, type Learning, learningOf, type Mismatch, restore } from './learning.js'
+import { isReferenceFailure } from './runner.js'
 
 export interface PoolOptions {
   readonly settings: Settings
@@ -45,6 +48,8 @@ export class JobPool {
   #resting = 0
   #load: Load | undefined
   #isIsolating = false
+  /** What the learning has shown about several jobs. */
+  #together: Learning['jobs']
 
   constructor(options: PoolOptions) {
     this.#options = options
@@ -75,6 +80,7 @@ export class JobPool {
     const { testbed, baseline } = this.jobs[0].runner
     let begun = 0
     const trial = this.#jobsMax > 1 ? await this.#learnTogether(() => onRun(begun++ % referenceRuns)) : []
+    if (trial.length > 0) this.#together = this.#isIsolating ? 'isolated' : 'shared'
     if (typeof trial === 'string') await this.#keepOneJob(trial)
     else for (const run of trial) baseline.add(run)
     while (baseline.references.length < referenceRuns) {
@@ -85,6 +91,62 @@ export class JobPool {
     if (areAllNew && baseline.oracle.copiedAddresses().some((key) => !baseline.oracle.varying.has(key)))
       await this.jobs[0].runner.learnAgain()
     if (testbed.network?.isIsolated) this.notes.add("The operator's port was in use, so no job had the machine's network.")
+  }
+
+  /** Call it when learn() has ended. */
+  learning(): Learning {
+    const { baseline, testbed } = this.jobs[0].runner
+    return learningOf(baseline, testbed, this.#together)
+  }
+
+  /**
+   * Instead of learn(), takes over saved runs if fresh ones on job 1 agree with them. Meanwhile `onRoom` may lend the other jobs. After a
+   * mismatch those are closed, and learn() can begin.
+   */
+  async reuse(saved: Learning, onRoom: () => void): Promise<Mismatch | undefined> {
+    const mismatch = (await this.#arrangeJobs(saved)) ?? (await this.#verify(saved, onRoom))
+    if (!mismatch) return undefined
+    const lent = this.#lent.splice(0)
+    await this.#closeFrom(1)
+    await Promise.allSettled(lent)
+    this.#startOver()
+    return mismatch
+  }
+
+  /** Without a trial of its own, this hunt can have several jobs only in the way that the saved runs had them. */
+  async #arrangeJobs({ jobs }: Learning): Promise<Mismatch | undefined> {
+    const { testbed } = this.jobs[0].runner
+    const isChosen = this.#options.settings.jobs === undefined
+    if (this.#jobsMax === 1 || (jobs === 'shared' && !isChosen)) return undefined
+    const reason = isChosen && (reasonForOneJob(testbed) ?? (typeof jobs === 'object' && jobs.reasonForOne))
+    if (reason) return void (await this.#keepOneJob(reason))
+    if (jobs !== 'isolated') return { reason: 'it does not show that the operator works in several jobs' }
+    const obstacle = await this.#beginIsolating()
+    if (obstacle && !isChosen) return { reason: obstacle }
+    return obstacle ? void (await this.#keepOneJob(obstacle)) : undefined
+  }
+
+  async #verify(saved: Learning, onRoom: () => void): Promise<Mismatch | undefined> {
+    const { runner } = this.jobs[0]
+    const { testbed, baseline } = runner
+    const fresh: Run[] = []
+    const record = async (): Promise<Run> => {
+      const run = await recordFirst(runner)
+      fresh.push(run)
+      return run
+    }
+    onRoom()
+    try {
+      const mismatch = await findMismatch(saved, testbed.read, record)
+      const need = this.#isIsolating && needForNetwork(testbed)
+      if (mismatch || need) return mismatch ?? { reason: `now ${need}` }
+    } catch (error) {
+      if (!isReferenceFailure(error) && codeOf(error) !== 'ResetFailed') throw error
+      return { reason: `a fresh run without faults failed (${messageOf(error).split('\n')[0]})` }
+    }
+    restore(saved, baseline)
+    for (const run of fresh) baseline.add(run)
+    return undefined
   }
 
   /**
@@ -123,6 +185,15 @@ export class JobPool {
   /** During the learning, opens a job for `work` if cores are idle. Resolves when the work has begun, or will not. */
   async lend(work: (job: Job) => Promise<void>): Promise<void> {
     if (this.#options.settings.jobs || !this.#isIsolating || this.#opened.length >= this.#jobsMax || !this.#load?.takeRoom()) return
+    await this.#lend(work)
+  }
+
+  /** During reuse(), opens the usual number of jobs for `work`, but at most `count`. */
+  lendAll(count: number, work: (job: Job) => Promise<void>): void {
+    for (let left = count; left > 0 && this.#opened.length < Math.min(this.#jobsUsual, this.#jobsMax); left--) void this.#lend(work)
+  }
+
+  async #lend(work: (job: Job) => Promise<void>): Promise<void> {
     const opening = this.#openJob().catch(() => undefined)
     this.#lent.push(opening.then((job) => job && work(job).then(() => job)))
     await opening
@@ -165,7 +236,8 @@ export class JobPool {
     return trySharing(await this.#openLearners(), onRun)
   }
 
-  async #learnIsolated(onRun: () => void): Promise<Trial> {
+  /** Resolves with the reason if the further jobs cannot have loopbacks of their own. */
+  async #beginIsolating(): Promise<string | undefined> {
     const { testbed } = this.jobs[0].runner
     await testbed.observer.catchUp()
     const need = needForNetwork(testbed)
@@ -174,6 +246,12 @@ export class JobPool {
     testbed.network?.share()
     if (refusal) return `an operator cannot have its own loopback here (${refusal})`
     this.#isIsolating = true
+    return undefined
+  }
+
+  async #learnIsolated(onRun: () => void): Promise<Trial> {
+    const obstacle = await this.#beginIsolating()
+    if (obstacle) return obstacle
     const runners = await this.#openLearners()
     return runners.length > 1 ? tryIsolation(runners, onRun) : []
   }
@@ -227,6 +305,7 @@ export class JobPool {
 
   async #keepOneJob(reason: string): Promise<void> {
     this.notes.add(`The hunt used one job, because ${reason}.`)
+    this.#together = { reasonForOne: reason }
     this.#jobsMax = 1
     this.#jobs.splice(1)
     this.#lent = []

@@ -45,20 +45,28 @@ export class Job {
 
   candidates(faults: readonly HuntFault[], note: (text: string) => void): Candidate[] {
     const { testbed, baseline } = this.runner
-    const [first, ...others] = baseline.references
-    const all = first ? candidatesOf(faults, { testbed, runs: [first, ...others], varying: baseline.oracle.varying, note }) : []
+    const { runs, varying } = baseline.forPoints
+    const [first, ...others] = runs
+    const all = first ? candidatesOf(faults, { testbed, runs: [first, ...others], varying, note }) : []
     return all.filter(
       ({ point, description }) =>
         !testbed.hidden.hides('refused-change', description, endsAtRefusal(testbed.workload, first?.states ?? [], point)),
     )
   }
 
+  /** Unlike plans(), it does not use the cluster. */
+  faultPlans(note: (text: string) => void): { readonly candidates: Candidate[]; readonly plans: AnyPlan[] } {
+    const { faults, random, seed } = this.runner.testbed.settings
+    const candidates = this.candidates(faults, note)
+    const plans = random ? randomPlans(candidates, random, seed) : candidates.map((one) => planOfAll([one]))
+    if (random) note(`${plans.length} random runs from ${candidates.length} points, with seed ${seed}.`)
+    return { candidates, plans }
+  }
+
   /** Explored changes and faults take turns, so that a short budget covers both. */
   async plans(note: (text: string) => void): Promise<AnyPlan[]> {
-    const { faults, random, seed, explore } = this.runner.testbed.settings
-    const candidates = this.candidates(faults, note)
-    const withFaults = random ? randomPlans(candidates, random, seed) : candidates.map((one) => planOfAll([one]))
-    if (random) note(`${withFaults.length} random runs from ${candidates.length} points, with seed ${seed}.`)
+    const { explore } = this.runner.testbed.settings
+    const { candidates, plans: withFaults } = this.faultPlans(note)
     const { plans = [], notes = [] } = explore ? await this.#explore.plans() : {}
     for (const text of notes) note(text)
     this.derived = [...candidates, ...plans].map(({ point }) => point.fault)

@@ -40,6 +40,10 @@ export class Ledger {
     )
   }
 
+  has(plan: AnyPlan): boolean {
+    return this.#points.has(titleOf(plan).id)
+  }
+
   /** Lists the plans that have no outcome yet as skipped, and returns them. */
   open(plans: readonly AnyPlan[]): AnyPlan[] {
     return plans.filter((plan) => {

@@ -158,7 +158,7 @@ export class Runner {
     const { recoveryMs } = settings
     const checkpoints = this.#checkpoints
     const isShort = Boolean(mayBeShort && checkpoints && !needsWholeRun(plan, references))
-    for (const { testbed } of references) operator.learnFrom(testbed.operator)
+    for (const { testbed } of references) if (testbed) operator.learnFrom(testbed.operator)
     const test = {
       plan,
       oracle,

@@ -1,5 +1,6 @@
 /** Spreads the points over the jobs, and then the findings to shrink. It can report its result at any time. */
 import type { Clock } from '../../base/clock.js'
+import { messageOf } from '../../base/errors.js'
 import { decide, unmeasured } from '../../base/obligations.js'
 import { Hidden, highestCounts } from '../../checks/hidden.js'
 import type { Budget } from '../../checks/search/budget.js'
@@ -17,19 +18,26 @@ import { EarlyPoints } from './early-points.js'
 import { failsHunt } from './findings.js'
 import { isObstacle, type Job } from './job.js'
 import type { JobPool } from './job-pool.js'
+import type { Learning } from './learning.js'
 import { watchLearning } from './learning-watch.js'
 import { isSettled, Ledger } from './ledger.js'
-import { type AnyPlan, isExplorePlan, isInShard, titleOf } from './plans.js'
+import { type AnyPlan, isExplorePlan, isInShard, type Title, titleOf } from './plans.js'
+import { shardResultOf } from './shard-result.js'
 import { shrinkFinding } from './shrink-finding.js'
 import { Suspects, type Waiting } from './suspects.js'
 import type { TestContext, Tested } from './tested.js'
-import { assessHunt, timerAdvice } from './verdict.js'
+import { assessHunt, type HuntFacts, timerAdvice } from './verdict.js'
 
 export interface SearchOptions {
   readonly settings: Settings
   readonly clock: Clock
   readonly budget: Budget
   readonly fingerprint: string
+  /** That of the same hunt without `shard`. */
+  readonly wholeFingerprint: string
+  /** The runs without faults of an earlier hunt with the same inputs. */
+  readonly saved: Learning | undefined
+  readonly save: ((learning: Learning) => Promise<void>) | undefined
   readonly only: AnyPlan | undefined
   readonly earlier: HuntResult | undefined
   readonly accepted: readonly AcceptedFinding[]
@@ -44,7 +52,8 @@ export class Search {
   readonly #pool: JobPool
   readonly #suspects = new Suspects()
   readonly #loop: SearchLoop
-  readonly #ledger: Ledger
+  #ledger: Ledger
+  #earlier: HuntResult | undefined
   readonly #begun = new Set<PointKind>()
   #queue: AnyPlan[] = []
   /** The points that need the machine's network. */
@@ -53,7 +62,7 @@ export class Search {
   #tested = 0
   /** These began during the learning, so they say nothing about the rate since. */
   #testedEarly = 0
-  #inOtherShards = 0
+  #inOtherShards: Title[] = []
   #testingBegan: number | undefined
   #testingEnded: number | undefined
   /** The failures that points showed during the learning, before the ledger had any points. */
@@ -62,13 +71,18 @@ export class Search {
   constructor(pool: JobPool, options: SearchOptions) {
     this.#pool = pool
     this.#options = options
-    const varies = (symptom: Symptom): boolean => pool.jobs[0].runner.baseline.oracle.varying.has(keyOf(symptom))
-    this.#ledger = new Ledger(options.earlier, { accepted: options.accepted, failOn: options.settings.failOn, varies })
+    this.#earlier = options.earlier
+    this.#ledger = this.#openLedger()
     this.#loop = new SearchLoop(options.budget, {
       save: () => options.settings.onResult?.(this.hasPoints ? this.result() : this.#resultOfLearning()),
       findings: () => this.#ledger.findings.map((finding) => ({ id: finding.id ?? '', title: findingTitle(finding) })),
       announce: (title) => this.#progress('testing', title, Math.max(0, this.#tested - 1), this.#total, { notice: `Found: ${title}` }),
     })
+  }
+
+  #openLedger(): Ledger {
+    const varies = (symptom: Symptom): boolean => this.#pool.jobs[0].runner.baseline.oracle.varying.has(keyOf(symptom))
+    return new Ledger(this.#earlier, { accepted: this.#options.accepted, failOn: this.#options.settings.failOn, varies })
   }
 
   /** At the deadline it resolves with what it has. The caller must then stop the clusters, which ends the points that are still running. */
@@ -81,14 +95,16 @@ export class Search {
 
   async #search(): Promise<void> {
     const { settings, clock, only, budget } = this.#options
-    const early = await this.#learn()
+    await this.#pool.open()
+    const early = (await this.#reuse()) ?? (await this.#learn())
     const all = only ? [only] : await this.#pool.jobs[0].plans((text) => this.#ledger.notes.add(text))
-    const plans = all.filter((plan) => !settings.shard || isInShard(plan, settings.shard))
+    const plans = all.filter((plan) => this.#isOwn(plan))
     if (settings.shard) this.#ledger.notes.add(`Shard ${settings.shard} has ${plans.length} of ${all.length} points.`)
-    this.#inOtherShards = all.length - plans.length
+    this.#inOtherShards = all.filter((plan) => !this.#isOwn(plan)).map(titleOf)
     this.#queue = this.#ledger.open(plans)
     this.#total = this.#queue.length
     this.#testingBegan = clock.monotonic()
+    if (settings.learnOnly) return
     budget.onFirstResult()
     for (const [plan, seen] of this.#earlySuspects) this.#ledger.suspect(plan, seen)
     const adopted = this.#adopt(early)
@@ -100,11 +116,48 @@ export class Search {
     await this.#pool.each((job) => this.#shrinkFindings(job, unshrunk))
   }
 
-  async #learn(): Promise<EarlyPoints> {
-    const { settings, mayAddNodes } = this.#options
-    await this.#pool.open()
+  #isOwn(plan: AnyPlan): boolean {
+    const { shard } = this.#options.settings
+    return !shard || isInShard(plan, shard)
+  }
+
+  /** Undefined if there are no saved runs, or they no longer fit. */
+  async #reuse(): Promise<EarlyPoints | undefined> {
+    const { settings, saved, mayAddNodes } = this.#options
+    if (!saved) return undefined
     const learned = new AbortController()
-    const early = new EarlyPoints(this.#pool, settings, (plan) =>
+    const early = this.#earlyPoints()
+    const report = (news?: Pick<HuntProgress, 'step' | 'notice'>): void => this.#progress('learning', 'Check the saved runs', 0, 1, news)
+    const onRoom = (): void =>
+      early.runSaved(
+        saved,
+        (plan) => this.#isOwn(plan) && !this.#ledger.has(plan),
+        (plan, position, total) => this.#progress('testing', titleOf(plan).description, position, total),
+        learned.signal,
+      )
+    report()
+    const watching = watchLearning(this.#pool, { mayAddNodes, report }, learned.signal)
+    const mismatch = await Promise.race([this.#pool.reuse(saved, onRoom), watching]).finally(() => learned.abort())
+    if (!mismatch) {
+      this.#ledger.notes.add(`The runs without faults were taken from ${settings.learning}. A fresh one agreed with them.`)
+      return early
+    }
+    for (const { plan } of early.results(this.#pool.jobs[0].runner.baseline)) this.#suspects.release(plan)
+    this.#earlySuspects.clear()
+    this.#begun.clear()
+    const notes = [`Hunt learned afresh instead of using ${settings.learning}, because ${mismatch.reason}.`]
+    if (this.#earlier && mismatch.isOfState) {
+      notes.push('The operator has changed, so the points of the earlier hunt were tested again.')
+      this.#earlier = undefined
+      this.#ledger = this.#openLedger()
+    } else if (this.#earlier) notes.push('The points of the earlier hunt were kept. If the operator has changed, start without --resume.')
+    for (const note of notes) this.#ledger.notes.add(note)
+    report({ notice: notes.join(' ') })
+    return undefined
+  }
+
+  #earlyPoints(): EarlyPoints {
+    return new EarlyPoints(this.#pool, this.#options.settings, (plan) =>
       this.#contextOf(
         plan,
         () => {},
@@ -115,6 +168,12 @@ export class Search {
         },
       ),
     )
+  }
+
+  async #learn(): Promise<EarlyPoints> {
+    const { settings, mayAddNodes } = this.#options
+    const learned = new AbortController()
+    const early = this.#earlyPoints()
     let done = 0
     const report = (news?: Pick<HuntProgress, 'step' | 'notice'>): void =>
       this.#progress('learning', 'Run without faults', done, referenceRuns, news)
@@ -123,7 +182,11 @@ export class Search {
       report()
     })
     const watching = watchLearning(this.#pool, { mayAddNodes, report }, learned.signal)
-    await Promise.race([learning, Promise.all([watching, early.run(learned.signal)])]).finally(() => learned.abort())
+    await Promise.race([learning, Promise.all([watching, settings.learnOnly || early.run(learned.signal)])]).finally(() => learned.abort())
+    await this.#options.save?.(this.#pool.learning()).catch((error: unknown) => {
+      if (settings.learnOnly) throw error
+      this.#ledger.notes.add(`The runs without faults were not saved. ${messageOf(error)}`)
+    })
     return early
   }
 
@@ -169,7 +232,7 @@ export class Search {
   }
 
   result(): HuntResult {
-    const { settings, clock, budget, fingerprint, accepted, choices, earlier } = this.#options
+    const { settings, clock, budget, fingerprint, accepted, choices } = this.#options
     const { points, findings, notes, idle } = this.#ledger
     const { testbed, baseline } = this.#pool.jobs[0].runner
     const { oracle, broken, timer } = baseline
@@ -177,22 +240,23 @@ export class Search {
     const varying = [...oracle.varying].sort()
     const own = this.#pool.jobs.reduce((all, { runner }) => all.include(runner.testbed.hidden), new Hidden())
     for (const value of varying) own.add('varying-value', value)
-    const hidden = highestCounts([...(earlier?.hidden ?? []), ...own.counts()]).map((one) => ({
+    const hidden = highestCounts([...(this.#earlier?.hidden ?? []), ...own.counts()]).map((one) => ({
       ...one,
       examples: one.examples.map((text) => testbed.observer.secrets.mask(text, true)),
     }))
-    const { reasons, ...assessment } = assessHunt(testbed, {
+    const facts: HuntFacts = {
       points,
       findings,
       idle,
       derived: this.#pool.jobs[0].derived,
-      inOtherShards: this.#inOtherShards,
+      inOtherShards: this.#inOtherShards.length,
       isOutOfTime: this.#isOver(),
       isFinished: (this.#testingEnded !== undefined || budget.deadline.aborted) && !settings.signal?.aborted,
       broken: [...broken.values()].map((text) => testbed.observer.secrets.mask(text)),
       kinds: oracle.kinds(),
       hidden,
-    })
+    }
+    const { reasons, ...assessment } = assessHunt(testbed, facts)
     const deployed = settings.chart ?? settings.deployment
     const testingMs = (this.#testingEnded ?? clock.monotonic()) - (this.#testingBegan ?? 0)
     return withSampleChanges(testbed, {
@@ -202,7 +266,7 @@ export class Search {
       ...(deployed && { deployed }),
       findings,
       ...(accepted.length > 0 && {
-        accepted: reviewAccepted(accepted, settings, { findings, points, inOtherShards: this.#inOtherShards }),
+        accepted: reviewAccepted(accepted, settings, facts),
       }),
       points,
       varying,
@@ -220,6 +284,7 @@ export class Search {
         ...reasons,
       ],
       fingerprint,
+      ...(settings.shard && { shard: shardResultOf(settings.shard, this.#options, { testbed, facts, otherPoints: this.#inOtherShards }) }),
       jobs: this.#pool.jobs.length,
       durationMs: Math.round(budget.spentMs()),
       pointsPerMinute: this.#tested && Math.round((this.#tested * 600_000) / testingMs) / 10,
@@ -228,7 +293,8 @@ export class Search {
 
   /** The result before the points are known. What an earlier hunt has tested is kept, so that this result can be resumed too. */
   #resultOfLearning(): HuntResult {
-    const { settings, budget, fingerprint, choices, earlier } = this.#options
+    const { settings, budget, fingerprint, choices } = this.#options
+    const earlier = this.#earlier
     const { findings } = this.#ledger
     const suspects = new Ledger(undefined, { accepted: [], failOn: settings.failOn, varies: () => false })
     for (const [plan, seen] of this.#earlySuspects) suspects.add(plan, seen)
@@ -247,6 +313,7 @@ export class Search {
       ...earlier,
       ...assessment,
       ...facts,
+      ...(settings.shard && { shard: shardResultOf(settings.shard, this.#options) }),
       verdict: assessment.outcome,
       durationMs: Math.round(budget.spentMs()),
       pointsPerMinute: 0,

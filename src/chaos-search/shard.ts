@@ -1,0 +1,45 @@
+/** What a shard's result records for the merge. */
+import type { Plan } from '../chaos/plan/plan.js'
+import type { SearchPlans } from '../chaos/search/candidate.js'
+import { namedFaults } from '../chaos/search/fault-groups.js'
+import { inShard } from '../chaos/search/rounds.js'
+import type { SearchResult } from '../chaos/search/search.js'
+import { assessSearch } from '../chaos/search/verdict.js'
+import { without } from '../checks/report/parts.js'
+import { hashOf } from './resume.js'
+import type { SearchSettings } from './settings.js'
+import type { ChaosSearchShard } from './types.js'
+
+interface Searched {
+  readonly base: Plan
+  readonly settings: SearchSettings
+  /** Those of the manifests. */
+  readonly objects: readonly unknown[]
+  /** The plans of the first round. Undefined if the search ended before it had them. */
+  readonly offered: SearchPlans | undefined
+  readonly found: SearchResult
+  readonly isFinished: boolean
+}
+
+export function shardOf(id: string, { base, settings, objects, offered, found, isFinished }: Searched): ChaosSearchShard {
+  const { faults = [], allowPartial = false, namespace, nodes, apiServers, runtime, powerLoss, ephemeral } = settings
+  const all = offered?.candidates ?? []
+  const own = inShard(all, id)
+  const blank = { base, plans: { candidates: [], skipped: [] }, tries: [], contention: [], stopped: undefined, hidden: [], allowPartial }
+  const linesWith = (inOtherShards: number): readonly string[] => assessSearch({ ...blank, inOtherShards }).notChecked
+  const digest = (...data: unknown[]): string => hashOf(data).slice(0, 16)
+  return {
+    id,
+    isFinished: isFinished && offered !== undefined,
+    gaps: found.outcome === 'inconclusive' ? found.reasons : [],
+    ofOthers: without(linesWith(all.length - own.length), linesWith(0)),
+    digests: {
+      'the seed or the plan': digest(base),
+      manifests: digest(objects),
+      options: digest(faults, allowPartial, namespace, nodes, apiServers, runtime, powerLoss, ephemeral),
+    },
+    plans: all.map((one) => ({ title: one.title, required: one.required, isOwn: own.includes(one) })),
+    namedFaults: namedFaults(faults),
+    allowPartial,
+  }
+}

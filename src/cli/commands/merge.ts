@@ -1,0 +1,77 @@
+/** `troupe merge`: reads the results of shards, and reports them as their own command reports one result. */
+import { readFile, realpath, stat } from 'node:fs/promises'
+import { join } from 'node:path'
+import { CodedError, messageOf } from '../../base/errors.js'
+import { formatPlan } from '../../chaos/plan/plan.js'
+import { reportHtml } from '../../chaos/report/html.js'
+import { reportJunit } from '../../chaos/report/junit.js'
+import { searchText } from '../../chaos/report/search.js'
+import { isSearchReport, mergeSearches } from '../../chaos-search/merge.js'
+import type { ChaosSearchReport } from '../../chaos-search/types.js'
+import { formatDuration } from '../../checks/duration.js'
+import { formatSections } from '../../checks/report/parts.js'
+import { unreadable } from '../../client/drivers/user-file.js'
+import { isHuntResult, mergeHunts } from '../../hunt/search/merge.js'
+import { writeText } from '../../trace/drivers/save.js'
+import { print } from '../output.js'
+import { exitCodeByVerdict, makeFolders, reportHunt, resultWriter } from './hunt.js'
+
+interface MergeFlags {
+  readonly out: string
+  readonly report?: string
+  readonly junit?: string
+  readonly json?: boolean
+}
+
+const resultName = 'hunt-result.json'
+const invalid = (problem: string): CodedError => new CodedError('InvalidOption', `Cannot merge the results: ${problem}`)
+
+export async function merge(flags: MergeFlags, paths: readonly string[]): Promise<number> {
+  const { out, report = join(out, 'report.html'), junit, json = false } = flags
+  const inputs = (await Promise.all(paths.map(readResult))).flat()
+  const results = inputs.map(({ result }) => result)
+  const [hunts, searches] = [results.filter(isHuntResult), results.filter(isSearchReport)]
+  if (results.length === 0) throw new CodedError('FileUnusable', 'Cannot merge the results: no shard has left one')
+  if (hunts.length > 0 && searches.length > 0) throw invalid('some are of a hunt, and some of a chaos search')
+  for (const output of [join(out, resultName), report, ...(junit ? [junit] : [])]) {
+    const file = await realpath(output).catch(() => undefined)
+    if (inputs.some((input) => input.file === file)) throw invalid(`"${output}" is a shard's result, and would be overwritten`)
+  }
+  await makeFolders(out, report, junit)
+  if (searches.length > 0) return reportSearch({ ...flags, report }, searches)
+  const result = mergeHunts(hunts)
+  await reportHunt(result, { report, junit, json }, resultWriter(join(out, resultName)))
+  return exitCodeByVerdict[result.verdict]
+}
+
+/** A shard that ended before it had a result leaves a folder without one, or an empty file. The merge then reports it as missing. */
+async function readResult(path: string): Promise<{ readonly file: string; readonly result: unknown }[]> {
+  const fail = (error: unknown): never => {
+    throw unreadable(path, messageOf(error))
+  }
+  const file = (await stat(path).catch(fail)).isDirectory() ? join(path, resultName) : path
+  const text = await readFile(file, 'utf8').catch((error: NodeJS.ErrnoException) => (error.code === 'ENOENT' ? '' : fail(error)))
+  if (text.trim() === '') {
+    process.stderr.write(`Warning: "${path}" holds no result\n`)
+    return []
+  }
+  const result: unknown = await Promise.resolve(text).then(JSON.parse).catch(fail)
+  if (!isHuntResult(result) && !isSearchReport(result))
+    throw unreadable(file, 'it is neither the result of a hunt nor the --json output of a chaos search')
+  return [{ file: await realpath(file).catch(() => file), result }]
+}
+
+async function reportSearch(flags: MergeFlags & { readonly report: string }, shards: readonly ChaosSearchReport[]): Promise<number> {
+  const { out, report, junit, json = false } = flags
+  const merged = mergeSearches(shards)
+  const { search } = merged
+  const failed = shards.filter((shard) => shard.search.outcome === 'failed')
+  const plans = [...new Set(failed.map(({ shrunk, plan }) => formatPlan(shrunk?.plan ?? plan)))]
+  const fileOf = (i: number): string => join(out, `finding-${i + 1}.json`)
+  for (const [i, plan] of plans.entries()) await writeText(fileOf(i), `${plan}\n`)
+  await writeText(report, reportHtml(merged, {}, search))
+  if (junit) await writeText(junit, reportJunit(merged, search.shown ? [`The figures below are of one try. ${search.shown}`] : []))
+  const files = formatSections({ Report: [report], Plans: plans.map((_, i) => fileOf(i)) })
+  print(merged, json, () => `${searchText({ ...search, run: merged }, formatDuration(search.searchMs))}\n${files}`)
+  return exitCodeByVerdict[search.outcome]
+}

@@ -1,0 +1,144 @@
+/**
+ * The runs without faults as plain data, for a later hunt to reuse. Digests cannot show every change to an operator, so that hunt first
+ * compares them with fresh runs.
+ */
+import { Hidden } from '../../checks/hidden.js'
+import { describeObject } from '../../checks/invariants/cluster-state.js'
+import type { SecretEntry } from '../../checks/secrets.js'
+import type { FieldReader } from '../fields.js'
+import { Oracle } from '../oracle.js'
+import type { Call, Recording } from '../recording.js'
+import { keyOf, symptomsOf } from '../symptoms.js'
+import type { Testbed } from '../testbed.js'
+import type { Baseline, Reference } from './baseline.js'
+
+export interface Learning {
+  readonly runs: readonly Reference[]
+  /** A report can quote the runs, so it must mask their Secrets too. */
+  readonly secrets: readonly SecretEntry[]
+  readonly missesNetwork: boolean
+  /** See Operator. */
+  readonly startupWatches: readonly string[] | undefined
+  readonly standbyWrites: readonly string[]
+  /** How the operator works in several jobs. Undefined if that was not tried. */
+  readonly jobs: 'isolated' | 'shared' | { readonly reasonForOne: string } | undefined
+  /** The number of nodes, if hunt raised it. */
+  readonly nodes: number | undefined
+}
+
+/** Why saved runs cannot be used. */
+export interface Mismatch {
+  readonly reason: string
+  /** The operator now leaves other objects. Timing cannot explain that, as it can another order of requests. */
+  readonly isOfState?: boolean
+}
+
+/** Only the fields of these types are saved, and not the live objects that a run has. */
+export function learningOf(baseline: Baseline, { operator, observer, settings }: Testbed, jobs: Learning['jobs']): Learning {
+  const runs = baseline.references.map(
+    (run): Reference => ({
+      ...(run.snapshot?.() ?? run),
+      states: run.states,
+      failures: run.failures,
+      checker: { pausesMs: run.checker.pausesMs, unfinished: run.checker.unfinished },
+      workload: { longestStepMs: run.workload.longestStepMs },
+    }),
+  )
+  const standbyWrites = baseline.references.flatMap(({ testbed }) => [...(testbed?.operator.standbyWrites ?? [])])
+  const { missesNetwork } = baseline
+  const { startupWatches } = operator
+  return { runs, secrets: observer.secrets.entries(), missesNetwork, startupWatches, standbyWrites, jobs, nodes: settings.cluster?.nodes }
+}
+
+/** Fills an empty baseline. */
+export function restore({ runs, missesNetwork }: Learning, baseline: Baseline): Baseline {
+  for (const run of runs) baseline.add(run)
+  baseline.missesNetwork = missesNetwork
+  baseline.fixPoints()
+  return baseline
+}
+
+/** Like Operator.learnFrom(). */
+export function teach({ operator }: Testbed, { startupWatches, standbyWrites }: Learning): void {
+  operator.startupWatches ??= startupWatches
+  for (const label of standbyWrites) operator.standbyWrites.add(label)
+}
+
+/** `record` makes a fresh run without faults. A second one is needed only if the operator generates values. */
+export async function findMismatch({ runs }: Learning, read: FieldReader, record: () => Promise<Reference>): Promise<Mismatch | undefined> {
+  const fresh = await record()
+  const isOfOperator = belongsToOperator([...runs, fresh])
+  const state = stateMismatch(runs, fresh, read, isOfOperator)
+  if (state) return { reason: `a fresh run without faults differed from it (${state})`, isOfState: true }
+  const problem = fresh.failures[0]?.check ?? fresh.checker.unfinished ?? requestMismatch(runs, fresh)
+  if (problem) return { reason: `a fresh run without faults differed from it (${problem})` }
+  // A value that no longer varies would stay out of the comparison.
+  const varyingIn = (some: readonly Reference[]): Set<string> => oracleOf(some, read).varying
+  const [first = [], ...others] = runs.flatMap((run, i) => runs.slice(0, i).map((other) => varyingIn([run, other])))
+  const generated = [...first].filter((key) => isOfOperator(key) && !key.startsWith('Pod ') && others.every((keys) => keys.has(key)))
+  if (generated.length === 0) return undefined
+  const varying = varyingIn([fresh, await record()])
+  const steady = generated.find((key) => !varying.has(key))
+  return steady === undefined ? undefined : { reason: `a value no longer varies between runs without faults (${steady})` }
+}
+
+const oracleOf = (runs: readonly Reference[], read: FieldReader): Oracle =>
+  new Oracle(
+    runs.map(({ states }) => states),
+    read,
+  )
+
+/** False for an object, or a field of one, that each cluster makes for itself, such as the ConfigMap with its certificate. */
+function belongsToOperator(runs: readonly Reference[]): (key: string) => boolean {
+  const touched = new Set(runs.flatMap(({ events }) => events.map(({ object }) => describeObject(object))))
+  const [first = [], ...others] = runs.map(({ states }) => (states[0]?.objects ?? []).filter((one) => one.metadata.uid).map(describeObject))
+  const given = new Set(first.filter((id) => !touched.has(id) && others.every((ids) => ids.includes(id))))
+  return (key) => !given.has(key.replace(/: .*/s, ''))
+}
+
+function stateMismatch(
+  runs: readonly Reference[],
+  fresh: Reference,
+  read: FieldReader,
+  isOfOperator: (key: string) => boolean,
+): string | undefined {
+  if (runs.every(({ states }) => states.length !== fresh.states.length)) return 'the number of changes'
+  const oracle = oracleOf(runs, read)
+  const differences = fresh.states.flatMap((state, stage) => [
+    ...oracle.compare(stage, state),
+    ...oracle.skippedActions(stage, state, new Hidden()),
+  ])
+  return symptomsOf(differences.filter(({ object }) => isOfOperator(object))).map(keyOf)[0]
+}
+
+/** A word with a digit may be a generated id. */
+const shapeOf = ({ label }: Call): string => `service ${label.replace(/[\w-]*\d[\w-]*/g, '*')}`
+
+/** Points follow from requests. So wherever the saved runs agree on those, the fresh one must too. */
+function requestMismatch(runs: readonly Recording[], fresh: Recording): string | undefined {
+  const differs = (measure: (run: Recording) => unknown): boolean => {
+    const usual = new Set(runs.map(measure))
+    return usual.size === 1 && !usual.has(measure(fresh))
+  }
+  for (let change = 0; change <= fresh.changes.length; change++) {
+    const place = change === 0 ? 'at the start' : `in change ${change}`
+    const isHere = (one: { readonly change: number }): boolean => one.change === change
+    const writesOf = ({ writes, calls }: Recording): string[] =>
+      [
+        ...calls.flatMap((call) => (isHere(call) && call.isWrite && !call.isRepeat ? { at: call.writesBefore, label: shapeOf(call) } : [])),
+        ...writes.flatMap((write, at) => (isHere(write) ? { at, label: write.request.label } : [])),
+      ]
+        .sort((a, b) => a.at - b.at)
+        .map(({ label }) => label)
+    const labelsOf = ({ requests, calls }: Recording): string[] => [
+      ...requests.filter(isHere).map(({ request }) => request.label),
+      ...calls.filter(isHere).map(shapeOf),
+    ]
+    const label = [...new Set([...runs, fresh].flatMap((run) => [...writesOf(run), ...labelsOf(run)]))].find(
+      (one) => differs((run) => writesOf(run).filter((other) => other === one).length) || differs((run) => labelsOf(run).includes(one)),
+    )
+    if (label) return `"${label}" ${place}`
+    if (differs((run) => writesOf(run).join())) return `the order of the writes ${place}`
+  }
+  return undefined
+}
