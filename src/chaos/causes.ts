@@ -1,5 +1,6 @@
 /** Adds `troupe why` to findings. */
 
+import type { Question } from '../api/causes/explain.js'
 import type { Explanation } from '../api/causes/explanation.js'
 import { formatExplanation } from '../api/causes/format.js'
 import { ApiError } from '../api/meta/status.js'
@@ -21,10 +22,14 @@ export const latestWrite = { resourceVersion: String(Number.MAX_SAFE_INTEGER) }
 const suspectsMax = 4
 const timeoutMs = 5000
 
-/** Explains the first few objects. One that cannot be explained, because the API is down or has no history of it, is left out. */
+/**
+ * Explains the first few objects. One that cannot be explained, because the API is down or has no history of it, is left out. `chainOf`
+ * replaces the API server's chain of causes, for a caller that knows of further writes.
+ */
 export async function explainSuspects(
   target: Pick<FaultTarget, 'transport' | 'clock' | 'components'>,
   suspects: readonly Suspect[],
+  chainOf?: (question: Question) => Promise<Explanation>,
 ): Promise<Explanation[]> {
   const client = clientOf(target)
   async function explain({ object, questions }: Suspect): Promise<Explanation[]> {
@@ -32,7 +37,8 @@ export async function explainSuspects(
     for (const question of questions)
       try {
         const options = { ...question, namespace, timeoutMs, awaits: target.components !== undefined }
-        const answer = await why(client, `${kind}/${name}`, options)
+        const { cut, ...served } = await why(client, `${kind}/${name}`, options)
+        const answer = { ...served, ...(chainOf ? await chainOf({ ...question, object: served.object }) : cut && { cut }) }
         return [target.components ? withComponents(answer, target.components.states()) : answer]
       } catch (error) {
         if (!(error instanceof ApiError || error instanceof CodedError)) throw error

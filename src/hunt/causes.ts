@@ -1,15 +1,18 @@
 /** Explains the objects that are wrong at the end of a run. It must be asked before the next run resets the cluster. */
-import type { Explanation } from '../api/causes/explanation.js'
+import type { Explanation, ObjectName } from '../api/causes/explanation.js'
+import type { ObjectHistory } from '../api/causes/history.js'
 import { explainSuspects, latestWrite, type Suspect } from '../chaos/causes.js'
 import { describeObject } from '../checks/invariants/cluster-state.js'
 import type { Violation } from '../checks/invariants/violation.js'
+import { apiCallOptions, apiServersOf } from './api-servers.js'
 import type { StoredEvent } from './observer.js'
+import { explainInRun } from './own-writes.js'
 import type { Testbed } from './testbed.js'
 import type { Difference } from './types.js'
 
 /** The result is keyed by a Difference's object or a violated invariant. Only objects that the run's `events` changed are explained. */
 export async function explainRun(
-  { system, clock }: Testbed,
+  { system, clock, observer }: Testbed,
   events: readonly StoredEvent[],
   wrong: { readonly differences: readonly Difference[]; readonly violations: readonly Violation[] },
 ): Promise<Map<string, Explanation>> {
@@ -29,9 +32,16 @@ export async function explainRun(
       questions: questionsOf(difference, events),
     })),
   ].filter((suspect): suspect is typeof suspect & Suspect => suspect.object !== undefined)
-  const found = await explainSuspects({ transport: system.transport, components: system.components, clock }, suspects)
+  // The run's events stop at its end. The observer's go on, and so match its objects.
+  const run = { events: observer.events, objects: observer.objects(), recorded: (object: ObjectName) => recordedWrites(system, object) }
+  const target = { transport: system.transport, components: system.components, clock }
+  const found = await explainSuspects(target, suspects, (question) => explainInRun(run, question))
   const byObject = new Map(found.map((one) => [describeObject({ kind: one.object.kind, metadata: one.object }), one]))
   return new Map(suspects.flatMap(({ key, object }) => (byObject.has(object) ? [[key, byObject.get(object) as Explanation]] : [])))
+}
+
+async function recordedWrites(system: Testbed['system'], object: ObjectName): Promise<ObjectHistory[]> {
+  return (await Promise.all(apiServersOf(system).map((server) => server.call('causes', object, apiCallOptions)))).flat()
 }
 
 function questionsOf({ object, type, fields: [first] }: Difference, events: readonly StoredEvent[]): Suspect['questions'] {

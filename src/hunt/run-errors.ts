@@ -2,6 +2,7 @@
 
 import { CodedError } from '../base/errors.js'
 import { applicationAdvice } from './connection-errors.js'
+import { inClusterAdvice, refusedPods, refusedRequests } from './start-advice.js'
 import type { Testbed } from './testbed.js'
 
 /** With a fault, these errors are symptoms. Without one, they end the hunt. */
@@ -21,8 +22,11 @@ export function referenceRunError(testbed: Testbed, code: string, message: strin
 /** Adds the evidence that usually explains the problem. */
 export function operatorError(testbed: Testbed, code: string, message: string): CodedError {
   const { output, forbidden } = testbed.operator
+  const inCluster = inClusterAdvice(testbed, code === 'OperatorFailed')
   const lines = [
     message,
+    ...(inCluster ? [inCluster] : []),
+    ...refusedPods(testbed),
     ...applicationAdvice.flatMap((adviceFor) => adviceFor(testbed) ?? []),
     ...(forbidden.size > 0 ? [`Forbidden requests: ${[...forbidden].join(', ')}`] : []),
     ...(output.length > 0 ? ["The operator's last output:", ...output.slice(-20).map((line) => `  ${line}`)] : []),
@@ -30,8 +34,13 @@ export function operatorError(testbed: Testbed, code: string, message: string): 
   return new CodedError(code, testbed.observer.secrets.mask(lines.join('\n')))
 }
 
-/** Adds `details.diagnostics` to a failure of the operator or the workload, because the cluster is about to be deleted. */
-export async function throwWithDiagnostics({ system, observer }: Pick<Testbed, 'system' | 'observer'>, error: unknown): Promise<never> {
+/** Adds evidence and `details.diagnostics` to a failure of the operator or the workload, because the cluster is about to be deleted. */
+export async function throwWithDiagnostics(
+  parts: Pick<Testbed, 'system' | 'observer'> & Partial<Pick<Testbed, 'operator'>>,
+  error: unknown,
+): Promise<never> {
+  const { system, observer, operator } = parts
   if (!(error instanceof CodedError) || !symptomCodes.includes(error.code) || system.signal.aborted) throw error
-  throw new CodedError(error.code, error.message, { details: { ...Object(error.details), diagnostics: await observer.recorder.collect() } })
+  const message = [error.message, ...(operator ? await refusedRequests({ ...parts, operator }) : [])].join('\n')
+  throw new CodedError(error.code, message, { details: { ...Object(error.details), diagnostics: await observer.recorder.collect() } })
 }

@@ -16,6 +16,7 @@ const requestOf = (method: string, path: string) => classify({ method, path: `/a
 class Script {
   requests = []
   writes = []
+  calls = []
   changes = []
   events = []
 
@@ -207,4 +208,20 @@ t.test('a custom resource called Job drifts [filter: unrepairable-drift]', async
   const job = (apiVersion) => ({ apiVersion, metadata: { ownerReferences: [{ uid: 'Widget/demo' }] } })
   const run = new Script().change({}).write('Job/batch', job('batch/v1')).write('Job/custom', job('example.com/v1'))
   t.strictSame(derive(run, ['drift']).texts, ['Delete Job default/custom (after change 1)'])
+})
+
+t.test('an object without an owner drifts unless the operator leaves it to the user [filter: unrepairable-drift]', async (t) => {
+  const data = { data: { color: 'red' } }
+  const created = () => new Script().change({}).write('ConfigMap/a', data)
+  const drifts = (run) => derive(run, ['drift']).points.map(({ field = 'deletion' }) => field)
+  t.same(drifts(created()), ['deletion'], 'nothing shows that it is handed over')
+  t.same(drifts(created().change(null).write('ConfigMap/a', null)), ['deletion'], 'it is cleaned up')
+  t.same(drifts(created().change({ size: 2 }).write('ConfigMap/a', data).change(null)).sort(), ['data.color', 'deletion'], 'it is updated')
+  t.same(drifts(created().send('configmaps/a', 'PATCH')).length, 2, 'an update that changes nothing')
+  t.same(drifts(created().send('secrets/a', 'PATCH').send('configmaps/b', 'PATCH')), ['deletion'], 'updates of other objects')
+  t.same(drifts(created().change(null)), [], 'it outlives its source')
+  t.match(derive(created().change(null), ['drift']).hidden, [{ filter: 'unrepairable-drift' }])
+  t.same(drifts(new Script().write('ConfigMap/a', data).change({})), [], 'it is created at the start')
+  t.same(drifts(new Script().change({}).write('Namespace/a').change(null).write('Namespace/a', null)), [], 'it holds other objects')
+  t.same(drifts(new Script().change({}).store('ConfigMap/a', data)), [], "it is not the operator's")
 })

@@ -1,5 +1,6 @@
 /** The workload that --sample makes, and replaying it. No operator runs here. */
 import t from 'tap'
+import { Explorer } from '../../src/hunt/explore/explorer.js'
 import { endsAtRefusal } from '../../src/hunt/explore/refused-changes.js'
 import { withSampleChanges } from '../../src/hunt/explore/sample-result.js'
 import { sampleWorkload } from '../../src/hunt/explore/sample-workload.js'
@@ -109,4 +110,64 @@ t.test('plans and results replay their own changes', async (t) => {
   t.strictSame(result.findings[1].plan, explored)
   for (const sampleChanges of [1, [{}], [{ path: ['metadata', 'name'], value: 'x' }]])
     await t.rejects(readPlan({ ...released, sampleChanges }), { code: 'InvalidPlan', message: /sampleChanges must be/ })
+})
+
+const builtIn = (apiVersion, kind, fields = {}, metadata = {}) => ({
+  apiVersion,
+  kind,
+  metadata: { name: 'plain', ...metadata },
+  ...fields,
+})
+const labels = { app: 'web' }
+const template = { metadata: { labels }, spec: { containers: [{ name: 'web', image: 'web:1' }] } }
+const optIn = { annotations: { 'kubectl.kubernetes.io/restartedAt': 'now', 'example.com/copy': 'all' } }
+const newLabel = 'set metadata.labels.example.com/explored to "one"'
+const newKey = (value) => [`set data.explored to "${value}"`, 'remove data.explored']
+const optOut = ['remove metadata.annotations.example.com/copy', 'set metadata.annotations.example.com/copy to "all"']
+const deployment = builtIn('apps/v1', 'Deployment', { spec: { selector: { matchLabels: labels }, template } }, { labels })
+
+for (const [object, expected] of [
+  [
+    builtIn('v1', 'Secret', { stringData: { password: 'hunter2' } }, optIn),
+    [`set data.password to "${btoa('changed-by-hunt')}"`, ...newKey(btoa('added-by-hunt')), ...optOut],
+  ],
+  [
+    builtIn('v1', 'Secret', { type: 'kubernetes.io/tls', data: { 'tls.crt': 'YQ==', 'tls.key': 'YQ==' } }),
+    [`set data.explored-lasting to "${btoa('changed-by-hunt')}"`, ...newKey(btoa('added-by-hunt'))],
+  ],
+  [builtIn('v1', 'ConfigMap', { data: { 'a.yaml': 'a: 1', limit: '9s' } }), ['set data.limit to "10s"', ...newKey('added-by-hunt')]],
+  [builtIn('v1', 'ConfigMap', { immutable: true, data: { a: 'b' } }), [newLabel]],
+  [deployment, ['set spec.template.spec.containers.0.image to "web:2"', 'set spec.replicas to 2', 'set spec.replicas to 1']],
+  [builtIn('v1', 'Service', { spec: { ports: [{ port: 80 }] } }, optIn), ['set spec.ports.0.port to 81', ...optOut]],
+  [
+    builtIn('batch/v1', 'Job', { spec: { template: { spec: { ...template.spec, restartPolicy: 'Never' } } } }, optIn),
+    [newLabel, ...optOut],
+  ],
+  [
+    builtIn('v1', 'Namespace', {}, { labels: { team: 'red' } }),
+    [newLabel, 'remove metadata.labels.team', 'set metadata.labels.team to "red"'],
+  ],
+])
+  t.test(`a ${object.kind} as the sample`, async (t) => {
+    const sample = { objects: [object] }
+    t.same(await changes(sample), expected)
+    const workload = await sampleWorkload(sample, cluster)
+    const versions = new Set()
+    for (const step of workload.steps.slice(0, -2)) {
+      await step.run(cluster, {})
+      versions.add((await cluster.client.get(object)).metadata.resourceVersion)
+    }
+    await workload.steps.at(-2).run(cluster, {})
+    t.same([versions.size, [...workload.generated.rejections]], [expected.length + 1, []], 'each change is stored')
+    const [{ plan }] = resultOf(workload, [{ kind: 'HuntPlan', point: { fault: 'restart', change: 2 } }]).findings
+    t.same(await changes(sample, [], await readPlan(JSON.parse(JSON.stringify(plan)))), expected, 'a plan replays them')
+  })
+
+t.test('built-in objects beside others', async (t) => {
+  t.same(await changes({ objects: [...app.objects, deployment] }), await changes(app), 'a custom resource is preferred')
+  t.same(await changes({ objects: [deployment] }, ['Deployment:spec']), [newLabel])
+  const unknown = builtIn('example.com/v1', 'Deployment')
+  await t.rejects(changes({ objects: [unknown, deployment] }), { message: /no CRD is installed for Deployment \(example.com\/v1\)\. Add/ })
+  t.throws(() => new Explorer({}, { objects: [deployment] }, {}), { code: 'InvalidOption', message: /--explore needs a custom resource/ })
+  t.doesNotThrow(() => new Explorer({}, app, {}))
 })

@@ -10,7 +10,7 @@ import { Experiment, type Stages } from './experiment.js'
 import { type ExploreOutcome, notReached } from './outcome.js'
 import { type ExplorePlans, isIgnored, planPoints } from './plans.js'
 import type { ExplorePoint } from './point.js'
-import type { Sample } from './sample.js'
+import { checkExplorable, type Sample } from './sample.js'
 import { findSubject, type Subject } from './subject.js'
 import { checkUpdates } from './updates.js'
 
@@ -28,6 +28,7 @@ export class Explorer {
   #subject: Subject | undefined
 
   constructor(testbed: Testbed, sample: Sample, shared: Shared) {
+    checkExplorable(sample)
     this.#testbed = testbed
     this.#sample = sample
     this.#shared = shared

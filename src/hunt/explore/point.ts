@@ -31,9 +31,10 @@ const isEdit = (edit: unknown): boolean =>
 
 /** Validates the `sampleChanges` of a plan file, and returns the error message if they are invalid. */
 export function sampleChangesProblem(changes: unknown = []): string | undefined {
-  const isLabel = (edit: unknown): boolean =>
-    isRecord(edit) && isList(edit['path']) && edit['path'].every(isKey) && edit['path'][0] === 'metadata' && edit['path'][1] === 'labels'
-  if (isList(changes) && changes.every((edit) => isEdit(edit) || isLabel(edit))) return undefined
+  const isInMap = ([first, second]: unknown[]): boolean => first === 'metadata' && (second === 'labels' || second === 'annotations')
+  const isOfMetadata = (edit: unknown): boolean =>
+    isRecord(edit) && isList(edit['path']) && edit['path'].every(isKey) && isInMap(edit['path'])
+  if (isList(changes) && changes.every((edit) => isEdit(edit) || isOfMetadata(edit))) return undefined
   return `sampleChanges must be a list of up to ${lengthMax} objects with a path, such as [spec, replicas], and a value`
 }
 

@@ -1,5 +1,7 @@
 /** Chooses the changes of a workload that is made from a sample. The same sample and CRD always give the same changes. */
+import { isCustom } from '../../checks/custom-resources.js'
 import type { Cluster } from '../../cluster/types.js'
+import { builtInChanges, fieldAt } from './built-in-changes.js'
 import { fieldsOf, isFixed, safeEdits, whyUnobservable } from './changes.js'
 import { basicContext } from './contexts.js'
 import { dotted, type Edit, edited, overlap, undoOf } from './edits.js'
@@ -19,6 +21,7 @@ const newLabel: Edit = { path: ['metadata', 'labels', 'example.com/explored'], v
  * because an operator that refuses to scale down may do nothing else afterwards.
  */
 export async function chooseChanges(subject: Subject, cluster: Cluster, ignore: readonly string[]): Promise<Edit[]> {
+  if (!isCustom(subject.object)) return chooseForBuiltIn(subject, cluster, ignore)
   const fields = fieldsOf(subject.root).filter((field) => !isIgnored(subject, field, ignore))
   const free = fields.filter(isFree)
   const counts = scalings(free, subject.scalePath)
@@ -30,6 +33,15 @@ export async function chooseChanges(subject: Subject, cluster: Cluster, ignore: 
   ]
   const changes = [...lasting, ...undone.flatMap((edit) => [edit, undoOf(edited(subject.object, lasting), edit)])]
   return changes.length > 0 ? changes : [newLabel]
+}
+
+async function chooseForBuiltIn(subject: Subject, cluster: Cluster, ignore: readonly string[]): Promise<Edit[]> {
+  const candidates = builtInChanges(subject, cluster.runtime.name === 'sim')
+  const isWanted = ({ path }: Edit): boolean => !isIgnored(subject, fieldAt(subject, path), ignore)
+  const changes = await firstValid(subject, [...candidates.lasting, newLabel].filter(isWanted), 1)
+  for (const [edit, undo] of candidates.undone)
+    if (isWanted(edit) && (await subject.admit(edited(subject.object, [...changes, edit])))) changes.push(edit, undo)
+  return changes
 }
 
 /** Up to two lasting changes. Plans and results without `sampleChanges` refer to these by number. */

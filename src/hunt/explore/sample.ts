@@ -1,15 +1,17 @@
-/** Reads the sample: the user's example of a custom resource, from which hunt generates its workload and the changes of --explore. */
+/** Reads the sample: the user's example of a resource, from which hunt generates its workload and the changes of --explore. */
 
 import { CodedError } from '../../base/errors.js'
+import { isCustom } from '../../checks/custom-resources.js'
 import { describeObject } from '../../checks/invariants/cluster-state.js'
 import { countObjects } from '../../client/manifest-skim.js'
 import type { Unstructured } from '../../cluster/handle/kinds.js'
 import type { ManifestSource } from '../../config/manifest-source.js'
+import { invalidOption } from '../options.js'
 import type { Files } from '../ports.js'
 import { edited } from './edits.js'
 
 export interface Sample {
-  /** A custom resource, and the objects that it needs. */
+  /** The resource, and the objects that it needs. */
   readonly objects: readonly Unstructured[]
 }
 
@@ -35,6 +37,12 @@ export async function readSample(source: ManifestSource, files: Files): Promise<
     ids.add(describeObject(object))
   }
   return { objects: objects.map(withoutServerFields) }
+}
+
+/** Throws 'InvalidOption' for a sample of built-in kinds. Most of their fields rightly have no effect on an operator. */
+export function checkExplorable({ objects }: Sample): void {
+  if (!objects.some(isCustom))
+    throw invalidOption(`--explore needs a custom resource, and the sample's ${objects.at(-1)?.kind} is built in. Leave out --explore`)
 }
 
 /** Removes what the API server has assigned, so that the output of `kubectl get -o yaml` is a valid sample. */

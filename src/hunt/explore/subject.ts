@@ -1,6 +1,7 @@
-/** The custom resource of a sample, with its CRD's schema. */
+/** The object of a sample that hunt changes. A custom resource has its CRD's schema. */
 
 import { CodedError, codeOf, messageOf } from '../../base/errors.js'
+import { isCustom } from '../../checks/custom-resources.js'
 import type { Unstructured } from '../../cluster/handle/kinds.js'
 import type { Cluster } from '../../cluster/types.js'
 import { isWebhookDenial, isWebhookDown } from '../webhook-errors.js'
@@ -24,17 +25,20 @@ export function isRejection(error: unknown): boolean {
   return ['Invalid', 'BadRequest', 'Forbidden'].includes(codeOf(error) ?? '') || isWebhookDenial(error)
 }
 
-/** Finds the resource to test, which is the sample's last object that has a CRD. Throws 'InvalidWorkload' if none has, or it is invalid. */
+/**
+ * Finds the resource to test, which is the sample's last object that has a CRD, or its last object if all are of built-in kinds. Throws
+ * 'InvalidWorkload' if there is none, or it is invalid.
+ */
 export async function findSubject(objects: readonly Unstructured[], cluster: Cluster): Promise<Subject> {
   const definitions: Unstructured[] = await cluster.client.list<Unstructured>('customresourcedefinitions')
   const definitionOf = ({ apiVersion, kind }: Unstructured): Unstructured | undefined =>
     definitions.find(({ spec }) => spec.names.kind === kind && apiVersion.startsWith(`${spec.group}/`))
-  const object = objects.findLast(definitionOf)
+  const object = objects.some(isCustom) ? objects.findLast(definitionOf) : objects.at(-1)
   if (!object) {
-    const kinds = [...new Set(objects.map(({ kind, apiVersion }) => `${kind} (${apiVersion})`))].join(', ')
+    const kinds = [...new Set(objects.filter(isCustom).map(({ kind, apiVersion }) => `${kind} (${apiVersion})`))].join(', ')
     throw new CodedError('InvalidWorkload', `Cannot use the sample: no CRD is installed for ${kinds}. Add the CRD to --manifests.`)
   }
-  const versions: Unstructured[] = definitionOf(object)?.spec.versions
+  const versions: Unstructured[] = definitionOf(object)?.spec.versions ?? []
   const version = versions.find(({ name }) => object.apiVersion.endsWith(`/${name}`))
   const others = objects.filter((one) => one !== object)
   const ref = `${object.kind.toLowerCase()}/${object.metadata.name}`

@@ -1,4 +1,4 @@
-/** Chooses the fields of an owned object that a person might edit, and makes the edit. */
+/** Chooses the fields of an operator's object that a person might edit, and makes the edit. */
 import type { KubeObject } from '../../api/meta/object.js'
 import { textOfBase64, toBase64 } from '../../base/bytes.js'
 import { isRecord } from '../../base/records.js'

@@ -1,4 +1,4 @@
-/** Another client deletes or edits an object that the operator created and owns. The operator must put it back. */
+/** Another client deletes or edits an object that the operator created. The operator must put it back. */
 import type { KubeObject } from '../../api/meta/object.js'
 import { CodedError, messageOf } from '../../base/errors.js'
 import { matchesGlob } from '../../base/glob.js'
@@ -9,6 +9,7 @@ import { type Recording, survivorsOf } from '../recording.js'
 import { stableId } from '../requests.js'
 import type { DriftPoint } from '../types.js'
 import { editablePaths, editPatch } from './drift-edits.js'
+import { careOf } from './drift-unowned.js'
 import { type Candidate, type Fault, type Injector, isAtLeast, isText, type Learned, type RunControl } from './fault.js'
 
 export const drift: Fault<DriftPoint> = {
@@ -19,19 +20,22 @@ export const drift: Fault<DriftPoint> = {
 }
 
 const alwaysAllowed = ['Job', 'PersistentVolumeClaim']
+const isOwned = ({ metadata }: KubeObject): boolean => Boolean(metadata.ownerReferences?.length)
 
-/** By 'Kind namespace/name', the owned objects that the operator has created and that exist at the end of a change. */
-function ownedAfter(run: Recording, change: number, references: readonly Recording[]): Map<string, KubeObject> {
+/** By 'Kind namespace/name', the objects that the operator has created and that exist at the end of a change. */
+function createdAfter(run: Recording, change: number, references: readonly Recording[]): Map<string, KubeObject> {
   const created = new Set(run.writes.filter(({ event }) => event.type === 'ADDED').map(({ event }) => event.object.metadata.uid))
-  const owned = survivorsOf(run.events.slice(0, run.changes[change]?.offset)).filter(
-    ({ object: { metadata } }) => created.has(metadata.uid) && metadata.ownerReferences?.length && !metadata.deletionTimestamp,
+  const existing = survivorsOf(run.events.slice(0, run.changes[change]?.offset)).filter(
+    ({ object: { metadata } }) => created.has(metadata.uid) && !metadata.deletionTimestamp,
   )
   const hasStableName = (key: string): boolean => references.every(({ writes }) => writes.some(({ event }) => event.key === key))
   const idOf = (object: KubeObject, key: string): string =>
     object.metadata.generateName || hasStableName(key)
       ? `${object.kind} ${stableId(object)}`
       : describeObject({ kind: object.kind, metadata: { ...object.metadata, name: '*' } })
-  return new Map(owned.map(({ object, key }) => [idOf(object, key), object]))
+  // Of several objects with one id, the last is kept. That should be an owned one.
+  existing.sort((a, b) => Number(isOwned(a.object)) - Number(isOwned(b.object)))
+  return new Map(existing.map(({ object, key }) => [idOf(object, key), object]))
 }
 
 /** `rule` is Kind, Kind/NAME, or either with `:field.path`. A rule with a path does not allow deletion. */
@@ -48,13 +52,16 @@ function points({ runs, testbed: { settings, read, hidden }, varying, note }: Le
   const isAllowed = (object: KubeObject, field: string | undefined): boolean => {
     const rules = settings.allowDrift.filter((rule) => allows(rule, object, field))
     for (const rule of rules) used.add(rule)
-    return rules.length > 0 || hidden.hides('unrepairable-drift', nameOf(object), alwaysAllowed.includes(object.kind) && !isCustom(object))
+    const care = isOwned(object) ? 'contents' : careOf(object, runs[0])
+    const isExempt =
+      (alwaysAllowed.includes(object.kind) && !isCustom(object)) || care === 'none' || (care === 'existence' && Boolean(field))
+    return rules.length > 0 || hidden.hides('unrepairable-drift', nameOf(object), isExempt)
   }
   const seen = new Set<string>()
   const found = runs[0].changes.flatMap((_, i) => {
     const change = i + 1
-    const [first = new Map<string, KubeObject>(), ...others] = runs.map((run) => ownedAfter(run, change, runs))
-    const fresh = [...first].filter(([id]) => others.every((owned) => owned.has(id)) && seen.size < seen.add(id).size)
+    const [first = new Map<string, KubeObject>(), ...others] = runs.map((run) => createdAfter(run, change, runs))
+    const fresh = [...first].filter(([id]) => others.every((created) => created.has(id)) && seen.size < seen.add(id).size)
     return fresh.flatMap(([id, object]) => {
       // A generated value, such as a password, cannot be restored.
       const isFixed = (path: string): boolean =>
@@ -69,7 +76,7 @@ function points({ runs, testbed: { settings, read, hidden }, varying, note }: Le
         )
     })
   })
-  if (seen.size === 0) note('No drift points: the operator created no object with an owner reference.')
+  if (seen.size === 0) note('No drift points: the operator created no object that lasts.')
   for (const rule of settings.allowDrift) if (!used.has(rule)) note(`--allow-drift ${rule} matches no drift point.`)
   return found
 }
@@ -81,7 +88,7 @@ function inject({ change, object: id, field }: DriftPoint, run: RunControl): Inj
   return {
     measure: () => changed,
     async atRest() {
-      const object = isDone || run.changes.length !== change ? undefined : ownedAfter(run, change, run.references).get(id)
+      const object = isDone || run.changes.length !== change ? undefined : createdAfter(run, change, run.references).get(id)
       const patch = object && field ? editPatch(object, field) : undefined
       if (!object || (field && !patch)) return false
       isDone = true

@@ -1,5 +1,6 @@
 /** Fills in the options that a kubebuilder project can supply. What the user gave always wins. */
 
+import { isCustom } from '../../checks/custom-resources.js'
 import type { Unstructured } from '../../cluster/handle/kinds.js'
 import type { ManifestSource } from '../../config/manifest-source.js'
 import { readSampleObjects } from '../explore/sample.js'
@@ -38,14 +39,16 @@ const refOf = ({ kind, metadata }: Unstructured): string => `${kind.toLowerCase(
 export async function chooseFrom(project: Project, given: Settings, files: Files): Promise<Choice> {
   const notes: string[] = []
   const manifests: unknown[] = [given.manifests ?? []].flat()
-  if (manifests.length === 0 && !runsInPods(given)) {
+  const givenObjects = await readSampleObjects(given.sample ?? [], files)
+  const isBuiltIn = givenObjects.length > 0 && !givenObjects.some(isCustom)
+  if (manifests.length === 0 && !runsInPods(given) && !(isBuiltIn && project.crds.length === 0)) {
     if (project.crds.length === 0) throw invalidOption(`${project.crdFolder} has no CRD. Run "make manifests", or pass --manifests`)
     manifests.push(...project.crds)
     notes.push(`CRDs: ${project.crds.length} from ${project.crdFolder}.`)
   }
   const needsSample = given.sample === undefined && (given.workload === undefined || given.explore)
   const sample = needsSample ? chooseSample(project, notes) : undefined
-  const objects = sample ?? (await readSampleObjects(given.sample ?? [], files))
+  const objects = sample ?? givenObjects
   const namespaces = distinct(objects.flatMap(({ metadata }) => metadata.namespace ?? [])).filter(
     (name) => !initialNamespaces.includes(name),
   )

@@ -7,6 +7,7 @@ import type { Unstructured } from '../../cluster/handle/kinds.js'
 import { applicationAdvice, connectionAdvice } from '../connection-errors.js'
 import { checkNodes } from '../node-count.js'
 import { hasPorts } from '../operator/network.js'
+import { inClusterAdvice, refusedPods, refusedRequests } from '../start-advice.js'
 import type { Testbed } from '../testbed.js'
 import type { HuntProgress } from '../types.js'
 import type { Step } from '../workload.js'
@@ -16,6 +17,8 @@ import type { Runner } from './runner.js'
 const pollMs = 250
 const explainAfterMs = 5_000
 const linesMax = 8
+/** A pod is often refused for a moment, as when its service account is created just after its workload. */
+const refusedForMs = 1_000
 
 /** Never resolves. Rejects when `signal` aborts, or with TooFewNodes if `mayAddNodes`. */
 export async function watchLearning(
@@ -28,6 +31,7 @@ export async function watchLearning(
   const { clock, notes } = testbed
   const explained = new Set<Step>()
   const ungiven = new Set(applicationAdvice)
+  const newObstacles = followObstacles(testbed)
   let [shown, shownAt]: [Step | undefined, number] = [undefined, 0]
   for (; ; await sleep(clock, pollMs, signal)) {
     if (mayAddNodes) checkNodes(testbed.observer.objects())
@@ -48,10 +52,33 @@ export async function watchLearning(
       notes.add(notice)
       report({ ...place, notice })
     }
+    for (const notice of await newObstacles()) {
+      notes.add(notice)
+      report({ ...place, notice })
+    }
     if (!step || explained.has(step) || clock.monotonic() - shownAt < explainAfterMs) continue
     const why = await explain(testbed, step, firstRunner().reference?.workload.isInStep === true, signal)
     explained.add(step)
     if (why && !signal.aborted) report({ ...place, notice: testbed.observer.secrets.mask(why) })
+  }
+}
+
+/** The function returns advice that has applied for some time without a break. It returns each kind of advice only once. */
+function followObstacles(testbed: Testbed): () => Promise<string[]> {
+  const absentAt = testbed.clock.monotonic()
+  const ungiven = new Set([
+    { linesNow: () => refusedPods(testbed), afterMs: refusedForMs, absentAt },
+    { linesNow: () => refusedRequests(testbed), afterMs: refusedForMs, absentAt },
+    { linesNow: () => [inClusterAdvice(testbed) ?? []].flat(), afterMs: explainAfterMs, absentAt },
+  ])
+  return async () => {
+    const due: string[] = []
+    for (const one of ungiven) {
+      const lines = await one.linesNow()
+      if (lines.length === 0) one.absentAt = testbed.clock.monotonic()
+      else if (testbed.clock.monotonic() - one.absentAt > one.afterMs && ungiven.delete(one)) due.push(...lines)
+    }
+    return due
   }
 }
 
@@ -73,7 +100,8 @@ async function explain(
   const lines: string[] = []
   for (const [subject, namespace] of subjects) {
     const answer = await cluster.why(subject, { ...(namespace && { namespace }), signal }).then(
-      (why) =>
+      // A chain is cut at hunt's reset, which is of no interest here.
+      ({ cut: _, ...why }) =>
         why.blockers?.length
           ? blockerLines(why).map(({ depth, text }) => '  '.repeat(depth) + text)
           : formatExplanation(why).split('\n').slice(-2),

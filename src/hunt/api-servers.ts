@@ -1,0 +1,9 @@
+/** Each API server remembers only its own writes and refusals, so hunt asks all of them. */
+import type { ApiServerProtocol } from '../apiserver/protocol.js'
+import type { Started } from '../cluster/lifecycle.js'
+import type { ActorRef } from '../kernel/context.js'
+
+export const apiCallOptions = { timeoutMs: 5_000 } as const
+
+export const apiServersOf = ({ context }: Started): ActorRef<ApiServerProtocol>[] =>
+  context.running().flatMap(({ role, name }) => (role === 'apiserver' ? [context.actor<ApiServerProtocol>(name)] : []))

@@ -1,0 +1,33 @@
+/**
+ * An object without an owner reference may be one that the operator keeps in shape, such as a copy in another namespace. It may also be
+ * one that it hands over to the user, such as a backup or a default configuration. A run without faults shows which it is.
+ */
+import type { KubeObject } from '../../api/meta/object.js'
+import { isCustom } from '../../checks/custom-resources.js'
+import { concerns } from '../observer.js'
+import type { Recording } from '../recording.js'
+import { deletesItsObject } from './timing.js'
+
+/** Deleting one of these destroys other objects or data, which the operator cannot bring back. */
+const containers = ['Namespace', 'CustomResourceDefinition', 'PersistentVolume']
+
+/** What the operator is expected to restore: nothing, the object after its deletion, or also its contents after an edit. */
+export function careOf(object: KubeObject, run: Recording): 'none' | 'existence' | 'contents' {
+  const own = run.writes.filter(({ event }) => event.object.metadata.uid === object.metadata.uid)
+  const [creation] = own
+  if (!creation || (containers.includes(object.kind) && !isCustom(object))) return 'none'
+  // An update that changes nothing counts too, and so does a creation by server-side apply.
+  const isUpdated = run.requests.some(
+    ({ change, request, status = 500 }) =>
+      change > 0 && status < 300 && ['update', 'patch'].includes(request.verb) && !request.subresource && concerns(request, creation.event),
+  )
+  if (isUpdated) return 'contents'
+  if (own.some(({ event }) => event.type === 'DELETED' || event.object.metadata.deletionTimestamp)) return 'existence'
+  return creation.change === 0 || isSourceDeleted(run, creation.change) ? 'none' : 'existence'
+}
+
+/** Whether the workload later deletes an object that it changed in this change. */
+function isSourceDeleted(run: Recording, change: number): boolean {
+  const sources = run.changes[change - 1]?.names ?? []
+  return run.changes.some(({ names }, i) => i + 1 >= change && names.some((name) => sources.includes(name)) && deletesItsObject(run, i + 1))
+}
