@@ -104,7 +104,8 @@ export class EarlyPoints {
       if (found) onBegin(found.plan, this.#begun.size, plans.length)
       return found
     }
-    this.#pool.lendAll(plans.length, (job) => {
+    const isWanted = (): boolean => !learned.aborted && this.#begun.size < plans.length
+    void this.#pool.lendAll(isWanted, (job) => {
       teach(job.runner.testbed, saved)
       return this.#work(job, next, learned)
     })

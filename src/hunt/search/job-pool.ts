@@ -48,6 +48,7 @@ export class JobPool {
   #resting = 0
   #load: Load | undefined
   #isIsolating = false
+  #isVerifying = false
   /** What the learning has shown about several jobs. */
   #together: Learning['jobs']
 
@@ -131,10 +132,13 @@ export class JobPool {
     const { testbed, baseline } = runner
     const fresh: Run[] = []
     const record = async (): Promise<Run> => {
-      const run = await recordFirst(runner)
+      // Only the first run has to look for new pauses, so the second has the settle time of the saved runs.
+      const own = fresh.length === 0 ? runner : this.#options.createJob(testbed, restore(saved, new Baseline(testbed))).runner
+      const run = await recordFirst(own)
       fresh.push(run)
       return run
     }
+    this.#isVerifying = true
     onRoom()
     try {
       const mismatch = await findMismatch(saved, testbed.read, record)
@@ -143,6 +147,8 @@ export class JobPool {
     } catch (error) {
       if (!isReferenceFailure(error) && codeOf(error) !== 'ResetFailed') throw error
       return { reason: `a fresh run without faults failed (${messageOf(error).split('\n')[0]})` }
+    } finally {
+      this.#isVerifying = false
     }
     restore(saved, baseline)
     for (const run of fresh) baseline.add(run)
@@ -188,9 +194,9 @@ export class JobPool {
     await this.#lend(work)
   }
 
-  /** During reuse(), opens the usual number of jobs for `work`, but at most `count`. */
-  lendAll(count: number, work: (job: Job) => Promise<void>): void {
-    for (let left = count; left > 0 && this.#opened.length < Math.min(this.#jobsUsual, this.#jobsMax); left--) void this.#lend(work)
+  /** During reuse(), opens the usual number of jobs for `work` while they are wanted. One starts at a time, so the first is ready soon. */
+  async lendAll(isWanted: () => boolean, work: (job: Job) => Promise<void>): Promise<void> {
+    while (this.#isVerifying && isWanted() && this.#opened.length < Math.min(this.#jobsUsual, this.#jobsMax)) await this.#lend(work)
   }
 
   async #lend(work: (job: Job) => Promise<void>): Promise<void> {
