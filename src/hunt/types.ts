@@ -453,6 +453,8 @@ export interface HuntShard extends ShardRecord {
   readonly otherPoints: readonly Required<Pick<PointResult, 'id' | 'fault' | 'description'>>[]
   /** Its points that turned out to have nothing to act on. */
   readonly idlePoints: readonly Pick<PointResult, 'id'>[]
+  /** What each of its failed points showed, by which the findings of several shards are grouped. */
+  readonly failures: readonly { readonly plan: object; readonly symptoms: readonly object[] }[]
   /** The kinds that the options name. Some shard must have a point of each. */
   readonly needs: readonly Pick<PointResult, 'fault'>[]
   /** The entries of `accepted`, as they would be if there were no other shards. */

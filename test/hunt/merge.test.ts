@@ -3,6 +3,7 @@ import { readFileSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import t from 'tap'
 import { htmlReport, junitReport, mergeHunts, textReport } from '../../src/entry/hunt.js'
+import { findingId } from '../../src/hunt/search/finding-id.js'
 import { troupe } from '../support/troupe.js'
 
 const digests = { operator: 'a', manifests: 'a', workload: 'a', options: 'a' }
@@ -17,7 +18,14 @@ function shard(number, result = {}, record = {}) {
     points: [{ ...title(`${number}`), outcome: 'passed' }],
     shard: {
       ...{ id: `${number}/2`, isFinished: true, gaps: [], ofOthers: ['the other shard'], fingerprint: 'whole' },
-      ...{ rules: { id: 'a', allowPartial: false }, otherPoints: [title(`${3 - number}`)], idlePoints: [], needs: [], accepted: [] },
+      ...{
+        rules: { id: 'a', allowPartial: false },
+        otherPoints: [title(`${3 - number}`)],
+        idlePoints: [],
+        needs: [],
+        accepted: [],
+        failures: [],
+      },
       ...record,
     },
     ...result,
@@ -102,6 +110,19 @@ t.test('a finding appears once, and each point keeps its own', async (t) => {
     'an accepted finding hides no other',
   )
   t.equal(mergeHunts([shard(1), accepted]).verdict, 'passed')
+})
+
+t.test('one bug that two shards see under related faults is one finding', async (t) => {
+  function seeing(number, fault, subject) {
+    const plan = { kind: 'HuntPlan', description: '', point: { fault, change: 1 } }
+    const symptoms = [{ type: 'missing', subject, detail: '', harm: 'leak' }]
+    const result = failing(number, { id: findingId(plan, symptoms), plan })
+    return { ...result, shard: { ...result.shard, failures: [{ plan, symptoms }] } }
+  }
+  const faultsWith = (subject) =>
+    mergeHunts([seeing(1, 'conflict', 'Secret default/a'), seeing(2, 'crash-after', subject)]).findings.map(({ plan }) => plan.point.fault)
+  t.same(faultsWith('Secret default/a'), ['crash-after'])
+  t.same(faultsWith('Secret default/b'), ['conflict', 'crash-after'])
 })
 
 t.test('an accepted entry is stale only if that is known', async (t) => {

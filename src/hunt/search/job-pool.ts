@@ -194,9 +194,14 @@ export class JobPool {
     await this.#lend(work)
   }
 
-  /** During reuse(), opens the usual number of jobs for `work` while they are wanted. One starts at a time, so the first is ready soon. */
+  /**
+   * During reuse(), opens jobs for `work` while they are wanted. One starts at a time, so the first is ready soon. All results wait for
+   * job 1, so more jobs than learn() has are opened only while cores are idle.
+   */
   async lendAll(isWanted: () => boolean, work: (job: Job) => Promise<void>): Promise<void> {
-    while (this.#isVerifying && isWanted() && this.#opened.length < Math.min(this.#jobsUsual, this.#jobsMax)) await this.#lend(work)
+    const { clock } = this.jobs[0].runner.testbed
+    while (this.#isVerifying && isWanted() && this.#opened.length < this.#jobsMax)
+      await (this.#opened.length < referenceRuns || this.#load?.takeRoom() ? this.#lend(work) : sleep(clock, pollMs))
   }
 
   async #lend(work: (job: Job) => Promise<void>): Promise<void> {

@@ -1,6 +1,6 @@
 /** The points and findings of a hunt so far, including those of the hunt that it resumes. */
 import { keyOf } from '../symptoms.js'
-import type { Finding, HuntResult, PointResult } from '../types.js'
+import type { Finding, HuntResult, HuntShard, PointResult } from '../types.js'
 import { canGive } from './finding-id.js'
 import { type FindingRules, Findings, idOfSaved } from './findings.js'
 import { type AnyPlan, titleOf } from './plans.js'
@@ -16,11 +16,14 @@ export class Ledger {
   readonly notes = new Set<string>()
   /** The candidates that turned out to be no points. */
   readonly idle: PointResult[] = []
+  /** See HuntShard. */
+  readonly failures: HuntShard['failures'][number][]
   /** A finding's number changes when a worse one is found, so a point keeps its id. */
   readonly #points = new Map<string | undefined, PointResult & { readonly findingId?: string | undefined }>()
 
   constructor(earlier: HuntResult | undefined, rules: FindingRules) {
     this.found = new Findings(earlier?.findings ?? [], rules)
+    this.failures = [...(earlier?.shard?.failures ?? [])]
     const ids = earlier?.findings.map(idOfSaved) ?? []
     const { findings } = this
     for (const point of earlier?.points.filter(isSettled) ?? []) {
@@ -68,6 +71,7 @@ export class Ledger {
   add(plan: AnyPlan, { outcome, symptoms = [], reasons = [], effects, isShort, evidence, notes = [] }: Tested): void {
     const point = { ...titleOf(plan), outcome }
     for (const note of notes) this.notes.add(note)
+    if (outcome === 'failed') this.failures.push({ plan, symptoms })
     if (outcome === 'failed') return void this.#points.set(point.id, { ...point, findingId: this.found.add(plan, symptoms, evidence) })
     const lines = [...new Set([...reasons, ...symptoms.map(keyOf)])]
     const isTolerated = outcome === 'unconfirmed' && symptoms.length > 0 && this.found.tolerates(plan, symptoms)

@@ -15,9 +15,11 @@ import {
   problemsOfShards,
 } from '../../checks/search/merge.js'
 import { findingTitle } from '../report-text.js'
+import type { Symptom } from '../symptoms.js'
 import { type AcceptedResult, type Finding, type HuntResult, harms, type PointResult, type ReportedResult } from '../types.js'
 import { canGive } from './finding-id.js'
-import { failsHunt, idOfSaved } from './findings.js'
+import { Findings, failsHunt, idOfSaved } from './findings.js'
+import type { AnyPlan } from './plans.js'
 import { isResult } from './resume.js'
 
 /** Of two results of one point, the earlier in this list counts. */
@@ -26,12 +28,13 @@ const outcomes: readonly PointResult['outcome'][] = ['failed', 'unconfirmed', 'p
 export function isHuntResult(value: unknown): value is ReportedResult {
   if (!isResult(value)) return false
   const { verdict, shard, command, notes, varying, checked = [], notChecked = [], hidden = [], accepted = [] } = value
-  const lists = shard ? [shard.otherPoints, shard.idlePoints, shard.needs, shard.accepted] : []
+  const lists = shard ? [shard.otherPoints, shard.idlePoints, shard.needs, shard.accepted, shard.failures] : []
   return (
     ['passed', 'failed', 'inconclusive'].includes(verdict) &&
     (shard === undefined || (isShardRecord(shard) && isRecord(shard.rules) && isRecord(value.digests))) &&
     [command, notes, varying, checked, notChecked].every(isTextList) &&
-    [hidden, accepted, ...lists].every((list) => isListOf(list, isRecord))
+    [hidden, accepted, ...lists].every((list) => isListOf(list, isRecord)) &&
+    (shard?.failures ?? []).every(({ plan, symptoms }) => isRecord(plan) && isListOf(symptoms, isRecord))
   )
 }
 
@@ -113,13 +116,14 @@ const byHarm = (a: Finding, b: Finding): number => harms.indexOf(a.harm ?? harms
 
 /** `numberOf` takes a shard's finding, and returns the number of the merged finding that covers it. */
 function mergeFindings(results: readonly ReportedResult[]): { findings: Finding[]; numberOf(finding: Finding): number } {
+  const regrouped = groupedAsInOneHunt(results)
   const distinct = [
     ...grouped(
       results.flatMap(({ findings }) => findings),
       idOfSaved,
     ),
   ].map(([id, same]) => {
-    const [aliases, partIds] = [union(same, 'aliases'), union(same, 'partIds')]
+    const [aliases, partIds] = [union(same, 'aliases'), union([...same, ...regrouped.filter((one) => one.id === id)], 'partIds')]
     const best = same.reduce((one, other) => (byWeight(other, one) < 0 ? other : one))
     return { ...best, id, ...(aliases.length > 0 && { aliases }), ...(partIds.length > 0 && { partIds }) }
   })
@@ -139,6 +143,14 @@ function mergeFindings(results: readonly ReportedResult[]): { findings: Finding[
     return 1 + (own >= 0 ? own : findings.findIndex((whole) => covers(whole, merged)))
   }
   return { findings, numberOf }
+}
+
+/** A shard may have seen only a part of the damage that another has. Only the ids and `partIds` of these findings have a meaning. */
+function groupedAsInOneHunt(results: readonly ReportedResult[]): Finding[] {
+  const findings = new Findings([], { accepted: [], failOn: 'no-effect', varies: () => false })
+  for (const { plan, symptoms } of results.flatMap(({ shard }) => shard?.failures ?? []))
+    findings.add(plan as AnyPlan, symptoms as Symptom[], { differences: [], failures: [], timeline: [], output: [] })
+  return findings.list()
 }
 
 const union = (findings: readonly Finding[], field: 'aliases' | 'partIds'): string[] =>

@@ -284,7 +284,14 @@ export class Search {
         ...reasons,
       ],
       fingerprint,
-      ...(settings.shard && { shard: shardResultOf(settings.shard, this.#options, { testbed, facts, otherPoints: this.#inOtherShards }) }),
+      ...(settings.shard && {
+        shard: shardResultOf(settings.shard, this.#options, {
+          testbed,
+          facts,
+          otherPoints: this.#inOtherShards,
+          failures: this.#ledger.failures,
+        }),
+      }),
       jobs: this.#pool.jobs.length,
       durationMs: Math.round(budget.spentMs()),
       pointsPerMinute: this.#tested && Math.round((this.#tested * 600_000) / testingMs) / 10,

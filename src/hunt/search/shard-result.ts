@@ -13,7 +13,7 @@ interface Hunt {
   readonly wholeFingerprint: string
 }
 
-interface Progress extends Pick<HuntShard, 'otherPoints'> {
+interface Progress extends Pick<HuntShard, 'otherPoints' | 'failures'> {
   readonly testbed: Testbed
   readonly facts: HuntFacts
 }
@@ -28,8 +28,8 @@ export function shardResultOf(id: string, { settings, accepted, wholeFingerprint
     rules: { id: digestOf([accepted.map((entry) => entry.id).sort(), failOn, allowPartial]), allowPartial },
     needs: kinds.map((fault) => ({ fault })),
   }
-  if (!progress) return { ...head, isFinished: false, gaps: [], ofOthers: [], otherPoints: [], idlePoints: [], accepted: [] }
-  const { testbed, facts, otherPoints } = progress
+  if (!progress) return { ...head, isFinished: false, gaps: [], ofOthers: [], otherPoints: [], idlePoints: [], failures: [], accepted: [] }
+  const { testbed, facts, otherPoints, failures } = progress
   const alone = { ...facts, inOtherShards: 0 }
   const { reasons, notChecked } = assessHunt(testbed, facts)
   return {
@@ -38,6 +38,7 @@ export function shardResultOf(id: string, { settings, accepted, wholeFingerprint
     gaps: reasons,
     ofOthers: without(notChecked, assessHunt(testbed, alone).notChecked),
     otherPoints,
+    failures: [...failures],
     idlePoints: facts.idle.flatMap((point) => (point.id ? [{ id: point.id }] : [])),
     accepted: reviewAccepted(accepted, settings, alone),
   }
