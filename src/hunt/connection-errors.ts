@@ -1,4 +1,4 @@
-/** Recognises an operator that tries to talk to its application, which simulated pods do not run. */
+/** Recognises an operator that cannot reach its application, which simulated pods do not run, or that looks for a pod's API access. */
 
 import type { Unstructured } from '../cluster/handle/kinds.js'
 import { cutOffResources, type Dated, isAnswered, type Unanswered } from './cut-off.js'
@@ -83,4 +83,31 @@ const withoutNumbers = (line: string): string =>
 export function newConnectionError(usual: readonly Logged[], state: Logged): string | undefined {
   const known = new Set(usual.flatMap(({ connectionErrors = [] }) => connectionErrors).map(withoutNumbers))
   return state.connectionErrors?.findLast((line) => !known.has(withoutNumbers(line)))
+}
+
+/** What client libraries print when they look for the API server's address in a pod's environment. */
+const noAddress = [
+  // client-go, and hand-written clients.
+  /KUBERNETES_(SERVICE_(HOST|PORT)|PORT)\b|unable to load in-cluster config/i,
+  // Python and Ruby.
+  /Service host\/port is not set|Service token file does not exist/,
+  // Java names no cause, so this is a frame of its stack trace.
+  /io\.kubernetes\.client\.util\.ClientBuilder\.cluster\(/,
+  // Rust, with Display and with Debug.
+  /failed to read an incluster environment variable|ReadEnvironmentVariable\(NotPresent\)/,
+  // Node.js.
+  /https:\/\/undefined:undefined/,
+]
+/** An operator that has connected through $KUBECONFIG may still need a pod's files, such as the one with its namespace. */
+const noFile = [/\/run\/secrets\/kubernetes\.io\/serviceaccount/, /not running in-cluster|namespace not found for current environment/]
+
+/** Many operators log these errors and then fall back to $KUBECONFIG. So they count only if it has not got going, or has just exited. */
+export function inClusterAdvice({ settings, operator }: Testbed, hasExited = false): string | undefined {
+  if (settings.inCluster || runsInPods(settings)) return undefined
+  const matches = (patterns: readonly RegExp[]) => (line: string) => patterns.some((pattern) => pattern.test(line))
+  const isStuck = !operator.hasWatched && !operator.isConnected && operator.output.some(matches([...noAddress, ...noFile]))
+  const hasFailed = hasExited && operator.output.slice(-20).some(matches(noFile))
+  return isStuck || hasFailed
+    ? "The operator's output suggests that it expects to run in a pod. Add --in-cluster to give it a pod's variables and service account files."
+    : undefined
 }

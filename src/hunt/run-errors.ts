@@ -1,8 +1,8 @@
 /** The errors that end a hunt because the operator or the workload does not work even without faults. */
 
 import { CodedError } from '../base/errors.js'
-import { applicationAdvice } from './connection-errors.js'
-import { inClusterAdvice, refusedPods, refusedRequests } from './start-advice.js'
+import { applicationAdvice, inClusterAdvice } from './connection-errors.js'
+import { refusedPods, refusedRequests } from './refused-pods.js'
 import type { Testbed } from './testbed.js'
 
 /** With a fault, these errors are symptoms. Without one, they end the hunt. */

@@ -3,7 +3,8 @@ import { join } from 'node:path'
 import { pathToFileURL } from 'node:url'
 import t from 'tap'
 import { hunt } from '../../src/entry/hunt.js'
-import { inClusterAdvice, refusedPods } from '../../src/hunt/start-advice.js'
+import { inClusterAdvice } from '../../src/hunt/connection-errors.js'
+import { refusedPods } from '../../src/hunt/refused-pods.js'
 import { base, operators } from './fixtures.js'
 
 t.setTimeout(300_000)
