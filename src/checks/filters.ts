@@ -117,9 +117,28 @@ export const filters = {
   // The comparisons of hunt.
   'varying-value': {
     hides: 'values that vary without faults',
-    objects: 'The fields and objects in `varying`',
+    objects:
+      'The fields and objects in `varying`. In a text or a key, only the words that vary, and any date or IP address that the workload did not write',
     when: 'For a setting, from the first change in which it varies',
     why: 'There is no right value to compare with, but the field must be present',
+  },
+  'generated-value': {
+    hides: 'generated uids, times and counters',
+    objects: 'Uids, times, generations, resource versions, cluster IPs, node ports and random names, also within a text',
+    when: 'When they differ between the runs without faults, or Kubernetes or the clock can explain another value. Not if the workload wrote them',
+    why: 'Runs that are made together can agree on them by chance',
+  },
+  'assigned-field': {
+    hides: 'fields that Kubernetes assigns',
+    objects: "Such as `metadata.uid`, and a pod's node, address and restart count",
+    when: 'In a hunt',
+    why: 'The operator does not choose them',
+  },
+  'condition-text': {
+    hides: 'reasons and messages of conditions',
+    objects: 'All of a condition but its type and status',
+    when: 'In a hunt',
+    why: 'They depend on the way to the state',
   },
   'missing-stamp': {
     hides: 'missing timestamps',

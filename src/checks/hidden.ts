@@ -3,6 +3,9 @@ import { type HiddenCount, type Obligation, outOfScope } from '../base/obligatio
 import { type FilterName, filters } from './filters.js'
 
 const examplesMax = 5
+/** These hide fields, of which a reader wants to look up a certain one. */
+const masks: readonly FilterName[] = ['generated-value', 'assigned-field', 'condition-text']
+const maskExamplesMax = 500
 
 export class Hidden {
   readonly #subjects = new Map<FilterName, Set<string>>()
@@ -28,7 +31,7 @@ export class Hidden {
       filter,
       description: filters[filter].hides,
       count: subjects.size,
-      examples: [...subjects].slice(0, examplesMax),
+      examples: [...subjects].slice(0, masks.includes(filter) ? maskExamplesMax : examplesMax),
     }))
   }
 }

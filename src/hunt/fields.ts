@@ -4,16 +4,22 @@ import type { KubeObject } from '../api/meta/object.js'
 import { matchesGlob } from '../base/glob.js'
 import { isRecord } from '../base/records.js'
 import { isCustom } from '../checks/custom-resources.js'
+import type { FilterName } from '../checks/filters.js'
 import { groupKindOf } from '../checks/invariants/cluster-state.js'
 import { withoutGenerated } from '../checks/invariants/kubernetes/generated-values.js'
 import { unstablePaths } from '../checks/invariants/kubernetes/same-end-state.js'
 import { digestOf } from './digest.js'
 import { exceptions, generations } from './exceptions.js'
+import { scalarsOf } from './scalars.js'
 
 /** Dotted path to JSON text. */
 export interface Fields extends ReadonlyMap<string, string> {
   /** Whether --ignore names the path. */
   isIgnored?(path: string): boolean
+  /** The real values of the fields with a uid, time, counter or allocated address, which the map replaces or leaves out. */
+  readonly literals?: ReadonlyMap<string, string>
+  /** The paths that are never compared, and why. */
+  readonly omitted?: ReadonlyMap<string, FilterName>
 }
 /** Returns undefined for an object that is not compared. */
 export type FieldReader = (object: KubeObject) => Fields | undefined
@@ -25,8 +31,13 @@ const ignoredKinds = new Set([
   'apps/ControllerRevision',
   'networking.k8s.io/IPAddress',
 ])
-const bookkeeping =
-  /^(apiVersion|kind|metadata\.(name|namespace|generateName|uid|creationTimestamp|managedFields))$|(resourceVersion|\.generation)$/i
+const identity = /^(apiVersion|kind|metadata\.(name|namespace))$/
+const bookkeeping = /^metadata\.(generateName|uid|creationTimestamp|managedFields|generation|resourceVersion)$/
+const counter = /(resourceVersion|\.generation)$/i
+/** Whether the field, or one above it, is named like a counter of Kubernetes. */
+export const isCounter = (path: string): boolean => /(resourceVersion|\.(observed)?generation)(\.|$)/i.test(path)
+/** Whether Kubernetes allocates the field's value, unless the object has one. */
+export const isAllocated = (path: string): boolean => /^spec\.(clusterIP|ports\.\d+\.nodePort)$/.test(path)
 /** Go operators often build these from a map, so their order is compared apart from their items, as the field `orderKey`. */
 const namedLists = /\.(ports|env|volumes|volumeMounts)$/
 export const orderKey = '<order>'
@@ -51,8 +62,7 @@ export function createFieldReader(ignore: readonly string[], { exact = false } =
   function read(object: KubeObject): Fields | undefined {
     const paths = rules.filter(([kind = '']) => matchesGlob(kind, object.kind)).map(([, path = '*']) => path)
     if (paths.includes('*') || isDerived(object)) return undefined
-    const isIgnored = (path: string): boolean => paths.some((glob) => matchesGlob(glob, path))
-    return Object.assign(flatten(object, [...paths, ...maskOf(object, exact)], exact), { isIgnored })
+    return flatten(object, paths, exact)
   }
   return (object) => {
     if (!cache.has(object)) cache.set(object, read(object))
@@ -88,7 +98,7 @@ function isDerived(object: KubeObject): boolean {
 
 function stableValue(value: unknown, path: string): unknown {
   if (path === 'spec.clusterIP' && value !== 'None') return '<address>'
-  return typeof value === 'string' ? withoutGenerated(value.replace(/kube-api-access-\w{5}/, 'kube-api-access-*')) : value
+  return typeof value === 'string' ? withoutGenerated(value) : value
 }
 
 /** By mask, whether it hides a path. Every version of an object has the same hundreds of paths. */
@@ -101,36 +111,53 @@ function maskFor(globs: readonly string[]): (path: string) => boolean {
   knownPaths.set(key, known)
   if (known.size > knownPathsMax) known.clear()
   return (path) => {
-    if (!known.has(path)) known.set(path, bookkeeping.test(path) || globs.some((glob) => matchesGlob(glob, path)))
+    if (!known.has(path))
+      known.set(path, [identity, bookkeeping, counter].some((one) => one.test(path)) || globs.some((glob) => matchesGlob(glob, path)))
     return known.get(path) === true
   }
 }
 
 function flatten(object: KubeObject, ignored: readonly string[], exact: boolean): Fields {
   const fields = new Map<string, string>()
-  const isMasked = maskFor(ignored)
+  const [literals, omitted] = [new Map<string, string>(), new Map<string, FilterName>()]
+  const isMasked = maskFor([...ignored, ...maskOf(object, exact)])
+  const isIgnored = (path: string): boolean => ignored.some((glob) => matchesGlob(glob, path))
+  function setAside(value: unknown, path: string): void {
+    if (exact || identity.test(path) || isIgnored(path)) return
+    if (bookkeeping.test(path) || !(counter.test(path) || isAllocated(path))) return void omitted.set(path, 'assigned-field')
+    for (const one of scalarsOf(value, path)) if (!isIgnored(one.path)) literals.set(one.path, JSON.stringify(one.value))
+  }
+  function setScalar(value: unknown, path: string): void {
+    const generation = value === object.metadata.generation ? generations.current : generations.outdated
+    const plain = typeof value === 'string' ? value.replace(/kube-api-access-\w{5}/, 'kube-api-access-*') : value
+    const text = path.endsWith('.observedGeneration') ? generation : JSON.stringify(stableValue(plain, path))
+    fields.set(path, text)
+    if (text !== JSON.stringify(plain) && path !== 'status.observedGeneration') literals.set(path, JSON.stringify(plain))
+  }
   function visit(value: unknown, path: string): void {
-    if (value === null || value === undefined || isMasked(path)) return
+    if (value === null || value === undefined) return
+    if (isMasked(path)) return setAside(value, path)
+    if (!exact && isConditions(value, path) && value.length > 0) omitted.set(path, 'condition-text')
     // A CRD's schema can have more fields than all other objects together.
     if (path.endsWith('.schema.openAPIV3Schema')) fields.set(path, `"<digest ${digestOf(value)}>"`)
     else if (typeof value === 'object')
       for (const [key, item] of exact ? Object.entries(value) : entriesOf(value, path)) visit(item, path ? `${path}.${key}` : key)
     else if (exact) fields.set(path, JSON.stringify(value))
-    else if (path.endsWith('.observedGeneration'))
-      fields.set(path, value === object.metadata.generation ? generations.current : generations.outdated)
-    else fields.set(path, JSON.stringify(stableValue(value, path)))
+    else setScalar(value, path)
   }
   visit(object, '')
-  return fields
+  return Object.assign(fields, { isIgnored, literals, omitted })
 }
+
+const isConditions = (value: unknown, path: string): value is { type: string; status: unknown }[] =>
+  path.endsWith('.conditions') && Array.isArray(value) && value.every((item) => isRecord(item) && 'type' in item && 'status' in item)
 
 /** Finalizers and conditions have no order, and a condition's reason and message depend on the path that led to it. */
 function entriesOf(value: object, path: string): [string, unknown][] {
   if (!Array.isArray(value)) return Object.entries(value)
   if (path === 'metadata.finalizers') return Object.entries(value.toSorted())
   if (namedLists.test(path)) return namedEntries(value)
-  const isConditions = path.endsWith('.conditions') && value.every((item) => isRecord(item) && 'type' in item && 'status' in item)
-  return isConditions ? value.map(({ type, status }) => [type, status]) : Object.entries(value)
+  return isConditions(value, path) ? value.map(({ type, status }) => [type, status]) : Object.entries(value)
 }
 
 function namedEntries(list: readonly unknown[]): [string, unknown][] {

@@ -29,7 +29,7 @@ export function judge(
   read: FieldReader,
   oracle: Oracle,
   { stage, state }: { readonly stage: number; readonly state: State },
-  hidden = new Hidden(),
+  hidden?: Hidden,
 ): Judgement {
   const differences = oracle.compare(stage, state, hidden)
   const sets = ({ object, previous }: StoredEvent, key: string): boolean =>
@@ -46,7 +46,7 @@ export function judge(
   const symptoms = withFormer(symptomsOf(differences, circumstances), symptomsOf(former, circumstances))
   // An action that was skipped beside other damage follows from that, and must not change the finding's id.
   const isDamaged = run.failures?.length || symptoms.some(({ harm }) => harm !== 'no-effect')
-  const skipped = isDamaged ? [] : oracle.skippedActions(stage, state, hidden)
+  const skipped = isDamaged ? [] : oracle.skippedActions(stage, state, hidden ?? new Hidden())
   return { differences: [...differences, ...skipped], symptoms: [...symptoms, ...symptomsOf(skipped)] }
 }
 

@@ -9,12 +9,15 @@ import { leftoversOf } from './detour.js'
 import { excuseFor } from './exceptions.js'
 import { type FieldReader, type Fields, orderKey } from './fields.js'
 import { GeneratedValues, type Group, type IdentifiedUpdate } from './generated.js'
+import { kindOf } from './harm.js'
 import { isRetry, nameOf } from './lifetimes.js'
+import { MaskEvidence } from './masks/evidence.js'
+import { PartComparer, type Subject } from './masks/parts.js'
 import { OutsideResources } from './outside/resources.js'
 import { skippedActions } from './skipped-actions.js'
 import type { State } from './state.js'
 import type { Difference } from './types.js'
-import { workloadValuesOf } from './workload-values.js'
+import { type Written, workloadValuesOf } from './workload-values.js'
 
 export type { State }
 
@@ -41,18 +44,25 @@ export class Oracle {
   /** By stage, then by run. */
   readonly #samples: Map<string, Group>[][]
   readonly #generated: GeneratedValues
-  /** Absent in the oracle that compares as earlier releases did. */
+  /** These two are absent in a coarse oracle. */
   readonly #outside: OutsideResources | undefined
+  readonly #evidence: MaskEvidence | undefined
   readonly #createFormer: () => Oracle
   #former: Oracle | undefined
 
-  /** Each run has one state per stage. `varying` is what is known to vary although these runs may agree on it. */
-  constructor(given: readonly (readonly State[])[], read: FieldReader, varying: Iterable<string> = [], { isFormer = false } = {}) {
+  /**
+   * Each run has one state per stage. `varying` is what is known to vary although these runs may agree on it. A coarse oracle compares as
+   * earlier releases did: it masks all uids, times and counters, and the whole of a varying value, and takes the check's output as one object.
+   */
+  constructor(given: readonly (readonly State[])[], read: FieldReader, varying: Iterable<string> = [], { isCoarse = false } = {}) {
     const known = [...varying]
     this.varying = new Set(known)
     this.#read = read
-    this.#createFormer = () => new Oracle(given, read, known, { isFormer: true })
-    this.#outside = isFormer ? undefined : new OutsideResources(given, read, () => workloadValuesOf(given).flat())
+    this.#createFormer = () => new Oracle(given, read, known, { isCoarse: true })
+    let values: Written[] | undefined
+    const written = (): Written[] => (values ??= workloadValuesOf(given))
+    this.#outside = isCoarse ? undefined : new OutsideResources(given, read, written)
+    this.#evidence = isCoarse ? undefined : new MaskEvidence(given, written)
     const runs = this.#outside?.runs ?? given
     this.#runs = runs
     const seen = runs.map((states) => new Map(states.flatMap(({ objects }) => objects.map((object) => [describeObject(object), object]))))
@@ -79,11 +89,13 @@ export class Oracle {
     return this.#runs.some((states) => states.some((state) => state.unanswered))
   }
 
-  /** `hidden` counts the differences that are excused. */
-  compare(stage: number, given: State, hidden = new Hidden()): Difference[] {
+  /** `counted` counts the differences that are excused, and the fields that are masked. */
+  compare(stage: number, given: State, counted?: Hidden): Difference[] {
+    const hidden = counted ?? new Hidden()
     const aligned = this.#outside?.align(stage, given)
     const state = aligned?.state ?? given
     const actual = this.#group(state.objects)
+    if (counted) this.#countMasks(stage, state, actual, counted)
     const differences = [
       ...this.#compareGroups(stage, state, actual, hidden),
       ...this.#transients(stage, state, hidden),
@@ -101,6 +113,19 @@ export class Oracle {
 
   skippedActions(stage: number, state: State, hidden: Hidden): Difference[] {
     return skippedActions(this.#runs, stage, state, hidden)
+  }
+
+  #countMasks(stage: number, state: State, actual: ReadonlyMap<string, Group>, hidden: Hidden): void {
+    for (const [id, { fields: found }] of this.#evidence ? actual : []) {
+      const samples = (this.#samples[stage] ?? []).flatMap((sample) => sample.get(id)?.fields ?? [])
+      for (const [path, filter] of found.omitted ?? []) hidden.add(filter, `${kindOf(id)}: ${path.replace(/\.\d+(?=\.|$)/g, '.*')}`)
+      for (const path of this.#parts({ id, stage, state, found, samples })?.maskedPaths() ?? [])
+        hidden.add('generated-value', `${id}: ${path}`)
+    }
+  }
+
+  #parts(subject: Subject): PartComparer | undefined {
+    return this.#evidence && new PartComparer(this.#evidence, subject)
   }
 
   #transients(stage: number, { transient = [] }: State, hidden: Hidden): Difference[] {
@@ -153,7 +178,8 @@ export class Oracle {
         const alike = expected.filter(({ count }) => count === found.count)
         const isCountVarying = this.#varyingCounts.has(`${stage} ${id}`)
         if (alike.length === 0) return isCountVarying && found.count > 0 ? [] : [countDifference(id, expected[0] ?? absent, found)]
-        const fields = isCountVarying ? [] : this.#changedFields(stage, id, alike, found.fields).filter((field) => !isExcused(id, field))
+        const subject = { id, stage, state, found: found.fields, samples: alike.map(({ fields }) => fields) }
+        const fields = isCountVarying ? [] : this.#changedFields(subject).filter((field) => !isExcused(id, field))
         const changed: Difference[] = fields.length > 0 ? [{ object: id, type: 'changed', fields }] : []
         const isRecreated = found.count > 0 && this.hasExtraDeletion(stage, state, id)
         // A new object can still differ in one run and have caught up in the next. Both must show the same symptom.
@@ -214,17 +240,25 @@ export class Oracle {
     }
   }
 
-  /** A field whose value varies must still be present. */
-  #changedFields(stage: number, id: string, groups: readonly Group[], found: Fields): Difference['fields'] {
-    const samples = groups.map(({ fields }) => fields)
+  /** A field whose value varies must still be present, and have the parts that do not vary. */
+  #changedFields(subject: Subject): Difference['fields'] {
+    const { id, stage, samples, found } = subject
     const varies = (key: string): boolean => this.varying.has(key) && stage >= (this.#varyingFrom.get(key) ?? 0)
     if (samples.includes(found)) return []
-    return keysOf([...samples, found]).flatMap((path) => {
+    const parts = this.#parts(subject)
+    const keyed = parts?.generatedKeys()
+    const changed = keysOf([...samples, found]).flatMap((path) => {
       const [values, actual] = [samples.map((fields) => fields.get(path)), found.get(path)]
       const expected = values.find(Boolean)
-      if (values.includes(actual) || (actual && varies(`${id}: ${expected ? path : patternOf(path, samples)}`))) return []
+      if (keyed?.paths.has(path)) return []
+      const isVarying = actual && varies(`${id}: ${expected ? path : patternOf(path, samples)}`)
+      // A race picks one of a few texts, and what those have in common means nothing.
+      const versions = new Set(values).size
+      if (isVarying && versions > 1 && (versions === values.length || !mayRace(id, path))) return parts?.steadyParts(path) ?? []
+      if (isVarying || values.includes(actual)) return []
       return [{ path, ...(expected ? { expected } : {}), ...(actual ? { actual } : {}) }]
     })
+    return [...changed, ...(keyed?.fields ?? []), ...(parts?.maskedSettings() ?? [])]
   }
 
   #group(objects: readonly KubeObject[]): Map<string, Group> {
@@ -234,7 +268,8 @@ export class Oracle {
       const fields = this.#read(object)
       if (!fields) continue
       const id = this.#identify(object, byUid)
-      members.set(id, [...(members.get(id) ?? []), fields])
+      const hasRandomName = id.endsWith('*') && !object.metadata.generateName
+      members.set(id, [...(members.get(id) ?? []), hasRandomName ? withLiteralName(fields, object) : fields])
     }
     return new Map([...members].map(([id, all]) => [id, { count: all.length, fields: merge(all) }]))
   }
@@ -276,8 +311,19 @@ function patternOf(path: string, samples: readonly Fields[]): string {
     .join('.')
 }
 
+/** The part of a random name that does not vary is compared like that of a value. */
+function withLiteralName(fields: Fields, { metadata }: KubeObject): Fields {
+  const literals = new Map([...(fields.literals ?? []), ['metadata.name', JSON.stringify(metadata.name)]])
+  return Object.assign(new Map(fields), fields, { literals })
+}
+
 function merge(all: readonly Fields[]): Fields {
   if (all.length === 1 && all[0]) return all[0]
+  const literals = mergeValues(all.map((fields) => fields.literals ?? new Map()))
+  return Object.assign(mergeValues(all), { literals, omitted: new Map(all.flatMap(({ omitted = [] }) => [...omitted])) })
+}
+
+function mergeValues(all: readonly ReadonlyMap<string, string>[]): Map<string, string> {
   return new Map(
     keysOf(all).map((path) => [
       path,

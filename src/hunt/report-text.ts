@@ -1,18 +1,23 @@
 /** A hunt's result for a terminal or an assertion message. */
 
 import { entryLine, unusedEntries } from '../base/accepted.js'
+import { bisect } from '../base/lists.js'
 import { producerOf } from '../base/version.js'
 import { causeLines } from '../chaos/causes.js'
 import { formatDuration } from '../checks/duration.js'
 import { count, limited } from '../checks/report/parts.js'
 import { isLabel, isOfResource, labelPaths } from './check-output.js'
 import { harmTitles } from './harm.js'
+import { varyingMark } from './masks/template.js'
 import { classOfFault, classOfId } from './search/finding-id.js'
 import { failsHunt } from './search/findings.js'
 import { actionPaths } from './skipped-actions.js'
 import type { Difference, Finding, HuntPlan, ReportedResult } from './types.js'
 
+type Field = Difference['fields'][number]
+
 const valueLengthMax = 200
+const contextLength = 40
 const effects: Readonly<Record<Difference['type'], string>> = {
   missing: 'is missing',
   extra: 'should not exist',
@@ -55,13 +60,31 @@ export function headline({ object, type, fields }: Difference): string {
   return `${object} ${effects[type]}`
 }
 
+/** Drops the common start of two long values, so that their first difference is shown. A varying part matches anything. */
+function fromDifference(field: Field): Field {
+  const { expected = '', actual = '' } = field
+  if (Math.min(expected.length, actual.length) === 0 || Math.max(expected.length, actual.length) <= valueLengthMax) return field
+  let [inExpected, inActual] = [0, 0]
+  for (const [index, part] of expected.split(varyingMark).entries()) {
+    const find = (length: number): number => actual.indexOf(part.slice(0, length), inActual)
+    const length = bisect(0, part.length, (at) => find(at + 1) < 0 || (index === 0 && find(at + 1) > 0))
+    inActual = find(length) + length
+    inExpected += length + (index > 0 ? varyingMark.length : 0)
+    if (length < part.length) break
+  }
+  const from = (text: string, at: number): string => (at > valueLengthMax / 2 ? `...${text.slice(at - contextLength)}` : text)
+  return { ...field, expected: from(expected, inExpected), actual: from(actual, inActual) }
+}
+
 /** `-` is the run without faults, and `+` the run with the fault. */
 export function diffLines({ fields }: Difference): string[] {
   const shown = fields.filter(({ path }) => path !== labelPaths.resource && path !== labelPaths.original)
-  return shown.flatMap(({ path, expected, actual }) => [
-    ...(expected ? [`- ${path}: ${shortened(expected)}`] : []),
-    ...(actual ? [`+ ${path}: ${shortened(actual)}`] : []),
-  ])
+  return shown
+    .map(fromDifference)
+    .flatMap(({ path, expected, actual }) => [
+      ...(expected ? [`- ${path}: ${shortened(expected)}`] : []),
+      ...(actual ? [`+ ${path}: ${shortened(actual)}`] : []),
+    ])
 }
 
 export function summary({ findings, points, durationMs, jobs = 1 }: ReportedResult): string {

@@ -2,19 +2,8 @@
 import type { KubeObject } from '../api/meta/object.js'
 import { describeObject } from '../checks/invariants/cluster-state.js'
 import { isOfCheck } from './check-output.js'
+import { scalarsOf } from './scalars.js'
 import type { State } from './state.js'
-
-export interface Scalar {
-  /** Dotted. */
-  readonly path: string
-  readonly value: string | number | boolean
-}
-
-export function scalarsOf(value: unknown, path = ''): Scalar[] {
-  if (value === null || value === undefined) return []
-  if (typeof value !== 'object') return [{ path, value: value as Scalar['value'] }]
-  return Object.entries(value).flatMap(([key, item]) => scalarsOf(item, path ? `${path}.${key}` : key))
-}
 
 export interface Written {
   /** Such as 'Widget default/demo'. */
@@ -61,10 +50,11 @@ function writtenIn({ objects, created = [], updates = [] }: State): Written[] {
     .filter((one) => !made.has(one.object) && !isOfCheck(one) && !edited.has(placeOf(one)))
 }
 
-/** By stage, what the workload wrote alike in all of these runs. */
-export function workloadValuesOf([first = [], ...others]: readonly (readonly State[])[]): Written[][] {
-  return first.map((state, stage) => {
+/** What the workload wrote alike in all of these runs, at any stage. */
+export function workloadValuesOf([first = [], ...others]: readonly (readonly State[])[]): Written[] {
+  const all = first.flatMap((state, stage) => {
     const places = others.flatMap(({ [stage]: other }) => (other ? [new Set(writtenIn(other).map(placeOf))] : []))
     return writtenIn(state).filter((one) => places.every((some) => some.has(placeOf(one))))
   })
+  return [...new Set(all)]
 }

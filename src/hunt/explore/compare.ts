@@ -127,7 +127,8 @@ export class Comparer {
 
   /**
    * Builds an oracle that expects these snapshots. It treats a name as generated only if its runs disagree on it, so each snapshot is also
-   * given as a copy with those names changed. One real run is then enough.
+   * given as a copy with those names changed. One real run is then enough. It cannot show what is steady within a value, so the
+   * oracle is coarse.
    */
   #oracle(snapshots: readonly Snapshot[], varying: Iterable<string>): Oracle {
     const renamed = (one: KubeObject): KubeObject =>
@@ -135,7 +136,7 @@ export class Comparer {
         ? { ...one, metadata: { ...one.metadata, name: `${one.metadata.name}-` } }
         : one
     const runs = snapshots.flatMap(({ objects }) => [[stateOf(objects)], [stateOf(objects.map(renamed))]])
-    return new Oracle(runs, this.#read, varying)
+    return new Oracle(runs, this.#read, varying, { isCoarse: true })
   }
 }
 

@@ -1,7 +1,7 @@
 /** Finds the resources in the output of the `check` command: the items of lists, the entries of maps, and lines. */
 import { isRecord } from '../../base/records.js'
 import { containerOf } from '../check-output.js'
-import type { Scalar } from '../workload-values.js'
+import type { Scalar } from '../scalars.js'
 
 type Value = Scalar['value']
 

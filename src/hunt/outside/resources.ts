@@ -7,12 +7,13 @@ import { grouped } from '../../base/lists.js'
 import { describeObject } from '../../checks/invariants/cluster-state.js'
 import { checkId, isOfCheck, isOfResource, labelPaths, outsideKind } from '../check-output.js'
 import type { FieldReader } from '../fields.js'
+import { type Features, pairUp } from '../pairing.js'
 import type { State } from '../state.js'
 import type { Difference } from '../types.js'
 import type { Written } from '../workload-values.js'
+import { createDescriber } from './features.js'
 import { type Identity, idAt, identityOf, type Known, labelOf, textAt } from './identity.js'
 import { type Listing, ListingReader, type Resource } from './listing.js'
-import { createDescriber, type Features, pairUp } from './matching.js'
 import { type Alias, anyId, hasPlaceholder, placeholderOf, Renamer } from './renaming.js'
 
 interface Slot {
@@ -170,7 +171,7 @@ export class OutsideResources {
     const resources = [...placement.filled].map(([{ name, identity }, { fields }]): KubeObject => {
       const output = [...fields].map(([path, value]) => {
         if (path === identity?.idPath) return [path, placeholderOf(name)]
-        if (!Array.isArray(value)) return [path, renamer.scalar(value, path)]
+        if (!Array.isArray(value)) return [renamer.scalar(path, ''), renamer.scalar(value, path)]
         const items = value.map((item) => renamer.scalar(item, path))
         return [path, items.sort().join(', ')]
       })

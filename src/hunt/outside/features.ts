@@ -1,15 +1,13 @@
-/** Pairs the resources of two runs by their content, whatever their order and their ids. */
+/** Describes a resource by its content, so that those of two runs can be paired whatever their order and their ids. */
 import type { KubeObject } from '../../api/meta/object.js'
 import { grouped } from '../../base/lists.js'
 import { isCustom } from '../../checks/custom-resources.js'
 import { describeObject } from '../../checks/invariants/cluster-state.js'
 import { maskGenerated } from '../../checks/invariants/kubernetes/generated-values.js'
-import { scalarsOf } from '../workload-values.js'
+import type { Features } from '../pairing.js'
+import { scalarsOf } from '../scalars.js'
 import { idPathsOf, isIdPath, labelOf } from './identity.js'
 import { keyPath, type Resource, withDescendants } from './listing.js'
-
-/** Facts about a resource, each with its weight. */
-export type Features = ReadonlyMap<string, number>
 
 /** Equal ids only break a tie, since a service that counts gives the same id to another resource after a fault. */
 const weights = { name: 3, field: 1, nested: 0.5, mention: 0.1, id: 0.001 }
@@ -63,32 +61,4 @@ export function createDescriber(resources: readonly Resource[], objects: readonl
     for (const { user } of uses.get(ownIdOf(resource)) ?? []) features.set(`used by ${user.list}`, weights.mention)
     return features
   }
-}
-
-function similarity(a: Features, b: Features): number {
-  let sum = 0
-  for (const [key, weight] of a) if (b.has(key)) sum += weight
-  return sum
-}
-
-/** For each of `expected`, the index of its partner in `actual`, or undefined. The most similar pairs are made first. */
-export function pairUp(
-  expected: readonly Features[],
-  actual: readonly Features[],
-  mayPair: (expected: number, actual: number) => boolean,
-): (number | undefined)[] {
-  const partners: (number | undefined)[] = expected.map(() => undefined)
-  const free = new Set(actual.keys())
-  const take = (i: number, j: number): void => {
-    if (partners[i] === undefined && free.has(j) && mayPair(i, j) && free.delete(j)) partners[i] = j
-  }
-  // Most resources are equal, which spares comparing each with all others.
-  const textOf = (features: Features | undefined): string => [...(features?.keys() ?? [])].sort().join('\n')
-  const equals = grouped([...free], (j) => textOf(actual[j]))
-  for (const [i, features] of expected.entries()) for (const j of equals.get(textOf(features)) ?? []) take(i, j)
-  const pairs = expected.flatMap((features, i) =>
-    partners[i] === undefined ? [...free].map((j) => ({ i, j, score: similarity(features, actual[j] ?? new Map()) })) : [],
-  )
-  for (const { i, j } of pairs.sort((a, b) => b.score - a.score)) take(i, j)
-  return partners
 }

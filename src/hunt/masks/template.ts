@@ -1,0 +1,230 @@
+/** Learns from several versions of a text which parts of it vary, and checks the other parts of another version. */
+import { tally } from '../../base/lists.js'
+
+/** Stands for a varying part, where a template is shown. */
+export const varyingMark = '<varies>'
+
+/** Values of these shapes can agree by chance in runs that were made together. */
+const shapes = {
+  uid: /[0-9a-f]{8}(?:-[0-9a-f]{4}){3}-[0-9a-f]{12}/,
+  time: /\d{4}-\d\d-\d\dT\d\d:\d\d:\d\d(?:\.\d+)?(?:Z|[+-]\d\d:\d\d)/,
+  counter: /(?<=(?:generation|resource[-_]?version|revision)\\?["']?\s?[:= ]\s?\\?["']?)\d+(?![a-z\d])/,
+  address: /\d{1,3}(?:[.-]\d{1,3}){3}(?!\d)/,
+  /** A date or a time of day in any other notation, or as a number. */
+  date: RegExp(
+    [
+      /\d{4}[-/.]\d\d[-/.]\d\d(?:[T_ -]\d\d(?:[:.-]?\d\d){0,2}(?:\.\d+)?Z?)?/,
+      /\d\d?[/.]\d\d?[/.]\d{4}/,
+      /\d\d?:\d\d(?::\d\d(?:\.\d+)?)?(?!\d)(?: [AP]M)?(?: (?:UTC|GMT|[+-]\d{4}))*(?: 20\d\d)?/,
+      /(?:(?:Mon|Tue|Wed|Thu|Fri|Sat|Sun)[a-z]*,? )?(?:\d\d? )?(?:Jan|Feb|Mar|Apr|May|Jun|Jul|Aug|Sep|Oct|Nov|Dec)[a-z]* +\d+(?:,? 20\d\d)?/,
+      /20\d\d[01]\d[0-3]\d(?:[T_-]?\d{4,6}Z?)?(?![a-z\d])/,
+      /[12]\d{9}(?:\d{3}){0,3}(?:\.\d+)?(?![a-z\d])/,
+    ]
+      .map(({ source }) => source)
+      .join('|'),
+  ),
+}
+type Shape = keyof typeof shapes
+
+/** Encoded data is one token, as pieces of it can agree by chance. */
+const encoded = /-----BEGIN [^-]+-----[^-]+-----END [^-]+-----|eyJ[\w-]+(?:\.[\w-]+){2,4}|(?=[a-z\d+/]*[+])[a-z\d+/]{20,}=*/
+const shapeNames = Object.keys(shapes) as Shape[]
+const tokenPattern = RegExp(
+  `${shapeNames.map((name) => `(${shapes[name].source})`).join('|')}|${encoded.source}|<id of [^>]*>|[\\p{L}\\p{N}]+|[^]`,
+  'giu',
+)
+
+export interface Token {
+  readonly text: string
+  readonly shape: Shape | undefined
+}
+
+const tokensOf = (text: string): Token[] =>
+  [...text.matchAll(tokenPattern)].map((match) => ({ text: match[0], shape: shapeNames.find((_, i) => match[i + 1] !== undefined) }))
+const isWord = ({ text }: Token): boolean => /[\p{L}\p{N}]/u.test(text)
+const textOf = (tokens: readonly Token[]): string => tokens.map(({ text }) => text).join('')
+const areEqual = (values: readonly unknown[]): boolean => values.every((value) => value === values[0])
+
+export const shapedIn = (text: string): Token[] => tokensOf(text).filter(({ shape }) => shape)
+export const wordsOf = (text: string): string[] => tokensOf(text).flatMap((token) => (isWord(token) ? token.text : []))
+
+/** The last line end is left out, and encoded data counts as one line. */
+function linesOf(text: string): string[] {
+  const lines = ['']
+  for (const token of tokensOf(text.replace(/\n$/, ''))) lines.push(...(token.text === '\n' ? [''] : [lines.pop() + token.text]))
+  return lines
+}
+
+/** What each version has at one place. */
+type Part = readonly (readonly Token[])[]
+const isFixed = (part: Part): boolean => areEqual(part.map(textOf))
+const joinParts = (a: Part, b: Part): Part => a.map((tokens, i) => [...tokens, ...(b[i] ?? [])])
+
+/** Cuts the versions into parts that are either the same in all, or as short as the evidence allows. */
+function align(versions: Part): Part[] {
+  if (isFixed(versions)) return [versions]
+  const shortest = Math.min(...versions.map(({ length }) => length))
+  const isSameAt = (index: number): boolean => areEqual(versions.map((tokens) => tokens.at(index)?.text))
+  let [head, tail] = [0, 0]
+  while (head < shortest && isSameAt(head)) head++
+  while (head + tail < shortest && isSameAt(-1 - tail)) tail++
+  const middles = versions.map((tokens) => tokens.slice(head, tokens.length - tail))
+  const cuts = cutsOf(middles)
+  const pieces = (cuts[0] ?? []).flatMap((_, n) => [
+    ...align(middles.map((tokens, i) => tokens.slice((cuts[i]?.[n - 1] ?? -1) + 1, cuts[i]?.[n]))),
+    middles.map((tokens, i) => tokens.slice(cuts[i]?.[n]).slice(0, 1)),
+  ])
+  const last = middles.map((tokens, i) => tokens.slice((cuts[i]?.at(-1) ?? -1) + 1))
+  return [
+    versions.map((tokens) => tokens.slice(0, head)),
+    ...pieces,
+    ...(pieces.length > 0 ? align(last) : [last]),
+    versions.map((tokens) => tokens.slice(tokens.length - tail)),
+  ]
+}
+
+/** For each version, the indexes of tokens that all have in the same order: line ends, else punctuation, else words that occur once. */
+function cutsOf(versions: Part): number[][] {
+  const once = versions.map((tokens) => tally(tokens.map(({ text }) => text)))
+  const tests: ((token: Token) => boolean)[] = [
+    ({ text }) => text === '\n',
+    (token) => !isWord(token),
+    ({ text }) => text.length >= 4 && once.every((counts) => counts.get(text) === 1),
+  ]
+  for (const isCut of tests) {
+    const cuts = versions.map((tokens) => tokens.flatMap((token, index) => (isCut(token) ? index : [])))
+    if (cuts[0]?.length && areEqual(versions.map((tokens) => textOf(tokens.filter(isCut))))) return cuts
+  }
+  return []
+}
+
+/** Makes fixed and varying parts alternate. Punctuation next to a varying part joins it, since it may belong to a random password. */
+function alternating(parts: readonly Part[]): Part[] {
+  const merge = (all: readonly Part[]): Part[] => {
+    const merged: { part: Part; isFixed: boolean }[] = []
+    for (const part of all.filter((one) => one.some(({ length }) => length > 0))) {
+      const last = merged.at(-1)
+      if (last?.isFixed === isFixed(part)) last.part = joinParts(last.part, part)
+      else merged.push({ part, isFixed: isFixed(part) })
+    }
+    return merged.map(({ part }) => part)
+  }
+  const merged = merge(parts)
+  const result: Part[] = []
+  let pending: Part | undefined
+  for (const [index, part] of merged.entries()) {
+    const [tokens = []] = part
+    const add = (some: Part): void => {
+      pending = pending ? joinParts(pending, some) : some
+    }
+    if (!isFixed(part) || (merged.length > 1 && !tokens.some(isWord))) {
+      add(part)
+      continue
+    }
+    // One character stays on each side of the words, so that 'size=1' does not match 'size=10'.
+    const start = index === 0 ? 0 : Math.max(0, tokens.findIndex(isWord) - 1)
+    const end = index === merged.length - 1 ? tokens.length : tokens.findLastIndex(isWord) + 2
+    if (pending)
+      result.push(
+        joinParts(
+          pending,
+          part.map((some) => some.slice(0, start)),
+        ),
+      )
+    result.push(part.map((some) => some.slice(start, end)))
+    pending = index === merged.length - 1 ? undefined : part.map((some) => some.slice(end))
+  }
+  return pending ? [...result, pending] : result
+}
+
+/** Whether a token that all versions share may have this other value. */
+export type Excuse = (shape: Shape, expected: string, actual: string) => boolean
+
+const punctuationOf = (text: string): string => text.replace(/[\p{L}\p{N}_+/=.:-]/gu, '')
+const lineCountOf = (text: string): number => text.split('\n').length
+
+/** A varying part must not hide a setting that was added next to it. */
+function fitsVarying(part: Part, text: string): boolean {
+  const texts = part.map(textOf)
+  // The length of encoded data decides its number of lines, and the placeholder of an outside id is unlike any id.
+  if (texts.some((one) => /-----BEGIN|<id of /.test(one))) return true
+  const measure = [punctuationOf, lineCountOf].find((one) => areEqual(texts.map((version) => one(version))))
+  return !measure || measure(text) === measure(texts[0] ?? '')
+}
+
+export class Template {
+  readonly #versions: readonly string[]
+  readonly #parts: readonly Part[]
+  /** Set if the same words come in different orders, as from a Go map. It has the words that all versions share. */
+  readonly #words: ReadonlyMap<string, number> | undefined
+
+  constructor(versions: readonly string[]) {
+    this.#versions = versions
+    const tokens = versions.map(tokensOf)
+    const parts = align(tokens)
+    const plainWords = (some: readonly Token[]): string[] => some.flatMap((one) => (isWord(one) && !one.shape ? one.text : []))
+    const varying = parts.filter((part) => !isFixed(part))
+    const loose = sharedOf(versions.map((_, i) => plainWords(varying.flatMap((part) => part[i] ?? []))))
+    const hasMoved = [...loose.keys()].some((word) => word.length > 1 || varying.length > 1)
+    // A short word that occurs in the varying parts may be a piece of a random value.
+    const words = [...sharedOf(tokens.map(plainWords))].filter(([word]) => word.length > 2 || !loose.has(word))
+    this.#words = hasMoved ? new Map(words) : undefined
+    this.#parts = alternating(parts)
+  }
+
+  /** With `mark` for each varying part. */
+  show(mark = varyingMark): string {
+    return this.#parts.map((part) => (isFixed(part) ? textOf(part[0] ?? []) : mark)).join('')
+  }
+
+  matches(text: string, excuse: Excuse): boolean {
+    if (this.#versions.includes(text) || !this.#parts.some(isFixed)) return true
+    if (!this.#words) return this.#matchesInOrder(text, excuse)
+    const counts = tally(wordsOf(text))
+    return [...this.#words].every(([word, count]) => (counts.get(word) ?? 0) >= count)
+  }
+
+  /** Whether the text has these lines in another order. A few runs can agree on the order of a Go map. */
+  matchesReordered(text: string, excuse: Excuse): boolean {
+    const [versions, lines] = [this.#versions.map(linesOf), linesOf(text)]
+    if (lines.length < 2 || this.#words || versions.some(({ length }) => length !== lines.length)) return false
+    const byLine = lines.map((_, index) => versions.map((all) => all[index] ?? ''))
+    // A steady line chooses first, as a varying one may match it too.
+    return [...byLine.filter(areEqual), ...byLine.filter((line) => !areEqual(line))].every((line) => {
+      const template = new Template(line)
+      const same = lines.findIndex((one) => line.includes(one))
+      const index = same >= 0 ? same : lines.findIndex((one) => template.matches(one, excuse))
+      return index >= 0 && lines.splice(index, 1).length > 0
+    })
+  }
+
+  #matchesInOrder(text: string, excuse: Excuse): boolean {
+    const tokens = tokensOf(text)
+    const isAlike = (expected: Token, actual: Token | undefined): boolean =>
+      expected.text === actual?.text ||
+      (expected.shape !== undefined && expected.shape === actual?.shape && excuse(expected.shape, expected.text, actual.text))
+    let [at, varying] = [0, undefined as Part | undefined]
+    for (const [index, part] of this.#parts.entries()) {
+      if (!isFixed(part)) {
+        varying = part
+        continue
+      }
+      const [fixed = []] = part
+      const fits = (start: number): boolean =>
+        (index < this.#parts.length - 1 || start + fixed.length === tokens.length) &&
+        fixed.every((token, i) => isAlike(token, tokens[start + i])) &&
+        (!varying || fitsVarying(varying, textOf(tokens.slice(at, start))))
+      let start = at
+      while (!fits(start)) if (!varying || ++start > tokens.length) return false
+      ;[at, varying] = [start + fixed.length, undefined]
+    }
+    return !varying || fitsVarying(varying, textOf(tokens.slice(at)))
+  }
+}
+
+/** The words that all lists have, each with its lowest count. */
+function sharedOf(lists: readonly (readonly string[])[]): Map<string, number> {
+  const counts = lists.map(tally)
+  const lowest = [...(counts[0]?.keys() ?? [])].map((word) => [word, Math.min(...counts.map((one) => one.get(word) ?? 0))] as const)
+  return new Map(lowest.filter(([, count]) => count > 0))
+}

@@ -1,0 +1,33 @@
+/** Pairs the items of two runs that have no common names, by what they have in common. */
+import { grouped } from '../base/lists.js'
+
+/** Facts about an item, each with its weight. */
+export type Features = ReadonlyMap<string, number>
+
+function similarity(a: Features, b: Features): number {
+  let sum = 0
+  for (const [key, weight] of a) if (b.has(key)) sum += weight
+  return sum
+}
+
+/** For each of `expected`, the index of its partner in `actual`, or undefined. The most similar pairs are made first. */
+export function pairUp(
+  expected: readonly Features[],
+  actual: readonly Features[],
+  mayPair: (expected: number, actual: number) => boolean,
+): (number | undefined)[] {
+  const partners: (number | undefined)[] = expected.map(() => undefined)
+  const free = new Set(actual.keys())
+  const take = (i: number, j: number): void => {
+    if (partners[i] === undefined && free.has(j) && mayPair(i, j) && free.delete(j)) partners[i] = j
+  }
+  // Most items are equal, which spares comparing each with all others.
+  const textOf = (features: Features | undefined): string => [...(features?.keys() ?? [])].sort().join('\n')
+  const equals = grouped([...free], (j) => textOf(actual[j]))
+  for (const [i, features] of expected.entries()) for (const j of equals.get(textOf(features)) ?? []) take(i, j)
+  const pairs = expected.flatMap((features, i) =>
+    partners[i] === undefined ? [...free].map((j) => ({ i, j, score: similarity(features, actual[j] ?? new Map()) })) : [],
+  )
+  for (const { i, j } of pairs.sort((a, b) => b.score - a.score)) take(i, j)
+  return partners
+}
