@@ -21,6 +21,8 @@ export interface Fields extends ReadonlyMap<string, string> {
   /** The paths that are never compared, and why. */
   readonly omitted?: ReadonlyMap<string, FilterName>
 }
+export const literalOf = (fields: Fields | undefined, path: string): string | undefined => fields?.literals?.get(path) ?? fields?.get(path)
+
 /** Returns undefined for an object that is not compared. */
 export type FieldReader = (object: KubeObject) => Fields | undefined
 

@@ -1,6 +1,6 @@
 /** Checks values that differ between runs, such as passwords. They cannot be compared with another run's, only within their own. */
 import { textOfBase64 } from '../base/bytes.js'
-import type { Fields } from './fields.js'
+import { type Fields, literalOf } from './fields.js'
 import type { Difference } from './types.js'
 
 /** Objects with generated names are compared as a group. */
@@ -24,9 +24,32 @@ const idLengthMin = 3
 const locationsMax = 200
 const nameOf = ({ id, path }: Location): string => `${id}: ${path}`
 
+/** As JSON. A uid is in clear, unless the value also has a time. */
+function jsonAt(fields: Fields | undefined, path: string): string | undefined {
+  const json = fields?.get(path)
+  return json?.includes('<uid>') && !/<(time|version)>/.test(json) ? literalOf(fields, path) : json
+}
+
+/** The fields with a uid that is new in each run, and is not among those that Kubernetes `assigned`. `samples` is by stage, then by run. */
+export function generatedUids(samples: readonly (readonly Groups[])[], assigned: readonly string[]): string[] {
+  return samples.flatMap((runs) =>
+    [...(runs[0] ?? [])].flatMap(([id, { fields }]) =>
+      [...(fields.literals?.keys() ?? [])].flatMap((path) => {
+        const values = new Set(runs.map((groups) => jsonAt(groups.get(id)?.fields, path)))
+        const isOwn = (value = ''): boolean => !assigned.some((uid) => value.includes(uid))
+        return values.size > 1 && values.size === runs.length && [...values].every(isOwn) ? nameOf({ id, path }) : []
+      }),
+    ),
+  )
+}
+
 function textAt(groups: Groups, { id, path }: Location): string | undefined {
   const group = groups.get(id)
-  const json = group?.count === 1 ? group.fields.get(path) : undefined
+  return group?.count === 1 ? textOf(group.fields, { id, path }) : undefined
+}
+
+function textOf(fields: Fields, { id, path }: Location): string | undefined {
+  const json = jsonAt(fields, path)
   const value: unknown = json && JSON.parse(json)
   if (typeof value !== 'string') return undefined
   return id.startsWith('Secret ') && path.startsWith('data.') && /^[\w+/]*=*$/.test(value) ? textOfBase64(value) : value
@@ -62,20 +85,20 @@ export class GeneratedValues {
   }
 
   #replaced({ id, before, after }: IdentifiedUpdate): string[] {
-    return [...before].flatMap(([path, value]) =>
-      after.has(path) && after.get(path) !== value && this.#varying.has(nameOf({ id, path })) ? [path] : [],
+    return [...before.keys()].filter(
+      (path) => this.#varying.has(nameOf({ id, path })) && after.has(path) && jsonAt(after, path) !== jsonAt(before, path),
     )
   }
 
-  /** The values that the operator replaced, although it never does without faults. It only passes on the `assigned` ones, and the `ids` of outside resources. */
+  /** The values that the operator replaced, although it never does without faults. It only passes on the `assigned` ones, and the `ids` of objects and outside resources. */
   regenerated(updates: readonly IdentifiedUpdate[], assigned: ReadonlySet<string | undefined>, ids: readonly string[] = []): Difference[] {
     const found = new Map<string, Difference>()
     for (const update of updates) {
       const { id, before, after } = update
       const fields = this.#replaced(update)
         .filter((path) => !this.#renewed.has(nameOf({ id, path })) && !assigned.has(after.get(path)))
-        .filter((path) => !ids.some((one) => one.length >= idLengthMin && after.get(path)?.includes(one)))
-        .map((path) => ({ path, expected: before.get(path) ?? '', actual: after.get(path) ?? '' }))
+        .filter((path) => !ids.some((one) => one.length >= idLengthMin && textOf(after, { id, path })?.includes(one)))
+        .map((path) => ({ path, expected: jsonAt(before, path) ?? '', actual: jsonAt(after, path) ?? '' }))
       if (fields.length > 0) found.set(id, { object: id, type: 'regenerated', fields })
     }
     return [...found.values()]

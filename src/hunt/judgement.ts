@@ -3,7 +3,7 @@
 import { Hidden } from '../checks/hidden.js'
 import { describeObject } from '../checks/invariants/cluster-state.js'
 import { isDeletion, targetsOf } from './faults/changes.js'
-import type { FieldReader } from './fields.js'
+import { type FieldReader, literalOf } from './fields.js'
 import type { Circumstances } from './harm.js'
 import type { StoredEvent } from './observer.js'
 import type { Oracle, State } from './oracle.js'
@@ -33,8 +33,8 @@ export function judge(
 ): Judgement {
   const differences = oracle.compare(stage, state, hidden)
   const sets = ({ object, previous }: StoredEvent, key: string): boolean =>
-    [...(read(object) ?? [])].some(
-      ([path, value]) => path.endsWith(`nnotations.${key}`) && value !== (previous && read(previous)?.get(path)),
+    [...(read(object) ?? []), ...(read(object)?.literals ?? [])].some(
+      ([path]) => path.endsWith(`nnotations.${key}`) && literalOf(read(object), path) !== literalOf(previous && read(previous), path),
     )
   const circumstances: Circumstances = {
     isAskedFor: (annotation) => workloadWritesOf(run, read).some((event) => sets(event, annotation)),

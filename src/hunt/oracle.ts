@@ -8,7 +8,7 @@ import { checkId, isOfCheck } from './check-output.js'
 import { leftoversOf } from './detour.js'
 import { excuseFor } from './exceptions.js'
 import { type FieldReader, type Fields, orderKey } from './fields.js'
-import { GeneratedValues, type Group, type IdentifiedUpdate } from './generated.js'
+import { GeneratedValues, type Group, generatedUids, type IdentifiedUpdate } from './generated.js'
 import { kindOf } from './harm.js'
 import { isRetry, nameOf } from './lifetimes.js'
 import { MaskEvidence } from './masks/evidence.js'
@@ -27,6 +27,8 @@ const withName = ({ kind, metadata }: KubeObject, name: string): string => descr
 
 /** Such a value can agree by chance at one stage, although it is random at all of them. */
 const mayRace = (id: string, path: string): boolean => id.startsWith('Pod ') || path.startsWith('status.') || path.endsWith(orderKey)
+const uidsOf = ({ objects, deleted, created = [] }: State): string[] =>
+  [...objects, ...deleted, ...created.map(({ object }) => object)].flatMap(({ metadata }) => metadata.uid ?? [])
 const deletions = ({ deleted }: State, id: string): number => deleted.filter((object) => describeObject(object) === id).length
 
 export class Oracle {
@@ -77,8 +79,9 @@ export class Oracle {
           id,
           samples.map((sample) => sample.get(id) ?? absent),
         )
+    const uids = isCoarse ? [] : generatedUids(this.#samples, [...new Set(runs.flat().flatMap(uidsOf))])
     this.#generated = new GeneratedValues(
-      this.varying,
+      new Set([...this.varying, ...uids]),
       this.#samples,
       runs.flatMap((states) => this.#updates(states.at(-1))),
     )
@@ -99,7 +102,7 @@ export class Oracle {
     const differences = [
       ...this.#compareGroups(stage, state, actual, hidden),
       ...this.#transients(stage, state, hidden),
-      ...this.#generated.regenerated(this.#updates(state), assignedValues(state), aligned?.ids),
+      ...this.#generated.regenerated(this.#updates(state), assignedValues(state), aligned && [...aligned.ids, ...uidsOf(state)]),
       ...(state.updates ? this.#generated.inconsistent(stage, actual) : []),
     ]
     return aligned?.explain(differences) ?? differences

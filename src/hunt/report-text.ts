@@ -17,6 +17,7 @@ import type { Difference, Finding, HuntPlan, ReportedResult } from './types.js'
 type Field = Difference['fields'][number]
 
 const valueLengthMax = 200
+const diffLinesMax = 4
 const contextLength = 40
 const effects: Readonly<Record<Difference['type'], string>> = {
   missing: 'is missing',
@@ -87,6 +88,14 @@ export function diffLines({ fields }: Difference): string[] {
     ])
 }
 
+/** If they do not all fit, the last line names the other fields that differ. */
+function firstDiffLines(difference: Difference): string[] {
+  const lines = limited(diffLines(difference), diffLinesMax)
+  const isShown = (path: string): boolean => lines.some((line) => line.startsWith(`${path}: `, 2))
+  const others = difference.fields.filter((field) => difference.type === 'changed' && !isLabel(field) && !isShown(field.path))
+  return others.length > 0 ? lines.with(-1, `${lines.at(-1)} Also wrong: ${shortened(others.map(({ path }) => path).join(', '))}`) : lines
+}
+
 export function summary({ findings, points, durationMs, jobs = 1 }: ReportedResult): string {
   const outcomes = points.map(({ outcome }) => outcome)
   const counts = [...new Set(outcomes)].map((outcome) => `${outcomes.filter((one) => one === outcome).length} ${outcome.replace('-', ' ')}`)
@@ -149,7 +158,7 @@ export function findingLines(finding: Finding, i: number): string[] {
   const [first, ...others] = differences
   const [title, ...steps] = causeLines(causes.slice(0, 1)).filter((line) => line.trim())
   const details = [
-    ...(first ? [headline(first), ...indented(limited(diffLines(first), 4))] : []),
+    ...(first ? [headline(first), ...indented(firstDiffLines(first))] : []),
     ...limited([...failures.flatMap(({ check, message }) => `${check}: ${message}`.split('\n')), ...others.map(headline)], first ? 5 : 10),
     ...harmLine(finding),
     ...(title ? [title, ...steps.slice(-5)] : []),

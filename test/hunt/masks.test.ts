@@ -6,7 +6,7 @@ import { objectsOfCheck } from '../../src/hunt/check-output.js'
 import { createFieldReader } from '../../src/hunt/fields.js'
 import { judge } from '../../src/hunt/judgement.js'
 import { Oracle } from '../../src/hunt/oracle.js'
-import { diffLines } from '../../src/hunt/report-text.js'
+import { diffLines, findingLines } from '../../src/hunt/report-text.js'
 import { findingId, symptomOfKey } from '../../src/hunt/search/finding-id.js'
 import { Findings } from '../../src/hunt/search/findings.js'
 
@@ -90,6 +90,7 @@ const tokens = {
   pem,
   jwt: (now) => `eyJhbGc.${Buffer.from(String(now)).toString('base64url')}.${bytes(16).toString('base64url')}`,
   time: (now) => iso(now + below(1000)),
+  duration: (now) => `${now === start ? 0 : 2}.${below(1e6)}s`,
   address: (now) => `10.244.${now === start ? 1 : 2}.${below(250)}:${below(60_000)}`,
 }
 /** The runs without faults agree on these, but a later run does not. */
@@ -228,6 +229,14 @@ t.test('only the generated part of a key or name is masked', async (t) => {
   )
 })
 
+t.test('a generated uid must last, and its copies must match', async (t) => {
+  const state = (id, copy = id, updates = []) => ({ ...stateOf({ id, url: `db://${copy}` }), updates })
+  const types = (given) => compare(() => [state(uuid())], given).map(({ type }) => type)
+  const [old, id] = [uuid(), uuid()]
+  const [before, after] = [old, id].map((one) => state(one).objects[1])
+  t.same([state(id), state(id, old), state(id, id, [{ before, after }])].map(types), [[], ['inconsistent'], ['regenerated']])
+})
+
 t.test('lines may come in any order, but none may be added or changed', async (t) => {
   const state = (...lines) => stateOf({ config: [`token=${tokens.hex()}`, ...lines].join('\n') })
   const lines = ['color=red', 'size=small', 'zone=north']
@@ -245,6 +254,12 @@ t.test('lines may come in any order, but none may be added or changed', async (t
 t.test('the report shows a stale setting at the end of a long file', async (t) => {
   const state = (color) => stateOf({ config: `token=${tokens.hex()}\n${'# a comment\n'.repeat(50)}color=${color}\n` })
   t.match(diffLines(compare(() => [state('red')], state('blue'))[0]), [/^- .*color=red/, /^\+ .*color=blue/])
+})
+
+t.test('the report names the wrong fields that it has no room for', async (t) => {
+  const [a, b] = [1, 2].map((n) => stateOf({ a: n, b: n, c: n }))
+  const finding = { differences: compare(() => [a], b), failures: [], timeline: [], plan: {} }
+  t.match(findingLines(finding, 0).join('\n'), /- data.b: 1\s+\(3 more\) Also wrong: data.c$/m)
 })
 
 t.test('each mask is counted, and a compared value is not [filter: condition-text]', async (t) => {

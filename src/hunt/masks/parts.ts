@@ -1,7 +1,7 @@
 /** Compares what a mask would otherwise hide: the steady parts of varying values and keys, and settings that only look generated. */
 import { textOfBase64 } from '../../base/bytes.js'
 import { maskGenerated } from '../../checks/invariants/kubernetes/generated-values.js'
-import { type Fields, isAllocated, isCounter, orderKey } from '../fields.js'
+import { type Fields, isAllocated, isCounter, literalOf, orderKey } from '../fields.js'
 import { pairUp } from '../pairing.js'
 import type { State } from '../state.js'
 import type { Difference } from '../types.js'
@@ -10,7 +10,6 @@ import { type Excuse, Template, wordsOf } from './template.js'
 
 type Field = Difference['fields'][number]
 
-const literalOf = (fields: Fields, path: string): string | undefined => fields.literals?.get(path) ?? fields.get(path)
 const fieldOf = (path: string, expected: string | undefined, actual: string | undefined): Field => ({
   path,
   ...(expected && { expected }),

@@ -15,10 +15,10 @@ const shapes = {
     [
       /\d{4}[-/.]\d\d[-/.]\d\d(?:[T_ -]\d\d(?:[:.-]?\d\d){0,2}(?:\.\d+)?Z?)?/,
       /\d\d?[/.]\d\d?[/.]\d{4}/,
-      /\d\d?:\d\d(?::\d\d(?:\.\d+)?)?(?!\d)(?: [AP]M)?(?: (?:UTC|GMT|[+-]\d{4}))*(?: 20\d\d)?/,
-      /(?:(?:Mon|Tue|Wed|Thu|Fri|Sat|Sun)[a-z]*,? )?(?:\d\d? )?(?:Jan|Feb|Mar|Apr|May|Jun|Jul|Aug|Sep|Oct|Nov|Dec)[a-z]* +\d+(?:,? 20\d\d)?/,
+      /[0-2]?\d:[0-5]\d(?::\d\d(?:\.\d+)?)?(?!\d)(?: [AP]M)?(?: (?:UTC|GMT|[+-]\d{4}))*(?: 20\d\d)?/,
+      /(?:(?:Mon|Tue|Wed|Thu|Fri|Sat|Sun)[a-z]*,? )?(?:\d\d? )?(?:Jan|Feb|Mar|Apr|May|Jun|Jul|Aug|Sep|Oct|Nov|Dec)(?:r?uary|ch|il|e|y|ust|(?:t?em|o)ber)? +\d+(?:,? 20\d\d)?/,
       /20\d\d[01]\d[0-3]\d(?:[T_-]?\d{4,6}Z?)?(?![a-z\d])/,
-      /[12]\d{9}(?:\d{3}){0,3}(?:\.\d+)?(?![a-z\d])/,
+      /(?:1[6-9]|20)\d{8}(?:\d{3}){0,3}(?:\.\d+)?(?![a-z\d])/,
     ]
       .map(({ source }) => source)
       .join('|'),
@@ -28,9 +28,11 @@ type Shape = keyof typeof shapes
 
 /** Encoded data is one token, as pieces of it can agree by chance. */
 const encoded = /-----BEGIN [^-]+-----[^-]+-----END [^-]+-----|eyJ[\w-]+(?:\.[\w-]+){2,4}|(?=[a-z\d+/]*[+])[a-z\d+/]{20,}=*/
+/** Such as a duration, whose whole seconds often agree. */
+const decimal = /\d+\.\d+[a-z]{0,2}(?![a-z\d.])/
 const shapeNames = Object.keys(shapes) as Shape[]
 const tokenPattern = RegExp(
-  `${shapeNames.map((name) => `(${shapes[name].source})`).join('|')}|${encoded.source}|<id of [^>]*>|[\\p{L}\\p{N}]+|[^]`,
+  `${shapeNames.map((name) => `(${shapes[name].source})`).join('|')}|${encoded.source}|${decimal.source}|<id of [^>]*>|[\\p{L}\\p{N}]+|[^]`,
   'giu',
 )
 
