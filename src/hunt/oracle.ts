@@ -121,7 +121,8 @@ export class Oracle {
   #countMasks(stage: number, state: State, actual: ReadonlyMap<string, Group>, hidden: Hidden): void {
     for (const [id, { fields: found }] of this.#evidence ? actual : []) {
       const samples = (this.#samples[stage] ?? []).flatMap((sample) => sample.get(id)?.fields ?? [])
-      for (const [path, filter] of found.omitted ?? []) hidden.add(filter, `${kindOf(id)}: ${path.replace(/\.\d+(?=\.|$)/g, '.*')}`)
+      for (const [path, filter] of found.omitted ?? [])
+        hidden.add(filter, `${path.startsWith('metadata.') ? '*' : kindOf(id)}: ${path.replace(/\.\d+(?=\.|$)/g, '.*')}`)
       for (const path of this.#parts({ id, stage, state, found, samples })?.maskedPaths() ?? [])
         hidden.add('generated-value', `${id}: ${path}`)
     }

@@ -274,7 +274,7 @@ t.test('each mask is counted, and a compared value is not [filter: condition-tex
     ['status.conditions.Ready'],
   )
   t.same(Object.fromEntries(hidden.counts().map(({ filter, examples }) => [filter, examples])), {
-    'assigned-field': ['uid', 'generation', 'creationTimestamp'].map((key) => `Widget: metadata.${key}`),
+    'assigned-field': ['uid', 'generation', 'creationTimestamp'].map((key) => `*: metadata.${key}`),
     'condition-text': ['Widget: status.conditions'],
     'generated-value': ['id', 'at', 'generation'].map((key) => `ConfigMap app: data.${key}`),
   })

@@ -107,6 +107,24 @@ t.test('a name that ends in a number is no id if it comes from the workload', as
   ])
 })
 
+t.test('a count, port or version is no id', async (t) => {
+  const prints = [
+    ...['#', '# buckets', 'size=#', 'v#', 'schema-#', 'demo v#', 'demo tier-#'],
+    ...['[#]', '{"total":#}', '{"ports":{"8#":{"open":true}}}', '[{"name":"a","imageId":"ami-#"}]'],
+  ]
+  for (const print of prints) {
+    const state = (n) => stateOf([widget('demo', { replicas: 1 })], [print.replace('#', n)])
+    t.not(judged(() => [state(1)], state(2)).keys.length, 0, print.replace('#', 'N'))
+  }
+})
+
+t.test('a counted id that no object records may differ', async (t) => {
+  for (const print of ['b-# demo', 'demo id=#', '[{"id":#,"name":"demo"}]', '{"b-#":{"name":"demo"}}', '{"Vpcs":[{"VpcId":"vpc-#"}]}']) {
+    const state = (n) => stateOf([], [print.replace('#', n)])
+    t.same(judged(() => [state(1)], state(2)).keys, [], print.replace('#', 'N'))
+  }
+})
+
 t.test('the id of a deleted resource may stay in a status', async (t) => {
   const state = (id, all) => stateOf([widget('demo', { id })], json(all))
   const run = () => [state('b-1', [{ id: 'b-1' }]), state('b-1', [])]

@@ -6,6 +6,7 @@ import { describeObject } from '../../checks/invariants/cluster-state.js'
 import { maskGenerated } from '../../checks/invariants/kubernetes/generated-values.js'
 import type { Features } from '../pairing.js'
 import { scalarsOf } from '../scalars.js'
+import type { Written } from '../workload-values.js'
 import { idPathsOf, isIdPath, labelOf } from './identity.js'
 import { keyPath, type Resource, withDescendants } from './listing.js'
 
@@ -13,18 +14,23 @@ import { keyPath, type Resource, withDescendants } from './listing.js'
 const weights = { name: 3, field: 1, nested: 0.5, mention: 0.1, id: 0.001 }
 const looksCounted = (text: string): boolean => /^(id=)?[a-z]*[-_]?\d+$/i.test(text)
 
-/** Returns the features of a resource among the `resources` and `objects` of one state. */
-export function createDescriber(resources: readonly Resource[], objects: readonly KubeObject[]): (resource: Resource) => Features {
-  const owners = new Map(objects.map((object) => [object.metadata.uid, describeObject(object)]))
-  const records = objects
+/** The values in which an operator may have recorded an id. */
+export function recordsOf(objects: readonly KubeObject[]): Written[] {
+  return objects
     .filter((object) => object.metadata.uid && (isCustom(object) || object.kind === 'ConfigMap'))
     .flatMap((object) =>
       scalarsOf({ status: object['status'], data: object['data'], annotations: object.metadata.annotations }).map(({ path, value }) => ({
+        object: describeObject(object),
+        path,
         text: String(value),
-        place: `${describeObject(object)}: ${path}`,
       })),
     )
-  const places = grouped(records, ({ text }) => text)
+}
+
+/** Returns the features of a resource among the `resources` and `objects` of one state. */
+export function createDescriber(resources: readonly Resource[], objects: readonly KubeObject[]): (resource: Resource) => Features {
+  const owners = new Map(objects.map((object) => [object.metadata.uid, describeObject(object)]))
+  const places = grouped(recordsOf(objects), ({ text }) => text)
   const all = withDescendants(resources)
   const ownIdOf = (resource: Resource): string => labelOf(resource, undefined).replace(/ .*/, '')
   const byId = grouped(all, ownIdOf)
@@ -56,7 +62,7 @@ export function createDescriber(resources: readonly Resource[], objects: readonl
     }
     for (const child of withDescendants(resource.children)) addNested(child.list, child)
     // Of two equal resources, the one that an object records or another resource refers to is the one in use.
-    for (const { place } of places.get(ownIdOf(resource)) ?? []) features.set(place, weights.mention)
+    for (const { object, path } of places.get(ownIdOf(resource)) ?? []) features.set(`${object}: ${path}`, weights.mention)
     for (const { path, id } of referencesOf(resource)) for (const target of byId.get(id) ?? []) addNested(path, target)
     for (const { user } of uses.get(ownIdOf(resource)) ?? []) features.set(`used by ${user.list}`, weights.mention)
     return features

@@ -16,7 +16,7 @@ export function mentions(path: string, list: string): boolean {
   return noun !== '' && plain(path).includes(noun)
 }
 
-const counted = /^(\w+=)?([a-z]+[-_/]?)*\d+(\.\w+)?$/i
+const numbered = /^([a-z]+[-_/])+\d+(\.[a-z]+)?$/i
 const timeLike = /\d:\d\d|\d{4}-\d\d-\d\d/
 /** A line that reads 'id=7' has the id 7. */
 export const idAt = (resource: Resource | undefined, path: string | undefined): string | undefined =>
@@ -50,32 +50,40 @@ export interface Identity {
 }
 
 export interface Known {
-  /** Whether the workload wrote this text. */
-  isWritten(text: string): boolean
+  /** The paths at which the workload wrote this text. */
+  writtenAt(text: string): string[]
+  /** The paths at which an object records it, as a status does. */
+  recordedAt(text: string): string[]
   /** Whether the text has the name of one of the workload's objects in it. */
   isDerived(text: string): boolean
   /** Whether Kubernetes assigned it, as a uid. */
   isAssigned(text: string): boolean
 }
 
-/**
- * `versions` are the same resource in each run without faults. An id that a new mock counts from 1 is the same in all of them, so there the
- * name of the field and the form of the value decide.
- */
+/** An id that a new mock counts from 1 is the same in all runs. So is a size, a port or a version, which must still be compared. */
+function isCounted(resource: Resource, path: string, known: Known): boolean {
+  const text = idAt(resource, path) ?? ''
+  const isNumber = /^\d+$/.test(text)
+  if (!/\d/.test(text) || known.writtenAt(text).some((one) => !isNumber || isIdPath(one))) return false
+  const name = /^(\w+)=/.exec(textAt(resource, path) ?? '')?.[1] ?? path
+  const isOwnId = /^(metadata\.)?(uu?id|guid|id)$/i.test(name) || (isIdPath(name) && mentions(name, resource.list))
+  const isFirst = path === keyPath || path === columnPath(0)
+  const records = known.recordedAt(text)
+  if (isOwnId || (records.some(isIdPath) && (!isNumber || isIdPath(name) || (isFirst && name === path)))) return true
+  if (!numbered.test(text) || known.isDerived(text)) return false
+  return records.length > 0 || (isFirst && name === path && resource.fields.size > 1)
+}
+
+/** `versions` are the same resource in each run without faults. */
 export function identityOf(versions: readonly Resource[], known: Known): Identity {
   const [first] = versions
   if (!first) return { idPath: undefined, namePath: undefined }
   const isSteady = (path: string): boolean => versions.every((one) => textAt(one, path) === textAt(first, path))
-  function isGenerated(path: string): boolean {
+  const isGenerated = (path: string): boolean => {
     const text = idAt(first, path) ?? ''
     if (known.isAssigned(text)) return false
-    const isColumn = first?.line !== undefined
-    if (!isSteady(path)) return !isColumn || (!timeLike.test(text) && (text.length >= 4 || path === columnPath(0)))
-    if (/^\d+$/.test(text)) return !isColumn || path === columnPath(0) || /^\w*id=/i.test(textAt(first, path) ?? '')
-    if (known.isWritten(text)) return false
-    if (isIdPath(path)) return /\d/.test(text)
-    const isCounted = isColumn && path !== columnPath(0) ? /^[a-z]+[-_]\d+$/i.test(text) : counted.test(text)
-    return isCounted && !known.isDerived(text) && path !== namePathOf(first as Resource)
+    if (isSteady(path)) return isCounted(first, path, known)
+    return first.line === undefined || (!timeLike.test(text) && (text.length >= 4 || path === columnPath(0)))
   }
   const idPath = idPathsOf(first).find(isGenerated)
   const names = [namePathOf(first), keyPath, columnPath(0), 'id']

@@ -11,7 +11,7 @@ import { type Features, pairUp } from '../pairing.js'
 import type { State } from '../state.js'
 import type { Difference } from '../types.js'
 import type { Written } from '../workload-values.js'
-import { createDescriber } from './features.js'
+import { createDescriber, recordsOf } from './features.js'
 import { type Identity, idAt, identityOf, type Known, labelOf, textAt } from './identity.js'
 import { type Listing, ListingReader, type Resource } from './listing.js'
 import { type Alias, anyId, hasPlaceholder, placeholderOf, Renamer } from './renaming.js'
@@ -137,12 +137,16 @@ export class OutsideResources {
   }
 
   #learnIdentities(written: readonly Written[]): void {
-    const texts = new Set(written.map(({ text }) => text))
+    const pathsIn = (values: readonly Written[]): ((text: string) => string[]) => {
+      const byText = grouped(values, ({ text }) => text)
+      return (text) => (byText.get(text) ?? []).map(({ path }) => path)
+    }
     const atStart = new Set(this.#given[0]?.length === 1 ? [] : this.#given[0]?.[0]?.objects.map(describeObject))
     const names = new Set(written.filter(({ object, path }) => path === 'metadata.name' && !atStart.has(object)).map(({ text }) => text))
     const uids = new Set(this.#given.flat().flatMap(({ objects }) => objects.map(({ metadata }) => metadata.uid)))
     const known: Known = {
-      isWritten: (text) => texts.has(text),
+      writtenAt: pathsIn(written),
+      recordedAt: pathsIn(this.#given.flat().flatMap(({ objects }) => recordsOf(objects))),
       isDerived: (text) => [...names].some((name) => `-${text.replace(/[_/.]/g, '-')}-`.includes(`-${name}-`)),
       isAssigned: (text) => [...uids].some((uid) => uid && text.includes(uid)),
     }
