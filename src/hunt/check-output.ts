@@ -2,7 +2,7 @@
 import type { KubeObject } from '../api/meta/object.js'
 import type { Difference } from './types.js'
 
-export const checkKind = 'Check'
+const checkKind = 'Check'
 export const checkId = `${checkKind} command`
 /** A difference in a resource of the output is about the object 'Outside LIST', such as 'Outside buckets'. */
 export const outsideKind = 'Outside'

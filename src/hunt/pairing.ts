@@ -4,6 +4,9 @@ import { grouped } from '../base/lists.js'
 /** Facts about an item, each with its weight. */
 export type Features = ReadonlyMap<string, number>
 
+/** The weight of a fact that only decides between items that are otherwise equal. */
+export const tieBreak = 0.001
+
 function similarity(a: Features, b: Features): number {
   let sum = 0
   for (const [key, weight] of a) if (b.has(key)) sum += weight
@@ -21,10 +24,17 @@ export function pairUp(
   const take = (i: number, j: number): void => {
     if (partners[i] === undefined && free.has(j) && mayPair(i, j) && free.delete(j)) partners[i] = j
   }
-  // Most items are equal, which spares comparing each with all others.
-  const textOf = (features: Features | undefined): string => [...(features?.keys() ?? [])].sort().join('\n')
+  // Most items have exactly one partner that is equal but for its tie-breakers, which spares comparing each with all others.
+  const textOf = (features: Features = new Map()): string =>
+    [...features]
+      .flatMap(([key, weight]) => (weight > tieBreak ? key : []))
+      .sort()
+      .join('\n')
   const equals = grouped([...free], (j) => textOf(actual[j]))
-  for (const [i, features] of expected.entries()) for (const j of equals.get(textOf(features)) ?? []) take(i, j)
+  for (const [text, [i = 0, ...others]] of grouped([...expected.keys()], (index) => textOf(expected[index]))) {
+    const [j, ...rivals] = equals.get(text) ?? []
+    if (j !== undefined && others.length + rivals.length === 0) take(i, j)
+  }
   const pairs = expected.flatMap((features, i) =>
     partners[i] === undefined ? [...free].map((j) => ({ i, j, score: similarity(features, actual[j] ?? new Map()) })) : [],
   )

@@ -60,7 +60,7 @@ function linesOf(text: string): string[] {
 /** What each version has at one place. */
 type Part = readonly (readonly Token[])[]
 const isFixed = (part: Part): boolean => areEqual(part.map(textOf))
-const joinParts = (a: Part, b: Part): Part => a.map((tokens, i) => [...tokens, ...(b[i] ?? [])])
+const joinParts = (parts: readonly Part[]): Part => (parts[0] ?? []).map((_, i) => parts.flatMap((part) => part[i] ?? []))
 
 /** Cuts the versions into parts that are either the same in all, or as short as the evidence allows. */
 function align(versions: Part): Part[] {
@@ -74,7 +74,7 @@ function align(versions: Part): Part[] {
   const cuts = cutsOf(middles)
   const pieces = (cuts[0] ?? []).flatMap((_, n) => [
     ...align(middles.map((tokens, i) => tokens.slice((cuts[i]?.[n - 1] ?? -1) + 1, cuts[i]?.[n]))),
-    middles.map((tokens, i) => tokens.slice(cuts[i]?.[n]).slice(0, 1)),
+    middles.map((tokens, i) => tokens.slice(cuts[i]?.[n], (cuts[i]?.[n] ?? 0) + 1)),
   ])
   const last = middles.map((tokens, i) => tokens.slice((cuts[i]?.at(-1) ?? -1) + 1))
   return [
@@ -103,13 +103,13 @@ function cutsOf(versions: Part): number[][] {
 /** Makes fixed and varying parts alternate. Punctuation next to a varying part joins it, since it may belong to a random password. */
 function alternating(parts: readonly Part[]): Part[] {
   const merge = (all: readonly Part[]): Part[] => {
-    const merged: { part: Part; isFixed: boolean }[] = []
+    const merged: { parts: Part[]; isFixed: boolean }[] = []
     for (const part of all.filter((one) => one.some(({ length }) => length > 0))) {
       const last = merged.at(-1)
-      if (last?.isFixed === isFixed(part)) last.part = joinParts(last.part, part)
-      else merged.push({ part, isFixed: isFixed(part) })
+      if (last?.isFixed === isFixed(part)) last.parts.push(part)
+      else merged.push({ parts: [part], isFixed: isFixed(part) })
     }
-    return merged.map(({ part }) => part)
+    return merged.map((one) => joinParts(one.parts))
   }
   const merged = merge(parts)
   const result: Part[] = []
@@ -117,7 +117,7 @@ function alternating(parts: readonly Part[]): Part[] {
   for (const [index, part] of merged.entries()) {
     const [tokens = []] = part
     const add = (some: Part): void => {
-      pending = pending ? joinParts(pending, some) : some
+      pending = pending ? joinParts([pending, some]) : some
     }
     if (!isFixed(part) || (merged.length > 1 && !tokens.some(isWord))) {
       add(part)
@@ -126,13 +126,7 @@ function alternating(parts: readonly Part[]): Part[] {
     // One character stays on each side of the words, so that 'size=1' does not match 'size=10'.
     const start = index === 0 ? 0 : Math.max(0, tokens.findIndex(isWord) - 1)
     const end = index === merged.length - 1 ? tokens.length : tokens.findLastIndex(isWord) + 2
-    if (pending)
-      result.push(
-        joinParts(
-          pending,
-          part.map((some) => some.slice(0, start)),
-        ),
-      )
+    if (pending) result.push(joinParts([pending, part.map((some) => some.slice(0, start))]))
     result.push(part.map((some) => some.slice(start, end)))
     pending = index === merged.length - 1 ? undefined : part.map((some) => some.slice(end))
   }

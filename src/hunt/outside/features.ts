@@ -4,14 +4,14 @@ import { grouped } from '../../base/lists.js'
 import { isCustom } from '../../checks/custom-resources.js'
 import { describeObject } from '../../checks/invariants/cluster-state.js'
 import { maskGenerated } from '../../checks/invariants/kubernetes/generated-values.js'
-import type { Features } from '../pairing.js'
+import { type Features, tieBreak } from '../pairing.js'
 import { scalarsOf } from '../scalars.js'
 import type { Written } from '../workload-values.js'
 import { idPathsOf, isIdPath, labelOf } from './identity.js'
 import { keyPath, type Resource, withDescendants } from './listing.js'
 
 /** Equal ids only break a tie, since a service that counts gives the same id to another resource after a fault. */
-const weights = { name: 3, field: 1, nested: 0.5, mention: 0.1, id: 0.001 }
+const weights = { name: 3, field: 1, nested: 0.5, mention: 0.1, id: tieBreak }
 const looksCounted = (text: string): boolean => /^(id=)?[a-z]*[-_]?\d+$/i.test(text)
 
 /** The values in which an operator may have recorded an id. */
