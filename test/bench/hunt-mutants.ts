@@ -1,11 +1,12 @@
 /**
  * Scores hunt on generated bugs in an operator that manages outside resources, test/hunt/operators/bucket.mjs.
  *
- *   node dist/test/bench/hunt-mutants.js [--seed 1] [--count 20] [--results FOLDER] [--filter-only]
+ *   node dist/test/bench/hunt-mutants.js [--seed 1] [--count 20] [--results FOLDER] [--filter-only] [--harmless ID,ID]
  *
  * It takes one-line changes in the seed's order, and keeps the first `count` that pass without faults. It hunts each of those until the
- * first finding, for up to five minutes, and then the unchanged operator. Each mutant gets a line on stderr. Some mutants are harmless,
- * so read those that were missed. FOLDER keeps the mutants, results and reports, and a second start continues there.
+ * first finding, for up to five minutes, and then the unchanged operator. Each mutant gets a line on stderr. Some mutants are harmless.
+ * To leave those out, read the list that --filter-only prints, and name them in --harmless. FOLDER keeps the mutants, results and
+ * reports, and a second start continues there.
  */
 import { copyFileSync, mkdtempSync, readFileSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
@@ -19,7 +20,7 @@ import { savedIn } from './mutation/saved.js'
 import { report, reportRatio } from './report.js'
 
 const text = { type: 'string' } as const
-const { values } = parseArgs({ options: { seed: text, count: text, results: text, 'filter-only': { type: 'boolean' } } })
+const { values } = parseArgs({ options: { seed: text, count: text, results: text, harmless: text, 'filter-only': { type: 'boolean' } } })
 const [seed, count] = [values.seed ?? '1', Number(values.count ?? 20)]
 if (!Number.isInteger(count) || count < 1) throw new Error('--count must be a whole number above 0')
 const folder = resolve(values.results ?? mkdtempSync(join(tmpdir(), 'troupe-hunt-mutants-')))
@@ -102,7 +103,7 @@ async function score(kept) {
   const control = await saved('hunt-unchanged', () => huntUntilFinding(unchanged))
   print(`the unchanged operator, ${control.seconds} s | ${control.detail}`)
   const foundMs = results.filter(({ outcome }) => outcome === 'found').map(({ seconds }) => 1000 * seconds)
-  reportRatio('hunt-mutants', `found / ${results.length} mutants of seed ${seed}, harmless ones included`, foundMs.length / results.length)
+  reportRatio('hunt-mutants', `found / ${results.length} mutants of seed ${seed}`, foundMs.length / results.length)
   if (foundMs.length > 0) report({ bench: 'hunt-mutants', what: 'time to the first finding', unit: 'ms' }, foundMs)
   if (control.outcome !== 'missed') throw new Error(`The unchanged operator fails: ${control.detail}`)
 }
@@ -110,4 +111,4 @@ async function score(kept) {
 print(`The results are in ${folder}`)
 const kept = await keepMutants()
 if (kept.length < count) print(`Only ${kept.length} mutants pass without faults`)
-if (!values['filter-only']) await score(kept)
+if (!values['filter-only']) await score(kept.filter(({ id }) => !values.harmless?.split(',').includes(id)))

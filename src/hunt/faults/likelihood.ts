@@ -52,9 +52,11 @@ const callWeights: Readonly<Partial<Record<HuntFault, number>>> = {
   'slow-response': 0.25,
 }
 
+const creatingWords = ['POST', 'Create', 'Run', 'Allocate']
+
 /** A call that creates something can leak it, or be made twice. */
 const ofCall = ({ fault }: Point, call: Call | undefined): number =>
-  (callWeights[fault] ?? 1) * (/^(POST|Create|Run|Allocate|mutation create)/.test(call?.label ?? '') ? 2 : 1)
+  (callWeights[fault] ?? 1) * (creatingWords.some((word) => call?.label.startsWith(word)) ? 2 : 1)
 
 function traitsOf({ runs: [run], testbed }: Learned, editsOf: EditReader): ChangeTraits[] {
   const fields = run.changes.map((_, i) => {
