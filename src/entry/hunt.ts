@@ -12,7 +12,7 @@ import { readLearning, writeLearning } from '../hunt/drivers/learning-file.js'
 import { readMachine } from '../hunt/drivers/machine.js'
 import { withProject } from '../hunt/drivers/project.js'
 import { openTestbed } from '../hunt/drivers/testbed.js'
-import { readSample, type Sample } from '../hunt/explore/sample.js'
+import { checkExplorable, readSample, type Sample } from '../hunt/explore/sample.js'
 import { sampleWorkload } from '../hunt/explore/sample-workload.js'
 import { TooFewNodes } from '../hunt/node-count.js'
 import { resolveSettings, type Settings, settingsOfJob, simulatesPods } from '../hunt/options.js'
@@ -21,9 +21,10 @@ import { readAccepted } from '../hunt/search/accepted.js'
 import { Job } from '../hunt/search/job.js'
 import { closeTestbed, JobPool } from '../hunt/search/job-pool.js'
 import type { Learning } from '../hunt/search/learning.js'
-import { type AnyPlan, isExplorePlan, readPlan, withoutChanges } from '../hunt/search/plans.js'
+import { type AnyPlan, checkWithoutService, isExplorePlan, readPlan, withoutChanges } from '../hunt/search/plans.js'
 import { fingerprintOf, readEarlier } from '../hunt/search/resume.js'
 import { Search, type SearchOptions } from '../hunt/search/search.js'
+import { withAddress } from '../hunt/service/address.js'
 import type { Testbed } from '../hunt/testbed.js'
 import type { HuntOptions, HuntResult, InputDigests } from '../hunt/types.js'
 import { readWorkload, type Workload } from '../hunt/workload.js'
@@ -89,6 +90,8 @@ async function huntWithin(given: Settings, clock: Clock, budget: Budget): Promis
   const { settings, notes: choices } = await withProject(given, files)
   const { resume } = settings
   const inputs = await readInputs(settings)
+  if (settings.explore && inputs.sample) checkExplorable(inputs.sample)
+  if (inputs.only && !settings.service) checkWithoutService(inputs.only)
   const workloadFile = typeof settings.workload === 'string' ? await readDocument(settings.workload) : undefined
   const { standIns } = settings.cluster ?? {}
   const contents = [workloadFile, inputs.sample, ...(typeof standIns === 'string' ? [await readDocument(standIns)] : [])]
@@ -159,7 +162,7 @@ async function runSearch(options: SearchOptions, inputs: Inputs, digests: InputD
       const own = { ...settingsOfJob(settings, job), ...(manifests && { manifests: await manifests }) }
       return openWithWorkload(own, { ...inputs, earlier }, clock, secrets)
     },
-    createJob: (testbed, baseline) => new Job(testbed, baseline, inputs.sample),
+    createJob: (testbed, baseline) => new Job(testbed, baseline, withAddress(inputs.sample, testbed.service?.url)),
   })
   const search = new Search(pool, { ...options, settings: reported })
   try {
@@ -203,7 +206,7 @@ async function readInputs({ workload, sample, plan, manifests = [] }: Settings):
 }
 
 async function openWithWorkload(settings: Settings, inputs: Inputs, clock: Clock, secrets: SecretValues): Promise<Testbed> {
-  const { workload, sample, only, earlier } = inputs
+  const { workload, only, earlier } = inputs
   const plan = only && 'point' in only && !isExplorePlan(only) ? only : undefined
   if (workload && plan?.sampleChanges)
     throw new CodedError('InvalidPlan', 'Cannot read the plan: it has sampleChanges, so it needs --sample and no workload')
@@ -211,6 +214,7 @@ async function openWithWorkload(settings: Settings, inputs: Inputs, clock: Clock
   const isolated = only && !('point' in only) && { cluster: { sharedThreads: [], ...settings.cluster } }
   const testbed = await openTestbed({ ...settings, ...isolated }, clock, secrets)
   try {
+    const sample = withAddress(inputs.sample, testbed.service?.url)
     const whole = workload ?? (sample ? await sampleWorkload(sample, testbed.cluster, settings.ignore, plan ?? earlier) : { steps: [] })
     return { ...testbed, workload: withoutChanges(whole, plan?.omitChanges ?? []) }
   } catch (error) {

@@ -38,7 +38,7 @@ async function runCommand(
   const words = await launcher.guard(command, cluster.kubeconfigPath)
   const env = { KUBECONFIG: cluster.kubeconfigPath, ...(service && { [serviceVariable]: service.directUrl }) }
   signal.throwIfAborted()
-  const child = launcher.startProcess(service ? withAddress(words, service.directUrl) : words, {
+  const child = launcher.startProcess(withAddress(words, service?.directUrl), {
     env,
     onOutput,
     lineLengthMax: outputLengthMax,

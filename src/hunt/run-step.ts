@@ -29,7 +29,7 @@ export async function runStep(step: Step, run: StepRun, test: RunOptions['test']
   }
   if (test && 'point' in test.plan) run.track(giveUp(test))
   try {
-    const take = (): Promise<unknown> => step.run(cluster, { ...step.options, timeoutMs, signal })
+    const take = (): Promise<unknown> => step.run(cluster, { ...step.options, timeoutMs, signal }, run.testbed.service?.url)
     await (step.names ? operator.withWebhooks(take, signal) : take())
     if (overdueAt !== undefined) checker.noteLateRepair(overdueAt)
     return clock.monotonic() - began

@@ -76,7 +76,7 @@ export interface HuntOptions {
   readonly manifests?: ManifestSource
   /** Steps, a command, or the path of a file with either. */
   readonly workload?: string | readonly WorkloadStep[] | { readonly command: readonly string[] }
-  /** A custom resource. Without a workload, hunt creates it, changes it, deletes it and creates it again. */
+  /** A custom resource, or an object of a built-in kind. Without a workload, hunt creates it, changes it, deletes it and creates it again. */
   readonly sample?: ManifestSource
   /** A kubebuilder project that supplies the CRDs, sample and environment that are not given. Default: '.' without a workload and a sample. */
   readonly project?: string
@@ -96,7 +96,8 @@ export interface HuntOptions {
   readonly allowDrift?: readonly string[]
   /**
    * A command that starts a mock or an emulator of an outside HTTP service on `{port}`, afresh for each run. The operator's calls to it
-   * get faults. Its address is $SERVICE_URL, and replaces `{service}` in `command`, `env`, `set`, `manifests`, `check` and `reset`.
+   * get faults. Its address is $SERVICE_URL, and replaces `{service}` in `command`, `env`, `set`, `manifests`, `sample`, the workload's steps,
+   * `check` and `reset`.
    */
   readonly service?: readonly string[]
   /** A command that prints state outside the API. Its output and exit status are compared like an object. */

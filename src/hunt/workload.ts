@@ -11,6 +11,7 @@ import type { Cluster } from '../cluster/types.js'
 import type { ManifestSource } from '../config/manifest-source.js'
 import { isCommand } from './options.js'
 import type { Files } from './ports.js'
+import { withAddress } from './service/address.js'
 import type { HuntOptions, SampleChange } from './types.js'
 
 export interface Step {
@@ -20,7 +21,8 @@ export interface Step {
   /** TYPE/NAME of the object that it waits for. */
   readonly ref?: string
   readonly options?: NamespaceOptions
-  run(cluster: Cluster, options: NamespaceOptions): Promise<unknown>
+  /** `serviceUrl` replaces `{service}` in what the step writes. */
+  run(cluster: Cluster, options: NamespaceOptions, serviceUrl?: string): Promise<unknown>
 }
 
 /** Of a workload that is made from a sample. */
@@ -97,7 +99,7 @@ async function readStep(given: unknown, origin: string, file: string | undefined
     description: `${verb} ${objects.map(({ kind, metadata }) => `${kind.toLowerCase()}/${metadata.name ?? metadata.generateName}`).join(', ')}`,
     names: objects.map(({ metadata }) => metadata.name ?? ''),
     options,
-    run: (cluster, call) => cluster[verb](objects, call),
+    run: (cluster, call, serviceUrl) => cluster[verb](withAddress(objects, serviceUrl), call),
   }
 }
 
@@ -115,7 +117,7 @@ function patchStep({ patch: ref, merge }: Record<string, unknown>, origin: strin
   return {
     description: `patch ${ref}`,
     names: ref.split('/').slice(1),
-    run: (cluster, options) => cluster.client.patch(ref, merge, options),
+    run: (cluster, options, serviceUrl) => cluster.client.patch(ref, withAddress(merge, serviceUrl), options),
   }
 }
 

@@ -75,6 +75,17 @@ t.test('the correct operator passes on several jobs, and the gap before a record
   t.notMatch(result.notChecked.join(), 'other servers')
 })
 
+t.test("the service's address can come from the workload, and is not compared", slow, async (t) => {
+  const command = changed(t, [
+    '  await addFinalizer(bucket)',
+    '  if (bucket.spec.tags.url !== process.env.SERVICE_URL) process.exit(1)\n$&',
+  ])
+  const workload = [{ apply: { ...create.apply, spec: { tags: { url: '{service}' } } } }]
+  const result = await hunt({ ...outside, command, workload, jobs: 2, faults: ['restart'] })
+  t.equal(result.outcome, 'passed', textReport(result))
+  t.notMatch(result.varying.join(), 'url')
+})
+
 t.test('an operator that never retries is a finding that states the bound', slow, async (t) => {
   const command = changed(t, ['setTimeout(enqueue, retryMs, name)', ''])
   const result = await hunt({ ...outside, command, plan: at('api-error', 'POST /buckets/*/keys', { code: 500 }) })

@@ -23,7 +23,7 @@ export function addHunt(program: Command, run: Run): void {
     .option('--stand-ins <file>', 'Replies and commands that answer for the ports and exec of simulated pods')
     .option('--replicas <n>', "Number of operator processes (default: 1, or the Deployment's)", integer)
     .option('--install-timeout <duration>', 'Limit for installing the chart or Deployment (default: 5m)', duration)
-    .option('--sample <file>', 'Custom resource to create, change, delete and create again, instead of a workload')
+    .option('--sample <file>', 'Resource to create, change, delete and create again, instead of a workload')
     .option('--explore', "Also test changes to the sample that are generated from its CRD's schema")
     .option('--field <path>', 'Explore only this field and those below it (repeatable)', repeated)
     .option('--workload <file>', 'YAML list of apply, patch, delete and wait steps')

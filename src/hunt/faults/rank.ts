@@ -5,13 +5,17 @@ import type { Candidate } from './fault.js'
 /** Every third point goes to a fault or a change that has had none. */
 const coverageEvery = 3
 
+/** A fault at a call to the outside service tests other code than the same fault at an API request. */
+const kindOf = (point: Point): string => ('service' in point ? `${point.fault} of the service` : point.fault)
+
 /** The groups of a point, and how much each earlier point of a group lowers its priority. */
 function groupsOf(point: Point): (readonly [group: string, decay: number])[] {
   const subject = 'request' in point ? `${point.request} ${point.object ?? point.occurrence}` : 'object' in point ? point.object : undefined
+  const kind = kindOf(point)
   return [
-    [point.fault, 0.1],
+    [kind, 0.1],
     [`${point.change}`, 0.02],
-    [`${point.fault} ${point.change}`, 0.3],
+    [`${kind} ${point.change}`, 0.3],
     ...(subject ? [[`${point.change} ${subject}`, 0.3] as const] : []),
   ]
 }
@@ -24,7 +28,7 @@ export function rank(
 ): Candidate[] {
   const counts = new Map<string, number>()
   const ranked: Candidate[] = []
-  const isUncovered = ({ point }: Candidate): boolean => !counts.has(point.fault) || !counts.has(`${point.change}`)
+  const isUncovered = ({ point }: Candidate): boolean => !counts.has(kindOf(point)) || !counts.has(`${point.change}`)
   const tierOf = (point: Point): number => (point.change === 0 ? 2 : isUrgent(point) ? 0 : 1)
   for (const tier of [0, 1, 2]) {
     const left = candidates

@@ -1,6 +1,10 @@
-/** Recognises the points between a write to the outside service and the API write that records it. A fault there loses track of a resource. */
+/**
+ * Recognises the points between a write to the outside service and the API write that records it, where an operator can lose track of a
+ * resource. An error of the outside write counts too, because the operator may then record what did not happen.
+ */
 import type { Write } from '../recording.js'
 import type { HuntFault, Point } from '../types.js'
+import { callAt } from './call-places.js'
 import type { Learned } from './fault.js'
 import { writeAt } from './places.js'
 
@@ -12,7 +16,7 @@ export function createUnrecordedTest(learned: Learned): (point: Point) => boolea
   const records = recordingWrites(learned)
   return (point) => {
     if (!('request' in point)) return false
-    if (point.service) return afterCall.includes(point.fault)
+    if (point.service) return afterCall.includes(point.fault) || (point.fault === 'api-error' && callAt(point, run)?.isWrite === true)
     return beforeWrite.includes(point.fault) && records.some((write) => write === writeAt(point, run))
   }
 }

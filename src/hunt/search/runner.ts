@@ -13,7 +13,7 @@ import { type Step, stepsThrough } from '../workload.js'
 import type { Baseline } from './baseline.js'
 import type { FaultPlan } from './plans.js'
 import { repairTimeoutOf } from './repair-timer.js'
-import { allowsShortRuns, needsWholeRun } from './short-runs.js'
+import { allowsEarlyEnd, allowsShortRuns, needsWholeRun } from './short-runs.js'
 import { withChangesAsOne } from './unseen-changes.js'
 
 const attemptsMax = 3
@@ -157,7 +157,7 @@ export class Runner {
     const { mayBeShort, isPatient, watchMs = 0, isNew, repairTimeoutMs = repairTimeoutOf(settings), triesRestart = () => false } = options
     const { recoveryMs } = settings
     const checkpoints = this.#checkpoints
-    const isShort = Boolean(mayBeShort && checkpoints && !needsWholeRun(plan, references))
+    const isShort = Boolean(mayBeShort && (checkpoints || allowsEarlyEnd(this.testbed)) && !needsWholeRun(plan, references))
     for (const { testbed } of references) if (testbed) operator.learnFrom(testbed.operator)
     const test = {
       plan,

@@ -22,6 +22,7 @@ import type { Learning } from './learning.js'
 import { watchLearning } from './learning-watch.js'
 import { isSettled, Ledger } from './ledger.js'
 import { type AnyPlan, isExplorePlan, isInShard, type Title, titleOf } from './plans.js'
+import { noRetry } from './repair-timer.js'
 import { shardResultOf } from './shard-result.js'
 import { shrinkFinding } from './shrink-finding.js'
 import { Suspects, type Waiting } from './suspects.js'
@@ -406,7 +407,9 @@ export class Search {
       try {
         const shrunk = await shrinkFinding(runner, plan, [finding.id, ...(finding.aliases ?? [])], () => this.#isOver())
         const { fault, description } = titleOf(shrunk?.plan ?? plan)
-        const evidence = shrunk && maskEvidence(runner.testbed.observer.secrets, shrunk.evidence)
+        // The runs that shrink a finding do not wait long enough to show again that the operator never retries.
+        const failures = [...(shrunk?.evidence.failures ?? []), ...finding.failures.filter(({ check }) => check === noRetry)]
+        const evidence = shrunk && maskEvidence(runner.testbed.observer.secrets, { ...shrunk.evidence, failures })
         this.#ledger.found.update(index, { ...evidence, fault, description, plan: shrunk?.plan ?? plan, isShrunk: !this.#isOver() })
       } catch (error) {
         if (!isObstacle(error)) throw error

@@ -13,9 +13,17 @@ export const losesMemory = (plan: HuntPlan | Plan): boolean =>
   'point' in plan && ['crash-after', 'crash-before', 'stale-view'].includes(plan.point.fault)
 
 /** A checkpoint holds only API objects: no outside state, no data of real pods, and no position in a command. */
-export function allowsShortRuns({ settings, workload, cluster }: Testbed): boolean {
-  const { wholeRuns, service, check, reset, plan, random } = settings
-  return !wholeRuns && !service && !check && !reset && !plan && !random && 'steps' in workload && cluster.runtime.name === 'sim'
+export function allowsShortRuns(testbed: Testbed): boolean {
+  const { service, check, reset } = testbed.settings
+  return !service && !check && !reset && mayLeaveOutChanges(testbed)
+}
+
+/** A run with a service starts at the first change, but it can end once the check shows that the service's state is right too. */
+export const allowsEarlyEnd = (testbed: Testbed): boolean =>
+  Boolean(testbed.settings.service && testbed.settings.check) && mayLeaveOutChanges(testbed)
+
+function mayLeaveOutChanges({ settings: { wholeRuns, plan, random }, workload, cluster }: Testbed): boolean {
+  return !wholeRuns && !plan && !random && 'steps' in workload && cluster.runtime.name === 'sim'
 }
 
 export function needsWholeRun(plan: HuntPlan | Plan, references: readonly Recording[]): boolean {

@@ -4,8 +4,9 @@ import type { OutsideService } from './http.js'
 
 export const serviceVariable = 'SERVICE_URL'
 
-/** Replaces `{service}` in every string of plain data. After a dollar sign, it is a shell's variable. */
-export const withAddress = <T>(data: T, url: string): T => JSON.parse(JSON.stringify(data).replace(/(?<!\$)\{service\}/g, url))
+/** Replaces `{service}` in every string of plain data. After a dollar sign, it is a shell's variable. Without a service, it is text. */
+export const withAddress = <T>(data: T, url: string | undefined): T =>
+  data && url ? JSON.parse(JSON.stringify(data).replace(/(?<!\$)\{service\}/g, url)) : data
 
 /** Each job has another address, which the service may repeat in its responses, and the operator in a status. */
 export function withoutAddress(text: string, { url, directUrl }: OutsideService): string {
