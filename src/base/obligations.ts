@@ -62,7 +62,7 @@ export interface HiddenCount {
   readonly description: string
   /** The number of different requests, points, objects or fields that it hid. */
   readonly count: number
-  /** The first five of them. */
+  /** The first five of them, or up to 500 for the masks of a hunt. */
   readonly examples: readonly string[]
 }
 

@@ -67,9 +67,9 @@ export const filters = {
   },
   'unrepairable-drift': {
     hides: 'objects that get no drift',
-    objects: 'Jobs of the batch API, and PersistentVolumeClaims',
+    objects: 'Jobs of the batch API, PersistentVolumeClaims, and objects without an owner that the operator leaves to the user',
     when: 'Always',
-    why: 'A Job may rightly run only once, and a claim that is in use cannot be deleted',
+    why: 'A Job may rightly run only once, a claim that is in use cannot be deleted, and a backup or a default configuration need not be restored',
   },
   housekeeping: {
     hides: 'points on leader locks, heartbeats and metrics Services',

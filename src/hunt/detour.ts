@@ -3,7 +3,7 @@ import type { KubeObject } from '../api/meta/object.js'
 import { describeObject } from '../checks/invariants/cluster-state.js'
 import type { Unstructured } from '../cluster/handle/kinds.js'
 import { exceptions } from './exceptions.js'
-import { editedPaths, targetsOf } from './faults/changes.js'
+import { editedSettings, targetsOf } from './faults/changes.js'
 import type { FieldReader } from './fields.js'
 import type { Recording } from './recording.js'
 
@@ -34,8 +34,8 @@ export function skipOf(run: Recording, skipped: readonly number[], read: FieldRe
   const span = [...skipped, Math.max(...skipped) + 1].flatMap((change) => targetsOf(run, change, read))
   const needsNoUpdate = targetsOf(run, first, read).every((target) => {
     const { object } = span.findLast(({ key }) => key === target.key) ?? target
-    const remaining = editedPaths({ ...target, object }, read)
-    return !editedPaths(target, read).some((path) => remaining.includes(path))
+    const remaining = editedSettings({ ...target, object }, read)
+    return !editedSettings(target, read).some((path) => remaining.includes(path))
   })
   return {
     change: first,

@@ -91,6 +91,8 @@ export function harmOfReplacing(object: string): Harm {
 export function harmOf({ object, type, fields }: Difference, field: Field | undefined, run: Circumstances | undefined): Harm {
   if (field) return harmOfField(object, field, run)
   if (type === 'extra' || type === 'transient') return 'leak'
+  // A webhook server that keeps its certificate in memory must publish a new CA at each start.
+  if (type === 'regenerated' && fields.every(({ path }) => /(^spec|\.clientConfig)\.caBundle$/.test(path))) return 'no-effect'
   if (type === 'regenerated' || type === 'inconsistent')
     return fields.every((one) => isRecordOnly(one) && harmOfField(object, one, run) === 'no-effect') ? 'no-effect' : 'data-loss'
   if (type === 'recreated') return harmOfReplacing(object)

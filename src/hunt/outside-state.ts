@@ -3,7 +3,7 @@ import type { KubeObject } from '../api/meta/object.js'
 import { CodedError } from '../base/errors.js'
 import { formatDuration } from '../checks/duration.js'
 import { objectsOfCheck } from './check-output.js'
-import type { ProcessOptions } from './ports.js'
+import type { ShortCommandOptions } from './ports.js'
 import { serviceVariable, withAddress, withoutAddress } from './service/address.js'
 import type { Testbed } from './testbed.js'
 
@@ -28,7 +28,7 @@ async function runCommand(
 ): Promise<Outcome | undefined> {
   const [lines, stdout]: [string[], string[]] = [[], []]
   let length = 0
-  const onOutput: ProcessOptions['onOutput'] = (some, stream) => {
+  const onOutput: ShortCommandOptions['onOutput'] = (some, stream) => {
     for (const line of some) {
       length += line.length + 1
       if (length > outputLengthMax) return
@@ -38,7 +38,7 @@ async function runCommand(
   const words = await launcher.guard(command, cluster.kubeconfigPath)
   const env = { KUBECONFIG: cluster.kubeconfigPath, ...(service && { [serviceVariable]: service.directUrl }) }
   signal.throwIfAborted()
-  const child = launcher.startProcess(withAddress(words, service?.directUrl), {
+  const child = launcher.startShortCommand(withAddress(words, service?.directUrl), {
     env,
     onOutput,
     lineLengthMax: outputLengthMax,

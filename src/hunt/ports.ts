@@ -21,6 +21,8 @@ export interface Launcher {
   /** Reports that a command may have used another cluster, at once and in the result. */
   warn(message: string): void
   startProcess(command: readonly string[], options: ProcessOptions): RunningProcess
+  /** Starts faster than startProcess(), for a command that needs no pid. */
+  startShortCommand(command: readonly string[], options: ShortCommandOptions): ShortCommand
 }
 
 export interface Gateway extends ApiGateway {
@@ -56,10 +58,16 @@ export interface FailedConnections {
 
 export interface ProcessOptions {
   readonly env: Readonly<Record<string, string>>
-  /** Longer lines are cut. Default 2,000. */
-  readonly lineLengthMax?: number
-  onOutput(lines: readonly string[], stream?: 'stdout' | 'stderr'): void
+  onOutput(lines: readonly string[]): void
 }
+
+export interface ShortCommandOptions extends Pick<ProcessOptions, 'env'> {
+  /** Longer lines are cut. */
+  readonly lineLengthMax: number
+  onOutput(lines: readonly string[], stream: 'stdout' | 'stderr'): void
+}
+
+export type ShortCommand = Pick<RunningProcess, 'exit' | 'kill'>
 
 /** The first process of a container on the oci runtime. */
 export interface ContainerProcess extends Omit<RunningProcess, 'exit'> {

@@ -57,7 +57,7 @@ t.test('a cloud resource that is created twice is found', { ...needsPython }, as
   const options = { ...base, env: { CLOUD: cloud }, workload: [plain], reset: ['sh', '-c', 'rm -f "$0"/*', cloud] }
   const plan = planOf({ fault: 'crash-before', change: 1, request: 'update widgets.example.com/status', occurrence: 1 })
   const listed = await hunt({ ...options, command: app('double-bucket'), plan, check: ['ls', cloud] })
-  t.match(textReport(listed), /Check command differs.*- count: 1\s+\+ count: 2/s)
+  t.match(textReport(listed), /Outside resource "[0-9a-f]{16}" leaked/)
   t.match(listed.checked.join(), /the workload changed (?![^)]*Check)/, 'the result of the command is not a kind')
   const check = ['sh', '-c', 'test "$(ls "$0" | wc -l)" = 1', cloud]
   const asserted = await hunt({ ...options, command: app('double-bucket'), plan, check })

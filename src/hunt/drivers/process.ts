@@ -8,18 +8,28 @@ import type { ProcessOptions, RunningProcess } from '../ports.js'
 import { setSuspended, signalGroup } from './signals.js'
 
 /** A descendant that left the group can hold the output pipes open. */
-const drainMs = 500
+export const drainMs = 500
 
-export function startProcess([program = '', ...args]: readonly string[], options: ProcessOptions): RunningProcess {
-  const { env, onOutput, lineLengthMax = 2_000 } = options
+type Exit = Awaited<RunningProcess['exit']>
+
+export const notRun = (program: string, error: unknown): Exit => ({
+  ok: false,
+  message: `could not be run: ${spawnProblem(program, error)}`,
+})
+
+export const exitOf = (code: number | null, signal: string | null): Exit => ({
+  ok: code === 0,
+  message: signal ? `was ended by ${signal}` : `exited with code ${code}`,
+})
+
+export function startProcess([program = '', ...args]: readonly string[], { env, onOutput }: ProcessOptions): RunningProcess {
   const inherited = withoutOtherClusters(process.env)
-  const notRun = (error: unknown) => ({ ok: false, message: `could not be run: ${spawnProblem(program, error)}` })
   let child: ChildProcessByStdio<null, Readable, Readable>
   try {
     child = spawn(program, args, { env: { ...inherited, ...env }, detached: true, stdio: ['ignore', 'pipe', 'pipe'] })
   } catch (error) {
     // Node throws some spawn errors at once.
-    const exit = Promise.resolve(notRun(error))
+    const exit = Promise.resolve(notRun(program, error))
     return { pid: undefined, kill() {}, setSuspended() {}, isRunnable: () => false, isStarved: () => false, exit }
   }
   const { pid } = child
@@ -28,7 +38,7 @@ export function startProcess([program = '', ...args]: readonly string[], options
   const kill = (): void => {
     if (pid !== undefined && !hasExited) signalGroup(pid, 'SIGKILL')
   }
-  for (const name of ['stdout', 'stderr'] as const) readLines(child[name], lineLengthMax, (lines) => onOutput(lines, name))
+  for (const stream of [child.stdout, child.stderr]) void readLines(stream, onOutput)
   child.once('exit', () => {
     kill()
     hasExited = true
@@ -42,10 +52,8 @@ export function startProcess([program = '', ...args]: readonly string[], options
     isRunnable: () => pid !== undefined && !hasExited && isRunnable(String(pid)),
     isStarved: () => pid !== undefined && !hasExited && isStarved(String(pid)),
     exit: new Promise((resolve) => {
-      child.once('error', (error) => resolve(notRun(error)))
-      child.once('close', (code, signal) =>
-        resolve({ ok: code === 0, message: signal ? `was ended by ${signal}` : `exited with code ${code}` }),
-      )
+      child.once('error', (error) => resolve(notRun(program, error)))
+      child.once('close', (code, signal) => resolve(exitOf(code, signal)))
     }),
   }
 }
@@ -56,7 +64,8 @@ function startReaper(pid: number): { kill(signal: NodeJS.Signals): unknown } {
   return spawn('/bin/sh', args, { detached: true, stdio: ['pipe', 'ignore', 'ignore'] }).on('error', () => {})
 }
 
-function readLines(stream: Readable, lineLengthMax: number, onOutput: (lines: readonly string[]) => void): void {
+/** Longer lines are cut. Resolves when the stream has closed. */
+export function readLines(stream: Readable, onOutput: (lines: readonly string[]) => void, lineLengthMax = 2_000): Promise<void> {
   let rest = ''
   stream.setEncoding('utf8').on('data', (chunk: string) => {
     const lines = (rest + chunk).split('\n').map((line) => line.slice(0, lineLengthMax))
@@ -64,6 +73,7 @@ function readLines(stream: Readable, lineLengthMax: number, onOutput: (lines: re
     if (lines.length > 0) onOutput(lines)
   })
   stream.on('end', () => rest && onOutput([rest]))
+  return new Promise((resolve) => stream.once('close', resolve))
 }
 
 const procBuffer = Buffer.alloc(4096)

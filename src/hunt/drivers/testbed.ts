@@ -35,6 +35,7 @@ import { addNodes, importImages, podClusterOptions, readRelease } from './operat
 import { startProcess } from './process.js'
 import { openService, settingsWithService } from './service/open.js'
 import type { ServiceProxy } from './service/proxy.js'
+import { startShortCommand } from './spawner.js'
 
 type Base = Pick<Testbed, 'settings' | 'cluster' | 'system' | 'clock' | 'launcher' | 'service'> & { readonly secrets: SecretValues }
 type Installed = Pick<Testbed, 'observer' | 'operator' | 'network' | 'read'>
@@ -48,6 +49,7 @@ function createLauncher(notes: Set<string>, service: ServiceProxy | undefined): 
   return {
     openGateway: (cluster, options) => openGateway(cluster, options, service ? [[service.port, service.server]] : []),
     startProcess,
+    startShortCommand,
     warn,
     guard: async (command, kubeconfig) => (await guard.check(command))(kubeconfig),
   }

@@ -1,5 +1,5 @@
 /** What the workload's changes wrote, and how they relate to each other. */
-import type { FieldReader } from '../fields.js'
+import { type FieldReader, literalOf } from '../fields.js'
 import type { StoredEvent } from '../observer.js'
 import { eventsOf, type Recording } from '../recording.js'
 
@@ -31,4 +31,12 @@ export function editedPaths({ object, previous }: StoredEvent, read: FieldReader
   if (!before || !after) return []
   // An edit also outdates the observedGeneration in the status.
   return [...before.keys(), ...after.keys()].filter((path) => !path.startsWith('status.') && before.get(path) !== after.get(path))
+}
+
+/** Like editedPaths(), for a write of the workload. A uid, time or counter that it changes is a setting, and so counts too. */
+export function editedSettings(event: StoredEvent, read: FieldReader): string[] {
+  const [before, after] = [event.previous && read(event.previous), read(event.object)]
+  const literals = before && after ? [before, after].flatMap((fields) => [...(fields.literals?.keys() ?? [])]) : []
+  const isEdited = (path: string): boolean => !path.startsWith('status.') && literalOf(before, path) !== literalOf(after, path)
+  return [...editedPaths(event, read), ...literals.filter(isEdited)]
 }

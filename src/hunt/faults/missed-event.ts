@@ -6,7 +6,7 @@ import type { StoredEvent } from '../observer.js'
 import { eventsOf, type Recording } from '../recording.js'
 import type { ClientRequest } from '../requests.js'
 import type { MissedPoint } from '../types.js'
-import { editedPaths, isDeletion, nextChangeOf, targetsOf } from './changes.js'
+import { editedSettings, isDeletion, nextChangeOf, targetsOf } from './changes.js'
 import {
   type Candidate,
   describeChange,
@@ -47,7 +47,7 @@ function points({ runs: [run], testbed, note }: Learned): Candidate<MissedPoint>
 /** The next change of the same object, and the next change of the same field. */
 function spanEnds(run: Recording, change: number, read: FieldReader): number[] {
   const sharesField = (later: StoredEvent, earlier: StoredEvent): boolean =>
-    editedPaths(later, read).some((path) => editedPaths(earlier, read).includes(path))
+    editedSettings(later, read).some((path) => editedSettings(earlier, read).includes(path))
   const ends = new Set([nextChangeOf(run, change, read), nextChangeOf(run, change, read, sharesField)])
   return [...ends].flatMap((through) => (through && !needsOperator(run, { change, through }, read) ? [through] : []))
 }
