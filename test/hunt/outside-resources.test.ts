@@ -139,6 +139,21 @@ t.test('ids are not compared while the command has not run, and its message is n
   t.same(judged(run, stateOf([widget('demo', { id: 'b-1' })], ['no luck'], 'exited with code 1')).keys, ['Check command: exit'])
 })
 
+t.test('nor is an id in a Secret', async (t) => {
+  const secret = (id, access) => ({
+    apiVersion: 'v1',
+    kind: 'Secret',
+    metadata: { name: 'key' },
+    data: { id: btoa(id), access: btoa(access) },
+  })
+  const run = () => {
+    const id = idStyles.random()
+    return [stateOf([secret(id, 'read')], json([{ id, name: 'key' }]))]
+  }
+  const waiting = (access) => judged(run, { objects: [secret(idStyles.random(), access)], deleted: [] }).keys
+  t.strictSame([waiting('read'), waiting('write')], [[], ['Secret key: data.access']])
+})
+
 t.test('--ignore takes the paths of the output', async (t) => {
   const state = (...all) => stateOf([], json({ buckets: all }))
   const run = () => [state({ name: 'a', reads: 1, size: 1 })]

@@ -15,8 +15,16 @@ export interface Alias {
 
 /** Stands for an ambiguous id in a field whose name does not tell the list either. */
 export const anyId = '<id of a resource>'
-export const placeholderOf = (name: string): string => `<id of ${name}>`
-export const hasPlaceholder = (text = ''): boolean => text.includes('<id of ')
+const placeholderStart = '<id of '
+export const placeholderOf = (name: string): string => `${placeholderStart}${name}>`
+
+const isBase64 = (text: string): boolean => /^[A-Za-z\d+/]*={0,2}$/.test(text) && text.length % 4 === 0
+
+/** `text` is a name, a path or a value in JSON. The value of a Secret has its placeholders in base64. */
+export function hasPlaceholder(text = ''): boolean {
+  const inner = text.slice(1, -1)
+  return [text, isBase64(inner) ? textOfBase64(inner) : ''].some((one) => one.includes(placeholderStart))
+}
 
 const escaped = (text: string): string => text.replace(/[^\w\s]/g, '\\$&')
 const isNumber = (id: string): boolean => /^\d{1,5}$/.test(id)
@@ -71,7 +79,7 @@ export class Renamer {
   }
 
   #encoded(base64: string, path: string): string {
-    if (!/^[A-Za-z\d+/]*={0,2}$/.test(base64) || base64.length % 4 !== 0) return base64
+    if (!isBase64(base64)) return base64
     const text = textOfBase64(base64)
     const renamed = this.scalar(text, path)
     return renamed === text ? base64 : toBase64(new TextEncoder().encode(renamed))
