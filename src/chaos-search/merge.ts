@@ -58,7 +58,7 @@ export function mergeSearches(given: readonly ChaosSearchReport[]): ChaosSearchR
   return { ...shown, verdict: { outcome, within: 'safe', reasons }, outcome, checked, notChecked, search }
 }
 
-/** What no shard can know alone. Each has its own cluster, so their lists of plans can differ. */
+/** The conditions for a pass that need all shards' results. Each shard has its own cluster, so their lists of plans can differ. */
 function ofWhole(shards: readonly ChaosSearchShard[], tries: readonly Try[]): Obligation[] {
   const { allowPartial = false, namedFaults = [] } = shards[0] ?? {}
   const plans = shards.flatMap((shard) => shard.plans)

@@ -3,7 +3,7 @@ import { type HiddenCount, type Obligation, outOfScope } from '../base/obligatio
 import { type FilterName, filters } from './filters.js'
 
 const examplesMax = 5
-/** These hide fields, of which a reader wants to look up a certain one. */
+/** The filters that mask fields. They keep more examples, so that a user can look up a field. */
 const masks: readonly FilterName[] = ['generated-value', 'assigned-field', 'condition-text']
 const maskExamplesMax = 500
 

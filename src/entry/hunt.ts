@@ -7,7 +7,7 @@ import { SecretValues } from '../checks/secrets.js'
 import { readDocument } from '../client/drivers/user-file.js'
 import { readManifests } from '../cluster/handle/drivers/manifests.js'
 import { besideFile, readJson } from '../hunt/drivers/files.js'
-import { hasPipe, type Identity, identify } from '../hunt/drivers/input-digests.js'
+import { type Identity, identify } from '../hunt/drivers/input-digests.js'
 import { readLearning, writeLearning } from '../hunt/drivers/learning-file.js'
 import { readMachine } from '../hunt/drivers/machine.js'
 import { withProject } from '../hunt/drivers/project.js'
@@ -199,7 +199,7 @@ async function readInputs({ workload, sample, plan, manifests = [] }: Settings):
   return {
     workload: workload === undefined ? undefined : await readWorkload(workload, { ...files, readManifests: keeping }),
     workloadParts,
-    manifests: hasPipe(manifests) ? undefined : await readManifests(manifests).catch(() => undefined),
+    manifests: await readManifests(manifests).catch(() => undefined),
     sample: sample === undefined ? undefined : await readSample(sample, files),
     only: plan === undefined ? undefined : await readPlan(plan, files),
   }

@@ -24,7 +24,7 @@ const idLengthMin = 3
 const locationsMax = 200
 const nameOf = ({ id, path }: Location): string => `${id}: ${path}`
 
-/** As JSON. A uid is in clear, unless the value also has a time. */
+/** The field as JSON, with its real uid. If it also has a masked time or version, it stays masked. */
 function jsonAt(fields: Fields | undefined, path: string): string | undefined {
   const json = fields?.get(path)
   return json?.includes('<uid>') && !/<(time|version)>/.test(json) ? literalOf(fields, path) : json
@@ -90,7 +90,10 @@ export class GeneratedValues {
     )
   }
 
-  /** The values that the operator replaced, although it never does without faults. It only passes on the `assigned` ones, and the `ids` of objects and outside resources. */
+  /**
+   * The values that the operator replaced, although it never does without faults. Values that Kubernetes `assigned`, or that contain one
+   * of `ids`, are left out, because the operator only copies them.
+   */
   regenerated(updates: readonly IdentifiedUpdate[], assigned: ReadonlySet<string | undefined>, ids: readonly string[] = []): Difference[] {
     const found = new Map<string, Difference>()
     for (const update of updates) {

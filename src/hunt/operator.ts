@@ -22,7 +22,7 @@ export const operatorName = 'operator'
 export interface OperatorListener {
   /** Decides whether, when and in what form a request is sent. Throwing breaks the connection. */
   serve(request: ClientRequest, raw: ApiRequest, send: (raw: ApiRequest) => AsyncIterable<ApiFrame>): AsyncIterable<ApiFrame>
-  /** The number of different writes to the outside service so far. */
+  /** Rises with each new kind of write to the outside service. */
   serviceWrites?(): number
   onStart(): void
   /** A process ended by itself. */
@@ -143,7 +143,10 @@ export class Operator {
     await this.#host.untilStopped?.()
   }
 
-  /** Sends SIGKILL to the replica that sent `request`, or else to the leader, before it returns. It is restarted. Returns the processes killed. */
+  /**
+   * Sends SIGKILL to the replica that sent `request`, or else to the leader, before it returns. It is restarted. Returns the processes
+   * killed.
+   */
   async crash(reason: string, request?: ClientRequest): Promise<number> {
     const sender = request && this.replicas.find(({ process }) => process && process === this.senderOf(request))
     const replica = sender ?? this.leader() ?? this.#lastWriter ?? this.replicas[0]

@@ -256,7 +256,7 @@ export class Oracle {
       const expected = values.find(Boolean)
       if (keyed?.paths.has(path)) return []
       const isVarying = actual && varies(`${id}: ${expected ? path : patternOf(path, samples)}`)
-      // A race picks one of a few texts, and what those have in common means nothing.
+      // If a racy field repeats a value across runs, it has a few alternatives, and their common parts mean nothing.
       const versions = new Set(values).size
       if (isVarying && versions > 1 && (versions === values.length || !mayRace(id, path))) return parts?.steadyParts(path) ?? []
       if (isVarying || values.includes(actual)) return []

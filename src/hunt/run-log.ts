@@ -28,7 +28,7 @@ const sources: Readonly<Record<EntryKind, TimelineEntry['source']>> = {
   fault: 'fault',
 }
 const timelineEntriesMax = 2_000
-const requestsMax = 5_000
+export const requestsMax = 5_000
 
 export class RunLog implements Recording {
   readonly requests: Exchange[] = []

@@ -17,9 +17,9 @@ import { resetOutsideState } from './outside-state.js'
 import type { Call, Recording } from './recording.js'
 import type { ClientRequest } from './requests.js'
 import { operatorError, referenceRunError, symptomCodes, throwWithDiagnostics } from './run-errors.js'
-import { RunLog, type Send } from './run-log.js'
+import { RunLog, requestsMax, type Send } from './run-log.js'
 import { isReference, type RunOptions } from './run-options.js'
-import { CallLog } from './service/call-log.js'
+import { CallLog, repeatsMax } from './service/call-log.js'
 import { adviceOnService, checkService } from './service/health.js'
 import { StateChecker } from './state-checker.js'
 import type { Testbed } from './testbed.js'
@@ -183,6 +183,8 @@ export class Run extends RunLog implements RunControl, OperatorListener {
   #findUnretried(): string | undefined {
     const failed = this.#lastError
     const all = [...this.requests.map(({ request }) => request), ...this.calls]
+    // A later attempt may be missing from a recording that is full.
+    if (this.requests.length >= requestsMax || this.calls.length >= repeatsMax) return undefined
     return failed && all.findLast(({ label }) => label === failed.label) === failed ? failed.label : undefined
   }
 

@@ -23,7 +23,7 @@ export interface Symptom {
   readonly harm: Harm
   /** The object is missing or terminating because of a wrong deletion. At best, it will be 'recreated'. */
   readonly isLost?: boolean
-  /** Set if earlier releases did not have this symptom: those that they had instead, if any. */
+  /** Set if earlier releases did not report this symptom. It lists what they reported instead, which may be nothing. */
   readonly former?: readonly Symptom[]
 }
 

@@ -76,9 +76,13 @@ export interface HuntOptions {
   readonly manifests?: ManifestSource
   /** Steps, a command, or the path of a file with either. */
   readonly workload?: string | readonly WorkloadStep[] | { readonly command: readonly string[] }
-  /** A custom resource, or an object of a built-in kind. Without a workload, hunt creates it, changes it, deletes it and creates it again. */
+  /**
+   * A custom resource, or an object of a built-in kind. Without a workload, hunt creates it, changes it, deletes it and creates it again.
+   */
   readonly sample?: ManifestSource
-  /** A kubebuilder project that supplies the CRDs, sample and environment that are not given. Default: '.' without a workload and a sample. */
+  /**
+   * A kubebuilder project that supplies the CRDs, sample and environment that are not given. Default: '.' without a workload and a sample.
+   */
   readonly project?: string
   /** Called before the cluster starts, with what was chosen from the project. The result's `notes` repeat it. */
   readonly onProject?: (choices: readonly string[]) => void
@@ -158,7 +162,9 @@ export interface HuntOptions {
   readonly onCluster?: (cluster: Cluster, stopped: AbortSignal) => unknown
   /** Called when the hunt moves on to another run or step. */
   readonly onProgress?: (progress: HuntProgress) => void
-  /** Called with the result so far when a point shows a failure, when all points are known, and after each. It can be saved for `resume`. */
+  /**
+   * Called with the result so far when a point shows a failure, when all points are known, and after each. It can be saved for `resume`.
+   */
   readonly onResult?: (result: HuntResult) => unknown
 }
 
@@ -317,7 +323,10 @@ export interface Difference {
   readonly fields: readonly { readonly path: string; readonly expected?: string; readonly actual?: string }[]
 }
 
-/** A violated invariant, or 'WorkloadFailed', 'OperatorFailed', 'NotSettled', 'PlanFailed', or the check of a fault or of `explore`, such as 'Duplicates'. */
+/**
+ * A violated invariant, or 'WorkloadFailed', 'OperatorFailed', 'NotSettled', 'PlanFailed', or the check of a fault or of `explore`, such as
+ * 'Duplicates'.
+ */
 export interface Failure {
   /** The name of the check that failed. */
   readonly check: string
@@ -334,7 +343,9 @@ export interface TimelineEntry {
   readonly source: 'workload' | 'operator' | 'fault'
   /** A workload's change or other step, the operator's start, exit or request, or a fault. Versions before 0.3.0 left it out. */
   readonly kind?: 'change' | 'step' | 'start' | 'exit' | 'request' | 'fault'
-  /** For a request: its verb, resource and object, as in 'create services default/web'. A call to the outside service begins with 'service'. */
+  /**
+   * For a request: its verb, resource and object, as in 'create services default/web'. A call to the outside service begins with 'service'.
+   */
   readonly subject?: string
   /** For a request: the HTTP status of the response. */
   readonly status?: number
@@ -446,7 +457,7 @@ export interface InputDigests {
 
 /** What mergeHunts() needs to know about a shard. */
 export interface HuntShard extends ShardRecord {
-  /** That of the same hunt without `shard`. */
+  /** The fingerprint of the same hunt without `shard`. */
   readonly fingerprint: string
   /** A digest of `accepted`, `failOn` and `allowPartial`. */
   readonly rules: { readonly id: string; readonly allowPartial: boolean }

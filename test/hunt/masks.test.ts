@@ -251,6 +251,14 @@ t.test('lines may come in any order, but none may be added or changed', async (t
   )
 })
 
+t.test('the same holds for the items of one line', async (t) => {
+  const orders = ['tls=true,debug=false,size=3', 'size=3,tls=true,debug=false', 'debug=false,size=3,tls=true']
+  const wrongIn = (flags) => pathsOf((run) => [stateOf({ flags: orders[run] })], stateOf({ flags }))
+  t.strictSame(wrongIn('debug=false,tls=true,size=3'), [])
+  for (const flags of ['tls=true,debug=false,size=1', 'tls=false,debug=true,size=3', `${orders[0]},old=stale`])
+    t.strictSame(wrongIn(flags), ['data.flags'], flags)
+})
+
 t.test('the report shows a stale setting at the end of a long file', async (t) => {
   const state = (color) => stateOf({ config: `token=${tokens.hex()}\n${'# a comment\n'.repeat(50)}color=${color}\n` })
   t.match(diffLines(compare(() => [state('red')], state('blue'))[0]), [/^- .*color=red/, /^\+ .*color=blue/])

@@ -139,7 +139,7 @@ t.test('ids are not compared while the command has not run, and its message is n
   t.same(judged(run, stateOf([widget('demo', { id: 'b-1' })], ['no luck'], 'exited with code 1')).keys, ['Check command: exit'])
 })
 
-t.test('nor is an id in a Secret', async (t) => {
+t.test('an id in a Secret is not compared either while the command has not run', async (t) => {
   const secret = (id, access) => ({
     apiVersion: 'v1',
     kind: 'Secret',
@@ -152,6 +152,19 @@ t.test('nor is an id in a Secret', async (t) => {
   }
   const waiting = (access) => judged(run, { objects: [secret(idStyles.random(), access)], deleted: [] }).keys
   t.strictSame([waiting('read'), waiting('write')], [[], ['Secret key: data.access']])
+})
+
+t.test('a key with a list is a resource if it comes and goes', async (t) => {
+  const headlinesOf = (stages, output) => {
+    const run = () => stages.map((one) => stateOf([], json(one)))
+    return judged(run, stateOf([], json(output))).headlines
+  }
+  for (const value of [[], null, ['a']]) t.match(headlinesOf([{}, { demo: value }, {}], { demo: [] }), [/"demo".* leaked/])
+  t.match(headlinesOf([{}, { demo: [] }], {}), [/"demo".* is missing/])
+  t.strictSame(headlinesOf([{}, { demo: ['a'] }], { demo: [] }), ['Outside resource "a" in demo is missing'])
+  t.strictSame(headlinesOf([{}, { demo: ['a'] }], {}), ['Outside resource "a" in demo is missing'])
+  t.strictSame(headlinesOf([{}, { demo: ['a'] }, {}], { demo: ['a'] }), ['Outside resource "a" in demo leaked'])
+  t.strictSame(headlinesOf([{ roles: null }, { roles: ['a'] }, { roles: null }], { roles: [] }), [])
 })
 
 t.test('--ignore takes the paths of the output', async (t) => {

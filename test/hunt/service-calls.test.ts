@@ -3,7 +3,8 @@ import t from 'tap'
 import { Hidden } from '../../src/checks/hidden.js'
 import { SecretValues } from '../../src/checks/secrets.js'
 import { callAt, commonCalls } from '../../src/hunt/faults/call-places.js'
-import { withAddress, withoutAddress } from '../../src/hunt/service/address.js'
+import { objectWithoutAddress, withAddress, withoutAddress } from '../../src/hunt/service/address.js'
+import { ownIdsOf } from '../../src/hunt/service/body.js'
 import { CallLog } from '../../src/hunt/service/call-log.js'
 import { classifyCall } from '../../src/hunt/service/classify.js'
 import { whole } from '../../src/hunt/service/http.js'
@@ -93,7 +94,8 @@ t.test('places have no generated ids, and leave out what later reconciles repeat
     ])
   const runs = [await runOf('b-111111', [[request('DELETE /rare')]]), await runOf('b-222222')]
   const hidden = new Hidden()
-  const placed = commonCalls({ runs, testbed: { hidden } })
+  const secrets = new SecretValues()
+  const placed = commonCalls({ runs, testbed: { hidden, observer: { secrets } } })
   t.strictSame(
     placed.map(({ place, calls }) => `${place.request} ${place.occurrence}${calls[0].isReadBack ? ' read back' : ''}`),
     [
@@ -107,8 +109,28 @@ t.test('places have no generated ids, and leave out what later reconciles repeat
   t.equal(callAt({ ...placed[4].place, change: 2 }, later), undefined)
 })
 
+t.test('a place has no credential, also after thousands of repeated reads', async (t) => {
+  const run = await recorded([...Array(5_001).fill([request('GET /')]), [request('POST /hooks/Zk9qT3hLmN82vXw1aB')]])
+  run.secrets.add({ secret: 'default/hook', key: 'token', value: 'Zk9qT3hLmN82vXw1aB', isBase64: false })
+  const placed = commonCalls({ runs: [run, run], testbed: { hidden: new Hidden(), observer: run } })
+  t.strictSame(
+    placed.map(({ place }) => place.request),
+    ['GET /', 'POST /hooks/*'],
+  )
+})
+
+t.test("only a resource's own id counts as new", async (t) => {
+  const json = '{"id":"db-000017","projectId":"proj-100200","owner":{"id":"user-300400"}}'
+  t.strictSame(ownIdsOf('POST /dbs', '', json), ['db-000017'])
+  const xml = '<requestId>req-123456</requestId><subnetId>subnet-0a1b2c</subnetId><vpcId>vpc-0a1b2c</vpcId>'
+  t.strictSame(ownIdsOf('CreateSubnet', '', xml), ['subnet-0a1b2c'])
+  t.strictSame(ownIdsOf('CreateQueue', '/accounts/123456789012/jobs-000001', '{"QueueUrl":"http://a/123456789012/jobs"}'), ['jobs-000001'])
+})
+
 t.test("only the job's own addresses are filled in and taken out", async (t) => {
   const service = { url: 'http://127.0.0.1:4000', directUrl: 'http://127.0.0.1:5000' }
+  const secret = (url) => ({ apiVersion: 'v1', kind: 'Secret', data: { url: btoa(url), key: '/w==' } })
+  t.strictSame(objectWithoutAddress(secret(service.url), service), secret('http://<service>'))
   t.strictSame(withAddress(['--url={service}/v1', `\${service}`], service.url), ['--url=http://127.0.0.1:4000/v1', `\${service}`])
   t.equal(withoutAddress('http://127.0.0.1:4000/a 127.0.0.1:5000 127.0.0.1:40001', service), 'http://<service>/a <service> 127.0.0.1:40001')
 })

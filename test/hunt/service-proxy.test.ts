@@ -13,7 +13,7 @@ http.createServer(async (request, response) => {
   if (request.url === '/away') return response.writeHead(302, { location: request.headers['x-to'] }).end()
   let body = ''
   for await (const chunk of request) body += chunk
-  response.end(JSON.stringify({ count: ++count, url: request.url, host: request.headers.host, body, files: fs.readdirSync(process.argv[2]) }))
+  response.end(JSON.stringify({ count: ++count, url: request.url, host: request.headers.host, encoding: request.headers['accept-encoding'], body, files: fs.readdirSync(process.argv[2]) }))
   fs.writeFileSync(process.argv[2] + '/state', '')
 }).listen(process.argv[1], '127.0.0.1')`
 const { signal } = new AbortController()
@@ -39,6 +39,8 @@ t.test('a call arrives as it was sent, and a restart forgets everything', option
   const sent = { url: '/a%2Fb/../c?x=%7e', host: `127.0.0.1:${service.port}`, body: 'chunked' }
   t.has(await send(service, sent.url, { body: sent.body }), { ...sent, count: 1 })
   t.has(await send(service, '/'), { count: 2, files: ['state'] })
+  const encodingOf = async (more) => (await send(service, '/', { headers: { 'accept-encoding': 'gzip', ...more } })).encoding
+  t.strictSame([await encodingOf({}), await encodingOf({ authorization: 'SignedHeaders=accept-encoding;host' })], [undefined, 'gzip'])
   const old = Number(new URL(service.directUrl).port)
   await service.restart(signal)
   t.same(await send(service, '/'), { status: 200, count: 1, url: '/', host: sent.host, body: '', files: [] })

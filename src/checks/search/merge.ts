@@ -65,7 +65,7 @@ export function problemsOfShards(results: readonly ShardResult[]): string[] {
   ].filter((problem) => problem !== false)
 }
 
-/** Each line once. One that only some results have names those. */
+/** Removes duplicate lines. A line that only some shards have is prefixed with their names. */
 export function mergedLines<Result extends ShardResult>(
   results: readonly Result[],
   linesOf: (result: Result) => readonly string[] | undefined,

@@ -17,7 +17,7 @@ const chartParts = ['Chart.yaml', 'values.yaml', 'values.schema.json', 'template
 export interface Identity {
   /** For results. */
   readonly digests: InputDigests
-  /** Follows from the same inputs, but not from `digests`. */
+  /** Key material for the learning file. It is derived from the same inputs, and cannot be computed from `digests`. */
   readonly secret: string
 }
 
@@ -100,10 +100,3 @@ function statOf(path: string): ReturnType<typeof statSync> {
     return undefined
   }
 }
-
-/** Whether reading the source would use it up, as with `<(kustomize build)`. */
-export const hasPipe = (source: unknown): boolean =>
-  [source].flat().some((part) => {
-    const stat = typeof part === 'string' ? statOf(part) : undefined
-    return stat !== undefined && !stat.isFile() && !stat.isDirectory()
-  })

@@ -76,6 +76,8 @@ async function openCluster(
 ): Promise<Omit<Testbed, 'workload'>> {
   const { manifests = [], signal } = settings
   const notes = new Set<string>()
+  if (service && settings.jobs !== 1 && settings.reset?.every((word) => !/\{service\}|SERVICE_URL/.test(word)))
+    notes.add('Every job runs --reset. If it clears anything but the service, the jobs disturb each other, so use --jobs 1.')
   const launcher = createLauncher(notes, service)
   // guard() runs kubectl and helm to check that they follow KUBECONFIG, and caches the result. Call it now, without a kubeconfig, so that
   // the check does not add to the duration of the first run.

@@ -6,7 +6,7 @@ import type { Subject } from './subject.js'
 import { usualValues } from './values.js'
 
 export interface BuiltInChanges {
-  /** Candidates for the change that stays, best first. */
+  /** Candidates for the one change that is not undone, best first. */
   readonly lasting: readonly Edit[]
   /** Each is a change and the one that undoes it. */
   readonly undone: readonly (readonly [Edit, Edit])[]

@@ -28,10 +28,12 @@ export interface PlacedCall {
   readonly text: string
 }
 
-/** Leaves out repeated calls, and those that only some runs made. A part of a path that some run lacks is generated, and becomes `*`. */
-export function commonCalls({ runs: [first, ...others], testbed: { hidden } }: Pick<Learned, 'runs' | 'testbed'>): PlacedCall[] {
+/** Leaves out repeated calls, and those that only some runs made. A part of a path becomes `*` if it is generated or secret. */
+export function commonCalls({ runs: [first, ...others], testbed: { hidden, observer } }: Pick<Learned, 'runs' | 'testbed'>): PlacedCall[] {
   const vocabularies = others.map(({ calls }) => new Set(calls.flatMap(({ label }) => partsOf(label))))
-  const generalized = (part: string, i: number): string => (i === 0 || vocabularies.every((known) => known.has(part)) ? part : '*')
+  const isSteady = (part: string): boolean => vocabularies.every((known) => known.has(part))
+  const generalized = (part: string, i: number): string =>
+    i === 0 || (isSteady(part) && observer.secrets.mask(part, true) === part) ? part : '*'
   return first.calls.flatMap((call) => {
     const { change, label, isRepeat } = call
     const request = partsOf(label).map(generalized).join('')

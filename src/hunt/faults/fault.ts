@@ -85,7 +85,10 @@ export interface RunControl extends Recording {
   noteError(failed: ClientRequest | Call): void
   /** Records a symptom that comparing states cannot show. */
   fail(check: string, message: string): void
-  /** Injects an API fault, by default for the operator's requests. The returned function heals it and gives its hits. The run's end heals it too. */
+  /**
+   * Injects an API fault, by default for the operator's requests. The returned function heals it and gives its hits. The run's end heals it
+   * too.
+   */
   inject(fault: object, requests: RequestSelector): Promise<() => Promise<number>>
   /** The run waits for this before the next one starts. */
   track(work: Promise<unknown>): void

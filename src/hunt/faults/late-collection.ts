@@ -38,7 +38,7 @@ function inject({ change }: ChangePoint, run: RunControl): Injector {
     const gone = new Set(run.events.flatMap(({ type, object }) => (type === 'DELETED' ? [object.metadata.uid] : [])))
     return run.testbed.observer.objects().filter(({ metadata }) => metadata.ownerReferences?.some(({ uid }) => gone.has(uid))).length
   }
-  /** A step that waits for the collector has not ended when the operator is idle. The next change then cannot come first. */
+  /** Resumes the collector once the operator is idle. If the step deleted its object and has ended, the next change is made first. */
   async function delay(heal: () => Promise<number>): Promise<void> {
     await untilStaleWorkIsDone(run, run.settleMs)
     kept = countOrphans()

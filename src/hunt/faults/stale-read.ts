@@ -1,6 +1,6 @@
 /**
- * After a write to the outside service, each read returns the state from before that write once, as in an eventually consistent API.
- * The fault ends with the next write or change. Hunt does not know the API, so the service itself makes every stale response.
+ * After a write to the outside service, a read gets one stale response if it was also made before the write, or names the id that the
+ * write returned. The fault ends with the next write or change. Hunt does not know the API, so the service itself makes each response.
  */
 import type { OpenCall } from '../service/call-log.js'
 import { type HttpRequest, type OutsideService, textOf, type WholeResponse, whole } from '../service/http.js'
@@ -70,7 +70,9 @@ async function read(request: HttpRequest, { testbed, signal }: RunControl): Prom
   return response && ![401, 403].includes(response.status) && response.status < 500 ? response : undefined
 }
 
-/** Before the write, its new id named nothing. So this asks for an id that differs in one character, and restores the id in the response. */
+/**
+ * Before the write, its new id named nothing. So this requests an id that differs in one character, and restores the id in the response.
+ */
 async function readAsMissing(request: HttpRequest, id: string, run: RunControl): Promise<WholeResponse | undefined> {
   const other = id.replace(/[\dA-Z](?=[^\dA-Z]*$)/, (last) =>
     /\d/.test(last) ? String((Number(last) + 5) % 10) : last === 'A' ? 'B' : 'A',

@@ -35,7 +35,7 @@ export class MaskEvidence {
     this.#written = written
   }
 
-  /** For the parts of a text in `state`. */
+  /** Returns the test of whether a uid, time or counter within a text of `state` may differ from the expected one. */
   excuseIn(stage: number, state: State): Excuse {
     return (shape, expected, actual) => {
       if (shape === 'counter') return !this.isWrongCounter(stage, state, expected, actual)
@@ -56,7 +56,7 @@ export class MaskEvidence {
       .some(({ path, text }) => sources.some((source) => source.path === path) && contains(text, expected))
   }
 
-  /** For a value that is named like a generation or a resource version. A fault changes those of Kubernetes, and an operator's own. */
+  /** Whether a changed generation or resource version is a wrong setting. Real counters may rightly change after a fault. */
   isWrongCounter(stage: number, state: State, expected: string | undefined, actual: string | undefined): boolean {
     const value = expected ?? actual ?? ''
     if (!/\d/.test(value)) return this.#runs.length > 1
@@ -75,7 +75,7 @@ export class MaskEvidence {
     return isWritten(value) || (!isAssigned && [value, actual ?? value].every((text) => this.#written().some((one) => one.text === text)))
   }
 
-  /** Whether any other value would be reported in place of this one, on which all runs agree. */
+  /** Whether this value, which is equal in all runs, is compared and not masked. */
   isSetting(text: string, isCounter: boolean): boolean {
     if (isCounter) return !/\d/.test(text) || this.#isWrittenCounter(text)
     const shaped = shapedIn(text)

@@ -47,7 +47,7 @@ export class PartComparer {
     this.#excuse = evidence.excuseIn(subject.stage, subject.state)
   }
 
-  /** The fields with a uid, time or counter that is wrong, although they are equal under the masks. */
+  /** The fields that are equal after masking, but whose real uid, time or counter is wrong. */
   maskedSettings(): Field[] {
     const { samples, found, stage, state } = this.#subject
     return pathsOf([...samples, found].map(({ literals }) => literals)).flatMap((path) => {
@@ -82,7 +82,7 @@ export class PartComparer {
     if (isOfMachine(this.#subject.id, path)) return []
     const [versions, text] = [values.map((json) => this.#textOf(path, json)), this.#textOf(path, actual)]
     const isSteady = new Set(values).size === 1
-    // The values of a group are sorted, so a varying one has no fixed place.
+    // Varying values are compared in parts only if they are single strings, and neither huge nor binary.
     if (!isSteady && (!actual.startsWith('"') || versions.some((one) => one.length > textLengthMax || one.includes('\ufffd')))) return []
     const template = this.#templateOf(versions)
     if (template.matches(text, this.#excuse) || (!isSteady && template.matchesReordered(text, this.#excuse))) return []

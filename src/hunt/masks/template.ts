@@ -57,6 +57,13 @@ function linesOf(text: string): string[] {
   return lines
 }
 
+/** Cuts a text at commas, semicolons, brackets and white space, but not within a token such as a date. */
+function itemsOf(text: string): string[] {
+  const items = ['']
+  for (const token of tokensOf(text)) items.push(/^[\s,;&{}[\]]$/.test(token.text) ? '' : items.pop() + token.text)
+  return items.filter(Boolean)
+}
+
 /** What each version has at one place. */
 type Part = readonly (readonly Token[])[]
 const isFixed = (part: Part): boolean => areEqual(part.map(textOf))
@@ -174,10 +181,26 @@ export class Template {
   }
 
   matches(text: string, excuse: Excuse): boolean {
-    if (this.#versions.includes(text) || !this.#parts.some(isFixed)) return true
+    if (this.#versions.includes(text)) return true
+    if (!this.#parts.some(isFixed)) return !this.#differOnlyInOrder() || this.#hasSharedItems(text, excuse)
     if (!this.#words) return this.#matchesInOrder(text, excuse)
     const counts = tally(wordsOf(text))
-    return [...this.#words].every(([word, count]) => (counts.get(word) ?? 0) >= count)
+    return [...this.#words].every(([word, count]) => (counts.get(word) ?? 0) >= count) && this.#hasSharedItems(text, excuse)
+  }
+
+  #differOnlyInOrder(): boolean {
+    return areEqual(this.#versions.map((text) => itemsOf(text).sort().join()))
+  }
+
+  /** Whether the text has each item, such as 'size=3', that all versions have. */
+  #hasSharedItems(text: string, excuse: Excuse): boolean {
+    const [versions, items] = [this.#versions.map(itemsOf), itemsOf(text)]
+    // A random password can contain separators, so the number counts only if the versions differ in nothing but their order.
+    if (this.#differOnlyInOrder() && items.length !== versions[0]?.length) return false
+    const own = new Set(items)
+    return [...sharedOf(versions).keys()]
+      .filter((item) => item.length > 2 && !own.has(item))
+      .every((item) => items.some((one) => new Template([item]).matches(one, excuse)))
   }
 
   /** Whether the text has these lines in another order. A few runs can agree on the order of a Go map. */

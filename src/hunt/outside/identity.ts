@@ -1,4 +1,4 @@
-/** Tells which field of an outside resource is its name, and which is the id that the service gave it. */
+/** Finds which field of an outside resource is its name, and which is the id that the service gave it. */
 import { columnPath, keyPath, type Resource } from './listing.js'
 
 export const textAt = (resource: Resource | undefined, path: string | undefined): string | undefined => {
@@ -60,7 +60,7 @@ export interface Known {
   isAssigned(text: string): boolean
 }
 
-/** An id that a new mock counts from 1 is the same in all runs. So is a size, a port or a version, which must still be compared. */
+/** Whether a value that is equal in all runs is still a generated id, as when a mock counts from 1. Sizes, ports and versions are not. */
 function isCounted(resource: Resource, path: string, known: Known): boolean {
   const text = idAt(resource, path) ?? ''
   const isNumber = /^\d+$/.test(text)

@@ -14,6 +14,8 @@ export interface Resource {
   readonly children: Resource[]
   /** Set if it is plain text. Its fields are then its columns. */
   readonly line?: string
+  /** Set if it is only the key of a list: the path of that list. */
+  readonly heads?: string
 }
 
 export interface Listing {
@@ -57,15 +59,19 @@ export class ListingReader {
     this.#layout = new Set([...first].filter((path) => others.every((paths) => paths.has(path))))
   }
 
-  /** `isCompared` tells whether --ignore leaves a path such as 'output.buckets.0.name' in. */
+  /** `isCompared` says whether --ignore leaves a path such as 'output.buckets.0.name' in. */
   read(output: unknown, isCompared: (path: string) => boolean): Listing {
     const listing: Listing = { resources: [], rest: new Map() }
     const visit = (value: unknown, list: string, source: string): void => {
       if (Array.isArray(value)) return void listing.resources.push(...itemsOf(value, list, source, isCompared))
       for (const [key, item] of Object.entries(value ?? {})) {
         const [path, from] = [joined(list, key), `${source}.${key}`]
-        if (!isCompared(from) || (item === null && isWord(key))) continue
-        if (!this.#isLayout(key, path, item)) listing.resources.push(...entryOf(key, item, list, from, isCompared))
+        if (!isCompared(from)) continue
+        // A key that comes and goes may be a resource even if its value is a list, as with a bucket and its objects.
+        if (isWord(key) && (item === null || Array.isArray(item))) {
+          visit(item, path, from)
+          if (!this.#layout.has(path)) listing.resources.push({ list, fields: new Map([[keyPath, key]]), children: [], heads: path })
+        } else if (!this.#isLayout(key, path, item)) listing.resources.push(...entryOf(key, item, list, from, isCompared))
         else if (isScalar(item)) listing.rest.set(path, item)
         else visit(item, path, from)
       }
@@ -76,7 +82,7 @@ export class ListingReader {
 
   #isLayout(key: string, path: string, value: unknown): boolean {
     if (!isWord(key)) return false
-    if (!isRecord(value)) return Array.isArray(value) || this.#layout.has(path)
+    if (!isRecord(value)) return this.#layout.has(path)
     const entries = Object.entries(value)
     if (!this.#layout.has(path)) return entries.length > 0 && entries.every(([, item]) => !isScalar(item))
     // A map with nothing but fixed fields is a resource that exists from the start.

@@ -9,11 +9,11 @@ export interface Alias {
   readonly id: string
   readonly list: string
   readonly placeholder: string
-  /** Whether the id alone does not tell its list, as when each list counts from 1. */
+  /** Whether the id alone does not identify its list, as when each list counts from 1. */
   readonly isAmbiguous: boolean
 }
 
-/** Stands for an ambiguous id in a field whose name does not tell the list either. */
+/** Stands for an ambiguous id in a field whose name does not identify the list either. */
 export const anyId = '<id of a resource>'
 const placeholderStart = '<id of '
 export const placeholderOf = (name: string): string => `${placeholderStart}${name}>`

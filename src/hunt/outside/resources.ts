@@ -65,7 +65,8 @@ export class OutsideResources {
     this.runs = runs.map((states, run) =>
       states.map((state, stage) => {
         const [own, ...earlier] = (placements[run] ?? []).slice(0, stage + 1).reverse()
-        // An object may keep the id of a deleted resource. Any id is right there, so each run gets a placeholder of its own.
+        // An object may keep the id of a deleted resource. A different placeholder in each run makes the oracle treat that field as
+        // varying.
         const former = earlier.flatMap((one) => this.#aliases(one)).map((one) => ({ ...one, placeholder: placeholderOf(`former ${run}`) }))
         const current = this.#aliases(own)
         const aliases = [...current, ...former.filter(({ id }) => !current.some((one) => one.id === id))]
@@ -211,10 +212,15 @@ export class OutsideResources {
       }))
       const slot = slots.find(({ name }) => difference.object === `${outsideKind} ${name}`)
       if (!slot) return [{ ...difference, fields }]
-      const isConsequence = difference.type === 'missing' && slot.parent !== undefined && !placement.filled.has(slot.parent)
+      // If the key of a list is missing, so are its items, and those are reported.
+      const isOfEmptied = [...slot.versions.values()].some(({ heads }) => slots.some(({ list }) => list === heads))
+      const isConsequence =
+        difference.type === 'missing' && (isOfEmptied || (slot.parent !== undefined && !placement.filled.has(slot.parent)))
       return isConsequence ? [] : differenceOfSlot(slot, placement.filled.get(slot), { ...difference, fields })
     })
-    const extra = placement.extra.filter(({ resource }) => isSteady(resource.list))
+    // The items of a new list name what is wrong better than its key does.
+    const hasItems = ({ heads }: Resource): boolean => placement.extra.some(({ resource }) => resource.list === heads)
+    const extra = placement.extra.filter(({ resource }) => isSteady(resource.list) && !hasItems(resource))
     return [...extra.map(({ resource, parent }) => this.#extraDifference(resource, parent, placement)), ...reported]
   }
 
@@ -273,7 +279,7 @@ function differenceOfSlot(slot: Slot, resource: Resource | undefined, difference
   const fields = difference.fields
     .map((field) => ({ ...field, path: field.path.replace(fieldPrefix, '') }))
     .filter(({ path }) => (resource ? true : path !== slot.identity?.idPath && !usual.line))
-    // An equal number is no difference if nothing shows that it is an id.
+    // Drop a field whose real value is unchanged, and that differs only because it was taken for an id.
     .filter(({ path, expected, actual }) => ![expected, actual].includes(`"${anyId}"`) || textAt(resource, path) !== textAt(usual, path))
   if (resource && fields.length === 0) return []
   // The id that a missing resource had in another run would mislead.

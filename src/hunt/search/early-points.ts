@@ -58,7 +58,7 @@ function review(result: Tested, prefix: Prefix, baseline: Baseline): Tested | un
   const isExplained = rootsOf(result.symptoms ?? []).some((one) => variesLater(keyOf(one)) || baseline.broken.has(one.detail))
   if (isExplained || result.needsNetwork) return result.symptoms && { outcome: 'unconfirmed', symptoms: result.symptoms }
   if (prefix.changes !== undefined) return { ...result, isShort: result.outcome === 'passed' }
-  // The result must list what was not compared at this point.
+  // Fields that varied in the saved runs were not compared, so the result must list them.
   const learned = [...prefix.baseline.oracle.varying].filter((key) => !baseline.oracle.varying.has(key))
   if (learned.length > 0) baseline.addVarying(learned)
   return result

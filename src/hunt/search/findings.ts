@@ -15,7 +15,7 @@ export interface FindingRules {
 /** What one point showed. */
 interface Sighting {
   readonly id: string
-  /** With its ids in earlier releases. */
+  /** Its id, and the ids that earlier releases gave it. */
   readonly ids: Set<string>
   harm: Harm
   /** The keys of its root symptoms. Empty if it cannot be compared with others by them. */

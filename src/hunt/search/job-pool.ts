@@ -114,7 +114,7 @@ export class JobPool {
     return mismatch
   }
 
-  /** Without a trial of its own, this hunt can have several jobs only in the way that the saved runs had them. */
+  /** Sets up the jobs as the saved runs had them, because this hunt skips the trial of several jobs. */
   async #arrangeJobs({ jobs }: Learning): Promise<Mismatch | undefined> {
     const { testbed } = this.jobs[0].runner
     const isChosen = this.#options.settings.jobs === undefined

@@ -29,7 +29,7 @@ export interface Learning {
 /** Why saved runs cannot be used. */
 export interface Mismatch {
   readonly reason: string
-  /** The operator now leaves other objects. Timing cannot explain that, as it can another order of requests. */
+  /** True if the objects differed. Unlike another order of requests, that cannot be due to timing. */
   readonly isOfState?: boolean
 }
 
@@ -58,7 +58,7 @@ export function restore({ runs, missesNetwork }: Learning, baseline: Baseline): 
   return baseline
 }
 
-/** Like Operator.learnFrom(). */
+/** Gives a job's operator the startup watches and standby writes of the saved runs. */
 export function teach({ operator }: Testbed, { startupWatches, standbyWrites }: Learning): void {
   operator.startupWatches ??= startupWatches
   for (const label of standbyWrites) operator.standbyWrites.add(label)

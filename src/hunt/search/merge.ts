@@ -91,7 +91,7 @@ const digestsOf = ({ digests, shard, sampleChanges }: ReportedResult): object =>
   '--accepted, --fail-on or --allow-partial': shard?.rules.id,
 })
 
-/** What no shard can know alone. */
+/** The conditions for a pass that need the results of all shards. */
 function ofWhole({ shard }: ReportedResult, shards: number, points: readonly PointResult[], missing: readonly PointResult[]): Obligation[] {
   const gap = `${count(missing.length, 'point')} that a shard derived, but not the shard which had to test it`
   const advice = `There is no result at ${gap}. Run the hunt without --shard, with --resume and the merged folder as --out.`
@@ -109,7 +109,7 @@ function ofWhole({ shard }: ReportedResult, shards: number, points: readonly Poi
   ]
 }
 
-/** The one that fails the hunt comes first, and then the worst, and then the smallest. */
+/** Findings that fail the hunt come first, then the most harmful, and then those that were shrunk. */
 const byWeight = (a: Finding, b: Finding): number =>
   Number(failsHunt(b)) - Number(failsHunt(a)) || byHarm(a, b) || Number(b.isShrunk ?? false) - Number(a.isShrunk ?? false)
 const byHarm = (a: Finding, b: Finding): number => harms.indexOf(a.harm ?? harms[0]) - harms.indexOf(b.harm ?? harms[0])
@@ -145,7 +145,7 @@ function mergeFindings(results: readonly ReportedResult[]): { findings: Finding[
   return { findings, numberOf }
 }
 
-/** A shard may have seen only a part of the damage that another has. Only the ids and `partIds` of these findings have a meaning. */
+/** Groups all shards' failures as one hunt would, to learn which findings are parts of others. Use only their `id` and `partIds`. */
 function groupedAsInOneHunt(results: readonly ReportedResult[]): Finding[] {
   const findings = new Findings([], { accepted: [], failOn: 'no-effect', varies: () => false })
   for (const { plan, symptoms } of results.flatMap(({ shard }) => shard?.failures ?? []))

@@ -25,7 +25,7 @@ export function searchOptionsOf(settings: Settings): [string, unknown][] {
   return options.sort(([a], [b]) => a.localeCompare(b, 'en'))
 }
 
-/** `inputs` is the content of the workload's file and the sample. Saved results hold it, so it cannot cover more; see InputDigests. */
+/** `inputs` is the content of the workload's file and the sample. Saved results hold this digest, so what it covers must not change. */
 export const fingerprintOf = (settings: Settings, inputs: unknown): string => digestOf([searchOptionsOf(settings), inputs])
 
 export async function readEarlier(

@@ -86,7 +86,10 @@ export class Tester {
     return { ...tested, notes: [...this.#notes, ...(tested.notes ?? [])] }
   }
 
-  /** Tries again, at last in a whole run, if the fault did not act, or if the run stopped early at a difference that turned out to be harmless. */
+  /**
+   * Tries again, at last in a whole run, if the fault did not act, or if the run stopped early at a difference that turned out to be
+   * harmless.
+   */
   async #test(): Promise<Tested> {
     let tested: Tested = { outcome: 'not-reached' }
     let runsWithoutEffect = 0

@@ -1,5 +1,7 @@
 /** Gives the service's address to the user's commands and manifests, and takes it out of what is compared. */
 import type { KubeObject } from '../../api/meta/object.js'
+import { textOfBase64, toBase64 } from '../../base/bytes.js'
+import { isRecord } from '../../base/records.js'
 import type { OutsideService } from './http.js'
 
 export const serviceVariable = 'SERVICE_URL'
@@ -14,12 +16,23 @@ export function withoutAddress(text: string, { url, directUrl }: OutsideService)
   return text.replace(/\d+(\.\d+){3}:\d+/g, (host) => (hosts.includes(host) ? '<service>' : host))
 }
 
+function secretWithoutAddress(secret: KubeObject, service: OutsideService): KubeObject {
+  const { apiVersion, data } = secret
+  if (apiVersion !== 'v1' || !isRecord(data)) return secret
+  const entries = Object.entries(data).map(([key, value]) => {
+    const text = textOfBase64(String(value))
+    const plain = withoutAddress(text, service)
+    return [key, plain === text ? value : toBase64(new TextEncoder().encode(plain))]
+  })
+  return { ...secret, data: Object.fromEntries(entries) }
+}
+
 const converted = new WeakMap<KubeObject, KubeObject>()
 
 export function objectWithoutAddress(object: KubeObject, service: OutsideService): KubeObject {
   if (!converted.has(object)) {
     const text = JSON.stringify(object)
-    const plain = withoutAddress(text, service)
+    const plain = withoutAddress(object.kind === 'Secret' ? JSON.stringify(secretWithoutAddress(object, service)) : text, service)
     converted.set(object, plain === text ? object : JSON.parse(plain))
   }
   return converted.get(object) ?? object

@@ -3,6 +3,7 @@ import { joinBytes } from '../../base/bytes.js'
 import type { SecretValues } from '../../checks/secrets.js'
 import { digestOf } from '../digest.js'
 import type { Call, Recording } from '../recording.js'
+import { idsIn, ownIdsOf } from './body.js'
 import { classifyCall } from './classify.js'
 import { credentialsInBody, credentialsInHeaders, credentialsInParameters } from './credentials.js'
 import { type HttpRequest, type HttpResponse, type OutsideService, searchedBytesMax, textOf, whole } from './http.js'
@@ -15,7 +16,7 @@ export interface OpenCall {
   readonly key: string
   /** Aborts if the operator closes the connection. */
   readonly closed: AbortSignal
-  /** For a read: an id in it that the service first gave out in its response to the last write. */
+  /** For a read: the id in it of the resource that the last write created. */
   readonly newId: string | undefined
 }
 
@@ -32,12 +33,11 @@ export interface CallRun extends Pick<Recording, 'changes' | 'writes'> {
   record(kind: 'request', message: string, request: { readonly subject: string; readonly status: number }): void
 }
 
-const callsMax = 5_000
-/** The words that can be generated ids. */
-const idsIn = (text: string): string[] => text.match(/[\w-]{6,}/g)?.filter((word) => /\d|^[A-Z]{16}/.test(word)) ?? []
+/** Once a run has this many calls, it records no more repeated ones. Those get no points in any case. */
+export const repeatsMax = 5_000
 
 export class CallLog {
-  /** The number of different writes so far. A repeated write can be a heartbeat, but a new one shows that the operator is at work. */
+  /** Rises with each write whose label is new in the current change. Repeats do not count, because they can be heartbeats. */
   progress = 0
   readonly #run: CallRun
   readonly #service: OutsideService
@@ -72,12 +72,15 @@ export class CallLog {
     if (call.isWrite || replaced || status >= 400) this.#run.record('request', `${subject}: ${status}`, { subject, status })
     if (replaced) return replaced
     this.#learn(credentialsInHeaders(headers))
-    if (!call.isWrite) return { ...response, body: this.#passRead(open, response) }
-    const received = await whole(response)
-    const newIds = this.#scan(`${headers['location'] ?? ''} ${textOf(received.body[0])}`)
-    if (status < 400) this.#lastWrite = { call, newIds }
-    await hooks.afterCall?.(open)
-    return received
+    const body = observed(response, (text) => (call.isWrite ? this.#afterWrite(call, response, text) : this.#afterRead(open, text)))
+    try {
+      if (call.isWrite) await hooks.afterCall?.(open)
+    } catch (error) {
+      // The check command can print a credential that only the dropped response had.
+      whole({ ...response, body }).catch(() => {})
+      throw error
+    }
+    return { ...response, body }
   }
 
   #begin(request: HttpRequest, closed: AbortSignal): { open: OpenCall; subject: string } {
@@ -87,7 +90,7 @@ export class CallLog {
     const text = `${request.target} ${textOf(request.body)}`
     const key = digestOf([request.method, label, text, request.body.length])
     const call: Call = { change: this.#change, label, isWrite, isRepeat: this.#isRepeat(label, isWrite, key), writesBefore: writes.length }
-    if (calls.length < callsMax) calls.push(call)
+    if (!call.isRepeat || calls.length < repeatsMax) calls.push(call)
     if (isWrite && this.#workLabels.size < this.#workLabels.add(label).size) this.progress++
     this.#learn([...credentialsInHeaders(request.headers), ...credentialsInParameters(request)])
     this.#scan(text)
@@ -101,7 +104,7 @@ export class CallLog {
     for (const collection of [this.#written, this.#readLabels, this.#workLabels]) collection.clear()
   }
 
-  /** Two equal writes in a row may create two resources. With a read or an API write between them, they belong to two reconciles. */
+  /** A write is a repeat only if a read or an API write came after the equal one. Two equal writes in a row may create two resources. */
   #isRepeat(label: string, isWrite: boolean, key: string): boolean {
     if (!isWrite) {
       this.#reads++
@@ -114,30 +117,40 @@ export class CallLog {
     return false
   }
 
-  /** Streams the response, and then notes whether it showed the effect of the last write. */
-  async *#passRead({ key, newId }: OpenCall, { status, body }: HttpResponse): AsyncGenerator<Uint8Array> {
-    const write = this.#lastWrite?.call
-    const kept: Uint8Array[] = []
-    let size = 0
-    for await (const chunk of body) {
-      if (size < searchedBytesMax) kept.push(chunk)
-      size += chunk.length
-      yield chunk
-    }
-    const text = textOf(joinBytes(kept))
-    const digest = digestOf([status, text])
-    if (write && (newId !== undefined || (this.#responses.get(key) ?? digest) !== digest)) write.isReadBack = true
-    if (this.#responses.size < callsMax) this.#responses.set(key, digest)
+  #afterWrite(call: Call, { status, headers }: HttpResponse, text: string): void {
+    const location = String(headers['location'] ?? '')
+    const newIds = ownIdsOf(call.label, location, text).filter((id) => !this.#knownIds.has(id))
+    if (status < 400) this.#lastWrite = { call, newIds }
+    this.#scan(`${location} ${text}`)
+  }
+
+  /** Notes whether the read showed the effect of the last write. */
+  #afterRead({ call, key, newId }: OpenCall, text: string): void {
+    const digest = digestOf([call.status, text])
+    if (this.#lastWrite && (newId !== undefined || (this.#responses.get(key) ?? digest) !== digest)) this.#lastWrite.call.isReadBack = true
+    if (this.#responses.size < repeatsMax) this.#responses.set(key, digest)
     this.#scan(text)
   }
 
-  /** Learns the credentials and ids in a text. Returns the ids that no earlier call had. */
-  #scan(text: string): string[] {
+  /** Learns the credentials and ids in a text. */
+  #scan(text: string): void {
     this.#learn(credentialsInBody(text))
-    return idsIn(text).filter((id) => this.#knownIds.size < this.#knownIds.add(id).size)
+    for (const id of idsIn(text)) this.#knownIds.add(id)
   }
 
   #learn(credentials: readonly string[]): void {
     for (const value of credentials) this.#secrets.add({ secret: '', key: 'password', value, isBase64: false })
   }
+}
+
+/** Streams a response's body, and calls `onEnd` with its beginning. */
+async function* observed({ body }: HttpResponse, onEnd: (text: string) => void): AsyncGenerator<Uint8Array> {
+  const kept: Uint8Array[] = []
+  let size = 0
+  for await (const chunk of body) {
+    if (size < searchedBytesMax) kept.push(chunk)
+    size += chunk.length
+    yield chunk
+  }
+  onEnd(textOf(joinBytes(kept)))
 }

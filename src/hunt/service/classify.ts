@@ -1,4 +1,4 @@
-/** Names a call to an outside service, and tells a read from a write. Many APIs send both as POST. */
+/** Names a call to an outside service, and classifies it as a read or a write. Many APIs send both as POST. */
 import { isRecord } from '../../base/records.js'
 import { type HttpRequest, textOf } from './http.js'
 
@@ -18,7 +18,7 @@ const readVerbs = [
 ]
 /** AWS's names for reading several items, or as an administrator, begin with one of these words. */
 const qualifiers = ['batch', 'transact', 'admin']
-/** These begin with a word that usually reads. */
+/** Writes whose names begin with a read verb, such as GetOrCreate and Checkout. */
 const hiddenWrites = /(Or|And)(Create|Set|Update|Delete|Put)|^check(in|out)/i
 
 function isReadOperation(name: string): boolean {

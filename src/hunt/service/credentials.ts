@@ -1,5 +1,5 @@
 /** Finds the credentials in the calls to an outside service, so that reports can mask them in the operator's log and the check's output. */
-import { withoutEntities } from '../../checks/masking/decodings.js'
+import { fieldsIn } from './body.js'
 import { parametersOf } from './classify.js'
 import type { HttpHeaders, HttpRequest } from './http.js'
 
@@ -16,26 +16,9 @@ const isCredential = ([key, value]: readonly [string, unknown]): boolean =>
 const valuesOf = (pairs: Iterable<readonly [string, unknown]>): string[] =>
   [...pairs].filter(isCredential).map(([, value]) => String(value))
 
-/** The values of JSON fields and XML elements at any depth. */
-export function credentialsInBody(text: string): string[] {
-  const inJson = [...text.matchAll(/"([\w.-]{1,100})"\s*:\s*"((?:[^"\\]|\\.){1,8192})"/g)].map(
-    ([, key = '', value = '']) => [key, unescaped(value)] as const,
-  )
-  const inXml = [...text.matchAll(/<(\w{1,100})>([^<]{1,8192})</g)].map(
-    ([, key = '', value = '']) => [key, withoutEntities(value)] as const,
-  )
-  return valuesOf([...inJson, ...inXml])
-}
+export const credentialsInBody = (text: string): string[] => valuesOf(fieldsIn(text))
 
-function unescaped(json: string): string {
-  try {
-    return JSON.parse(`"${json}"`)
-  } catch {
-    return json
-  }
-}
-
-/** A request's signature differs every time and is of no use for another, so it is left out. */
+/** Leaves out AWS signatures, which are valid for one request only. */
 export const credentialsInHeaders = (headers: HttpHeaders): string[] =>
   valuesOf(Object.entries(headers).flatMap(([name, values]) => [values].flat().map((value) => [name, value] as const))).filter(
     (value) => !value.startsWith('AWS4-'),

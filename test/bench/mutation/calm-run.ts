@@ -21,7 +21,7 @@ async function takeStep({ client }, step) {
   else await client.delete(await client.get(step.delete))
 }
 
-/** `versions` also changes with a write that leaves the state as it was. */
+/** `versions` are the resource versions, which reveal writes that `text` does not show. */
 async function readState({ client }, serviceUrl: string) {
   const objects = [...(await client.list('buckets')), ...(await client.list('secrets'))]
   const compared = objects.map(({ metadata: { name, finalizers, ownerReferences }, status, data = {} }) => {

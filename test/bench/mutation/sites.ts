@@ -54,7 +54,7 @@ export function* changesAt(node) {
 const digest = (...parts) => createHash('sha256').update(JSON.stringify(parts)).digest('hex')
 const oneLine = (text) => text.replace(/\s+/g, ' ')
 
-/** `changesOf` is like changesAt(). */
+/** `changesOf` lists the mutations of one syntax node. */
 export function sitesIn(root, file, changesOf = changesAt) {
   const source = ts.createSourceFile(file, readFileSync(join(root, file), 'utf8'), ts.ScriptTarget.Latest, true)
   /** Every node's position, by its text. A patch names one of several equal expressions by its number. */

@@ -1,6 +1,6 @@
 /** The HTTP server in front of an outside service. Whatever host a request names, it goes only to that service. */
 import { once } from 'node:events'
-import { createServer, type IncomingMessage, type Server, type ServerResponse, request as send } from 'node:http'
+import { createServer, type IncomingMessage, type OutgoingHttpHeaders, type Server, type ServerResponse, request as send } from 'node:http'
 import type { AddressInfo } from 'node:net'
 import { pipeline } from 'node:stream/promises'
 import type { CallHandler, HttpHeaders, HttpRequest, HttpResponse, OutsideService } from '../../service/http.js'
@@ -9,7 +9,7 @@ import type { ServiceCommand } from './command.js'
 const bodyMiBMax = 64
 /** A call that an idle service has left unanswered for this long is taken for a long poll. */
 const responseMsMax = 2_000
-/** These describe one connection. All others are passed on unchanged, including Host, because a signature can cover them. */
+/** These describe one connection. The others are passed on, including Host, because a signature can cover them. */
 const connectionHeaders = ['connection', 'keep-alive', 'transfer-encoding', 'expect', 'upgrade', 'proxy-connection']
 
 const endToEnd = (headers: HttpHeaders): Record<string, string | string[] | undefined> =>
@@ -89,7 +89,9 @@ export class ServiceProxy implements OutsideService {
     if (port === undefined) throw new Error('The service is not running')
     this.#isFresh = false
     const hasBody = body.length > 0 || 'transfer-encoding' in headers
-    const sent = { ...endToEnd(headers), ...(hasBody && { 'content-length': String(body.length) }) }
+    const sent: OutgoingHttpHeaders = { ...endToEnd(headers), ...(hasBody && { 'content-length': String(body.length) }) }
+    // Hunt reads ids and credentials in the response, so it must not be compressed.
+    if (!String(headers['authorization']).includes('accept-encoding')) delete sent['accept-encoding']
     const outgoing = send({ host: '127.0.0.1', port, method, path: target, headers: sent, agent: false, signal })
     const [response] = (await once(outgoing.on('error', () => {}).end(body), 'response')) as [IncomingMessage]
     return { status: response.statusCode ?? 502, headers: response.headers, body: response }
