@@ -217,6 +217,8 @@ export interface RequestPosition {
 export interface WritePoint extends RequestPosition {
   /** Crashes the operator after or before the write, loses the write's response, or makes the write conflict. */
   readonly fault: 'crash-after' | 'crash-before' | 'lost-response' | 'conflict'
+  /** For a crash after a call to the outside service: the workload goes on to this change, a deletion, before the operator is back. */
+  readonly through?: number
 }
 
 export interface ErrorPoint extends RequestPosition {
@@ -246,6 +248,8 @@ export interface SlowPoint extends RequestPosition {
 export interface StaleReadPoint extends RequestPosition {
   /** After this call, reads of the outside service return the state from before it. */
   readonly fault: 'stale-read'
+  /** The response to the call is lost too. */
+  readonly isResponseLost?: true
 }
 
 export interface StalePoint {

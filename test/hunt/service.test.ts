@@ -8,6 +8,7 @@ import { base, operators } from './fixtures.js'
 t.setTimeout(900_000)
 const slow = { timeout: 600_000 }
 const create = { apply: { apiVersion: 'example.com/v1', kind: 'Bucket', metadata: { name: 'photos' }, spec: { tags: { team: 'red' } } } }
+const change = { patch: 'bucket/photos', merge: { spec: { versioning: true } } }
 const outside = {
   ...base,
   command: [process.execPath, join(operators, 'bucket.mjs')],
@@ -34,6 +35,7 @@ function changed(t, ...edits) {
 }
 
 const keepsKeys = ['  await deleteKeys(remote.id, keyId)\n', '']
+const trustsStatus = [' ?? (await ensureBucket(bucket)).id', '']
 const noToken = [', clientToken: uid', '']
 const hidesErrors = [/`\/buckets\?owner=\$\{uid\}`\)/, '$&.catch(() => ({ items: [] }))']
 const readsBack = [
@@ -49,11 +51,13 @@ for (const [title, edits, plan, more] of [
   ['a crash after a call', [keepsKeys], at('crash-after', 'POST /buckets/*/keys')],
   ['a lost response', [keepsKeys], at('lost-response', 'POST /buckets/*/keys')],
   ['a slow response', [keepsKeys, impatient], at('slow-response', 'POST /buckets/*/keys'), { recoveryMs: 3_500 }],
+  ['an error of a read', [noToken, hidesErrors], at('api-error', 'GET /buckets', { change: 2, code: 500 }), { workload: [create, change] }],
+  ['a stale list after a lost response', [noToken], at('stale-read', 'POST /buckets', { isResponseLost: true })],
   [
-    'an error of a read',
-    [noToken, hidesErrors],
-    at('api-error', 'GET /buckets', { change: 2, code: 500 }),
-    { workload: [create, { patch: 'bucket/photos', merge: { spec: { versioning: true } } }] },
+    'a deletion while the operator is down',
+    [trustsStatus],
+    at('crash-after', 'POST /buckets', { through: 3 }),
+    { workload: [create, change, { delete: 'bucket/photos' }] },
   ],
   ['a stale read of a new id', [readsBack], at('stale-read', 'POST /buckets')],
 ])
@@ -62,15 +66,24 @@ for (const [title, edits, plan, more] of [
     t.equal(result.findings.length, 1, 'one finding', { report: textReport(result) })
     t.match(result.findings[0].differences, [{ type: 'extra' }])
     const subjects = result.findings[0].timeline.flatMap(({ subject }) => subject ?? [])
-    t.ok(subjects.includes('service POST /buckets') && subjects.includes('create secrets default/photos'), 'both kinds of request')
+    t.ok(
+      subjects.includes('service POST /buckets') && subjects.includes('update buckets.example.com default/photos'),
+      'both kinds of request',
+    )
   })
 
 t.test('the correct operator passes on several jobs, and the gap before a record is tested first', slow, async (t) => {
-  const result = await hunt({ ...outside, jobs: 3, faults: ['crash-before', 'crash-after', 'stale-read'] })
+  const result = await hunt({
+    ...outside,
+    workload: [create, { delete: 'bucket/photos' }],
+    jobs: 3,
+    faults: ['crash-before', 'crash-after', 'stale-read'],
+  })
   t.has(result, { outcome: 'passed', jobs: 3 }, 'passed', { report: textReport(result) })
   const descriptions = result.points.map(({ description }) => description)
   const isInGap = (text) => /^Crash after the service|^Crash before "create secrets/.test(text)
   t.ok(descriptions.findLastIndex(isInGap) < descriptions.findIndex((text) => /^Crash after "|^Stale/.test(text)), descriptions.join('\n'))
+  for (const text of ['(change 1), until "delete', 'Stale reads after a lost response']) t.match(descriptions.join(), text)
   t.match(result.checked.join(), /stale-read \(stale responses: [1-9]/)
   t.notMatch(result.notChecked.join(), 'other servers')
 })

@@ -20,6 +20,11 @@ const countedCalls = (place: Pick<RequestPosition, 'change' | 'request'>, { call
 export const callAt = (place: RequestPosition, run: Pick<Recording, 'calls'>): Call | undefined =>
   countedCalls(place, run)[place.occurrence - 1]
 
+const creatingWords = ['POST', 'Create', 'Run', 'Allocate', 'mutation create']
+
+/** Whether the call's name suggests that it creates a resource, which can then leak or be created twice. */
+export const mayCreate = ({ label, isWrite }: Call): boolean => isWrite && creatingWords.some((word) => label.startsWith(word))
+
 export interface PlacedCall {
   readonly place: RequestPosition
   /** One for each run. */

@@ -5,8 +5,9 @@ import type { OpenCall } from '../service/call-log.js'
 import type { HttpRequest, HttpResponse } from '../service/http.js'
 import type { ErrorPoint, HuntFault, RequestPosition, SlowPoint, WritePoint } from '../types.js'
 import { errorsMax, untilErrorsEnd } from './api-error.js'
-import { callAt, commonCalls, selectsCall } from './call-places.js'
-import type { Candidate, Fault, Injector, Learned, RunControl } from './fault.js'
+import { callAt, commonCalls, mayCreate, selectsCall } from './call-places.js'
+import { type Candidate, describeChange, type Fault, type Injector, type Learned, type RunControl } from './fault.js'
+import { canHurryAfter, deletesItsObject } from './timing.js'
 
 type CallPoint = WritePoint | SlowPoint | ErrorPoint
 type CallFault = Pick<Fault<CallPoint>, 'points' | 'inject'>
@@ -29,10 +30,28 @@ const errorPoints = (learned: Learned): Candidate<CallPoint>[] =>
     point: { fault: 'api-error', ...place, code: 500 },
   }))
 
+/** The user deletes the resource while the operator is down. Its next process must clean up what it may never have recorded. */
+function deletionPoints(learned: Learned): Candidate<CallPoint>[] {
+  const [run] = learned.runs
+  return ('steps' in learned.testbed.workload ? commonCalls(learned) : []).flatMap(({ place, text, calls: [call] }) => {
+    let through = place.change
+    while (through > 0 && canHurryAfter(run, through)) through++
+    const cleansUp =
+      through > place.change && deletesItsObject(run, through) && run.calls.some((one) => one.isWrite && one.change === through)
+    // A PUT creates too, so the first write of a change counts whatever its name is.
+    const isFirst = call === run.calls.find((one) => one.isWrite && one.change === place.change)
+    if (!cleansUp || !(isFirst || mayCreate(call))) return []
+    return { description: `Crash after ${text}, until ${describeChange(run, through)}`, point: { fault: 'crash-after', ...place, through } }
+  })
+}
+
 /** The faults of the API that also apply to the service. A point with `service` is injected from here. */
 export const callFaults: Readonly<Partial<Record<HuntFault, CallFault>>> = {
   'crash-before': { points: atWrites('crash-before', 'Crash before'), inject: injectDrop },
-  'crash-after': { points: atWrites('crash-after', 'Crash after'), inject: injectDrop },
+  'crash-after': {
+    points: (learned) => [...atWrites('crash-after', 'Crash after')(learned), ...deletionPoints(learned)],
+    inject: injectDrop,
+  },
   'lost-response': { points: atWrites('lost-response', 'Lost response to'), inject: injectDrop },
   'slow-response': { points: atWrites('slow-response', 'Slow response to'), inject: injectDelay },
   'api-error': { points: errorPoints, inject: injectErrors },
@@ -44,6 +63,11 @@ function injectDrop(point: CallPoint, run: RunControl): Injector {
   let effects = 0
   async function drop(open: OpenCall, message: string): Promise<undefined> {
     if (!isAt(point, run, open)) return undefined
+    const { through = 0 } = point as WritePoint
+    if (through > point.change) run.acted(`Held the service's response until change ${through} was made`)
+    for (let change = point.change; change < through; change++) await run.hurry()
+    // A run that has ended must not kill the operator of the next one.
+    run.signal.throwIfAborted()
     run.acted(message)
     if (point.fault === 'lost-response') run.noteError(open.call)
     effects = point.fault === 'lost-response' ? 1 : await run.testbed.operator.crash(message)

@@ -1,7 +1,7 @@
 /** Estimates from a fault-free run how likely a point is to show a bug. Only the ratios of the numbers matter. */
 import { type Call, eventsOf, type Write } from '../recording.js'
 import type { HuntFault, Point } from '../types.js'
-import { callAt } from './call-places.js'
+import { callAt, mayCreate } from './call-places.js'
 import { targetsOf } from './changes.js'
 import { createEditReader, type EditReader } from './edits.js'
 import type { Learned } from './fault.js'
@@ -52,11 +52,7 @@ const callWeights: Readonly<Partial<Record<HuntFault, number>>> = {
   'slow-response': 0.25,
 }
 
-const creatingWords = ['POST', 'Create', 'Run', 'Allocate']
-
-/** A call that creates something can leak it, or be made twice. */
-const ofCall = ({ fault }: Point, call: Call | undefined): number =>
-  (callWeights[fault] ?? 1) * (creatingWords.some((word) => call?.label.startsWith(word)) ? 2 : 1)
+const ofCall = ({ fault }: Point, call: Call | undefined): number => (callWeights[fault] ?? 1) * (call && mayCreate(call) ? 2 : 1)
 
 function traitsOf({ runs: [run], testbed }: Learned, editsOf: EditReader): ChangeTraits[] {
   const fields = run.changes.map((_, i) => {

@@ -2,11 +2,12 @@
  * After a write to the outside service, a read gets one stale response if it was also made before the write, or names the id that the
  * write returned. The fault ends with the next write or change. Hunt does not know the API, so the service itself makes each response.
  */
+import { CodedError } from '../../base/errors.js'
 import type { OpenCall } from '../service/call-log.js'
 import { type HttpRequest, type OutsideService, textOf, type WholeResponse, whole } from '../service/http.js'
 import type { StaleReadPoint } from '../types.js'
-import { callAt, commonCalls } from './call-places.js'
-import type { Fault, Injector, RunControl } from './fault.js'
+import { callAt, commonCalls, mayCreate, type PlacedCall } from './call-places.js'
+import type { Candidate, Fault, Injector, Learned, RunControl } from './fault.js'
 import { placeFields } from './places.js'
 
 const readsMax = 50
@@ -14,13 +15,23 @@ const readsMax = 50
 const readMsMax = 5_000
 
 export const staleRead: Fault<StaleReadPoint> = {
-  fields: placeFields,
+  fields: { ...placeFields, isResponseLost: (value = true) => value === true },
   effect: 'stale responses',
-  points: (learned) =>
-    commonCalls(learned)
-      .filter(({ calls }) => calls.every(({ isReadBack }) => isReadBack))
-      .map(({ place, text }) => ({ description: `Stale reads after ${text}`, point: { fault: 'stale-read', ...place } })),
+  points: (learned) => commonCalls(learned).flatMap((placed) => pointsAt(placed, learned)),
   inject,
+}
+
+/** After a lost response, an operator often repeats its read to find out whether the resource was created. */
+function pointsAt({ place, text, calls }: PlacedCall, { runs: [run] }: Learned): Candidate<StaleReadPoint>[] {
+  const point = { fault: 'stale-read', ...place } as const
+  const before = run.calls[run.calls.indexOf(calls[0]) - 1]
+  const followsRead = before?.isWrite === false && before.change === place.change
+  return [
+    ...(calls.every(({ isReadBack }) => isReadBack) ? [{ description: `Stale reads after ${text}`, point }] : []),
+    ...(followsRead && mayCreate(calls[0])
+      ? [{ description: `Stale reads after a lost response to ${text}`, point: { ...point, isResponseLost: true } as const }]
+      : []),
+  ]
 }
 
 function inject(point: StaleReadPoint, run: RunControl): Injector {
@@ -54,6 +65,10 @@ function inject(point: StaleReadPoint, run: RunControl): Injector {
       if (callAt(point, run) !== call) return
       phase = 'stale'
       run.acted(`Reads of the service return the state from before "${point.request}"`)
+      if (!point.isResponseLost) return
+      run.acted("Broke the connection instead of sending the service's response")
+      run.noteError(call)
+      throw new CodedError('Aborted', 'The response is lost')
     },
   }
 }

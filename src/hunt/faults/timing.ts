@@ -42,7 +42,7 @@ export function deletesItsObject(run: Recording, change: number): boolean {
  * Whether the next change can be made before the operator has finished this one. It must not depend on the operator's work, so it may
  * only concern objects that this change names and leaves in place, and that the operator did not create.
  */
-function canHurryAfter(run: Recording, change: number): boolean {
+export function canHurryAfter(run: Recording, change: number): boolean {
   const [names, nextNames] = [namesIn(run, change), namesIn(run, change + 1)]
   if (deletesItsObject(run, change) || !nextNames.every((name) => names.includes(name))) return false
   const nextTarget = eventsOf(run, change + 1).find(({ object }) => nextNames.includes(object.metadata.name))

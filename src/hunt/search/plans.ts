@@ -103,7 +103,12 @@ function pointProblem(point: unknown, path: string): string | undefined {
   const fault = huntFaults.find((name) => name === point['fault'])
   if (!fault) return `${path}.fault is missing or invalid`
   const mayBeOfService = fault in callFaults || fault === 'stale-read'
-  const fields: Fault<Point>['fields'] = { ...faults[fault].fields, ...(mayBeOfService && { service: (value = true) => value === true }) }
+  const mayOutlast = fault === 'crash-after' && point['service'] === true
+  const fields: Fault<Point>['fields'] = {
+    ...(mayOutlast && { through: (value: unknown) => value === undefined || isAtLeast(Number(point['change']) + 1)(value) }),
+    ...faults[fault].fields,
+    ...(mayBeOfService && { service: (value = true) => value === true }),
+  }
   const wrong = Object.keys(fields).find((name) => !fields[name]?.(point[name], point))
   if (wrong) return `${path}.${wrong} is missing or invalid`
   const extra = Object.keys(point).find((name) => name !== 'fault' && !Object.hasOwn(fields, name))
