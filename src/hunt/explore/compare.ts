@@ -15,6 +15,7 @@ import { keyOf, symptomsOf } from '../symptoms.js'
 import type { Difference } from '../types.js'
 import type { Edit } from './edits.js'
 import { isRefusal } from './health.js'
+import { showingSpecValues } from './spec-values.js'
 import type { Snapshot } from './trial.js'
 
 type FieldDifference = Difference['fields'][number]
@@ -122,7 +123,7 @@ export class Comparer {
   }
 
   #differences(expected: readonly Snapshot[], actual: Snapshot, varying: Iterable<string> = this.#varying): Difference[] {
-    return this.#oracle(expected, varying).compare(0, stateOf(actual.objects))
+    return this.#oracle(expected, varying, [actual]).compare(0, stateOf(actual.objects))
   }
 
   /**
@@ -130,13 +131,19 @@ export class Comparer {
    * given as a copy with those names changed. One real run is then enough. It cannot show what is steady within a value, so the
    * oracle is coarse.
    */
-  #oracle(snapshots: readonly Snapshot[], varying: Iterable<string>): Oracle {
+  #oracle(snapshots: readonly Snapshot[], varying: Iterable<string>, compared: readonly Snapshot[] = []): Oracle {
+    const isSubject = ({ kind, metadata }: KubeObject): boolean =>
+      kind === this.#subject.kind && metadata.name === this.#subject.metadata.name
+    const read = showingSpecValues(
+      this.#read,
+      [...snapshots, ...compared].flatMap(({ objects }) => objects.filter(isSubject)),
+    )
     const renamed = (one: KubeObject): KubeObject =>
       one.metadata.generateName || this.#randomlyNamedKinds.has(one.kind)
         ? { ...one, metadata: { ...one.metadata, name: `${one.metadata.name}-` } }
         : one
     const runs = snapshots.flatMap(({ objects }) => [[stateOf(objects)], [stateOf(objects.map(renamed))]])
-    return new Oracle(runs, this.#read, varying, { isCoarse: true })
+    return new Oracle(runs, read, varying, { isCoarse: true })
   }
 }
 

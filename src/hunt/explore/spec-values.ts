@@ -1,0 +1,30 @@
+/** Fields are read with their uids, times and counters masked. This takes the mask off those that come from the resource's spec. */
+import type { KubeObject } from '../../api/meta/object.js'
+import { maskGenerated } from '../../checks/invariants/kubernetes/generated-values.js'
+import { type FieldReader, isCounter } from '../fields.js'
+import { shapedIn } from '../masks/template.js'
+import { scalarsOf } from '../scalars.js'
+
+/** `resources` are the versions of the sample's resource in the snapshots that are compared. */
+export function showingSpecValues(read: FieldReader, resources: readonly KubeObject[]): FieldReader {
+  const settings = resources.flatMap(({ spec }) => scalarsOf(spec, 'spec'))
+  const counters = settings.filter(({ path }) => isCounter(path)).map(({ value }) => String(value))
+  const shaped = new Set(settings.flatMap(({ value }) => shapedIn(String(value))).map(({ text }) => text))
+  const masked = [...shaped].filter((text) => maskGenerated(text) !== text)
+  if (masked.length + counters.length === 0) return read
+  // With a group in the pattern, split() keeps the matches, at the odd indexes.
+  const pattern = new RegExp(`(${masked.map((text) => text.replace(/[.+]/g, '\\$&')).join('|') || '(?!)'})`)
+  const remasked = (json: string): string =>
+    json
+      .split(pattern)
+      .map((part, i) => (i % 2 === 1 ? part : maskGenerated(part)))
+      .join('')
+  return (object) => {
+    const fields = read(object)
+    const shown = [...(fields?.literals ?? [])].flatMap(([path, json]): [string, string][] => {
+      if (pattern.test(json)) return [[path, remasked(json)]]
+      return !fields?.has(path) && isCounter(path) && counters.includes(json.replaceAll('"', '')) ? [[path, json]] : []
+    })
+    return fields && shown.length > 0 ? Object.assign(new Map([...fields, ...shown]), fields) : fields
+  }
+}

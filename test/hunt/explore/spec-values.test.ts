@@ -1,0 +1,34 @@
+/** --explore compares a uid, time or counter if the resource's spec has it. */
+import { randomUUID } from 'node:crypto'
+import t from 'tap'
+import { Hidden } from '../../../src/checks/hidden.js'
+import { Comparer } from '../../../src/hunt/explore/compare.js'
+import { createFieldReader } from '../../../src/hunt/fields.js'
+
+const widget = (spec) => ({ apiVersion: 'example.com/v1', kind: 'Widget', metadata: { name: 'demo' }, spec })
+const pathsOf = (differences) => differences.flatMap(({ fields }) => fields.map(({ path }) => path))
+
+for (const [key, a, b, textOf] of [
+  ['tenant', '00000000-0000-4000-8000-000000000001', '00000000-0000-4000-8000-000000000002', (value) => `${value} ${randomUUID()}`],
+  ['notAfter', '2040-01-02T03:04:05Z', '2041-01-02T03:04:05+01:00', String],
+  ['generation', 7, 8, String],
+])
+  t.test(key, async (t) => {
+    const snapshot = (wanted, applied) => {
+      const data = { [key]: textOf(applied), session: randomUUID() }
+      return { objects: [widget({ [key]: wanted }), { apiVersion: 'v1', kind: 'ConfigMap', metadata: { name: 'app' }, data }] }
+    }
+    const comparer = new Comparer(createFieldReader([]), widget({ [key]: a }), [snapshot(a, a), snapshot(a, a)])
+    const effectsOf = (applied) => pathsOf(comparer.effects([snapshot(a, a)], snapshot(b, applied), { path: ['spec', key], value: b }))
+    t.strictSame([effectsOf(b), effectsOf(a)], [[`data.${key}`], []], 'a copy is an effect')
+    const tracesOf = (applied) => pathsOf(comparer.traces([snapshot(b, b)], snapshot(b, applied), snapshot(a, a), new Hidden()))
+    t.strictSame([tracesOf(a), tracesOf(b)], [[`data.${key}`], []], 'a stale copy is a trace')
+  })
+
+t.test('a uid that the operator generates into the spec still varies', async (t) => {
+  const snapshot = (id = randomUUID()) => ({
+    objects: [widget({ id }), { apiVersion: 'v1', kind: 'ConfigMap', metadata: { name: 'app' }, data: { id } }],
+  })
+  const comparer = new Comparer(createFieldReader([]), widget({}), [snapshot(), snapshot()])
+  t.strictSame(comparer.traces([snapshot()], snapshot(), snapshot(), new Hidden()), [])
+})
