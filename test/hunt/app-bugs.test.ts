@@ -48,7 +48,7 @@ t.test('a restart that generates a new password is found, and no report shows a 
   t.match(textReport(result), /Secret default\/demo has a generated value that was replaced\s+- data.password: "<secret>"/)
   t.ok(result.findings[0].output.includes('the new password is <secret>'))
   t.match(JSON.stringify(result.findings[0].differences), 'db://app:<secret>@demo')
-  const { fingerprint: _, ...json } = result
+  const { fingerprint: _, digests: __, ...json } = result
   for (const report of [JSON.stringify(json), htmlReport(result), junitReport(result)]) t.notMatch(report, /[0-9a-f]{16}|\w{22}==/)
 })
 

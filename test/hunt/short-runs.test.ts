@@ -58,7 +58,7 @@ for (const waits of [[], [{ wait: 'configmap/copy', for: 'exists' }]]) {
 }
 
 test('a repair that never comes is a finding', 'gives-up', 'a', {}, (t, { report }) => {
-  t.match(report, /copy is missing.*longer than 600 ms, raise --repair-timeout.*\nfailed/s)
+  t.match(report, /copy is missing.*no new attempt within 600 ms.*raise --repair-timeout.*\nfailed/s)
   t.notMatch(report, 'repairs some faults')
 })
 
