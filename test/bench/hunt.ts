@@ -3,7 +3,7 @@ import { mkdtempSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { hunt, textReport } from '../../src/entry/hunt.js'
-import { app, base, createApp, nodeOperator, repaint, python, widgetFaults, workload } from '../hunt/fixtures.js'
+import { app, base, createApp, nodeOperator, python, repaint, widgetFaults, workload } from '../hunt/fixtures.js'
 import { report } from './report.js'
 
 for (const [name, command] of Object.entries({ Python: python, 'bundled @kubernetes/client-node': nodeOperator() }))
@@ -24,6 +24,7 @@ for (const how of ['learned', 'reused']) {
     onProgress: ({ phase }) => phase === 'testing' && reach('begins'),
     onResult: ({ points }) => points.some(({ outcome }) => outcome === 'passed') && reach('counts') && stop.abort(),
   }).catch((error) => (stop.signal.aborted ? undefined : Promise.reject(error)))
-  for (const [event, value] of seconds) report({ bench: 'hunt', what: `first point ${event}, runs without faults ${how}`, unit: 's' }, [value])
+  for (const [event, value] of seconds)
+    report({ bench: 'hunt', what: `first point ${event}, runs without faults ${how}`, unit: 's' }, [value])
 }
 rmSync(dir, { recursive: true })
