@@ -217,7 +217,7 @@ export interface RequestPosition {
 export interface WritePoint extends RequestPosition {
   /** Crashes the operator after or before the write, loses the write's response, or makes the write conflict. */
   readonly fault: 'crash-after' | 'crash-before' | 'lost-response' | 'conflict'
-  /** For a crash after a call to the outside service: the workload goes on to this change, a deletion, before the operator is back. */
+  /** For a crash: the workload goes on to this change, a deletion, before the operator is back. */
   readonly through?: number
 }
 

@@ -72,6 +72,13 @@ for (const [title, edits, plan, more] of [
     )
   })
 
+t.test('a finalizer that is not awaited shows a leak', slow, async (t) => {
+  const point = { fault: 'crash-before', change: 1, request: 'update buckets.example.com', occurrence: 1, through: 2 }
+  const command = changed(t, ['await addFinalizer(bucket)', 'addFinalizer(bucket)'])
+  const result = await hunt({ ...outside, command, workload: [create, { delete: 'bucket/photos' }], plan: { kind: 'HuntPlan', point } })
+  t.match(textReport(result), /Outside resource .* in buckets leaked/)
+})
+
 t.test('the correct operator passes on several jobs, and the gap before a record is tested first', slow, async (t) => {
   const result = await hunt({
     ...outside,
@@ -83,7 +90,8 @@ t.test('the correct operator passes on several jobs, and the gap before a record
   const descriptions = result.points.map(({ description }) => description)
   const isInGap = (text) => /^Crash after the service|^Crash before "create secrets/.test(text)
   t.ok(descriptions.findLastIndex(isInGap) < descriptions.findIndex((text) => /^Crash after "|^Stale/.test(text)), descriptions.join('\n'))
-  for (const text of ['(change 1), until "delete', 'Stale reads after a lost response']) t.match(descriptions.join(), text)
+  for (const text of ['/buckets" (change 1), until "delete', 'photos" (change 1), until "delete', 'Stale reads after a lost response'])
+    t.match(descriptions.join(), text)
   t.match(result.checked.join(), /stale-read \(stale responses: [1-9]/)
   t.notMatch(result.notChecked.join(), 'other servers')
 })

@@ -1,13 +1,14 @@
 /** Crashes, lost and slow responses, and errors at the operator's calls to its outside service. */
 import { sleep } from '../../base/clock.js'
 import { CodedError } from '../../base/errors.js'
+import type { Call } from '../recording.js'
 import type { OpenCall } from '../service/call-log.js'
 import type { HttpRequest, HttpResponse } from '../service/http.js'
 import type { ErrorPoint, HuntFault, RequestPosition, SlowPoint, WritePoint } from '../types.js'
 import { errorsMax, untilErrorsEnd } from './api-error.js'
 import { callAt, commonCalls, mayCreate, selectsCall } from './call-places.js'
-import { type Candidate, describeChange, type Fault, type Injector, type Learned, type RunControl } from './fault.js'
-import { canHurryAfter, deletesItsObject } from './timing.js'
+import type { Candidate, Fault, Injector, Learned, RunControl } from './fault.js'
+import { makeChangesThrough, untilDeletion } from './until-deletion.js'
 
 type CallPoint = WritePoint | SlowPoint | ErrorPoint
 type CallFault = Pick<Fault<CallPoint>, 'points' | 'inject'>
@@ -30,19 +31,12 @@ const errorPoints = (learned: Learned): Candidate<CallPoint>[] =>
     point: { fault: 'api-error', ...place, code: 500 },
   }))
 
-/** The user deletes the resource while the operator is down. Its next process must clean up what it may never have recorded. */
+/** A PUT can create too, so the first write of a change counts whatever its name is. */
 function deletionPoints(learned: Learned): Candidate<CallPoint>[] {
-  const [run] = learned.runs
-  return ('steps' in learned.testbed.workload ? commonCalls(learned) : []).flatMap(({ place, text, calls: [call] }) => {
-    let through = place.change
-    while (through > 0 && canHurryAfter(run, through)) through++
-    const cleansUp =
-      through > place.change && deletesItsObject(run, through) && run.calls.some((one) => one.isWrite && one.change === through)
-    // A PUT creates too, so the first write of a change counts whatever its name is.
-    const isFirst = call === run.calls.find((one) => one.isWrite && one.change === place.change)
-    if (!cleansUp || !(isFirst || mayCreate(call))) return []
-    return { description: `Crash after ${text}, until ${describeChange(run, through)}`, point: { fault: 'crash-after', ...place, through } }
-  })
+  const isFirst = (call: Call): boolean => call === learned.runs[0].calls.find((one) => one.isWrite && one.change === call.change)
+  return commonCalls(learned)
+    .filter(({ calls: [call] }) => isFirst(call) || mayCreate(call))
+    .flatMap(({ place, text }) => untilDeletion(learned, `Crash after ${text}`, { fault: 'crash-after', ...place }))
 }
 
 /** The faults of the API that also apply to the service. A point with `service` is injected from here. */
@@ -63,11 +57,7 @@ function injectDrop(point: CallPoint, run: RunControl): Injector {
   let effects = 0
   async function drop(open: OpenCall, message: string): Promise<undefined> {
     if (!isAt(point, run, open)) return undefined
-    const { through = 0 } = point as WritePoint
-    if (through > point.change) run.acted(`Held the service's response until change ${through} was made`)
-    for (let change = point.change; change < through; change++) await run.hurry()
-    // A run that has ended must not kill the operator of the next one.
-    run.signal.throwIfAborted()
+    await makeChangesThrough(point, run)
     run.acted(message)
     if (point.fault === 'lost-response') run.noteError(open.call)
     effects = point.fault === 'lost-response' ? 1 : await run.testbed.operator.crash(message)

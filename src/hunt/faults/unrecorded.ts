@@ -16,6 +16,7 @@ export function createUnrecordedTest(learned: Learned): (point: Point) => boolea
   const records = recordingWrites(learned)
   return (point) => {
     if (!('request' in point)) return false
+    if ('through' in point) return true
     if (point.service) return afterCall.includes(point.fault) || (point.fault === 'api-error' && callAt(point, run)?.isWrite === true)
     return beforeWrite.includes(point.fault) && records.some((write) => write === writeAt(point, run))
   }

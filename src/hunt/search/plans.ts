@@ -103,7 +103,7 @@ function pointProblem(point: unknown, path: string): string | undefined {
   const fault = huntFaults.find((name) => name === point['fault'])
   if (!fault) return `${path}.fault is missing or invalid`
   const mayBeOfService = fault in callFaults || fault === 'stale-read'
-  const mayOutlast = fault === 'crash-after' && point['service'] === true
+  const mayOutlast = fault === 'crash-after' || fault === 'crash-before'
   const fields: Fault<Point>['fields'] = {
     ...(mayOutlast && { through: (value: unknown) => value === undefined || isAtLeast(Number(point['change']) + 1)(value) }),
     ...faults[fault].fields,
