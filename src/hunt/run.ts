@@ -93,7 +93,7 @@ export class Run extends RunLog implements RunControl, OperatorListener {
     this.begin(this.start?.recording)
     const initial = observer.objects()
     this.checker.changedAt = this.began
-    if (service) service.handler = this.#callLog?.serve.bind(this.#callLog, this.#injector)
+    if (this.#callLog) service?.handle(this.#callLog.serve.bind(this.#callLog, this.#injector), this.signal)
     try {
       await operator
         .start(this)
@@ -110,7 +110,6 @@ export class Run extends RunLog implements RunControl, OperatorListener {
       this.workload.hurry.end()
       await operator.stop()
       await Promise.all(this.#tracked)
-      if (service) service.handler = undefined
     }
     checkService(this.testbed)
     this.end()

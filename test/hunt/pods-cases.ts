@@ -34,6 +34,24 @@ t.test('a chart with a webhook and two replicas passes', async (t) => {
   t.match(progress.join('\n'), /hook Job system\/announce did not run/)
 })
 
+t.test('an operator in a pod reaches the service, and its first call gets a fault', async (t) => {
+  const start = `import os, urllib.request
+urllib.request.urlopen(os.environ["SERVICE_URL"] + "/buckets", b'{"name": "logs"}')
+os.execv("/usr/bin/python3", ["python3", "-S", "/main.py"])`
+  const entry = await buildImage([[{ name: 'main.py', content: readFileSync(script) }, ...links]], {
+    config: { Entrypoint: ['/usr/bin/python3', '-S', '-c', start] },
+  })
+  writeFileSync('calling.tar', await ociArchiveOf(entry, ['docker.io/library/widgets:2']))
+  const result = await hunt({
+    ...{ ...chart, images: ['calling.tar'], set: ['image=widgets:2'], workload: [{ apply: widget }], replicas: 1 },
+    env: { SEEN_BY: 'webhook' },
+    service: [process.execPath, join(operators, 'cloud.mjs')],
+    check: ['curl', '-s', '{service}/state'],
+    plan: { kind: 'HuntPlan', point: { fault: 'crash-after', change: 0, request: 'POST /buckets', occurrence: 1, service: true } },
+  })
+  t.match(textReport(result), /Outside resource .* exists twice/)
+})
+
 t.test('a missing image is an error', (t) =>
   t.rejects(hunt({ ...chart, workload, set: ['image=absent:2'] }), { code: 'OperatorFailed', message: /cannot get the image "absent:2"/ }),
 )

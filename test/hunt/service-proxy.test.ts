@@ -23,7 +23,13 @@ const open = (words, resetTimeoutMs = 60_000) => openService(words, { resetTimeo
 async function started(t) {
   const service = await open([process.execPath, '-e', echo, '{port}', '{dir}'])
   t.teardown(() => service.close())
+  await restart(service)
   return service
+}
+
+async function restart(service) {
+  await service.restart(signal)
+  service.handle(service.forward.bind(service), signal)
 }
 
 async function send({ port }, path, { body, ...more } = {}) {
@@ -42,7 +48,7 @@ t.test('a call arrives as it was sent, and a restart forgets everything', option
   const encodingOf = async (more) => (await send(service, '/', { headers: { 'accept-encoding': 'gzip', ...more } })).encoding
   t.strictSame([await encodingOf({}), await encodingOf({ authorization: 'SignedHeaders=accept-encoding;host' })], [undefined, 'gzip'])
   const old = Number(new URL(service.directUrl).port)
-  await service.restart(signal)
+  await restart(service)
   t.same(await send(service, '/'), { status: 200, count: 1, url: '/', host: sent.host, body: '', files: [] })
   const ports = [old, Number(new URL(service.directUrl).port), service.port]
   await service.close()
@@ -73,6 +79,20 @@ t.test('a service that fails says how', options, async (t) => {
   await t.rejects(send(service, '/exit'), { code: 'ECONNRESET' })
   while (!service.failure()) await new Promise((resolve) => setImmediate(resolve))
   t.match(service.failure(), 'exited with code 3')
-  await service.restart(signal)
+  await restart(service)
   t.has(await send(service, '/'), { count: 1 })
+})
+
+t.test('a call between two runs waits for the next, unless its sender has gone', options, async (t) => {
+  const service = await started(t)
+  await service.restart(signal)
+  const killed = new AbortController()
+  const gone = send(service, '/gone', { signal: killed.signal })
+  const [, response] = await once(service.server, 'request')
+  killed.abort()
+  await Promise.all([t.rejects(gone), once(response, 'close')])
+  const waiting = send(service, '/waiting')
+  await once(service.server, 'request')
+  await restart(service)
+  t.has(await waiting, { count: 1, url: '/waiting' })
 })

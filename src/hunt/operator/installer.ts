@@ -9,6 +9,7 @@ import type { Unstructured } from '../../cluster/handle/kinds.js'
 import type { Operator } from '../operator.js'
 import type { Settings } from '../options.js'
 import { objectId } from '../requests.js'
+import type { OutsideService } from '../service/http.js'
 import { isWebhookDown } from '../webhook-errors.js'
 import type { PodHost, PodParts } from './pod-host.js'
 import { gatewayService, onOperatorNode, operatorNode, podSpecOf, redirected, selects, webhookPorts } from './pod-template.js'
@@ -19,6 +20,7 @@ interface Parts extends PodParts {
   readonly settings: Settings
   readonly operator: Operator
   readonly host: PodHost
+  readonly service?: OutsideService | undefined
 }
 
 const pollMs = 50
@@ -44,7 +46,9 @@ export class Installer {
   }
 
   async run(): Promise<void> {
-    const { cluster, observer, operator, release, settings } = this.#parts
+    const { cluster, observer, operator, release, settings, service } = this.#parts
+    const installing = new AbortController()
+    service?.handle(service.forward.bind(service), installing.signal)
     for (const name of new Set([release.namespace, release.deployment.metadata.namespace]))
       await cluster.apply({ apiVersion: 'v1', kind: 'Namespace', metadata: { name } })
     await this.#untilReady(await this.#apply(release.prerequisites))
@@ -61,6 +65,7 @@ export class Installer {
       await this.#untilSetUp()
       await settings.setup?.(cluster)
     } finally {
+      installing.abort()
       await operator.stop()
     }
     await observer.catchUp()

@@ -28,10 +28,13 @@ export interface OutsideService {
   readonly directUrl: string
   /** The address in front of it, which the operator gets. */
   readonly url: string
-  /** Without one, calls are forwarded as they are. */
-  handler: CallHandler | undefined
   /** What the address in front of it could not handle, as sentences for the report. */
   readonly problems: ReadonlySet<string>
+  /**
+   * Passes the calls to a run's handler until `ended` aborts. Calls between two runs wait for the next, because an operator in a pod
+   * restarts at once.
+   */
+  handle(handler: CallHandler, ended: AbortSignal): void
   forward(request: HttpRequest, signal: AbortSignal): Promise<HttpResponse>
   /** Replaces it with a new one, unless nothing has used it yet. */
   restart(signal: AbortSignal): Promise<void>

@@ -1,5 +1,5 @@
 /** The HTTP server in front of an outside service. Whatever host a request names, it goes only to that service. */
-import { once } from 'node:events'
+import { EventEmitter, once } from 'node:events'
 import { createServer, type IncomingMessage, type OutgoingHttpHeaders, type Server, type ServerResponse, request as send } from 'node:http'
 import type { AddressInfo } from 'node:net'
 import { pipeline } from 'node:stream/promises'
@@ -16,13 +16,15 @@ const endToEnd = (headers: HttpHeaders): Record<string, string | string[] | unde
   Object.fromEntries(Object.entries(headers).filter(([name]) => !connectionHeaders.includes(name)))
 
 export class ServiceProxy implements OutsideService {
-  handler: CallHandler | undefined
   readonly problems = new Set<string>()
   readonly server: Server
   readonly #command: ServiceCommand
   readonly #host: string
   /** When each call that has no response yet arrived. */
   readonly #open = new Map<ServerResponse, number>()
+  /** Undefined between runs. */
+  #handler: CallHandler | undefined
+  readonly #runs = new EventEmitter().setMaxListeners(0)
   #port = 0
   #isFresh = false
 
@@ -70,9 +72,16 @@ export class ServiceProxy implements OutsideService {
   }
 
   async restart(signal: AbortSignal): Promise<void> {
+    this.#handler = undefined
     const isFresh = this.#isFresh && !this.failure()
     this.#isFresh = false
     if (!isFresh) await this.#command.restart(signal)
+  }
+
+  handle(handler: CallHandler, ended: AbortSignal): void {
+    this.#handler = handler
+    ended.addEventListener('abort', () => (this.#handler = undefined), { once: true })
+    this.#runs.emit('start', handler)
   }
 
   failure(): string | undefined {
@@ -100,14 +109,14 @@ export class ServiceProxy implements OutsideService {
   async #serve(incoming: IncomingMessage, response: ServerResponse): Promise<void> {
     const closed = new AbortController()
     response.once('close', () => closed.abort())
-    // A call belongs to the run in which it began.
-    const handler = this.handler ?? this.forward.bind(this)
+    // The call of a killed process ends with its connection, and so never reaches the next run.
+    const [handler]: CallHandler[] = this.#handler ? [this.#handler] : await once(this.#runs, 'start', { signal: closed.signal })
     const request = await this.#read(incoming)
     if (typeof request === 'string') {
       this.problems.add(request)
       return void response.writeHead(501, { connection: 'close' }).end(`${request}\n`)
     }
-    const { status, headers, body } = await handler(request, closed.signal)
+    const { status, headers, body } = await (handler as CallHandler)(request, closed.signal)
     this.#open.delete(response)
     response.writeHead(status, endToEnd(headers)).flushHeaders()
     await pipeline(body, response)
