@@ -1,5 +1,6 @@
 /** Learns from several versions of a text which parts of it vary, and checks the other parts of another version. */
 import { tally } from '../../base/lists.js'
+import { hasPlaceholder } from '../outside/renaming.js'
 
 /** Stands for a varying part, where a template is shown. */
 export const varyingMark = '<varies>'
@@ -150,7 +151,7 @@ const lineCountOf = (text: string): number => text.split('\n').length
 function fitsVarying(part: Part, text: string): boolean {
   const texts = part.map(textOf)
   // The length of encoded data decides its number of lines, and the placeholder of an outside id is unlike any id.
-  if (texts.some((one) => /-----BEGIN|<id of /.test(one))) return true
+  if (texts.some((one) => one.includes('-----BEGIN') || hasPlaceholder(one))) return true
   const measure = [punctuationOf, lineCountOf].find((one) => areEqual(texts.map((version) => one(version))))
   return !measure || measure(text) === measure(texts[0] ?? '')
 }

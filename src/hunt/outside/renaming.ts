@@ -18,6 +18,9 @@ export const anyId = '<id of a resource>'
 const placeholderStart = '<id of '
 export const placeholderOf = (name: string): string => `${placeholderStart}${name}>`
 
+/** Matches each placeholder. Its group is the name. */
+export const placeholders = new RegExp(`${placeholderStart}([^>]*)>`, 'g')
+
 const isBase64 = (text: string): boolean => /^[A-Za-z\d+/]*={0,2}$/.test(text) && text.length % 4 === 0
 
 /** `text` is a name, a path or a value in JSON. The value of a Secret has its placeholders in base64. */

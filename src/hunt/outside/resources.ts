@@ -14,7 +14,7 @@ import type { Written } from '../workload-values.js'
 import { createDescriber, recordsOf } from './features.js'
 import { type Identity, idAt, identityOf, type Known, labelOf, textAt } from './identity.js'
 import { type Listing, ListingReader, type Resource } from './listing.js'
-import { type Alias, anyId, hasPlaceholder, placeholderOf, Renamer } from './renaming.js'
+import { type Alias, anyId, hasPlaceholder, placeholderOf, placeholders, Renamer } from './renaming.js'
 
 interface Slot {
   readonly name: string
@@ -198,7 +198,7 @@ export class OutsideResources {
     const runs = this.#given.filter((states) => checkOf(states[stage])).length
     const isSteady = (list: string): boolean => slots.every((slot) => slot.list !== list || slot.versions.size === runs)
     const shown = (text: string, isActual: boolean): string =>
-      text.replace(/<id of (.+?#\d+)>/g, (all, name) => {
+      text.replace(placeholders, (all, name) => {
         const slot = slots.find((one) => one.name === name)
         const resource = slot && placement.filled.get(slot)
         const id = idAt(resource, slot?.identity?.idPath)
