@@ -207,5 +207,5 @@ t.test('with an API server', async (t) => {
   await t.rejects(describe({ fields: ['spec.imgae'] }), { code: 'InvalidOption', message: /"spec.imgae"/ })
   await t.rejects(sampleWorkload(await read(gadget({ replicas: -1 })), cluster), { code: 'InvalidWorkload', message: /spec.replicas/ })
   await t.rejects(sampleWorkload(await read(gadget({ replica: 1 })), cluster), { code: 'InvalidWorkload', message: /replica\b/ })
-  await t.rejects(sampleWorkload(await read(secret), cluster), /no CRD is installed for Secret/)
+  await t.rejects(sampleWorkload(await read({ ...gadget({}), kind: 'Gizmo' }), cluster), /no CRD is installed for Gizmo/)
 })
