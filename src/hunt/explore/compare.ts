@@ -44,6 +44,7 @@ function withFields(differences: readonly Difference[], keep: (field: FieldDiffe
 export class Comparer {
   readonly #read: FieldReader
   readonly #subject: Unstructured
+  readonly #baselines: readonly Snapshot[]
   readonly #varying: ReadonlySet<string>
   readonly #randomlyNamedKinds: ReadonlySet<string>
 
@@ -51,6 +52,7 @@ export class Comparer {
   constructor(read: FieldReader, subject: Unstructured, baselines: readonly Snapshot[]) {
     this.#read = read
     this.#subject = subject
+    this.#baselines = baselines
     const names = baselines.map(({ objects }) => new Set(objects.map(describeObject)))
     const random = baselines
       .flatMap(({ objects }) => objects)
@@ -82,7 +84,9 @@ export class Comparer {
   /** How `reached` differs from a creation with the same spec. `origin` is a creation with the spec that it had before. */
   traces(created: readonly Snapshot[], reached: Snapshot, origin: Snapshot | undefined, hidden: Hidden): Difference[] {
     const bySpec = new Set(
-      (origin ? this.#differences(created, origin) : []).flatMap(({ object, fields }) => fields.map(({ path }) => `${object}: ${path}`)),
+      (origin ? this.#differencesInParts(created, origin) : []).flatMap(({ object, fields }) =>
+        fields.map(({ path }) => `${object}: ${path}`),
+      ),
     )
     // A pass that cannot reach the application may end before it writes the status.
     const stale = [...created, reached].flatMap(({ cutOff = [] }) => cutOff)
@@ -93,7 +97,7 @@ export class Comparer {
       return !hidden.hides('update-trace', name, !isTrace(field, kindOf(of), this.#isOwn(of), bySpec.has(name)))
     }
     const isKeptClaim = (one: Difference): boolean => kindOf(one) === 'PersistentVolumeClaim' && one.type !== 'missing'
-    const differences = this.#differences(created.map(withoutFinishedJobs), withoutFinishedJobs(reached))
+    const differences = this.#differencesInParts([...new Set(created)].map(withoutFinishedJobs), withoutFinishedJobs(reached))
     const all = withFields(differences, isReported).filter((one) => !hidden.hides('update-trace', one.object, isKeptClaim(one)))
     // Pods only repeat what is wrong with their workload.
     return all.some((one) => workloadKinds.includes(kindOf(one))) ? all.filter((one) => kindOf(one) !== 'Pod') : all
@@ -111,6 +115,14 @@ export class Comparer {
     return all.some((one) => kindOf(one) === 'StatefulSet') ? all.filter((one) => kindOf(one) !== 'PersistentVolumeClaim') : all
   }
 
+  /**
+   * Whether this creation has other settings than the baselines within a value that varies, such as a file with a random token. It then
+   * takes a second creation to learn which parts of that value are steady.
+   */
+  changesVaryingValue(created: Snapshot): boolean {
+    return this.#steadyPartDifferences(this.#baselines, created).length > 0
+  }
+
   /** The objects that the operator has made. */
   dependents(start: readonly KubeObject[], given: readonly KubeObject[], { objects }: Snapshot): KubeObject[] {
     const known = new Set([...start, ...given].map(({ kind, metadata }) => `${kind}/${metadata.name}`))
@@ -126,18 +138,44 @@ export class Comparer {
     return this.#oracle(expected, varying, [actual]).compare(0, stateOf(actual.objects))
   }
 
+  /** Also compares the steady parts of the values that vary. For a single creation, the baselines show which parts those are. */
+  #differencesInParts(created: readonly Snapshot[], actual: Snapshot): Difference[] {
+    const [first, ...others] = new Set(created)
+    const models = first && others.length > 0 ? [first, ...others] : first && !this.changesVaryingValue(first) ? this.#baselines : []
+    const [whole, parts] = [this.#differences(created, actual), this.#steadyPartDifferences(models, actual)]
+    const isSame = (a: Difference, b: Difference): boolean => a.object === b.object && a.type === b.type
+    const merged = whole.map((one) => {
+      const more = parts.find((other) => isSame(one, other))?.fields ?? []
+      return { ...one, fields: [...one.fields, ...more.filter(({ path }) => !one.fields.some((field) => field.path === path))] }
+    })
+    return [...merged, ...parts.filter((one) => !whole.some((other) => isSame(one, other)))]
+  }
+
+  /** The values that vary between `runs`, and in which `actual` lacks a part that they all have. */
+  #steadyPartDifferences(runs: readonly Snapshot[], actual: Snapshot): Difference[] {
+    if (runs.length < 2) return []
+    const states = runs.map(({ objects }) => [stateOf(objects)])
+    const oracle = new Oracle(states, this.#readerFor([...runs, actual]), this.#varying)
+    const changed = oracle.compare(0, stateOf(actual.objects)).filter(({ type }) => type === 'changed')
+    return withFields(changed, (field, of) => Boolean(field.expected && field.actual) && oracle.varying.has(`${of.object}: ${field.path}`))
+  }
+
+  #readerFor(snapshots: readonly Snapshot[]): FieldReader {
+    const isSubject = ({ kind, metadata }: KubeObject): boolean =>
+      kind === this.#subject.kind && metadata.name === this.#subject.metadata.name
+    return showingSpecValues(
+      this.#read,
+      snapshots.flatMap(({ objects }) => objects.filter(isSubject)),
+    )
+  }
+
   /**
    * Builds an oracle that expects these snapshots. It treats a name as generated only if its runs disagree on it, so each snapshot is also
    * given as a copy with those names changed. One real run is then enough. It cannot show what is steady within a value, so the
    * oracle is coarse.
    */
   #oracle(snapshots: readonly Snapshot[], varying: Iterable<string>, compared: readonly Snapshot[] = []): Oracle {
-    const isSubject = ({ kind, metadata }: KubeObject): boolean =>
-      kind === this.#subject.kind && metadata.name === this.#subject.metadata.name
-    const read = showingSpecValues(
-      this.#read,
-      [...snapshots, ...compared].flatMap(({ objects }) => objects.filter(isSubject)),
-    )
+    const read = this.#readerFor([...snapshots, ...compared])
     const renamed = (one: KubeObject): KubeObject =>
       one.metadata.generateName || this.#randomlyNamedKinds.has(one.kind)
         ? { ...one, metadata: { ...one.metadata, name: `${one.metadata.name}-` } }

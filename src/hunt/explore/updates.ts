@@ -27,6 +27,8 @@ export async function checkUpdates(experiment: Experiment, first: Round): Promis
     const again = crashIn(experiment, await experiment.round())
     return again ? failed(again) : { outcome: 'unconfirmed', symptoms: crash.symptoms }
   }
+  const { comparer } = experiment.bench.baseline
+  if ([first.at.a, first.at.b].some((created) => created && comparer.changesVaryingValue(created))) await experiment.round()
   for (const stage of ['ab', 'ba', 'aba'] as const) {
     const outcome = await checkUpdate(experiment, first, stage)
     if (outcome) return outcome

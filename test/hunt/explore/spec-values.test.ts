@@ -32,3 +32,24 @@ t.test('a uid that the operator generates into the spec still varies', async (t)
   const comparer = new Comparer(createFieldReader([]), widget({}), [snapshot(), snapshot()])
   t.strictSame(comparer.traces([snapshot()], snapshot(), snapshot(), new Hidden()), [])
 })
+
+for (const [kind, encode] of [
+  ['ConfigMap', String],
+  ['Secret', btoa],
+])
+  t.test(`a stale setting beside a random token in a ${kind}`, async (t) => {
+    const snapshot = (size, applied = size) => {
+      const data = { conf: encode(`size=${applied}\ntoken=x${randomUUID().replaceAll('-', '')}\n`) }
+      return { objects: [widget({ size }), { apiVersion: 'v1', kind, metadata: { name: 'app' }, data }] }
+    }
+    const comparer = new Comparer(createFieldReader([]), widget({ size: 3 }), [snapshot(3), snapshot(3)])
+    const tracesOf = (created, reached, origin) => pathsOf(comparer.traces(created, reached, origin, new Hidden()))
+    t.strictSame(
+      [snapshot(3), snapshot(4)].map((one) => comparer.changesVaryingValue(one)),
+      [false, true],
+    )
+    t.strictSame(tracesOf([snapshot(4), snapshot(4)], snapshot(4, 3), snapshot(3)), ['data.conf'], 'the update is not applied')
+    t.strictSame(tracesOf([snapshot(4), snapshot(4)], snapshot(4), snapshot(3)), [], 'it is applied')
+    t.strictSame(tracesOf([snapshot(3)], snapshot(3, 4), snapshot(4)), ['data.conf'], 'the baselines stand in for a second creation')
+    t.strictSame(tracesOf([snapshot(4)], snapshot(4), snapshot(3)), [], 'but not if they have another setting')
+  })
