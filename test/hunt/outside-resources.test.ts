@@ -185,3 +185,41 @@ t.test('an entry with the id from an earlier release accepts the finding', async
     t.notOk(findings.tolerates(plan, judged(() => [stateOf([], ['a'])], stateOf([], ['b'])).symptoms))
   }
 })
+
+t.test('the order of settings', async (t) => {
+  const rule = (action, cidr) => ({ action, cidr })
+  const [allow, deny, log] = [rule('allow', '10.0.0.0/8'), rule('deny', '0.0.0.0/0'), rule('log', '::/0')]
+  const shapes = {
+    'output.<order>': (all) => all,
+    'output.entries.<order>': (all) => ({ entries: all }),
+    'output.rules.<order>': (all) => ({ rules: all.map((one) => ({ id: `r-${hex(4)}`, name: one.action, ...one })) }),
+    'output.firewalls.ingress.<order>': (all) => ({
+      firewalls: shuffled([
+        { name: 'a', ingress: all },
+        { name: 'b', ingress: [deny, allow] },
+      ]),
+    }),
+    'output.zones.servers.<order>': (all) => ({ zones: [{ name: 'a', servers: all.map(({ action }) => action) }] }),
+  }
+  for (const [path, shape] of Object.entries(shapes)) {
+    const state = (all) => stateOf([], json(shape(all)))
+    const run = () => [state([log, allow, deny])]
+    const key = `Check command: ${path}`
+    t.match(judged(run, state([log, deny, allow])), { keys: { 0: key, length: 1 }, harm: 'misconfiguration' }, path)
+    t.same(judged(run, state([log, allow, deny])).keys, [], 'the same order')
+    t.same(judged(run, state([log, deny, allow]), [`Check:${path}`]).keys, [], 'ignored')
+    t.notOk(judged(run, state([log, deny])).keys.includes(key), 'a missing item changes no order')
+    const varying = (n) => [state(n === 0 ? [log, allow, deny] : [allow, log, deny])]
+    t.same(judged(varying, state([deny, allow, log])).keys, [], 'an order that varies without faults')
+  }
+})
+
+t.test('resources with their own id or name, and lines of text, may come in any order', async (t) => {
+  const prints = [
+    (names) => json(names.map((name) => ({ name }))),
+    (names) => json({ buckets: names.map((color) => ({ id: hex(4), color })) }),
+    (names) => names,
+    (names) => names.map((name) => `${hex(1)} ${name}`),
+  ]
+  for (const print of prints) t.same(judged(() => [stateOf([], print(['one', 'two']))], stateOf([], print(['two', 'one']))).keys, [])
+})

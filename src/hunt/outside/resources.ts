@@ -6,14 +6,15 @@ import type { KubeObject } from '../../api/meta/object.js'
 import { grouped } from '../../base/lists.js'
 import { describeObject } from '../../checks/invariants/cluster-state.js'
 import { checkId, isOfCheck, isOfResource, labelPaths, outsideKind } from '../check-output.js'
-import type { FieldReader } from '../fields.js'
+import { type FieldReader, orderKey } from '../fields.js'
 import { type Features, pairUp } from '../pairing.js'
 import type { State } from '../state.js'
 import type { Difference } from '../types.js'
 import type { Written } from '../workload-values.js'
 import { createDescriber, recordsOf } from './features.js'
 import { type Identity, idAt, identityOf, type Known, labelOf, textAt } from './identity.js'
-import { type Listing, ListingReader, type Resource } from './listing.js'
+import { keyPath, type Listing, ListingReader, type Resource } from './listing.js'
+import { isNamedAsOrdered, orderFields, orderPathOf, reordering, type Sequence } from './order.js'
 import { type Alias, anyId, hasPlaceholder, placeholderOf, placeholders, Renamer } from './renaming.js'
 
 interface Slot {
@@ -28,6 +29,7 @@ interface Slot {
 
 /** Where the resources of one state went. */
 interface Placement {
+  /** In the order of the output. */
   readonly filled: Map<Slot, Resource>
   readonly extra: { readonly resource: Resource; readonly parent: Slot | undefined }[]
 }
@@ -54,6 +56,9 @@ export class OutsideResources {
   /** By stage. */
   readonly #slots: Slot[][] = []
   readonly #ambiguousLists = new Set<string>()
+  /** By stage, those of the first run without faults. */
+  readonly #usualPlacements: readonly (Placement | undefined)[]
+  #known: Known | undefined
 
   constructor(runs: readonly (readonly State[])[], read: FieldReader, written: () => readonly Written[]) {
     this.#given = runs
@@ -61,6 +66,7 @@ export class OutsideResources {
     const checks = runs.flat().flatMap((state) => checkOf(state) ?? [])
     this.#reader = new ListingReader(checks.map((check) => check['output']))
     const placements = runs.map((states, run) => states.map((state, stage) => this.#place(stage, state, run)))
+    this.#usualPlacements = placements[0] ?? []
     if (checks.length > 0) this.#learnIdentities(written())
     this.runs = runs.map((states, run) =>
       states.map((state, stage) => {
@@ -151,6 +157,7 @@ export class OutsideResources {
       isDerived: (text) => [...names].some((name) => `-${text.replace(/[_/.]/g, '-')}-`.includes(`-${name}-`)),
       isAssigned: (text) => [...uids].some((uid) => uid && text.includes(uid)),
     }
+    this.#known = known
     const slots = this.#slots.flat()
     for (const slot of slots) slot.identity = identityOf([...slot.versions.values()], known)
     const ids = slots.flatMap(({ list, versions, identity }) =>
@@ -168,6 +175,45 @@ export class OutsideResources {
     })
   }
 
+  /** The lists whose order is compared. A service chooses the order of resources that have their own id or name. */
+  #sequences(placement: Placement | undefined): Sequence[] {
+    const filled = [...(placement?.filled ?? [])]
+    const renamer = new Renamer(this.#aliases(placement))
+    const isSetting = ([{ list, identity }, { fields, line }]: [Slot, Resource]): boolean =>
+      !fields.has(keyPath) &&
+      (isNamedAsOrdered(list) || !(identity?.idPath || (line === undefined ? identity?.namePath : this.#known?.isDerived(line))))
+    const ofResources = [...grouped(filled.filter(isSetting), ([{ list, parent }]) => `${parent?.name} ${list}`).values()].map((all) => ({
+      list: all[0]?.[0].list ?? '',
+      owner: all[0]?.[0].parent?.name ?? '',
+      items: all.map(([slot, resource]) => ({ key: slot.name, label: labelOf(resource, slot.identity) })),
+    }))
+    const ofValues = filled.flatMap(([slot, { fields }]) =>
+      [...fields].flatMap(([path, values]): Sequence[] => {
+        if (!Array.isArray(values)) return []
+        const items = values.map((value) => ({ key: String(renamer.scalar(value, path)), label: String(value) }))
+        const namesResources = items.some(({ key }) => hasPlaceholder(key) || this.#known?.isDerived(key))
+        const list = slot.list ? `${slot.list}.${path}` : path
+        return namesResources && !isNamedAsOrdered(list) ? [] : [{ list, owner: slot.name, items }]
+      }),
+    )
+    return [...ofResources, ...ofValues].filter(({ items }) => items.length > 1)
+  }
+
+  /** Shows a changed order by its items, and drops one that only follows from a missing or extra item. */
+  #withOrdersShown(stage: number, placement: Placement, differences: readonly Difference[]): Difference[] {
+    return differences.flatMap((difference) => {
+      if (difference.object !== checkId || difference.type !== 'changed') return [difference]
+      const fields = difference.fields.flatMap((field) => {
+        if (!field.path.endsWith(orderKey)) return [field]
+        const at = (one: Placement | undefined): Sequence[] =>
+          this.#sequences(one).filter(({ list }) => fieldPrefix + orderPathOf(list) === field.path)
+        const change = reordering(at(this.#usualPlacements[stage]), at(placement))
+        return change ? [{ path: field.path, ...change }] : []
+      })
+      return fields.length > 0 ? [{ ...difference, fields }] : []
+    })
+  }
+
   #aligned(state: State, placement: Placement | undefined, renamer: Renamer): State {
     const check = checkOf(state)
     if (!check || !placement) return state
@@ -182,8 +228,9 @@ export class OutsideResources {
       })
       return { apiVersion: check.apiVersion, kind: outsideKind, metadata: { name }, output: Object.fromEntries(output) }
     })
+    const output = Object.fromEntries([...rest, ...orderFields(this.#sequences(placement))])
     // The number of items is all that is left to compare if --ignore names the whole output.
-    const summary = { ...head, ...(!this.#isCompared(check, 'output') && { count }), output: Object.fromEntries(rest) }
+    const summary = { ...head, ...(!this.#isCompared(check, 'output') && { count }), output }
     return { ...state, objects: [...state.objects.filter((one) => one !== check).map((one) => renamer.object(one)), summary, ...resources] }
   }
 
@@ -204,7 +251,7 @@ export class OutsideResources {
         const id = idAt(resource, slot?.identity?.idPath)
         return id ?? (slot && !isActual ? `<id of the missing ${listName(slot.list)}>` : all)
       })
-    const reported = differences.flatMap((difference): Difference[] => {
+    const reported = this.#withOrdersShown(stage, placement, differences).flatMap((difference): Difference[] => {
       const fields = difference.fields.map(({ path, expected, actual }) => ({
         path,
         ...(expected && { expected: shown(expected, false) }),

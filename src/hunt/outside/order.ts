@@ -1,0 +1,50 @@
+/** Compares the order of those lists in the check's output in which it can be a setting, as it is for firewall rules. */
+import { grouped } from '../../base/lists.js'
+import { orderKey } from '../fields.js'
+import type { Difference } from '../types.js'
+
+/** One list of one state. */
+export interface Sequence {
+  /** Such as 'firewalls.rules'. Empty at the top of the output. */
+  readonly list: string
+  /** The slot of the resource that holds the list. Empty if there is none. */
+  readonly owner: string
+  /** An item has the same `key` in every run. `label` is for the report. */
+  readonly items: readonly { readonly key: string; readonly label: string }[]
+}
+
+/** Whether the list's name says that its order matters, even if its items have ids or names. */
+export const isNamedAsOrdered = (list: string): boolean =>
+  /(rules?|routes|acls?|chains?|filters|steps|statements?|middlewares?|order)$/i.test(list)
+
+export const orderPathOf = (list: string): string => (list ? `${list}.${orderKey}` : orderKey)
+
+/** One field for each path, with the order of all lists at that path. */
+export function orderFields(sequences: readonly Sequence[]): [string, string][] {
+  return [...grouped(sequences, ({ list }) => list)].map(([list, all]) => {
+    const orders = all.map(({ owner, items }) => JSON.stringify([owner, ...items.map(({ key }) => key)]))
+    return [orderPathOf(list), orders.sort().join()]
+  })
+}
+
+/** The labels of the items that `other` has too. An item that is missing or extra is reported by itself. */
+function sharedLabels({ items }: Sequence, other: Sequence): { keys: string; labels: string[] } {
+  const left = other.items.map(({ key }) => key)
+  const shared = items.filter(({ key }) => left.includes(key) && left.splice(left.indexOf(key), 1))
+  return { keys: JSON.stringify(shared.map(({ key }) => key)), labels: shared.map(({ label }) => label) }
+}
+
+const isSorted = (labels: readonly string[]): boolean => labels.every((label, i) => (labels[i - 1] ?? '') <= label)
+
+/** The first of `own` whose items have changed places, compared with `usual`. Both have the lists of one path. */
+export function reordering(usual: readonly Sequence[], own: readonly Sequence[]): Omit<Difference['fields'][number], 'path'> | undefined {
+  for (const sequence of own) {
+    const model = usual.find(({ owner }) => owner === sequence.owner)
+    if (!model) continue
+    const [expected, actual] = [sharedLabels(model, sequence), sharedLabels(sequence, model)]
+    // Sorting puts generated ids in a random order, and the lines of a text are always sorted.
+    if (expected.keys === actual.keys || (isSorted(expected.labels) && isSorted(actual.labels))) continue
+    return { expected: JSON.stringify(expected.labels), actual: JSON.stringify(actual.labels) }
+  }
+  return undefined
+}
