@@ -37,7 +37,7 @@ export const layers: Readonly<Record<string, Layer>> = {
       host: ['user-namespace', 'host-tools', 'make-directory'],
       commands: ['spawn-command', 'command-guard'],
       files: ['atomic-write', 'make-directory'],
-      cache: ['cache-directory'],
+      cache: ['cache-directory', 'launchers'],
       sockets: ['relayed-socket'],
     },
   },
@@ -321,7 +321,7 @@ export const layers: Readonly<Record<string, Layer>> = {
       ...['cluster:checks', 'cluster:files', 'cluster:backups', 'cluster:manifests', 'cluster:control'],
     ],
   },
-  kind: { may: ['base', 'api', 'client', 'flags', 'config', 'local-clusters'] },
+  kind: { may: ['base', 'api', 'client', 'flags', 'machine:cache', 'config', 'local-clusters'] },
   container: {
     may: [
       ...['base', 'api', 'client', 'flags', 'images', 'nodejs', 'machine:commands', 'config', 'index.ts', 'local-clusters'],
@@ -333,7 +333,7 @@ export const layers: Readonly<Record<string, Layer>> = {
   cli: {
     may: [
       ...['base', 'api', 'flags', 'client', 'images', 'checks', 'chaos', 'trace', 'config', 'nodejs', 'federation:hub', 'store:files'],
-      ...['machine:files', 'machine:cache', 'machine:commands'],
+      ...['machine:files', 'machine:cache', 'machine:commands', 'machine:host'],
       ...['cluster:checks', 'cluster:files', 'cluster:backups', 'cluster:manifests', 'cluster:control', 'cluster:pool', 'cluster:entries'],
       ...[
         'sim:runs',
