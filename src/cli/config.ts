@@ -24,14 +24,20 @@ function checkNodeCount(name: string, text: string): void {
         throw fileError(name, `it has more than ${limits.simulatedNodesMax} nodes, which no runtime allows`, field)
 }
 
-/** Prints the file's warnings. Throws 'FileUnusable'. */
-export async function readConfig<Flags extends object>(path: string, flags: Flags): Promise<Config<Flags>> {
+/** `name` is for messages. Throws 'FileUnusable'. */
+export async function readConfigText(path: string): Promise<{ name: string; text: string }> {
   const name = path === '-' ? 'standard input' : path
   const isPiped = path === '-' || isBackgroundProcess()
   const text = isPiped ? await readTextStream(name, process.stdin, 16) : readTextFile(path, { role: '--config' })
   // The command before the pipe has probably failed.
   if (path === '-' && text.trim() === '') throw fileError(name, 'it is empty')
   checkNodeCount(name, text)
+  return { name, text }
+}
+
+/** Prints the file's warnings. Throws 'FileUnusable'. */
+export async function readConfig<Flags extends object>(path: string, flags: Flags): Promise<Config<Flags>> {
+  const { name, text } = await readConfigText(path)
   const fields = readDocument(name, text, 'text')
   if (!('kind' in fields || 'apiVersion' in fields)) return { file: readConfigFile(name, text), flags, text }
   const { translateKindFile } = await import('../kind/translate.js')

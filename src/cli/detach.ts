@@ -9,7 +9,7 @@ import { makeDirectory } from '../machine/make-directory.js'
 import { exitCodes } from './exit-codes.js'
 import { onInterrupt } from './interrupt.js'
 
-/** Marks the background process, whose command line is the same. */
+/** Marks the background process. */
 const detachedVariable = 'TROUPE_DETACHED'
 
 /**
@@ -34,11 +34,35 @@ async function openLog(path: string): Promise<number> {
  * after printing why it is not.
  */
 export async function startDetached(name: string, logPath: string, input?: string): Promise<Registration | number> {
+  const outcome = await launchDetached(name, logPath, { args: process.argv.slice(1), input })
+  if ('registration' in outcome) {
+    process.stderr.write(outcome.warnings)
+    return outcome.registration
+  }
+  const { log, cause, exitCode } = outcome
+  // On a full disk, the log lacks the cause.
+  process.stderr.write(cause === undefined || log.includes(cause) ? log : `${log}troupe: ${cause}\n`)
+  return exitCode
+}
+
+interface Launch {
+  /** Node's arguments for `troupe up --detach` or `troupe start`. */
+  readonly args: readonly string[]
+  readonly input: string | undefined
+}
+
+type Outcome = { readonly warnings: string } & (
+  | { readonly registration: Registration }
+  | { readonly exitCode: number; readonly log: string; readonly cause: string | undefined }
+)
+
+/** Resolves when the cluster is up, or its process has ended. It prints nothing. */
+export async function launchDetached(name: string, logPath: string, { args, input }: Launch): Promise<Outcome> {
   const log = await openLog(logPath)
   const { signal } = onInterrupt()
   const env = { ...allocation, ...process.env, [detachedVariable]: '1' }
   const stdin = input === undefined ? 'ignore' : 'pipe'
-  const child = spawn(process.execPath, process.argv.slice(1), { detached: true, stdio: [stdin, log, log, 'ipc'], env })
+  const child = spawn(process.execPath, args, { detached: true, stdio: [stdin, log, log, 'ipc'], env })
   closeSync(log)
   // If the process ends before it has read this, its exit is reported below.
   child.stdin?.on('error', () => {}).end(input)
@@ -53,21 +77,16 @@ export async function startDetached(name: string, logPath: string, input?: strin
   })
   while (exitCode === undefined) {
     const registration = await find(name)
-    if (registration && registration.pid === child.pid && !signal.aborted) {
-      process.stderr.write(
-        readFileSync(logPath, 'utf8')
-          .match(/^Warning: .*\n/gm)
-          ?.join('') ?? '',
-      )
-      return registration
-    }
+    if (registration && registration.pid === child.pid && !signal.aborted)
+      return { registration, warnings: warningsIn(readFileSync(logPath, 'utf8')) }
     await sleep(25)
   }
-  // On a full disk, the log lacks the cause.
-  const logged = readFileSync(logPath, 'utf8')
-  process.stderr.write(cause === undefined || logged.includes(cause) ? logged : `${logged}troupe: ${cause}\n`)
-  return exitCode
+  // Another command may have deleted the cluster during its start.
+  const logged = existsSync(logPath) ? readFileSync(logPath, 'utf8') : ''
+  return { exitCode, log: logged, cause, warnings: warningsIn(logged) }
 }
+
+const warningsIn = (log: string): string => log.match(/^Warning: .*\n/gm)?.join('') ?? ''
 
 /** The command that waits for this background process. */
 export interface Launcher {

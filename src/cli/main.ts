@@ -1,9 +1,10 @@
 #!/usr/bin/env node
+/** `troupe`: parses the command line, runs one command, turns failures into exit codes. Commands live in commands/. */
 import { CommanderError } from 'commander'
 import { messageOf } from '../base/errors.js'
 import { requireNode } from '../base/require-node.js'
 import { exitCodeOf, exitCodes } from './exit-codes.js'
-/** `troupe`: parses the command line, runs one command, turns failures into exit codes. Commands live in commands/. */
+import { exitAfterOutput, ignoreClosedPipe } from './output.js'
 import { afterUsageError } from './program/check.js'
 import { refuseOtherToolsCommand } from './program/other-tools.js'
 import { buildProgram } from './program/program.js'
@@ -11,10 +12,7 @@ import { buildProgram } from './program/program.js'
 async function main(): Promise<void> {
   // libuv reads this when its pool is first used. With more threads, the replicas' fsyncs do not wait for each other.
   process.env['UV_THREADPOOL_SIZE'] ??= '12'
-  // The reader has closed the pipe, as `| head` does.
-  process.stdout.on('error', (error: NodeJS.ErrnoException) => {
-    if (error.code !== 'EPIPE') throw error
-  })
+  ignoreClosedPipe()
   let code: number = exitCodes.ok
   const program = buildProgram(async (work) => {
     code = await work()
@@ -32,9 +30,7 @@ async function main(): Promise<void> {
       code = exitCodeOf(error)
     }
   }
-  // Flush first, because exit() drops output that a pipe's reader has not consumed.
-  await Promise.all([process.stdout, process.stderr].map((stream) => new Promise((resolve) => stream.write('', resolve))))
-  process.exit(code)
+  await exitAfterOutput(code)
 }
 
 await main()

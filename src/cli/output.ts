@@ -25,3 +25,16 @@ export function megabytes(bytes: number | undefined): string {
 export function print<T>(value: T, json: boolean, text: (value: T) => string): void {
   process.stdout.write(`${json ? JSON.stringify(value) : text(value)}\n`)
 }
+
+/** The reader may close the pipe early, as `| head` does. */
+export function ignoreClosedPipe(): void {
+  process.stdout.on('error', (error: NodeJS.ErrnoException) => {
+    if (error.code !== 'EPIPE') throw error
+  })
+}
+
+/** exit() alone drops output that a pipe's reader has not consumed. */
+export async function exitAfterOutput(code: number): Promise<never> {
+  await Promise.all([process.stdout, process.stderr].map((stream) => new Promise((resolve) => stream.write('', resolve))))
+  process.exit(code)
+}

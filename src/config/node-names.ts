@@ -2,7 +2,7 @@
 import { CodedError } from '../base/errors.js'
 
 /** A name becomes a label value, and part of actor names and paths. */
-const namePattern = /^[a-z0-9]([-a-z0-9]{0,61}[a-z0-9])?$/
+const namePattern = /^(?=.{1,63}$)[a-z0-9]([-a-z0-9]*[a-z0-9])?(\.[a-z0-9]([-a-z0-9]*[a-z0-9])?)*$/
 
 const invalid = (problem: string): CodedError =>
   new CodedError('InvalidOption', `Cannot start a cluster: ${problem}`, { details: { option: 'nodeNames' } })
@@ -17,7 +17,8 @@ export function checkNodeNames(count: number, given: readonly string[] = []): vo
   if (given.length > count) throw invalid(`nodes is ${count}, but nodeNames has more: ${given.join(', ')}`)
   const names = nodeNamesOf(count, given)
   for (const [i, name] of given.entries()) {
-    if (!namePattern.test(name)) throw invalid(`nodeNames has "${name}", it must be at most 63 lower-case letters, digits and dashes`)
+    if (!namePattern.test(name))
+      throw invalid(`nodeNames has "${name}", it must be at most 63 lower-case letters, digits and dashes, in parts that dots may separate`)
     if (names.lastIndexOf(name) !== i) throw invalid(`nodeNames gives two nodes the name "${name}"`)
   }
 }

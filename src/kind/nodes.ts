@@ -1,8 +1,5 @@
-/** The nodes' names, labels, taints and Kubernetes version, as kind and kubeadm set them. */
-import { isKubernetesVersion, type KubernetesVersion, kubernetesVersions, minorOf } from '../base/kubernetes-version.js'
 import { anything, convert, list, oneOf, required, string } from '../base/schema.js'
 import type { ConfigFile } from '../config/config-file.js'
-import { requestedVersion } from '../config/kubernetes-version.js'
 import { struct } from '../flags/document.js'
 import type { PatchedNode } from './kubeadm.js'
 import { type KindCluster, type KindNode, text } from './schema.js'
@@ -72,35 +69,4 @@ function taintsOf({ kubeadm, isControlPlane }: PatchedNode, { nodes, kubelet }: 
   const all = isControlPlane ? [...byKubeadm, ...(byFlag ?? byFile)] : (byFlag ?? (byKubeadm.length > 0 ? byKubeadm : byFile))
   const distinct = [...new Set(all.map((taint) => taint.replace('=:', ':')))]
   return nodes.length > 1 ? distinct : distinct.filter((taint) => taint.split(/[=:]/)[0] !== controlPlaneKey)
-}
-
-/** The version of the command line, or else that in the tags of the node images. */
-export function versionOf({ nodes, cluster, overrides, report }: Translation): KubernetesVersion | undefined {
-  const patched = cluster.read(text, 'kubernetesVersion')
-  const override = requestedVersion(overrides)
-  if (override) return override
-  const sources = nodes.flatMap(({ field, image }) =>
-    image ? [{ field: `${field}.image`, tag: /(?:^|\/)kindest\/node:([^@]+)/.exec(image)?.[1] }] : [],
-  )
-  if (patched) sources.push({ field: cluster.fieldOf('kubernetesVersion'), tag: patched })
-  let found: KubernetesVersion | undefined
-  for (const { field, tag = '' } of sources) {
-    const version = /^v?(1\.\d+)(\.\d+)?$/.exec(tag)?.[1]
-    if (!version)
-      report.refuse(
-        field,
-        'Troupe runs no node image, and reads only the version in kindest/node:v1.X.Y. Pass --kubernetes-version to start without it',
-      )
-    else if (!isKubernetesVersion(version)) report.refuse(field, notServed(version))
-    else if (found && found !== version)
-      report.refuse(field, `it is ${version}, but another node is ${found}. Choose one for all with --kubernetes-version`)
-    else found = version
-  }
-  return found
-}
-
-function notServed(version: string): string {
-  const [oldest, newest] = [kubernetesVersions[0], kubernetesVersions.at(-1)]
-  const closest = minorOf(version) < minorOf(oldest) ? oldest : newest
-  return `Troupe serves Kubernetes ${oldest} to ${newest}, not ${version}. Pass --kubernetes-version ${closest}`
 }

@@ -10,6 +10,7 @@ export class Report {
   readonly #errors = new Map<string, Set<string>>()
   readonly #warnings = new Set<string>()
 
+  /** `file` is empty if the `kind` command has none. */
   constructor(file: string) {
     this.#file = file
   }
@@ -49,7 +50,7 @@ export class Report {
 
   toError(): CodedError {
     const lines = [...this.#errors].map(([message, fields]) => `  ${[...fields].join(', ')}: ${message}`)
-    const text = `Cannot use the kind configuration "${this.#file}":\n${lines.join('\n')}`
+    const text = `Cannot use the kind configuration${this.#file && ` "${this.#file}"`}:\n${lines.join('\n')}`
     return new CodedError('FileUnusable', text, { details: { path: this.#file } })
   }
 }

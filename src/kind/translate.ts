@@ -1,4 +1,5 @@
 /** Translates a kind configuration file to Troupe's options. */
+import { CodedError } from '../base/errors.js'
 import { matches } from '../base/schema.js'
 import { clusterOptions } from '../config/cluster-options.js'
 import type { ConfigFile } from '../config/config-file.js'
@@ -8,25 +9,35 @@ import { registryOptions } from './containerd.js'
 import { kubeadmOf, refuseUnreadFields } from './kubeadm.js'
 import { Mounts } from './mounts.js'
 import { networkOptions } from './networking.js'
-import { namedNodes, nodeOptions, versionOf } from './nodes.js'
+import { namedNodes, nodeOptions } from './nodes.js'
 import { Report } from './report.js'
 import { kindCluster } from './schema.js'
-import type { Translation } from './translation.js'
+import type { KindCommand, Translation } from './translation.js'
+import { versionOf } from './version.js'
+
+export interface Translated {
+  readonly kindName: string
+  readonly options: ConfigFile
+  readonly warnings: string[]
+}
 
 /** `overrides` has the options of the command line. Throws 'FileUnusable', with every field that cannot be honoured. */
-export function translateKindFile(path: string, text: string, overrides: ConfigFile): { options: ConfigFile; warnings: string[] } {
+export function translateKindFile(path: string, text: string, overrides: ConfigFile, command?: KindCommand): Translated {
   const report = new Report(path)
   const file = report.parse('', kindCluster, readDocument(path, text, 'text'))
   if (!file) throw report.toError()
-  const kindName = overrides.name ?? file.name ?? 'kind'
+  const kindName = command?.name ?? overrides.name ?? (file.name || 'kind')
+  const namePattern = /^[a-z0-9.-]+$/
+  if (command && !namePattern.test(kindName))
+    throw new CodedError('InvalidOption', `'${kindName}' is not a valid cluster name, cluster names must match \`${namePattern.source}\``)
   const { range: names } = clusterOptions.name
-  if (names && !matches(names, kindName)) report.refuse('name', `it must be ${names.expected}. Choose another with --name`)
+  if (!command && names && !matches(names, kindName)) report.refuse('name', `it must be ${names.expected}. Choose another with --name`)
   const nodes = namedNodes(file, kindName, overrides.nodeNames)
   if (!nodes.some(({ isFirst }) => isFirst)) {
     report.refuse('nodes', 'one node must have the role control-plane')
     throw report.toError()
   }
-  const translation: Translation = { ...kubeadmOf(file, nodes, report), file, overrides, mounts: new Mounts(), report }
+  const translation: Translation = { ...kubeadmOf(file, nodes, report), file, overrides, command, mounts: new Mounts(), report }
   const kubernetesVersion = versionOf(translation)
   const options = {
     // Without a name this is Troupe's default cluster, so that other commands need no --name, as in kind.
@@ -42,7 +53,11 @@ export function translateKindFile(path: string, text: string, overrides: ConfigF
   }
   refuseUnreadFields(translation)
   if (report.hasErrors) throw report.toError()
-  return { options: Object.fromEntries(Object.entries(options).filter(([, value]) => !isEmpty(value))), warnings: report.warnings }
+  return {
+    kindName,
+    options: Object.fromEntries(Object.entries(options).filter(([, value]) => !isEmpty(value))),
+    warnings: report.warnings,
+  }
 }
 
 const isEmpty = (value: unknown): boolean => value === undefined || (typeof value === 'object' && Object.keys(value ?? {}).length === 0)

@@ -5,10 +5,20 @@ import type { Mounts } from './mounts.js'
 import type { Report } from './report.js'
 import type { KindCluster } from './schema.js'
 
+/** What `kind create cluster` adds to the file. */
+export interface KindCommand {
+  readonly name: string | undefined
+  /** It replaces the image of every node. */
+  readonly image: string | undefined
+  readonly env: Readonly<Record<string, string | undefined>>
+}
+
 export interface Translation extends Kubeadm {
   readonly file: KindCluster
   /** The options of the command line. A field that they override is not checked. */
   readonly overrides: ConfigFile
+  /** Absent for `troupe up` and `troupe start`. */
+  readonly command?: KindCommand | undefined
   readonly mounts: Mounts
   readonly report: Report
 }

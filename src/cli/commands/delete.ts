@@ -9,6 +9,7 @@ import { contentOf, deleteDataDir } from '../../cluster/drivers/delete-data-dir.
 import { removeMerged } from '../../cluster/pki/drivers/merged-kubeconfigs.js'
 import { originalOf } from '../../container/copies.js'
 import { containerOf, removeFromEngine } from '../../local-clusters/container-record.js'
+import { removeKindRecord } from '../../local-clusters/kind-record.js'
 import { dataDirOf, type KnownCluster, knownClusters, realPathOf, removeFromIndex } from '../../local-clusters/known-clusters.js'
 import { defaultDataDir, find, findStarting, unregister } from '../../local-clusters/registry.js'
 import { exitCodes } from '../exit-codes.js'
@@ -33,30 +34,43 @@ export async function deleteCluster(options: DeleteOptions): Promise<number> {
     report(options.dataDir === undefined ? `There is no cluster "${options.name}"` : `There is no cluster in "${options.dataDir}"`)
     return exitCodes.ok
   }
-  const { name, dataDir, registration } = cluster
+  const { name, registration } = cluster
   const kubeconfigs = [options.kubeconfig, registration?.kubeconfig].flatMap((path) => path || [])
   if (registration) await down({ ...options, name })
-  const problems: string[] = []
   // A temporary cluster has removed its directory.
-  if (!registration?.ephemeral) {
-    const paths = [dataDir, resolve(options.dataDir ?? registration?.dataDir ?? dataDirOf(name))].filter(
-      (path) => realPathOf(path) === dataDir,
-    )
-    const known = (await knownClusters()).map((one) => one.dataDir)
-    const kept = await deleteDataDir(dataDir, async () => {
-      await removeVolume(dataDir)
-      for (const path of paths) await removeCompanions(path)
-      problems.push(...(await removeMerged(dataDir, kubeconfigs, known, reportRestored)))
-    })
-    if (kept.length > 0)
-      report(`Kept "${dataDir}", because it has other files: ${kept.slice(0, 5).join(', ')}${kept.length > 5 ? ', ...' : ''}`)
-    for (const path of paths) if (!existsSync(path)) await rm(path, { force: true })
-    await removeFromIndex(dataDir)
-  }
+  const problems = registration?.ephemeral
+    ? []
+    : await removeCluster(cluster, { dataDir: options.dataDir ?? registration?.dataDir ?? dataDirOf(name), kubeconfigs })
   await unregister(name)
   report(`Deleted cluster "${name}"`)
   if (problems.length > 0) throw new CodedError('FileUnusable', problems.join('\n'))
   return exitCodes.ok
+}
+
+/**
+ * Deletes a stopped cluster. `given.dataDir` is the path by which it was started, which may be a link. Resolves with a message for each
+ * kubeconfig that keeps its entries.
+ */
+export async function removeCluster(
+  { dataDir }: KnownCluster,
+  given: { readonly dataDir: string; readonly kubeconfigs: readonly string[] },
+): Promise<string[]> {
+  const problems: string[] = []
+  const paths = [dataDir, resolve(given.dataDir)].filter((path) => realPathOf(path) === dataDir)
+  const known = (await knownClusters()).map((one) => one.dataDir)
+  const kept = await deleteDataDir(dataDir, async () => {
+    await removeVolume(dataDir)
+    for (const path of paths) await removeCompanions(path)
+    problems.push(...(await removeMerged(dataDir, given.kubeconfigs, known, reportRestored)))
+  })
+  if (kept.length > 0)
+    report(`Kept "${dataDir}", because it has other files: ${kept.slice(0, 5).join(', ')}${kept.length > 5 ? ', ...' : ''}`)
+  for (const path of paths) {
+    await removeRemains(path)
+    if (!existsSync(path)) await rm(path, { force: true })
+  }
+  await removeFromIndex(dataDir)
+  return problems
 }
 
 async function findByName(name: string): Promise<KnownCluster | undefined> {
@@ -70,7 +84,7 @@ async function findByName(name: string): Promise<KnownCluster | undefined> {
   if (await find(name)) throw new CodedError('InvalidOption', `Cannot delete "${name}": it is a joined node. Use "troupe leave"`)
   await unregister(name)
   // A first start that failed leaves its log.
-  if (/^[-a-z0-9]+$/.test(name)) await removeLog(defaultDataDir(name))
+  if (/^[-a-z0-9]+$/.test(name)) await removeRemains(defaultDataDir(name))
   return undefined
 }
 
@@ -102,4 +116,10 @@ async function removeLog(dataDir: string): Promise<void> {
   if (!lstatSync(dir, { throwIfNoEntry: false })?.isDirectory()) return
   for (const name of ['up.log', 'up.log.1']) await rm(join(dir, name), { force: true })
   await rmdir(dir).catch(() => {})
+}
+
+/** The record of the `kind` command goes last, so that the command can repeat a deletion that failed. */
+export async function removeRemains(dataDir: string): Promise<void> {
+  removeKindRecord(dataDir)
+  await removeLog(dataDir)
 }

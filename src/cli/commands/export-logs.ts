@@ -62,6 +62,14 @@ async function forEach<T>(items: readonly T[], work: (item: T) => Promise<unknow
 }
 
 export async function exportLogs(options: ControlOptions, directory: string): Promise<number> {
+  const result = await saveLogs(options, directory)
+  print(result, options.json === true, () => result.directory)
+  if (result.errors.length === 0) return exitCodes.ok
+  process.stderr.write(`The export is incomplete. errors.txt lists what is missing, starting with ${result.errors[0]}\n`)
+  return exitCodes.failed
+}
+
+export async function saveLogs(options: ControlOptions, directory: string): Promise<Pick<Export, 'directory' | 'files' | 'errors'>> {
   if (directory === '') throw new CodedError('InvalidOption', "Cannot export the logs: the directory's path is empty")
   const out = new Export(directory)
   await saveProcessLog(out, options.name)
@@ -73,10 +81,7 @@ export async function exportLogs(options: ControlOptions, directory: string): Pr
   await out.save(['version.txt'], async () => `Exported by Troupe ${troupeVersion}\n`)
   const { errors } = out
   await out.save(['errors.txt'], async () => (errors.length > 0 ? `${errors.join('\n')}\n` : undefined))
-  print({ directory: out.directory, files: out.files.sort(), errors }, options.json === true, (result) => result.directory)
-  if (errors.length === 0) return exitCodes.ok
-  process.stderr.write(`The export is incomplete. errors.txt lists what is missing, starting with ${errors[0]}\n`)
-  return exitCodes.failed
+  return { directory: out.directory, files: out.files.sort(), errors }
 }
 
 /** This is all that remains of a background cluster that failed to start, or was killed. */

@@ -84,11 +84,15 @@ export async function ps({ name, json = false, all = false }: InspectOptions): P
   return exitCodes.ok
 }
 
+/** The kubeconfig with the address at which pods of any cluster on this machine reach `server`. */
+export const forPods = (kubeconfig: string, server: string): string =>
+  kubeconfig.replaceAll(server, server.replace(loopbackInUrl, hostName))
+
 export async function kubeconfig({ name, internal }: InspectOptions): Promise<number> {
   const registration = await registrationOf(name)
   const { server } = registration
   const text = await readFile(ownKubeconfigOf(registration), 'utf8')
-  process.stdout.write(internal ? text.replaceAll(server, server.replace(loopbackInUrl, hostName)) : text)
+  process.stdout.write(internal ? forPods(text, server) : text)
   return exitCodes.ok
 }
 
@@ -101,8 +105,14 @@ export async function kill({ name }: InspectOptions, actor: string): Promise<num
   return exitCodes.ok
 }
 
-/** Stops a cluster and waits for its process to exit. Succeeds if the cluster is not running. */
+/** Succeeds if the cluster is not running. */
 export async function down({ name, gracePeriod }: InspectOptions): Promise<number> {
+  process.stderr.write(`Cluster "${name}" is ${(await stopCluster(name, gracePeriod)) ? 'down' : 'not running'}\n`)
+  return exitCodes.ok
+}
+
+/** Stops a cluster and waits for its process to exit. Resolves with false if it had none. */
+export async function stopCluster(name: string, gracePeriod?: number): Promise<boolean> {
   const registration = await find(name)
   if (!registration) return cancelStart(name)
   const { localPid, isRunning } = processOf(registration)
@@ -111,12 +121,11 @@ export async function down({ name, gracePeriod }: InspectOptions): Promise<numbe
   // The process of `troupe up -- COMMAND` lives as long as its command, which may be waiting for us.
   const outlivesCluster = name.endsWith(`.${registration.pid}`)
   while (outlivesCluster ? await find(name) : await isRunning()) await sleep(20)
-  process.stderr.write(`Cluster "${name}" is down\n`)
-  return exitCodes.ok
+  return true
 }
 
 /** Cancels a start in progress, waits for a stop in progress, and removes the record of a killed process. */
-async function cancelStart(name: string): Promise<number> {
+async function cancelStart(name: string): Promise<boolean> {
   const starting = findStarting(name)
   if (starting) {
     if (starting.step !== stoppingStep) process.kill(starting.pid, 'SIGTERM')
@@ -124,6 +133,5 @@ async function cancelStart(name: string): Promise<number> {
     while (isAlive(starting.pid, starting.processStart)) await sleep(20)
   }
   if (!(await find(name))) await unregister(name).catch(() => {})
-  process.stderr.write(`Cluster "${name}" is ${starting ? 'down' : 'not running'}\n`)
-  return exitCodes.ok
+  return starting !== undefined
 }

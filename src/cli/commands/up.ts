@@ -6,6 +6,7 @@ import { resolve } from 'node:path'
 import { setTimeout as sleep } from 'node:timers/promises'
 import { describeCrashes } from '../../base/crash-report.js'
 import { CodedError, messageOf } from '../../base/errors.js'
+import { contentOf } from '../../cluster/drivers/delete-data-dir.js'
 import { clusterOptions } from '../../config/cluster-options.js'
 import type { ConfigFile } from '../../config/config-file.js'
 import { withAbsolutePaths } from '../../config/drivers/absolute-paths.js'
@@ -14,6 +15,7 @@ import { checkRanges } from '../../config/options.js'
 import { type Cluster, type ClusterOptions, createCluster } from '../../index.js'
 import type { ContainerCluster } from '../../local-clusters/container-record.js'
 import { containerOf } from '../../local-clusters/container-record.js'
+import { removeKindRecord } from '../../local-clusters/kind-record.js'
 import { addToIndex, dataDirOf } from '../../local-clusters/known-clusters.js'
 import { publish } from '../../local-clusters/publish.js'
 import {
@@ -78,11 +80,14 @@ export async function upWith(config: Config<UpFlags>, command: readonly string[]
   }
   const launcher = launcherOfThisProcess()
   if (!launcher && !options.quiet) printRemembered(options)
+  // The `kind` command may have left the record of a failed start, which must not pass for that of this new cluster.
+  const { dataDir } = startOptions(options, false)
+  if (!launcher && dataDir && contentOf(dataDir) === 'other') removeKindRecord(resolve(dataDir))
   if (options.restore !== undefined && !launcher && !options.cluster.container) {
     const { restoreFile } = await import('../../local-clusters/restore.js')
     checkRanges(options.cluster)
     const { replicas } = withDefaults(clusterOptions, options.cluster)
-    await restoreFile(options.restore, { dataDir: options.cluster.dataDir ?? defaultDataDir(options.name), replicas, startsNext: true })
+    await restoreFile(options.restore, { dataDir: dataDir ?? defaultDataDir(options.name), replicas, startsNext: true })
   }
   if (!launcher) return options.detach ? detach(options, config.text, onReady) : foregroundOrBeside(config, options)
   return foregroundOrBeside(config, options, launcher).catch(async (error: unknown) => {

@@ -7,7 +7,7 @@ const groups: Readonly<Record<string, readonly string[]>> = {
   'Run a cluster:': ['start', 'stop', 'up', 'down', 'list', 'delete', 'status', 'kubeconfig', 'image', 'doctor'],
   'Inspect a cluster:': ['ps', 'logs', 'events', 'export', 'why', 'dashboard', 'search'],
   'Inject faults and find bugs:': ['check', 'kill', 'chaos', 'hunt', 'merge'],
-  'Use a cluster in tests:': ['checkpoint', 'reset', 'clock', 'envtest'],
+  'Use a cluster in tests:': ['checkpoint', 'reset', 'clock', 'envtest', 'kind'],
   'Manage nodes, hosts and the store:': ['node', 'instance', 'token', 'join', 'leave', 'federation', 'store'],
   'Simulate and study:': ['sim', 'trace', 'step', 'study'],
   'About Troupe:': ['version', 'completion', 'help'],
@@ -73,6 +73,7 @@ const examples: Readonly<Record<string, readonly string[]>> = {
   'federation unjoin': ['troupe federation unjoin east'],
   'federation members': ['troupe federation members --name hub'],
   envtest: ['KUBEBUILDER_ASSETS=$(troupe envtest) go test ./...'],
+  kind: ['PATH="$(troupe kind):$PATH" ./hack/e2e.sh'],
   sim: [
     'troupe sim --seed 7',
     'troupe sim --scenario storm --seeds 100 --until-fail --shrink',

@@ -19,6 +19,7 @@ import { addHunt } from './hunt.js'
 import { addImage } from './image.js'
 import { addInspect } from './inspect.js'
 import { addJoin } from './join.js'
+import { addKind } from './kind.js'
 import { addLifeCycle } from './life-cycle.js'
 import { addMerge } from './merge.js'
 import { addSearch } from './search.js'
@@ -53,6 +54,7 @@ export function buildProgram(run: Run): Command {
   addDoctor(program, run)
   addFederation(program, run)
   addEnvtest(program, run)
+  addKind(program, run)
   addCheck(program, run)
   addChaos(program, run)
   addHunt(program, run)

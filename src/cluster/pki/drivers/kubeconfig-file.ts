@@ -18,6 +18,11 @@ import { parseCertificates } from './certificate-checks.js'
 type Fields = Readonly<Record<string, unknown>>
 type Kind = 'cluster' | 'user' | 'context'
 
+/** Writes a new file. */
+export type Format = (config: Fields) => string
+
+const toJson: Format = (config) => `${JSON.stringify(config, null, 2)}\n`
+
 const kinds: readonly Kind[] = ['cluster', 'user', 'context']
 const lockRetryMs = 50
 const lockWaitMsMax = 10_000
@@ -58,12 +63,12 @@ export async function openKubeconfig(given: string, clusterName: string, context
 }
 
 /** Adds or replaces the entries of `kubeconfig`, from renderKubeconfig(), and makes its context current. Throws 'FileUnusable'. */
-export function mergeKubeconfig(path: string, kubeconfig: string): Promise<void> {
+export function mergeKubeconfig(path: string, kubeconfig: string, format?: Format): Promise<void> {
   const own = JSON.parse(kubeconfig) as Fields
   const name = String(own['current-context'])
   return usable(path, async () => {
     makeDirectory(dirname(resolve(path)), 0o700)
-    await update(path, (config) => {
+    const merge = (config: Fields): Fields => {
       refuseClash(config, name)
       // What the user set for this same cluster, such as a namespace, outlasts a restart.
       const isRestart = holds(config, own)
@@ -74,7 +79,8 @@ export function mergeKubeconfig(path: string, kubeconfig: string): Promise<void>
         return [`${kind}s`, entries.includes(entry) ? entries : [...entries, entry]]
       })
       return { apiVersion: 'v1', kind: 'Config', ...config, ...Object.fromEntries(lists), 'current-context': name }
-    })
+    }
+    await update(path, merge, format)
   })
 }
 
@@ -167,9 +173,9 @@ function read(path: string): { text: string; config: Fields } {
   return { text, config }
 }
 
-async function update(path: string, change: (config: Fields) => Fields): Promise<void> {
+async function update(path: string, change: (config: Fields) => Fields, format: Format = toJson): Promise<void> {
   const target = await regularTargetOf(path)
-  if (target === undefined) return replaceFile(path, render('', {}, change({})))
+  if (target === undefined) return replaceFile(path, format(change({})))
   const locks: string[] = []
   try {
     // kubectl locks the name that it was given. The second lock covers other links to the file.
@@ -177,7 +183,8 @@ async function update(path: string, change: (config: Fields) => Fields): Promise
     for (const lock of new Set([given ?? `${path}.lock`, `${target}.lock`])) locks.push(await takeLock(lock))
     const { text, config } = read(path)
     const changed = change(config)
-    if (!isDeepStrictEqual(changed, config)) await replaceFile(target, render(text, config, changed), { isPrivate: true })
+    if (!isDeepStrictEqual(changed, config))
+      await replaceFile(target, text.trim() === '' ? format(changed) : edit(text, config, changed), { isPrivate: true })
   } finally {
     for (const lock of locks) await rm(lock, { force: true })
   }
@@ -197,9 +204,9 @@ async function takeLock(lock: string): Promise<string> {
   }
 }
 
-/** A new file is JSON, and a JSON file stays so. */
-function render(text: string, before: Fields, after: Fields): string {
-  return /^\s*(\{\s*["}]|$)/.test(text) ? `${JSON.stringify(after, null, 2)}\n` : editYaml(text, before, after)
+/** A JSON file stays so. */
+function edit(text: string, before: Fields, after: Fields): string {
+  return /^\s*\{\s*["}]/.test(text) ? toJson(after) : editYaml(text, before, after)
 }
 
 async function usable(path: string, work: () => Promise<void>): Promise<void> {

@@ -6,7 +6,7 @@ import { isDeepStrictEqual } from 'node:util'
 import { defined } from '../../../base/assert.js'
 import { messageOf } from '../../../base/errors.js'
 import { areCopies, readLocation } from '../../../machine/data-location.js'
-import { mergeKubeconfig, removeFromKubeconfig } from './kubeconfig-file.js'
+import { type Format, mergeKubeconfig, removeFromKubeconfig } from './kubeconfig-file.js'
 
 interface Merge {
   readonly path: string
@@ -59,8 +59,8 @@ export async function recordReplaced(dataDir: string, path: string, context: str
 }
 
 /** Merges the kubeconfig of a cluster that another process runs. Throws 'FileUnusable'. */
-export async function mergeAndRecord(dataDir: string, path: string, kubeconfig: string): Promise<void> {
-  await mergeKubeconfig(path, kubeconfig)
+export async function mergeAndRecord(dataDir: string, path: string, kubeconfig: string, format?: Format): Promise<void> {
+  await mergeKubeconfig(path, kubeconfig, format)
   await recordMerge(dataDir, path, kubeconfig)
 }
 

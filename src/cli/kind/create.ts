@@ -1,0 +1,103 @@
+/** `kind create cluster`: translates the configuration, and runs `troupe up` with the result in the background. */
+import { existsSync } from 'node:fs'
+import { fileURLToPath } from 'node:url'
+import { formatDuration, parseDuration } from '../../api/meta/duration.js'
+import { messageOf } from '../../base/errors.js'
+import { defaultKubernetesVersion } from '../../base/kubernetes-version.js'
+import { posixShell } from '../../base/shell.js'
+import { openKubeconfig } from '../../cluster/pki/drivers/kubeconfig-file.js'
+import type { ConfigFile } from '../../config/config-file.js'
+import { translateKindFile } from '../../kind/translate.js'
+import { addKindRecord, findKindCluster, type KindCluster, troupeNameOf } from '../../local-clusters/kind-record.js'
+import { knownClusters } from '../../local-clusters/known-clusters.js'
+import { defaultDataDir, detachedLogOf, find, findStarting } from '../../local-clusters/registry.js'
+import { readConfigText } from '../config.js'
+import { launchDetached } from '../detach.js'
+import { pathForMerge } from './clusters.js'
+import type { CommandLine } from './command-line.js'
+import { removeKindCluster } from './delete.js'
+import { mergeKubeconfigOf } from './export.js'
+import { log, quoted } from './output.js'
+
+const troupeMain = fileURLToPath(new URL('../main.js', import.meta.url))
+const defaultConfig = 'kind: Cluster\napiVersion: kind.x-k8s.io/v1alpha4\n'
+
+/** Scripts install their own ingress controller and metrics server, with which the other add-ons would collide. */
+const likeKind: ConfigFile = { addons: 'none' }
+
+export async function createCluster(line: CommandLine): Promise<void> {
+  await create(line).catch((cause: unknown) => {
+    throw new Error(`failed to create cluster: ${withFlagNote(messageOf(cause))}`, { cause })
+  })
+}
+
+/** The remedies in the errors of a start name flags that kind lacks. */
+const withFlagNote = (message: string): string =>
+  /\s--(?!(name|config|kubeconfig|image)\b)[a-z]/.test(message)
+    ? `${message}\nThe flags above are those of "troupe start --config FILE". The kind command takes only kind's.`
+    : message
+
+async function create(line: CommandLine): Promise<void> {
+  const { flags } = line
+  const { kindName, options, warnings } = await translate(line)
+  const context = `kind-${kindName}`
+  await checkNameIsFree(kindName)
+  const { path } = await openKubeconfig(pathForMerge(flags.kubeconfig), kindName, context)
+  const cluster = addKindRecord({ kindName, nodes: options.nodeNames ?? [] })
+  if (!cluster) throw alreadyExists(kindName)
+  log(`Creating cluster ${quoted(kindName)} ...`)
+  for (const warning of warnings) log(`Warning: ${warning}`)
+  try {
+    await start(cluster, options, line)
+    await mergeKubeconfigOf(kindName, path)
+  } catch (error) {
+    if (flags.retain) log(`Kept the cluster's files. Its log is ${detachedLogOf(cluster.name, cluster.dataDir)}`)
+    else await removeKindCluster(cluster, []).catch((cause: unknown) => log(`Warning: cannot clean up: ${messageOf(cause)}`))
+    throw error
+  }
+  const kubeconfigFlag = flags.kubeconfig ? ` --kubeconfig ${posixShell.word(flags.kubeconfig)}` : ''
+  log(`Set kubectl context to "${context}"`)
+  log(`You can now use your cluster with:\n\nkubectl cluster-info --context ${context}${kubeconfigFlag}\n`)
+  log(`This is a Troupe cluster. See its actors with "troupe ps --name ${cluster.name}".`)
+}
+
+async function translate({ flags, givenName }: CommandLine): Promise<ReturnType<typeof translateKindFile>> {
+  const { name, text } = flags.config ? await readConfigText(flags.config) : { name: '', text: defaultConfig }
+  return translateKindFile(name, text, {}, { name: givenName, image: flags.image || undefined, env: process.env })
+}
+
+const alreadyExists = (kindName: string): Error => new Error(`node(s) already exist for a cluster with the name ${quoted(kindName)}`)
+
+async function checkNameIsFree(kindName: string): Promise<void> {
+  if (findKindCluster(kindName)) throw alreadyExists(kindName)
+  const name = troupeNameOf(kindName)
+  if ((await knownClusters()).some((other) => other.name === name) || (await find(name)) || findStarting(name))
+    throw new Error(
+      `Troupe has a cluster named "${name}" that the kind command did not create. Choose another --name, or run "troupe delete --name ${name}"`,
+    )
+  if (existsSync(defaultDataDir(name))) throw new Error(`"${defaultDataDir(name)}" is in the way. Remove it, or choose another --name`)
+}
+
+/** Without Linux, the cluster runs in a container. */
+function placement(): ConfigFile {
+  if (process.platform === 'linux') return {}
+  return { container: { engine: process.env['KIND_EXPERIMENTAL_PROVIDER'] === 'podman' ? 'podman' : 'docker' } }
+}
+
+async function start({ name, dataDir }: KindCluster, options: ConfigFile, { flags }: CommandLine): Promise<void> {
+  const config: ConfigFile = { ...options, ...likeKind, ...placement(), name }
+  // A build can take minutes, so its output belongs here and not in the log.
+  if (config.container) await (await import('../../container/image.js')).ensureImage({ ...config.container, quiet: flags.quiet })
+  const step = `Starting Troupe with Kubernetes ${options.kubernetesVersion ?? defaultKubernetesVersion}`
+  log(` • ${step}  ...`)
+  const startedAt = Date.now()
+  const args = [troupeMain, 'up', '--detach', '--config', '-', ...(Number(flags.verbosity) > 0 ? ['--verbose'] : [])]
+  const outcome = await launchDetached(name, detachedLogOf(name, dataDir), { args, input: JSON.stringify(config) })
+  process.stderr.write(outcome.warnings)
+  if (!('registration' in outcome)) {
+    log(` ✗ ${step}`)
+    throw new Error(outcome.cause ?? outcome.log.trim())
+  }
+  log(` ✓ ${step}`)
+  if (parseDuration(flags.wait ?? '0')) log(` • Ready after ${formatDuration(Math.round((Date.now() - startedAt) / 1000) * 1000)} 💚`)
+}

@@ -1,0 +1,97 @@
+/** `kind load docker-image` and `kind load image-archive`. */
+import { execFile } from 'node:child_process'
+import { mkdtemp, rm, stat } from 'node:fs/promises'
+import { tmpdir } from 'node:os'
+import { join } from 'node:path'
+import { promisify } from 'node:util'
+import { imageStoreOf } from '../../container/image-store.js'
+import { findProgram } from '../../kind/launchers.js'
+import type { ImageCommands } from '../../local-clusters/socket/images.js'
+import { nodesOf, requireRunning } from './clusters.js'
+import type { CommandLine } from './command-line.js'
+import { log, quoted } from './output.js'
+
+const providers = ['docker', 'nerdctl', 'podman', 'finch', 'nerdctl.lima']
+
+interface LocalImage {
+  readonly name: string
+  readonly id: string
+  /** The path of the program that has it. */
+  readonly engine: string
+}
+
+export async function loadImages(line: CommandLine): Promise<void> {
+  if (line.args.length === 0) throw new Error('a list of image names is required')
+  const engines = await findEngines()
+  const images: LocalImage[] = []
+  for (const name of new Set(line.args)) images.push(await findImage(name, engines))
+  await withStore(line, async (store, nodes) => {
+    const folder = await mkdtemp(join(tmpdir(), 'images-tar'))
+    try {
+      // One at a time, because Podman takes further names as tags of the first image.
+      for (const [i, { name, id, engine }] of images.entries()) {
+        for (const node of nodes) log(`Image: ${quoted(name)} with ID ${quoted(id)} not yet present on node ${quoted(node)}, loading...`)
+        const archive = join(folder, `${i}.tar`)
+        await runEngine(engine, ['save', '-o', archive, name])
+        await store.import(archive)
+        await rm(archive)
+      }
+    } finally {
+      await rm(folder, { recursive: true, force: true })
+    }
+  })
+}
+
+export async function loadArchives(line: CommandLine): Promise<void> {
+  if (line.args.length === 0) throw new Error('name of image archive is required')
+  for (const path of line.args) await stat(path)
+  await withStore(line, async (store) => {
+    // Standard input can be a socket, which cannot be opened by its path.
+    for (const path of line.args) await store.import(path === '/dev/stdin' ? process.stdin : path)
+  })
+}
+
+async function withStore(
+  { kindName, flags }: CommandLine,
+  work: (store: ImageCommands, nodes: readonly string[]) => Promise<void>,
+): Promise<void> {
+  const cluster = await requireRunning(kindName, `no nodes found for cluster ${quoted(kindName)}`)
+  const all = await nodesOf(cluster)
+  const nodes = flags.nodes ? flags.nodes.split(',') : all
+  const unknown = nodes.find((node) => !all.includes(node))
+  if (unknown !== undefined) throw new Error(`unknown node: ${quoted(unknown)}`)
+  if (all.some((node) => !nodes.includes(node)))
+    log('Warning: nodes share one image store, so those that --nodes leaves out get the images too')
+  const store = await imageStoreOf(cluster.name)
+  await work(store, nodes).finally(() => store.close())
+}
+
+/** kind loads from Docker whatever its provider is, so Docker is tried after the provider. */
+async function findEngines(): Promise<string[]> {
+  const provider = process.env['KIND_EXPERIMENTAL_PROVIDER'] ?? ''
+  const isKnown = providers.includes(provider)
+  if (provider && !isKnown) log(`ignoring unknown value ${quoted(provider)} for KIND_EXPERIMENTAL_PROVIDER`)
+  const names = isKnown ? [...new Set([provider, 'docker'])] : providers
+  const found = (await Promise.all(names.map(findProgram))).flatMap((path) => path ?? [])
+  if (found.length === 0) throw new Error(`none of ${names.join(', ')} is on the PATH. "kind load image-archive" needs none of them`)
+  return isKnown ? found : found.slice(0, 1)
+}
+
+async function findImage(name: string, engines: readonly string[]): Promise<LocalImage> {
+  const problems: string[] = []
+  // An engine would take it for a flag.
+  for (const engine of name.startsWith('-') ? [] : engines) {
+    const id = await runEngine(engine, ['image', 'inspect', '-f', '{{ .Id }}', name]).catch(
+      (error: Error) => void problems.push(error.message),
+    )
+    if (id !== undefined) return { name, id: id.trim(), engine }
+  }
+  throw new Error([`image: ${quoted(name)} not present locally`, ...problems].join('\n'))
+}
+
+async function runEngine(engine: string, args: readonly string[]): Promise<string> {
+  const { stdout } = await promisify(execFile)(engine, args).catch((cause: Error & { stderr?: string }) => {
+    throw new Error(`command "${engine} ${args.join(' ')}" failed: ${cause.stderr?.trim() || cause.message}`, { cause })
+  })
+  return stdout
+}

@@ -1,0 +1,80 @@
+/**
+ * Marks the clusters that the `kind` command has made, which are the only ones that it lists and deletes. The record is written before the
+ * cluster starts, so that it also covers what a failed start leaves. It is therefore beside the data directory, with the start's log.
+ */
+import { createHash } from 'node:crypto'
+import { existsSync, readdirSync, rmSync, writeFileSync } from 'node:fs'
+import { dirname, join } from 'node:path'
+import { matches } from '../base/schema.js'
+import { clusterOptions } from '../config/cluster-options.js'
+import { makeDirectory } from '../machine/make-directory.js'
+import { defaultDataDir, readRecord } from './registry.js'
+
+export interface KindRecord {
+  /** The name for the `kind` command. */
+  readonly kindName: string
+  /** The nodes that it was created with. */
+  readonly nodes: readonly string[]
+}
+
+export interface KindCluster extends KindRecord {
+  /** The name for `troupe`. */
+  readonly name: string
+  readonly dataDir: string
+}
+
+const recordOf = (dataDir: string): string => join(`${dataDir}.log`, 'kind.json')
+
+/** kind also allows dots and longer names. These get a digest, so that "v1.35" and "v1-35" remain two clusters. */
+export function troupeNameOf(kindName: string): string {
+  const { range } = clusterOptions.name
+  if (range && matches(range, kindName)) return kindName
+  const digest = createHash('sha256').update(kindName).digest('hex').slice(0, 6)
+  return [...(kindName.slice(0, 33).match(/[a-z0-9]+/g) ?? []), digest].join('-')
+}
+
+function readCluster(name: string): KindCluster | undefined {
+  const dataDir = defaultDataDir(name)
+  const record = readRecord<KindRecord>(recordOf(dataDir))
+  // The user may have copied the folders under another name.
+  return typeof record?.kindName === 'string' && troupeNameOf(record.kindName) === name ? { ...record, name, dataDir } : undefined
+}
+
+export function findKindCluster(kindName: string): KindCluster | undefined {
+  const cluster = readCluster(troupeNameOf(kindName))
+  return cluster?.kindName === kindName ? cluster : undefined
+}
+
+/** Running or not, sorted by their names. */
+export function kindClusters(): KindCluster[] {
+  let entries: string[] = []
+  try {
+    entries = readdirSync(defaultDataDir(''))
+  } catch (error) {
+    if ((error as NodeJS.ErrnoException).code !== 'ENOENT') throw error
+  }
+  return entries
+    .flatMap((entry) => (entry.endsWith('.log') && readCluster(entry.slice(0, -'.log'.length))) || [])
+    .sort((a, b) => (a.kindName < b.kindName ? -1 : 1))
+}
+
+/** Returns undefined if the name is taken, so that only one of two simultaneous commands creates the cluster. */
+export function addKindRecord(record: KindRecord): KindCluster | undefined {
+  const name = troupeNameOf(record.kindName)
+  const dataDir = defaultDataDir(name)
+  const path = recordOf(dataDir)
+  makeDirectory(dirname(path), 0o700)
+  // A full disk can leave an empty file.
+  if (!readRecord(path)) rmSync(path, { force: true })
+  try {
+    writeFileSync(path, `${JSON.stringify(record)}\n`, { mode: 0o600, flag: 'wx' })
+  } catch (error) {
+    if ((error as NodeJS.ErrnoException).code === 'EEXIST') return undefined
+    throw error
+  }
+  return { ...record, name, dataDir }
+}
+
+export function removeKindRecord(dataDir: string): void {
+  if (existsSync(recordOf(dataDir))) rmSync(recordOf(dataDir), { force: true })
+}
