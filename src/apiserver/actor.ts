@@ -240,7 +240,7 @@ function resourceSettings(
       ...(config.nameServer ? [...dnsPolicy(), dnsConfigMap(config.clusterDomain)] : []),
       ...(config.podNetwork && 'socket' in config.podNetwork ? podNetworkPolicy() : []),
       ...(config.skipsPolicies ? [] : flowControlObjects),
-      ...(config.providesVolumes ? [defaultStorageClass(config.nodeLocalVolumes ?? false)] : []),
+      ...(config.providesVolumes ? [defaultStorageClass(config.nodeLocalVolumes ?? false, config.defaultProvisioner)] : []),
     ],
   }
 }

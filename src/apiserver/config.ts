@@ -41,6 +41,8 @@ export interface ApiServerConfig extends ApiServerSettings {
   readonly clusterDomain?: string
   /** Whether the cluster provisions volumes, in which case it gets a default StorageClass. Default: false. */
   readonly providesVolumes?: boolean
+  /** The provisioner of the default StorageClass. Default: the built-in one. */
+  readonly defaultProvisioner?: string
   /** Whether nodes can be on different machines, which ties a provisioned volume to one node. Default: false. */
   readonly nodeLocalVolumes?: boolean
   /** The accounts of the built-in controllers, including those that are disabled. */

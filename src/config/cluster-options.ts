@@ -326,6 +326,19 @@ export const clusterOptions = {
    */
   dataDir: option(text, { flag: '--data-dir <dir>', help: 'Data directory (default: $XDG_DATA_HOME/troupe/NAME)', isOneOff: true }),
   /**
+   * Provisioner of the default StorageClass, `standard`, when that class is created. Default 'kubernetes.io/host-path'. With
+   * 'rancher.io/local-path' the class is like kind's: a claim waits for its first pod, and its volume stays on that pod's node.
+   */
+  defaultProvisioner: option(typed<'kubernetes.io/host-path' | 'rancher.io/local-path'>(text), {
+    default: 'kubernetes.io/host-path',
+    range: custom(
+      "'kubernetes.io/host-path' or 'rancher.io/local-path'",
+      (name) => name === 'kubernetes.io/host-path' || name === 'rancher.io/local-path',
+    ),
+    flag: '--default-provisioner <name>',
+    help: "Provisioner of a new cluster's default StorageClass; with rancher.io/local-path, claims wait for a pod, as in kind",
+  }),
+  /**
    * Whether writes to the data directory are flushed. Without it they survive a crash of the cluster, but not of the machine. Default:
    * true with `dataDir`, and false in a temporary directory.
    */

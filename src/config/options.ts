@@ -38,6 +38,7 @@ export interface ClusterSettings {
   readonly apiServers: number
   /** In MiB. */
   readonly whyHistory: number
+  readonly defaultProvisioner: string
   /** If absent, the etcd API is not served. */
   readonly etcdPort?: number
   /** Replaces the built-in store. `replicas` is then 1: a single store actor forwards requests to etcd. */
@@ -242,6 +243,7 @@ export function resolveOptions(options: ClusterOptions): ClusterSettings {
     port,
     apiServers,
     whyHistory: defaulted.whyHistory,
+    defaultProvisioner: defaulted.defaultProvisioner,
     ...(etcdPort === undefined ? {} : { etcdPort }),
     ...(externalEtcd ? { externalEtcd } : {}),
     ...(options.tlsSans ? { tlsSans: options.tlsSans } : {}),

@@ -3,6 +3,6 @@ import type { PersistentVolume } from '../types/core-v1.js'
 
 export const powerLossAnnotation = 'troupe.dev/power-loss'
 
-/** Its hostPath directory holds a disk image, and pods get the file system in that image. */
+/** Its directory holds a disk image, and pods get the file system in that image. */
 export const isPowerLossVolume = ({ metadata, spec }: PersistentVolume): boolean =>
-  spec?.hostPath !== undefined && metadata.annotations?.[powerLossAnnotation] === 'true'
+  (spec?.hostPath ?? spec?.local) !== undefined && metadata.annotations?.[powerLossAnnotation] === 'true'

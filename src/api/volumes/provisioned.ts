@@ -2,10 +2,14 @@
 import type { PersistentVolume } from '../types/core-v1.js'
 
 export const hostPathProvisioner = 'kubernetes.io/host-path'
+/** The provisioner of kind and k3s. */
+export const localPathProvisioner = 'rancher.io/local-path'
 export const provisionedByAnnotation = 'pv.kubernetes.io/provisioned-by'
+/** Names the provisioner of the volume's class, if the built-in one stood in for it. */
+export const provisionedForAnnotation = 'troupe.dev/provisioned-for'
 
 /** The path that the provisioner gave the volume, or undefined for any other volume. Its last part is the volume's name. */
 export function provisionedPath({ metadata, spec }: PersistentVolume): string | undefined {
-  const path = spec?.hostPath?.path
+  const path = (spec?.hostPath ?? spec?.local)?.path
   return metadata.annotations?.[provisionedByAnnotation] === hostPathProvisioner && path?.endsWith(`/${metadata.name}`) ? path : undefined
 }

@@ -26,6 +26,7 @@ const portableOptions: readonly string[] = [
     'runtime',
     'apiServers',
     'whyHistory',
+    'defaultProvisioner',
     'replicas',
     'fsync',
     'tlsSans',

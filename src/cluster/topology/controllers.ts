@@ -109,6 +109,7 @@ function privateSettingsOf(settings: ClusterSettings, pki: ClusterPki, directory
     ...(settings.couldUseCloudAddon && { couldUseCloudAddon: true }),
     nodeLocalVolumes: Boolean(settings.advertiseAddress),
     createsVolumeFolders: settings.runtime !== 'sim' && !settings.advertiseAddress,
+    simulatesPods: settings.runtime === 'sim' && !settings.advertiseAddress,
   }
 }
 

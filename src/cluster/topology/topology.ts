@@ -213,6 +213,7 @@ function apiServerConfig(
     whyHistory: settings.whyHistory,
     kwokObstacle: kwokObstacle(settings),
     providesVolumes: !settings.components?.controllersOff.includes('persistentvolume-binder-controller'),
+    defaultProvisioner: settings.defaultProvisioner,
     nodeLocalVolumes: Boolean(settings.advertiseAddress),
     ...(frontProxy ? { proxyClient: { ca: frontProxy.caCertificate, certificate: frontProxy.certificate, key: frontProxy.key } } : {}),
     ...(nameServer ? { nameServer: { ip: nameServer.ip, port: nameServer.port } } : {}),

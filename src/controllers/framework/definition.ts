@@ -15,6 +15,7 @@ export type PrivateSettings = Pick<
   | 'localPathDirectory'
   | 'nodeLocalVolumes'
   | 'createsVolumeFolders'
+  | 'simulatesPods'
   | 'powerLossObstacle'
   | 'couldUseCloudAddon'
 >

@@ -35,6 +35,8 @@ export interface ControllerSettings extends Versioned {
   readonly nodeLocalVolumes?: boolean
   /** Whether the provisioner creates a volume's folder. Otherwise the node does, or the volume has no files. */
   readonly createsVolumeFolders?: boolean
+  /** Whether no pod runs a program, whatever its status says. */
+  readonly simulatesPods?: boolean
   /** Why the nodes cannot mount power-loss volumes, if so. */
   readonly powerLossObstacle?: string
   /** Set if the cloud add-on is off, and would provide load balancers if it were on. */

@@ -11,7 +11,7 @@ import { provision } from './provision.js'
 
 export interface ClaimBinder extends Binder {
   readonly classes: Informer<StorageClass>
-  /** The claims that wait for their first consumer, by queue key, with their UID and the message of their last event. */
+  /** The claims that wait for a pod, by queue key. If that is their first consumer, the value is their UID and their last event's message. */
   readonly waiting: Map<string, string>
 }
 
@@ -29,8 +29,9 @@ export async function syncClaim(binder: ClaimBinder, key: string, claim: Persist
   if (await assignDefaultClass(binder, key, claim)) return
   const hasNode = claim.metadata.annotations?.[selectedNodeAnnotation] !== undefined
   if (waits && !hasNode) binder.waiting.set(key, await recordWaitEvent(binder, claim, announced))
-  else if (classOfClaim(claim) !== '') await provision(binder, claim, storageClass)
-  else recordEvent(binder, claim, 'Normal', 'FailedBinding', 'no persistent volumes available for this claim and no storage class is set')
+  else if (classOfClaim(claim) === '')
+    recordEvent(binder, claim, 'Normal', 'FailedBinding', 'no persistent volumes available for this claim and no storage class is set')
+  else if ((await provision(binder, claim, storageClass)) === 'recheck') binder.waiting.set(key, '')
   await setClaimPhase(binder, key, claim, 'Pending')
 }
 

@@ -12,7 +12,7 @@ import { syncClaim } from './claims.js'
 import { persistentVolumeBinderDefinition } from './definition.js'
 import { syncVolume } from './volumes.js'
 
-/** How often a claim that waits for its first consumer looks for unscheduled pods (--pvclaimbinder-sync-period). */
+/** How often a claim that waits for its first consumer or its provisioner looks at the pods (--pvclaimbinder-sync-period). */
 const consumerCheckMs = 15_000
 
 export const persistentVolumeBinderController: Controller = {

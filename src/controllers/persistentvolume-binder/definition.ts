@@ -6,5 +6,12 @@ export const persistentVolumeBinderDefinition = {
   serviceAccount: 'persistent-volume-binder',
   triggers: [{ resource: persistentVolumeClaims }, { resource: persistentVolumes }],
   hints: [{ resource: statefulSets, has: 'spec.volumeClaimTemplates' }, ...ephemeralVolumeHints],
-  privateSettings: ['volumeDirectory', 'localPathDirectory', 'nodeLocalVolumes', 'createsVolumeFolders', 'powerLossObstacle'],
+  privateSettings: [
+    'volumeDirectory',
+    'localPathDirectory',
+    'nodeLocalVolumes',
+    'createsVolumeFolders',
+    'simulatesPods',
+    'powerLossObstacle',
+  ],
 } as const satisfies ControllerDefinition

@@ -71,7 +71,7 @@ async function release(binder: Binder, key: string, volume: PersistentVolume): P
     volumeFolders,
     settings: { volumeDirectory = '' },
   } = binder.kit
-  const stored = volume.spec?.hostPath?.path ?? ''
+  const stored = provisionedPath(volume) ?? volume.spec?.hostPath?.path ?? ''
   const path = volumeFolders && provisionedPath(volume) ? await volumeFolders.locate(volumeDirectory, stored) : stored
   if (!ownsDirectory(binder, volume, path)) {
     // Upstream removes a directory under /tmp in the controller manager's own file system, which is seldom the node's. Troupe removes only

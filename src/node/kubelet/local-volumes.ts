@@ -1,6 +1,7 @@
 /** Sets up local and power-loss PersistentVolumes, and hostPath ones in Block mode. The runtime checks the path and does the mounting. */
 import type { PersistentVolume, Volume } from '../../api/types/core-v1.js'
 import { isPowerLossVolume } from '../../api/volumes/power-loss.js'
+import { provisionedPath } from '../../api/volumes/provisioned.js'
 import { codeOf } from '../../base/errors.js'
 import type { LocalVolume } from '../runtime/runtime.js'
 import { firstUser, VolumeError } from './claims.js'
@@ -25,6 +26,9 @@ export async function setUpLocal(
   const block = volumeMode === 'Block'
   if (block && persistent.metadata.annotations?.['pv.kubernetes.io/provisioned-by'] === 'kubernetes.io/host-path')
     throw new Error('the provisioner kubernetes.io/host-path makes directories, not block devices. Use a local PersistentVolume')
+  // Like a provisioned hostPath volume, a local one gets its folder on first use.
+  if (local && provisionedPath(persistent) && !isPowerLossVolume(persistent))
+    await parts.volumes.setUp(path, { type: 'host', path, hostType: 'DirectoryOrCreate', managed: true })
   const onNode = nodePathOf(config, path)
   const { location, readOnly: isInReadOnlyMount } = locateOnNode(parts, path)
   const readOnly = isInReadOnlyMount || volume.persistentVolumeClaim?.readOnly === true || (!block && mountOptions.includes('ro'))

@@ -52,7 +52,8 @@ async function byClass(inquiry: Inquiry, claim: PersistentVolumeClaim, unbound: 
   const { annotations = {} } = claim.metadata
   if (volumeBindingMode === 'WaitForFirstConsumer' && !annotations[selectedNodeAnnotation])
     return fitting.some((volume) => isVolumeOfClaim(volume, claim)) ? bindable(unbound) : firstConsumer(inquiry, unbound)
-  if (annotations['volume.kubernetes.io/storage-provisioner']) return { ...unbound, awaits: provisionerWork(provisioner) }
+  const chosen = annotations['volume.kubernetes.io/storage-provisioner']
+  if (chosen) return { ...unbound, awaits: provisionerWork(chosen) }
   return fitting.length > 0 ? bindable(unbound) : { ...unbound, awaits: binderWork }
 }
 

@@ -5,7 +5,7 @@
 import { existsSync, readdirSync, realpathSync } from 'node:fs'
 import { join } from 'node:path'
 import type { PersistentVolume } from '../../../api/types/core-v1.js'
-import { provisionedPath } from '../../../api/volumes/provisioned.js'
+import { provisionedForAnnotation, provisionedPath } from '../../../api/volumes/provisioned.js'
 import { messageOf } from '../../../base/errors.js'
 import { copyTree } from '../../../machine/copy-tree.js'
 import { type DataLocation, isDataDirectory, isSameDirectory, readLocation } from '../../../machine/data-location.js'
@@ -75,9 +75,12 @@ export async function restoreVolumes(dataDir: DataDir, items: Items, report: (li
     const path = locateVolume(target, stored)
     // An empty folder may be that of a volume which no pod has mounted yet.
     if (!isEmpty(path)) await markUsed(target, name)
-    // A volume with a node affinity can be on another machine.
-    if (hasFiles && volume && !volume.spec?.nodeAffinity && !existsSync(path))
-      report(`Warning: volume "${name}" has no files here. Its pods wait until you put them in "${path}"`)
+    if (!hasFiles || !volume || existsSync(path)) continue
+    const wait = `pods wait until you put them in "${path}"`
+    // A volume on another machine has a node affinity. So has one of kind's provisioner, on any machine.
+    if (!volume.spec?.nodeAffinity) report(`Warning: volume "${name}" has no files here. Its ${wait}`)
+    else if (volume.metadata.annotations?.[provisionedForAnnotation])
+      report(`Warning: volume "${name}" has no files here. Unless its node is on another machine, its ${wait}`)
   }
   if (!source || copied === 0) return
   report(`Copied the present files of ${copied === 1 ? '1 volume' : `${copied} volumes`} from "${source}"`)

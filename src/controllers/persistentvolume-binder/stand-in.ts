@@ -1,0 +1,108 @@
+/**
+ * kind, k3s and minikube each install a provisioner, so manifests have StorageClasses for it. The built-in provisioner stands in for it,
+ * unless the cluster has the real one. A volume is recorded as the built-in provisioner's, so a real one that comes later leaves it alone.
+ */
+import { isPodTerminal } from '../../api/pods/phase.js'
+import type { Container, PersistentVolumeClaim, Pod, PodSpec } from '../../api/types/core-v1.js'
+import type { StorageClass } from '../../api/types/storage-v1.js'
+import { selectedNodeAnnotation } from '../../api/volumes/matching.js'
+import { localPathProvisioner } from '../../api/volumes/provisioned.js'
+import { deployments, keyOf, pods } from '../../client/resources.js'
+import type { Binder } from './binding.js'
+
+/** The programs, by the provisioner name that they have by default. */
+const programs: ReadonlyMap<string, string> = new Map([
+  [localPathProvisioner, 'local-path-provisioner'],
+  ['k8s.io/minikube-hostpath', 'storage-provisioner'],
+])
+
+/** With "true", a StorageClass is left to its own provisioner, such as one that runs outside the cluster. */
+const externalAnnotation = 'troupe.dev/external-provisioner'
+
+/** The states of a container whose image or program is missing. */
+const startFailures = ['ErrImagePull', 'ImagePullBackOff', 'ErrImageNeverPull', 'InvalidImageName', 'StartError']
+
+export const canStandIn = ({ provisioner, metadata }: StorageClass): boolean =>
+  programs.has(provisioner) && metadata.annotations?.[externalAnnotation] !== 'true'
+
+interface RealProvisioner {
+  /** Its Pod or Deployment, as the kind and the key. */
+  readonly object: string
+  /** Why it cannot start, if so. */
+  readonly failure?: string | undefined
+}
+
+/** Looks for the real provisioner. It reads past the caches, because the provisioner is often applied together with the claim. */
+export async function findRealProvisioner({ kit }: Binder, provisioner: string): Promise<RealProvisioner | undefined> {
+  if (kit.settings.simulatesPods) return undefined
+  const containerIn = (spec: PodSpec | undefined) => spec?.containers.find((container) => isProvisioner(container, provisioner))
+  const found = (await kit.client.list(pods, {})).items.flatMap((pod) => {
+    const container = !isPodTerminal(pod) && !pod.metadata.deletionTimestamp && containerIn(pod.spec)
+    return container ? [{ object: `Pod ${keyOf(pod)}`, failure: startFailure(pod, container) }] : []
+  })
+  if (found.length > 0) return found.find(({ failure }) => !failure) ?? found[0]
+  const planned = (await kit.client.list(deployments, {})).items.find(
+    ({ metadata, spec }) => !metadata.deletionTimestamp && spec?.replicas !== 0 && containerIn(spec?.template.spec),
+  )
+  return planned && { object: `Deployment ${keyOf(planned)}` }
+}
+
+function isProvisioner({ name, image = '', command = [], args = [], env = [] }: Container, provisioner: string): boolean {
+  const lastPart = (path = '') => path.split('/').at(-1)?.split(/[:@]/)[0]
+  if (![name, lastPart(image), lastPart(command[0])].includes(programs.get(provisioner))) return false
+  // local-path-provisioner's Helm chart gives it another name.
+  const flag = /--?provisioner-name[= ]["']?([^\s"'$]+)/.exec([...command, ...args].join(' '))?.[1]
+  return (flag ?? env.findLast((variable) => variable.name === 'PROVISIONER_NAME')?.value ?? provisioner) === provisioner
+}
+
+/** A program that has started and then crashes is not replaced: its claims must show that it is broken. */
+function startFailure({ status }: Pod, container: Container): string | undefined {
+  const { state, lastState } = status?.containerStatuses?.find(({ name }) => name === container.name) ?? {}
+  if (state?.running) return undefined
+  const reasons = [state?.waiting?.reason, (state?.terminated ?? lastState?.terminated)?.reason]
+  return reasons.find((reason) => reason !== undefined && startFailures.includes(reason))
+}
+
+/** What a provisioner other than the built-in one does with a claim. */
+export interface VolumeTraits {
+  readonly refusal?: string | undefined
+  /** Where the real provisioner would have done something else. */
+  readonly warnings: readonly string[]
+  /** The parameters that these traits honour. */
+  readonly parameters: readonly string[]
+  /** The node label that ties the volume to its first pod's node. */
+  readonly affinityKey?: string | undefined
+  /** A `local` volume instead of a hostPath one. Backup tools skip the latter. */
+  readonly isLocal?: boolean
+}
+
+export function traitsOf(claim: PersistentVolumeClaim, storageClass: StorageClass): VolumeTraits {
+  const { provisioner, metadata, mountOptions = [] } = storageClass
+  const { volumeMode, dataSource, dataSourceRef } = claim.spec ?? {}
+  const traits = provisioner === localPathProvisioner ? localPathTraits(claim, storageClass) : { warnings: [], parameters: [] }
+  if (volumeMode === 'Block') return { ...traits, refusal: `${provisioner} does not support block volume provisioning` }
+  if (dataSource ?? dataSourceRef) return { ...traits, refusal: `${provisioner} cannot fill a volume from a dataSource` }
+  const ignored = `The mountOptions of StorageClass "${metadata.name}" have no effect, as with the real ${provisioner}`
+  return mountOptions.length > 0 ? { ...traits, warnings: [...traits.warnings, ignored] } : traits
+}
+
+function localPathTraits({ metadata: { annotations = {} }, spec }: PersistentVolumeClaim, storageClass: StorageClass): VolumeTraits {
+  const { metadata, parameters = {} } = storageClass
+  const type = annotations['volumeType'] ?? metadata.annotations?.['defaultVolumeType'] ?? 'hostPath'
+  const isLocal = type.toLowerCase() === 'local'
+  const badType = isLocal || type.toLowerCase() === 'hostpath' ? undefined : `the volume type "${type}" is neither hostPath nor local`
+  const sharedMode = spec?.accessModes?.find((mode) => mode.endsWith('Many'))
+  const shared = sharedMode ?? (annotations[selectedNodeAnnotation] ? undefined : 'volumeBindingMode Immediate')
+  const patterns = Object.keys(metadata.annotations ?? {}).filter((name) => /^(user|group|perm)Pattern$/.test(name))
+  const warnings = [
+    shared && `The real ${localPathProvisioner} supports ${shared} only if its configuration has sharedFileSystemPath`,
+    patterns.length > 0 && `StorageClass "${metadata.name}" has annotations without effect: ${patterns.join(', ')}`,
+  ]
+  return {
+    refusal: spec?.selector ? `${localPathProvisioner} does not support a claim with a selector` : badType,
+    warnings: warnings.filter((warning) => typeof warning === 'string'),
+    parameters: ['nodeAffinityKey'],
+    affinityKey: shared ? undefined : parameters['nodeAffinityKey'] || 'kubernetes.io/hostname',
+    isLocal,
+  }
+}
