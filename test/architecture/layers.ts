@@ -152,7 +152,7 @@ export const layers: Readonly<Record<string, Layer>> = {
         'pki/drivers/kubeconfig-file',
         'pki/drivers/merged-kubeconfigs',
       ],
-      control: ['control/endpoint', 'control/methods', 'control/wire'],
+      control: ['drivers/node-shell', 'control/endpoint', 'control/methods', 'control/wire'],
       pool: ['remote/pool-lease', 'remote/drivers/pool-address', 'drivers/temporary-dirs'],
       manifests: ['handle/drivers/manifests', 'handle/drivers/helm', 'handle/options'],
       kustomize: [
