@@ -13,7 +13,7 @@ const systemPaths: Alternatives = [
     /^\/(var\/lib\/kubelet\/config\.json|root\/\.docker)\//,
     'pulls use the credentials of "docker login". Remove the mount, and set DOCKER_CONFIG if they are elsewhere',
   ],
-  [/^\/etc\/containerd\//, 'nodes run no containerd. Use --registry-mirror, or put CAs in ~/.docker/certs.d'],
+  [/^\/etc\/containerd\//, 'nodes run no containerd, and only the folders of /etc/containerd/certs.d are read. Remove the mount'],
   [/^\/var\/lib\/containerd\//, 'images are kept in a store that outlasts clusters. Remove the mount; TROUPE_IMAGE_DIR moves the store'],
   [/^\/var\/lib\/etcd\//, 'the store is in the data directory. Use --data-dir instead'],
   [/^\/(etc|opt)\/cni\//, 'nodes run no CNI plugins. Remove the mount'],

@@ -4,6 +4,7 @@ import { matches } from '../base/schema.js'
 import { clusterOptions } from '../config/cluster-options.js'
 import type { ConfigFile } from '../config/config-file.js'
 import { readDocument } from '../flags/document.js'
+import { troupeNameOf } from '../local-clusters/kind-record.js'
 import { componentOptions } from './components.js'
 import { registryOptions } from './containerd.js'
 import { kubeadmOf, refuseUnreadFields } from './kubeadm.js'
@@ -37,7 +38,14 @@ export function translateKindFile(path: string, text: string, overrides: ConfigF
     report.refuse('nodes', 'one node must have the role control-plane')
     throw report.toError()
   }
-  const translation: Translation = { ...kubeadmOf(file, nodes, report), file, overrides, command, mounts: new Mounts(), report }
+  const translation: Translation = {
+    ...kubeadmOf(file, nodes, report),
+    file,
+    overrides: command ? { ...overrides, name: troupeNameOf(kindName) } : overrides,
+    command,
+    mounts: new Mounts(),
+    report,
+  }
   const kubernetesVersion = versionOf(translation)
   const options = {
     // Without a name this is Troupe's default cluster, so that other commands need no --name, as in kind.

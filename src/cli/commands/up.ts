@@ -82,7 +82,7 @@ export async function upWith(config: Config<UpFlags>, command: readonly string[]
   if (!launcher && !options.quiet) printRemembered(options)
   // The `kind` command may have left the record of a failed start, which must not pass for that of this new cluster.
   const { dataDir } = startOptions(options, false)
-  if (!launcher && dataDir && contentOf(dataDir) === 'other') removeKindRecord(resolve(dataDir))
+  if (!launcher && dataDir && contentOf(dataDir) === 'other' && !findStarting(options.name)) removeKindRecord(resolve(dataDir))
   if (options.restore !== undefined && !launcher && !options.cluster.container) {
     const { restoreFile } = await import('../../local-clusters/restore.js')
     checkRanges(options.cluster)

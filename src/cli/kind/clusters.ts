@@ -20,12 +20,12 @@ export async function runningOf({ name, dataDir }: KindCluster): Promise<Registr
 export async function requireRunning(kindName: string, missing: string): Promise<KindCluster & { running: Registration }> {
   const cluster = findKindCluster(kindName)
   if (!cluster) throw new Error(missing)
-  const { name } = cluster
-  if (await runningOf(cluster)) return { ...cluster, running: await registrationOf(name) }
-  throw new Error(
-    `cluster ${quoted(kindName)} is not running. Start it with "troupe start --name ${name}", or delete it and create it again`,
-  )
+  if (!(await runningOf(cluster))) throw new Error(notRunning(cluster))
+  return { ...cluster, running: await registrationOf(cluster.name) }
 }
+
+export const notRunning = ({ kindName, name }: KindCluster): string =>
+  `cluster ${quoted(kindName)} is not running. Start it with "troupe start --name ${name}", or delete it and create it again`
 
 export async function nodesOf(cluster: KindCluster): Promise<readonly string[]> {
   return (await runningOf(cluster)) ? (await send({ name: cluster.name }, 'nodes.list')).map(({ name }) => name) : cluster.nodes

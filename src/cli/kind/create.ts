@@ -23,7 +23,7 @@ const troupeMain = fileURLToPath(new URL('../main.js', import.meta.url))
 const defaultConfig = 'kind: Cluster\napiVersion: kind.x-k8s.io/v1alpha4\n'
 
 /** Scripts install their own ingress controller and metrics server, with which the other add-ons would collide. */
-const likeKind: ConfigFile = { addons: 'none' }
+const likeKind: ConfigFile = { addons: 'none', defaultProvisioner: 'rancher.io/local-path' }
 
 export async function createCluster(line: CommandLine): Promise<void> {
   await create(line).catch((cause: unknown) => {

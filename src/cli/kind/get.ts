@@ -1,14 +1,17 @@
 /** `kind get clusters`, `nodes` and `kubeconfig`. */
 import { toYaml } from '../../api/codec/yaml-text.js'
 import { findKindCluster, kindClusters } from '../../local-clusters/kind-record.js'
-import { kubeconfigOf, nodesOf } from './clusters.js'
+import { kubeconfigOf, nodesOf, notRunning, runningOf } from './clusters.js'
 import type { CommandLine } from './command-line.js'
 import { log, printLines, quoted } from './output.js'
 
 const printOr = (lines: readonly string[], otherwise: string): void => (lines.length > 0 ? printLines(lines) : log(otherwise))
 
-export function getClusters(): void {
-  const names = kindClusters().map(({ kindName }) => kindName)
+/** As in kind, it lists stopped clusters too. A script then goes on to use one, so the cause of its failure is printed here. */
+export async function getClusters(): Promise<void> {
+  const clusters = kindClusters()
+  for (const cluster of clusters) if (!(await runningOf(cluster))) log(`Warning: ${notRunning(cluster)}`)
+  const names = clusters.map(({ kindName }) => kindName)
   printOr(names, 'No kind clusters found.')
 }
 

@@ -5,6 +5,8 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { promisify } from 'node:util'
 import { imageStoreOf } from '../../container/image-store.js'
+import { formatReference, parseReference, podmanName } from '../../images/reference.js'
+import type { Image } from '../../images/types.js'
 import { findProgram } from '../../kind/launchers.js'
 import type { ImageCommands } from '../../local-clusters/socket/images.js'
 import { nodesOf, requireRunning } from './clusters.js'
@@ -29,17 +31,34 @@ export async function loadImages(line: CommandLine): Promise<void> {
     const folder = await mkdtemp(join(tmpdir(), 'images-tar'))
     try {
       // One at a time, because Podman takes further names as tags of the first image.
-      for (const [i, { name, id, engine }] of images.entries()) {
-        for (const node of nodes) log(`Image: ${quoted(name)} with ID ${quoted(id)} not yet present on node ${quoted(node)}, loading...`)
-        const archive = join(folder, `${i}.tar`)
-        await runEngine(engine, ['save', '-o', archive, name])
-        await store.import(archive)
-        await rm(archive)
-      }
+      for (const image of images) await loadImage(image, store, nodes, join(folder, 'image.tar'))
     } finally {
       await rm(folder, { recursive: true, force: true })
     }
   })
+}
+
+async function loadImage({ name, id, engine }: LocalImage, store: ImageCommands, nodes: readonly string[], archive: string): Promise<void> {
+  const subject = `Image: ${quoted(name)} with ID ${quoted(id)}`
+  const before = await imageForPods(store, name)
+  // Podman prints an id without its algorithm.
+  if (before?.imported && [id, `sha256:${id}`].includes(before.id)) return log(`${subject} found to be already present on all nodes.`)
+  for (const node of nodes) log(`${subject} not yet present on node ${quoted(node)}, loading...`)
+  await runEngine(engine, ['save', '-o', archive, name])
+  const loaded = await store.import(archive)
+  // Podman saves "app" as "localhost/app", and the store may have an older "docker.io/library/app", which pods would prefer.
+  const after = await imageForPods(store, name)
+  if (after && !loaded.some((image) => image.id === after.id)) await store.import(archive, { tag: name })
+  await rm(archive)
+}
+
+/** The image that a pod gets for this name. */
+async function imageForPods(store: ImageCommands, name: string): Promise<Image | undefined> {
+  // An engine also takes an image's id.
+  if (/^(sha256:)?[0-9a-f]{64}$/.test(name)) return undefined
+  const images = await store.list()
+  const named = (full: string | undefined) => images.find(({ repoTags }) => repoTags.some((tag) => tag === full))
+  return named(formatReference(parseReference(name))) ?? named(podmanName(name))
 }
 
 export async function loadArchives(line: CommandLine): Promise<void> {

@@ -1,4 +1,4 @@
-/** The program behind the scripts of `troupe kind`. Arguments: the script's name, and its own arguments. */
+/** The program behind the scripts of `troupe kind`. Its first argument is `kind`, `claims` or `engine`. */
 import { messageOf } from '../../base/errors.js'
 import { exitCodes } from '../exit-codes.js'
 import { exitAfterOutput, ignoreClosedPipe } from '../output.js'
@@ -39,11 +39,19 @@ async function runKind(words: readonly string[]): Promise<void> {
   }
 }
 
+/** An engine's script first asks `claims`, whose exit code is 0 for a command that it should pass to `engine`. */
+async function runForEngine(mode: string, [engine = '', ...words]: readonly string[]): Promise<number> {
+  const action = await (await import('./engine.js')).actionFor(engine, words)
+  if (!action) return exitCodes.failed
+  return mode === 'claims' ? exitCodes.ok : action()
+}
+
 /** As in kind, every failure has the exit code 1. */
-async function main([, ...words]: readonly string[]): Promise<number> {
+async function main([mode = '', ...words]: readonly string[]): Promise<number> {
   ignoreClosedPipe()
-  if (isQuiet(words)) process.stderr.write = (...[, done]: unknown[]) => (typeof done === 'function' && done()) || true
+  if (mode === 'kind' && isQuiet(words)) process.stderr.write = (...[, done]: unknown[]) => (typeof done === 'function' && done()) || true
   try {
+    if (mode !== 'kind') return await runForEngine(mode, words)
     await runKind(words)
     return exitCodes.ok
   } catch (error) {

@@ -30,7 +30,7 @@ export function addControl(program: Command, run: Run): void {
     .argument('<duration>', 'Such as 90s, 1h30m or 7d')
     .option('--json', 'Print JSON')
     .action((by: string, options) => run(async () => (await load()).clock(options, by)))
-  addNodeCommands(program.command('node').description('Add, stop, start and remove nodes'), run)
+  addNodeCommands(program.command('node').description('Add, stop, start and remove nodes, and run commands on them'), run)
   addInstanceCommands(program.command('instance').description('List and delete the machines of the cloud add-on'), run)
 }
 
@@ -54,6 +54,10 @@ function addNodeCommands(node: Command, run: Run): void {
     .option('--capacity <resource=quantity>', 'Capacity of a resource, such as cpu=8 (repeatable)', pairs)
     .option('--json', 'Print the Node as JSON')
     .action((name: string | undefined, options) => run(async () => (await load()).addNode(options, name)))
+  reading(node, 'exec', "Run this machine's program as root of a node, with the files that its hostPath volumes see; needs the oci runtime")
+    .argument('<node>', 'Node name')
+    .argument('<command...>', 'Command; put -- before it if it has flags. troupe exits with its status')
+    .action((name: string, command: string[], options) => run(async () => (await load()).exec(options, name, command)))
   for (const [verb, description] of [
     ['stop', 'Power a node off: its containers die and it becomes unreachable'],
     ['start', 'Start a stopped node and wait until it is Ready'],

@@ -13,7 +13,7 @@ export const flagGroups: Readonly<Record<string, Readonly<Record<string, string>
     'Networking:': 'publish host port advertise-address tls-san context-name host-loopback-port',
     'Registries:': 'registry-mirror insecure-registry',
     'Starting and stopping:': 'start-timeout stop-grace-period forget',
-    'Data and backups:': 'data-dir restore backup-dir backup-interval backup-keep',
+    'Data and backups:': 'data-dir default-provisioner restore backup-dir backup-interval backup-keep',
     'Optional features:': 'addon-option chaos federation cluster-failure-threshold',
     'Kubernetes components:': 'disable kube-apiserver-arg kube-controller-manager-arg kube-scheduler-arg kubelet-arg kube-proxy-arg',
     'External etcd:': 'store etcd-cafile etcd-certfile etcd-keyfile etcd-prefix pki take-over',

@@ -53,6 +53,7 @@ const examples: Readonly<Record<string, readonly string[]>> = {
   'clock advance': ['troupe clock advance 1h30m'],
   'node list': ['troupe node list'],
   'node add': ['troupe node add', 'troupe node add big --capacity cpu=32 --taint dedicated=batch:NoSchedule'],
+  'node exec': ['troupe node exec node-1 -- ls /var/log/pods', 'troupe node exec node-2 -- tee /mnt/index.html < index.html'],
   'node stop': ['troupe node stop node-2'],
   'node start': ['troupe node start node-2'],
   'node remove': ['troupe node remove node-2'],

@@ -28,7 +28,7 @@ const hints: Readonly<Record<string, string>> = {
   'addons, addon, enable, disable': '"troupe start" enables all add-ons. Choose them with "troupe start --addons LIST".',
   mount: 'Share a folder with the nodes by "troupe start --node-mount FOLDER:PATH".',
   registry: 'Troupe runs no registry. Pods can pull from one on localhost, and "troupe image import" needs none.',
-  ssh: 'A node is an actor and has no shell. Use "kubectl debug node/NODE", or "troupe logs kubelet-NODE".',
+  ssh: 'Open a shell with "troupe node exec NODE sh". "troupe logs kubelet-NODE" prints the log of its kubelet.',
   config: 'Give a configuration file with "troupe start --config FILE". The cluster remembers its options.',
   'lint, validate, score, template, test': 'Check manifests or a chart with "troupe check PATH".',
   'get, apply, describe, run, exec, top, scale, edit, rollout, port-forward, kubectl, install, upgrade, uninstall, helm': useKubectl,

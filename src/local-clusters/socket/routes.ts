@@ -3,6 +3,7 @@ import { json } from 'node:stream/consumers'
 import { CodedError } from '../../base/errors.js'
 import { matches } from '../../base/schema.js'
 import type { Plan } from '../../chaos/plan/plan.js'
+import type { NodeShellOptions } from '../../cluster/drivers/node-shell.js'
 import { stopGraceRange } from '../../config/cluster-options.js'
 import type { Cluster, Unstructured } from '../../index.js'
 import type { JoinedNode } from '../../join/types.js'
@@ -62,6 +63,8 @@ function controlPlaneRoutes(cluster: Cluster): Routes {
       if (!/^\d+$/.test(ms)) throw new CodedError('InvalidOption', 'Cannot record a trace: ms must be a whole number')
       return streamTrace(cluster, Number(ms), response)
     },
+    'POST /nodes/*/shell': async ({ params: [node = ''], request }) =>
+      (await import('../../cluster/drivers/node-shell.js')).prepareNodeShell(cluster, node, (await json(request)) as NodeShellOptions),
     'GET /secret-values': async () => (await import('../../cluster/drivers/diagnostics.js')).secretEntriesOf(cluster),
     'GET /store/snapshot': ({ response }) => streamSnapshot(cluster.store, response),
   }

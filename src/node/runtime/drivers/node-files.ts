@@ -8,7 +8,7 @@
  */
 
 import { createHash } from 'node:crypto'
-import { accessSync, constants, existsSync, mkdirSync, readlinkSync, statSync, writeFileSync } from 'node:fs'
+import { accessSync, constants, existsSync, mkdirSync, readlinkSync, statSync, utimesSync, writeFileSync } from 'node:fs'
 import { dirname, join, relative, resolve } from 'node:path'
 import type { NodeMount } from '../../../base/node-mappings.js'
 import { kubeletPath, logLinksOf, logLinksPath, ownRootOf, podLogsOf, podLogsPath } from '../node-layout.js'
@@ -32,11 +32,19 @@ const machineId = '/etc/machine-id'
 const linksMax = 40
 /** The runtime mounts the pod's own files here, also over a volume. */
 const podFiles = ['/etc/hosts', '/etc/hostname', '/etc/resolv.conf']
+/** Where the set-up of a node creates files. */
+const usualPlaces = '/ /etc /home /media /mnt /opt /root /run /srv /usr/local/bin /var /var/lib /var/local'.split(' ')
+/** The host's files in these directories configure its own programs, and a command on the node does not see them. */
+const nodeSettings = ['/etc/containerd', '/etc/docker', '/etc/kubernetes', '/etc/cni']
+/** The host's programs and settings, which not even root changes from a node. */
+export const isSystemPath = (path: string): boolean => /^\/(bin|boot|etc|lib\w*|run|sbin|usr)(\/|$)/.test(path)
 const isKernelPath = (path: string): boolean => /^\/(proc|sys)(\/|$)/.test(path)
 
 export interface NodeFilesOptions {
   /** Whether new entries of /var/log are the node's, because other nodes share the machine. */
   readonly ownsVarLog: boolean
+  /** Directories that are the node's even if the host has them. */
+  readonly hides?: readonly string[]
 }
 
 /** Implements Runtime.prepareHostPath. */
@@ -47,6 +55,21 @@ export function prepareNodePath(onNode: NodePath, type: HostPathOptions, options
 /** Implements Volumes.locate. */
 export function locateNodePath(onNode: NodePath): NodeLocation {
   return new NodeFiles(onNode, { ownsVarLog: false }).locate(onNode.path)
+}
+
+/** A mount in the root of a command that runs on the node. */
+export interface RootLayer extends Pick<ResolvedPath, 'path' | 'location'> {
+  readonly readOnly: boolean
+  /** Whether the files are the host's, and not in the node's directory or one of its mounts. */
+  readonly isMachines: boolean
+}
+
+/**
+ * The node's whole file system, parents first. New entries are the node's in the usual places, in the directories `ownedToo`, and where
+ * one of `paths` cannot or must not be created on the host.
+ */
+export function rootLayersOf(onNode: NodePath, paths: readonly string[], ownedToo: readonly string[]): RootLayer[] {
+  return new NodeFiles(onNode, { ownsVarLog: true, hides: nodeSettings }).rootLayers(paths, [...usualPlaces, ...ownedToo])
 }
 
 /** Replaces each mount of a node's path by the mounts that show it. */
@@ -104,15 +127,19 @@ class NodeFiles {
   readonly #directory: string
   readonly #root: string
   readonly #ownsVarLog: boolean
+  readonly #hidden: readonly string[]
+  /** The host's directories that are merged in any case. */
+  readonly #merged = new Set<string>()
   /** The paths that are always the node's, with their locations. */
   readonly #fixed: ReadonlyMap<string, string>
   /** By their paths on the node, without symbolic links. */
   readonly #mounts = new Map<string, NodeMount>()
 
-  constructor({ directory, mounts = [] }: NodePath, { ownsVarLog }: NodeFilesOptions) {
+  constructor({ directory, mounts = [] }: NodePath, { ownsVarLog, hides = [] }: NodeFilesOptions) {
     this.#directory = directory
     this.#root = ownRootOf(directory)
     this.#ownsVarLog = ownsVarLog
+    this.#hidden = hides
     this.#fixed = new Map([
       [kubeletPath, directory],
       [podLogsPath, podLogsOf(directory)],
@@ -179,6 +206,30 @@ class NodeFiles {
     return [{ ...mountOf(top), ...inTree }, ...below.map(mountOf)]
   }
 
+  rootLayers(paths: readonly string[], places: readonly string[]): RootLayer[] {
+    for (const path of places) this.#merge(this.#resolve(path))
+    for (const path of paths) {
+      let resolved = this.#resolve(path)
+      if (lookAt(resolved.location)?.isDirectory() === false) continue
+      while (!lookAt(resolved.location)) resolved = this.#resolve(dirname(resolved.path))
+      if (isSystemPath(resolved.path) || !this.#createsOnHost(resolved.path)) this.#merge(resolved)
+    }
+    return this.#layersOf(this.#resolve('/')).map(({ path, location, tree, nodeMount }) => ({
+      path,
+      location,
+      readOnly: nodeMount?.readOnly === true,
+      isMachines: !tree,
+    }))
+  }
+
+  #merge({ path, location, tree }: ResolvedPath): void {
+    if (tree || isKernelPath(path) || isWithin(path, '/dev') || !lookAt(location)?.isDirectory()) return
+    this.#merged.add(path)
+    mkdirSync(this.#own(path).location, { recursive: true })
+    // An empty placeholder would not lead #layersOf() here.
+    utimesSync(this.#own(path).location, new Date(), new Date())
+  }
+
   /** Follows symbolic links as the node would: /var/run/x is /run/x, and a link in /var/log/containers leads to the node's logs. */
   #resolve(path: string): ResolvedPath {
     // The node's directory can itself be below /var/lib/kubelet.
@@ -207,15 +258,15 @@ class NodeFiles {
     if (fixed) return { path, location: fixed, tree: fixed }
     const nodeMount = this.#mounts.get(path)
     if (nodeMount) return { path, location: nodeMount.hostPath, tree: nodeMount.hostPath, nodeMount }
-    const entry = entryOf(parent, name)
+    const entry = !parent.tree && this.#hidden.includes(path) ? this.#own(path) : entryOf(parent, name)
     if (isKernelPath(path) || lookAt(entry.location)) return entry
     // The parents of a mount exist on the node.
     if (this.#namesToMounts(path).length > 0) {
-      const created = parent.tree ? entry : this.#own(path)
+      const created = entry.tree ? entry : this.#own(path)
       if (!parent.nodeMount?.readOnly) mkdirSync(created.location, { recursive: true, mode: 0o755 })
       return created
     }
-    return parent.tree || (!isOwnEntry(join(this.#root, path)) && this.#createsOnHost(parent.path)) ? entry : this.#own(path)
+    return entry.tree || (!isOwnEntry(join(this.#root, path)) && this.#createsOnHost(parent.path)) ? entry : this.#own(path)
   }
 
   /** The entries of a directory that are, or lead to, a mount of the node. */
@@ -248,10 +299,16 @@ class NodeFiles {
     if ((tree && !hasFixedPaths && toMounts.length === 0) || !lookAt(resolved.location)?.isDirectory()) return [resolved]
     const own = this.#own(path)
     const ownNames = entriesOf(own.location).filter((name) => isOwnEntry(join(own.location, name), join(path, name)))
-    const needsMountPoints = path === varLog || ownNames.some((name) => !lookAt(join(path, name)))
+    const missingOnHost = ownNames.map((name) => join(path, name)).filter((entry) => !lookAt(entry))
+    const needsMountPoints = path === varLog || missingOnHost.length > 0
+    // Where the user may write, only a command on the node creates entries other than the kubelet's.
+    const hasAddedEntries = missingOnHost.some(
+      (entry) => entry !== machineId && ![...this.#fixed.keys()].some((one) => isWithin(one, entry)),
+    )
+    const isWanted = this.#merged.has(path) || hasAddedEntries || (needsMountPoints && !this.#createsOnHost(path))
     const hidesMount = toMounts.some((name) => !canMount(this.#child(resolved, name).location, join(path, name)))
     // A copy of /dev would miss new devices.
-    const merges = !tree && (hidesMount || (needsMountPoints && !this.#createsOnHost(path))) && !isWithin(path, '/dev')
+    const merges = !tree && (hidesMount || isWanted) && !isWithin(path, '/dev')
     const top = merges ? own : resolved
     if (top.tree) for (const name of toMounts) makeRoomFor(this.#child(resolved, name), entryOf(top, name))
     const names = new Set([...ownNames, ...toMounts, ...(merges ? setPlaceholders(path, own.location) : [])])

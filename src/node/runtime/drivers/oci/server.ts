@@ -14,6 +14,7 @@ import { servePodFaults } from '../../../faults/drivers/pod-faults.js'
 import { openPodNetwork } from '../../../network/drivers/pod-network.js'
 import { contains, ipv4Range } from '../../../network/ipam.js'
 import type { PodNetworkConfig } from '../../../network/protocol.js'
+import type { NodeShellRequest } from '../../protocol.js'
 import type { MemoryOptions, PulledImage, PullOptions } from '../../runtime.js'
 import { detachDisks, localVolumeCalls } from '../local-volumes.js'
 import { mountMemory } from '../mount-points.js'
@@ -53,6 +54,12 @@ async function main(options: OciServerOptions): Promise<void> {
   )
   const containers = new OciContainers(host, images, network)
   servePodFaults(network, options.network, containers, host.groups !== undefined)
+  network.handle({
+    async nodeShell(request: NodeShellRequest) {
+      const { prepareNodeShell } = await import('./node-shell.js')
+      return prepareNodeShell(host, request, { network: await network.nodeNamespace(request.node), hasUser: options.setup.rootless })
+    },
+  })
   await serveRuntime(options.socket, containers, {
     info: () => describeRuntime(host),
     pullImage: (params) => pullImage(images, params['image'] as string, params['options'] as PullOptions | undefined),

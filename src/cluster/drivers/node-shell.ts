@@ -1,0 +1,34 @@
+/** Has the runtime server prepare a command on a node, for `troupe node exec`. */
+import { assert } from '../../base/assert.js'
+import { CodedError, messageOf } from '../../base/errors.js'
+import { networkSocketOf } from '../../base/network-socket.js'
+import { mountsOfNode } from '../../config/node-mounts.js'
+import { postRequest } from '../../machine/socket-request.js'
+import type { NodeShellRequest } from '../../node/runtime/protocol.js'
+import { internals } from '../cluster.js'
+import type { Cluster } from '../types.js'
+
+export type NodeShellOptions = Pick<NodeShellRequest, 'paths' | 'protectsMachine'>
+
+/** Resolves with a command line, which takes the working directory and the command as further arguments. */
+export async function prepareNodeShell(cluster: Cluster, node: string, options: NodeShellOptions): Promise<string[]> {
+  const system = internals.get(cluster)
+  assert(system !== undefined, 'the cluster runs in this process')
+  const refusal = (code: string, problem: string) => new CodedError(code, `Cannot run a command on node "${node}": ${problem}`)
+  const nodes = cluster.nodes.list()
+  const { state } = nodes.find(({ name }) => name === node) ?? {}
+  if (!state)
+    throw refusal('NoSuchNode', `cluster "${cluster.name}" runs no such node. It has ${nodes.map(({ name }) => name).join(', ') || 'none'}`)
+  if (state !== 'running') throw refusal('NotRunning', 'it is stopped. Start it with "troupe node start"')
+  const { directory, runtimeSocket } = system.environment
+  if (cluster.runtime.name !== 'oci' || !runtimeSocket)
+    throw refusal(
+      'RuntimeUnavailable',
+      `only nodes with a kubelet on the oci runtime have files of their own, and the runtime is ${cluster.runtime.name}`,
+    )
+  const mounts = mountsOfNode(system.settings.nodeMounts ?? [], node)
+  const request: NodeShellRequest = { ...options, node, directory: `${directory}/nodes/${node}`, mounts }
+  return postRequest<string[]>(networkSocketOf(runtimeSocket), 'nodeShell', request).catch((error: unknown) => {
+    throw refusal('RequestFailed', messageOf(error))
+  })
+}

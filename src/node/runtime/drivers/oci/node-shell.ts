@@ -1,0 +1,103 @@
+/**
+ * Prepares `troupe node exec`. The command runs in the runtime server's user and PID namespaces and in the node's network namespace, so it
+ * owns the files of all containers, and ends with the cluster. Its root is a private set of mounts that shows the node's files.
+ */
+import { randomUUID } from 'node:crypto'
+import { mkdirSync, realpathSync, writeFileSync } from 'node:fs'
+import { join, relative } from 'node:path'
+import { isAtOrBelow } from '../../../../base/node-mappings.js'
+import { posixShell } from '../../../../base/shell.js'
+import { findTool } from '../../../../machine/host-tools.js'
+import { readMounts } from '../../../../machine/mounts.js'
+import type { NodeShellRequest } from '../../protocol.js'
+import { isWithin } from '../mount-points.js'
+import { isSystemPath, type RootLayer, rootLayersOf } from '../node-files.js'
+import { lookAt } from '../placeholders.js'
+import type { Host } from './host.js'
+
+/** Programs of kind's node image, with the reason why the machine's own must not run in their place. */
+const missingPrograms: Readonly<Record<string, string>> = {
+  'crictl ctr containerd':
+    'nodes run no containerd. Load images with "kind load" or "troupe image import", list them with "troupe image ls", and see containers with kubectl',
+  'systemctl service journalctl':
+    'nodes run no systemd. "troupe kill kubelet-NODE" restarts a kubelet, and "troupe logs" prints its log. A changed hosts.toml needs no restart',
+  'kubeadm kubelet': 'the control plane and the kubelets are actors of Troupe. Configure them when the cluster is created',
+  'apt apt-get dpkg': "nodes have this machine's programs, so install the package there",
+  'update-ca-certificates': "pulls trust this machine's CAs, and a ca.crt in the node's /etc/containerd/certs.d/REGISTRY",
+}
+
+/** Its arguments are the table of mounts, the root, the node's name, the working directory and the command. */
+const enterRoot = (tools: string): string => `set -e
+mount -n -c -a -T "$1" || { echo 'Cannot mount the files of the node' >&2; exit 125; }
+rm "$1"
+hostname "$3" 2>/dev/null || true
+root=$2 node=$3
+shift 3
+exec chroot "$root" /bin/sh -c ${posixShell.quote(`PATH=${posixShell.quote(tools)}:$PATH; unset OLDPWD; cd "$1" || exit 126; shift; exec "$@"`)} "$node" "$@"`
+
+interface Namespaces {
+  /** The path of the node's network namespace. */
+  readonly network: string
+  /** Whether the server has a user namespace of its own. */
+  readonly hasUser: boolean
+}
+
+/** A command line for the cluster's PID namespace, to which the caller adds the working directory and the command. It works once. */
+export function prepareNodeShell(host: Host, request: NodeShellRequest, { network, hasUser }: Namespaces): string[] {
+  const [root, tools, table] = ['root', 'bin', randomUUID()].map((name) => join(host.runDirectory, 'node-shell', name)) as [
+    string,
+    string,
+    string,
+  ]
+  mkdirSync(root, { recursive: true })
+  if (mkdirSync(tools, { recursive: true })) writeMissingPrograms(tools)
+  writeFileSync(table, mountTable(host, request, root))
+  const pid = process.env['TROUPE_HOST_PID'] ?? ''
+  const nsenter = findTool('nsenter') ?? 'nsenter'
+  const user = hasUser ? ['--user', '--preserve-credentials'] : []
+  return [
+    ...[nsenter, '--target', pid, ...user, '--mount', '--ipc', `--pid=/proc/${pid}/ns/pid_for_children`],
+    ...[nsenter, `--net=${network}`, findTool('unshare') ?? 'unshare', '--mount', '--uts'],
+    ...['/bin/sh', '-c', enterRoot(tools), 'sh', table, root, request.node],
+  ]
+}
+
+/** In the format of fstab(5), so that one process makes all mounts. */
+function mountTable(host: Host, { directory, mounts, paths, protectsMachine }: NodeShellRequest, root: string): string {
+  const current = readMounts()
+  const inherited = current.filter(({ path }) => host.mounts.some((mount) => mount.path === path))
+  const isProtected = ({ path, isMachines }: RootLayer): boolean =>
+    isMachines && !/^\/(dev|proc|sys)(\/|$)/.test(path) && (protectsMachine || isSystemPath(path))
+  /** The option `ro` does not reach the mounts below a directory. */
+  const mountsBelow = (layer: RootLayer): RootLayer[] =>
+    inherited
+      .filter(({ path, flags }) => flags.includes('rw') && path !== layer.location && isAtOrBelow(path, layer.location))
+      .filter(({ path }) => path !== host.runDirectory && lookAt(path))
+      .map(({ path }) => ({ ...layer, location: path, path: join(layer.path, relative(layer.location, path)) }))
+  const layers = rootLayersOf({ directory: realpathSync(directory), mounts, path: '/' }, paths, protectsMachine ? ['/tmp'] : [])
+    .map((layer) => ({ ...layer, readOnly: layer.readOnly || isProtected(layer) }))
+    .flatMap((layer) => [layer, ...(layer.readOnly ? mountsBelow(layer) : [])])
+  const lines = layers.map(({ location, path, readOnly, isMachines }) => {
+    // In a user namespace, the kernel refuses to lift these flags.
+    const { flags = [] } = current.findLast((mount) => isWithin(location, mount.path)) ?? {}
+    const kept = readOnly ? ['ro', ...flags.filter((flag) => ['nosuid', 'nodev', 'noexec'].includes(flag))] : []
+    // The root lies below one of the machine's directories, whose mount must not copy it. A temporary file may be gone by now.
+    const options = [...(path === '/' ? ['bind', 'unbindable'] : ['rbind']), ...kept, ...(isMachines ? ['nofail'] : [])]
+    return `${escaped(location)} ${escaped(join(root, path))} none ${options.join(',')} 0 0\n`
+  })
+  return lines.join('')
+}
+
+const escaped = (path: string): string => path.replace(/[ \t-\r\\]/g, (char) => `\\${char.charCodeAt(0).toString(8).padStart(3, '0')}`)
+
+function writeMissingPrograms(directory: string): void {
+  for (const [names, reason] of Object.entries(missingPrograms))
+    for (const name of names.split(' '))
+      writeFileSync(
+        join(directory, name),
+        `#!/bin/sh\necho ${posixShell.quote(`Troupe's nodes have no ${name}: ${reason}`)} >&2\nexit 127\n`,
+        {
+          mode: 0o755,
+        },
+      )
+}

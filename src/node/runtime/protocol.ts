@@ -1,0 +1,14 @@
+/** What the cluster asks of a runtime's server, apart from the calls of its kubelets. */
+import type { NodeMount } from '../../base/node-mappings.js'
+
+/** Asks the oci runtime's server to prepare a command on a node. */
+export interface NodeShellRequest {
+  readonly node: string
+  /** The node's directory. */
+  readonly directory: string
+  readonly mounts: readonly NodeMount[]
+  /** Paths on the node that the command may want to create. */
+  readonly paths: readonly string[]
+  /** Whether all of the machine's files are read-only, and not only those of its system. */
+  readonly protectsMachine: boolean
+}
