@@ -69,7 +69,9 @@ export function componentOptions(translation: Translation, version: KubernetesVe
     value: cluster.read(text, 'networking', key),
   })
   const controlPlane = (component: ComponentOption, key: string, ...implied: Argument[]): Flags => {
-    const given = extraArgs(cluster, key, 'extraArgs').filter((one) => component !== 'kubeApiServer' || !isListenerFlag(one, translation))
+    const given = extraArgs(cluster, key, 'extraArgs').filter((one) =>
+      component === 'kubeApiServer' ? !isListenerFlag(one, translation) : !opensMetrics(one),
+    )
     const mounted = cluster.read(volumes, key, 'extraVolumes') ?? []
     return flagsOf(component, [...implied, ...given], translation, (path) => {
       const volume = mountHolding(path, mounted, ({ mountPath }) => mountPath)
@@ -96,6 +98,9 @@ function isListenerFlag({ field, name, value }: Argument, { report }: Translatio
   if (usual && value !== usual) report.refuse(field, 'use networking.apiServerAddress and networking.apiServerPort instead')
   return usual !== undefined
 }
+
+/** The scheduler and the controllers serve their metrics at the node's address anyway. */
+const opensMetrics = ({ name, value }: Argument): boolean => name === 'bind-address' && value === '0.0.0.0'
 
 /** Checks each argument, and replaces its paths by this machine's. A later argument overrides an earlier one. */
 function flagsOf(

@@ -27,7 +27,6 @@ const alternatives: Alternatives = [
   [/\.extraEnvs$/, 'set the variables for "troupe up" instead'],
   [/^ClusterConfiguration\.clusterName$/, 'use the top-level field "name" instead'],
   [/\.nodeRegistration\.name$/, 'use --node-names instead'],
-  [/^KubeProxyConfiguration\.metricsBindAddress$/, "Troupe's proxy serves no metrics. Remove it"],
   [/^KubeProxyConfiguration/, "Troupe's proxy uses nftables with fixed settings. Remove it"],
   [/^KubeletConfiguration/, 'no kubelet flag of Troupe sets it. Remove it, or try it in a file given as --kubelet-arg config=FILE'],
 ]

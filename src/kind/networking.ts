@@ -1,7 +1,7 @@
 /** The API server's address, the published ports, and the network add-ons that kubeadm installs. components.ts has the subnets. */
 import { isIPv6 } from 'node:net'
 import { getOwn } from '../base/records.js'
-import { list, string, trueOrFalse } from '../base/schema.js'
+import { list, oneOf, string, trueOrFalse } from '../base/schema.js'
 import type { ConfigFile } from '../config/config-file.js'
 import type { KindNode, PortMapping } from './schema.js'
 import type { Translation } from './translation.js'
@@ -11,11 +11,11 @@ const apiServerPort = 6443
 /** Ports on which kind's control-plane nodes listen, and Troupe's do not. */
 const controlPlanePorts: Readonly<Record<number, string>> = {
   2379: 'the store does not listen on a node. Use --etcd-port instead',
-  2381: 'the store has no metrics port. Remove the mapping',
   [apiServerPort]: 'the API server has one address. Set it with networking.apiServerAddress and networking.apiServerPort',
-  10257: 'the controllers do not listen on a port. Remove the mapping',
-  10259: 'the scheduler does not listen on a port. Remove the mapping',
 }
+
+/** The metrics of the store, the controllers and the scheduler. */
+const metricsPorts = [2381, 10257, 10259]
 
 /** The components that are left out with each of kubeadm's phases. */
 const componentsByPhase: Readonly<Record<string, readonly string[]>> = {
@@ -28,6 +28,7 @@ const componentsByPhase: Readonly<Record<string, readonly string[]>> = {
 export function networkOptions(translation: Translation): ConfigFile {
   const { file, first, nodes, cluster } = translation
   refuseOtherNetworks(translation)
+  checkMetricsAddresses(translation)
   const { networking = {} } = file
   const toApiServer = networking.apiServerPort ? undefined : first.extraPortMappings?.find((one) => one.containerPort === apiServerPort)
   const host = toApiServer?.listenAddress ?? networking.apiServerAddress
@@ -55,11 +56,19 @@ function refuseOtherNetworks({ file: { networking = {} }, report }: Translation)
   if (dnsSearch?.length) report.refuse('networking.dnsSearch', "nodes have no search domains. Use a pod's dnsConfig.searches instead")
 }
 
+/** Monitoring guides open these listeners, which Troupe's nodes have open anyway. components.ts reads the other components' flags. */
+function checkMetricsAddresses({ cluster, proxy }: Translation): void {
+  proxy.read(oneOf('0.0.0.0', '0.0.0.0:10249'), 'metricsBindAddress')
+  cluster.read(oneOf('http://0.0.0.0:2381'), 'etcd', 'local', 'extraArgs', 'listen-metrics-urls')
+}
+
 function published(mapping: PortMapping, node: KindNode, { report }: Translation): string[] {
   const { containerPort, hostPort = 0, listenAddress = '127.0.0.1', protocol = 'TCP' } = mapping
   const field = `${node.field}.extraPortMappings[${node.extraPortMappings?.indexOf(mapping)}]`
   const obstacle = node.isControlPlane && controlPlanePorts[containerPort]
   if (obstacle) report.refuse(field, obstacle)
+  if (node.isControlPlane && !node.isFirst && metricsPorts.includes(containerPort))
+    report.refuse(field, "only the first control-plane node serves the control plane's metrics. Move the mapping there")
   if (protocol === 'SCTP') report.refuse(`${field}.protocol`, 'only TCP and UDP can be published')
   const address = isIPv6(listenAddress) ? `[${listenAddress}]` : listenAddress
   return [`${address}:${Math.max(hostPort, 0)}:${containerPort}/${protocol.toLowerCase()}@${node.name}`]

@@ -28,7 +28,7 @@ function refusedFields(fields: object, flags = {}): string[] {
 
 t.test('the default is one untainted control-plane node with real containers', async (t) => {
   const nodes = { nodes: 1, nodeNames: ['kind-control-plane'], nodeLabels: [`kind-control-plane:${role}=`] }
-  t.strictSame(translate({}), { options: { contextName: 'kind-kind', runtime: 'oci', ...nodes }, warnings: [] })
+  t.strictSame(translate({}), { kindName: 'kind', options: { contextName: 'kind-kind', runtime: 'oci', ...nodes }, warnings: [] })
 })
 
 t.test('names count by role, and only the first control-plane node reads InitConfiguration', async (t) => {
@@ -37,6 +37,41 @@ t.test('names count by role, and only the first control-plane node reads InitCon
   t.strictSame(options.nodeNames, ['a-worker', 'a-control-plane', 'a-worker2', 'a-control-plane2'])
   t.strictSame(options.nodeTaints, [`a-control-plane2:${role}:NoSchedule`])
   t.has(options, { contextName: 'kind-a', apiServers: 2 })
+})
+
+t.test('the kind command replaces only the images that are not served, and only if its variable is set', async (t) => {
+  const run = (image: string | undefined, fallback?: string, fields = {}) =>
+    translateKindFile(
+      '',
+      JSON.stringify({ ...header, ...fields }),
+      {},
+      { name: 'a.b', image, env: { TROUPE_KIND_FALLBACK_VERSION: fallback } },
+    )
+  t.throws(() => run('kindest/node:v1.30.0'), { message: /--image: .*not 1\.30\. Set TROUPE_KIND_FALLBACK_VERSION=1\.34 / })
+  t.throws(() => run('kindest/node:v1.30.0', '1.31'), { message: /TROUPE_KIND_FALLBACK_VERSION: it is "1\.31"/ })
+  for (const image of ['kindest/node:v1.30.0', 'own/node:v1.36.0'])
+    t.match(run(image, 'v1.35.2'), { options: { kubernetesVersion: '1.35' }, warnings: [/The cluster runs 1\.35/] })
+  const served = run('kindest/node:v1.37.0-rc.1@sha256:00', '1.34', { name: 'file', nodes: [{ image: 'kindest/node:v1.20.0' }] })
+  t.has(served, { kindName: 'a.b', options: { kubernetesVersion: '1.37', nodeNames: ['a.b-control-plane'] } })
+  t.strictSame(served.warnings, [])
+  t.equal(run(undefined, '1.34').options.kubernetesVersion, undefined)
+})
+
+t.test("the patches of monitoring guides describe Troupe's listeners", async (t) => {
+  const listening = (host: string) =>
+    patches(
+      {
+        kind: 'ClusterConfiguration',
+        scheduler: { extraArgs: { 'bind-address': host } },
+        controllerManager: { extraArgs: { 'bind-address': host } },
+        etcd: { local: { extraArgs: { 'listen-metrics-urls': `http://${host}:2381` } } },
+      },
+      { kind: 'KubeProxyConfiguration', metricsBindAddress: host },
+    )
+  t.strictSame(translate(listening('0.0.0.0')), translate({}))
+  t.equal(refusedFields(listening('10.0.0.1')).length, 4)
+  const mapped = { extraPortMappings: [{ containerPort: 10259 }] }
+  t.strictSame(refusedFields({ nodes: [mapped, mapped] }), ['nodes[1].extraPortMappings[0]'])
 })
 
 t.test('labels keep their text', async (t) => {

@@ -73,6 +73,7 @@ t.test('a detached cluster serves kubectl, published ports and the other command
   for (const port of [8080, 8089]) t.match(await until(`port ${port}`, () => page(`http://127.0.0.1:${port}`)), /Welcome to nginx/)
   t.match(await page('http://127.0.0.2:8081'), /Welcome to nginx/)
   t.equal(await kubectl.ok('exec web -- cat /v/note'), 'from the host')
+  t.equal(await ok('node', 'exec', 'node-1', '--', 'cat', '/project/note'), 'from the host')
   t.equal(await kubectl.ok('exec -i web -- cat', 'through the tunnel'), 'through the tunnel')
   t.match(readFileSync(file('merged'), 'utf8'), first.server)
   t.match(await ok('kubeconfig'), first.server)

@@ -19,7 +19,7 @@ const write = (name: string, text: string) => writeFileSync(join(dir, 'app', nam
 async function deploy(tiltfile: string, version: string): Promise<string> {
   write('Tiltfile', `version_settings(check_updates=False)\n${tiltfile}`)
   write('version', version)
-  await sh('cd app; PATH="$PWD/troupe-bin:$PATH" tilt ci --timeout 2m')
+  await sh('cd app; PATH="$(troupe kind):$PATH" tilt ci --timeout 2m')
   const { stdout } = await sh('kubectl exec deployment/my-app -- /busybox cat /version')
   await sh('kubectl delete deployment my-app --cascade=foreground')
   return stdout
@@ -29,7 +29,7 @@ await sh(
   `env -u XDG_DATA_HOME HOME=${homedir()} setsid -f podman --storage-driver vfs system service --time 0 $DOCKER_HOST >podman.log 2>&1`,
 )
 await until('Podman listens', () => existsSync(socket))
-await sh('mkdir -p app/troupe-bin; cp "$(command -v busybox)" app')
+await sh('mkdir -p app; cp "$(command -v busybox)" app')
 write('Dockerfile', 'FROM scratch\nCOPY busybox version /\nSTOPSIGNAL SIGKILL\nCMD ["/busybox", "httpd", "-f", "-p", "8080"]\n')
 await sh('kubectl create deployment my-app --image=my-app --dry-run=client -o yaml >app/k8s.yaml')
 
@@ -40,11 +40,7 @@ await t.test('Tilt imports its image', async (t) => {
 })
 
 await t.test('a Tiltfile for kind is unchanged', async (t) => {
-  t.teardown(() => sh('troupe delete'))
-  write('kind.yaml', 'kind: Cluster\napiVersion: kind.x-k8s.io/v1alpha4\n')
-  write('troupe-bin/kind', block('Keep a project that was set up for kind', 'sh'))
-  await sh(`${block('Start a cluster', 'sh').trim()} --config app/kind.yaml`)
+  t.teardown(() => sh('troupe delete --name kind'))
+  await sh(block('Keep a project that was set up for kind', 'sh'))
   t.equal(await deploy("docker_build('my-app', '.')\nk8s_yaml('k8s.yaml')\n", 'loaded'), 'loaded')
-  await t.rejects(sh('app/troupe-bin/kind load docker-image absent --name kind'), /cannot import/)
-  t.match((await sh('app/troupe-bin/kind delete cluster', 2)).stderr, 'only loads images')
 })

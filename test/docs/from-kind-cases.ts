@@ -12,10 +12,13 @@ const env = { TROUPE_REGISTRY_MIRRORS: '*=off' }
 
 await t.test('the guide', async (t) => {
   const { block, sh } = docExamples(t, page, env)
-  const run = async (heading: string) => (await sh(block(heading, 'sh'))).stdout
-  t.match(await run('Start from your file'), excerpt(block('Start from your file', 'text')))
+  // Each block runs in a new shell.
+  const [setPath] = block('Create a cluster', 'sh').split('\n')
+  const run = async (heading: string) => (await sh(`${setPath}\n${block(heading, 'sh')}`)).stdout
+  t.match(await run('Create a cluster'), excerpt(block('Create a cluster', 'text')))
   t.match(await run('Use the port and the folder'), /\nhello\n$/)
-  t.match((await sh('troupe start --config kind.yaml')).stderr, 'already running')
+  t.equal(await run('Run a command on a node'), 'index.html\n')
+  t.match((await sh('troupe start --config kind.yaml --name kind')).stderr, 'already running')
   t.match(await run('Stop, start and delete'), /\nweb .* kind-worker /)
   t.equal((await sh('kubectl config get-contexts -o name')).stdout, '')
 })

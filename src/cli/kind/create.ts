@@ -1,5 +1,3 @@
-/** `kind create cluster`: translates the configuration, and runs `troupe up` with the result in the background. */
-import { existsSync } from 'node:fs'
 import { fileURLToPath } from 'node:url'
 import { formatDuration, parseDuration } from '../../api/meta/duration.js'
 import { messageOf } from '../../base/errors.js'
@@ -10,7 +8,7 @@ import type { ConfigFile } from '../../config/config-file.js'
 import { translateKindFile } from '../../kind/translate.js'
 import { addKindRecord, findKindCluster, type KindCluster, troupeNameOf } from '../../local-clusters/kind-record.js'
 import { knownClusters } from '../../local-clusters/known-clusters.js'
-import { defaultDataDir, detachedLogOf, find, findStarting } from '../../local-clusters/registry.js'
+import { detachedLogOf, find, findStarting } from '../../local-clusters/registry.js'
 import { readConfigText } from '../config.js'
 import { launchDetached } from '../detach.js'
 import { pathForMerge } from './clusters.js'
@@ -21,6 +19,7 @@ import { log, quoted } from './output.js'
 
 const troupeMain = fileURLToPath(new URL('../main.js', import.meta.url))
 const defaultConfig = 'kind: Cluster\napiVersion: kind.x-k8s.io/v1alpha4\n'
+const containerVariables = ['DOCKER_NETWORK', 'PODMAN_NETWORK', 'CONTAINERD_SNAPSHOTTER'].map((name) => `KIND_EXPERIMENTAL_${name}`)
 
 /** Scripts install their own ingress controller and metrics server, with which the other add-ons would collide. */
 const likeKind: ConfigFile = { addons: 'none', defaultProvisioner: 'rancher.io/local-path' }
@@ -47,6 +46,7 @@ async function create(line: CommandLine): Promise<void> {
   if (!cluster) throw alreadyExists(kindName)
   log(`Creating cluster ${quoted(kindName)} ...`)
   for (const warning of warnings) log(`Warning: ${warning}`)
+  for (const name of containerVariables) if (process.env[name]) log(`Warning: ${name} has no effect, because nodes are not containers`)
   try {
     await start(cluster, options, line)
     await mergeKubeconfigOf(kindName, path)
@@ -75,7 +75,6 @@ async function checkNameIsFree(kindName: string): Promise<void> {
     throw new Error(
       `Troupe has a cluster named "${name}" that the kind command did not create. Choose another --name, or run "troupe delete --name ${name}"`,
     )
-  if (existsSync(defaultDataDir(name))) throw new Error(`"${defaultDataDir(name)}" is in the way. Remove it, or choose another --name`)
 }
 
 /** Without Linux, the cluster runs in a container. */

@@ -1,4 +1,6 @@
 /** `kind delete cluster` and `kind delete clusters`. */
+import { existsSync } from 'node:fs'
+import { rmdir } from 'node:fs/promises'
 import { messageOf } from '../../base/errors.js'
 import { contentOf } from '../../cluster/drivers/delete-data-dir.js'
 import { findKindCluster, type KindCluster, kindClusters, troupeNameOf } from '../../local-clusters/kind-record.js'
@@ -50,8 +52,12 @@ export async function removeKindCluster(cluster: KindCluster, kubeconfigs: reado
   const { name, dataDir } = cluster
   if ((await runningOf(cluster)) || findStarting(name)) await stopCluster(name, 0)
   await unregister(name)
-  // A start can fail before it has a data directory.
-  if (contentOf(dataDir) === 'other') return removeRemains(dataDir)
+  // A start that fails leaves an empty directory, or none.
+  if (contentOf(dataDir) === 'other') {
+    await rmdir(dataDir).catch(() => {})
+    if (existsSync(dataDir)) log(`Kept "${dataDir}", because it is not a cluster's data directory that this version can read`)
+    return removeRemains(dataDir)
+  }
   const problems = await removeCluster({ name, dataDir: realPathOf(dataDir) }, { dataDir, kubeconfigs })
   if (problems.length > 0) throw new Error(problems.join('\n'))
 }
