@@ -4,4 +4,5 @@ import type { AddonDefinition } from './framework/definition.js'
 import { ingressAddon } from './ingress/definition.js'
 import { logsAddon } from './logs/definition.js'
 import { metricsAddon } from './metrics/definition.js'
-export const addonCatalog: readonly AddonDefinition[] = [metricsAddon, logsAddon, cloudAddon, ingressAddon]
+import { systemAddon } from './system/definition.js'
+export const addonCatalog: readonly AddonDefinition[] = [metricsAddon, logsAddon, cloudAddon, ingressAddon, systemAddon]

@@ -14,6 +14,7 @@ import { messageOf } from '../base/errors.js'
 import type { CreateHeaderCompression, Listener } from '../http/listener.js'
 import type { Behaviour, Instance } from '../kernel/behaviour.js'
 import { createStoreClient, type StoreClient } from '../store/client.js'
+import { actorPodsAdmission } from './actor-pods/admission.js'
 import { chaosAuthorization } from './admission/chaos-authorization.js'
 import { kwokWarning } from './admission/kwok-warning.js'
 import { networkPolicyWarning } from './admission/network-policy-warning.js'
@@ -118,6 +119,7 @@ export const apiServerActor: Behaviour<ApiServerProtocol, ApiServerConfig, ApiSe
         ...(ports.chaosRights
           ? [chaosAuthorization(ports.chaosRights, (access) => (identity as Identity).authorizer.authorize(access))]
           : []),
+        actorPodsAdmission,
         ...(config.networkPolicyWarning ? [networkPolicyWarning(config.networkPolicyWarning)] : []),
         ...(config.kwokObstacle ? [kwokWarning(config.kwokObstacle)] : []),
       ],

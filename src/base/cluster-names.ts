@@ -59,3 +59,6 @@ import /etc/coredns/custom/*.server
 export const apiServerNames = ['kubernetes', 'kubernetes.default', 'kubernetes.default.svc', 'kubernetes.default.svc.cluster.local']
 
 export const zoneLabel = 'topology.kubernetes.io/zone'
+
+/** The User-Agent of a chaos run's requests. */
+export const chaosUserAgent = 'troupe-chaos'

@@ -6,6 +6,7 @@
 import type { KubeObject } from '../api/meta/object.js'
 import type { Pod } from '../api/types/core-v1.js'
 import type { Clock } from '../base/clock.js'
+import { chaosUserAgent } from '../base/cluster-names.js'
 import type { EarlyEnd, EffectReport, PodEffect } from '../base/pod-effects.js'
 import type { Random } from '../base/random.js'
 import type { RecoveryLimits } from '../checks/invariants/workload-health.js'
@@ -19,7 +20,7 @@ import type { ExecutionMode, TargetActor } from './vocabulary.js'
 import type { Components } from './why/components.js'
 
 /** The User-Agent of probes and the workload. A fault's request selector can use it to include or exclude them. */
-export const userAgent = 'troupe-chaos'
+export const userAgent = chaosUserAgent
 
 export const clientOf = ({ transport, clock }: Pick<FaultTarget, 'transport' | 'clock'>): Client =>
   createClient({ transport, clock, userAgent })

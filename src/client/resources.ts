@@ -131,6 +131,7 @@ export const resourceClaimTemplates = resourceType<ResourceClaimTemplate>(
   'ResourceClaimTemplate',
 )
 export const clusterRoles = resourceType<ClusterRole>('rbac.authorization.k8s.io/v1', 'clusterroles', 'ClusterRole', false)
+export const clusterRoleBindings = resourceType('rbac.authorization.k8s.io/v1', 'clusterrolebindings', 'ClusterRoleBinding', false)
 export const customResourceDefinitions = resourceType<CustomResourceDefinition>(
   'apiextensions.k8s.io/v1',
   'customresourcedefinitions',

@@ -1,5 +1,8 @@
 /** The thread host, the supervision tree, and the actor through which the main thread sends messages. */
 
+import { isAddonEnabled } from '../addons/framework/names.js'
+import type { ActorReportsProtocol } from '../addons/system/protocol.js'
+import type { ActorPodsProtocol } from '../apiserver/actor-pods/protocol.js'
 import type { TestControlProtocol } from '../apiserver/protocol.js'
 import { CodedError } from '../base/errors.js'
 import { limits } from '../base/limits.js'
@@ -13,11 +16,13 @@ import { createActorTransport } from '../client/transport-actor.js'
 import type { ClusterOptions, ClusterSettings } from '../config/options.js'
 import type { Context } from '../kernel/context.js'
 import type { HostEvent } from '../kernel/host-diagnostics.js'
+import type { Protocol } from '../kernel/protocol.js'
 import { activatingFaults, createSupervisor, type SupervisionEvent, type Supervisor } from '../kernel/supervision/supervisor.js'
 import { createThreadHost, type ThreadHost } from '../kernel/thread/host.js'
 import type { SpareThreads } from '../kernel/thread/spare-threads.js'
 import { randomSeed } from '../nodejs/random-seed.js'
 import { createSystemClock } from '../nodejs/system-clock.js'
+import type { ActorPods } from './actor-pods/actor-pods.js'
 import { ControlEndpoint } from './control/endpoint.js'
 import type { Prepared } from './environment.js'
 import { type ClusterChaos, createClusterChaos, createThreadTarget } from './handle/chaos.js'
@@ -107,14 +112,20 @@ export async function createActorSystem(config: ActorSystemConfig): Promise<Acto
   })
   const traces = createTraceFeed(host, settings.name, secrets)
   const control = new ControlEndpoint(signal)
-  const { context, leave } = await joinMainThread(host, control)
+  let actorPods: ActorPods | undefined
+  const { context, leave } = await joinMainThread(host, control, () => actorPods)
   const onEvent = (unmasked: SupervisionEvent): void => {
     const event = secrets.maskData(unmasked)
     journal.event(event)
     config.onSupervisionEvent(event)
     faultTarget.supervised(event)
+    actorPods?.observe(event)
   }
   const supervisor = createSupervisor(tree, { host, clock, random: createRandom(`${seed}/supervisor`), onEvent })
+  if (isAddonEnabled(options.addons, 'system')) {
+    const onKill = (name: string, message: string): void => traces.mark('fault', name, message)
+    actorPods = new (await import('./actor-pods/actor-pods.js')).ActorPods({ context, supervisor, journal, signal, onKill })
+  }
   const transport = createActorTransport(context)
   const { caCertificate: ca, adminCertificate: cert, adminKey: key } = environment.pki
   const https = createHttpTransport({ server, ca, cert, key })
@@ -178,15 +189,32 @@ export async function createActorSystem(config: ActorSystemConfig): Promise<Acto
   }
 }
 
-/** Closes the host if it fails. */
-async function joinMainThread(host: ThreadHost, control: ControlEndpoint): Promise<{ context: Context; leave(): Promise<void> }> {
+interface MainThreadProtocol extends Protocol {
+  calls: ActorPodsProtocol['calls']
+  casts: Record<never, never>
+  streams: TestControlProtocol['streams'] & ActorPodsProtocol['streams'] & ActorReportsProtocol['streams']
+}
+
+/** Closes the host if it fails. `actorPods` returns undefined without the system add-on. */
+async function joinMainThread(
+  host: ThreadHost,
+  control: ControlEndpoint,
+  actorPods: () => ActorPods | undefined,
+): Promise<{ context: Context; leave(): Promise<void> }> {
   let context: Context | undefined
   try {
-    const guest = await host.join<TestControlProtocol>('cluster', {
+    const guest = await host.join<MainThreadProtocol>('cluster', {
       role: 'cluster',
       init(own) {
         context = own
-        return { streams: { control: ({ path }, stream) => control.serve(path, stream) } }
+        return {
+          calls: { restart: async ({ subject }) => (await actorPods()?.restart(subject)) ?? {} },
+          streams: {
+            control: ({ path }, stream) => control.serve(path, stream),
+            actors: (_, stream) => actorPods()?.report(stream) ?? withoutAddon(),
+            logs: (params, stream) => actorPods()?.logs(params, stream) ?? withoutAddon(),
+          },
+        }
       },
     })
     if (!context) throw new CodedError('StartFailed', "Cannot start the cluster: the main thread's actor did not start")
@@ -195,4 +223,8 @@ async function joinMainThread(host: ThreadHost, control: ControlEndpoint): Promi
     await host.close()
     throw error
   }
+}
+
+function withoutAddon(): never {
+  throw new CodedError('BadRequest', 'the system add-on is off')
 }

@@ -176,7 +176,8 @@ export class Lifecycle {
     }
     const store = createClusterStore(() => actors.context, replicas)
     // An existing store may hold the objects of add-ons that are now off.
-    if (options.addons || !this.#isFounding) await (await import('./topology/addons.js')).installAddons(actors, options, signal)
+    if (options.addons || !this.#isFounding)
+      await (await import('./topology/addons.js')).installAddons(actors, settings, prepared.environment, options, signal)
     if (options.chaos) await actors.chaos.install()
     if (options.backup)
       this.#backups = startBackups(this.#clock, store, { ...options.backup, cluster: settings.name }, (message) =>

@@ -378,10 +378,13 @@ export const clusterOptions = {
     flag: '--chaos',
     help: 'Install the Chaos Mesh and ChaosPlan CRDs and run the experiments applied to them',
   }),
-  /** Add-ons to enable: 'all', or any of 'metrics', 'logs', 'cloud' and 'ingress'. See docs/reference/addons.md. Default 'none'. */
+  /**
+   * Add-ons to enable: any of 'metrics', 'logs', 'cloud', 'ingress' and 'system', or 'all' for the first four. See docs/reference/addons.md.
+   * Default 'none'.
+   */
   addons: option(switchable(textOrTexts), {
     flag: '--addons <list>',
-    help: 'Add-ons to enable: all, none, or a list of metrics, logs, cloud and ingress (default: none)',
+    help: 'Add-ons to enable: none, or a list of metrics, logs, cloud, ingress and system; all is the first four (default: none)',
   }),
   /** Options of the enabled add-ons, such as `{ logs: { maxSize: '1Gi' } }`. */
   addonOptions: option(typed<AddonOptions>({ inCall: orOff(anyObject), inFile: anyObject }), {

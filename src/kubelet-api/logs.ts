@@ -12,7 +12,11 @@ type First = { readonly done: false; readonly bytes: Uint8Array } | { readonly d
 const headDelayMs = 200
 
 /** Throws the kubelet's error as an ApiError. */
-export async function openLogs({ kubelet, clock }: Backend, params: LogsParams, signal: AbortSignal): Promise<AsyncIterable<Uint8Array>> {
+export async function openLogs(
+  { kubelet, clock }: Pick<Backend, 'kubelet' | 'clock'>,
+  params: LogsParams,
+  signal: AbortSignal,
+): Promise<AsyncIterable<Uint8Array>> {
   const chunks = kubelet.stream('logs', params, { signal })[Symbol.asyncIterator]()
   const first = readFirst(chunks)
   const early = await (params.follow ? orAfter(clock, headDelayMs, first) : first)

@@ -23,6 +23,8 @@ export interface AddonDefinition {
   readonly options?: Readonly<Record<string, AddonOption>>
   /** The actor's configuration, as plain data. */
   config(environment: AddonEnvironment): unknown
+  /** Creates the objects that depend on the cluster. It is called at each start, and retried if it fails. */
+  install?(client: Client, environment: ClusterFacts): Promise<void>
   /** Removes finalizers and status from users' objects when the cluster starts without the add-on. It is retried if it fails. */
   uninstall?(client: Client): Promise<void>
 }
@@ -39,7 +41,8 @@ export interface AddonOption {
   parse(text: string): unknown
 }
 
-interface AddonEnvironment {
+/** What is the same for every add-on. */
+export interface ClusterFacts {
   /** False on the sim runtime, where pods do not listen. */
   readonly hasTraffic: boolean
   /** Whether the nodes are on other hosts. */
@@ -48,10 +51,32 @@ interface AddonEnvironment {
   readonly podRoute: PodRoute | undefined
   /** The `election` field of the actor's configuration, for a Lease of this name. Empty when leader election is off. */
   electionOf(lease: string): { readonly election?: Election }
+  /** The addresses and components that the system add-on shows. */
+  readonly system: SystemConfig
+}
+
+interface AddonEnvironment extends ClusterFacts {
   /** The add-on's own folder in the data directory. It may not exist yet. */
   readonly directory: string
   /** The parsed values of the options that were given. */
   readonly options: Readonly<Record<string, unknown>>
 }
+
+export interface SystemConfig {
+  /** The nodes that the options label as control-plane nodes. */
+  readonly controlPlaneNodes: readonly string[]
+  /** Absent if the cluster has no DNS actor. */
+  readonly dnsIp?: string | undefined
+  readonly hasProxies: boolean
+  /** By name, the replicas that have an address of their own. The others have their node's. */
+  readonly replicaIps: Readonly<Record<string, string>>
+  readonly serviceCidr: string
+  /** Absent if nodes get no pod ranges. */
+  readonly podCidr?: string | undefined
+  /** Another host of this cluster may have the nodes, and with them the pods. This host then changes nothing. */
+  readonly isPassive: boolean
+}
+
+export const addonLabel = 'troupe.dev/addon'
 
 export const actorOf = (addon: string): `${string}-addon` => `${addon}-addon`

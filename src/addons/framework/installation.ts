@@ -1,13 +1,11 @@
 /** An add-on's API objects. Its ClusterRole is written first and deleted last, so it records that the add-on is installed. */
 import { semanticallyEqual } from '../../api/meta/equality.js'
 import type { Client } from '../../client/client.js'
-import { clusterRoles, resourceType } from '../../client/resources.js'
+import { clusterRoleBindings, clusterRoles } from '../../client/resources.js'
 import { isAlreadyExists, isNotFound } from '../../client/status-error.js'
-import { type AddonDefinition, type AddonObject, actorOf } from './definition.js'
+import { type AddonDefinition, type AddonObject, actorOf, addonLabel, type ClusterFacts } from './definition.js'
 
-const addonLabel = 'troupe.dev/addon'
 const rbac = 'rbac.authorization.k8s.io'
-const clusterRoleBindings = resourceType(`${rbac}/v1`, 'clusterrolebindings', 'ClusterRoleBinding', false)
 const roleOf = (addon: string): string => `troupe:addon:${addon}`
 
 function objectsOf({ name, rules, objects = [] }: AddonDefinition): AddonObject[] {
@@ -22,7 +20,12 @@ function objectsOf({ name, rules, objects = [] }: AddonDefinition): AddonObject[
 }
 
 /** Installs the enabled add-ons of the catalog and uninstalls the others. It is safe to run again after a failure. */
-export async function syncInstallation(client: Client, catalog: readonly AddonDefinition[], enabled: readonly string[]): Promise<void> {
+export async function syncInstallation(
+  client: Client,
+  catalog: readonly AddonDefinition[],
+  enabled: readonly string[],
+  facts: ClusterFacts,
+): Promise<void> {
   const { items: roles } = await client.list(clusterRoles, { labelSelector: addonLabel })
   await Promise.all(
     catalog.map(async (addon) => {
@@ -30,6 +33,7 @@ export async function syncInstallation(client: Client, catalog: readonly AddonDe
       if (!enabled.includes(addon.name)) return role && uninstall(client, addon)
       if (role && !semanticallyEqual(role.rules ?? [], addon.rules)) await client.update(clusterRoles, { ...role, rules: [...addon.rules] })
       await install(client, addon)
+      await addon.install?.(client, facts)
     }),
   )
 }

@@ -1,6 +1,7 @@
 /** Keeps a tail on every container that has started, unless the user has installed a log collector. */
 
 import { transportAnnotation } from '../../api/meta/joined-nodes.js'
+import { isActorPod } from '../../api/pods/actor-pods.js'
 import type { ContainerStatus, Pod } from '../../api/types/core-v1.js'
 import { sleep } from '../../base/clock.js'
 import { createLimiter } from '../../base/limiter.js'
@@ -105,7 +106,8 @@ export class Collector {
 
   #observe(pod: Pod): void {
     this.#followed.add(pod.metadata.uid)
-    if (this.replacedBy) return
+    // The main thread sends the actors' lines.
+    if (this.replacedBy || isActorPod(pod)) return
     for (const status of containersOf(pod).filter(
       ({ containerID, state, lastState }) => containerID && (!state?.waiting || lastState?.terminated),
     )) {

@@ -184,7 +184,7 @@ export function createHandlerChain(options: HandlerChainOptions): Pipeline {
     paths: (call) => ((call.path === whyPath && options.why) || paths)(call),
     resources: options.handler,
     reviews: createReviews({ clock: context.clock, registry, ...identity, admission }),
-    streams: createStreams({ kubelets: createKubelets(options), gates, lookup, admission, forwarding: options.forwarding }),
+    streams: createStreams({ context, kubelets: createKubelets(options), gates, lookup, admission, forwarding: options.forwarding }),
     localKubelet: (node) => messageKubelet(context, options.compression, node),
     kubeletPort: (incoming) => kubeletPortInfo(incoming, lookup),
     ready: () => readiness.wait(),

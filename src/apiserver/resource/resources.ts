@@ -14,6 +14,7 @@ import type { Registry } from '../../api/registry.js'
 import { defined } from '../../base/assert.js'
 import type { Context } from '../../kernel/context.js'
 import type { VerifySignature } from '../../pki/verify/signature.js'
+import { withActorRestarts } from '../actor-pods/restarts.js'
 import { type AdmissionChain, createAdmissionChain } from '../admission/chain.js'
 import { createConditionEvaluator, type ExpressionPorts } from '../admission/expressions.js'
 import { createAdmissionTimer } from '../admission/metrics.js'
@@ -209,6 +210,7 @@ function createRequestScope(options: ResourcesOptions, failures: RecentFailures)
   const strictLookup = createLookup({ watchCache, reader, registry, isStrict: checksValues(registry) })
   const admission = createAdmission(options, { lookup: strictLookup, authorize, call, convert: converter.between }, failures)
   const fenced = withFencing(createCommitter({ store, watchCache }), registry, watchCache, reader)
+  const recorded = withCauses(fenced, options.causes, context, options.afterResponses)
   return {
     context,
     registry,
@@ -226,7 +228,7 @@ function createRequestScope(options: ResourcesOptions, failures: RecentFailures)
     tracksOnlyApplied: settings.tracksOnlyApplied,
     garbageCollectionOff: settings.garbageCollectionOff,
     tokenSecondsMax: settings.tokenSecondsMax,
-    committer: new WriteGate(context, withCauses(fenced, options.causes, context, options.afterResponses)),
+    committer: new WriteGate(context, withActorRestarts(recorded, { context, lookup, authorize })),
     converter,
     allocation: allocationOf(options, watchCache, serviceCidrsOf(settings)),
     signToken: options.signToken,

@@ -2,13 +2,15 @@
 
 import { type Gates, isGateOn } from '../../api/gates/history.js'
 import { ApiError, badRequest } from '../../api/meta/status.js'
+import { actorOfPod } from '../../api/pods/actor-pods.js'
 import { isTerminalPhase } from '../../api/pods/phase.js'
 import { toBase64 } from '../../base/bytes.js'
 import type { HttpRequest, HttpResponse, MessageSocket } from '../../http/listener.js'
 import { offeredProtocols } from '../../http/negotiate.js'
 import { ignoreInput } from '../../http/upgrade.js'
+import type { Context } from '../../kernel/context.js'
 import { validExecParams } from '../../kubelet-api/exec.js'
-import { logOptionsOf } from '../../kubelet-api/logs.js'
+import { logOptionsOf, openLogs } from '../../kubelet-api/logs.js'
 import { tunnelProtocol } from '../../kubelet-api/port-forward.js'
 import { RepeatableRequest } from '../faults/repeatable-request.js'
 import type { Kubelets } from '../kubelets/kubelet.js'
@@ -17,20 +19,28 @@ import type { Lookup } from '../watch-cache/lookup.js'
 import { containerOf, locate, nodeOf, podOf } from './pod.js'
 
 interface Options {
+  readonly context: Context
   readonly kubelets: Kubelets
   readonly lookup: Lookup
   readonly gates: Gates
 }
 
-export async function podLog(call: ApiCall, incoming: HttpRequest, { kubelets, lookup }: Options): Promise<HandlerResult | HttpResponse> {
+export async function podLog(
+  call: ApiCall,
+  incoming: HttpRequest,
+  { context, kubelets, lookup }: Options,
+): Promise<HandlerResult | HttpResponse> {
   const target = call.target as ResourceTarget
   const options = logOptionsOf(call.query)
   const pod = await podOf(target, lookup)
   const container = containerOf(pod, call.query.get('container') ?? '')
   const node = nodeOf(pod)
   if (node === undefined) return { type: 'bytes', code: 204, headers: {}, body: new Uint8Array(0) }
-  const kubelet = kubelets(node, { skipTlsVerify: flag(call, 'insecureSkipTLSVerifyBackend', false) })
-  const bytes = await kubelet.logs({ namespace: target.namespace, pod: target.name, container, ...options }, call.signal)
+  const params = { namespace: target.namespace, pod: target.name, container, ...options }
+  const actor = actorOfPod(pod)
+  const bytes = await (actor
+    ? openLogs({ kubelet: context.actor('cluster'), clock: context.clock }, { ...params, container: actor }, call.signal)
+    : kubelets(node, { skipTlsVerify: flag(call, 'insecureSkipTLSVerifyBackend', false) }).logs(params, call.signal))
   if (incoming.upgrade === 'websocket') return overWebSocket(bytes, incoming)
   return { type: 'stream', code: 200, headers: { 'content-type': 'text/plain' }, chunks: bytes }
 }

@@ -4,6 +4,7 @@
  */
 import type { KubeObject } from '../../api/meta/object.js'
 import { badRequest, notFound } from '../../api/meta/status.js'
+import { isActorPod } from '../../api/pods/actor-pods.js'
 import type { Container, PodSpec } from '../../api/types/core-v1.js'
 import type { ResourceTarget } from '../pipeline/request.js'
 import type { Lookup } from '../watch-cache/lookup.js'
@@ -51,8 +52,14 @@ export function nodeOf(pod: KubeObject): string | undefined {
   return specOf(pod).nodeName || undefined
 }
 
-/** Throws ApiError 400 if the Pod is not scheduled. */
+/** Throws ApiError 400 for a pod that stands for an actor. */
+export function requireContainers(pod: KubeObject): void {
+  if (isActorPod(pod)) throw badRequest(`pod ${pod.metadata.name} stands for a Troupe actor, and has no container to connect to`)
+}
+
+/** Throws ApiError 400 if the Pod is not scheduled, or has no real containers. */
 export function locate(pod: KubeObject): PodLocation {
+  requireContainers(pod)
   const node = nodeOf(pod)
   if (node === undefined) throw badRequest(`pod ${pod.metadata.name} does not have a host assigned`)
   return { namespace: pod.metadata.namespace ?? '', pod: pod.metadata.name ?? '', node, object: pod }

@@ -17,7 +17,7 @@ import type { ApiCall, ResourceTarget } from '../pipeline/request.js'
 import type { ExchangeResponse, Forwarding, HeaderList } from '../ports/forwarding.js'
 import { reasonOf } from '../ports/outbound.js'
 import type { Lookup } from '../watch-cache/lookup.js'
-import { containersOf, nodeOf, podOf } from './pod.js'
+import { containersOf, nodeOf, podOf, requireContainers } from './pod.js'
 import { unforwardedHeaders } from './proxy-headers.js'
 import { relink } from './relink.js'
 
@@ -172,6 +172,7 @@ type PodDestination = Required<Omit<DialTarget, 'tls'>> & { readonly node: strin
 
 async function podDestination(namespace: string, name: string, port: string, lookup: Lookup, tls: boolean): Promise<PodDestination> {
   const pod = await podOf({ namespace, name }, lookup)
+  requireContainers(pod)
   const node = nodeOf(pod)
   const { podIP } = (pod.status ?? {}) as { podIP?: string }
   if (node === undefined || !podIP) throw badRequest('address not allowed')

@@ -1,6 +1,7 @@
 /** Dispatches the streaming subresources: log, exec, attach, portforward and proxy. */
 
 import type { Gates } from '../../api/gates/history.js'
+import type { Context } from '../../kernel/context.js'
 import type { UnstoredAdmission } from '../admission/unstored.js'
 import type { Kubelets } from '../kubelets/kubelet.js'
 import type { StreamHandler } from '../pipeline/options.js'
@@ -11,6 +12,7 @@ import { podExec, podLog, podPortForward } from './pod-streams.js'
 import { serveProxy } from './proxy.js'
 
 export interface StreamsOptions {
+  readonly context: Context
   readonly kubelets: Kubelets
   readonly lookup: Lookup
   readonly forwarding: Forwarding | undefined

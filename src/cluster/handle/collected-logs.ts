@@ -8,13 +8,12 @@ import {
   lineLengthMax,
   logsActorName,
 } from '../../addons/logs/protocol.js'
-import { exactJson } from '../../api/codec/exact-json.js'
 import { sleep } from '../../base/clock.js'
 import { CodedError } from '../../base/errors.js'
 import type { ActorRef, Context } from '../../kernel/context.js'
 import { whenActive } from '../../kernel/on-demand.js'
 import type { Supervisor } from '../../kernel/supervision/supervisor.js'
-import { gapEntry, type Journal, type JournalEntry } from './journal.js'
+import { gapEntry, type Journal, type JournalEntry, textOfEntry } from './journal.js'
 
 export interface LogsHost {
   readonly context: Context
@@ -57,7 +56,13 @@ export async function forwardActorLogs(host: LogsHost, signal: AbortSignal): Pro
   let sequence = 0
   let dropped = 0
   const enqueue = (entry: JournalEntry): number =>
-    waiting.push({ sequence: sequence++, at: entry.at, actor: entry.actor, level: entry.level, message: textOf(entry) })
+    waiting.push({
+      sequence: sequence++,
+      at: entry.at,
+      actor: entry.actor,
+      level: entry.level,
+      message: textOfEntry(entry).slice(0, lineLengthMax),
+    })
   const send = async (): Promise<void> => {
     while (waiting.length > 0 && !signal.aborted) {
       const lines = waiting.slice(0, linesPerCall)
@@ -76,9 +81,4 @@ export async function forwardActorLogs(host: LogsHost, signal: AbortSignal): Pro
     if (waiting.length >= waitingMax) dropped++
     else if (enqueue(entry) === 1) void send()
   }
-}
-
-function textOf({ message, fields = {}, stack }: JournalEntry): string {
-  const details = Object.entries(fields).map(([key, value]) => ` ${key}=${exactJson(value ?? null)}`)
-  return `${message}${details.join('')}${stack ? `\n${stack}` : ''}`.slice(0, lineLengthMax)
 }

@@ -1,5 +1,6 @@
 /** The recent log records and supervision events of a cluster, for `troupe logs` and `troupe events`. */
 
+import { exactJson } from '../../api/codec/exact-json.js'
 import { matchesGlob } from '../../base/glob.js'
 import type { LogRecord } from '../../base/log.js'
 import type { HostEvent } from '../../kernel/host-diagnostics.js'
@@ -40,6 +41,12 @@ export function gapEntry(dropped: number, { at }: Pick<JournalEntry, 'at'>): Jou
   return { kind: 'log', type: 'dropped', at, level: 'warn', actor: 'cluster', message }
 }
 
+/** The message, with the fields and the stack trace. */
+export function textOfEntry({ message, fields = {}, stack }: JournalEntry): string {
+  const details = Object.entries(fields).map(([key, value]) => ` ${key}=${exactJson(value ?? null)}`)
+  return `${message}${details.join('')}${stack ? `\n${stack}` : ''}`
+}
+
 export class Journal {
   readonly crashes = new Crashes()
   readonly #kept: Record<JournalEntry['kind'], { order: number; entry: JournalEntry }[]> = { log: [], event: [] }
@@ -61,14 +68,19 @@ export class Journal {
     this.#add({ kind: 'event', at, actor: name, level: isFailure ? 'error' : 'info', type, message, fields, ...stack })
   }
 
+  /** The entries so far that match, oldest first, and all later ones. The caller must end `live`. */
+  open(matches: (entry: JournalEntry) => boolean): { past: JournalEntry[]; live: AsyncIterator<JournalEntry> } {
+    const past = [...this.#kept.log, ...this.#kept.event].filter(({ entry }) => matches(entry)).sort((a, b) => a.order - b.order)
+    return { past: past.map(({ entry }) => entry), live: this.#live[Symbol.asyncIterator]() }
+  }
+
   async *read({ actor = '*', kind, tail = Number.POSITIVE_INFINITY, follow, signal }: JournalQuery = {}): AsyncGenerator<JournalEntry> {
     const matches = (entry: JournalEntry): boolean => (!kind || entry.kind === kind) && matchesGlob(actor, entry.actor)
-    const past = [...this.#kept.log, ...this.#kept.event].filter(({ entry }) => matches(entry)).sort((a, b) => a.order - b.order)
-    const live = this.#live[Symbol.asyncIterator]()
+    const { past, live } = this.open(matches)
     const stop = (): void => void live.return?.()
     signal?.addEventListener('abort', stop)
     try {
-      for (const { entry } of past.slice(Math.max(0, past.length - tail))) yield entry
+      for (const entry of past.slice(Math.max(0, past.length - tail))) yield entry
       if (!follow || signal?.aborted) return
       for await (const entry of { [Symbol.asyncIterator]: () => live }) if (entry.type === 'dropped' || matches(entry)) yield entry
     } finally {

@@ -1,7 +1,7 @@
 /** Adds the enabled add-ons to a cluster. Loaded only when there are add-ons to start, or a data directory that may have had some. */
 
 import { addonCatalog } from '../../addons/catalog.js'
-import { actorOf } from '../../addons/framework/definition.js'
+import { actorOf, type ClusterFacts, type SystemConfig } from '../../addons/framework/definition.js'
 import { syncInstallation } from '../../addons/framework/installation.js'
 import { selectAddons } from '../../addons/framework/selection.js'
 import { sleep } from '../../base/clock.js'
@@ -15,9 +15,36 @@ import type { SupervisorSpec, WorkerSpec } from '../../kernel/supervision/child-
 import { forwardActorLogs, type LogsHost } from '../handle/collected-logs.js'
 import { electionOf } from './leader-election.js'
 import { mapWorkers, workersOf } from './placement.js'
-import { podRouteOf } from './pod-network.js'
+import { podRangesOf, podRouteOf } from './pod-network.js'
 import type { ClusterEnvironment } from './topology.js'
 import { extendConfig, supervisor, worker } from './workers.js'
+
+function factsOf(settings: ClusterSettings, environment: ClusterEnvironment): ClusterFacts {
+  return {
+    hasTraffic: settings.runtime !== 'sim',
+    spansHosts: settings.advertiseAddress !== undefined,
+    podRoute: podRouteOf(settings, environment),
+    electionOf: (lease) => electionOf(settings, lease),
+    system: systemOf(settings, environment),
+  }
+}
+
+function systemOf(settings: ClusterSettings, { nameServer }: ClusterEnvironment): SystemConfig {
+  const { components, nodeConfigs = {}, serviceCidr } = settings
+  const { allocate, clusterCidr } = podRangesOf(settings)
+  const hasKubelets = components?.hasKubelets !== false
+  return {
+    controlPlaneNodes: Object.keys(nodeConfigs).filter(
+      (name) => 'node-role.kubernetes.io/control-plane' in (nodeConfigs[name]?.labels ?? {}),
+    ),
+    dnsIp: hasKubelets ? (nameServer?.endpoint ?? nameServer?.ip) : undefined,
+    hasProxies: hasKubelets && components?.hasProxies !== false,
+    replicaIps: {},
+    serviceCidr,
+    podCidr: allocate ? clusterCidr : undefined,
+    isPassive: Boolean(settings.externalEtcd) && (!hasKubelets || settings.nodes.length === 0),
+  }
+}
 
 /** The tree with a supervisor for the add-ons, whose triggers go to the activator and whose APIs go to the API servers. */
 export function withAddons(
@@ -28,12 +55,7 @@ export function withAddons(
 ): SupervisorSpec {
   const selected = selectAddons(addonCatalog, clusterOptions)
   if (selected.length === 0) return tree
-  const shared = {
-    hasTraffic: settings.runtime !== 'sim',
-    spansHosts: settings.advertiseAddress !== undefined,
-    podRoute: podRouteOf(settings, environment),
-    electionOf: (lease: string) => electionOf(settings, lease),
-  }
+  const shared = factsOf(settings, environment)
   const actors = selected.map(({ definition, options }): WorkerSpec => {
     const name = actorOf(definition.name)
     const config = definition.config({ ...shared, options, directory: `${environment.directory}/addons/${definition.name}` })
@@ -59,6 +81,8 @@ export function withAddons(
  */
 export async function installAddons(
   host: LogsHost & { readonly transport: Transport },
+  settings: ClusterSettings,
+  environment: ClusterEnvironment,
   options: ClusterOptions,
   signal: AbortSignal,
 ): Promise<void> {
@@ -67,7 +91,7 @@ export async function installAddons(
   const enabled = selectAddons(addonCatalog, options).map(({ definition }) => definition.name)
   const backoff = createBackoff(context.random, { firstMs: 500, maxMs: 30_000 })
   const attempt = (): Promise<void> =>
-    syncInstallation(client, addonCatalog, enabled).catch((error: unknown) => {
+    syncInstallation(client, addonCatalog, enabled, factsOf(settings, environment)).catch((error: unknown) => {
       if (signal.aborted) return
       context.log.warn('Cannot update the objects of add-ons; retrying', { error: messageOf(error) })
       sleep(context.clock, backoff.next(), signal).then(attempt, () => {})

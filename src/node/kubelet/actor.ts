@@ -5,6 +5,7 @@
  * pod-lifecycle.ts has the pod state machine, and pod-worker.ts executes its actions.
  */
 
+import { isActorPod } from '../../api/pods/actor-pods.js'
 import { ConfigError } from '../../api/pods/environment.js'
 import type { Pod, Service } from '../../api/types/core-v1.js'
 import { asCheck, asHeartbeat, asWork, sleep, type TimerPurpose } from '../../base/clock.js'
@@ -224,6 +225,11 @@ class Kubelet {
     return [...(this.#manager?.workers.values() ?? [])]
   }
 
+  /** The node's pods in the API, apart from those that stand for actors. */
+  #apiPods(): Pod[] {
+    return this.#podInformer.cache.list().filter((pod) => !isActorPod(pod))
+  }
+
   #states(): PodState[] {
     return this.#workers().map(({ state }) => state)
   }
@@ -264,23 +270,27 @@ class Kubelet {
     this.#manager = new PodManager({ parts, ...listed, admit: this.#eviction.admit, rereadNode: this.#registration.reread })
     this.#staticPods = createStaticPods(parts, this.#manager, this.#readManifests)
     if (this.#serviceInformer) await unlessStopped(this.#serviceInformer.synced(), context)
-    const update = (pod: Pod) => (isStaticPod(pod) ? this.#staticPods?.observe(pod) : this.#manager?.update(pod))
+    const update = (pod: Pod): void => {
+      if (isActorPod(pod)) return
+      if (isStaticPod(pod)) this.#staticPods?.observe(pod)
+      else this.#manager?.update(pod)
+    }
     const remove = ({ metadata }: Pod) => this.#manager?.remove(metadata.uid ?? '')
     podInformer.addHandler({ add: update, update: (_, pod) => update(pod), delete: remove })
     context.spawn('pods', () => podInformer.run())
     await unlessStopped(podInformer.synced(), context)
     context.resets.onPhase((phase) => this.#followReset(phase), context.signal)
     // This must precede housekeeping, which would remove the sandboxes of static pods as orphans.
-    const syncStaticPods = async () => this.#staticPods?.synchronize(() => podInformer.cache.list())
+    const syncStaticPods = async () => this.#staticPods?.synchronize(() => this.#apiPods())
     await attempt(context, 'static pods', syncStaticPods)
-    const mirroring = asCheck('updating its mirror pods', () => this.#staticPods?.areMirrored(podInformer.cache.list()) === false)
+    const mirroring = asCheck('updating its mirror pods', () => this.#staticPods?.areMirrored(this.#apiPods()) === false)
     if (config.staticPodPath) repeat(context, 'static pods', staticPodsMs, syncStaticPods, () => mirroring)
     this.#startPeriodicTasks()
   }
 
   #followReset(phase: ResetPhase): void {
     if (phase === 'held') return this.#manager?.hold()
-    const hasChanged = this.#manager?.restore(() => this.#podInformer.cache.list().filter((pod) => !isStaticPod(pod)))
+    const hasChanged = this.#manager?.restore(() => this.#apiPods().filter((pod) => !isStaticPod(pod)))
     if (hasChanged) this.#registration.refresh()
   }
 

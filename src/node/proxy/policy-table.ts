@@ -6,6 +6,7 @@
  */
 
 import { labelSelectorQuery, matchesLabels } from '../../api/meta/labels.js'
+import { isActorPod } from '../../api/pods/actor-pods.js'
 import { isTerminalPhase } from '../../api/pods/phase.js'
 import type { Namespace, Pod } from '../../api/types/core-v1.js'
 import type { IPBlock, NetworkPolicy, NetworkPolicyPeer, NetworkPolicyPort } from '../../api/types/networking-v1.js'
@@ -53,7 +54,10 @@ function select<T extends Pod | Namespace>(objects: readonly T[], selector: Netw
 export function policyRules(given: PolicyInput): PolicyRules {
   const input = { ...given, pods: given.pods.filter(hasOwnNetwork) }
   const namespaces = new Set(input.policies.map(({ metadata }) => metadata.namespace ?? ''))
-  const local = input.pods.filter(({ spec, metadata }) => spec?.nodeName === input.node && namespaces.has(metadata.namespace ?? ''))
+  // An actor's pod has an address, but no interface on its node.
+  const local = input.pods.filter(
+    (pod) => pod.spec?.nodeName === input.node && namespaces.has(pod.metadata.namespace ?? '') && !isActorPod(pod),
+  )
   const table = emptyTable()
   for (const direction of directions) addDirection(table, input, local, direction)
   return { table, namespaces: [...namespaces], interfaces: local.map(interfaceOf) }

@@ -1,4 +1,5 @@
 /** Asks the kubelets what they really run. A pod's status can be out of date, because its kubelet has restarted or could not write. */
+import { isActorPod } from '../../../api/pods/actor-pods.js'
 import type { ContainerStatus } from '../../../api/types/core-v1.js'
 import type { KubeletProtocol, ResetReport } from '../../../node/kubelet/protocol.js'
 import { isReady } from '../is-ready.js'
@@ -20,7 +21,9 @@ export async function askKubelets<Node extends ResetNode>(
   signal: AbortSignal,
 ): Promise<KubeletReports> {
   const { context, supervisor } = cluster
-  const pods = [...checkpoint].flatMap(([key, item]) => (key.startsWith(prefixes.pods) && decode(item)) || []).filter(isReady)
+  const pods = [...checkpoint]
+    .flatMap(([key, item]) => (key.startsWith(prefixes.pods) && decode(item)) || [])
+    .filter((pod) => isReady(pod) && !isActorPod(pod))
   const used = new Set(pods.map(({ spec }) => spec.nodeName))
   // A fault of the checkpoint could keep a kubelet from responding.
   const nodes = cluster.hasFaults() ? [] : cluster.nodes.list().filter(({ name, running }) => running && used.has(name))

@@ -2,6 +2,7 @@
 
 import { formatDuration } from '../../../api/meta/duration.js'
 import { transportAnnotation } from '../../../api/meta/joined-nodes.js'
+import { isActorPod } from '../../../api/pods/actor-pods.js'
 import { isPodTerminal } from '../../../api/pods/phase.js'
 import type { ApiServerProtocol } from '../../../apiserver/protocol.js'
 import { eitherSignal } from '../../../base/abort.js'
@@ -157,8 +158,9 @@ export class Reset<Node extends ResetNode> {
     const hasJoined = (): boolean => [...current].some(([key, item]) => key.startsWith(prefixes.nodes) && isJoined(decode(item)))
     let mayHaveRunElsewhere: boolean | undefined
     return {
-      hasKubelet({ metadata, spec: { nodeName } }) {
-        if (metadata.annotations?.['kubernetes.io/config.mirror']) return false
+      hasKubelet(pod) {
+        const { nodeName } = pod.spec
+        if (pod.metadata.annotations?.['kubernetes.io/config.mirror'] || isActorPod(pod)) return false
         // A joined node that has run the pod since is not part of the reset, and would not run the same UID again.
         if (!nodeName) return (mayHaveRunElsewhere ??= hasJoined())
         return isRunning.get(nodeName) ?? runsElsewhere(nodeOf(nodeName))

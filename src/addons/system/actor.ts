@@ -1,0 +1,29 @@
+/** The system add-on. It keeps no state: the main thread knows the actors, and says when they have changed. */
+import { runComponent } from '../../client/component.js'
+import { type Controller, runController } from '../../controllers/framework/controller.js'
+import type { Behaviour } from '../../kernel/behaviour.js'
+import type { SystemConfig } from '../framework/definition.js'
+import { type SystemProtocol, systemActorName } from './protocol.js'
+import { everything, SystemReconciler } from './reconciler.js'
+
+export const systemActor: Behaviour<SystemProtocol, SystemConfig> = {
+  role: 'addon',
+  init(actor, config) {
+    let changed = (): void => {}
+    const controller: Controller = {
+      name: systemActorName,
+      workers: 1,
+      start(kit) {
+        const reconciler = new SystemReconciler(kit, config)
+        changed = () => kit.queue.add(everything)
+        return (_, own) => reconciler.reconcile(own)
+      },
+    }
+    const running = config.isPassive
+      ? () => undefined
+      : runComponent(actor, { userAgent: systemActorName, election: undefined }, (context, client) =>
+          runController(controller, { context, client }),
+        )
+    return { inspect: () => running()?.(), calls: { idle: () => false }, casts: { changed: () => changed() } }
+  },
+}

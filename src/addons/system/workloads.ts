@@ -1,0 +1,127 @@
+/** The Deployment coredns and the DaemonSet kube-proxy, under kubeadm's names. The ordinary controllers make their pods. */
+import {
+  actorWorkloads,
+  eachProxy,
+  imageOfSubject,
+  isActorPod,
+  actorNamespace as namespace,
+  subjectOfWorkload,
+} from '../../api/pods/actor-pods.js'
+import type { Container, PodSpec } from '../../api/types/core-v1.js'
+import { forEachLimited } from '../../base/limiter.js'
+import type { Client } from '../../client/client.js'
+import { daemonSets, deployments, nodes, pods, type ResourceType, serviceAccounts } from '../../client/resources.js'
+import { isAlreadyExists, isNotFound } from '../../client/status-error.js'
+import { addonLabel, type SystemConfig } from '../framework/definition.js'
+
+/** On the Nodes whose kubelet is an actor of this process. Any other kubelet would try to run the pods. */
+export const localNodeLabel = 'troupe.dev/local-node'
+export const concurrency = 16
+
+/** The actors use nothing of a node. Without explicit zeros, the scheduler would assume requests when it scores the nodes. */
+export const containerFor = (name: string, subject: string): Container => ({
+  name,
+  image: imageOfSubject(subject),
+  imagePullPolicy: 'IfNotPresent',
+  resources: { requests: { cpu: '0', memory: '0' } },
+})
+
+interface Workload {
+  readonly resource: ResourceType
+  readonly name: string
+  readonly app: string
+  readonly spec: object
+  readonly pod: PodSpec
+}
+
+const coreDns: Workload = {
+  resource: deployments,
+  name: actorWorkloads.dns.name,
+  app: 'kube-dns',
+  // There is one actor with one address, so the old pod goes before the new one comes.
+  spec: { replicas: 1, strategy: { type: 'RollingUpdate', rollingUpdate: { maxUnavailable: 1, maxSurge: 0 } } },
+  pod: {
+    priorityClassName: 'system-cluster-critical',
+    dnsPolicy: 'Default',
+    tolerations: [
+      { key: 'CriticalAddonsOnly', operator: 'Exists' },
+      { key: 'node-role.kubernetes.io/control-plane', effect: 'NoSchedule' },
+    ],
+    volumes: [{ name: 'config-volume', configMap: { name: 'coredns', items: [{ key: 'Corefile', path: 'Corefile' }] } }],
+    containers: [
+      {
+        ...containerFor('coredns', 'dns'),
+        args: ['-conf', '/etc/coredns/Corefile'],
+        volumeMounts: [{ name: 'config-volume', mountPath: '/etc/coredns', readOnly: true }],
+        ports: [
+          { name: 'dns', containerPort: 53, protocol: 'UDP' },
+          { name: 'dns-tcp', containerPort: 53, protocol: 'TCP' },
+          { name: 'metrics', containerPort: 9153, protocol: 'TCP' },
+        ],
+      },
+    ],
+  },
+}
+
+const kubeProxy: Workload = {
+  resource: daemonSets,
+  name: actorWorkloads[eachProxy].name,
+  app: 'kube-proxy',
+  spec: {},
+  pod: {
+    priorityClassName: 'system-node-critical',
+    hostNetwork: true,
+    tolerations: [{ operator: 'Exists' }],
+    containers: [containerFor('kube-proxy', eachProxy)],
+  },
+}
+
+const unless = (isExpected: (error: unknown) => boolean) => (error: unknown) => {
+  if (!isExpected(error)) throw error
+  return undefined
+}
+
+/** Existing objects stay as they are, because the user may have edited or replaced them. */
+export async function installWorkloads(client: Client, { dnsIp, hasProxies, isPassive }: SystemConfig): Promise<void> {
+  if (isPassive) return
+  await Promise.all([(dnsIp ? create : remove)(client, coreDns), (hasProxies ? create : remove)(client, kubeProxy)])
+}
+
+async function create(client: Client, { resource, name, app, spec, pod }: Workload): Promise<void> {
+  const labels = { 'k8s-app': app }
+  const own = { [addonLabel]: 'system' }
+  const account = { apiVersion: 'v1', kind: 'ServiceAccount', metadata: { name, namespace, labels: own } }
+  await client.create(serviceAccounts, account).catch(unless(isAlreadyExists))
+  // Without a grace period, a deletion does not depend on the add-on, which may be off by then.
+  const common = { serviceAccountName: name, terminationGracePeriodSeconds: 0, nodeSelector: { [localNodeLabel]: 'true' } }
+  const workload = {
+    apiVersion: 'apps/v1',
+    kind: resource.kind,
+    metadata: { name, namespace, labels: { ...labels, ...own } },
+    spec: { ...spec, selector: { matchLabels: labels }, template: { metadata: { labels }, spec: { ...common, ...pod } } },
+  }
+  await client.create(resource, workload).catch(unless(isAlreadyExists))
+}
+
+/** Returns false if the workload stays, because it runs a real image. The garbage collector deletes what it owned. */
+async function remove(client: Client, { resource, name }: Workload): Promise<boolean> {
+  const workload = await client.get(resource, name, { namespace }).catch(unless(isNotFound))
+  if (workload && subjectOfWorkload(workload) === undefined) return false
+  if (workload) await client.delete(resource, name, { namespace }).catch(unless(isNotFound))
+  const account = await client.get(serviceAccounts, name, { namespace }).catch(unless(isNotFound))
+  if (account?.metadata.labels?.[addonLabel] === 'system') await client.delete(serviceAccounts, name, { namespace })
+  return true
+}
+
+export async function removeEverything(client: Client): Promise<void> {
+  const areRemoved = await Promise.all([coreDns, kubeProxy].map((one) => remove(client, one)))
+  await forEachLimited((await client.list(pods, { namespace })).items.filter(isActorPod), concurrency, async ({ metadata }) => {
+    await client.delete(pods, metadata.name, { namespace, gracePeriodSeconds: 0 }).catch(unless(isNotFound))
+  })
+  // A workload that stays may still select nodes by the label.
+  if (areRemoved.includes(false)) return
+  const { items } = await client.list(nodes, { labelSelector: localNodeLabel, metadataOnly: true })
+  await forEachLimited(items, concurrency, async ({ metadata }) => {
+    await client.patch(nodes, metadata.name, 'merge', { metadata: { labels: { [localNodeLabel]: null } } }).catch(unless(isNotFound))
+  })
+}

@@ -1,0 +1,96 @@
+/**
+ * Restarts an actor when an administrator deletes or evicts its pod, or changes its workload's template.
+ *
+ * Only the API server knows who asked, so the decision is made here, once the write is in the store. What controllers do as a result
+ * restarts nothing: they would otherwise lend an administrator's power to anyone who can edit a workload or taint a node.
+ */
+import type { KubeObject } from '../../api/meta/object.js'
+import { actorNamespace, actorOfPod, subjectOfOwnWorkload } from '../../api/pods/actor-pods.js'
+import type { Pod } from '../../api/types/core-v1.js'
+import { chaosUserAgent } from '../../base/cluster-names.js'
+import { messageOf } from '../../base/errors.js'
+import type { Context } from '../../kernel/context.js'
+import { retryWhenResolved } from '../authz/pending-decision.js'
+import type { ApiCall } from '../pipeline/request.js'
+import type { Change, Committer } from '../resource/commit.js'
+import { sameData } from '../resource/equal.js'
+import type { AccessCheck } from '../resource/options.js'
+import { actsForUser, isInternal } from '../resource/writer.js'
+import type { Lookup } from '../watch-cache/lookup.js'
+import type { ActorPodsProtocol } from './protocol.js'
+
+interface Parts {
+  readonly context: Context
+  readonly lookup: Lookup
+  readonly authorize: (check: AccessCheck) => boolean
+}
+
+interface Effect {
+  /** The subject whose actors the write asks to restart. */
+  readonly restarts?: string | undefined
+  readonly warning?: string | undefined
+}
+
+const restartTimeoutMs = 5_000
+
+export function withActorRestarts(next: Committer, parts: Parts): Committer {
+  return {
+    async commit(write, caller) {
+      const committed = await next.commit(write, caller)
+      const { change } = write
+      if (committed.type !== 'done' || change?.old?.metadata.namespace !== actorNamespace || !isUsersOwn(change.call)) return committed
+      const { restarts, warning } = effectOf(change, change.old, parts.lookup)
+      if (warning) change.call.warnings.push(warning)
+      if (restarts) await restart(parts, change.call, restarts)
+      return committed
+    },
+  }
+}
+
+/** A chaos run has an administrator's identity, but may act for any user. */
+const isUsersOwn = (call: ApiCall): boolean =>
+  !isInternal(call) && (!call.sender || actsForUser(call.sender)) && call.headers['user-agent'] !== chaosUserAgent
+
+const beginsDeletion = (old: KubeObject, object: KubeObject | undefined): boolean =>
+  !old.metadata.deletionTimestamp && (!object || object.metadata.deletionTimestamp !== undefined)
+
+function effectOf({ kind, object }: Change, old: KubeObject, lookup: Lookup): Effect {
+  if (kind.group === 'apps') return effectOnWorkload(kind.kind, old, object)
+  if (kind.group !== '' || kind.kind !== 'Pod' || !beginsDeletion(old, object)) return {}
+  // Clearing away the pods of a deleted node is no request for a restart.
+  const hasNode = lookup.get({ group: '', resource: 'nodes' }, '', (old as Pod).spec?.nodeName ?? '') !== undefined
+  return hasNode ? { restarts: actorOfPod(old) } : {}
+}
+
+interface WorkloadSpec {
+  readonly replicas?: number
+  readonly template?: { readonly spec?: unknown }
+}
+
+function effectOnWorkload(kind: string, old: KubeObject, object: KubeObject | undefined): Effect {
+  const subject = subjectOfOwnWorkload(kind, old)
+  if (!subject || old.metadata.deletionTimestamp) return {}
+  const what = `${old.metadata.name} stands for Troupe's ${subject} actor`
+  const [before, after] = [old['spec'] as WorkloadSpec, object?.['spec'] as WorkloadSpec | undefined]
+  const isReplaced = !object || beginsDeletion(old, object) || subjectOfOwnWorkload(kind, object) !== subject
+  if (isReplaced || (after?.replicas === 0 && before.replicas !== 0))
+    return { warning: `${what}, which keeps running. To turn it off, start the cluster with --disable ${subject}` }
+  if (sameData(before.template, after?.template)) return {}
+  const isIgnored = !sameData(before.template?.spec, after?.template?.spec)
+  return {
+    restarts: subject,
+    warning: isIgnored ? `${what}. The pod's spec decides where it is shown, and does not configure it` : undefined,
+  }
+}
+
+/** The write has succeeded, so a failure can only be a warning. */
+async function restart({ context, authorize }: Parts, { user, warnings }: ApiCall, subject: string): Promise<void> {
+  try {
+    const isAdministrator = await retryWhenResolved(() => authorize({ user, verb: '*', group: '*', resource: '*' }))
+    if (isAdministrator && user.name !== 'system:anonymous')
+      await context.actor<ActorPodsProtocol>('cluster').call('restart', { subject }, { timeoutMs: restartTimeoutMs })
+    else warnings.push(`Troupe's ${subject} actor keeps running: only a cluster administrator can restart it`)
+  } catch (error) {
+    warnings.push(`Troupe's ${subject} actor may not have been restarted: ${messageOf(error)}`)
+  }
+}
