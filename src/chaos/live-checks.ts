@@ -1,5 +1,7 @@
 /** Checks the Kubernetes invariants on a running cluster. It watches the store, so a fault in the API server hides nothing from it. */
+
 import type { KubeObject } from '../api/meta/object.js'
+import { standsForActor } from '../api/pods/actor-pods.js'
 import { type Clock, sleep } from '../base/clock.js'
 import { CodedError, messageOf } from '../base/errors.js'
 import { describeObject, groupKindOf } from '../checks/invariants/cluster-state.js'
@@ -265,6 +267,8 @@ class LiveMonitor implements ClusterMonitor {
       this.#onObject?.(object)
       const previous = this.#monitor.cluster.get(groupKindOf(object), object.metadata.namespace, object.metadata.name)
       this.#monitor.observe({ ...event, isInitial })
+      // These pods restart with their actors, whose recovery a run checks by itself. They are not the user's workloads.
+      if (standsForActor(object)) continue
       this.#health.observe({ ...event, isInitial }, previous)
       const [was, is] = [previous, object].map((one) => (ofKind('apps/Deployment', one) ?? ofKind('apps/StatefulSet', one))?.spec?.replicas)
       if (was !== undefined && is !== undefined) this.#podLog.scaled(describeObject(object), is - was)

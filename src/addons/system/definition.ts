@@ -1,6 +1,7 @@
 /** The system add-on shows Troupe's own actors as pods in kube-system. */
 import { clusterRoleBindings } from '../../client/resources.js'
 import type { AddonDefinition } from '../framework/definition.js'
+import { adjustTriggers } from './dormancy.js'
 
 /** The main thread loads every definition, also where this add-on is off. */
 const workloads = () => import('./workloads.js')
@@ -14,6 +15,7 @@ export const systemAddon: AddonDefinition = {
     { apiGroups: [''], resources: ['pods/status'], verbs: ['update'] },
     { apiGroups: [''], resources: ['nodes'], verbs: ['patch'] },
   ],
+  adjustTriggers,
   config: ({ system }) => system,
   install: async (client, { system }) => (await workloads()).installWorkloads(client, system),
   uninstall: async (client) => (await workloads()).removeEverything(client),

@@ -121,8 +121,8 @@ export class SystemReconciler {
     const nodeIps = new Map(actors.map(({ node }) => [node?.name, node?.ip]))
     const shown = existing.filter(({ metadata, spec }) => spec?.nodeName && !metadata.deletionTimestamp)
     // All replicas of coredns stand for one actor. Only one has its address, so that it is scraped once.
-    const nameServers = shown.filter((pod) => subjectOfPod(pod) === 'dns')
-    const addressed = nameServers.find(({ status }) => status?.podIP) ?? nameServers[0]
+    const isNameServer = (pod: Pod): boolean => subjectOfPod(pod) === 'dns'
+    const addressed = existing.find((pod) => isNameServer(pod) && pod.status?.podIP) ?? shown.find(isNameServer)
     return shown.flatMap((pod) => {
       const actor = actorOfPod(pod) ?? ''
       const hostIp = nodeIps.get(pod.spec?.nodeName)

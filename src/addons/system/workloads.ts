@@ -13,6 +13,7 @@ import type { Client } from '../../client/client.js'
 import { daemonSets, deployments, nodes, pods, type ResourceType, serviceAccounts } from '../../client/resources.js'
 import { isAlreadyExists, isNotFound } from '../../client/status-error.js'
 import { addonLabel, type SystemConfig } from '../framework/definition.js'
+import { ownAnnotation } from './dormancy.js'
 
 /** On the Nodes whose kubelet is an actor of this process. Any other kubelet would try to run the pods. */
 export const localNodeLabel = 'troupe.dev/local-node'
@@ -97,7 +98,7 @@ async function create(client: Client, { resource, name, app, spec, pod }: Worklo
   const workload = {
     apiVersion: 'apps/v1',
     kind: resource.kind,
-    metadata: { name, namespace, labels: { ...labels, ...own } },
+    metadata: { name, namespace, labels: { ...labels, ...own }, annotations: Object.fromEntries([ownAnnotation]) },
     spec: { ...spec, selector: { matchLabels: labels }, template: { metadata: { labels }, spec: { ...common, ...pod } } },
   }
   await client.create(resource, workload).catch(unless(isAlreadyExists))

@@ -2,6 +2,7 @@
 
 import { controllerOf } from '../../api/meta/owner-references.js'
 import type { Status } from '../../api/meta/status.js'
+import { isActorPod } from '../../api/pods/actor-pods.js'
 import { isPodTerminal } from '../../api/pods/phase.js'
 import type { Pod } from '../../api/types/core-v1.js'
 import { some } from '../../checks/report/parts.js'
@@ -17,6 +18,7 @@ type Drain = OperationOf<'drain'>
 export const evictionRetryMs = 5_000
 
 export const staysOnDrainedNode = (pod: Pod): boolean =>
+  isActorPod(pod) ||
   pod.metadata.annotations?.['kubernetes.io/config.mirror'] !== undefined ||
   (controllerOf(pod)?.kind === 'DaemonSet' && !isPodTerminal(pod))
 

@@ -3,6 +3,7 @@
 import { formatLabelQuery, labelSelectorQuery } from '../../api/meta/labels.js'
 import type { KubeObject } from '../../api/meta/object.js'
 import { controllerOf } from '../../api/meta/owner-references.js'
+import { standsForActor } from '../../api/pods/actor-pods.js'
 import { isPodTerminal } from '../../api/pods/phase.js'
 import type { Deployment } from '../../api/types/apps-v1.js'
 import type { Pod } from '../../api/types/core-v1.js'
@@ -99,6 +100,7 @@ async function read(
   options: CallOptions,
 ): Promise<{ object: Rollout; members: Pod[] }> {
   const object = await client.get(type, name, { ...options, namespace })
+  if (standsForActor(object)) throw new Error(`${describeObject(object)} stands for an actor; use a fault that selects the actor`)
   const labelSelector = formatLabelQuery(labelSelectorQuery(object.spec?.selector ?? {}))
   const { items } = await client.list<Pod>(pods, { ...options, namespace, labelSelector })
   return { object, members: items.filter((pod) => !isPodTerminal(pod) && isMemberOf(object, pod)) }

@@ -1,6 +1,7 @@
 /** Finds the workloads that generated plans can act on. */
 
 import type { LabelSelector } from '../../api/meta/object.js'
+import { standsForActor } from '../../api/pods/actor-pods.js'
 import type { Pod, Service } from '../../api/types/core-v1.js'
 import { unconverged } from '../../checks/invariants/kubernetes/convergence.js'
 import { hasRunningContainer } from '../../checks/invariants/kubernetes/pods.js'
@@ -42,7 +43,7 @@ export async function workloadsIn(
   const workloads: Workload[] = []
   const down: string[] = []
   for (const type of workloadTypes)
-    for (const item of (await client.list(type, { namespace })).items) {
+    for (const item of (await client.list(type, { namespace })).items.filter((one) => !standsForActor(one))) {
       const { matchLabels, matchExpressions }: LabelSelector = item.spec?.selector ?? {}
       const selector: PodSelector = {
         namespaces: [namespace],

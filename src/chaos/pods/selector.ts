@@ -1,5 +1,7 @@
 /** Pod selectors and modes, with Chaos Mesh's fields and meaning (pkg/selector). */
+
 import { labelSelectorQuery, matchesLabels } from '../../api/meta/labels.js'
+import { isActorPod } from '../../api/pods/actor-pods.js'
 import type { Node, Pod } from '../../api/types/core-v1.js'
 import type { Random } from '../../base/random.js'
 import { show } from '../../checks/report/parts.js'
@@ -122,8 +124,12 @@ export function whyNoContainer({ spec }: Pod, wanted: readonly string[] = []): s
   return missing && `the pod has no container "${missing}"; its containers: ${names.join(', ')}`
 }
 
-/** Runs no command: podsInRole() applies `role`. */
+/** Runs no command: podsInRole() applies `role`. Leaves out the actors' pods, because a fault on one would not reach its actor. */
 export async function matchingPods(client: Client, selector: PodSelector): Promise<Pod[]> {
+  return (await listMatching(client, selector)).filter((pod) => !isActorPod(pod))
+}
+
+async function listMatching(client: Client, selector: PodSelector): Promise<Pod[]> {
   const named = Object.entries(selector.pods ?? {}).flatMap(([namespace, names]) =>
     [...new Set(names)].map((name) => ({ namespace, name })),
   )

@@ -2,7 +2,9 @@
  * Records the pods' states, the Events and the containers' logs, for the report of a failure. A node deletes a log with its pod, and keeps
  * only one earlier run of a container, so logs are followed while they are written.
  */
+
 import type { KubeObject } from '../../api/meta/object.js'
+import { isActorPod } from '../../api/pods/actor-pods.js'
 import type { ContainerStateTerminated, Event, Pod } from '../../api/types/core-v1.js'
 import type { Clock } from '../../base/clock.js'
 import { messageOf } from '../../base/errors.js'
@@ -77,7 +79,7 @@ export class DiagnosticsRecorder {
     this.secrets.learn(object)
     if (object.apiVersion === 'v1' && object.kind === 'Event') this.#keep(this.#events, object as KubeObject & Event, eventsMax, 'Events')
     const pod = ofKind('Pod', object)
-    if (!pod) return
+    if (!pod || isActorPod(pod)) return
     this.#keep(this.#pods, pod, podsMax, 'pods')
     for (const run of runsOf(pod)) {
       if (!this.#logs.has(run.id) && !this.#makeRoom(pod, run)) continue

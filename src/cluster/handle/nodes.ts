@@ -1,6 +1,7 @@
 /** cluster.nodes. */
 
 import { formatTime } from '../../api/meta/time.js'
+import { isActorPod } from '../../api/pods/actor-pods.js'
 import type { Node } from '../../api/types/core-v1.js'
 import { zoneLabel } from '../../base/cluster-names.js'
 import { CodedError } from '../../base/errors.js'
@@ -149,7 +150,7 @@ export async function markUnreachable({ connection, settings, clock }: Parts, na
   const conditions = ['Ready', 'MemoryPressure', 'DiskPressure', 'PIDPressure'].map((type) => ({ type, ...unknown }))
   await client.patch(nodes, name, 'strategic', { status: { conditions } }, { subresource: 'status', signal })
   const notReady = { status: { conditions: [{ type: 'Ready', status: 'False', lastTransitionTime: now }] } }
-  for (const { metadata } of (await podsOn(connection, name, signal)).filter(isReady))
+  for (const { metadata } of (await podsOn(connection, name, signal)).filter((pod) => isReady(pod) && !isActorPod(pod)))
     await client
       .patch(pods, metadata.name, 'strategic', notReady, { namespace: metadata.namespace ?? '', subresource: 'status', signal })
       .catch(unlessMissing)

@@ -1,4 +1,5 @@
 /** cluster.pods: changes the containers of simulated pods. The kubelet reacts as it does to real ones. */
+import { isActorPod } from '../../api/pods/actor-pods.js'
 import { isPodTerminal } from '../../api/pods/phase.js'
 import type { Job } from '../../api/types/batch-v1.js'
 import type { ContainerStatus, Pod } from '../../api/types/core-v1.js'
@@ -113,6 +114,7 @@ function messageOf({ message }: FinishOptions): string | undefined {
 }
 
 function asPod(object: Unstructured): Pod {
+  if (isActorPod(object)) throw new CodedError('NotSimulated', 'the pod stands for an actor. Use kill() or a fault.')
   if (object.apiVersion === 'v1' && object.kind === 'Pod') return object as Pod
   throw invalid(`it is a ${object.kind}. Name one of its pods, which client.list('pods', { labelSelector }) finds.`)
 }

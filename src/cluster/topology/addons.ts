@@ -11,6 +11,7 @@ import { createBackoff } from '../../client/backoff.js'
 import { createClient } from '../../client/client.js'
 import type { Transport } from '../../client/transport.js'
 import type { ClusterOptions, ClusterSettings } from '../../config/options.js'
+import type { Trigger } from '../../controllers/framework/activation/trigger.js'
 import type { SupervisorSpec, WorkerSpec } from '../../kernel/supervision/child-spec.js'
 import { forwardActorLogs, type LogsHost } from '../handle/collected-logs.js'
 import { electionOf } from './leader-election.js'
@@ -67,11 +68,15 @@ export function withAddons(
       since && minorOf(since) > minorOf(settings.kubernetesVersion) ? [] : { ...api, actor: actorOf(name) },
     ),
   )
+  const adjusted = ([controller, own]: [string, readonly Trigger[]]) =>
+    [controller, selected.reduce((all, { definition }) => definition.adjustTriggers?.(controller, all) ?? all, own)] as const
   // A cluster without controllers has no activator of its own.
   if (!workersOf(tree).some(({ start }) => start.entry === 'activator')) actors.push(worker('activator', 'activator', { triggers: {} }))
   return mapWorkers({ ...tree, children: [...tree.children, supervisor('addons', actors)] }, (spec) => {
     const withApis = extendConfig(spec, 'apiserver', () => ({ addonApis }))
-    return extendConfig(withApis, 'activator', (config) => ({ triggers: { ...config.triggers, ...triggers } }))
+    return extendConfig(withApis, 'activator', (config) => ({
+      triggers: { ...Object.fromEntries(Object.entries(config.triggers).map(adjusted)), ...triggers },
+    }))
   })
 }
 

@@ -7,6 +7,7 @@
 import { isGateOn } from '../../api/gates/history.js'
 import { semanticallyEqual } from '../../api/meta/equality.js'
 import { formatTime } from '../../api/meta/time.js'
+import { isActorPod } from '../../api/pods/actor-pods.js'
 import type { Lease } from '../../api/types/coordination-v1.js'
 import type { Node, Pod } from '../../api/types/core-v1.js'
 import { asCheck, type TimerPurpose } from '../../base/clock.js'
@@ -62,7 +63,11 @@ export const nodeLifecycleController: Controller = {
       }),
       pods: kit.watch(podsResource, {
         indexes: { node: ({ spec }) => (spec?.nodeName ? [spec.nodeName] : []) },
-        trim: (pod) => trimPod(pod, 'Ready'),
+        trim(pod) {
+          // An actor's readiness does not depend on its pod's node.
+          if (isActorPod(pod)) delete pod.status
+          trimPod(pod, 'Ready')
+        },
       }),
       leases: kit.watch(leasesResource, { select: { namespace: leaseNamespace } }),
     }

@@ -1,5 +1,7 @@
 /** Why a node is not ready or takes no pods. */
+
 import { conditionIs, findCondition } from '../../meta/conditions.js'
+import { isActorPod } from '../../pods/actor-pods.js'
 import { unschedulableTaint } from '../../scheduling/taints.js'
 import type { Deployment } from '../../types/apps-v1.js'
 import type { Node, Pod } from '../../types/core-v1.js'
@@ -21,8 +23,11 @@ import {
 export const outageTaints = ['node.kubernetes.io/not-ready', 'node.kubernetes.io/unreachable']
 const pressures = ['MemoryPressure', 'DiskPressure', 'PIDPressure', 'NetworkUnavailable']
 
-export const kubeletWork = ({ spec }: Pod): Work[] =>
-  workOf(`kubelet-${spec?.nodeName}`, 'Pod', 'ConfigMap', 'Secret', 'ServiceAccount', 'PersistentVolumeClaim', 'PersistentVolume')
+/** The component that writes a scheduled pod's status. */
+export const reporterOf = (pod: Pod): string => (isActorPod(pod) ? 'system-addon' : `kubelet-${pod.spec?.nodeName}`)
+
+export const kubeletWork = (pod: Pod): Work[] =>
+  workOf(reporterOf(pod), 'Pod', 'ConfigMap', 'Secret', 'ServiceAccount', 'PersistentVolumeClaim', 'PersistentVolume')
 
 const heartbeat = (node: string): Work[] => [{ component: `kubelet-${node}`, kinds: ['Lease'], due: 'interval' }]
 
@@ -64,6 +69,6 @@ export async function nodeOf(inquiry: Inquiry, { spec }: Pod): Promise<Finding[]
 /** A workload's pods count as ready until their node has missed its heartbeats. */
 export const kubeletsRule: Rule<Deployment> = async (inquiry, { spec }, object) => {
   const pods = (await selectedPods(inquiry, object.namespace, spec?.selector)).filter(isActive)
-  const awaits = [...new Set(pods.flatMap((pod) => pod.spec?.nodeName ?? []))].flatMap((node) => workOf(`kubelet-${node}`))
+  const awaits = [...new Set(pods.filter(({ spec }) => spec?.nodeName).map(reporterOf))].flatMap((one) => workOf(one))
   return [routine(object, 'has pods whose status may be out of date', awaits)]
 }

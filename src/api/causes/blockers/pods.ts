@@ -1,6 +1,7 @@
 /** Why a pod is not started or not ready. */
 
 import { conditionIs, findCondition } from '../../meta/conditions.js'
+import { actorOfPod, allControllers } from '../../pods/actor-pods.js'
 import { isPodTerminal } from '../../pods/phase.js'
 import type { Pod, Probe } from '../../types/core-v1.js'
 import type { ObjectName } from '../explanation.js'
@@ -21,7 +22,7 @@ import {
   waitingFor,
   withDetail,
 } from './inquiry.js'
-import { kubeletWork, nodeOf } from './nodes.js'
+import { kubeletWork, nodeOf, reporterOf } from './nodes.js'
 import { evictingTaints, rejectionRule } from './replacements.js'
 import { missingSources } from './sources.js'
 import { claimsOf, unscheduledRule } from './unscheduled.js'
@@ -35,7 +36,16 @@ export const podRule: Rule<Pod> = async (inquiry, pod, object) => {
   return [...waits, ...waitingFor({ object, reason: 'MissingSource', message: 'lacks data for its volumes or environment' }, sources)]
 }
 
+function waitsForActor(pod: Pod, object: ObjectName, actor: string): Finding {
+  const message = withDetail('stands for an actor, and is not ready', findCondition(pod.status?.conditions, 'Ready')?.message)
+  const stuck = statusesOf(pod).some(({ state }) => state?.waiting?.reason === 'Unsupported')
+  const awaits = [...workOf(actor === allControllers ? 'controller' : actor), ...kubeletWork(pod)]
+  return { object, reason: 'NotReady', message, stuck, awaits }
+}
+
 const scheduledRule: Rule<Pod> = async (inquiry, pod, object) => {
+  const actor = actorOfPod(pod)
+  if (actor) return [waitsForActor(pod, object, actor)]
   const node = await nodeOf(inquiry, pod)
   if (node.length > 0) return [{ object, reason: 'NodeUnavailable', message: 'is not ready, and waits for its node', blockers: node }]
   if (isAheadOfKubelet(pod) && statusesOf(pod).length > 0) return [await unobserved(inquiry, object, kubeletWork(pod))]
@@ -79,7 +89,7 @@ export const runningPodRule: Rule<Pod> = async (inquiry, pod, object) => {
   return [
     ...found,
     ...(await recentRestarts(inquiry, pod, object)),
-    routine(object, 'has a status that may be out of date', workOf(`kubelet-${pod.spec.nodeName}`)),
+    routine(object, 'has a status that may be out of date', workOf(reporterOf(pod))),
   ]
 }
 

@@ -1,5 +1,7 @@
 /** Detects objects that are written too often, or written repeatedly without a change. */
+
 import type { KubeObject } from '../../../api/meta/object.js'
+import { standsForActor } from '../../../api/pods/actor-pods.js'
 import { describeObject, uidOf } from '../cluster-state.js'
 import type { Invariant } from '../invariant.js'
 import { isSame } from './same.js'
@@ -15,6 +17,8 @@ export const hotLoop: Invariant = {
     const empty = new Map<string, number>()
     return {
       observe({ type, object, previous, timeMs }) {
+        // Each kill of an actor changes these.
+        if (standsForActor(object)) return undefined
         const uid = uidOf(object)
         if (type === 'DELETED') {
           writes.delete(uid)

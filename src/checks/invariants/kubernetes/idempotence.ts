@@ -2,6 +2,7 @@
 
 import { conditionIs } from '../../../api/meta/conditions.js'
 import type { KubeObject } from '../../../api/meta/object.js'
+import { standsForActor } from '../../../api/pods/actor-pods.js'
 import { describeObject, groupKindOf } from '../cluster-state.js'
 import type { Invariant } from '../invariant.js'
 import { ofKind } from '../kinds.js'
@@ -16,6 +17,8 @@ export const idempotence: Invariant = {
   begin: () => ({
     observe({ type, object }, { quietSinceMs, timeMs }) {
       if (quietSinceMs === undefined || heartbeats.has(groupKindOf(object)) || isHealthyNode(object)) return undefined
+      // Restarting a controller, so that it reconciles again, shows in its pod.
+      if (standsForActor(object)) return undefined
       const did = { ADDED: 'created', MODIFIED: 'changed', DELETED: 'deleted' }[type]
       return [{ objects: [describeObject(object)], message: `${did} ${timeMs - quietSinceMs} ms after the cluster became idle` }]
     },
