@@ -11,6 +11,7 @@ import './nodejs/guard-load.js'
 
 export type { CloudInstance } from './addons/cloud/protocol.js'
 export type { ClusterLogs, CollectedLog, LogQuery, LogSearchResult } from './addons/logs/protocol.js'
+export type { ContainerdRegistry } from './base/containerd-registry.js'
 export { CodedError } from './base/errors.js'
 export type { LogRecord } from './base/log.js'
 export type { PublishedPort } from './base/node-mappings.js'

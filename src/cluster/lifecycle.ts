@@ -223,8 +223,9 @@ export class Lifecycle {
     if (socket === '') return
     const network = podNetworkConfig(this.#settings, environment)
     const onCrash = journal.crashes.add.bind(journal.crashes)
-    const { registryMirrors = [], insecureRegistries = [], onLog } = this.#options
-    const registries = { registryMirrors, insecureRegistries }
+    const { registryMirrors = [], insecureRegistries = [], containerdRegistry, onLog } = this.#options
+    const { nodeMounts: mounts } = this.#settings
+    const registries = { registryMirrors, insecureRegistries, containerdRegistry, mounts, nodesDirectory: `${dataDir}/nodes` }
     this.#runtime = await startRuntime(this.#runtimeChoice, { dataDir, cluster, socket, network, registries, onLog, onCrash })
   }
 

@@ -26,6 +26,7 @@ import type { KubeProxyArguments } from '../flags/kube-proxy.js'
 import type { KubeSchedulerArguments } from '../flags/kube-scheduler.js'
 import type { KubeletArguments } from '../flags/kubelet.js'
 import type { StandIn } from '../stand-ins/config.js'
+import { containerdRegistry } from './containerd-registry.js'
 import type { ManifestSource } from './manifest-source.js'
 import {
   componentFlags,
@@ -370,6 +371,8 @@ export const clusterOptions = {
     format: 'repeated',
     help: 'Let pods pull from this registry over plain HTTP or unverified TLS (repeatable)',
   }),
+  /** The registry settings of containerd's config.toml, for pods on the oci runtime. A kind file's containerd patches set it; see docs/reference/kind.md. */
+  containerdRegistry: option({ inCall: containerdRegistry, inFile: containerdRegistry }),
   /**
    * Installs the Chaos Mesh and ChaosPlan CRDs and runs the experiments applied to them. Default false; `cluster.chaos.install()` does
    * the same later.

@@ -1,21 +1,26 @@
-/** The registry settings of containerdConfigPatches, and of the hosts.toml files that are mounted at their config_path. */
-import { existsSync, readdirSync } from 'node:fs'
-import { posix } from 'node:path'
-import { parse as parseToml } from 'smol-toml'
+/** The registry settings of containerdConfigPatches. Pulls read the nodes' hosts.toml files, which are only checked here. */
+import { readFileSync } from 'node:fs'
+import { posix, resolve } from 'node:path'
 import { mergePatch } from '../api/patch/merge-patch.js'
-import { anything, list, string, trueOrFalse } from '../base/schema.js'
-import { readTextFile } from '../client/drivers/user-file.js'
+import type { ContainerdRegistry } from '../base/containerd-registry.js'
+import { isAtOrBelow } from '../base/node-mappings.js'
+import { anything, list, string, trueOrFalse, wholeNumber } from '../base/schema.js'
 import type { ConfigFile } from '../config/config-file.js'
+import { endpoint, nodePath } from '../config/containerd-registry.js'
+import { valueAt } from '../config/option-table.js'
+import { configPathOf, hostFolders, locationsOf, readFolder, readToml } from '../images/drivers/node-hosts.js'
+import { endpointAddress } from '../images/hosts.js'
 import { type Alternatives, Document } from './document.js'
 import { applyOperations } from './patches.js'
-import type { KindNode } from './schema.js'
+import type { Report } from './report.js'
 import type { Translation } from './translation.js'
 
 const criPlugin = 'io.containerd.grpc.v1.cri'
-const defaultConfigPath = '/etc/containerd/certs.d'
+const imagesPlugin = 'io.containerd.cri.v1.images'
 
 /** The parts of the node image's config.toml that patches repeat. */
 const template = {
+  version: 2,
   plugins: {
     [criPlugin]: {
       containerd: {
@@ -29,108 +34,89 @@ const template = {
 }
 
 const alternatives: Alternatives = [
-  [/\.(auth|auths|header)\./, 'pulls use the credentials of "docker login" and of imagePullSecrets. Use one of those instead'],
-  [/\.(ca|client|(ca|cert|key)_file)$/, 'put the file in ~/.docker/certs.d/HOST/ as ca.crt, client.cert or client.key instead'],
+  [/\.(auth|auths)\./, 'pulls use the credentials of "docker login" and of imagePullSecrets. Use one of those instead'],
+  [/\.headers\./, 'put headers in a hosts.toml instead'],
   [/\.(runtimes\.|default_runtime_name$)/, 'all containers run under crun or runc, as TROUPE_OCI_ENGINE chooses. Remove it'],
-  [/./, 'nodes run no containerd, and only its registry mirrors and insecure_skip_verify are translated. Remove it'],
+  [/./, "nodes run no containerd, and only its registry's config_path, mirrors and TLS settings are translated. Remove it"],
 ]
 
-interface Registries {
-  readonly mirrors: Set<string>
-  readonly insecure: Set<string>
-}
-
 export function registryOptions(translation: Translation): ConfigFile {
+  const { report } = translation
   const config = patchedConfig(translation)
-  const found: Registries = { mirrors: new Set(), insecure: new Set() }
-  let configPath: string | undefined
   config.read(anything, 'version')
-  for (const plugin of [criPlugin, 'io.containerd.cri.v1.images']) {
-    const table = ['plugins', plugin, 'registry']
-    for (const registry of config.keys(...table, 'mirrors'))
-      for (const url of config.read(list(string), ...table, 'mirrors', registry, 'endpoint') ?? [])
-        found.mirrors.add(`${registry}=${withScheme(url)}`)
-    for (const host of config.keys(...table, 'configs'))
-      if (config.read(trueOrFalse, ...table, 'configs', host, 'tls', 'insecure_skip_verify')) found.insecure.add(hostOf(host))
-    configPath = config.read(string, ...table, 'config_path') ?? configPath
-  }
+  const tables = [criPlugin, imagesPlugin]
+    .map((plugin) => ['plugins', plugin, 'registry'])
+    .filter((table) => config.keys(...table).length > 0)
+  const [registry = {}] = tables.map((table) => readRegistry(config, table, report))
+  if (tables[1]) report.warn(config.fieldOf(...tables[1]), `it has no effect, because containerd replaces it with that of ${criPlugin}`)
   config.refuseUnread(alternatives)
-  readConfigPath(configPath, found, translation)
-  if ([...found.mirrors].some((mirror) => mirror.startsWith('*=')))
-    translation.report.warn(config.fieldOf(), 'with a mirror for all registries, pulls do not fall back to the registry itself')
-  return { registryMirrors: [...found.mirrors], insecureRegistries: [...found.insecure] }
-}
-
-const withScheme = (url: string): string => (url.includes('://') ? url : `https://${url}`)
-const hostOf = (url: string): string => url.replace(/^\w+:\/\//, '').replace(/\/.*/, '')
-
-/** The library's message goes on to quote the text, which can have passwords. */
-function readToml(text: string): unknown {
-  try {
-    return parseToml(text)
-  } catch (error) {
-    const { line, message } = error as { line: number; message: string }
-    throw new Error(`line ${line}: ${message.split('\n')[0]}`)
-  }
+  checkNodeFiles(registry, translation)
+  return { containerdRegistry: registry }
 }
 
 function patchedConfig({ file, report }: Translation): Document {
   let config: unknown = template
-  for (const [i, patch] of (file.containerdConfigPatches ?? []).entries())
-    config = report.attempt(`containerdConfigPatches[${i}]`, () => mergePatch(config, readToml(patch))) ?? config
+  for (const [i, text] of (file.containerdConfigPatches ?? []).entries()) {
+    const field = `containerdConfigPatches[${i}]`
+    const patch = report.attempt(field, () => readToml(text)) ?? {}
+    const version = report.parse(`${field}.version`, wholeNumber(), valueAt(patch, ['version']) ?? 0)
+    if (!version || version === template.version) config = mergePatch(config, patch)
+    else
+      report.warn(
+        field,
+        `it is skipped, as in kind, because its version is ${version} and a node's config.toml has version ${template.version}`,
+      )
+  }
   for (const [i, patch] of (file.containerdConfigPatchesJSON6902 ?? []).entries())
     config = report.attempt(`containerdConfigPatchesJSON6902[${i}]`, () => applyOperations(config, patch)) ?? config
   return new Document('containerdConfigPatches', config, template, report)
 }
 
-/** Nodes share one image store, so the files of any node apply to all. */
-function readConfigPath(configPath: string | undefined, found: Registries, translation: Translation): void {
-  const { nodes, report } = translation
-  const directories = (configPath ?? defaultConfigPath).split(':')
-  const files = nodes.flatMap((node) =>
-    directories.flatMap((directory) => report.attempt(`${node.field}.extraMounts`, () => hostsFiles(directory, node, translation)) ?? []),
-  )
-  for (const { registry, path } of files) {
-    const hosts = report.attempt(path, () => readToml(readTextFile(path)))
-    if (hosts) readHosts(registry === '_default' ? '*' : registry, new Document(path, hosts, {}, report), found)
-  }
-  if (configPath && files.length === 0)
-    report.warn(
-      'containerdConfigPatches',
-      `no hosts.toml is mounted in ${configPath}, and none can be added later. A registry on localhost needs none; for others, use --registry-mirror`,
-    )
-}
-
-/** The files DIRECTORY/REGISTRY/hosts.toml of a node. A mount can be at any of the three levels. */
-function hostsFiles(directory: string, node: KindNode, { mounts, report }: Translation): { registry: string; path: string }[] {
-  const existing = (...parts: string[]): string | undefined => {
-    const path = mounts.hostPathOf(node, posix.join(directory, ...parts))
-    return path && existsSync(path) ? path : undefined
-  }
-  const whole = existing()
-  const mounted = (node.extraMounts ?? []).map(({ containerPath }) => posix.relative(directory, containerPath).split('/')[0] ?? '')
-  const registries = [...(whole ? readdirSync(whole) : []), ...mounted].filter((name) => name !== '' && name !== '..')
-  return registries.flatMap((registry) => {
-    const [path, ca] = [existing(registry, 'hosts.toml'), existing(registry, 'ca.crt')]
-    if (ca && !path)
-      report.refuse(`${node.field}.extraMounts`, `a node's CAs are not read. Put ${ca} in ~/.docker/certs.d/${registry}/ instead`)
-    return path ? { registry, path } : []
+function readRegistry(config: Document, table: readonly string[], report: Report): ContainerdRegistry {
+  const directories = config.read(string, ...table, 'config_path')?.split(':')
+  const configPath = directories?.filter((path) => path !== '').map((path) => posix.resolve('/', path))
+  const mirrors = config.keys(...table, 'mirrors').map((registry) => {
+    const field = [...table, 'mirrors', registry, 'endpoint']
+    const endpoints = config.read(list(endpoint), ...field) ?? []
+    for (const url of endpoints.filter((one) => !/\/v2(\/|$)/.test(endpointAddress(one)?.path ?? '')))
+      report.warn(config.fieldOf(...field), `as in containerd, the path of ${url} replaces /v2, which most registries need`)
+    return { registry, endpoints }
   })
+  const tls = config.keys(...table, 'configs').flatMap((key) => {
+    const field = [...table, 'configs', key, 'tls']
+    const skipVerify = config.read(trueOrFalse, ...field, 'insecure_skip_verify')
+    const [caFile, certFile, keyFile] = ['ca_file', 'cert_file', 'key_file'].map((name) => config.read(nodePath, ...field, name))
+    if (!certFile !== !keyFile) report.refuse(config.fieldOf(...field), 'it needs both cert_file and key_file, or neither')
+    const settings = { ...(skipVerify && { skipVerify }), ...(caFile && { caFile }), ...(certFile && keyFile && { certFile, keyFile }) }
+    return Object.keys(settings).length > 0 ? [{ host: key.replace(/^\w+:\/\//, '').replace(/\/.*/, ''), ...settings }] : []
+  })
+  return { ...(configPath && { configPath }), ...(mirrors.length > 0 && { mirrors }), ...(tls.length > 0 && { tls }) }
 }
 
-function readHosts(registry: string, hosts: Document, { mirrors, insecure }: Registries): void {
-  /** Reads the settings of one host, and returns whether it serves pulls. */
-  const readHost = (url: string, ...table: string[]): boolean => {
-    if (hosts.read(trueOrFalse, ...table, 'skip_verify')) insecure.add(hostOf(url))
-    // The path of a mirror's URL always prefixes the repository's name.
-    hosts.read(trueOrFalse, ...table, 'override_path')
-    return hosts.read(list(string), ...table, 'capabilities')?.includes('pull') ?? true
+/** Reports now what would otherwise fail a pull later, and marks the mounts that pulls use. */
+function checkNodeFiles(registry: ContainerdRegistry, { nodes, mounts, report }: Translation): void {
+  const use = (path: string): void => {
+    for (const node of nodes) mounts.hostPathOf(node, path)
   }
-  for (const url of hosts.keys('host')) if (readHost(url, 'host', url)) mirrors.add(`${registry}=${withScheme(url)}`)
-  const server = hosts.read(string, 'server') ?? registry
-  readHost(server)
-  const isRegistryItself = [registry, `registry-1.${registry}`].includes(hostOf(server))
-  if (!isRegistryItself) mirrors.add(`${registry}=${withScheme(server)}`).add(`${registry}=off`)
-  else if (server.startsWith('http://')) insecure.add(registry)
-  hosts.refuseUnread(alternatives)
+  const mounted = nodes
+    .flatMap(({ extraMounts = [] }) => extraMounts)
+    .map(({ hostPath, containerPath }) => ({ hostPath: resolve(hostPath), nodePath: posix.resolve('/', containerPath) }))
+  const files = { mounts: mounted, onFile: use }
+  for (const directory of configPathOf(registry)) {
+    use(directory)
+    for (const { nodePath } of mounted) if (isAtOrBelow(nodePath, directory)) use(nodePath)
+  }
+  for (const { caFile, certFile, keyFile } of registry.tls ?? []) for (const path of [caFile, certFile, keyFile]) if (path) use(path)
+
+  for (const folder of report.attempt('extraMounts', () => hostFolders(registry, files)) ?? []) {
+    if (!report.attempt('extraMounts', () => readFolder(folder, files))) continue
+    const locations = locationsOf(posix.join(folder, 'hosts.toml'), files)
+    if (new Set(report.attempt('extraMounts', () => locations.map((path) => readFileSync(path, 'utf8')))).size > 1)
+      report.warn('extraMounts', `the nodes share one image store, so all use ${locations[0]} as ${folder}/hosts.toml`)
+    if (registry.mirrors || registry.tls)
+      report.warn(
+        'containerdConfigPatches',
+        "containerd does not combine mirrors or configs with hosts.toml. Here a registry's entry in mirrors wins, and otherwise its folder",
+      )
+  }
 }

@@ -29,7 +29,7 @@ export const layers: Readonly<Record<string, Layer>> = {
   base: { may: [] },
   pki: { may: ['base'] },
   raft: { may: ['base'], parts: { messages: ['types'], node: ['node'] } },
-  api: { may: ['base', 'pki'], parts: { status: ['meta/status'] } },
+  api: { may: ['base', 'pki'], parts: { status: ['meta/status'], duration: ['meta/duration'] } },
   flags: { may: ['base', 'api'] },
   machine: {
     may: ['base'],
@@ -43,7 +43,7 @@ export const layers: Readonly<Record<string, Layer>> = {
   },
   nodejs: { may: ['base'], parts: { guards: ['environment', 'guard-load', 'guard-unbundled'] } },
   kernel: { may: ['base', 'machine:cache', 'nodejs'], parts: { bundles: ['thread/bundle'] } },
-  images: { may: ['base', 'pki', 'machine:host'] },
+  images: { may: ['base', 'pki', 'api:duration', 'machine:host'], parts: { hosts: ['hosts', 'drivers/node-hosts'] } },
   http: { may: ['base', 'pki', 'api:status', 'machine:sockets'], parts: { listener: ['listener'], websocket: ['drivers/websocket'] } },
   'stand-ins': { may: ['base', 'kernel'] },
   'kubelet-api': { may: ['base', 'kernel', 'api', 'http'] },
@@ -113,7 +113,7 @@ export const layers: Readonly<Record<string, Layer>> = {
   // The options of a cluster, and the two ways to run the components: on threads, and in the simulator.
   config: {
     may: [
-      ...['base', 'api', 'client', 'machine', 'nodejs', 'pki', 'flags', 'stand-ins'],
+      ...['base', 'api', 'client', 'machine', 'nodejs', 'pki', 'flags', 'stand-ins', 'images:hosts'],
       ...['apiserver:protocol', 'addons:definitions', 'controllers:definitions'],
     ],
     parts: { topology: ['options', 'node-config'], manifests: ['manifest-source'] },
@@ -321,7 +321,7 @@ export const layers: Readonly<Record<string, Layer>> = {
       ...['cluster:checks', 'cluster:files', 'cluster:backups', 'cluster:manifests', 'cluster:control'],
     ],
   },
-  kind: { may: ['base', 'api', 'client', 'flags', 'machine:cache', 'config', 'local-clusters'] },
+  kind: { may: ['base', 'api', 'client', 'flags', 'images:hosts', 'machine:cache', 'config', 'local-clusters'] },
   container: {
     may: [
       ...['base', 'api', 'client', 'flags', 'images', 'nodejs', 'machine:commands', 'config', 'index.ts', 'local-clusters'],
@@ -381,7 +381,7 @@ export const packages: Readonly<Record<string, string>> = {
   '@noble/hashes': '^src/api/(discovery/storage-version-hash|volumes/attachment)[.]ts$',
   protobufjs: '^src/(api/(codec/protobuf|openapi/gnostic)[^/]*|etcd/codec|node/runtime/drivers/grpc)[.]ts$',
   'tar-stream': '^src/images/drivers/(tar|shell-image)[.]ts$',
-  'smol-toml': '^src/kind/containerd[.]ts$',
+  'smol-toml': '^src/images/drivers/node-hosts[.]ts$',
   ignore: '^src/manifests/gitops/drivers/flux-kustomization[.]ts$',
   picomatch: '^src/manifests/gitops/drivers/argo(-set)?[.]ts$',
   fzstd: '^src/images/drivers/tar[.]ts$',

@@ -159,10 +159,11 @@ t.test('mirrors come from patches and from mounted hosts.toml files', async (t) 
     nodes: [{ extraMounts: [{ hostPath, containerPath: '/certs' }] }],
     containerdConfigPatches: [`[${registryTable}]\nconfig_path = "/certs"`, `[${registryTable}.mirrors."a:1"]\nendpoint = ["http://b:2"]`],
   })
-  t.strictSame(whole.registryMirrors, ['a:1=http://b:2', 'docker.io=https://m.test', 'own.test=http://other.test', 'own.test=off'])
-  t.strictSame(whole.insecureRegistries, ['m.test'])
+  t.strictSame(whole.containerdRegistry, { configPath: ['/certs'], mirrors: [{ registry: 'a:1', endpoints: ['http://b:2'] }] })
   const file = { hostPath: join(hostPath, 'docker.io/hosts.toml'), containerPath: '/etc/containerd/certs.d/docker.io/hosts.toml' }
-  t.strictSame(optionsOf({ nodes: [{ extraMounts: [file] }] }).registryMirrors, ['docker.io=https://m.test'])
+  t.strictSame(refusedFields({ nodes: [{ extraMounts: [file] }] }), [])
+  const unread = { ...file, containerPath: '/etc/containerd/other/docker.io/hosts.toml' }
+  t.strictSame(refusedFields({ nodes: [{ extraMounts: [unread] }] }), ['nodes[0].extraMounts[0]'])
 })
 
 t.test('the version comes from the image, and is never replaced in silence', async (t) => {

@@ -1,7 +1,8 @@
 import t from 'tap'
 import { credentialsFor } from '../../src/images/credentials.js'
 import { proxyFor } from '../../src/images/drivers/connections.js'
-import { endpointsFor, readSettings } from '../../src/images/drivers/settings.js'
+import { endpointsFor } from '../../src/images/drivers/endpoints.js'
+import { readSettings } from '../../src/images/drivers/settings.js'
 import { formatReference, parseReference } from '../../src/images/reference.js'
 
 const digest = `sha256:${'a'.repeat(64)}`

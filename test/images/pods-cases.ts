@@ -1,5 +1,5 @@
 /** Run by pods.test.ts as an ordinary user with subordinate ids, in a private network namespace. */
-import { writeFileSync } from 'node:fs'
+import { mkdirSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import t from 'tap'
 import { openImageStore } from '../../src/index.js'
@@ -13,7 +13,8 @@ import { registryAccount, startRegistry } from '../support/registry.js'
 t.test('pull secrets, pull errors and removal', { timeout: 280_000 }, async (t) => {
   const registry = await startRegistry({ basicAuth: true })
   t.teardown(registry.stop)
-  const cluster = await startCluster(t, { nodes: 1, runtime: 'oci' })
+  const dataDir = join(process.env['HOME'], 'cluster')
+  const cluster = await startCluster(t, { nodes: 1, runtime: 'oci', dataDir, fsync: false, stopGraceMs: 0 })
   const api = apiOf(cluster.kubeconfig)
   const namespace = '/api/v1/namespaces/default'
   for (const [name, account] of Object.entries({ right: registryAccount, wrong: { ...registryAccount, password: 'x' } })) {
@@ -74,6 +75,21 @@ t.test('pull secrets, pull errors and removal', { timeout: 280_000 }, async (t) 
   await until("a pod pulls from a Service's address", async () =>
     (await api.request('GET', `${namespace}/events?fieldSelector=involvedObject.name=inner`)).text.includes('Successfully pulled'),
   )
+
+  // As kind's script for a local registry does after the start. No such container exists, so the registry's own port must serve.
+  const entries = { [registry.host]: '[host."http://kind-registry:5000"]', 'late.test': `[host."http://${clusterIP}:5000"]` }
+  for (const [name, text] of Object.entries(entries)) {
+    const folder = join(dataDir, 'nodes/node-1/root/etc/containerd/certs.d', name)
+    mkdirSync(folder, { recursive: true })
+    writeFileSync(join(folder, 'hosts.toml'), text)
+  }
+  for (const [name, image] of Object.entries({ local: `${registry.host}/app`, late: 'late.test/inner' })) {
+    const spec = { imagePullSecrets: [{ name: 'right' }], containers: [{ name, image }] }
+    await api.request('POST', `${namespace}/pods`, { metadata: { name }, spec })
+    await until(`${image} is pulled with a hosts.toml that was written later`, async () =>
+      (await api.request('GET', `${namespace}/events?fieldSelector=involvedObject.name=${name}`)).text.includes('Successfully pulled'),
+    )
+  }
 
   const store = await openImageStore()
   await t.rejects(store.remove(`${registry.host}/app`), { code: 'ImageInUse' })

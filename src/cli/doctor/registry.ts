@@ -5,9 +5,10 @@ import { CodedError, messageOf } from '../../base/errors.js'
 import type { Check } from '../../cluster/drivers/runtime-checks.js'
 import { shellImage } from '../../images/advice.js'
 import { proxyFor } from '../../images/drivers/connections.js'
+import { type Endpoint, endpointsFor } from '../../images/drivers/endpoints.js'
 import { errnoOf } from '../../images/drivers/files.js'
 import { HttpClient, isUntrusted, lacksTls, needsClientCertificate, type Response } from '../../images/drivers/http.js'
-import { type Endpoint, endpointsFor, readSettings, type Settings } from '../../images/drivers/settings.js'
+import { readSettings, type Settings } from '../../images/drivers/settings.js'
 import { canonicalRegistry } from '../../images/reference.js'
 
 const offline = `Without a registry, use "troupe image import" or the image ${shellImage}`

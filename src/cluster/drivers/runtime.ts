@@ -1,4 +1,5 @@
 /** Chooses a cluster's container runtime and starts its server. */
+
 import { existsSync } from 'node:fs'
 import { readFile } from 'node:fs/promises'
 import { join } from 'node:path'
@@ -7,6 +8,7 @@ import type { ClusterOptions } from '../../config/options.js'
 import { type ClusterRuntime, candidateRuntimes, parseRuntimes, type RuntimeName } from '../../config/runtime-preference.js'
 import type { PodNetworkConfig } from '../../node/network/protocol.js'
 import type { RuntimeServer, ServerProcess } from '../../node/runtime/drivers/keep-server.js'
+import type { Registries } from '../../node/runtime/drivers/oci/launch.js'
 import type { OciSetup } from '../../node/runtime/drivers/oci/probe.js'
 import { startRuntimeServer } from '../../node/runtime/drivers/process/launch.js'
 
@@ -91,7 +93,7 @@ export interface RuntimeStart {
   readonly cluster: string
   readonly socket: string
   readonly network: PodNetworkConfig
-  readonly registries?: Pick<ClusterOptions, 'registryMirrors' | 'insecureRegistries'>
+  readonly registries?: Registries
   readonly onLog: ClusterOptions['onLog']
   readonly onCrash: NonNullable<ServerProcess['onCrash']>
 }

@@ -13,6 +13,7 @@ export async function authorize(
   challenge: Response,
   repository: string,
   credential: RegistryCredential,
+  { isRedirected = false } = {},
 ): Promise<string | undefined> {
   if (credential.registryToken) return `Bearer ${credential.registryToken}`
   const bearer = /(?:^|,)\s*bearer\s(.*)/i.exec(challenge.message.headers['www-authenticate'] ?? '')?.[1]
@@ -24,7 +25,7 @@ export async function authorize(
   }
   const realm = http.nextUrl(challenge.url, parameter('realm'))
   const query = { service: parameter('service'), scope: parameter('scope') || `repository:${repository}:pull` }
-  const response = await http.send(tokenRequest(realm, query, credential))
+  const response = await http.send({ ...tokenRequest(realm, query, credential), isRedirected })
   // OAuth 2 reports a bad grant with 400.
   if (response.status === 400) throw new CodedError('RegistryUnauthorized', (await responseError(response)).message)
   if (response.status !== 200) throw await responseError(response)

@@ -6,6 +6,7 @@ import type { Duplex } from 'node:stream'
 import { connect as connectTls } from 'node:tls'
 import { CodedError } from '../../base/errors.js'
 import { asNewConnection } from '../../base/new-connection.js'
+import type { HostEntry } from '../hosts.js'
 import { isLocalName } from '../local-names.js'
 import type { Environment } from '../types.js'
 import { type Connect, localRoute } from './local-registries.js'
@@ -14,7 +15,7 @@ import { secureContextFor } from './trust.js'
 
 export interface Connection {
   readonly options: https.RequestOptions
-  /** The server runs on this machine. */
+  /** The server runs on this machine, and so needs no TLS and no valid certificate. */
   readonly isLocal: boolean
   readonly proxy?: URL
 }
@@ -23,13 +24,19 @@ export interface Connection {
 const socketOptions = { autoSelectFamilyAttemptTimeout: 4_000 }
 const poolOptions = { ...socketOptions, keepAlive: true, timeout: 5_000 }
 
-export async function connectionTo(url: URL, settings: Settings, signal: AbortSignal): Promise<Connection> {
+/** HOST stands for both default ports. A URL drops its default port, which the list may have. */
+export const isListedInsecure = ({ host, port, protocol }: URL, { insecureRegistries }: Settings): boolean =>
+  insecureRegistries.includes(host) || (port === '' && insecureRegistries.includes(`${host}:${protocol === 'https:' ? 443 : 80}`))
+
+export async function connectionTo(url: URL, settings: Settings, entry: HostEntry | undefined, signal: AbortSignal): Promise<Connection> {
   const isTls = url.protocol === 'https:'
   const route = await localRoute(url, settings, signal)
   const proxy = route ? undefined : proxyFor(url, settings.env)
-  const trust = async ({ protocol, host }: URL) =>
-    protocol === 'https:' ? { secureContext: await secureContextFor(host, settings.env) } : {}
-  const options = { ...(await trust(url)), rejectUnauthorized: !route && !settings.insecureRegistries.includes(url.host) }
+  const trust = async (server: URL, own?: HostEntry) =>
+    server.protocol === 'https:' ? { secureContext: await secureContextFor(server, settings.env, own) } : {}
+  // A host entry with an address says by itself how far that server is trusted.
+  const isLocal = route !== undefined && entry?.address === undefined
+  const options = { ...(await trust(url, entry)), rejectUnauthorized: !isLocal && !entry?.skipVerify && !isListedInsecure(url, settings) }
   if (proxy) {
     const Agent = isTls ? (await import('https-proxy-agent')).HttpsProxyAgent : (await import('http-proxy-agent')).HttpProxyAgent
     const agent = new Agent(proxy, { ...socketOptions, ...(await trust(proxy)), signal })
@@ -39,7 +46,7 @@ export async function connectionTo(url: URL, settings: Settings, signal: AbortSi
   }
   const agent = isTls ? new https.Agent(poolOptions) : new http.Agent(poolOptions)
   if (route) redirect(agent, route, isTls)
-  return { options: { ...options, agent }, isLocal: route !== undefined }
+  return { options: { ...options, agent }, isLocal }
 }
 
 function redirect(agent: http.Agent, connect: Connect, isTls: boolean): void {

@@ -6,9 +6,10 @@ import { setTimeout as sleep } from 'node:timers/promises'
 import { readAtMost } from '../../base/bytes.js'
 import { CodedError, messageOf } from '../../base/errors.js'
 import { retryAfterMs } from '../../base/retry-after.js'
+import type { HostEntry } from '../hosts.js'
 import { asArray, asObject, asString, parseJson } from '../json.js'
 import { limits, tooLarge } from '../manifest.js'
-import { type Connection, connectionTo } from './connections.js'
+import { type Connection, connectionTo, isListedInsecure } from './connections.js'
 import { errnoOf } from './files.js'
 import type { Settings } from './settings.js'
 import type { Chunks } from './tar.js'
@@ -24,6 +25,15 @@ export interface Request {
   /** Sent only to the origin of `url`, as is `form`. */
   readonly authorization?: string | undefined
   readonly form?: URLSearchParams
+  /** A redirect has led to another origin, which gets no credentials from a host entry's headers. */
+  readonly isRedirected?: boolean
+}
+
+interface ClientOptions {
+  /** Its settings apply to all requests, including those to token servers and after redirects. */
+  readonly entry?: HostEntry | undefined
+  /** Do not retry while the server has never responded, because another one can take its place. */
+  readonly failsFast?: boolean
 }
 
 export interface Response {
@@ -46,21 +56,26 @@ export class HttpClient {
   /** By origin. */
   readonly #connections = new Map<string, Promise<Connection>>()
   readonly #localHosts = new Set<string>()
+  readonly #entry: HostEntry | undefined
+  #failsFast: boolean
 
-  constructor(settings: Settings, signal: AbortSignal) {
+  constructor(settings: Settings, signal: AbortSignal, { entry, failsFast = false }: ClientOptions = {}) {
+    this.#entry = entry
+    this.#failsFast = failsFast
     this.#settings = settings
     this.#signal = signal
   }
 
-  /** Whether plain HTTP and unverified certificates are acceptable from a server that was sent a request. */
-  isInsecure(url: URL): boolean {
-    return this.#localHosts.has(url.host) || this.#settings.insecureRegistries.includes(url.host)
+  /** Whether plain HTTP and unverified certificates are acceptable from a server that was sent a request, at the address `at`. */
+  isInsecure(url: URL, at: URL = url): boolean {
+    return this.#localHosts.has(url.host) || isListedInsecure(at, this.#settings)
   }
 
   /** Refuses to follow a registry from HTTPS to plain HTTP. */
   nextUrl(from: URL, location: string): URL {
     const url = URL.canParse(location, from.href) ? new URL(location, from) : undefined
-    if (url?.protocol === 'https:' || (url?.protocol === 'http:' && (from.protocol === 'http:' || this.isInsecure(from)))) return url
+    const isUnverified = from.protocol === 'http:' || this.#entry?.skipVerify || this.isInsecure(from)
+    if (url?.protocol === 'https:' || (url?.protocol === 'http:' && isUnverified)) return url
     throw unavailable(`${from.host} points to ${JSON.stringify(location.split('?')[0])}, which is not an HTTPS address`)
   }
 
@@ -71,7 +86,7 @@ export class HttpClient {
         return await attempt()
       } catch (error) {
         if (progress() > furthest) [attempts, furthest] = [1, progress()]
-        const isLast = attempts === (furthest > 0 ? resumeAttemptsMax : attemptsMax)
+        const isLast = this.#failsFast || attempts === (furthest > 0 ? resumeAttemptsMax : attemptsMax)
         if (!(error instanceof TransientError) || isLast || error.retryAfterMs > backoffMsMax) throw error
         await sleep(Math.max(firstBackoffMs * 2 ** (attempts - 1), error.retryAfterMs), undefined, { signal: this.#signal })
       }
@@ -82,7 +97,8 @@ export class HttpClient {
     const { authorization: _, form: __, ...anonymous } = request
     let { url } = request
     for (let redirects = 0; redirects <= redirectsMax; redirects++) {
-      const message = await this.#sendOnce({ ...(url.origin === request.url.origin ? request : anonymous), url })
+      const message = await this.#sendOnce({ ...(url.origin === request.url.origin ? request : { ...anonymous, isRedirected: true }), url })
+      this.#failsFast = false
       const status = message.statusCode ?? 0
       if (![301, 302, 303, 307, 308].includes(status) || !message.headers.location) return { url, status, message }
       message.destroy()
@@ -91,8 +107,8 @@ export class HttpClient {
     throw unavailable(`${request.url.host} redirected more than ${redirectsMax} times`)
   }
 
-  async #sendOnce({ url, method, headers, authorization, form }: Request): Promise<IncomingMessage> {
-    const connection = this.#connections.get(url.origin) ?? connectionTo(url, this.#settings, this.#signal)
+  async #sendOnce({ url, method, headers, authorization, form, isRedirected }: Request): Promise<IncomingMessage> {
+    const connection = this.#connections.get(url.origin) ?? connectionTo(url, this.#settings, this.#entry, this.#signal)
     this.#connections.set(url.origin, connection)
     const { options: transport, isLocal, proxy } = await connection
     if (isLocal) this.#localHosts.add(url.host)
@@ -101,19 +117,33 @@ export class HttpClient {
       method,
       headers: {
         'user-agent': 'troupe',
-        ...headers,
+        ...withEntryHeaders(headers, this.#entry, isRedirected),
         ...(authorization && { authorization }),
         ...(form && { 'content-type': 'application/x-www-form-urlencoded' }),
       },
     }
-    return exchange(url, options, form?.toString(), this.#signal).catch((cause: unknown) => {
-      throw connectionError(`${url.host}${proxy ? ` through the proxy ${proxy.host}` : ''}`, cause)
+    return exchange(url, options, form?.toString(), this.#entry?.dialTimeoutMs, this.#signal).catch((cause: unknown) => {
+      throw connectionError(`${url.host}${proxy ? ` through the proxy ${proxy.host}` : ''}`, cause, this.#entry?.address !== undefined)
     })
   }
 }
 
+/** As Go's HTTP client, it keeps only Authorization and Cookie from the target of a redirect. */
+function withEntryHeaders(own: Request['headers'], entry: HostEntry | undefined, isRedirected = false): Record<string, string | string[]> {
+  const headers: Record<string, string | string[]> = { ...own }
+  for (const [name, values] of Object.entries(entry?.headers ?? {}))
+    if (!(isRedirected && ['authorization', 'cookie'].includes(name))) headers[name] = [...values, ...(own?.[name] ? [own[name]] : [])]
+  return headers
+}
+
 /** Resolves when the response's headers arrive. The signal and the idle timeout also cover its body. */
-function exchange(url: URL, options: https.RequestOptions, body: string | undefined, signal: AbortSignal): Promise<IncomingMessage> {
+function exchange(
+  url: URL,
+  options: https.RequestOptions,
+  body: string | undefined,
+  dialTimeoutMs: number | undefined,
+  signal: AbortSignal,
+): Promise<IncomingMessage> {
   return new Promise((resolve, reject) => {
     signal.throwIfAborted()
     const request = (url.protocol === 'https:' ? https : http).request(url, options)
@@ -128,6 +158,11 @@ function exchange(url: URL, options: https.RequestOptions, body: string | undefi
     const timer = setTimeout(() => fail(silence()), idleMsMax)
     signal.addEventListener('abort', abort)
     request.on('error', fail).on('close', () => signal.removeEventListener('abort', abort))
+    request.on('socket', (socket) => {
+      if (!dialTimeoutMs || dialTimeoutMs >= idleMsMax || !socket.connecting) return
+      const dial = setTimeout(() => fail(new Error(`its dial_timeout of ${dialTimeoutMs} ms has passed`)), dialTimeoutMs)
+      for (const event of ['connect', 'close']) socket.once(event, () => clearTimeout(dial))
+    })
     request.on('response', (message) => {
       clearTimeout(timer)
       request.setTimeout(idleMsMax, () => message.destroy(silence()))
@@ -148,14 +183,17 @@ export const needsClientCertificate = (error: unknown): boolean =>
 /** The error of a TLS client that could not verify its server. Check needsClientCertificate() first. */
 export const isUntrusted = (error: unknown): boolean => /CERT|SIGNATURE/.test(errnoOf(error))
 
-function connectionError(target: string, cause: unknown): CodedError {
+function connectionError(target: string, cause: unknown, hasEntry: boolean): CodedError {
   const errno = errnoOf(cause)
   const permanent = (reason: string) => new CodedError('RegistryUnavailable', `${target} ${reason}`, { cause })
-  if (lacksTls(cause)) return permanent('does not speak TLS; list it in TROUPE_INSECURE_REGISTRIES to allow plain HTTP')
+  const allowPlain = hasEntry ? 'write http:// in its host entry' : 'list it in TROUPE_INSECURE_REGISTRIES'
+  if (lacksTls(cause)) return permanent(`does not speak TLS; ${allowPlain} to allow plain HTTP`)
   if (needsClientCertificate(cause))
     return permanent('needs a client certificate; put client.cert and client.key in ~/.docker/certs.d/HOST/')
   if (isUntrusted(cause))
-    return permanent(`has an untrusted certificate (${messageOf(cause)}); add its CA to the system's store or to NODE_EXTRA_CA_CERTS`)
+    return permanent(
+      `has an untrusted certificate (${messageOf(cause)}); add its CA to ${hasEntry ? 'its host entry, to ' : ''}the system's store or to NODE_EXTRA_CA_CERTS`,
+    )
   return new TransientError('RegistryUnavailable', `no connection to ${target}: ${messageOf(cause) || errno}`, { cause })
 }
 

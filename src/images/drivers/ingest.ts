@@ -1,10 +1,18 @@
 /** Brings images into a store from registries and archives. An image enters the catalog only after all of its layers have been checked. */
 
 import { mkdir, rm } from 'node:fs/promises'
-import { CodedError } from '../../base/errors.js'
 import { forEachLimited } from '../../base/limiter.js'
 import { checkAgainstStored, findImage, type ImageName, type ImageRecord, withImage } from '../catalog.js'
-import { type Descriptor, type ImageContent, invalidImage, type Layer, sizeOf, tooLarge } from '../manifest.js'
+import {
+  type Descriptor,
+  describeImage,
+  type ImageContent,
+  invalidImage,
+  type Layer,
+  resolveManifest,
+  sizeOf,
+  tooLarge,
+} from '../manifest.js'
 import { preferredPlatform } from '../platforms.js'
 import { formatReference, type Reference } from '../reference.js'
 import type { PullOptions } from '../types.js'
@@ -13,8 +21,8 @@ import { digestsOf } from './files.js'
 import { checkNaming, importedNames, type Naming } from './import-names.js'
 import { applyLayers } from './layers.js'
 import type { Operation } from './operation.js'
-import { Repository } from './repository.js'
-import { endpointsFor } from './settings.js'
+import type { Repository, Root } from './repository.js'
+import { Sources } from './sources.js'
 import type { Chunks } from './tar.js'
 
 interface Candidate {
@@ -27,45 +35,63 @@ interface Candidate {
 
 const parallelDownloads = 3
 
-/** Tries each mirror and the registry in turn. The error lists every failure and has the code of the last. */
+/** Tries each endpoint in turn. The error lists every failure and has the code of the last. */
 export async function pullImage(operation: Operation, reference: Reference, options: PullOptions): Promise<ImageRecord> {
-  const { settings, signal } = operation
-  const failures: string[] = []
-  let code = 'RegistryUnavailable'
-  for (const endpoint of endpointsFor(reference.registry, settings)) {
+  const sources = new Sources(reference, options.credentials ?? [], operation.settings, operation.signal)
+  for (const resolver of sources.resolvers) {
+    let root: Root | undefined
     try {
-      const repository = new Repository(endpoint, reference, options.credentials ?? [], settings, signal)
-      return await pullFrom(operation, repository, reference, options.unpack === true)
+      const cached = await currentRecord(operation, resolver, reference)
+      if (cached) return cached
+      root = await resolver.resolve()
+      return await pullContent(operation, sources, reference, root, options.unpack === true)
     } catch (error) {
-      if (!(error instanceof CodedError) || signal.aborted) throw error
-      failures.push(endpoint.isMirror ? `mirror: ${error.message}` : error.message)
-      code = error.code
+      sources.record(error, resolver)
+      // As in containerd, the first host entry that knows a name decides which image it means.
+      if (root && resolver.endpoint.entry) break
     }
   }
-  throw new CodedError(code, failures.join('; ') || `TROUPE_REGISTRY_MIRRORS turns off pulls from ${reference.registry}`)
+  throw sources.toError()
 }
 
-async function pullFrom(operation: Operation, repository: Repository, reference: Reference, unpack: boolean): Promise<ImageRecord> {
-  const { layout, session, settings, onProgress } = operation
-  const nameWith = (digest: string) => formatReference({ ...reference, digest })
+/** The stored image, if the reference still means it. */
+async function currentRecord(
+  { layout, settings }: Operation,
+  resolver: Repository,
+  reference: Reference,
+): Promise<ImageRecord | undefined> {
   const cached = findImage(layout.readCatalog(), formatReference(reference))?.record
   // The same index can also list an image for a platform that is preferred to the cached one.
-  if (cached?.platform === preferredPlatform(settings.platform) && layout.isComplete(cached)) {
-    const current = await repository.currentDigest()
-    if (current !== undefined && cached.names.some(({ name, unverified }) => name === nameWith(current) && !unverified)) return cached
-  }
-  const { digest, content } = await repository.resolve()
+  if (cached?.platform !== preferredPlatform(settings.platform) || !layout.isComplete(cached)) return undefined
+  const digest = await resolver.currentDigest()
+  const current = digest && formatReference({ ...reference, digest })
+  return cached.names.some(({ name, unverified }) => name === current && !unverified) ? cached : undefined
+}
+
+async function pullContent(
+  operation: Operation,
+  sources: Sources,
+  reference: Reference,
+  root: Root,
+  unpack: boolean,
+): Promise<ImageRecord> {
+  const { layout, session, settings, onProgress } = operation
+  const manifest = await resolveManifest(root.document, settings.platform, ({ digest }) =>
+    sources.first((source) => source.document('manifests', digest)),
+  )
+  const config = await sources.first((source) => source.document('blobs', manifest.config.digest))
   const fetch = async (layer: Layer) => {
     const path = session.temporaryPath()
+    const onBytes = (bytes: number) => onProgress?.({ phase: 'download', item: layer.digest, bytes, total: layer.size })
     try {
-      await repository.download(layer, path, (bytes) => onProgress?.({ phase: 'download', item: layer.digest, bytes, total: layer.size }))
+      await sources.first((source) => source.download(layer, path, onBytes))
       await layout.addBlob(layer.digest, path)
     } finally {
       await rm(path, { force: true })
     }
   }
-  const names = [formatReference(reference), nameWith(digest)].map((name) => ({ name, imported: false }))
-  return admit(operation, { content, names, unpack, fetch })
+  const names = [reference, { ...reference, digest: root.digest }].map((one) => ({ name: formatReference(one), imported: false }))
+  return admit(operation, { content: describeImage(manifest, config, settings.platform), names, unpack, fetch })
 }
 
 export async function importArchive(operation: Operation, source: string | Chunks, naming: Naming = {}): Promise<ImageRecord[]> {

@@ -1,58 +1,70 @@
 /** The pull side of the OCI distribution API, for one repository at one registry or mirror. */
 import { writeFile } from 'node:fs/promises'
 import { CodedError, codeOf, messageOf } from '../../base/errors.js'
-import {
-  type Descriptor,
-  describeImage,
-  type ImageContent,
-  invalidImage,
-  manifestMediaTypes,
-  parseDocument,
-  resolveManifest,
-} from '../manifest.js'
+import { apiHostOf } from '../hosts.js'
+import type { JsonObject } from '../json.js'
+import { type Descriptor, invalidImage, manifestMediaTypes, parseDocument } from '../manifest.js'
 import { canonicalRegistry, isDigest, type Reference } from '../reference.js'
 import type { RegistryCredential } from '../types.js'
 import { authorize } from './auth.js'
 import { type SavedCredentials, savedCredentials } from './docker-config.js'
+import type { Endpoint } from './endpoints.js'
 import { checkDigest, Digester, errnoOf } from './files.js'
 import { bodyOf, HttpClient, lacksTls, type Request, type Response, readBody, responseError, TransientError } from './http.js'
-import type { Endpoint, Settings } from './settings.js'
+import type { Settings } from './settings.js'
 import { observed } from './tar.js'
 
 const accept = { accept: [...manifestMediaTypes, '*/*'].join(', ') }
 
+/** A chain of redirects may lead through this many further registries that each want a token. */
+const foreignLoginsMax = 3
+
+/** The topmost manifest or index of an image. */
+export interface Root {
+  readonly digest: string
+  readonly document: JsonObject
+}
+
+interface RepositoryOptions {
+  /** For the registry that the reference names. */
+  readonly credentials: readonly RegistryCredential[]
+  readonly settings: Settings
+  readonly signal: AbortSignal
+  /** No other endpoint follows this one. */
+  readonly isLast: boolean
+}
+
 export class Repository {
+  readonly endpoint: Endpoint
   readonly #reference: Reference
-  readonly #platform: string
   readonly #name: string
-  readonly #base: URL
   readonly #query: string
   readonly #http: HttpClient
   readonly #loadCredentials: () => Promise<SavedCredentials>
   readonly #hasGivenCredentials: boolean
+  readonly #withholdsCredentials: boolean
+  #base: URL
   #credentials: Promise<SavedCredentials> | undefined
   #authorization: string | undefined
 
-  constructor(
-    { url, isMirror }: Endpoint,
-    reference: Reference,
-    given: readonly RegistryCredential[],
-    settings: Settings,
-    signal: AbortSignal,
-  ) {
-    const prefix = url.pathname.replace(/^\/v2(?=\/|$)/, '').split('/')
+  constructor(endpoint: Endpoint, reference: Reference, { credentials: given, settings, signal, isLast }: RepositoryOptions) {
+    const { url, host, isMirror, entry } = endpoint
+    const root = url.pathname.replace(/\/?$/, '/')
+    this.endpoint = endpoint
     this.#reference = reference
-    this.#platform = settings.platform
-    this.#name = [...prefix.filter((part) => part !== ''), reference.repository].join('/')
-    this.#base = new URL(`/v2/${this.#name}/`, url)
+    // The server takes what follows /v2 for a part of the repository's name.
+    this.#name = (/^\/v2\/(.*)/.exec(root)?.[1] ?? '') + reference.repository
+    this.#base = new URL(`${root}${reference.repository}/`, url)
     // As containerd does, so that one mirror can serve several registries.
-    this.#query = isMirror ? `?ns=${encodeURIComponent(reference.registry)}` : ''
-    this.#http = new HttpClient(settings, signal)
+    this.#query = host === apiHostOf(reference.registry) ? '' : `?ns=${encodeURIComponent(reference.registry)}`
+    this.#http = new HttpClient(settings, signal, { entry, failsFast: entry !== undefined && !isLast })
     this.#hasGivenCredentials = !isMirror && given.length > 0
+    this.#withholdsCredentials = isMirror && given.length > 0
     this.#loadCredentials = async () => {
-      const saved = await savedCredentials(canonicalRegistry(url.host), this.#name, settings.env, signal)
-      // Credentials for a registry are not shown to its mirrors.
-      return isMirror ? saved : { ...saved, credentials: [...given, ...saved.credentials] }
+      const hosts = new Set([host, url.host, ...(isMirror ? [] : [reference.registry])].map(canonicalRegistry))
+      const saved = await Promise.all([...hosts].map((one) => savedCredentials(one, this.#name, settings.env, signal)))
+      const problem = saved.find((one) => one.problem)?.problem
+      return { credentials: [...(isMirror ? [] : given), ...saved.flatMap((one) => one.credentials)], ...(problem && { problem }) }
     }
   }
 
@@ -65,14 +77,10 @@ export class Repository {
     return digest ?? (isDigest(current) ? current : undefined)
   }
 
-  /** Fetches the manifests and the configuration. `digest` is that of the topmost manifest or index. */
-  async resolve(): Promise<{ digest: string; content: ImageContent }> {
-    const root = await this.#document('manifests', this.#reference.digest ?? this.#reference.tag)
-    const manifest = await resolveManifest(parseDocument(root, 'the manifest'), this.#platform, ({ digest }) =>
-      this.#document('manifests', digest),
-    )
-    const content = describeImage(manifest, await this.#document('blobs', manifest.config.digest), this.#platform)
-    return { digest: new Digester(this.#reference.digest).update(root).digest(), content }
+  async resolve(): Promise<Root> {
+    const { tag, digest } = this.#reference
+    const bytes = await this.document('manifests', digest ?? tag)
+    return { digest: new Digester(digest).update(bytes).digest(), document: parseDocument(bytes, 'the manifest') }
   }
 
   /** Writes a verified layer to `path`. A broken download resumes where it stopped if the server supports ranges. */
@@ -104,7 +112,8 @@ export class Repository {
     checkDigest('a layer', digest, received.digest())
   }
 
-  #document(kind: 'manifests' | 'blobs', tagOrDigest: string): Promise<Buffer> {
+  /** A manifest or an image's configuration, verified if it is named by its digest. */
+  document(kind: 'manifests' | 'blobs', tagOrDigest: string): Promise<Buffer> {
     const what = kind === 'manifests' ? 'the manifest' : 'the image configuration'
     return this.#http.retrying(async () => {
       const bytes = await readBody(await this.#request(`${kind}/${tagOrDigest}`, { headers: accept }), what)
@@ -115,7 +124,7 @@ export class Repository {
 
   /** A successful response. Logs in when challenged, which also replaces a token that expired during the pull. */
   async #request(path: string, request: Omit<Request, 'url'>): Promise<Response> {
-    const send = (authorization: string | undefined) => this.#send(path, { ...request, authorization })
+    const send = (authorization: string | undefined) => this.#sendThrough(path, { ...request, authorization })
     const earlier = this.#authorization
     let response = await send(earlier)
     // Some registries reject an expired token with 403, which has no challenge.
@@ -125,14 +134,28 @@ export class Repository {
     }
     // download() recovers from a range that the server rejects.
     if (response.status === 416 && request.headers?.['range']) return response
-    if (response.status !== 401) return successful(response)
+    if (!this.#isOwnChallenge(response)) return successful(response)
     response.message.destroy()
-    // Some registries redirect to another registry. That one may hand out an anonymous token, but sees no credentials.
-    if (response.url.origin !== this.#base.origin) {
-      const authorization = await authorize(this.#http, response, this.#name, {})
-      return successful(await this.#http.send({ ...request, url: response.url, authorization }))
-    }
     return this.#logIn(response, send)
+  }
+
+  #isOwnChallenge({ status, url }: Response): boolean {
+    return status === 401 && url.origin === this.#base.origin
+  }
+
+  /** Some registries redirect to another registry. That one may hand out an anonymous token, but sees no credentials. */
+  async #sendThrough(path: string, request: Omit<Request, 'url'>): Promise<Response> {
+    let response = await this.#send(path, request)
+    const challengers = new Set<string>()
+    while (response.status === 401 && !this.#isOwnChallenge(response)) {
+      const { url, message } = response
+      if (challengers.has(url.origin) || challengers.size === foreignLoginsMax) break
+      challengers.add(url.origin)
+      message.destroy()
+      const authorization = await authorize(this.#http, response, this.#name, {}, { isRedirected: true })
+      response = await this.#http.send({ ...request, url, authorization, isRedirected: true })
+    }
+    return response
   }
 
   async #logIn(challenge: Response, send: (authorization: string | undefined) => Promise<Response>): Promise<Response> {
@@ -152,10 +175,9 @@ export class Repository {
       }
     }
     for (const failure of failures) if (codeOf(failure) !== 'RegistryUnauthorized') throw failure
-    const cause =
-      credentials.length > 0
-        ? 'the credentials were rejected'
-        : `the repository does not exist or needs credentials (imagePullSecrets or "docker login ${canonicalRegistry(this.#base.host)}")`
+    const login = `"docker login ${canonicalRegistry(this.endpoint.host)}"`
+    const ways = this.#withholdsCredentials ? `${login}; a mirror does not get imagePullSecrets` : `imagePullSecrets or ${login}`
+    const cause = credentials.length > 0 ? 'the credentials were rejected' : `the repository does not exist or needs credentials (${ways})`
     throw new CodedError('RegistryUnauthorized', `${cause}: ${messageOf(failures[0])}${problem ? `; ${problem}` : ''}`)
   }
 
@@ -165,9 +187,11 @@ export class Repository {
       return await this.#http.send({ ...request, url })
     } catch (error) {
       const { cause } = error as Error
-      const isPlain = lacksTls(cause) || (errnoOf(cause) === 'ECONNREFUSED' && url.port === '')
-      if (!isPlain || url.protocol !== 'https:' || !this.#http.isInsecure(url)) throw error
-      this.#base.protocol = 'http:'
+      const { host, entry } = this.endpoint
+      const plain = new URL(`http://${host}${this.#base.pathname}`)
+      const isPlain = lacksTls(cause) || (errnoOf(cause) === 'ECONNREFUSED' && !/:\d+$/.test(host))
+      if (!isPlain || url.protocol !== 'https:' || !(entry?.triesTlsFirst || this.#http.isInsecure(url, plain))) throw error
+      this.#base = plain
       return this.#send(path, request)
     }
   }

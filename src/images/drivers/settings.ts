@@ -1,26 +1,32 @@
-/** The store's settings from options and environment variables, and the endpoints to try for a registry. */
+/** The store's settings from options and environment variables. */
 import type { Socket } from 'node:net'
 import { join, resolve } from 'node:path'
 import { CodedError } from '../../base/errors.js'
 import type { PublishedPort } from '../../base/node-mappings.js'
 import { homeDirectory } from '../../machine/host-tools.js'
-import { isLocalName } from '../local-names.js'
+import type { Address, RegistryHosts } from '../hosts.js'
 import { limits } from '../manifest.js'
 import { acceptedPlatforms } from '../platforms.js'
 import { canonicalRegistry } from '../reference.js'
 import type { Environment, ImageStoreOptions } from '../types.js'
 import { emulatedPlatforms } from './emulation.js'
 
-export interface Settings {
+/** What a cluster adds for the pulls of its pods. */
+export interface ClusterSettings {
+  readonly clusterNetwork?: ClusterNetwork | undefined
+  /** containerd's host entries for a registry. Throws 'InvalidOption'. */
+  readonly hostsOf?: ((registry: string) => RegistryHosts | undefined) | undefined
+}
+
+export interface Settings extends ClusterSettings {
   readonly dir: string
   readonly maxImageBytes: number
   /** The accepted platforms, comma-separated, the preferred one first. */
   readonly platform: string
-  /** A mirror without a URL is `off`. */
-  readonly mirrors: readonly { readonly registry: string; readonly url?: URL }[]
+  /** A mirror without an address is `off`. */
+  readonly mirrors: readonly { readonly registry: string; readonly address?: Address }[]
   readonly insecureRegistries: readonly string[]
   readonly env: Environment
-  readonly clusterNetwork?: ClusterNetwork | undefined
 }
 
 /** The addresses of a cluster's nodes, pods and Services, which do not exist in the host's network. */
@@ -28,12 +34,6 @@ export interface ClusterNetwork {
   readonly publishedPorts: readonly PublishedPort[]
   contains(host: string): boolean
   connect(address: { readonly host: string; readonly port: number }): Promise<Socket>
-}
-
-export interface Endpoint {
-  /** The scheme and host; a path is a prefix for repository names. */
-  readonly url: URL
-  readonly isMirror: boolean
 }
 
 /** Node's names of architectures, where Go's differ. */
@@ -61,7 +61,7 @@ export function readSettings({ dir, mirrors, maxImageBytes, env = process.env, .
     maxImageBytes: maxBytes,
     platform,
     mirrors: listOf(mirrors ?? env['TROUPE_REGISTRY_MIRRORS']).map(parseMirror),
-    insecureRegistries: listOf(env['TROUPE_INSECURE_REGISTRIES']),
+    insecureRegistries: listOf(env['TROUPE_INSECURE_REGISTRIES']?.toLowerCase()),
     env,
   }
 }
@@ -85,18 +85,18 @@ function parseMirror(text: string): Settings['mirrors'][number] {
   if (text.includes('@')) throw new CodedError('InvalidOption', "a mirror's credentials belong in Docker's config.json, not in its URL")
   const [, registry = '', target = ''] = /^(\*|[^=/*]+)=(off|https?:\/\/.+)$/.exec(text) ?? []
   if (target === 'off') return { registry: canonicalRegistry(registry) }
-  if (URL.canParse(target)) return { registry: canonicalRegistry(registry), url: new URL(target) }
+  if (URL.canParse(target)) return { registry: canonicalRegistry(registry), address: mirrorAddress(target) }
   throw new CodedError('InvalidOption', `invalid registry mirror ${JSON.stringify(text)}: expected REGISTRY=URL, *=URL or REGISTRY=off`)
 }
 
-/** The registry's mirrors, the wildcard mirrors, then the registry itself unless a wildcard or `off` applies. `*` leaves out local ones. */
-export function endpointsFor(registry: string, { mirrors, clusterNetwork }: Settings): Endpoint[] {
-  const address = `https://${registry === 'docker.io' ? 'registry-1.docker.io' : registry}`
-  if (!URL.canParse(address)) throw new CodedError('InvalidImageName', `${registry} is not a valid registry address`)
-  const origin = new URL(address)
-  const isLocal = isLocalName(origin) || clusterNetwork?.contains(origin.hostname)
-  const wildcards = mirrors.filter((mirror) => mirror.registry === '*' && !isLocal)
-  const matching = [...mirrors.filter((mirror) => mirror.registry === registry), ...wildcards]
-  const endpoints = matching.flatMap(({ url }) => (url === undefined ? [] : [{ url, isMirror: true }]))
-  return wildcards.length > 0 || endpoints.length < matching.length ? endpoints : [...endpoints, { url: origin, isMirror: false }]
+/** A path in the URL is a prefix for repository names. */
+function mirrorAddress(text: string): Address {
+  const { protocol, hostname, port, pathname } = new URL(text)
+  const writtenPort = port || /^\w+:\/\/[^/]*:(\d+)(?:\/|$)/.exec(text)?.[1]
+  const prefix = pathname.replace(/^\/v2(?=\/|$)/, '').split('/')
+  return {
+    scheme: protocol === 'http:' ? 'http' : 'https',
+    host: writtenPort ? `${hostname}:${writtenPort}` : hostname,
+    path: ['/v2', ...prefix.filter((part) => part !== '')].join('/'),
+  }
 }

@@ -23,11 +23,11 @@ import { flatten, unpackLayers } from './layers.js'
 import { Layout } from './layout.js'
 import type { Operation } from './operation.js'
 import { Session } from './session.js'
-import { type ClusterNetwork, readSettings, type Settings } from './settings.js'
+import { type ClusterSettings, readSettings, type Settings } from './settings.js'
 
 /** Opens the user's image store. Its directory is created on the first write. Throws 'InvalidOption'. */
-export function openImageStore(options: ImageStoreOptions = {}, clusterNetwork?: ClusterNetwork): LayeredImageStore {
-  return new LocalImageStore({ ...readSettings(options), clusterNetwork })
+export function openImageStore(options: ImageStoreOptions = {}, cluster: ClusterSettings = {}): LayeredImageStore {
+  return new LocalImageStore({ ...readSettings(options), ...cluster })
 }
 
 const notInStore = () => new CodedError('ImageNotFound', 'it is not in the image store')

@@ -5,6 +5,7 @@ import { basename, join } from 'node:path'
 import tls, { type SecureContext } from 'node:tls'
 import { CodedError, messageOf } from '../../base/errors.js'
 import { filesIn, textOf, trustedCertificates } from '../../pki/drivers/system-roots.js'
+import type { Transport } from '../hosts.js'
 import type { Environment } from '../types.js'
 import { configHomeOf, dockerHomeOf } from './settings.js'
 
@@ -32,23 +33,19 @@ export async function registryCertificates(env: Environment): Promise<Map<string
   return found
 }
 
-/** `host` includes the port, if the image name has one. The files are read each time, so a running cluster sees a new CA. */
-export async function secureContextFor(host: string, env: Environment): Promise<SecureContext> {
-  const own = await filesIn(certificateDirectories(env).map((directory) => join(directory, host)))
-  const ca = await trustedCertificates(
-    env,
-    own.filter((path) => path.endsWith('.crt')),
-  )
-  const clientCertificate = own.find((path) => path.endsWith('.cert'))
+/** The files are read each time, so a running cluster sees a new CA. Those of a host entry come on top of this machine's. */
+export async function secureContextFor({ hostname, port }: URL, env: Environment, entry: Transport = {}): Promise<SecureContext> {
+  const folders = [...(port ? [] : [hostname]), `${hostname}:${port || 443}`, `${hostname}_${port || 443}_`]
+  const own = await filesIn(certificateDirectories(env).flatMap((directory) => folders.map((folder) => join(directory, folder))))
+  const ca = await trustedCertificates(env, [...own.filter((path) => path.endsWith('.crt')), ...(entry.ca ?? [])])
+  const saved = own.find((path) => path.endsWith('.cert'))
+  const client = entry.client ?? (saved ? { cert: saved, key: saved.replace(/cert$/, 'key') } : undefined)
   try {
-    if (!clientCertificate) return cachedContext({ ca })
-    const [cert, key] = await Promise.all([
-      readFile(clientCertificate, 'utf8'),
-      readFile(clientCertificate.replace(/cert$/, 'key'), 'utf8'),
-    ])
+    if (!client) return cachedContext({ ca })
+    const [cert, key] = await Promise.all([readFile(client.cert, 'utf8'), readFile(client.key, 'utf8')])
     return cachedContext({ ca, cert, key })
   } catch (cause) {
-    throw new CodedError('InvalidOption', `cannot use ${clientCertificate ?? 'the CA certificates'}: ${messageOf(cause)}`, { cause })
+    throw new CodedError('InvalidOption', `cannot use ${client?.cert ?? 'the CA certificates'}: ${messageOf(cause)}`, { cause })
   }
 }
 

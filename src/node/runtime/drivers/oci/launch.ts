@@ -15,6 +15,8 @@ import { removeDeadGroups } from '../stragglers.js'
 import { installProgram } from './programs.js'
 import type { OciServerOptions } from './server.js'
 
+export type { Registries } from './server.js'
+
 /** Resolves when the server listens; rejects when its first start fails. */
 export async function startOciServer(options: OciServerOptions & Pick<ServerProcess, 'onEvent' | 'onCrash'>): Promise<RuntimeServer> {
   const server = await keepServer({ ...options, spawn: () => spawnServer(options) })

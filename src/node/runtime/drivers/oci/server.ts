@@ -3,10 +3,12 @@
  * its namespaces. It exits when its standard input ends, and the kernel then kills everything in its PID namespace.
  */
 
-import { rmSync } from 'node:fs'
+import { existsSync, readdirSync, rmSync } from 'node:fs'
 import { join } from 'node:path'
+import type { ContainerdRegistry } from '../../../../base/containerd-registry.js'
 import { CodedError } from '../../../../base/errors.js'
 import { withPullAdvice } from '../../../../images/advice.js'
+import { type NodeFiles, nodeHosts } from '../../../../images/drivers/node-hosts.js'
 import { type RegistryOptions, withRegistries } from '../../../../images/drivers/settings.js'
 import { openImageStore } from '../../../../images/drivers/store.js'
 import type { LayeredImageStore } from '../../../../images/types.js'
@@ -15,6 +17,7 @@ import { openPodNetwork } from '../../../network/drivers/pod-network.js'
 import { contains, ipv4Range } from '../../../network/ipam.js'
 import type { PodNetworkConfig } from '../../../network/protocol.js'
 import type { NodeShellRequest } from '../../protocol.js'
+import { ownRootOf } from '../../node-layout.js'
 import type { MemoryOptions, PulledImage, PullOptions } from '../../runtime.js'
 import { detachDisks, localVolumeCalls } from '../local-volumes.js'
 import { mountMemory } from '../mount-points.js'
@@ -32,7 +35,18 @@ export interface OciServerOptions {
   readonly directory: string
   readonly setup: OciSetup
   readonly network: PodNetworkConfig
-  readonly registries?: RegistryOptions
+  readonly registries?: Registries
+}
+
+export interface Registries extends RegistryOptions, Pick<NodeFiles, 'mounts'> {
+  readonly containerdRegistry?: ContainerdRegistry | undefined
+  /** Holds the directory of each node. */
+  readonly nodesDirectory?: string
+}
+
+function ownRootsIn(nodesDirectory: string | undefined): string[] {
+  if (!nodesDirectory || !existsSync(nodesDirectory)) return []
+  return readdirSync(nodesDirectory).map((node) => ownRootOf(join(nodesDirectory, node)))
 }
 
 async function main(options: OciServerOptions): Promise<void> {
@@ -44,12 +58,16 @@ async function main(options: OciServerOptions): Promise<void> {
   process.umask(0o022)
   const host = prepareHost(options.directory, options.setup.engine)
   const [network] = await Promise.all([openPodNetwork({ runDirectory: host.runDirectory, config: options.network }), tryEngine(host)])
+  const { registries = {} } = options
   const images = openImageStore(
-    { env: withRegistries(process.env, options.registries ?? {}) },
+    { env: withRegistries(process.env, registries) },
     {
-      publishedPorts: options.network.published ?? [],
-      contains: (address) => options.network.ranges.some((range) => contains(ipv4Range(range), address)),
-      connect: (address) => network.dial(address),
+      hostsOf: nodeHosts(registries.containerdRegistry, { mounts: registries.mounts, roots: () => ownRootsIn(registries.nodesDirectory) }),
+      clusterNetwork: {
+        publishedPorts: options.network.published ?? [],
+        contains: (address) => options.network.ranges.some((range) => contains(ipv4Range(range), address)),
+        connect: (address) => network.dial(address),
+      },
     },
   )
   const containers = new OciContainers(host, images, network)

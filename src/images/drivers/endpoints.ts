@@ -1,0 +1,61 @@
+/** The servers to try for a registry: containerd's host entries, the mirrors of the settings, and the registry itself. */
+import { CodedError } from '../../base/errors.js'
+import { type Address, allCapabilities, apiHostOf, type HostEntry, type RegistryHosts } from '../hosts.js'
+import { isLocalName } from '../local-names.js'
+import type { Settings } from './settings.js'
+
+export interface Endpoint {
+  /** The root of the API. */
+  readonly url: URL
+  /** As written, which keeps a default port. */
+  readonly host: string
+  /** It does not stand for the registry, and so does not get the registry's credentials. */
+  readonly isMirror: boolean
+  /** Absent for the mirrors of the settings, and for a registry that containerd's files do not mention. */
+  readonly entry?: HostEntry | undefined
+}
+
+const isSameServer = ({ scheme, host }: Address, other: string): boolean =>
+  new URL(`${scheme}://${host}`).host === new URL(`${scheme}://${other}`).host
+
+/** A container's name has a single label. */
+const namesContainer = ({ address }: HostEntry): boolean => /^(?!localhost\b)[\w-]+:\d+$/.test(address?.host ?? '')
+
+/**
+ * In order: the host entries, the registry's mirrors, the wildcard mirrors, then the registry itself unless a wildcard or `off` applies.
+ * The settings' `*` leaves out local registries. Throws 'InvalidImageName' or 'InvalidOption'.
+ */
+export function endpointsFor(registry: string, { mirrors, clusterNetwork, hostsOf }: Settings): Endpoint[] {
+  const own: Address = { scheme: 'https', host: apiHostOf(registry), path: '/v2' }
+  if (!URL.canParse(`https://${own.host}`)) throw new CodedError('InvalidImageName', `${registry} is not a valid registry address`)
+  const origin = new URL(`https://${own.host}`)
+  const isLocal = isLocalName(origin) || clusterNetwork?.contains(origin.hostname)
+  const configured = hostsOf?.(registry)
+  const { hosts = [], server, isDefault = false }: Partial<RegistryHosts> = configured ?? {}
+  const trusted = [own.host, ...(server?.address && !isDefault ? [server.address.host] : [])]
+  const endpointAt = (address: Address, entry?: HostEntry): Endpoint => ({
+    url: new URL(`${entry?.triesTlsFirst ? 'https' : address.scheme}://${address.host}${address.path}`),
+    host: address.host,
+    isMirror: !trusted.some((host) => isSameServer(address, host)),
+    entry,
+  })
+  const ofEntry = (entry: HostEntry): Endpoint => endpointAt(entry.address ?? own, entry)
+
+  const wildcards = mirrors.filter((mirror) => mirror.registry === '*' && !isLocal)
+  const matching = [...mirrors.filter((mirror) => mirror.registry === registry), ...wildcards]
+  const ofSettings = matching.flatMap(({ address }) => (address ? [endpointAt(address)] : []))
+  const isOff = wildcards.length > 0 || ofSettings.length < matching.length
+
+  const elsewhere = server?.address && !isSameServer(server.address, own.host) ? [server] : []
+  const before = [...hosts, ...elsewhere]
+  // On kind's nodes localhost is the node, so its files lead from there to a registry's container. Here localhost reaches that too.
+  const isReplaced = !(isLocal && (isDefault || before.some(namesContainer)))
+  const itself = !configured
+    ? [endpointAt(own)]
+    : server && elsewhere.length === 0
+      ? [ofEntry(server)]
+      : isReplaced
+        ? []
+        : [ofEntry(allCapabilities)]
+  return [...before.map(ofEntry), ...ofSettings, ...(isOff ? [] : itself)]
+}

@@ -1,0 +1,134 @@
+/**
+ * Finds a registry's host entries in the files of a cluster's nodes, as containerd does at each pull. The nodes share one image store, so
+ * the files of any node apply to all. This machine's own hosts.toml files are not read.
+ */
+import { existsSync, readdirSync, readFileSync, statSync } from 'node:fs'
+import { join, posix } from 'node:path'
+import { parse as parseToml } from 'smol-toml'
+import type { ContainerdRegistry } from '../../base/containerd-registry.js'
+import { CodedError, messageOf } from '../../base/errors.js'
+import { isAtOrBelow, type NodeMount } from '../../base/node-mappings.js'
+import { allCapabilities, configuredHosts, endpointAddress, type HostEntry, type RegistryHosts, readHostsFile } from '../hosts.js'
+
+export interface NodeFiles {
+  readonly mounts?: readonly Pick<NodeMount, 'hostPath' | 'nodePath'>[] | undefined
+  /** The folders that hold the files that were written on each node, under their full paths. */
+  readonly roots?: () => readonly string[]
+  /** Called with the path on a node of each CA, certificate and key in use. */
+  readonly onFile?: (path: string) => void
+}
+
+const fileBytesMax = 1 << 20
+
+export const configPathOf = ({ configPath }: ContainerdRegistry): readonly string[] =>
+  configPath ?? ['/etc/containerd/certs.d', '/etc/docker/certs.d']
+
+/** The library's message goes on to quote the text, which can have passwords. */
+export function readToml(text: string): unknown {
+  try {
+    return parseToml(text)
+  } catch (error) {
+    const { line, message } = error as { line: number; message: string }
+    throw new Error(`line ${line}: ${message.split('\n')[0]}`)
+  }
+}
+
+/** Returns a function that reads the files again at each call, and throws 'InvalidOption' if they are invalid. */
+export function nodeHosts(config: ContainerdRegistry | undefined = {}, files: NodeFiles): (registry: string) => RegistryHosts | undefined {
+  return (registry) => {
+    const named = configuredHosts(registry, registry, config)
+    const folder = named ? undefined : folderOf(registry, config, files)
+    if (folder) return readFolder(folder, files)
+    const found = named ?? configuredHosts(registry, '*', config)
+    return found && withLocatedFiles(found, '/', files)
+  }
+}
+
+/** The paths on a node of all registries' folders. */
+export const hostFolders = (config: ContainerdRegistry, files: NodeFiles): string[] =>
+  configPathOf(config).flatMap((directory) => namesIn(directory, files).map((name) => posix.join(directory, name)))
+
+/** Every registry and server that has an entry, for a cluster in a container, which must reach those on loopback. Throws 'InvalidOption'. */
+export function configuredAddresses(config: ContainerdRegistry | undefined = {}, files: NodeFiles): string[] {
+  const folders = hostFolders(config, files)
+  const entries = folders.map((folder) => readFolder(folder, files)).flatMap(({ hosts, server }) => [...hosts, server])
+  const endpoints = config.mirrors?.flatMap(({ endpoints }) => endpoints.map(endpointAddress)) ?? []
+  return [
+    ...[...entries.map((entry) => entry?.address), ...endpoints].flatMap((address) =>
+      address ? `${address.scheme}://${address.host}` : [],
+    ),
+    ...folders.map((folder) => posix.basename(folder).replace(/_(\d+)_$/, ':$1')),
+    ...(config.mirrors ?? []).map(({ registry }) => registry),
+    ...(config.tls ?? []).map(({ host }) => host),
+  ]
+}
+
+/** containerd prefers HOST_PORT_ to HOST:PORT, because Windows allows no colon in a name. */
+function folderOf(registry: string, config: ContainerdRegistry, files: NodeFiles): string | undefined {
+  // An image's name has lost Docker Hub's other names by now.
+  const aliases = registry === 'docker.io' ? ['registry-1.docker.io', 'index.docker.io'] : []
+  const names = [registry.replace(/:(\d+)$/, '_$1_'), registry, ...aliases, '_default']
+  const folders = hostFolders(config, files)
+  return configPathOf(config)
+    .flatMap((directory) => names.map((name) => posix.join(directory, name)))
+    .find((folder) => folders.includes(folder))
+}
+
+/** `folder` is a path on a node. Throws 'InvalidOption'. */
+export function readFolder(folder: string, files: NodeFiles): RegistryHosts {
+  const path = posix.join(folder, 'hosts.toml')
+  const [location] = locationsOf(path, files)
+  try {
+    const text = location ? readSmallFile(location) : ''
+    const found = text === '' ? { hosts: [], server: dockerLayout(namesIn(folder, files)) } : readHostsFile(readToml(text))
+    return withLocatedFiles({ ...found, isDefault: posix.basename(folder) === '_default' }, folder, files)
+  } catch (cause) {
+    throw new CodedError('InvalidOption', `${location ? path : folder} on the nodes: ${messageOf(cause)}`, { cause })
+  }
+}
+
+/** Without hosts.toml, NAME.crt is a CA, and NAME.cert is a client certificate with its key in NAME.key or in itself. */
+function dockerLayout(names: readonly string[]): HostEntry {
+  const [cert, other] = names.filter((name) => name.endsWith('.cert'))
+  if (other) throw new Error('only one client certificate is supported')
+  const key = names.find((name) => name === cert?.replace(/cert$/, 'key'))
+  return { ...allCapabilities, ca: names.filter((name) => name.endsWith('.crt')), client: cert ? { cert, key: key ?? cert } : undefined }
+}
+
+function withLocatedFiles({ hosts, server, isDefault }: RegistryHosts, folder: string, files: NodeFiles): RegistryHosts {
+  const locate = (name: string, kind: string): string => {
+    const path = posix.resolve(folder, name)
+    files.onFile?.(path)
+    // A node also has the files of this machine.
+    const location = locationsOf(path, files)[0] ?? path
+    if (!existsSync(location)) throw new CodedError('InvalidOption', `no node has the file ${path}`)
+    if (!readSmallFile(location).includes(`${kind}-----`))
+      throw new CodedError('InvalidOption', `${path} has no ${kind.toLowerCase()} in PEM`)
+    return location
+  }
+  const located = ({ ca, client, ...entry }: HostEntry): HostEntry => ({
+    ...entry,
+    ca: ca?.map((name) => locate(name, 'CERTIFICATE')),
+    client: client && { cert: locate(client.cert, 'CERTIFICATE'), key: locate(client.key, 'PRIVATE KEY') },
+  })
+  return { hosts: hosts.map(located), server: server && located(server), isDefault }
+}
+
+function readSmallFile(location: string): string {
+  const stats = statSync(location)
+  if (!stats.isFile() || stats.size > fileBytesMax) throw new CodedError('InvalidOption', `${location} must be a file of at most 1 MiB`)
+  return readFileSync(location, 'utf8')
+}
+
+/** Where this machine has a node's path: in the mounts, the deepest first, and in the nodes' own files. */
+export function locationsOf(path: string, { mounts = [], roots }: NodeFiles): string[] {
+  const holding = mounts.filter(({ nodePath }) => isAtOrBelow(path, nodePath)).sort((a, b) => b.nodePath.length - a.nodePath.length)
+  const mounted = holding.map(({ hostPath, nodePath }) => join(hostPath, posix.relative(nodePath, path)))
+  return [...mounted, ...(roots?.() ?? []).map((root) => join(root, path))].filter((location) => existsSync(location))
+}
+
+function namesIn(directory: string, files: NodeFiles): string[] {
+  const listed = locationsOf(directory, files).flatMap((location) => (statSync(location).isDirectory() ? readdirSync(location) : []))
+  const below = (files.mounts ?? []).map(({ nodePath }) => posix.relative(directory, nodePath).split('/')[0] ?? '')
+  return [...new Set([...listed, ...below])].filter((name) => name !== '' && name !== '..').sort()
+}
