@@ -111,6 +111,13 @@ t.test('the correct operator', { ...needsPython }, async (t) => {
   }
 })
 
+t.test('a setting in a file that also has a random token', { ...needsPython }, async (t) => {
+  const point = 'Set spec.logLevel to "debug"'
+  const stale = await (await start(t, ['token-file', 'stale-token-file']))(point)
+  t.same([stale.outcome, stale.symptoms?.map(keyOf)], ['failed', ['ConfigMap default/demo: data.conf']])
+  t.match(await (await start(t, ['token-file']))(point), { outcome: 'passed' })
+})
+
 t.test('a change that is applied on a timer, with a baseline from another cluster', { ...needsPython }, async (t) => {
   const options = { repairTimeoutMs: 60_000, learned: {} }
   const learn = t.capture(Baseline, 'learn', Baseline.learn)

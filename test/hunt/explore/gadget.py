@@ -71,6 +71,9 @@ def sync_config(gadget, name, spec):
         print(time.time(), "cannot", "set the log level:" if is_new_level else "read metrics:", "dial tcp demo.default.svc:80: connection refused", flush=True)
     if is_new_level and ("create-only" in BUGS or ("on-timer" in BUGS and not is_due(gadget))):
         data["logLevel"] = old["data"]["logLevel"]
+    if "token-file" in BUGS:
+        token = old["data"]["conf"].split("token=")[1] if old else os.urandom(12).hex()
+        data["conf"] = old["data"]["conf"] if old and "stale-token-file" in BUGS else f"level={data['logLevel']}\ntoken={token}"
     refusal = "the zone cannot be changed" if old and old["data"]["zone"] != data["zone"] else None
     if refusal:
         data["zone"] = old["data"]["zone"]
