@@ -31,10 +31,11 @@ await t.test('an idle cluster writes nothing, and its workload controllers go do
   uids = (await podsOf(cluster)).map(({ metadata }) => metadata.uid)
   t.equal(uids.length, first.length)
   t.notOk(uids.includes(proxy.metadata.uid))
-  t.match(
-    (await cluster.actors()).find(({ name }) => name === `proxy-${proxy.spec.nodeName}`),
-    { dormant: true, restarts: 1 },
-  )
+  const template = { metadata: { annotations: { restartedAt: 'now' } } }
+  await cluster.client.patch('daemonset/kube-proxy', { spec: { template } }, { namespace })
+  uids = (await podsOf(cluster)).map(({ metadata }) => metadata.uid)
+  const other = (await cluster.actors()).find(({ name, role }) => role === 'proxy' && name !== `proxy-${proxy.spec.nodeName}`)
+  t.match(other, { dormant: true, restarts: 0 }, 'a rollout does not wake a dormant proxy')
 })
 
 await t.test('the next start keeps the pods, with the new restart counts', async (t) => {

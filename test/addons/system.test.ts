@@ -88,6 +88,9 @@ await t.test('the actors as pods', { skip, timeout: 600_000 }, async (t) => {
     t.strictSame(await restartedBy(() => kubectl('delete pod etcd-2-node-1 --grace-period 30')), ['store-2'])
     t.strictSame(await restartedBy(() => kubectl('delete pod kube-apiserver-node-1 --wait=false')), ['apiserver'])
     t.strictSame(await restartedBy(() => kubectl('delete pods --all --dry-run=server')), [])
+    const drained = (await one('k8s-app=kube-dns')).spec.nodeName
+    t.strictSame(await restartedBy(() => kubectl(`drain ${drained} --ignore-daemonsets`)), ['dns'])
+    await kubectl(`uncordon ${drained}`)
     const restarted = await restartedBy(() => kubectl('delete pod kube-controller-manager-node-1'))
     t.ok(restarted.includes('garbage-collector-controller'))
     t.notOk(restarted.includes('cronjob-controller'), 'a dormant controller is left alone')
@@ -113,6 +116,10 @@ await t.test('the actors as pods', { skip, timeout: 600_000 }, async (t) => {
     })
     t.strictSame(restarted, [])
     t.equal((await list()).length, 9)
+    const api = apiOf(cluster.kubeconfig)
+    t.teardown(() => api.close())
+    const path = `/api/v1/namespaces/${namespace}/pods/kube-scheduler-node-1`
+    t.strictSame(await restartedBy(() => api.request('DELETE', path, undefined, { 'user-agent': 'troupe-chaos' })), [], 'a chaos run')
   })
 
   await t.test('a look-alike is refused, or is an ordinary pod', async (t) => {

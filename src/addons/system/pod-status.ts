@@ -31,7 +31,7 @@ function obstacleOf({ name, state, problem }: ActorReport): string[] {
 export function podStatusOf(pod: Pod, { actors, hostIp, podIp, now }: Observed): PodStatus {
   const { containers = [], initContainers = [] } = pod.spec ?? {}
   const own = containers.find(({ image }) => isActorImage(image))
-  const containerStatuses = containers.map((one) => (one === own ? statusOfActors(one, actors) : notRun(one)))
+  const containerStatuses = containers.map((one) => (one === own ? statusOfActors(pod, one, actors) : notRun(one)))
   const obstacles = [
     ...(actors.length === 0 ? ['its actor does not exist'] : actors.flatMap(obstacleOf)),
     ...[...initContainers, ...containers].flatMap((one) => (one === own ? [] : `the container ${one.name} is not run`)),
@@ -58,7 +58,7 @@ export function podStatusOf(pod: Pod, { actors, hostIp, podIp, now }: Observed):
   }
 }
 
-function statusOfActors({ name, image = '' }: Container, actors: readonly ActorReport[]): ContainerStatus {
+function statusOfActors({ metadata }: Pod, { name, image = '' }: Container, actors: readonly ActorReport[]): ContainerStatus {
   const restartCount = actors.reduce((sum, { restarts }) => sum + restarts, 0)
   const [latest] = actors.flatMap(({ name, last }) => (last ? { name, ...last } : [])).sort((a, b) => b.finishedAt - a.finishedAt)
   const state = stateOf(actors)
@@ -66,7 +66,7 @@ function statusOfActors({ name, image = '' }: Container, actors: readonly ActorR
     name,
     image,
     imageID: '',
-    containerID: `troupe-actor://${name}-${restartCount}`,
+    containerID: `troupe-actor://${metadata.uid}-${restartCount}`,
     restartCount,
     started: state.running !== undefined,
     ready: actors.length > 0 && actors.flatMap(obstacleOf).length === 0,

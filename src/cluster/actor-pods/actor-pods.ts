@@ -77,9 +77,9 @@ export class ActorPods {
 
   async restart(subject: string): Promise<void> {
     const { context, signal } = this.#parts
-    // A dormant controller has nothing to restart, and the proxy of a stopped node must stay down.
+    // As with kill(), only a request that names a dormant actor wakes it. The proxy of a stopped node must stay down.
     const workers = this.#workersOf(subject).filter(
-      ({ spec, state, incarnation }) => state !== 'stopped' && (incarnation || spec.start.role !== 'controller'),
+      (worker) => worker.state !== 'stopped' && (nameOf(worker) === subject || worker.state !== 'running' || worker.incarnation),
     )
     const isServing = ({ spec }: SupervisedWorker): boolean => servingRoles.includes(spec.start.role)
     for (const worker of workers.filter(isServing)) this.#doomed.add(worker)
@@ -126,14 +126,12 @@ export class ActorPods {
     this.#notify()
   }
 
-  /** An actor that is down or dormant starts again at once, and a dormant one stays dormant. */
+  /** An actor that is down starts again at once. If that fails, its pod's status shows it. */
   async #kill(worker: SupervisedWorker): Promise<void> {
     const { supervisor, signal, onKill } = this.#parts
     const name = nameOf(worker)
-    if (signal.aborted) return
-    if (!worker.incarnation || (worker.state !== 'running' && worker.state !== 'starting'))
-      // The pod's status shows a failure.
-      return void supervisor.restart(name).catch(() => {})
+    if (signal.aborted || worker.state === 'stopping' || worker.state === 'stopped') return
+    if (worker.state !== 'running' && worker.state !== 'starting') return void supervisor.restart(name).catch(() => {})
     onKill(name, killMessage)
     await supervisor.kill(name, killMessage)
   }
