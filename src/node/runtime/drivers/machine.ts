@@ -9,7 +9,8 @@ export function describeMachine(directory: string) {
   const read = (path: string) => (existsSync(path) ? readFileSync(path, 'utf8').trim() : '')
   const disk = statfsSync(directory)
   return {
-    operatingSystem: platform(),
+    // Kubernetes knows only linux and windows, and on macOS host programs stand in for Linux images. osImage names the real system.
+    operatingSystem: 'linux',
     architecture: ({ x64: 'amd64', ia32: '386' } as Record<string, string>)[arch()] ?? arch(),
     kernelVersion: release(),
     isInUserNamespace: isInUserNamespace(),

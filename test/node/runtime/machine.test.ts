@@ -1,0 +1,10 @@
+import { syncBuiltinESMExports } from 'node:module'
+import os from 'node:os'
+import t from 'tap'
+import { describeMachine } from '../../../src/node/runtime/drivers/machine.js'
+
+t.test('a node on macOS takes the pods that select linux', async (t) => {
+  os.platform = () => 'darwin'
+  syncBuiltinESMExports()
+  t.equal(describeMachine(os.tmpdir()).operatingSystem, 'linux')
+})
