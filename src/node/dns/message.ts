@@ -25,7 +25,8 @@ export interface DnsRecord {
 
 /** Indexed by RCODE. */
 export const responseCodes = ['NOERROR', 'FORMERR', 'SERVFAIL', 'NXDOMAIN', 'NOTIMP', 'REFUSED'] as const
-export type ResponseCode = (typeof responseCodes)[number]
+/** BADVERS is the extended code 16 of EDNS. */
+export type ResponseCode = (typeof responseCodes)[number] | 'BADVERS'
 
 export interface DnsResponse {
   readonly code: ResponseCode

@@ -6,6 +6,8 @@ import { type DnsRecord, type DnsResponse, type Question, type RecordData, type 
 const datagramBytesMin = 512
 const datagramBytesMax = 4_096
 const messageBytesMax = 65_535
+const opcodeBits = 0x7800
+const dnssecOk = 0x8000
 
 /** Names whose labels survive decoding and encoding unchanged. '.' is the root. */
 const namePattern = /^(\.|[!-\-/-~]+(\.[!-\-/-~]+)*)$/
@@ -16,34 +18,41 @@ export interface ReadQuery {
   /** Absent if the query is rejected with the code `refusal`. */
   readonly question?: Question
   readonly refusal: ResponseCode
+  /** The question of a rejected query, if it could be read. The response repeats it. */
+  readonly refused?: packet.Question
   /** The client's EDNS UDP payload size, if it sent one. */
   readonly datagramBytes?: number
+  /** The EDNS DO bit. */
+  readonly wantsDnssec?: boolean
 }
 
 /** Parses a query. Returns undefined for a truncated header or a response. These are ignored, so that two servers cannot loop. */
 export function readQuery(bytes: Uint8Array): ReadQuery | undefined {
   const buffer = asBuffer(bytes)
   if (buffer.length < 12 || buffer.readUInt16BE(2) & 0x8000) return undefined
-  const id = buffer.readUInt16BE(0)
-  const flags = buffer.readUInt16BE(2)
-  if ((flags >> 11) & 0xf) return { id, flags, refusal: 'NOTIMP' }
-  // Expect one question, no answer or authority records, and at most four additional ones. Reject other counts before decoding.
-  if (buffer.readUInt16BE(4) !== 1 || buffer.readUInt32BE(6) !== 0 || buffer.readUInt16BE(10) > 4) return { id, flags, refusal: 'FORMERR' }
+  const [id, flags] = [buffer.readUInt16BE(0), buffer.readUInt16BE(2)]
+  const { questions: [first] = [], additionals = [] } = decodeQuery(buffer) ?? {}
+  const asked = first && namePattern.test(first.name) ? first : undefined
+  const options = additionals.filter((one) => one.type === 'OPT')
+  const [option] = options
+  const read = { id, flags, ...(option && { datagramBytes: option.udpPayloadSize, wantsDnssec: option.flag_do }) }
+  const refuse = (refusal: ResponseCode): ReadQuery => ({ ...read, refusal, ...(asked && { refused: asked }) })
+  // RFC 6891, 6.1.1 to 6.1.3.
+  if (options.length > 1 || (option && option.name !== '.')) return refuse('FORMERR')
+  if (option?.ednsVersion) return refuse('BADVERS')
+  if (flags & opcodeBits) return refuse('NOTIMP')
+  if (!asked) return refuse('FORMERR')
+  if (asked.class !== 'IN') return refuse('REFUSED')
+  return { ...read, question: { name: asked.name === '.' ? '' : asked.name, type: asked.type }, refusal: 'SERVFAIL' }
+}
+
+/** Expects at most one question, no answer or authority records, and at most four additional ones. Rejects other counts before decoding. */
+function decodeQuery(buffer: Buffer): packet.Packet | undefined {
+  if (buffer.readUInt16BE(4) > 1 || buffer.readUInt32BE(6) !== 0 || buffer.readUInt16BE(10) > 4) return undefined
   try {
-    const { questions = [], additionals = [] } = packet.decode(buffer)
-    const [first] = questions
-    if (!first || !namePattern.test(first.name)) return { id, flags, refusal: 'FORMERR' }
-    if (first.class !== 'IN') return { id, flags, refusal: 'REFUSED' }
-    const option = additionals.find((one) => one.type === 'OPT')
-    return {
-      id,
-      flags,
-      question: { name: first.name === '.' ? '' : first.name, type: first.type },
-      refusal: 'SERVFAIL',
-      ...(option && 'udpPayloadSize' in option ? { datagramBytes: option.udpPayloadSize } : {}),
-    }
+    return packet.decode(buffer)
   } catch {
-    return { id, flags, refusal: 'FORMERR' }
+    return undefined
   }
 }
 
@@ -52,17 +61,20 @@ export function readQuery(bytes: Uint8Array): ReadQuery | undefined {
  * truncated.
  */
 export function writeResponse(query: ReadQuery, response: DnsResponse, protocol: 'udp' | 'tcp'): Uint8Array {
-  const { id, flags, question, datagramBytes } = query
+  const { id, flags, question, refused, datagramBytes, wantsDnssec } = query
+  const code = response.code === 'BADVERS' ? 16 : responseCodes.indexOf(response.code)
   const limit =
     protocol === 'tcp' ? messageBytesMax : Math.min(datagramBytesMax, Math.max(datagramBytesMin, datagramBytes ?? datagramBytesMin))
-  const option = datagramBytes === undefined ? undefined : encodeRecord(optionRecord)
-  const questions = question ? [{ name: question.name || '.', type: question.type as packet.RecordType }] : []
+  // The response repeats the DO bit, although its records have no signatures (RFC 3225, 3).
+  const edns = { ...optionRecord, extendedRcode: code >> 4, flags: wantsDnssec ? dnssecOk : 0 }
+  const option = datagramBytes === undefined ? undefined : encodeRecord(edns)
+  const questions = question ? [{ name: question.name || '.', type: question.type as packet.RecordType }] : refused ? [refused] : []
   const head = packet.encode({
     type: 'response',
     id,
     flags:
-      responseCodes.indexOf(response.code) |
-      (flags & packet.RECURSION_DESIRED) |
+      (code & 0xf) |
+      (flags & (opcodeBits | packet.RECURSION_DESIRED | packet.CHECKING_DISABLED)) |
       packet.RECURSION_AVAILABLE |
       (response.authoritative ? packet.AUTHORITATIVE_ANSWER : 0),
     questions,
@@ -105,7 +117,7 @@ function compressed(record: Buffer, before: Buffer): Buffer {
   return Buffer.concat([Uint8Array.of(0xc0 | (offset >> 8), offset & 0xff), record.subarray(name.length)])
 }
 
-const optionRecord: packet.Answer = {
+const optionRecord: packet.OptAnswer = {
   type: 'OPT',
   name: '.',
   udpPayloadSize: datagramBytesMax,
@@ -161,8 +173,10 @@ export function writeQuery(id: number, { name, type }: Question): Uint8Array {
 export function readResponse(bytes: Uint8Array): DnsResponse | undefined {
   try {
     const buffer = asBuffer(bytes)
-    const { answers = [], authorities = [], flag_aa: authoritative } = packet.decode(buffer)
-    const code = responseCodes[buffer.readUInt16BE(2) & 0xf] ?? 'SERVFAIL'
+    const { answers = [], authorities = [], additionals = [], flag_aa: authoritative } = packet.decode(buffer)
+    // An extended code, such as BADVERS, can look like NOERROR in the header.
+    const isExtended = additionals.some((one) => one.type === 'OPT' && one.extendedRcode > 0)
+    const code = (isExtended ? undefined : responseCodes[buffer.readUInt16BE(2) & 0xf]) ?? 'SERVFAIL'
     return { code, authoritative, answers: answers.flatMap(fromPacket), authorities: authorities.flatMap(fromPacket), additionals: [] }
   } catch {
     return undefined
