@@ -1,17 +1,16 @@
 /**
- * Leads every TCP and UDP port of the host's two addresses in the router to the host. It uses relays, so it works without /dev/net/tun
- * and while the host is offline.
+ * Leads every TCP and UDP port of the host's two addresses in the router to the host. It uses relays, so it works without /dev/net/tun.
  *
  * One socket takes all ports of an address. Node cannot read the original destination of a redirected connection, so nftables writes it into the
  * source address: a connection to port 8080 (0x1f90) arrives from 255.0.31.144.
  */
-import { networkInterfaces } from 'node:os'
 import { loopbackForPods, routerAddresses } from '../../../base/cluster-names.js'
 import { type NftTable, protocolNumber } from '../nftables.js'
 import type { Address } from '../protocol.js'
 import { ip, tableWriter } from './commands.js'
 import { findEngineHost, isOwnContainer } from './engine-host.js'
 import type { NamespaceSockets } from './namespace-sockets.js'
+import { addressForPods } from './own-address.js'
 import { hostSockets, type Relay, type RelayTarget, relayTcp, relayUdp } from './relay.js'
 
 /** Reserved addresses, which no network uses. */
@@ -28,7 +27,9 @@ export async function openHostAccess(namespace: string, sockets: NamespaceSocket
   const relays = await Promise.all(
     addresses.flatMap((address) =>
       [relayTcp, relayUdp].map(async (open) => ({
-        ...(await open(sockets, { host: '0.0.0.0', port: 0 }, (client) => targetOf(client, address, loopbackPorts))),
+        ...(await open(sockets, { host: '0.0.0.0', port: 0 }, (client) =>
+          targetOf(client, open === relayTcp ? 'tcp' : 'udp', address, loopbackPorts),
+        )),
         match: `ip daddr ${address} meta l4proto ${protocolNumber(open === relayTcp ? 'TCP' : 'UDP')}`,
       })),
     ),
@@ -67,22 +68,20 @@ function encodingTable(relays: readonly { readonly match: string; readonly port:
   }
 }
 
-async function targetOf(client: Address, address: string, loopbackPorts: readonly number[]): Promise<RelayTarget | undefined> {
+async function targetOf(
+  client: Address,
+  protocol: 'tcp' | 'udp',
+  address: string,
+  loopbackPorts: readonly number[],
+): Promise<RelayTarget | undefined> {
   const [prefix, , high = 0, low = 0] = client.host.split('.').map(Number)
   const port = high * 256 + low
   if (prefix !== 255 || port === 0) return undefined
   if (loopbackPorts.includes(port)) return { sockets: loopbackSockets, address: { host: '127.0.0.1', port } }
   const engineHost = address === routerAddresses.engineHost || isOwnContainer() ? await findEngineHost() : undefined
   if (engineHost) return { sockets: hostSockets, address: { host: engineHost, port } }
-  // Servers such as Redis and PostgreSQL trust clients on 127.0.0.1, so a pod must not appear to be one.
-  const host = ownAddress() ?? loopbackForPods
-  return { sockets: machineSockets, address: { host, port }, source: host }
-}
-
-function ownAddress(): string | undefined {
-  return Object.values(networkInterfaces())
-    .flat()
-    .find((one) => one?.family === 'IPv4' && !one.internal)?.address
+  const host = await addressForPods(protocol, port)
+  return host === undefined ? undefined : { sockets: machineSockets, address: { host, port }, source: host }
 }
 
 /** A port that is closed at the machine's outside address may be that of another cluster's API server. */
