@@ -1,7 +1,8 @@
 /** Writes a temporary file and renames it, so that readers see the old content or the new, never a part. */
 import { randomBytes } from 'node:crypto'
-import { type FileHandle, open, rename, rm } from 'node:fs/promises'
+import { type FileHandle, open, rm } from 'node:fs/promises'
 import { dirname, join } from 'node:path'
+import { renameWhenFree } from './file-in-use.js'
 import { syncDirectory, syncFile } from './sync-directory.js'
 
 export type Content = string | AsyncIterable<Uint8Array>
@@ -31,7 +32,7 @@ export async function writeAtomically(path: string, content: Content, { mode, fl
     await writeContent(file, content)
     if (flush) await syncFile(file)
     await file.close()
-    await rename(temporary, path)
+    await renameWhenFree(temporary, path)
   } catch (error) {
     await file.close()
     await rm(temporary, { force: true }).catch(() => {})

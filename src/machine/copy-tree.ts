@@ -1,9 +1,10 @@
 /** Copies a directory tree with its owners, modes, links and holes, including files that rootless containers created under other ids. */
 import { type ChildProcess, spawn } from 'node:child_process'
 import { once } from 'node:events'
-import { mkdir, rename } from 'node:fs/promises'
+import { mkdir } from 'node:fs/promises'
 import { dirname } from 'node:path'
 import { text } from 'node:stream/consumers'
+import { renameWhenFree } from './file-in-use.js'
 import { removeTree, spawnInUserNamespace, subordinateIds } from './user-namespace.js'
 
 async function succeeded(child: ChildProcess): Promise<void> {
@@ -27,7 +28,7 @@ export async function copyTree(source: string, target: string): Promise<void> {
   await removeTree(draft)
   try {
     await succeeded(canMap ? spawnInUserNamespace(['cp', ...args], { ids }) : spawn('cp', args))
-    await rename(draft, target)
+    await renameWhenFree(draft, target)
   } finally {
     await removeTree(draft)
   }

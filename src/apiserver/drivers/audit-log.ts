@@ -1,10 +1,11 @@
 /** Implements AuditLog on a file, with lumberjack's rotation: backups are named NAME-TIME.EXT, optionally compressed, and pruned. */
 import { createReadStream, createWriteStream } from 'node:fs'
-import { open, readdir, rename, rm, stat } from 'node:fs/promises'
+import { open, readdir, rm, stat } from 'node:fs/promises'
 import { basename, dirname, extname, join } from 'node:path'
 import { pipeline } from 'node:stream/promises'
 import { createGzip } from 'node:zlib'
 import { CodedError, messageOf } from '../../base/errors.js'
+import { renameWhenFree } from '../../machine/file-in-use.js'
 import { makeDirectory } from '../../machine/make-directory.js'
 import { regularTargetOf } from '../../machine/replace-file.js'
 import type { OpenAuditLog } from '../audit/log.js'
@@ -24,7 +25,7 @@ export const openAuditLog: OpenAuditLog = async (settings) => {
   async function rotate(): Promise<void> {
     await file.close()
     const backup = backupName(path)
-    await rename(path, backup)
+    await renameWhenFree(path, backup)
     ;({ file, size } = await openLogFile(path))
     // Compress and prune in the background, so that writes do not wait.
     pruning = pruning.then(() => pruneBackups({ ...settings, path }, backup)).catch(() => {})

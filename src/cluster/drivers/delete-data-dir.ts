@@ -1,8 +1,9 @@
 /** Deletes a stopped cluster's data directory. Only what Troupe writes there is removed, and a deletion that was cut short can be repeated. */
 import { existsSync, readdirSync, readFileSync } from 'node:fs'
-import { readdir, rename, rm, rmdir } from 'node:fs/promises'
+import { readdir, rm, rmdir } from 'node:fs/promises'
 import { join } from 'node:path'
 import { CodedError, messageOf } from '../../base/errors.js'
+import { renameWhenFree } from '../../machine/file-in-use.js'
 import { readMounts } from '../../machine/mounts.js'
 import { removeTree } from '../../machine/user-namespace.js'
 import { deletingMarker, formatVersion, isOwnEntry, peekState } from './data-dir.js'
@@ -44,7 +45,7 @@ export async function deleteDataDir(dir: string, release: () => Promise<void>): 
       if (mount) throw refusal(`a file system is mounted at "${mount.path}". Unmount it and try again`)
       await release()
       // A rename needs no free space, and no version starts a cluster from what is left.
-      if (existsSync(join(dir, 'version'))) await rename(join(dir, 'version'), join(dir, deletingMarker))
+      if (existsSync(join(dir, 'version'))) await renameWhenFree(join(dir, 'version'), join(dir, deletingMarker))
       for (const name of await readdir(dir)) if (isOwnEntry(name)) await removeTree(join(dir, name))
     } finally {
       lock.release()

@@ -3,9 +3,10 @@
  * the watchdog. fdatasync makes data durable, and an fsync of the directory makes names durable.
  */
 import { constants, writevSync } from 'node:fs'
-import { type FileHandle, mkdir, open, readdir, rename, rm } from 'node:fs/promises'
+import { type FileHandle, mkdir, open, readdir, rm } from 'node:fs/promises'
 import { join } from 'node:path'
 import { CodedError, messageOf } from '../../base/errors.js'
+import { renameWhenFree, retryWhileInUse } from '../../machine/file-in-use.js'
 import { syncData, syncDirectory } from '../../machine/sync-directory.js'
 import type { Disk, DiskFile } from '../disk.js'
 
@@ -39,12 +40,12 @@ export async function openDisk(directory: string, { syncs = true } = {}): Promis
     open: (name) => coded(`open "${name}"`, () => track(name, constants.O_RDWR)),
     rename: (from, to) =>
       coded(`rename "${from}"`, async () => {
-        await rename(path(from), path(to))
+        await renameWhenFree(path(from), path(to))
         if (syncs) await syncDirectory(directory)
       }),
     remove: (name) =>
       coded(`remove "${name}"`, async () => {
-        await rm(path(name), { force: true })
+        await retryWhileInUse(() => rm(path(name), { force: true }))
         if (syncs) await syncDirectory(directory)
       }),
     close: async () => {

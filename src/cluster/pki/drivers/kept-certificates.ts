@@ -4,9 +4,10 @@
  */
 import type { X509Certificate } from 'node:crypto'
 import { existsSync } from 'node:fs'
-import { mkdir, readdir, readFile, rename, rm, writeFile } from 'node:fs/promises'
+import { mkdir, readdir, readFile, rm, writeFile } from 'node:fs/promises'
 import { join } from 'node:path'
 import { CodedError, messageOf } from '../../../base/errors.js'
+import { renameWhenFree } from '../../../machine/file-in-use.js'
 import { type DataDir, writePrivateFile } from '../../drivers/data-dir.js'
 import { defectOf, parseCertificates, parseKey } from './certificate-checks.js'
 import { type Profile, reissue } from './pki.js'
@@ -59,7 +60,7 @@ async function createFolder<Name extends string>(directory: string, folder: PkiF
   await rm(aside, { recursive: true, force: true })
   await mkdir(aside, { mode: 0o700 })
   await Promise.all(fieldsOf(folder).map(([field, file]) => writeFile(join(aside, file), pems[field], { mode: 0o600, flush })))
-  await rename(aside, directory)
+  await renameWhenFree(aside, directory)
   return pems
 }
 
