@@ -5,7 +5,7 @@
 import { type ChildProcess, execFileSync, type SpawnOptions, spawn } from 'node:child_process'
 import { once } from 'node:events'
 import { readFileSync } from 'node:fs'
-import { readdir, realpath, rm } from 'node:fs/promises'
+import { readdir, realpath, rename, rm } from 'node:fs/promises'
 import { userInfo } from 'node:os'
 import { basename, dirname, join, resolve } from 'node:path'
 import type { Duplex } from 'node:stream'
@@ -112,14 +112,26 @@ async function removeAll(path: string): Promise<void> {
   try {
     await rm(path, { recursive: true, force: true, maxRetries: 3, retryDelay: 50 })
   } catch (error) {
-    if (process.platform !== 'linux' || process.getuid?.() === 0) throw error
-    const ids = subordinateIds()
-    for (const mapped of ids ? [ids, undefined] : [undefined]) {
-      const child = spawnInUserNamespace(['rm', '-rf', '--', resolve(path)], { ids: mapped })
-      child.stderr?.resume()
-      const [code] = await once(child, 'exit').catch(() => [1])
-      if (code === 0) return
-    }
-    throw error
+    await retryInUserNamespace(['rm', '-rf', '--', resolve(path)], error)
   }
+}
+
+/** Renames a directory. A new parent needs write access to the directory itself, which a rootless container may have taken away. */
+export async function moveTree(from: string, to: string): Promise<void> {
+  await rename(from, to).catch((error: NodeJS.ErrnoException) =>
+    error.code === 'EACCES' ? retryInUserNamespace(['mv', '-T', '--', resolve(from), resolve(to)], error) : Promise.reject(error),
+  )
+}
+
+/** Runs a command with access to the files of rootless containers. Throws `error`, that of the first attempt, if this does not help. */
+async function retryInUserNamespace(command: string[], error: unknown): Promise<void> {
+  if (process.platform !== 'linux' || process.getuid?.() === 0) throw error
+  const ids = subordinateIds()
+  for (const mapped of ids ? [ids, undefined] : [undefined]) {
+    const child = spawnInUserNamespace(command, { ids: mapped })
+    child.stderr?.resume()
+    const [code] = await once(child, 'exit').catch(() => [1])
+    if (code === 0) return
+  }
+  throw error
 }

@@ -12,9 +12,11 @@ function temporaryFolder(): string {
   return dir
 }
 
-export function unpack(name: string, { dir = temporaryFolder(), exclude = [] as string[] } = {}) {
+/** `prefix` is a command that runs tar, such as one that enters a user namespace. */
+export function unpack(name: string, { dir = temporaryFolder(), exclude = [] as string[], prefix = [] as string[] } = {}) {
   const archive = readFileSync(new URL(`../../../test/released/fixtures/${name}.tar.br`, import.meta.url))
-  execFileSync('tar', ['-xpf', '-', '-C', dir, ...exclude.map((path) => `--exclude=${path}`)], { input: brotliDecompressSync(archive) })
+  const [program, ...args] = [...prefix, 'tar', '-xpf', '-', '-C', dir, ...exclude.map((path) => `--exclude=${path}`)]
+  execFileSync(program, args, { input: brotliDecompressSync(archive) })
   const read = (file: string): string => readFileSync(join(dir, file), 'utf8')
   return { dir, read, json: (file: string) => JSON.parse(read(file)) }
 }

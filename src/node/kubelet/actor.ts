@@ -167,7 +167,7 @@ class Kubelet {
       prober,
       nodeIp,
       addresses,
-      csi: plugins && new CsiMounts(shared, csiHost, plugins),
+      csi: plugins && new CsiMounts({ ...shared, volumes }, csiHost, plugins),
       dra: plugins && new PreparedClaims({ ...shared, volumes }, csiHost, plugins),
       devices: deviceHost && new DeviceManager(deviceParts, deviceHost, plugins),
       hostPorts: createHostPorts({ context, node: config.node, nodeIp, forwarder, prober, recorder }),

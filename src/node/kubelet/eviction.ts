@@ -8,12 +8,13 @@ import { type Rejection, toleratesTaint } from './admission.js'
 import { capacityOf, evictionSignals, reservedOf, thresholdOf } from './allocatable.js'
 import type { KubeletConfig } from './config.js'
 import type { KubeletParts } from './parts.js'
-import { logDirectory, podDirectory } from './pod-actions.js'
+import { logDirectory } from './pod-actions.js'
 import { bytesOf, podLimits, podRequests } from './pod-resources.js'
 import { containerSpec, isStaticPod, type PodState, podReference } from './pod-state.js'
 import type { PodWorker } from './pod-worker.js'
 import { qosClassOf } from './status.js'
 import { type NodeUsage, UsageMeter } from './usage-meter.js'
+import { ownVolumeDirectory } from './volume-layout.js'
 
 export interface EvictionManager {
   /** Measures usage once and evicts what has to go. */
@@ -110,7 +111,7 @@ export async function storageUsage(parts: KubeletParts, state: PodState) {
     running.map(({ id = '' }) => id),
     [
       ...running.map(({ name }) => `${logDirectory(parts, state)}/${name}`),
-      ...emptyDirs.map(({ name }) => `${podDirectory(parts, state)}/volumes/${name}`),
+      ...emptyDirs.map((volume) => ownVolumeDirectory(parts.config, state.pod, volume)),
     ],
   )
   const containers = running.map(({ name }, i) => ({

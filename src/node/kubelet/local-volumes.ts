@@ -10,6 +10,7 @@ import { locateOnNode, nodePathOf } from './host-paths.js'
 import type { KubeletParts } from './parts.js'
 import { bytesOf } from './pod-resources.js'
 import { type PodState, podReference } from './pod-state.js'
+import { devicePath, inPodDirectory, showInPodDirectory, volumePath } from './volume-layout.js'
 import type { MountedVolume } from './volumes.js'
 
 export async function setUpLocal(
@@ -49,7 +50,10 @@ export async function setUpLocal(
   const warn = (reason: string, message: string) => recorder.event(podReference(state.pod), 'Warning', reason, message)
   if (!block && mountOptions.length > 0 && !mounted)
     warn('UnsupportedField', `Cannot apply the mountOptions of volume "${name}": not supported by the process runtime; use --runtime oci`)
-  const source = { hostPath, mounted, ...(onNode.mounts && !mounted && { onNode }) }
+  if (block) await parts.volumes.link(inPodDirectory(config, state.pod, devicePath('local-volume', name)), hostPath)
+  const isShown =
+    !block && !mounted && (await showInPodDirectory(parts, state.pod, volumePath('local-volume', name), { hostPath, readOnly }))
+  const source = { hostPath, mounted: mounted || isShown, ...(onNode.mounts && !mounted && { onNode }) }
   if (readOnly) return { ...source, readOnly }
   const expand = () => completeResize(parts, state.pod, persistent, 'capacity', async () => runtime.expandLocal?.(request))
   // Changing the group would lock out the pod that came first.

@@ -28,6 +28,7 @@ import { markAsMemory } from './power-off.js'
 import { runHandler } from './probes.js'
 import { allocatedPod, allocatedSpec } from './resize.js'
 import { widenSandbox } from './resize-actions.js'
+import { formerVolumePath, ownVolumeDirectory, showInPodDirectory, volumePath } from './volume-layout.js'
 import {
   type MountedVolume,
   nestedMountPoints,
@@ -141,12 +142,18 @@ async function mountVolume(
   const { name, persistentVolumeClaim } = volume
   if (content.type === 'local') return setUpLocal(parts, state, volume, content.persistent, content.path)
   if (content.type === 'image') return { hostPath: '', readOnly: true, image: { name: content.image, pullPolicy: content.pullPolicy } }
-  const directory = `${podDirectory(parts, state)}/volumes/${name}`
+  if (content.type === 'host') {
+    const mounted = await setUpHostPath(parts, state, content, persistentVolumeClaim?.readOnly === true)
+    if (!content.csiName) return mounted
+    return { ...mounted, mounted: await showInPodDirectory(parts, state.pod, volumePath('csi', content.csiName), mounted) }
+  }
+  const directory = ownVolumeDirectory(parts.config, state.pod, volume)
+  if (parts.volumes.move && !volumes.has(name))
+    await parts.volumes.move(`${podDirectory(parts, state)}/${formerVolumePath(name)}`, directory)
   if (content.type === 'files') {
     const mountPoints = runsContainers(parts.config) ? nestedMountPoints(state.pod, name) : []
     return { hostPath: await parts.volumes.setUp(directory, { ...content, mountPoints }), generated: true, readOnly: true, managed: true }
   }
-  if (content.type === 'host') return setUpHostPath(parts, state, content, persistentVolumeClaim?.readOnly === true)
   const hostPath = await parts.volumes.setUp(directory, content)
   if (content.type !== 'empty') return { hostPath, readOnly: persistentVolumeClaim?.readOnly === true }
   if (!content.memory) return { hostPath, isEmptyDir: true, managed: true }

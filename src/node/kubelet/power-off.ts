@@ -1,5 +1,6 @@
 /** What a node loses when it is stopped: its containers, its memory and, in a power loss, the unsynced data of power-loss volumes. */
 import type { KubeletParts } from './parts.js'
+import { formerVolumePath, volumePath } from './volume-layout.js'
 
 /** In a pod's directory, with one empty file for each memory volume. A kubelet that has not yet listed its pods can read it too. */
 const markers = 'memory-volumes'
@@ -28,5 +29,6 @@ export async function powerOff(parts: KubeletParts, losesUnsynced: boolean): Pro
 async function removeMemoryVolumes({ volumes, config }: KubeletParts): Promise<void> {
   const pods = `${config.directory}/pods`
   for (const uid of await volumes.list(pods))
-    for (const name of await volumes.list(`${pods}/${uid}/${markers}`)) await volumes.remove(`${pods}/${uid}/volumes/${name}`)
+    for (const name of await volumes.list(`${pods}/${uid}/${markers}`))
+      for (const path of [volumePath('empty-dir', name), formerVolumePath(name)]) await volumes.remove(`${pods}/${uid}/${path}`)
 }

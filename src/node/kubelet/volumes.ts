@@ -44,6 +44,8 @@ export type VolumeContent =
       /** A provisioned PersistentVolume: fsGroup applies, and a new directory is writable by any user. */
       readonly managed?: boolean
       readonly readOnly?: boolean
+      /** The name of a cloud disk's PersistentVolume, which is a CSI volume to other programs. */
+      readonly csiName?: string
     }
   /** A local or power-loss PersistentVolume, or a hostPath one in Block mode. */
   | { readonly type: 'local'; readonly path: string; readonly persistent: PersistentVolume }
@@ -108,11 +110,13 @@ export interface Volumes {
   readonly data?: DataVolumes
   /** Creates or refreshes one volume in `directory`, and returns the host path to mount. */
   setUp(directory: string, content: Exclude<VolumeContent, { type: 'image' | 'local' }>): Promise<string>
+  /** Renames a volume's directory, with its mount if it is one. Does nothing if `from` is missing or `to` has files. */
+  move?(from: string, to: string): Promise<void>
   /** Writes a file in place. Its inode must stay the same, because containers have it bind-mounted. */
   writeFile(path: string, text: string): Promise<void>
   /** Where one of the node's own files is on this machine. Any other path is returned unchanged. */
   locate(path: NodePath): NodeLocation
-  /** Creates a symbolic link and its directory. */
+  /** Creates or replaces a symbolic link, and creates its directory. */
   link(path: string, target: string): Promise<void>
   /** Reads a host file. Returns '' if it does not exist. */
   readFile(path: string): Promise<string>
@@ -200,7 +204,8 @@ function memoryOf({ sizeLimit }: NonNullable<Volume['emptyDir']>, { pod, allocat
 export async function persistentContent(volume: PersistentVolume, sources: VolumeSources): Promise<VolumeContent> {
   if (volume.spec?.csi?.driver === cloudDiskDriver) {
     const { devicePath = '' } = await sources.attached(volume.spec.csi)
-    return { type: 'host', path: devicePath, hostType: 'Directory', managed: true, readOnly: volume.spec.csi.readOnly === true }
+    const readOnly = volume.spec.csi.readOnly === true
+    return { type: 'host', path: devicePath, hostType: 'Directory', managed: true, readOnly, csiName: volume.metadata.name }
   }
   if (volume.spec?.csi) return { type: 'csi', persistent: volume }
   const path = volume.spec?.hostPath?.path ?? volume.spec?.local?.path

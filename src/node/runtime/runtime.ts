@@ -234,6 +234,12 @@ export interface LocalVolumeMount {
   readonly mounted: boolean
 }
 
+export interface VolumeBind {
+  readonly source: string
+  readonly target: string
+  readonly readOnly: boolean
+}
+
 /** The merged pod and container securityContext that the runtime must apply. */
 export interface ContainerSecurity {
   readonly runAsUser?: number
@@ -481,6 +487,8 @@ export interface Runtime {
   mountMemory(directory: string, options: MemoryOptions): Promise<boolean>
   /** Checks a local volume's path, and mounts it if needed. Rejects with 'VolumePath' or 'MountDevice' if that step fails. */
   mountLocal?(volume: LocalVolume): Promise<LocalVolumeMount>
+  /** Binds a directory in a pod's directory, unless a mount is there. It goes with that directory. Resolves to false if unsupported. */
+  bindVolume?(bind: VolumeBind): Promise<boolean>
   /** Unmounts the node's devices whose last pod's directory has been removed. */
   releaseLocal?(nodeDirectory: string): Promise<void>
   /** Unmounts the power-loss volumes of an oci node. With `losesUnsynced` it first cuts their power, and resolves with their number. */

@@ -1,5 +1,5 @@
 /** CSI volumes on a cri node and on an oci node, with the driver of support/csi-driver.ts. The test plays the attacher and the resizer. */
-import { existsSync, mkdirSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
+import { existsSync, mkdirSync, readdirSync, readFileSync, readlinkSync, rmSync, writeFileSync } from 'node:fs'
 import { dirname } from 'node:path'
 import { fileURLToPath } from 'node:url'
 import t from 'tap'
@@ -221,7 +221,9 @@ for (const [runtime, start] of Object.entries(starters))
         pod('raw', { persistentVolumeClaim: { claimName: 'raw' } }, { volumeDevices: [{ name: 'v', devicePath: '/dev/raw' }] }),
       ])
       await attach()
-      await ready('raw')
+      const { uid } = (await ready('raw')).metadata
+      const link = readlinkSync(`${root}/pods/${uid}/volumeDevices/kubernetes.io~csi/raw`)
+      t.equal(link, `/var/lib/kubelet/plugins/kubernetes.io/csi/volumeDevices/publish/raw/${uid}`)
       t.equal(await sh('raw', 'stat -c "%F %t:%T" /dev/raw'), 'block special file f0:7\n')
       await remove('raw')
     })

@@ -1,6 +1,17 @@
 /** Run by volumes.test.ts, as root and as an ordinary user. BLANK is an empty loop device, and RAW one that starts with "hello". */
 import { execFileSync } from 'node:child_process'
-import { closeSync, constants, existsSync, mkdirSync, openSync, readFileSync, statSync, symlinkSync, writeFileSync } from 'node:fs'
+import {
+  closeSync,
+  constants,
+  existsSync,
+  mkdirSync,
+  openSync,
+  readFileSync,
+  readlinkSync,
+  statSync,
+  symlinkSync,
+  writeFileSync,
+} from 'node:fs'
 import { tmpdir } from 'node:os'
 import t from 'tap'
 import { openImageStore } from '../../../src/index.js'
@@ -146,6 +157,8 @@ if (isRoot) {
     t.match(await sh('ro', 'head -n 1 /v; chmod 666 /v; echo wrong > /v'), /^hello\n.*Read-only file system\n.*Permission denied$/)
     t.equal(await sh('rw', 'head -n 1 /v; echo again > /v'), 'hello')
     t.equal(await sh('ro', 'head -n 1 /v'), 'again')
+    const { uid } = (await client.get('pod/rw')).metadata
+    t.equal(readlinkSync(`${home}/c/nodes/${node.name}/pods/${uid}/volumeDevices/kubernetes.io~local-volume/block`), raw)
     await Promise.all(['rw', 'ro'].map(remove))
     t.equal(statSync(raw).mode, mode, "the host's device node is unchanged")
   })

@@ -6,11 +6,13 @@ import type { PersistentVolume, Volume } from '../../../api/types/core-v1.js'
 import { codeOf, messageOf } from '../../../base/errors.js'
 import type { EventRecorder } from '../../../client/events.js'
 import { csiDrivers } from '../../../client/resources.js'
+import { kubeletPath } from '../../runtime/node-layout.js'
 import type { Attachments } from '../attachments.js'
 import { completeResize } from '../expansion.js'
 import type { PluginRegistry } from '../plugin-registry.js'
 import { type PodState, podReference } from '../pod-state.js'
-import type { MountedVolume } from '../volumes.js'
+import { devicePath, inPodDirectory } from '../volume-layout.js'
+import type { MountedVolume, Volumes } from '../volumes.js'
 import type { CsiHost, MountRecord } from './host.js'
 import type { NodeParts } from './node-info.js'
 import { Plugins } from './plugins.js'
@@ -28,6 +30,7 @@ import {
 interface CsiParts extends NodeParts, RequestParts {
   readonly attachments: Attachments
   readonly recorder: EventRecorder
+  readonly volumes: Volumes
 }
 
 /** After these failures, the driver may still be carrying out the call. */
@@ -72,6 +75,11 @@ export class CsiMounts {
       await this.#recorded(key, { ...record, target }, () => plugin.call('NodePublishVolume', publish))
       this.#published.set(key, volume)
     })
+    if (persistent?.spec?.volumeMode === 'Block')
+      await this.#parts.volumes.link(
+        inPodDirectory(config, state.pod, devicePath('csi', persistent.metadata.name)),
+        `${kubeletPath}/${target}`,
+      )
     const readOnly = volume.readOnly || podVolume.persistentVolumeClaim?.readOnly === true
     return { hostPath: `${config.directory}/${target}`, readOnly, managed: needsOwnership(volume, plugin), mounted: true }
   }

@@ -7,6 +7,7 @@ import { secrets } from '../../../client/resources.js'
 import type { Sent } from '../../runtime/message-table.js'
 import type { ObjectCache } from '../object-cache.js'
 import type { TokenSource } from '../tokens.js'
+import { volumePath } from '../volume-layout.js'
 import type { CsiHost } from './host.js'
 import { accessModes, type capability, type publishRequest, type stageRequest } from './messages.js'
 import type { Plugin } from './plugins.js'
@@ -39,7 +40,7 @@ const pluginDirectory = 'plugins/kubernetes.io/csi'
 export function describeVolume(pod: Pod, volume: Volume, persistent: PersistentVolume | undefined, { sha256 }: CsiHost): CsiVolume {
   const { uid, namespace } = pod.metadata
   const name = persistent?.metadata.name ?? volume.name
-  const target = `pods/${uid}/volumes/kubernetes.io~csi/${name}/mount`
+  const target = `pods/${uid}/${volumePath('csi', name)}`
   const source = persistent?.spec?.csi
   if (!source) {
     const { driver = '', nodePublishSecretRef: secret, readOnly = false, ...rest } = volume.csi ?? {}

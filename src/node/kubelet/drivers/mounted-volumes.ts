@@ -1,6 +1,6 @@
 /** The Volumes port of a cri node, whose mounts are in the kubelet's own mount namespace. */
 import { mkdir } from 'node:fs/promises'
-import { mountMemory, removeWithMounts } from '../../runtime/drivers/mount-points.js'
+import { mountMemory, moveMount, removeWithMounts } from '../../runtime/drivers/mount-points.js'
 import type { Volumes } from '../volumes.js'
 
 export function withMounts(files: Volumes): Volumes {
@@ -14,6 +14,7 @@ export function withMounts(files: Volumes): Volumes {
       }
       return files.setUp(directory, content)
     },
+    move: async (from, to) => ((await moveMount(from, to)) ? undefined : files.move?.(from, to)),
     remove: removeWithMounts,
   }
 }

@@ -4,9 +4,10 @@
  * partial update.
  */
 import { randomBytes } from 'node:crypto'
+import { existsSync } from 'node:fs'
 import { chmod, chown, lstat, mkdir, readdir, readFile, readlink, realpath, rename, rm, stat, symlink, writeFile } from 'node:fs/promises'
 import { dirname, join } from 'node:path'
-import { removeTree } from '../../../machine/user-namespace.js'
+import { moveTree, removeTree } from '../../../machine/user-namespace.js'
 import { prepareHostPath } from '../../runtime/drivers/host-path.js'
 import { locateNodePath } from '../../runtime/drivers/node-files.js'
 import type { VolumeFile, Volumes } from '../volumes.js'
@@ -34,6 +35,11 @@ export function createFileVolumes(): Volumes {
           return directory
       }
     },
+    async move(from, to) {
+      if (!existsSync(from) || (await readdir(to).catch(() => [])).length > 0) return
+      await mkdir(dirname(to), { recursive: true, mode: 0o750 })
+      await moveTree(from, to)
+    },
     async writeFile(path, text) {
       await mkdir(dirname(path), { recursive: true, mode: 0o750 })
       await writeFile(path, text)
@@ -42,6 +48,8 @@ export function createFileVolumes(): Volumes {
     locate: locateNodePath,
     async link(path, target) {
       await mkdir(dirname(path), { recursive: true, mode: 0o755 })
+      if ((await readlink(path).catch(() => undefined)) === target) return
+      await rm(path, { force: true })
       await symlink(target, path)
     },
     readFile: (path) => readFile(path, 'utf8').catch(() => ''),

@@ -48,6 +48,7 @@ export function connectRuntime({ socket: path, node }: RuntimeClientOptions): Ru
     runSandbox: (config) => call('runSandbox', { config }),
     mountMemory: (directory, options) => call('mountMemory', { directory, options }),
     mountLocal: (volume) => call('mountLocal', { volume }),
+    bindVolume: (bind) => call('bindVolume', { bind }),
     releaseLocal: async (directory) => void (await call('releaseLocal', { directory })),
     detachDisks: (directory, losesUnsynced) => call('detachDisks', { directory, losesUnsynced }),
     expandLocal: async (volume) => void (await call('expandLocal', { volume })),

@@ -10,7 +10,7 @@ import { CodedError, messageOf } from '../../../base/errors.js'
 import { createLimiter } from '../../../base/limiter.js'
 import { loopObstacle } from '../../../machine/loop-support.js'
 import { type HostMount, readMounts } from '../../../machine/mounts.js'
-import type { LocalVolume, LocalVolumeMount } from '../runtime.js'
+import type { LocalVolume, LocalVolumeMount, VolumeBind } from '../runtime.js'
 import { cutPower, imageIn, mountImage } from './disk-images.js'
 import { formatAndMount, growFileSystem } from './file-systems.js'
 import { isWithin, runTool } from './mount-points.js'
@@ -30,6 +30,7 @@ const disks = new Map<string, { readonly image: string; readonly nodeDirectory: 
 export function localVolumeCalls(may: MountAccess): Calls {
   return {
     mountLocal: ({ volume }) => mountLocal(volume as LocalVolume, may),
+    bindVolume: ({ bind }) => bindVolume(bind as VolumeBind, may),
     releaseLocal: ({ directory }) => releaseLocal(directory as string),
     expandLocal: ({ volume }) => expandLocal(volume as LocalVolume),
   }
@@ -44,11 +45,25 @@ export async function mountLocal(volume: LocalVolume, may: MountAccess): Promise
   if (volume.block || (!isDevice && (volume.mountOptions.length === 0 || may === 'none'))) return { path: source, mounted: false }
   const target = await makeMountPoint(join(volume.nodeDirectory, 'pods', volume.podUid, podPath, volume.name))
   const shared = isDevice ? await exclusively(() => mountDevice(volume, source)) : source
-  // A bind mount with options loses the restrictions of its source unless they are repeated.
-  const { flags = [] } = readMounts().findLast(({ path }) => isWithin(shared, path)) ?? {}
-  const options = isDevice ? [] : [...flags.filter((flag) => ['ro', 'nosuid', 'nodev', 'noexec'].includes(flag)), ...volume.mountOptions]
+  const options = isDevice ? [] : [...restrictionsOf(shared), ...volume.mountOptions]
   if (!mountAt(target)) await runTool('mount', '-n', '-o', ['bind', ...options].join(), shared, target)
   return { path: target, mounted: true }
+}
+
+/** Implements Runtime.bindVolume. */
+export async function bindVolume({ source, target, readOnly }: VolumeBind, may: MountAccess): Promise<boolean> {
+  if (may === 'none') return false
+  const mountPoint = await makeMountPoint(target)
+  // A user namespace may not bind a directory without the mounts below it.
+  const options = [may === 'rootless' ? 'rbind' : 'bind', ...(readOnly ? ['ro', ...restrictionsOf(await realpath(source))] : [])]
+  if (!mountAt(mountPoint)) await runTool('mount', '-n', '-o', options.join(), source, mountPoint)
+  return true
+}
+
+/** A bind mount with options loses the restrictions of its source unless they are repeated. */
+function restrictionsOf(source: string): string[] {
+  const { flags = [] } = readMounts().findLast(({ path }) => isWithin(source, path)) ?? {}
+  return flags.filter((flag) => ['ro', 'nosuid', 'nodev', 'noexec'].includes(flag))
 }
 
 /** Implements Runtime.releaseLocal. */

@@ -1,7 +1,7 @@
 /** Changes the mounts of this process's mount namespace. */
 import { execFile } from 'node:child_process'
 import { existsSync, mkdirSync, realpathSync, statSync, writeFileSync } from 'node:fs'
-import { rm } from 'node:fs/promises'
+import { rm, rmdir } from 'node:fs/promises'
 import { dirname, join } from 'node:path'
 import { readMounts } from '../../../machine/mounts.js'
 import type { MemoryOptions } from '../runtime.js'
@@ -16,10 +16,24 @@ export function runTool(program: string, ...args: string[]): Promise<void> {
   })
 }
 
+/** Does not recognize a bind mount within one file system. */
+const isMountPoint = (directory: string): boolean => statSync(directory).dev !== statSync(dirname(directory)).dev
+
 /** Implements Runtime.mountMemory. fsGroup is applied later. */
 export async function mountMemory(directory: string, { sizeBytes }: MemoryOptions): Promise<boolean> {
-  const isMounted = statSync(directory).dev !== statSync(dirname(directory)).dev
-  if (!isMounted) await runTool('mount', '-n', '-t', 'tmpfs', '-o', `mode=1777,size=${sizeBytes || '50%'}`, 'tmpfs', directory)
+  if (!isMountPoint(directory))
+    await runTool('mount', '-n', '-t', 'tmpfs', '-o', `mode=1777,size=${sizeBytes || '50%'}`, 'tmpfs', directory)
+  return true
+}
+
+/** Moves a mount to a new directory. Resolves with false if `from` is not a mount point. */
+export async function moveMount(from: string, to: string): Promise<boolean> {
+  if (!existsSync(from) || !isMountPoint(from)) return false
+  mkdirSync(to, { recursive: true, mode: 0o750 })
+  // The kernel does not move a mount whose parent is shared.
+  if (!isMountPoint(to)) await runTool('mount', '-n', '--bind', from, to)
+  await runTool('umount', '-nl', from)
+  await rmdir(from)
   return true
 }
 

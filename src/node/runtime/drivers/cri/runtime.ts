@@ -2,7 +2,7 @@
 import { mkdirSync } from 'node:fs'
 import type { Runtime, RuntimeEvent } from '../../runtime.js'
 import { dialTcp } from '../client.js'
-import { expandLocal, mountLocal, releaseLocal } from '../local-volumes.js'
+import { bindVolume, expandLocal, mountLocal, releaseLocal } from '../local-volumes.js'
 import { removeLogs } from '../log-file.js'
 import { readLogFile } from '../log-reader.js'
 import { measureFileSystems } from '../measure-disks.js'
@@ -75,6 +75,7 @@ export function connectCriRuntime(options: CriOptions): Runtime {
     now: () => Date.now(),
     mountMemory,
     mountLocal: (volume) => mountLocal(volume, 'root'),
+    bindVolume: (bind) => bindVolume(bind, 'root'),
     releaseLocal,
     expandLocal,
     readVolumeFile,
