@@ -106,7 +106,7 @@ await t.test('other clusters are neither listed nor deleted', async (t) => {
   t.match(JSON.parse(await out('troupe list --json')), { length: 1, 0: { name: 'mine', state: 'running' } })
   t.equal(await out('kubectl config get-contexts -o name'), 'kind-mine\nother\n')
   t.notMatch(read('new/config'), name)
-  t.match(await errorOf('troupe node exec node-1 true --name mine', 4), 'runs no such node')
+  t.match(await errorOf('troupe node exec node-1 --name mine ls -l --name other', 4), 'runs no such node')
   await sh('troupe delete --name mine')
   t.equal(await out('ls .local/share/troupe'), '')
 })

@@ -1,6 +1,7 @@
 /** Commands for tests in any language: checkpoints, the clock and nodes. */
 import { type Command, InvalidArgumentError } from 'commander'
 import { clusterName, duration, listed, type Run } from './arguments.js'
+import { takeCommandAfterArgument } from './trailing-command.js'
 
 const load = () => import('../commands/control.js')
 
@@ -54,10 +55,15 @@ function addNodeCommands(node: Command, run: Run): void {
     .option('--capacity <resource=quantity>', 'Capacity of a resource, such as cpu=8 (repeatable)', pairs)
     .option('--json', 'Print the Node as JSON')
     .action((name: string | undefined, options) => run(async () => (await load()).addNode(options, name)))
-  reading(node, 'exec', "Run this machine's program as root of a node, with the files that its hostPath volumes see; needs the oci runtime")
+  const exec = reading(
+    node,
+    'exec',
+    "Run this machine's program as root of a node, with the files that its hostPath volumes see; needs the oci runtime",
+  )
     .argument('<node>', 'Node name')
-    .argument('<command...>', 'Command; put -- before it if it has flags. troupe exits with its status')
+    .argument('<command...>', 'Command, with all the words after it; troupe exits with its status')
     .action((name: string, command: string[], options) => run(async () => (await load()).exec(options, name, command)))
+  takeCommandAfterArgument(exec)
   for (const [verb, description] of [
     ['stop', 'Power a node off: its containers die and it becomes unreachable'],
     ['start', 'Start a stopped node and wait until it is Ready'],

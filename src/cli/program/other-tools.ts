@@ -17,6 +17,8 @@ const hints: Readonly<Record<string, string>> = {
   'unpause, resume, restart': 'Run "troupe stop" if the cluster is running, and then "troupe start".',
   'cluster delete, cluster rm, destroy, purge': 'Delete a cluster with "troupe delete".',
   'get clusters, cluster list, cluster ls, cluster get, clusters': listClusters,
+  'kind create, kind delete, kind get, kind load, kind export, kind version':
+    'Run export PATH="$(troupe kind):$PATH", and then the same command without "troupe".',
   profile: `${listClusters} Other commands select one with --name.`,
   'get kubeconfig, export kubeconfig, update-context': printKubeconfig,
   'get nodes': 'List nodes with "troupe node list" or "kubectl get nodes".',

@@ -69,3 +69,13 @@ export function takeSeveralManifests(command: Command): void {
     return parse(hasPlanFirst ? withManifestFlags(args) : args)
   }
 }
+
+/** For `COMMAND [flags] ARGUMENT [flags] [--] PROGRAM ...`. As with `docker exec`, the flags after PROGRAM are its own. */
+export function takeCommandAfterArgument(command: Command): void {
+  const parse = command.parseOptions.bind(command)
+  command.parseOptions = (args) => {
+    const argument = commandStartIn(command, args)
+    const start = args[argument] === '--' ? argument : argument + 1 + commandStartIn(command, args.slice(argument + 1))
+    return parse(start >= args.length || args[start] === '--' ? args : args.toSpliced(start, 0, '--'))
+  }
+}
