@@ -11,8 +11,10 @@ import { type DataDir, openDataDir, writePrivateFile } from '../cluster/drivers/
 import { openKubeconfig } from '../cluster/pki/drivers/kubeconfig-file.js'
 import { recordMerge } from '../cluster/pki/drivers/merged-kubeconfigs.js'
 import { type ContainerOptions, clusterOptions } from '../config/cluster-options.js'
+import { parseNodeMount } from '../config/node-mounts.js'
 import { withDefaults } from '../config/option-table.js'
 import { clusterSideOf, parsePublish } from '../config/published-ports.js'
+import { configuredAddresses } from '../images/drivers/node-hosts.js'
 import type { ActorCrash, Cluster, ClusterOptions, Progress } from '../index.js'
 import { removeContainer, runEngine, volumesOf } from '../local-clusters/container-engine.js'
 import type { ContainerCluster } from '../local-clusters/container-record.js'
@@ -106,7 +108,8 @@ async function start(
 
   const { binds, nodeMounts } = shareFolders(options, dataDir.path)
   const inside = { ...options, port, nodeMounts, publish: publishedInside(published) }
-  const { inputs, hostPorts } = await gatherInputs(inside, settings.restore, process.env)
+  const registries = configuredAddresses(options.containerdRegistry, { mounts: options.nodeMounts?.map(parseNodeMount) })
+  const { inputs, hostPorts } = await gatherInputs(inside, settings.restore, process.env, registries)
   const record = await openVolume(run, dataDir, { engine, name }, signal)
   const { image, info } = await ensureImage({ ...settings, signal })
   const container = await launchContainer({ ...record, image, info, inputs, binds, ephemeral: dataDir.ephemeral, signal })

@@ -22,10 +22,10 @@ function onLoopback(address: string): URL | undefined {
   return URL.canParse(text) && isLoopback(new URL(text)) ? new URL(text) : undefined
 }
 
-/** The ports of the host's loopback at which the variables name a proxy, a mirror or a registry. */
-export function loopbackPorts(env: Environment): number[] {
+/** The ports of the host's loopback at which the variables name a proxy, a mirror or a registry, and those of `more`. */
+export function loopbackPorts(env: Environment, more: readonly string[] = []): number[] {
   const addresses = Object.values(pick(env, addressVariables)).flatMap((value) => listOf(value).map((item) => item.replace(/^[^=/]+=/, '')))
-  const ports = addresses
+  const ports = [...addresses, ...more]
     .flatMap((address) => onLoopback(address) ?? [])
     .map((url) => Number(url.port || (url.protocol === 'https:' ? 443 : 80)))
   return [...new Set(ports)]

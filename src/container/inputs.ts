@@ -17,6 +17,7 @@ export async function gatherInputs(
   given: ClusterOptions,
   restore: string | undefined,
   env: Environment,
+  registries: readonly string[] = [],
 ): Promise<Pick<Launch, 'inputs'> & Pick<StartRequest, 'hostPorts'>> {
   const inputs = new Map<string, string | Buffer>()
   const copy = (path: string): string => {
@@ -29,7 +30,7 @@ export async function gatherInputs(
     options: await containerOptions(given, copy),
     restore: restore === undefined ? undefined : copy(restore),
     env: passedVariables(env),
-    hostPorts: [...new Set([...loopbackPorts(withRegistries(env, given)), ...(given.hostLoopbackPorts ?? [])])],
+    hostPorts: [...new Set([...loopbackPorts(withRegistries(env, given), registries), ...(given.hostLoopbackPorts ?? [])])],
   }
   inputs.set(requestName, Buffer.from(JSON.stringify(request)))
   inputs.set(caBundleName, Buffer.from(`${(await trustedCertificates(env)).join('\n')}\n`))

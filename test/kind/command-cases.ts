@@ -62,6 +62,7 @@ await t.test('create merges into the first kubeconfig that exists', async (t) =>
   t.equal(await out('kind get clusters; kind get nodes -A'), `${name}\n${name}-control-plane\n${name}-worker\n`)
   t.match(await out('kubectl get nodes'), /\nv1.35-worker +Ready .* v1\.35\./)
   t.match(await out('kubectl get storageclass standard'), 'WaitForFirstConsumer')
+  t.match(await out('kubectl -n kube-system get pods'), /\nkube-apiserver-v1.35-control-plane +1\/1 +Running/)
   t.equal(await out('kubectl get ingressclass -o name'), '')
   t.match(await out(`kind get kubeconfig -n ${name} --internal`), /\n {4}server: https:\/\/host\.troupe\.internal:\d+\n/)
   await sh(`kind export kubeconfig -n ${name} --kubeconfig new/config; kubectl --kubeconfig new/config get nodes`)

@@ -10,10 +10,15 @@ import { isBackgroundProcess } from '../detach.js'
 import type { UpFlags } from '../up-options.js'
 import { configOf, upWith } from './up.js'
 
+const withSystemPods = 'all,system'
+
 /** The defaults of options that are neither given nor remembered. A federation hub and a cluster of several hosts get none. */
-function defaultsFor({ container, federation, advertiseAddress }: ConfigFile): ConfigFile {
+function defaultsFor({ container, federation, advertiseAddress, dataDir, addons: current }: ConfigFile): ConfigFile {
   if (federation || advertiseAddress) return {}
-  return container ? { addons: 'all' } : { runtime: 'oci,process,sim', addons: 'all' }
+  // An existing cluster does not get pods that it never had. One that began with them has no option worth reporting as remembered.
+  const isNew = dataDir === undefined || contentOf(dataDir) !== 'cluster'
+  const addons = isNew || current === withSystemPods ? withSystemPods : 'all'
+  return container ? { addons } : { runtime: 'oci,process,sim', addons }
 }
 
 /** Troupe rewrites a cluster's own kubeconfig at each start, so no other cluster may be merged into it. */

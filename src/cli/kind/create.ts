@@ -22,7 +22,7 @@ const defaultConfig = 'kind: Cluster\napiVersion: kind.x-k8s.io/v1alpha4\n'
 const containerVariables = ['DOCKER_NETWORK', 'PODMAN_NETWORK', 'CONTAINERD_SNAPSHOTTER'].map((name) => `KIND_EXPERIMENTAL_${name}`)
 
 /** Scripts install their own ingress controller and metrics server, with which the other add-ons would collide. */
-const likeKind: ConfigFile = { addons: 'none', defaultProvisioner: 'rancher.io/local-path' }
+const likeKind: ConfigFile = { addons: 'system', defaultProvisioner: 'rancher.io/local-path' }
 
 export async function createCluster(line: CommandLine): Promise<void> {
   await create(line).catch((cause: unknown) => {
