@@ -18,9 +18,9 @@ const namesOf = async (cluster) => (await podsOf(cluster)).map(({ metadata }) =>
 let uids: string[] = []
 
 await t.test('an idle cluster writes nothing, and its workload controllers go dormant until there is a change', async (t) => {
-  const cluster = await startCluster(t, options)
+  const cluster = await startCluster(t, { ...options, addons: 'logs,system' })
   const first = await podsOf(cluster)
-  const controllers = ['deployment-controller', 'replicaset-controller', 'daemonset-controller']
+  const controllers = ['deployment-controller', 'replicaset-controller', 'daemonset-controller', 'logs-addon']
   await until('the controllers are dormant', async () => {
     await cluster.clock.advance('20s')
     return (await cluster.actors()).every(({ name, dormant }) => dormant || !controllers.includes(name))

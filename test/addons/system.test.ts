@@ -145,6 +145,15 @@ await t.test('the actors as pods', { skip, timeout: 600_000 }, async (t) => {
     t.match((await attempt('scale deployment coredns --replicas 0')).stderr, '--disable dns')
   })
 
+  await t.test('with a real image, coredns is an ordinary Deployment', async (t) => {
+    await kubectl('scale deployment coredns --replicas 1')
+    t.match((await attempt('set image deployment/coredns coredns=registry.k8s.io/coredns/coredns')).stderr, '--disable dns')
+    await until('a kubelet has its pod', async () => {
+      const { metadata, spec } = await one('k8s-app=kube-dns')
+      return (await client.raw(`/api/v1/nodes/${spec.nodeName}/proxy/pods`)).items.some((pod) => pod.metadata.uid === metadata.uid)
+    })
+  })
+
   await t.test('a reset brings the pods back, and keeps their true restart counts', async (t) => {
     t.strictSame(await restartedBy(() => cluster.reset()), [])
     t.equal((await list()).length, 9)

@@ -14,8 +14,8 @@ export interface AddonDefinition {
   readonly name: string
   /** Objects that start the actor. It goes dormant when none holds it and its `idle` call returns true. */
   readonly triggers: readonly Trigger[]
-  /** Returns the triggers that a controller has while the add-on is enabled. */
-  adjustTriggers?(controller: string, triggers: readonly Trigger[]): readonly Trigger[]
+  /** Returns the triggers that a controller or another add-on has while this one is enabled. */
+  adjustTriggers?(actor: string, triggers: readonly Trigger[]): readonly Trigger[]
   /** Permissions beyond reading, which every add-on has. */
   readonly rules: readonly PolicyRule[]
   /** Cluster-scoped objects, created at start if absent, and deleted when the cluster starts without the add-on. */

@@ -68,14 +68,14 @@ export function withAddons(
       since && minorOf(since) > minorOf(settings.kubernetesVersion) ? [] : { ...api, actor: actorOf(name) },
     ),
   )
-  const adjusted = ([controller, own]: [string, readonly Trigger[]]) =>
-    [controller, selected.reduce((all, { definition }) => definition.adjustTriggers?.(controller, all) ?? all, own)] as const
+  const adjusted = ([actor, own]: [string, readonly Trigger[]]) =>
+    [actor, selected.reduce((all, { definition }) => definition.adjustTriggers?.(actor, all) ?? all, own)] as const
   // A cluster without controllers has no activator of its own.
   if (!workersOf(tree).some(({ start }) => start.entry === 'activator')) actors.push(worker('activator', 'activator', { triggers: {} }))
   return mapWorkers({ ...tree, children: [...tree.children, supervisor('addons', actors)] }, (spec) => {
     const withApis = extendConfig(spec, 'apiserver', () => ({ addonApis }))
     return extendConfig(withApis, 'activator', (config) => ({
-      triggers: { ...Object.fromEntries(Object.entries(config.triggers).map(adjusted)), ...triggers },
+      triggers: Object.fromEntries(Object.entries({ ...config.triggers, ...triggers }).map(adjusted)),
     }))
   })
 }
