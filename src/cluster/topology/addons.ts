@@ -1,7 +1,7 @@
 /** Adds the enabled add-ons to a cluster. Loaded only when there are add-ons to start, or a data directory that may have had some. */
 
 import { addonCatalog } from '../../addons/catalog.js'
-import { actorOf, type ClusterFacts, type SystemConfig } from '../../addons/framework/definition.js'
+import { type AddonDefinition, actorOf, type ClusterFacts, type SystemConfig } from '../../addons/framework/definition.js'
 import { syncInstallation } from '../../addons/framework/installation.js'
 import { selectAddons } from '../../addons/framework/selection.js'
 import { sleep } from '../../base/clock.js'
@@ -11,7 +11,6 @@ import { createBackoff } from '../../client/backoff.js'
 import { createClient } from '../../client/client.js'
 import type { Transport } from '../../client/transport.js'
 import type { ClusterOptions, ClusterSettings } from '../../config/options.js'
-import type { Trigger } from '../../controllers/framework/activation/trigger.js'
 import type { SupervisorSpec, WorkerSpec } from '../../kernel/supervision/child-spec.js'
 import { forwardActorLogs, type LogsHost } from '../handle/collected-logs.js'
 import { electionOf } from './leader-election.js'
@@ -68,7 +67,7 @@ export function withAddons(
       since && minorOf(since) > minorOf(settings.kubernetesVersion) ? [] : { ...api, actor: actorOf(name) },
     ),
   )
-  const adjusted = ([actor, own]: [string, readonly Trigger[]]) =>
+  const adjusted = ([actor, own]: [string, AddonDefinition['triggers']]) =>
     [actor, selected.reduce((all, { definition }) => definition.adjustTriggers?.(actor, all) ?? all, own)] as const
   // A cluster without controllers has no activator of its own.
   if (!workersOf(tree).some(({ start }) => start.entry === 'activator')) actors.push(worker('activator', 'activator', { triggers: {} }))
