@@ -55,6 +55,7 @@ import { createStaticPods, type ReadManifests, type StaticPods } from './static-
 import { kubeletStreams, type StreamParts, streamingUrlOf } from './streams.js'
 import { timeRelists, withOperationMetrics } from './timings.js'
 import { createTokenSource } from './tokens.js'
+import { actorDirectoryName, createActorDirectory } from './volume-layout.js'
 import type { Volumes } from './volumes.js'
 
 /** The kubelet's dependencies. They are created for each incarnation, because some need its context. */
@@ -271,8 +272,8 @@ class Kubelet {
     this.#staticPods = createStaticPods(parts, this.#manager, this.#readManifests)
     if (this.#serviceInformer) await unlessStopped(this.#serviceInformer.synced(), context)
     const update = (pod: Pod): void => {
-      if (isActorPod(pod)) return
-      if (isStaticPod(pod)) this.#staticPods?.observe(pod)
+      if (isActorPod(pod)) void attempt(context, "an actor pod's directory", () => createActorDirectory(parts, pod))
+      else if (isStaticPod(pod)) this.#staticPods?.observe(pod)
       else this.#manager?.update(pod)
     }
     const remove = ({ metadata }: Pod) => this.#manager?.remove(metadata.uid ?? '')
@@ -351,7 +352,8 @@ class Kubelet {
     const { csi, attachments } = this.#parts
     // A node that is powering off has no workers, but its pods are not orphans.
     const isKnown = (uid: string) => Boolean(this.#isOff || this.#manager?.workers.has(uid) || this.#staticPods?.has(uid))
-    await removeOrphans(this.#parts, await synchronizeLogLinks(this.#parts, relist), isKnown)
+    const isActors = (name: string) => this.#podInformer.cache.list().some((pod) => isActorPod(pod) && actorDirectoryName(pod) === name)
+    await removeOrphans(this.#parts, await synchronizeLogLinks(this.#parts, relist), isKnown, isActors)
     if (!csi || csi.isRecovered()) attachments.reconstruct(this.#states())
   }
 
@@ -415,11 +417,12 @@ async function removeOrphans(
   { context, runtime, volumes, csi, dra, config, retainedLogs }: KubeletParts,
   found: RuntimeState,
   isKnown: (uid: string) => boolean,
+  isActors: (directory: string) => boolean,
 ): Promise<void> {
   for (const sandbox of found.sandboxes) if (!isKnown(sandbox.config.uid)) await runtime.removeSandbox(sandbox.id)
   csi?.removeOrphans(isKnown)
   if (dra) void attempt(context, 'orphaned devices', () => dra.release((uid) => !isKnown(uid)))
-  const isInUse = (uid: string) => isKnown(uid) || csi?.holds(uid)
+  const isInUse = (uid: string) => isKnown(uid) || csi?.holds(uid) || isActors(uid)
   await retainedLogs?.synchronize(isKnown)
   for (const parent of [`${config.directory}/pods`, ...(retainedLogs ? [] : [`${config.directory}/logs`])])
     for (const name of await volumes.list(parent))

@@ -3,7 +3,7 @@
  * /var/lib/kubelet/pods and look for them there. As upstream, hostPath and image volumes have no such path.
  */
 import type { Pod, Volume } from '../../api/types/core-v1.js'
-import type { KubeletConfig } from './config.js'
+import { type KubeletConfig, runsContainers } from './config.js'
 import type { KubeletParts } from './parts.js'
 
 type Plugin = 'empty-dir' | 'configmap' | 'secret' | 'downward-api' | 'projected' | 'local-volume' | 'csi'
@@ -31,6 +31,20 @@ function pluginOf({ configMap, secret, downwardAPI, projected }: Volume): Plugin
   if (secret) return 'secret'
   if (downwardAPI) return 'downward-api'
   return projected ? 'projected' : 'empty-dir'
+}
+
+/**
+ * The name of the empty directory that a pod of Troupe's own actors gets, because Velero's node-agent does not start unless each running
+ * pod of its node has one. As upstream, a mirror pod's is named by its annotation. Undefined if that is not a plain name.
+ */
+export function actorDirectoryName({ metadata }: Pod): string | undefined {
+  const name = metadata.annotations?.['kubernetes.io/config.mirror'] ?? metadata.uid ?? ''
+  return /^[a-z0-9][-a-z0-9]*$/.test(name) ? name : undefined
+}
+
+export async function createActorDirectory({ config, volumes }: KubeletParts, pod: Pod): Promise<void> {
+  const name = actorDirectoryName(pod)
+  if (name && runsContainers(config)) await volumes.setUp(`${config.directory}/pods/${name}/volumes`, { type: 'empty' })
 }
 
 /**

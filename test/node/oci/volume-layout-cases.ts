@@ -9,7 +9,7 @@ const cluster = await startCluster(t, {
   runtime: 'oci',
   nodes: 1,
   replicas: 1,
-  addons: 'cloud',
+  addons: 'cloud,system',
   defaultProvisioner: 'rancher.io/local-path',
   dataDir: `${home}/c`,
 })
@@ -120,6 +120,22 @@ await test('a new kubelet adds no mount, and a new runtime server makes them aga
   t.strictSame(
     await found(),
     expected.filter((line) => !line.endsWith(':memory')),
+  )
+})
+
+await test("each running pod has a directory, which Velero's node-agent checks at its start", async (t) => {
+  const pods = await client.list('pods', { namespace: 'kube-system' })
+  const names = pods.map(({ metadata }) => metadata.annotations?.['kubernetes.io/config.mirror'] ?? metadata.uid)
+  t.ok(names.includes('scheduler'))
+  const stale = `${home}/c/nodes/node-1/pods/stale`
+  mkdirSync(stale)
+  await cluster.kill('kubelet-node-1')
+  await until('orphans have been removed', () => !existsSync(stale))
+  await cluster.settled()
+  const listed = (await sh('agent', 'ls /pods')).split('\n')
+  t.strictSame(
+    names.filter((name) => !listed.includes(name)),
+    [],
   )
 })
 
