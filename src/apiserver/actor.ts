@@ -156,6 +156,8 @@ export const apiServerActor: Behaviour<ApiServerProtocol, ApiServerConfig, ApiSe
       stored: resources.stored,
       usage: ports.usage,
       storedBytes: () => storedBytes(context, config.replicas),
+      hasMetricsPorts: config.podNetwork !== undefined && 'socket' in config.podNetwork,
+      includesComponents: config.includesComponentMetrics,
       admission: resources.admission,
       extensions: resources.extensions,
       addonApis: config.addonApis,

@@ -36,7 +36,9 @@ export interface ApiServerConfig extends ApiServerSettings {
   /** Why the cluster does not run the Nodes with kwok's annotation, if it does not. */
   readonly kwokObstacle?: string | undefined
   /** The cluster DNS address, published as the endpoint of kube-system/kube-dns. Absent if the cluster has no DNS. */
-  readonly nameServer?: { readonly ip: string; readonly port: number }
+  readonly nameServer?: { readonly ip: string; readonly port: number; readonly hasMetricsPort?: boolean }
+  /** Whether /metrics also has the series of the scheduler and of the controllers' queues. */
+  readonly includesComponentMetrics?: boolean
   /** For the stock Corefile. Default cluster.local. */
   readonly clusterDomain?: string
   /** Whether the cluster provisions volumes, in which case it gets a default StorageClass. Default: false. */

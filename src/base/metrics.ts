@@ -30,9 +30,36 @@ export interface Metrics {
   gauge(name: string, help: string): Gauge
   /** `buckets` are upper bounds in ascending order; +Inf is added. */
   histogram(name: string, help: string, buckets: readonly number[]): Histogram
+  /** A counter whose total is kept elsewhere. */
+  total(name: string, help: string): Pick<Gauge, 'set'>
+  /** Calls `collect` before each snapshot, to set values that need no counting. It replaces an earlier function with the same key. */
+  onCollect(key: string, collect: () => void): void
+  snapshot(): MetricsSnapshot
   /** Renders all metrics in Prometheus text exposition format 0.0.4. */
   text(): string
 }
+
+/** The current values as plain data, which can be sent to another actor. */
+export type MetricsSnapshot = readonly FamilySnapshot[]
+
+interface FamilySnapshot {
+  readonly name: string
+  readonly type: Family['type']
+  readonly help: string
+  readonly buckets: readonly number[]
+  /** Rendered labels with one value, or for a histogram with the sum, the count and the observations in each bucket. */
+  readonly series: readonly (readonly [labels: string, numbers: readonly number[]])[]
+}
+
+/** Multiplies step by step, as Prometheus's Go client does, so that the bounds have the same rounding errors as upstream's. */
+export function exponentialBuckets(first: number, factor: number, count: number): number[] {
+  const bounds = [first]
+  while (bounds.length < count) bounds.push((bounds.at(-1) as number) * factor)
+  return bounds
+}
+
+/** The default buckets of Prometheus's clients, in seconds. */
+export const defaultBuckets: readonly number[] = [0.005, 0.01, 0.025, 0.05, 0.1, 0.25, 0.5, 1, 2.5, 5, 10]
 
 interface Series {
   /** Observations per bucket, not cumulative. */
@@ -58,6 +85,19 @@ export function createMetrics(): Metrics {
     families.set(name, made)
     return made
   }
+  const collectors = new Map<string, () => void>()
+  function snapshot(): MetricsSnapshot {
+    for (const collect of collectors.values()) collect()
+    return [...families].map(([name, { type, help, buckets = [], values, series }]) => ({
+      name,
+      type,
+      help,
+      buckets,
+      series: series
+        ? [...series].map(([labels, { sum, count, counts }]) => [labels, [sum, count, ...counts]])
+        : [...values].map(([labels, value]) => [labels, [value]]),
+    }))
+  }
   return {
     counter(name, help) {
       const { values } = family(name, () => ({ type: 'counter', help, values: new Map() }))
@@ -69,6 +109,10 @@ export function createMetrics(): Metrics {
           return { add: (amount = 1) => into(key, amount) }
         },
       }
+    },
+    total(name, help) {
+      const { values } = family(name, () => ({ type: 'counter', help, values: new Map() }))
+      return { set: (value, labels) => void values.set(render(labels), value) }
     },
     gauge(name, help) {
       const { values } = family(name, () => ({ type: 'gauge', help, values: new Map() }))
@@ -103,24 +147,52 @@ export function createMetrics(): Metrics {
         },
       }
     },
-    text: () => [...families].map(([name, one]) => describe(name, one)).join(''),
+    onCollect: (key, collect) => void collectors.set(key, collect),
+    snapshot,
+    text: () => renderSnapshot(snapshot()),
   }
 }
 
-function describe(name: string, { type, help, values, buckets = [], series = new Map() }: Family): string {
+/** Adds up the series that have the same name and labels. */
+export function sumSnapshots(snapshots: readonly MetricsSnapshot[]): MetricsSnapshot {
+  const families = new Map<string, { readonly first: FamilySnapshot; readonly sums: Map<string, readonly number[]> }>()
+  for (const family of snapshots.flat()) {
+    const found = families.get(family.name) ?? { first: family, sums: new Map() }
+    families.set(family.name, found)
+    for (const [labels, numbers] of family.series) {
+      const before = found.sums.get(labels)
+      found.sums.set(labels, before ? numbers.map((value, i) => value + (before[i] as number)) : numbers)
+    }
+  }
+  return [...families.values()].map(({ first, sums }) => ({ ...first, series: [...sums] }))
+}
+
+/** Prometheus text exposition format 0.0.4. */
+export const renderSnapshot = (snapshot: MetricsSnapshot): string => snapshot.map(describe).join('')
+
+function describe({ name, type, help, buckets, series }: FamilySnapshot): string {
   const lines = [`# HELP ${name} ${help}`, `# TYPE ${name} ${type}`]
-  for (const [labels, value] of values) lines.push(`${name}${labels ? `{${labels}}` : ''} ${value}`)
-  for (const [labels, { counts, sum, count }] of series) {
+  const bounds = buckets.map(formatBound)
+  for (const [labels, [value, count, ...counts]] of series) {
+    const braced = labels ? `{${labels}}` : ''
+    if (type !== 'histogram') {
+      lines.push(`${name}${braced} ${value}`)
+      continue
+    }
     const prefix = labels ? `${labels},` : ''
     let below = 0
-    for (const [i, bound] of buckets.entries()) {
+    for (const [i, bound] of bounds.entries()) {
       below += counts[i] as number
       lines.push(`${name}_bucket{${prefix}le="${bound}"} ${below}`)
     }
-    lines.push(`${name}_bucket{${prefix}le="+Inf"} ${count}`)
-    lines.push(`${name}_sum${labels ? `{${labels}}` : ''} ${sum}`, `${name}_count${labels ? `{${labels}}` : ''} ${count}`)
+    lines.push(`${name}_bucket{${prefix}le="+Inf"} ${count}`, `${name}_sum${braced} ${value}`, `${name}_count${braced} ${count}`)
   }
   return `${lines.join('\n')}\n`
+}
+
+/** As Go prints it, because queries match the label as text. */
+function formatBound(bound: number): string {
+  return bound === 0 || (bound >= 1e-4 && bound < 1e6) ? String(bound) : bound.toExponential().replace(/(?<=e[+-])\d$/, '0$&')
 }
 
 function render(labels: Labels | undefined): string {

@@ -13,6 +13,7 @@ import { CodedError, codeOf } from '../base/errors.js'
 import type { Context } from '../kernel/context.js'
 import type { Stream } from '../kernel/stream.js'
 import { createBackoff } from './backoff.js'
+import { withRequestMetrics } from './request-metrics.js'
 import type { ApiRequest, ApiResponse, Transport } from './transport.js'
 
 /** The default request timeout, including any wait for an API server. (client-go and kubectl have no default.) */
@@ -89,7 +90,7 @@ export function createActorTransport(context: Context, first = 'apiserver'): Tra
     return { status: first.value.head.status, headers: first.value.head.headers, chunks: bytesOf(stream, next) }
   }
 
-  return { request, open }
+  return withRequestMetrics({ request, open }, context)
 }
 
 /** A request can be retried if it had no effect, or if it is a read. */

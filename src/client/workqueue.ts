@@ -5,6 +5,7 @@
  */
 import { assert } from '../base/assert.js'
 import { asHeartbeat, asTimer, asWork, type Clock, type Timer, type TimerPurpose } from '../base/clock.js'
+import type { QueueMetrics } from '../base/queue-metrics.js'
 import type { Task } from '../kernel/activity.js'
 import { currentTrigger, type RankedTrigger, type TriggerQueue } from './causes.js'
 import { type Delay, KeyTimers } from './key-timers.js'
@@ -18,6 +19,7 @@ export interface WorkQueueOptions {
   /** The rate and burst of the token bucket shared by all retries. Defaults: 10 and 100, as upstream. */
   readonly overallPerSecond?: number
   readonly overallBurst?: number
+  readonly metrics?: QueueMetrics
 }
 
 export interface WorkQueue extends TriggerQueue {
@@ -62,6 +64,7 @@ function createRateLimiter(clock: Clock, options: WorkQueueOptions): (earlierFai
 }
 
 export function createWorkQueue(clock: Clock, options: WorkQueueOptions = {}): WorkQueue {
+  const { metrics } = options
   const waiting = new Set<string>()
   const processing = new Set<string>()
   const causes = new QueueCauses(clock)
@@ -75,6 +78,7 @@ export function createWorkQueue(clock: Clock, options: WorkQueueOptions = {}): W
 
   function take(key: string): string {
     processing.add(key)
+    metrics?.started(key)
     postponed.get(key)?.cancel()
     postponed.delete(key)
     delayed.supersede(key)
@@ -85,6 +89,7 @@ export function createWorkQueue(clock: Clock, options: WorkQueueOptions = {}): W
     if (isShutDown) return
     causes.offer(key, trigger)
     if (waiting.has(key)) return
+    metrics?.added(key)
     if (processing.has(key)) {
       dirty.add(key)
       return
@@ -98,6 +103,7 @@ export function createWorkQueue(clock: Clock, options: WorkQueueOptions = {}): W
   }
   function schedule(key: string, delay: Delay, cause = causes.current(key)): void {
     if (isShutDown) return
+    metrics?.delayed()
     if (delay.delayMs <= 0) return add(key, cause)
     delayed.set(key, delay, () => add(key, causes.fired(key, cause)))
   }
@@ -140,6 +146,7 @@ export function createWorkQueue(clock: Clock, options: WorkQueueOptions = {}): W
     },
     done(key) {
       assert(processing.delete(key), `the key "${key}" was with a worker`)
+      metrics?.finished(key)
       causes.end(key)
       if (dirty.delete(key)) add(key)
     },
@@ -154,6 +161,7 @@ export function createWorkQueue(clock: Clock, options: WorkQueueOptions = {}): W
       isShutDown = true
       waiting.clear()
       dirty.clear()
+      metrics?.clear()
       for (const timer of postponed.values()) timer.cancel()
       delayed.clear()
       for (const taker of takers.splice(0)) taker(undefined)

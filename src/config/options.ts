@@ -56,6 +56,8 @@ export interface ClusterSettings {
   readonly retainsLogs?: boolean
   /** The cloud add-on is off, and would provide load balancers if it were on. */
   readonly couldUseCloudAddon?: boolean
+  /** The system add-on is on, so a scraper can discover the components by their pods. */
+  readonly hasActorPods?: boolean
   /** Simulated pods take short, fixed times, and skip the delays of their probes and hooks. */
   readonly skipsSimulatedWaits?: boolean
   readonly standIns?: StandInsConfig
@@ -250,6 +252,7 @@ export function resolveOptions(options: ClusterOptions): ClusterSettings {
     ...(hostLoopbackPorts.length > 0 ? { hostLoopbackPorts } : {}),
     ...nodeMappingsOf(options, runtime, names),
     ...(isAddonEnabled(options.addons, 'cloud') || options.advertiseAddress ? {} : { couldUseCloudAddon: true }),
+    ...(isAddonEnabled(options.addons, 'system') ? { hasActorPods: true } : {}),
     ...(isAddonEnabled(options.addons, 'logs') ? { retainsLogs: true } : {}),
     // Pods of the process runtime have no network namespaces, so Service addresses must be on the loopback network.
     serviceCidr: simulated ? '10.96.0.0/16' : '127.96.0.0/16',

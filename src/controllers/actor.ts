@@ -6,6 +6,7 @@
 import { runComponent } from '../client/component.js'
 import type { Behaviour, Instance } from '../kernel/behaviour.js'
 import type { Context } from '../kernel/context.js'
+import { scrapeSelf } from '../kernel/scrape.js'
 import type { ControllerConfig } from './config.js'
 import { type ControllerProtocol, IdleTracker } from './framework/activation/idle.js'
 import { type Controller, type ControllerPorts, runController } from './framework/controller.js'
@@ -31,6 +32,11 @@ function begin(actor: Context, controller: Controller, settings: ControllerConfi
   })
   return {
     inspect: () => running()?.inspect() ?? { controller: controller.name, standby: true },
-    calls: { idle: (_params, { signal }) => running()?.idle.isIdle(signal) ?? false },
+    calls: {
+      idle: (_params, { signal }) =>
+        running()
+          ?.idle.isIdle(signal)
+          .then((isIdle) => isIdle && scrapeSelf(actor)) ?? false,
+    },
   }
 }

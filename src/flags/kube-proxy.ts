@@ -16,7 +16,7 @@ export const kubeProxy = component(
       "a node's addresses are decided when the cluster starts",
       'bind-address cluster-cidr detect-local-mode hostname-override pod-bridge-interface pod-interface-name-prefix',
     ],
-    ['a proxy has no metrics, and its health port is fixed', 'healthz-bind-address healthz-port metrics-bind-address metrics-port'],
+    ["the ports for a proxy's health and metrics are fixed", 'healthz-bind-address healthz-port metrics-bind-address metrics-port'],
     ['the proxy is an actor, with no configuration file or process of its own', 'config write-config-to config-sync-period oom-score-adj'],
   ],
 )

@@ -17,6 +17,7 @@ export function createContext(parts: ActorParts): Context {
     ids: createIds(platform.random.fork(`ids${platform.idSalt ?? ''}`)),
     log,
     metrics: parts.metrics,
+    traffic: () => parts.peers.traffic(),
     signal,
     actor: (name) => parts.peers.ref(name),
     running: () => directory.running(),

@@ -11,6 +11,7 @@ import { createDeadLetters, type DeadLetters } from './dead-letters.js'
 import type { Platform } from './platform.js'
 import type { PoisonState } from './poison.js'
 import { ResetTracker } from './resets.js'
+import { collectUsage } from './scrape.js'
 import { createTracer, type Tracer } from './tracer.js'
 
 export interface ActorParts extends ActorClocks, ActorSessions {
@@ -35,6 +36,7 @@ export function createActorParts(self: Address, slot: number, platform: Platform
   const poison = new PoisonGuard(platform, poisonState)
   const tracer = createTracer(slot, self.incarnation, () => platform.clock.monotonic(), platform.tracing)
   const metrics = createMetrics()
+  if (platform.usage) collectUsage(metrics, platform.usage)
   const deadLetters = createDeadLetters(metrics, () => platform.clock.now())
   const deadLetter = deadLetterRecorder(self, deadLetters)
   const actor = new Actor({ name: self.name, platform, faults, poison, tracer, deadLetter })
@@ -47,7 +49,7 @@ export function createActorParts(self: Address, slot: number, platform: Platform
   const stopping = new AbortController()
   const { signal } = stopping
   platform.manyListeners?.(signal)
-  const sessions = connectSessions(actor, { self, platform, clocks, faults: faults.active, tracer, deadLetters, signal })
+  const sessions = connectSessions(actor, { self, platform, clocks, faults: faults.active, tracer, metrics, deadLetters, signal })
 
   const problems = new Map<string, string>()
   return {

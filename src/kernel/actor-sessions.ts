@@ -1,4 +1,5 @@
 /** Connects an actor's sessions to its mailbox and its handlers. */
+import type { Metrics } from '../base/metrics.js'
 import type { Actor } from './actor.js'
 import type { ActorClocks } from './actor-clocks.js'
 import { type Address, formatAddress } from './address.js'
@@ -7,6 +8,7 @@ import { createDirectory, type Directory } from './directory.js'
 import type { Envelope } from './envelope.js'
 import { createHandlers } from './handlers.js'
 import { Peers, type PeersOptions } from './peers.js'
+import { scrapeMethod, scrapeSelf } from './scrape.js'
 import type { Session, SessionHost } from './session.js'
 import type { Tracer } from './tracer.js'
 import { createWaitReporter, type WaitReporter } from './wait-report.js'
@@ -20,6 +22,7 @@ export interface ActorSessions {
 interface SessionOptions extends Omit<PeersOptions, 'directory'> {
   readonly clocks: ActorClocks
   readonly tracer: Tracer
+  readonly metrics: Metrics
 }
 
 export function connectSessions(actor: Actor, options: SessionOptions): ActorSessions {
@@ -40,7 +43,8 @@ export function connectSessions(actor: Actor, options: SessionOptions): ActorSes
   })
   const host: SessionHost = {
     received: (session, envelope) => actor.receive({ session, envelope }),
-    call,
+    call: (session, envelope) =>
+      envelope.method === scrapeMethod ? session.reply(envelope.id, { result: scrapeSelf(options) }) : call(session, envelope),
     cast,
     open,
     closed: (session) => peers.closed(session),

@@ -30,6 +30,8 @@ export interface Context {
   readonly log: Logger
   /** The actor's Prometheus metrics. */
   readonly metrics: Metrics
+  /** The bytes of the messages that this incarnation has exchanged with each actor, by name. */
+  traffic(): ReadonlyMap<string, Traffic>
   /** Aborted when the actor is asked to stop, before Instance.terminate is called. */
   readonly signal: AbortSignal
   /** Returns a reference to the actor with this name. The reference survives restarts and connects on first use. */
@@ -67,6 +69,11 @@ export interface Context {
   readonly resets: Resets
   /** Lifts the listener limit of a signal that stands in for `signal`. */
   manyListeners(signal: AbortSignal): void
+}
+
+export interface Traffic {
+  readonly sent: number
+  readonly received: number
 }
 
 export interface SupervisorRequest {

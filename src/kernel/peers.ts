@@ -1,7 +1,7 @@
 /** An actor's sessions with other actors. It connects on the first message, accepts links, and drops the sessions of dead peers. */
 import { CodedError, messageOf } from '../base/errors.js'
 import { type Address, formatAddress } from './address.js'
-import type { ActorRef, MonitorEvent } from './context.js'
+import type { ActorRef, MonitorEvent, Traffic } from './context.js'
 import type { DeadLetters } from './dead-letters.js'
 import type { Directory } from './directory.js'
 import { type FaultSet, recorderRole } from './faults.js'
@@ -29,6 +29,8 @@ export class Peers {
   readonly open = new Set<Session>()
   /** The session used to send to each peer, by name. A dead incarnation's session is replaced, never reused. */
   readonly #sessions = new Map<string, Session>()
+  /** The traffic of the sessions that have ended, by peer. */
+  readonly #pastTraffic = new Map<string, Traffic>()
   readonly #host: SessionHost
   readonly #options: PeersOptions
   readonly #directory: Directory
@@ -100,6 +102,7 @@ export class Peers {
 
   closed(session: Session): void {
     this.open.delete(session)
+    addTraffic(this.#pastTraffic, session)
     // A link closes only when one of its actors exits, so this reveals the peer's death before the host announces it.
     const peer = session.peerAddress
     if (peer && !this.#stopped) this.#directory.update({ type: 'down', address: peer, reason: 'its link closed' })
@@ -116,6 +119,12 @@ export class Peers {
   #drop(address: Address): void {
     const session = this.#sessions.get(address.name)
     if (session?.open && session.isWith(address)) session.shut('ActorDown', 'it died')
+  }
+
+  traffic(): ReadonlyMap<string, Traffic> {
+    const totals = new Map(this.#pastTraffic)
+    for (const session of this.open) addTraffic(totals, session)
+    return totals
   }
 
   /** The sessions on which this actor waits for a response. */
@@ -147,4 +156,9 @@ export class Peers {
     for (const session of [...this.open]) session.shut('ActorDown', `"${this.#options.self.name}" stopped`)
     this.#stopped = true
   }
+}
+
+function addTraffic(totals: Map<string, Traffic>, { peerName, traffic }: Session): void {
+  const { sent = 0, received = 0 } = totals.get(peerName) ?? {}
+  totals.set(peerName, { sent: sent + traffic.sent, received: received + traffic.received })
 }

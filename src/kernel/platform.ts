@@ -13,6 +13,16 @@ import type { Culprit } from './poison.js'
 import type { TracerLimits } from './tracer.js'
 import type { ReportedWait } from './wait-graph.js'
 
+/** What an actor's own thread uses. */
+export interface OwnUsage {
+  /** Undefined where the system does not report it. */
+  readonly cpuSeconds: number | undefined
+  /** The heap's resident pages, and the buffers outside the heap. */
+  readonly residentBytes: number
+  /** Seconds since the epoch. */
+  readonly startedAt: number
+}
+
 export interface Platform {
   readonly clock: Clock
   readonly random: Random
@@ -33,6 +43,8 @@ export interface Platform {
   finished?(): void
   supervise?(request: SupervisorRequest): void
   readonly tracing?: TracerLimits
+  /** Absent unless the actor has a thread of its own. */
+  readonly usage?: (() => OwnUsage) | undefined
   /** Reports the actor's long-outstanding calls. An empty list clears the previous report. */
   waiting?(waits: readonly ReportedWait[]): void
   /**

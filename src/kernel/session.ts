@@ -58,6 +58,8 @@ export class Session {
   readonly peerName: string
   /** Unique among the sessions of its actor. */
   readonly serial: number
+  /** The bytes of its frames. */
+  readonly traffic = { sent: 0, received: 0 }
   /** The incarnation that this side asked to connect to. Undefined if the peer connected. */
   readonly #dialled: number | undefined
   readonly #host: SessionHost
@@ -140,6 +142,7 @@ export class Session {
 
   #onFrame(frame: Uint8Array | Envelope): void {
     let envelope: Envelope
+    if (!('trace' in frame)) this.traffic.received += frame.length
     try {
       envelope = 'trace' in frame ? frame : decodeEnvelope(frame)
     } catch {
@@ -328,6 +331,7 @@ export class Session {
       return this.#link.pass(envelope)
     }
     const frame = encodeEnvelope(envelope)
+    this.traffic.sent += frame.length
     this.#host.tracer.record('sent', this.peerName, envelope, this)
     if (this.#link) this.#link.send(frame)
     else this.#outbox.push({ frame, envelope })

@@ -35,6 +35,9 @@ export interface QueuedPod extends Queued {
   ordinal: number
   state: 'active' | 'backoff' | 'unschedulable' | 'in-flight' | 'gone'
   attempts: number
+  /** The monotonic times at which the last attempt began, and at which the pod first passed its gates. */
+  attemptedAt: number
+  firstActiveAt?: number
   /** The informer event that last made the pod ready for an attempt, if it was one. */
   trigger?: Trigger | undefined
   /** The consecutive rejections and errors, which determine the backoff. */
@@ -147,6 +150,7 @@ class PriorityQueue implements SchedulingQueue {
       ordinal: this.#ordinals++,
       state: 'gone',
       attempts: 0,
+      attemptedAt: now,
       rejections: 0,
       failures: 0,
       backoffUntil: now,
@@ -198,6 +202,7 @@ class PriorityQueue implements SchedulingQueue {
     this.#leave(entry)
     entry.state = 'in-flight'
     entry.attempts++
+    entry.attemptedAt = this.#options.clock.monotonic()
     this.#inFlight.set(entry, [])
     return entry
   }
@@ -304,6 +309,7 @@ class PriorityQueue implements SchedulingQueue {
     if (status.code === 'Success') {
       // The end of a backoff, and a retry after an error, keep the event that led to them.
       entry.trigger = currentTrigger(entry.pod.key)?.trigger ?? (entry.state === 'unschedulable' ? undefined : entry.trigger)
+      entry.firstActiveAt ??= this.#options.clock.monotonic()
       entry.gate = undefined
       entry.gateMessage = undefined
       return this.#put(entry, state)

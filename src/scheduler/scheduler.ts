@@ -28,6 +28,7 @@ import { Extender, type ExtenderTransport } from './extenders/extender.js'
 import type { GroupView } from './framework/plugin.js'
 import type { Framework, PluginChoice, Services } from './framework/runtime.js'
 import { createGangs, type Gangs, hasGangs } from './gangs.js'
+import { createSchedulerMetrics } from './metrics.js'
 import { createNominator } from './nominator.js'
 import { groupPlugins } from './plugins/catalog.js'
 import { createProfiles, withoutGatedPlugins } from './profiles.js'
@@ -97,7 +98,6 @@ class SchedulerLoop {
     const { gatesOn = [] } = config
     this.#context = context
     this.#client = client
-    this.#metrics = metricsOf(context)
     this.#cycle = createCycle({
       random: context.random,
       preferNodes: ports?.preferNodes,
@@ -123,6 +123,7 @@ class SchedulerLoop {
         if (plugin === 'SchedulingGates') this.#statuses.update(pod, { reason: 'SchedulingGated', message: gatedMessage })
       },
     })
+    this.#metrics = createSchedulerMetrics(context, this.#queue, [...this.#frameworks.keys()])
     context.activity.declare(() => this.#queue.tasks(), context.signal)
     this.#binding = {
       clock: context.clock,
@@ -271,7 +272,6 @@ class SchedulerLoop {
         const placements = this.#schedule(entry)
         for (const placement of placements instanceof Promise ? await placements : placements) this.#bind(placement)
       }
-      this.#metrics.pending(this.#queue.sizes())
       await sleep(clock, 0, signal)
     }
   }
@@ -320,7 +320,7 @@ class SchedulerLoop {
     const { clock } = this.#context
     const startedAt = clock.monotonic()
     const decision = this.#cycle.schedule(this.#frameworkOf(pod.pod.spec?.schedulerName), pod, this.#cache.snapshot(), search)
-    this.#metrics.duration.observe((clock.monotonic() - startedAt) / 1000)
+    this.#metrics.decided(clock.monotonic() - startedAt)
     return decision
   }
 
@@ -328,7 +328,6 @@ class SchedulerLoop {
   #applyDecision(entry: QueuedPod, decision: Decision): Placement | undefined {
     const { pod } = entry
     const framework = this.#frameworkOf(pod.pod.spec?.schedulerName)
-    this.#metrics.attempts.add(1, { profile: framework.schedulerName, result: resultOf(decision) })
     if (decision.type !== 'node') {
       this.#handleFailure(entry, decision)
       return undefined
@@ -352,8 +351,9 @@ class SchedulerLoop {
     })
   }
 
-  #bound({ pod, attempts }: QueuedPod, node: string): void {
-    this.#metrics.podAttempts.observe(attempts)
+  #bound(entry: QueuedPod, node: string): void {
+    const { pod } = entry
+    this.#metrics.attempted(entry, 'scheduled')
     this.#recordEvent(pod, { type: 'Normal', reason: 'Scheduled', action: 'Binding', note: `Successfully assigned ${pod.key} to ${node}` })
   }
 
@@ -361,6 +361,7 @@ class SchedulerLoop {
   #handleFailure(entry: QueuedPod, failure: Failure): void {
     const { message } = failure
     const isError = failure.type === 'failed'
+    this.#metrics.attempted(entry, isError ? 'error' : 'unschedulable')
     const { rejectors, pending, nominatedNode } = isError ? noRejectors : failure
     const newest = this.#sources.pod(entry.pod.key)
     if (!newest || newest.uid !== entry.pod.uid || newest.pod.spec?.nodeName || isTerminating(newest))
@@ -413,32 +414,8 @@ function createExtenders({ extenders = [] }: SchedulerConfig, { postToExtender }
     .map((one) => new Extender(one, postToExtender))
 }
 
-function resultOf({ type }: Decision): string {
-  return type === 'node' ? 'scheduled' : type === 'unschedulable' ? 'unschedulable' : 'error'
-}
-
 function truncated(message: string): string {
   return message.length <= eventTextMax ? message : `${message.slice(0, eventTextMax - 4)} ...`
-}
-
-function metricsOf({ metrics }: Context) {
-  const pending = metrics.gauge('scheduler_pending_pods', 'Number of pending pods, by the queue type')
-  return {
-    attempts: metrics.counter('scheduler_schedule_attempts_total', 'Number of attempts to schedule pods, by the result'),
-    duration: metrics.histogram(
-      'scheduler_scheduling_algorithm_duration_seconds',
-      'Scheduling algorithm latency in seconds',
-      [0.0005, 0.001, 0.002, 0.004, 0.008, 0.016, 0.032, 0.1, 1],
-    ),
-    podAttempts: metrics.histogram(
-      'scheduler_pod_scheduling_attempts',
-      'Number of attempts to successfully schedule a pod',
-      [1, 2, 4, 8, 16],
-    ),
-    pending({ active, backoff, unschedulable, gated }: { active: number; backoff: number; unschedulable: number; gated: number }) {
-      for (const [queue, value] of Object.entries({ active, backoff, unschedulable, gated })) pending.set(value, { queue })
-    },
-  }
 }
 
 function failedScheduling(note: string): Occurrence {

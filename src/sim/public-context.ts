@@ -2,6 +2,8 @@
  * The contexts as `troupe/sim` declares them. A user's test may build one by hand to call a scenario's `run`, so the members that only
  * Troupe's components need are optional here. Troupe itself never receives such a context.
  */
+
+import type { Metrics as ActorMetrics } from '../base/metrics.js'
 import type { Instance } from '../kernel/behaviour.js'
 import type { Context as KernelContext } from '../kernel/context.js'
 import type { Faults as KernelFaults } from '../kernel/faults.js'
@@ -14,8 +16,13 @@ type HostMember = 'steadyClock' | 'finish' | 'supervise' | 'problem' | 'outside'
 /** A component's view of the active faults. */
 interface Faults extends WithOptional<KernelFaults, 'any'> {}
 
+/** An actor's counters, gauges and histograms. */
+interface Metrics extends Pick<ActorMetrics, 'counter' | 'gauge' | 'histogram' | 'text'> {}
+
 /** An actor's access to time, randomness and other actors. The simulator supplies every member, and a test double may omit the optional ones. */
-interface Context extends WithOptional<Omit<KernelContext, 'faults'>, HostMember> {
+interface Context extends WithOptional<Omit<KernelContext, 'faults' | 'metrics' | 'traffic'>, HostMember> {
+  /** The actor's Prometheus metrics. */
+  readonly metrics: Metrics
   /** The injected faults, for components that implement a fault layer themselves. */
   readonly faults?: Faults
 }

@@ -6,6 +6,7 @@ import { codeOf } from '../base/errors.js'
 import type { Behaviour } from '../kernel/behaviour.js'
 import type { Context } from '../kernel/context.js'
 import { sendBackup } from './backup/send-backup.js'
+import { collectNetwork, countOperations } from './client-metrics.js'
 import { startCompactor } from './compactor.js'
 import { type EtcdListener, replicaSettings, type StoreReplicaConfig } from './config.js'
 import type { Disk } from './disk.js'
@@ -37,6 +38,8 @@ export const storeActor: Behaviour<StoreProtocol, StoreReplicaConfig, StorePorts
     if (!(replica instanceof Replica)) return joiningInstance(replica)
     const operations = createMemberOperations(context, settings, replica)
     const service = createStoreService(context, settings, replica, operations)
+    countOperations(service, context)
+    collectNetwork(context, settings.peers)
     if (settings.autoCompaction)
       startCompactor({
         clock,

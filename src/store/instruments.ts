@@ -2,7 +2,7 @@
  * A replica's Prometheus metrics. Where etcd has an equivalent, they use its name and unit, so that etcd dashboards and alerts work. The
  * others start with `troupe_store_`.
  */
-import type { Metrics } from '../base/metrics.js'
+import { exponentialBuckets, type Metrics } from '../base/metrics.js'
 import type { ReplicaStatus } from './protocol.js'
 
 export interface Instruments {
@@ -10,7 +10,7 @@ export interface Instruments {
   synced(seconds: number): void
   leaderChanged(): void
   applied(commands: number): void
-  /** Updates the gauges. Call it periodically. */
+  /** Updates the gauges. */
   state(status: ReplicaStatus, gauges: ReplicaGauges): void
 }
 
@@ -24,11 +24,12 @@ interface ReplicaGauges {
 }
 
 /** Seconds; etcd's buckets for etcd_disk_wal_fsync_duration_seconds. */
-const syncBuckets = Array.from({ length: 14 }, (_, i) => 0.001 * 2 ** i)
+const syncBuckets = exponentialBuckets(0.001, 2, 14)
 
 export function createInstruments(metrics: Metrics): Instruments {
   const syncs = metrics.histogram('etcd_disk_wal_fsync_duration_seconds', 'Time to write and sync one WAL batch.', syncBuckets)
   const changes = metrics.counter('etcd_server_leader_changes_seen_total', 'Number of leader changes seen.')
+  changes.add(0)
   const commands = metrics.counter('troupe_store_commands_applied_total', 'Commands applied: transactions, compactions, leases.')
   const server = (name: string, help: string) => metrics.gauge(`etcd_server_${name}`, help)
   const mvcc = (name: string, help: string) => metrics.gauge(`etcd_${name}`, help)

@@ -264,8 +264,8 @@ export class Replica {
   start(): void {
     this.#ticker.start()
     this.#guard.ask()
-    this.#context.clock.every(this.#settings.progressMs, () => {
-      this.watches.progress()
+    this.#context.clock.every(this.#settings.progressMs, () => this.watches.progress())
+    this.#context.metrics.onCollect('replica', () => {
       this.#instruments.state(this.status(), {
         watchers: this.watches.watchers,
         walBytes: this.#wal.size,

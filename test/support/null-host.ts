@@ -8,6 +8,7 @@ export function nullHost(clock: Clock) {
   return {
     steadyClock: clock,
     running: () => [],
+    traffic: () => new Map(),
     monitor: () => ({ cancel() {} }),
     finish() {},
     supervise() {},

@@ -114,7 +114,7 @@ function isTransient(error: unknown): boolean {
 export async function bootstrap(scope: RequestScope, system: readonly Planned[]): Promise<void> {
   const absent = await createAbsent(scope, system)
   await scope.reader.fresh('')
-  for (const one of system) if (!absent.includes(one) && !isEndpoints(one.kind)) await reconcileExisting(scope, one)
+  for (const one of system) if (!absent.includes(one) && (isDns(one) || !isEndpoints(one.kind))) await reconcileExisting(scope, one)
 }
 
 /** Call it before bootstrap(). The result reports whether the creations of bootstrap() are the only writes that a kind has had. */
@@ -204,9 +204,25 @@ async function createAll(scope: RequestScope, planned: readonly Planned[]): Prom
 
 const isEndpoints = ({ kind }: Kind): boolean => kind === 'Endpoints' || kind === 'EndpointSlice'
 
+const isDns = ({ key }: Pick<Planned, 'key'>): boolean => key.endsWith('/kube-system/kube-dns')
+
+/** Earlier releases stored kube-dns without its metrics port. Returns it with that port, unless a user has pointed it elsewhere. */
+function withMetricsPort(stored: KubeObject, wanted: KubeObject): KubeObject | undefined {
+  const next = cloneJson(stored)
+  const [have, want] = [next, wanted].map((one) => (one.spec ?? one) as { ports?: unknown[]; selector?: unknown; endpoints?: unknown })
+  const isOwn = have && !have.selector && sameData(have.endpoints, want?.endpoints)
+  if (!isOwn || have.ports?.length !== 2 || !want?.ports || !sameData(have.ports, want.ports.slice(0, -1))) return undefined
+  have.ports = want.ports
+  return next
+}
+
 /** Returns the object with its server-owned fields restored, and the revision that it replaces, unless nothing would change. */
 function repairOf(scope: RequestScope, { kind, decoded, key }: Planned): { next: KubeObject; expected: number } | undefined {
   const item = scope.watchCache.resource(kind).get(key)
+  if (item && isDns({ key })) {
+    const next = withMetricsPort(item.object, decoded())
+    return next && { next, expected: item.revision }
+  }
   const isAuthentication = key.endsWith('/kube-system/extension-apiserver-authentication')
   const isPolicy = kind.group === 'rbac.authorization.k8s.io' && item?.object.metadata.annotations?.[autoupdate] === 'true'
   if (!item || !(isEndpoints(kind) || isPolicy || isAuthentication)) return undefined

@@ -1,6 +1,8 @@
 /** Definitions of the system objects that bootstrap.ts creates. */
+
 import { trackingConfigMap } from '../../api/meta/secret-tokens.js'
 import { stockCorefile } from '../../base/cluster-names.js'
+import { metricsPorts } from '../../base/pod-route.js'
 import type { BootstrapObject } from '../resource/options.js'
 
 /** An address and port at which a server listens. */
@@ -123,23 +125,34 @@ const dnsPorts = [
   { name: 'dns', port: 53, protocol: 'UDP' },
   { name: 'dns-tcp', port: 53, protocol: 'TCP' },
 ]
+const skipMirror = { 'endpointslice.kubernetes.io/skip-mirror': 'true' }
+const dnsMetricsPort = { name: 'metrics', port: metricsPorts.dns, protocol: 'TCP' }
 
 /** The kube-dns Service, as kubeadm creates it, and its single endpoint. */
-export function dnsService(address: string, server: ServerAddress): BootstrapObject[] {
+export function dnsService(address: string, server: ServerAddress & { readonly hasMetricsPort?: boolean }): BootstrapObject[] {
+  const more = server.hasMetricsPort ? [dnsMetricsPort] : []
+  const ports = [...dnsPorts.map((one) => ({ ...one, port: server.port })), ...more]
+  // Prometheus discovers its targets by Endpoints, unless it is told to use EndpointSlices.
+  const endpoints = {
+    apiVersion: 'v1',
+    kind: 'Endpoints',
+    metadata: { name: 'kube-dns', namespace: 'kube-system', labels: { ...dnsServiceLabels, ...skipMirror } },
+    subsets: [{ addresses: [{ ip: server.ip }], ports }],
+  }
   return [
-    clusterService(
-      { name: 'kube-dns', namespace: 'kube-system', labels: dnsServiceLabels },
-      address,
-      dnsPorts.map((one) => ({ ...one, targetPort: server.port })),
-    ),
+    clusterService({ name: 'kube-dns', namespace: 'kube-system', labels: dnsServiceLabels }, address, [
+      ...dnsPorts.map((one) => ({ ...one, targetPort: server.port })),
+      ...more.map((one) => ({ ...one, targetPort: one.port })),
+    ]),
     {
       apiVersion: 'discovery.k8s.io/v1',
       kind: 'EndpointSlice',
       metadata: { name: 'kube-dns', namespace: 'kube-system', labels: { ...dnsServiceLabels, [serviceNameLabel]: 'kube-dns' } },
       addressType: familyOf(server.ip),
       endpoints: [{ addresses: [server.ip], conditions: { ready: true } }],
-      ports: dnsPorts.map((one) => ({ ...one, port: server.port })),
+      ports,
     },
+    ...(server.hasMetricsPort ? [endpoints] : []),
   ]
 }
 
@@ -183,7 +196,7 @@ export function serviceEndpoints(servers: readonly ServerAddress[]): BootstrapOb
   const endpoints = {
     apiVersion: 'v1',
     kind: 'Endpoints',
-    metadata: { name: 'kubernetes', namespace: 'default', labels: { 'endpointslice.kubernetes.io/skip-mirror': 'true' } },
+    metadata: { name: 'kubernetes', namespace: 'default', labels: skipMirror },
     subsets: groups.map(({ number, ips }) => ({ addresses: ips.map((ip) => ({ ip })), ports: [{ ...port, port: number }] })),
   }
   const slices = groups.map(({ number, ips }, i) => ({

@@ -2,6 +2,7 @@
 import { ApiError } from '../../api/meta/status.js'
 import { asCheck, asTimer, type Timer } from '../../base/clock.js'
 import { CodedError, messageOf } from '../../base/errors.js'
+import { createQueueMetrics } from '../../base/queue-metrics.js'
 import type { Context } from '../../kernel/context.js'
 
 const retryMs = 500
@@ -13,7 +14,7 @@ export interface ReconcileQueue {
 
 /**
  * Calls `reconcile` for each added name until the server stops. `reconcile` may return a delay in milliseconds to requeue the name. An
- * ApiError or CodedError is retried. Any other error is a bug and crashes the actor. `label` names the controller in logs. `mayWrite` says
+ * ApiError or CodedError is retried. Any other error is a bug and crashes the actor. `label` names the controller in logs and metrics. `mayWrite` says
  * whether a requeued name has something to write, for the barrier.
  */
 export function startReconciler(
@@ -25,15 +26,18 @@ export function startReconciler(
   const { signal, clock, log } = context
   const names = new Set<string>()
   const timers = new Map<string, Timer>()
+  const metrics = createQueueMetrics(context.metrics, context.steadyClock, label)
   let wake = (): void => {}
   const isHeld = (): boolean => context.resets.state.phase === 'held'
   const add = (name: string): void => {
     names.add(name)
+    metrics.added(name)
     wake()
   }
   const requeue = (name: string, afterMs: number | undefined, isRetry = false): void => {
     timers.get(name)?.cancel()
     timers.delete(name)
+    if (afterMs !== undefined) metrics.delayed()
     if (afterMs !== undefined && !signal.aborted)
       timers.set(
         name,
@@ -47,7 +51,7 @@ export function startReconciler(
   const failed = (name: string, error: unknown): void => {
     if (!(error instanceof CodedError || error instanceof ApiError)) throw error
     if (!signal.aborted && !isHeld()) log.warn('Reconcile failed; retrying', { what: label, name, message: messageOf(error) })
-    if (isHeld()) names.add(name)
+    if (isHeld()) add(name)
     else requeue(name, retryMs, true)
   }
   signal.addEventListener('abort', () => wake(), { once: true })
@@ -58,12 +62,16 @@ export function startReconciler(
       const taken = isHeld() ? [] : [...names]
       for (const name of taken) names.delete(name)
       const done = Promise.all(
-        taken.map((name) =>
-          reconcile(name).then(
+        taken.map((name) => {
+          metrics.started(name)
+          const reconciled = reconcile(name)
+          const finished = (): void => metrics.finished(name)
+          reconciled.then(finished, finished)
+          return reconciled.then(
             (afterMs) => requeue(name, afterMs),
             (error: unknown) => failed(name, error),
-          ),
-        ),
+          )
+        }),
       )
       if (taken.length > 0) context.activity.during({ kind: 'work', what: `${label}: reconciling ${taken[0]}` }, done, signal)
       await done

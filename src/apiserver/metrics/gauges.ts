@@ -42,6 +42,30 @@ export interface GaugeSources {
 
 /** Returns a function that refreshes the gauges. Call it before each scrape. */
 export function createGauges({ kubernetesVersion, metrics, stored, usage, storedBytes, lookup }: GaugeSources): () => Promise<void> {
+  setBuildInfo(metrics, kubernetesVersion)
+  const objects = stored && metrics.gauge('apiserver_resource_objects', 'Number of stored objects by resource.')
+  const older =
+    stored && metrics.gauge('apiserver_storage_objects', 'Number of stored objects by kind. Superseded by apiserver_resource_objects.')
+  const size = storedBytes && metrics.gauge('apiserver_storage_size_bytes', 'Size of the storage database in bytes.')
+  const unavailable = metrics.gauge('aggregator_unavailable_apiservice', 'APIServices which are marked as unavailable, by name.')
+  // This replaces the kernel's series, which describe only the actor's thread.
+  if (usage) metrics.onCollect('process', processGauges(metrics, usage))
+  return async () => {
+    for (const one of [objects, older, unavailable]) one?.reset()
+    for (const { group, plural, objects: count } of stored?.() ?? []) {
+      objects?.set(count, { group, resource: plural })
+      older?.set(count, { resource: group === '' ? plural : `${plural}.${group}` })
+    }
+    for (const { metadata, status } of lookup.list<APIService>(apiServices)) {
+      const isAvailable = status?.conditions?.some(({ type, status: state }) => type === 'Available' && state === 'True')
+      unavailable.set(isAvailable ? 0 : 1, { name: metadata?.name ?? '' })
+    }
+    const bytes = await storedBytes?.()
+    if (bytes !== undefined) size?.set(bytes, { storage_cluster_id: 'etcd-0' })
+  }
+}
+
+export function setBuildInfo(metrics: Metrics, kubernetesVersion: KubernetesVersion): void {
   const { major, minor, gitVersion, gitCommit, gitTreeState, buildDate, goVersion, compiler, platform } = versionInfo(kubernetesVersion)
   metrics.gauge('kubernetes_build_info', 'Which build of Kubernetes this is; always 1.').set(1, {
     major,
@@ -54,31 +78,10 @@ export function createGauges({ kubernetesVersion, metrics, stored, usage, stored
     compiler,
     platform,
   })
-  const objects = stored && metrics.gauge('apiserver_resource_objects', 'Number of stored objects by resource.')
-  const older =
-    stored && metrics.gauge('apiserver_storage_objects', 'Number of stored objects by kind. Superseded by apiserver_resource_objects.')
-  const size = storedBytes && metrics.gauge('apiserver_storage_size_bytes', 'Size of the storage database in bytes.')
-  const unavailable = metrics.gauge('aggregator_unavailable_apiservice', 'APIServices which are marked as unavailable, by name.')
-  const used = usage && processGauges(metrics)
-  return async () => {
-    for (const one of [objects, older, unavailable]) one?.reset()
-    for (const { group, plural, objects: count } of stored?.() ?? []) {
-      objects?.set(count, { group, resource: plural })
-      older?.set(count, { resource: group === '' ? plural : `${plural}.${group}` })
-    }
-    for (const { metadata, status } of lookup.list<APIService>(apiServices)) {
-      const isAvailable = status?.conditions?.some(({ type, status: state }) => type === 'Available' && state === 'True')
-      unavailable.set(isAvailable ? 0 : 1, { name: metadata?.name ?? '' })
-    }
-    if (usage) used?.(usage())
-    const bytes = await storedBytes?.()
-    if (bytes !== undefined) size?.set(bytes, { storage_cluster_id: 'etcd-0' })
-  }
 }
 
-function processGauges(metrics: Metrics): (usage: ProcessUsage) => void {
-  const cpu = metrics.counter('process_cpu_seconds_total', 'Total user and system CPU time spent in seconds.')
-  let cpuSeconds = 0
+function processGauges(metrics: Metrics, measure: () => ProcessUsage): () => void {
+  const cpu = metrics.total('process_cpu_seconds_total', 'Total user and system CPU time spent in seconds.')
   const gauges: Readonly<Record<Exclude<keyof ProcessUsage, 'cpuSeconds'>, Gauge>> = {
     residentBytes: metrics.gauge('process_resident_memory_bytes', 'Resident memory size in bytes.'),
     virtualBytes: metrics.gauge('process_virtual_memory_bytes', 'Virtual memory size in bytes.'),
@@ -86,9 +89,9 @@ function processGauges(metrics: Metrics): (usage: ProcessUsage) => void {
     openFiles: metrics.gauge('process_open_fds', 'Number of open file descriptors.'),
     openFilesMax: metrics.gauge('process_max_fds', 'Maximum number of open file descriptors.'),
   }
-  return (usage) => {
-    cpu.add(usage.cpuSeconds - cpuSeconds)
-    cpuSeconds = usage.cpuSeconds
+  return () => {
+    const usage = measure()
+    cpu.set(usage.cpuSeconds)
     for (const [name, gauge] of Object.entries(gauges)) gauge.set(usage[name as keyof typeof gauges])
   }
 }

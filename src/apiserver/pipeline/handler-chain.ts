@@ -7,6 +7,7 @@ import { whyPath } from '../../api/causes/explanation.js'
 import { isGateOn } from '../../api/gates/history.js'
 import { removedIn } from '../../api/kinds/deprecations.js'
 import type { Registry } from '../../api/registry.js'
+import { renderSnapshot, sumSnapshots } from '../../base/metrics.js'
 import { effectiveFlags } from '../../flags/effective-flags.js'
 import { kubeApiServer } from '../../flags/kube-apiserver.js'
 import type { CreateHeaderCompression } from '../../http/listener.js'
@@ -34,6 +35,7 @@ import { createMaxInFlight } from '../flowcontrol/max-in-flight.js'
 import { type FlowControlSettings, flowControlDefault } from '../flowcontrol/protocol.js'
 import { messageKubelet } from '../kubelets/messages.js'
 import { createKubelets, type KubeletsOptions } from '../kubelets/select.js'
+import { Components } from '../metrics/components.js'
 import { createGauges, type ProcessUsage, type StoredKind } from '../metrics/gauges.js'
 import { createRequestMetrics } from '../metrics/requests.js'
 import type { Crypto } from '../ports/crypto.js'
@@ -101,6 +103,10 @@ export interface HandlerChainOptions extends AddonApisOptions, Pick<KubeletsOpti
   readonly stored?: (() => Iterable<StoredKind>) | undefined
   readonly usage?: (() => ProcessUsage) | undefined
   readonly storedBytes?: (() => Promise<number | undefined>) | undefined
+  /** Whether the pod network relays the components' metrics ports to this server. */
+  readonly hasMetricsPorts?: boolean
+  /** Whether /metrics also has the series of the scheduler and of the controllers' queues. */
+  readonly includesComponents?: boolean | undefined
   /** The body of /configz. */
   readonly configuration?: Readonly<Record<string, unknown>>
   /** The flags as given, by name, for /flagz. */
@@ -146,6 +152,7 @@ export function createHandlerChain(options: HandlerChainOptions): Pipeline {
   const { flowControl = flowControlDefault, requestTimeoutMs = requestTimeoutMsDefault } = options
   const flow = createFlowControl({ context, settings: flowControl, lookup, crypto, requestTimeoutMs })
   const addons = new AddonApis(options)
+  const components = new Components({ context, lookup, authorizer: identity.authorizer, kubernetesVersion })
   const paths = createPaths({
     kubernetesVersion,
     gates,
@@ -164,8 +171,8 @@ export function createHandlerChain(options: HandlerChainOptions): Pipeline {
     checks: serverChecks(lookup, readiness, context.clock, options.livezGraceMs),
     metrics: async () => {
       flow.gauge()
-      await gauge()
-      return context.metrics.text()
+      const [others] = await Promise.all([options.includesComponents ? components.schedulerAndQueues() : [], gauge()])
+      return renderSnapshot(sumSnapshots([context.metrics.snapshot(), others]))
     },
     crypto,
     issuer: identity.issuer,
@@ -184,7 +191,16 @@ export function createHandlerChain(options: HandlerChainOptions): Pipeline {
     paths: (call) => ((call.path === whyPath && options.why) || paths)(call),
     resources: options.handler,
     reviews: createReviews({ clock: context.clock, registry, ...identity, admission }),
-    streams: createStreams({ context, kubelets: createKubelets(options), gates, lookup, admission, forwarding: options.forwarding }),
+    streams: createStreams({
+      context,
+      kubelets: createKubelets(options),
+      gates,
+      lookup,
+      admission,
+      components,
+      forwarding: options.forwarding,
+    }),
+    metricsPorts: options.hasMetricsPorts ? components : undefined,
     localKubelet: (node) => messageKubelet(context, options.compression, node),
     kubeletPort: (incoming) => kubeletPortInfo(incoming, lookup),
     ready: () => readiness.wait(),

@@ -13,6 +13,7 @@ import type { Setbacks } from '../causes/setbacks.js'
 import type { FaultFilter } from '../faults/filter.js'
 import type { FlowControl } from '../flowcontrol/control.js'
 import type { Kubelet } from '../kubelets/kubelet.js'
+import type { Components } from '../metrics/components.js'
 import type { RequestMetrics } from '../metrics/requests.js'
 import type { ProtobufEncoder } from '../response/protobuf-encoding.js'
 import type { Lookup } from '../watch-cache/lookup.js'
@@ -42,6 +43,8 @@ export interface PipelineOptions {
   readonly streams: (target: ResourceTarget) => StreamHandler | undefined
   /** Recognizes requests that came to a node's kubelet port. */
   readonly kubeletPort: (incoming: HttpRequest) => RequestInfo | undefined
+  /** Absent unless the cluster has a pod network, which has the components' metrics ports. */
+  readonly metricsPorts?: Components | undefined
   readonly localKubelet: (node: string) => Kubelet
   /** Finds the extension API server for a path. */
   readonly extensions: { at(path: string): ExtensionServer | undefined }

@@ -10,6 +10,7 @@
  */
 
 import { ApiError } from '../../api/meta/status.js'
+import { metricsPortOf } from '../../base/pod-route.js'
 import type { HttpRequest, HttpResponse, Serve } from '../../http/listener.js'
 import type { Audit } from '../audit/audit.js'
 import type { AuditContext } from '../audit/context.js'
@@ -46,13 +47,14 @@ export function createPipeline(options: PipelineOptions): Pipeline {
     const path = mark < 0 ? url : url.slice(0, mark)
     const query = new URLSearchParams(mark < 0 ? '' : url.slice(mark + 1))
     let info: RequestInfo | undefined
+    let forKubelet: RequestInfo | undefined
     let requester: User | undefined
     let response: HttpResponse
     let auditContext: AuditContext | undefined
     const waits: Waits = { queue: 0, mutating: 0, validating: 0 }
     const trace = incoming.actor ? undefined : new ClientTrace(context.outside, incoming)
     try {
-      const forKubelet = options.kubeletPort(incoming)
+      forKubelet = options.kubeletPort(incoming)
       info = forKubelet ?? requestInfo(incoming.method, path, query)
       // Until the bootstrap RBAC policy and service accounts exist, every request would be denied, so early requests wait.
       const isControl = !forKubelet && isTestControl(path)
@@ -100,6 +102,8 @@ export function createPipeline(options: PipelineOptions): Pipeline {
     }
     if (auditContext) response = await auditContext.follow(response, info !== undefined && isLongRunning(info))
     trace?.responded(response)
+    // A kubelet that is slow or down must not use up the API server's error budget.
+    if (forKubelet) return response
     metrics.observe(info, {
       status: 'status' in response ? response.status : 101,
       elapsedMs: context.clock.monotonic() - started,
@@ -111,9 +115,24 @@ export function createPipeline(options: PipelineOptions): Pipeline {
   }
 
   return {
-    serve: (incoming) => serve(incoming, () => authenticator.authenticate(incoming)),
+    serve: (incoming) => serveMetricsPort(options, incoming) ?? serve(incoming, () => authenticator.authenticate(incoming)),
     serveAs: (user, incoming) => serve(incoming, () => user),
   }
+}
+
+/** Returns undefined unless the request came to a component's metrics port. */
+function serveMetricsPort(options: PipelineOptions, incoming: HttpRequest): Promise<HttpResponse> | undefined {
+  const { metricsPorts: components, authenticator } = options
+  const port = components && metricsPortOf(incoming.remote)
+  if (!port) return undefined
+  const [path = ''] = incoming.url.split('?', 1)
+  const query = new URLSearchParams(incoming.url.slice(path.length + 1))
+  const user = async (): Promise<User> => {
+    await options.ready()
+    return authenticator.authenticate(incoming)
+  }
+  const respond = async () => components.serve(components.targetOf(port), { method: incoming.method, path, query, user })
+  return respond().catch((error: unknown) => errorResponse(options, error, { incoming, query, headers: {} }))
 }
 
 /** Generates UUID-shaped audit IDs from a per-server random prefix and a counter. A fresh UUID would cost more than a cached read. */

@@ -37,7 +37,7 @@ export interface ResourceSettings {
   /** This server's address, published in the endpoints of default/kubernetes. */
   readonly advertise?: { readonly ip: string; readonly port: number }
   /** The cluster DNS address, published as the endpoint of kube-system/kube-dns. If absent, that Service is not created. */
-  readonly nameServer?: { readonly ip: string; readonly port: number }
+  readonly nameServer?: { readonly ip: string; readonly port: number; readonly hasMetricsPort?: boolean }
   /** The client certificate that this server presents to extension servers. */
   readonly proxyClient?: ProxyClient
   /** Data of the ConfigMap kube-system/extension-apiserver-authentication. */

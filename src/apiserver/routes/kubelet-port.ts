@@ -3,9 +3,7 @@
  * kubelet does (pkg/kubelet/server/auth.go) and asks the kubelet by message. Such a connection never reaches the API itself.
  */
 
-import { serviceUnavailable } from '../../api/meta/status.js'
 import type { Registry } from '../../api/registry.js'
-import type { Node } from '../../api/types/core-v1.js'
 import { kubeletPortNodeIp } from '../../base/pod-route.js'
 import type { HttpRequest, HttpResponse } from '../../http/listener.js'
 import { permissionFor } from '../../kubelet-api/permissions.js'
@@ -13,6 +11,7 @@ import type { Authorizer } from '../authz/authorizer.js'
 import { authorizeOrForbid } from '../authz/forbidden.js'
 import { retryWhenResolved } from '../authz/pending-decision.js'
 import type { Kubelet } from '../kubelets/kubelet.js'
+import { nodeWithAddress } from '../kubelets/node-address.js'
 import type { User } from '../pipeline/request.js'
 import { type RequestInfo, requestInfo } from '../pipeline/router.js'
 import { throwUnavailable } from '../streaming/proxy.js'
@@ -21,11 +20,7 @@ import type { Lookup } from '../watch-cache/lookup.js'
 /** Describes a request to a kubelet's port as one for its Node. Undefined for a request to the API. */
 export function kubeletPortInfo({ remote, method }: HttpRequest, lookup: Lookup): RequestInfo | undefined {
   const ip = kubeletPortNodeIp(remote)
-  if (!ip) return undefined
-  const nodes = lookup.list<Node>({ group: '', resource: 'nodes' })
-  const node = nodes.find(({ status }) => status?.addresses?.some(({ address }) => address === ip))
-  if (!node) throw serviceUnavailable(`no Node has the address ${ip}`)
-  return requestInfo(method, `/api/v1/nodes/${node.metadata.name}/proxy`, new URLSearchParams())
+  return ip ? requestInfo(method, `/api/v1/nodes/${nodeWithAddress(lookup, ip).metadata.name}/proxy`, new URLSearchParams()) : undefined
 }
 
 export async function serveKubeletPort(

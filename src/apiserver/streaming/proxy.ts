@@ -6,13 +6,16 @@
  */
 
 import { ApiError, badRequest, notFound, serviceUnavailable } from '../../api/meta/status.js'
+import { actorOfPod, allControllers } from '../../api/pods/actor-pods.js'
 import type { Service } from '../../api/types/core-v1.js'
 import type { EndpointSlice } from '../../api/types/discovery-v1.js'
 import { CodedError } from '../../base/errors.js'
+import { type Component, metricsPorts } from '../../base/pod-route.js'
 import { getOwn, put } from '../../base/records.js'
 import type { ByteDuplex, HttpRequest, HttpResponse } from '../../http/listener.js'
 import { splice } from '../../http/upgrade.js'
 import type { DialTarget, Kubelet, Kubelets } from '../kubelets/kubelet.js'
+import { type Components, type ComponentTarget, componentTarget } from '../metrics/components.js'
 import type { ApiCall, ResourceTarget } from '../pipeline/request.js'
 import type { ExchangeResponse, Forwarding, HeaderList } from '../ports/forwarding.js'
 import { reasonOf } from '../ports/outbound.js'
@@ -24,6 +27,7 @@ import { relink } from './relink.js'
 interface Options {
   readonly kubelets: Kubelets
   readonly lookup: Lookup
+  readonly components: Components
   /** Absent in the simulator. */
   readonly forwarding: Forwarding | undefined
 }
@@ -43,6 +47,11 @@ export async function serveProxy(call: ApiCall, incoming: HttpRequest, options: 
   const base = call.path.slice(0, call.path.length - target.rest.length).replace(/\/$/, '')
   const mark = incoming.url.indexOf('?')
   const query = mark < 0 ? '' : incoming.url.slice(mark)
+  const component = componentAt(target, options)
+  if (component) {
+    const request = { method: call.method, path: `/${target.rest}`, query: call.query, user: async () => call.user }
+    return options.components.serve(component, request)
+  }
   const to = await destinationOf(target, options)
   if (target.rest === '' && !call.path.endsWith('/') && (call.method === 'GET' || call.method === 'HEAD'))
     return { type: 'whole', status: 301, headers: { location: `${call.path}/${query}` }, body: '' }
@@ -50,6 +59,24 @@ export async function serveProxy(call: ApiCall, incoming: HttpRequest, options: 
   return (!to.pod && to.port === to.kubelet.port ? to.kubelet.proxy(path, incoming) : relay(incoming, to, path, base, options)).catch(
     throwUnavailable,
   )
+}
+
+/** The component whose metrics port the target names: on a local node, on an actor's pod, or on the Service kube-dns. */
+function componentAt({ kind, namespace, name }: ResourceTarget, { components, lookup }: Options): ComponentTarget | undefined {
+  const [, host, port] = splitName(name, kind.kind)
+  const component = (Object.keys(metricsPorts) as Component[]).find((one) => String(metricsPorts[one]) === port)
+  if (kind.kind === 'Node') return component && components.isLocal(host) ? componentTarget(component, host) : undefined
+  if (kind.kind === 'Pod') {
+    const pod = component && lookup.get({ group: '', resource: 'pods' }, namespace, host)
+    const actor = pod && actorOfPod(pod)
+    if (!actor) return undefined
+    const found = componentTarget(component, nodeOf(pod) ?? '', Number(actor.split('-')[1]))
+    return found.actor === actor || (component === 'controllers' && actor === allControllers) ? found : undefined
+  }
+  if (namespace !== 'kube-system' || host !== 'kube-dns' || (component !== 'dns' && port !== 'metrics')) return undefined
+  const service = lookup.get<Service>({ group: '', resource: 'services' }, namespace, host)
+  // With a selector, it leads to a user's own server.
+  return service && !service.spec?.selector ? componentTarget('dns', '') : undefined
 }
 
 export function throwUnavailable(error: unknown): never {

@@ -4,6 +4,7 @@ import type { Gates } from '../../api/gates/history.js'
 import type { Context } from '../../kernel/context.js'
 import type { UnstoredAdmission } from '../admission/unstored.js'
 import type { Kubelets } from '../kubelets/kubelet.js'
+import type { Components } from '../metrics/components.js'
 import type { StreamHandler } from '../pipeline/options.js'
 import type { ResourceTarget } from '../pipeline/request.js'
 import type { Forwarding } from '../ports/forwarding.js'
@@ -15,6 +16,7 @@ export interface StreamsOptions {
   readonly context: Context
   readonly kubelets: Kubelets
   readonly lookup: Lookup
+  readonly components: Components
   readonly forwarding: Forwarding | undefined
   readonly gates: Gates
   readonly admission: Pick<UnstoredAdmission, 'connect'>

@@ -5,6 +5,7 @@
 import { readFileSync } from 'node:fs'
 import { messageOf } from '../../base/errors.js'
 import type { Context } from '../../kernel/context.js'
+import { withRequestMetrics } from '../request-metrics.js'
 import type { Transport } from '../transport.js'
 import { createActorTransport } from '../transport-actor.js'
 
@@ -66,8 +67,9 @@ export function nodeTransport({ kubeconfig }: { readonly kubeconfig?: string }, 
   if (kubeconfig === undefined) return createActorTransport(context)
   const opened = follow(kubeconfig, context)
   opened.catch((error) => context.crash(error))
-  return {
+  const transport: Transport = {
     request: async (request, options) => (await opened).request(request, options),
     open: async (request, options) => (await opened).open(request, options),
   }
+  return withRequestMetrics(transport, context)
 }

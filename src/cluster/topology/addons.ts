@@ -15,7 +15,7 @@ import type { SupervisorSpec, WorkerSpec } from '../../kernel/supervision/child-
 import { forwardActorLogs, type LogsHost } from '../handle/collected-logs.js'
 import { electionOf } from './leader-election.js'
 import { mapWorkers, workersOf } from './placement.js'
-import { podRangesOf, podRouteOf } from './pod-network.js'
+import { hasScrapeTargets, podRangesOf, podRouteOf, storeEndpointsOf } from './pod-network.js'
 import type { ClusterEnvironment } from './topology.js'
 import { extendConfig, supervisor, worker } from './workers.js'
 
@@ -29,7 +29,8 @@ function factsOf(settings: ClusterSettings, environment: ClusterEnvironment): Cl
   }
 }
 
-function systemOf(settings: ClusterSettings, { nameServer }: ClusterEnvironment): SystemConfig {
+function systemOf(settings: ClusterSettings, environment: ClusterEnvironment): SystemConfig {
+  const { nameServer } = environment
   const { components, nodeConfigs = {}, serviceCidr } = settings
   const { allocate, clusterCidr } = podRangesOf(settings)
   const hasKubelets = components?.hasKubelets !== false
@@ -39,7 +40,9 @@ function systemOf(settings: ClusterSettings, { nameServer }: ClusterEnvironment)
     ),
     dnsIp: hasKubelets ? (nameServer?.endpoint ?? nameServer?.ip) : undefined,
     hasProxies: hasKubelets && components?.hasProxies !== false,
-    replicaIps: {},
+    replicaIps: Object.fromEntries(
+      (hasScrapeTargets(settings, environment) ? storeEndpointsOf(settings) : []).map((ip, i) => [`store-${i + 2}`, ip]),
+    ),
     serviceCidr,
     podCidr: allocate ? clusterCidr : undefined,
     isPassive: Boolean(settings.externalEtcd) && (!hasKubelets || settings.nodes.length === 0),

@@ -24,6 +24,7 @@ interface Endpoints {
   readonly published?: readonly PublishedPort[]
   readonly runtimeSocket: string
   readonly nameServer?: NameServer
+  readonly externalEtcd?: object
 }
 
 export function podRangesOf({ components, runtime, advertiseAddress }: ClusterSettings): {
@@ -48,6 +49,11 @@ function addressIn(range: string, offset: number): string {
 
 /** It lies in the first node-sized part of the pod range, which no node gets. */
 export const dnsEndpointOf = (settings: ClusterSettings): string => addressIn(podRangesOf(settings).clusterCidr, 10)
+
+/** A node has only one port 2381, so the second and later store replicas have addresses of their own, after that of DNS. */
+export function storeEndpointsOf(settings: ClusterSettings): string[] {
+  return Array.from({ length: settings.replicas - 1 }, (_, i) => addressIn(podRangesOf(settings).clusterCidr, 11 + i))
+}
 
 /** In a cluster that spans hosts, every node serves the one endpoint of kube-dns. Port 53 may belong to the host's own resolver. */
 export function nodeLocalDnsOf(settings: ClusterSettings): { service: string; endpoint: { ip: string; port: number } } | undefined {
@@ -101,7 +107,7 @@ export function nodeIpamOf(settings: ClusterSettings): ControllerConfig['nodeIpa
 
 export function podNetworkConfig(
   settings: ClusterSettings,
-  { port, morePorts = [], published = [], runtimeSocket, nameServer }: Endpoints,
+  { port, morePorts = [], published = [], runtimeSocket, nameServer, externalEtcd }: Endpoints,
 ): PodNetworkConfig {
   const { serviceCidr, nodes, components } = settings
   const host = settings.host === '0.0.0.0' || settings.host === '::' ? '127.0.0.1' : settings.host
@@ -113,6 +119,13 @@ export function podNetworkConfig(
     nodes: nodes.map(({ name, ip, podCidr }) => ({ name, ip, podCidr })),
     apiServers: [port, ...morePorts].map((own) => ({ host, port: own })),
     ...(nameServer?.endpoint ? { dns: { ip: nameServer.endpoint, server: { host: nameServer.ip, port: nameServer.port } } } : {}),
+    controlPlane: [
+      ...(components?.hasScheduler === false ? [] : (['scheduler'] as const)),
+      'controllers',
+      ...(externalEtcd ? [] : (['store'] as const)),
+    ],
+    ...(settings.hasActorPods && { hasControlPlaneEverywhere: true }),
+    storeIps: storeEndpointsOf(settings),
     hasProxies: components?.hasProxies !== false,
     published,
     hostLoopbackPorts: settings.hostLoopbackPorts ?? [],
@@ -121,6 +134,13 @@ export function podNetworkConfig(
 }
 
 const hasPodNetwork = ({ runtime }: ClusterSettings, { runtimeSocket }: Endpoints): boolean => runtime === 'oci' && runtimeSocket !== ''
+
+/**
+ * Whether a scraper finds the scheduler, the controllers and the proxies on their own ports. Otherwise the API server and the kubelets
+ * also serve their series, which would be counted twice if it did.
+ */
+export const hasScrapeTargets = (settings: ClusterSettings, environment: Endpoints): boolean =>
+  settings.hasActorPods === true && hasPodNetwork(settings, environment)
 
 type ApiServerNetwork = Pick<ApiServerConfig, 'advertiseAddress' | 'nameServer' | 'podNetwork' | 'networkPolicyWarning'>
 
@@ -138,7 +158,7 @@ export function apiServerNetwork(settings: ClusterSettings, environment: Endpoin
   return {
     advertiseAddress: gateway,
     podNetwork: { socket, ranges },
-    ...(dns ? { nameServer: { ip: dns.ip, port: 53 } } : {}),
+    ...(dns ? { nameServer: { ip: dns.ip, port: 53, hasMetricsPort: true } } : {}),
     ...(hasProxies ? {} : unenforced('while the proxies are disabled')),
   }
 }

@@ -30,7 +30,7 @@ import { controllerAccounts, controllerWorkers, prefillOf } from './controllers.
 import { kwokObstacle } from './kwok.js'
 import { electionOf, electorOf } from './leader-election.js'
 import type { NameServer } from './name-server.js'
-import { apiServerNetwork, dnsNetwork, podRangesOf, proxyNetwork } from './pod-network.js'
+import { apiServerNetwork, dnsNetwork, hasScrapeTargets, podRangesOf, proxyNetwork } from './pod-network.js'
 import { supervisor, worker } from './workers.js'
 
 /** The paths, ports and keys that are prepared before the tree is built. */
@@ -184,7 +184,11 @@ function apiServers(settings: ClusterSettings, environment: ClusterEnvironment, 
   const { port, morePorts = [] } = environment
   return [port, ...morePorts].map((own, i) => {
     const name = i === 0 ? 'apiserver' : `apiserver-${i + 1}`
-    const spec = worker('apiserver', name, { port: own, ...apiServerConfig(settings, environment, replicas) })
+    const spec = worker('apiserver', name, {
+      port: own,
+      includesComponentMetrics: i === 0 && !hasScrapeTargets(settings, environment),
+      ...apiServerConfig(settings, environment, replicas),
+    })
     return { ...spec, start: { ...spec.start, heapMiB: limits.heapMiBBusy } }
   })
 }
@@ -265,6 +269,7 @@ export function nodeSupervisor(node: NodeSettings, settings: ClusterSettings, en
             ...namesFor(settings, environment),
             ...mountsFor(node, settings, environment),
             ...(settings.portMap ? { portMap: settings.portMap } : {}),
+            ...(hasScrapeTargets(settings, environment) ? { omitsProxyMetrics: true } : {}),
             ...(settings.retainsLogs ? { retainsLogs: true } : {}),
             ...(settings.skipsSimulatedWaits ? { skipsSimulatedWaits: true } : {}),
             ...(settings.standIns ? { standIns: settings.standIns } : {}),

@@ -13,6 +13,7 @@ import { InvariantError } from '../../base/assert.js'
 import type { TimerPurpose } from '../../base/clock.js'
 import { CodedError, messageOf } from '../../base/errors.js'
 import { bugFieldOf } from '../../base/programming-error.js'
+import { createQueueMetrics } from '../../base/queue-metrics.js'
 import { startReconcile } from '../../client/causes.js'
 import type { Client } from '../../client/client.js'
 import { createReadYourWrites, type ReadYourWrites } from '../../client/consistency.js'
@@ -25,6 +26,7 @@ import type { Context } from '../../kernel/context.js'
 import { IdleTracker } from './activation/idle.js'
 import type { ControllerCrypto } from './crypto.js'
 import { PolledKeys } from './polled-keys.js'
+import { queueNameOf } from './queue-names.js'
 import type { ControllerSettings } from './settings.js'
 
 /** The result of a reconcile. An empty result means that the key needs no work until the next event. */
@@ -113,7 +115,9 @@ export function runController(
   { context, client, settings = {}, ports = {}, writes = createReadYourWrites(), idle = new IdleTracker(context) }: ControllerOptions,
 ): () => unknown {
   const tracked: Context = { ...context, clock: idle.clock }
-  const queue = createWorkQueue(idle.clock)
+  const queue = createWorkQueue(idle.clock, {
+    metrics: createQueueMetrics(context.metrics, context.steadyClock, queueNameOf(controller.name)),
+  })
   context.activity.declare(queue.tasks, context.signal)
   const polled = new PolledKeys()
   context.activity.declare((goals, kinds) => polled.tasks(goals, kinds), context.signal)
@@ -124,12 +128,6 @@ export function runController(
     component: controller.component ?? controller.name,
     skipsNormal: settings.skipsNormalEvents,
   })
-  const durations = context.metrics.histogram(
-    'workqueue_work_duration_seconds',
-    'How long processing an item takes',
-    [0.001, 0.01, 0.1, 1, 10],
-  )
-  const retries = context.metrics.counter('workqueue_retries_total', 'Retries handled by the workqueue')
   const kit: ControllerKit = {
     context: tracked,
     client,
@@ -158,14 +156,12 @@ export function runController(
 
   async function runWorker(): Promise<void> {
     for (let key = await queue.next(); key !== undefined; key = await queue.next()) {
-      const startedAt = context.clock.monotonic()
       const done = idle.begin()
       try {
         await processKey(key)
       } finally {
         queue.done(key)
         done()
-        durations.observe((context.clock.monotonic() - startedAt) / 1000)
       }
     }
   }
@@ -194,7 +190,6 @@ export function runController(
       if (context.signal.aborted) return
       const level = isConflict(error) || isNamespaceTerminating(error) ? 'debug' : 'warn'
       context.log[level]('reconcile failed', { key, failures: queue.failures(key) + 1, error: messageOf(error), ...bugFieldOf(error) })
-      retries.add()
       queue.addRateLimited(key)
     }
   }

@@ -24,6 +24,7 @@ import type { RunningActor } from '../running-actor.js'
 import { type Control, serveControl } from './control.js'
 import { controlRecording, deliver, isRecordingMessage } from './dispatch.js'
 import type { FromThread, ThreadStart, ToThread } from './messages.js'
+import { measureOwnUsage } from './own-usage.js'
 import { createPortLink } from './port-link.js'
 import { currentRegistrar, type RunActor, type WorkerSlot } from './shared-worker.js'
 import { createFatalFaultInjector } from './thread-faults.js'
@@ -131,6 +132,7 @@ class WorkerActor {
       finished: () => this.#post({ type: 'finish' }),
       supervise: (request) => this.#post({ type: 'supervise', request }),
       tracing: { unrecordedSlots, ringEvents: this.#workerSlot.solo ? 512 : 32 },
+      usage: this.#workerSlot.solo ? measureOwnUsage() : undefined,
       waiting: (waits) => this.#post({ type: 'waiting', waits }),
       currentMessage: (message) => publishCurrentMessage(heartbeat, message),
       connect: (peer) => this.#connect(peer),

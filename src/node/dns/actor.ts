@@ -19,6 +19,7 @@ import type { DnsConfig } from './config.js'
 import type { Backends } from './corefile/plugin.js'
 import type { HostAddresses } from './machine-names.js'
 import { type DnsResponse, emptyResponse } from './message.js'
+import { createDnsMetrics } from './metrics.js'
 import { noticeReporter } from './notices.js'
 import { createResolver, type Resolver } from './resolver.js'
 import type { NameSockets, Query } from './sockets.js'
@@ -56,18 +57,19 @@ export const dnsActor: Behaviour<NoProtocol, DnsConfig, DnsPorts> = {
       log: ({ name, type }) => context.log.info('DNS query', { name, type }),
     }
     const resolver = followConfiguration(context, client, cluster, backends, hostAddresses(config, ports))
-    const requests = context.metrics.counter('dns_requests_total', 'DNS queries received')
+    const record = createDnsMetrics(context.metrics)
     let isListening = false
 
     async function resolveQuery(query: Query): Promise<DnsResponse | Uint8Array> {
-      requests.add(1)
       if (!(await waitForSync(context, synced))) return emptyResponse('SERVFAIL')
       return resolver().answer(query)
     }
     async function listen(): Promise<void> {
       for (let retryMs = retryMsMin; !context.signal.aborted; retryMs = Math.min(retryMs * 2, retryMsMax))
         try {
-          await sockets.serve(config, resolveQuery)
+          await sockets.serve(config, resolveQuery, (exchange) =>
+            record(exchange, exchange.question && resolver().zoneOf(exchange.question)),
+          )
           isListening = true
           context.problem('listen', undefined)
           return

@@ -9,6 +9,17 @@ export interface Query {
   readonly bytes: Uint8Array
 }
 
+/** A query and the response that it got. */
+export interface Exchange extends Pick<Query, 'protocol'> {
+  /** Undefined for a query that was refused as malformed or unsupported. */
+  readonly question: Question | undefined
+  /** The EDNS DO bit. */
+  readonly wantsDnssec: boolean
+  readonly queryBytes: number
+  readonly response: Uint8Array
+  readonly elapsedMs: number
+}
+
 /** A DNS server, or the host's resolvers. */
 export type Upstream = { readonly ip: string; readonly port: number } | 'host'
 
@@ -22,7 +33,11 @@ export interface NameSockets {
    * Starts serving. The handler returns a response, or the raw response of another resolver. Rejects with the system's error code, such as
    * 'EADDRINUSE', if the address cannot be bound.
    */
-  serve(at: { readonly ip: string; readonly port: number }, answer: (query: Query) => Promise<DnsResponse | Uint8Array>): Promise<void>
+  serve(
+    at: { readonly ip: string; readonly port: number },
+    answer: (query: Query) => Promise<DnsResponse | Uint8Array>,
+    responded?: (exchange: Exchange) => void,
+  ): Promise<void>
   /** Forwards a query to one server after another. Returns the raw response, or undefined if none responds. */
   forward(query: Query, upstreams: Upstreams): Promise<Uint8Array | undefined>
   /** Like forward(), for a question that this server originates. */

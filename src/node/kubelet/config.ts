@@ -65,6 +65,8 @@ export interface KubeletConfig extends Versioned {
   readonly maxRestartDelayMs?: number
   /** Keeps deleted pods' logs for a while (retained-logs.ts). */
   readonly retainsLogs?: boolean | undefined
+  /** Leaves the proxy's series out of /metrics, because a scraper finds them on the proxy's own port. */
+  readonly omitsProxyMetrics?: boolean
   /** Further annotations with which the Node is registered. They are not restored later. */
   readonly annotations?: Readonly<Record<string, string>>
   /** With 'sim', probes and hooks wait only briefly, and a container's default durations are short and fixed. */

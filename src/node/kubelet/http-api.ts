@@ -6,7 +6,7 @@ import { metricsContentType } from '../../base/metrics.js'
 import { cadvisorMetrics } from './cadvisor.js'
 import { type KubeletConfig, logLimitsOf, pidsLimitOf } from './config.js'
 import { nodeLogs } from './node-logs.js'
-import { podMetrics, probeMetrics } from './node-metrics.js'
+import { borrowedMetrics, podMetrics, probeMetrics } from './node-metrics.js'
 import type { KubeletParts } from './parts.js'
 import type { PodState } from './pod-state.js'
 import type { PodWorker } from './pod-worker.js'
@@ -45,7 +45,10 @@ export function createHttpApi(parts: KubeletParts, workers: () => readonly PodWo
       case '/configz':
         return json({ kubeletconfig: configurationOf(config) })
       case '/metrics':
-        return ok(metricsContentType, context.metrics.text() + (await podMetrics(parts, workers())))
+        return ok(
+          metricsContentType,
+          context.metrics.text() + (await Promise.all([podMetrics(parts, workers()), borrowedMetrics(parts)])).join(''),
+        )
       case '/metrics/probes':
         return ok(metricsContentType, probeMetrics(workers()))
       case '/metrics/slis':

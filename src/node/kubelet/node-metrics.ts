@@ -1,5 +1,6 @@
 /** The series of /metrics and /metrics/probes that describe the node's pods (pkg/kubelet/metrics and pkg/kubelet/prober). */
-import { createMetrics } from '../../base/metrics.js'
+import { createMetrics, type MetricsSnapshot, renderSnapshot } from '../../base/metrics.js'
+import { scrape } from '../../kernel/scrape.js'
 import type { FileSystemUsage } from '../runtime/measurements.js'
 import type { KubeletParts } from './parts.js'
 import type { PodWorker } from './pod-worker.js'
@@ -52,6 +53,14 @@ export async function podMetrics(parts: KubeletParts, workers: readonly PodWorke
         .gauge(`kubelet_volume_stats_${name}`, `${help} of the volume's file system`)
         .set(usage[key], { namespace: claim.namespace, persistentvolumeclaim: claim.name })
   return metrics.text()
+}
+
+/** The series that the runtime and the node's proxy measure. Those that do not respond are left out. */
+export async function borrowedMetrics({ context, config, runtime }: KubeletParts): Promise<string> {
+  const ofProxy = async (): Promise<MetricsSnapshot> =>
+    (await scrape(context, `proxy-${config.node}`)).metrics.filter(({ name }) => name.startsWith('kubeproxy_'))
+  const results = await Promise.allSettled([runtime.metrics?.() ?? [], config.omitsProxyMetrics ? [] : ofProxy()])
+  return renderSnapshot(results.flatMap((result) => (result.status === 'fulfilled' ? result.value : [])))
 }
 
 export function probeMetrics(workers: readonly PodWorker[]): string {

@@ -28,6 +28,7 @@ import { markAsMemory } from './power-off.js'
 import { runHandler } from './probes.js'
 import { allocatedPod, allocatedSpec } from './resize.js'
 import { widenSandbox } from './resize-actions.js'
+import { observeMount, volumePluginOf } from './timings.js'
 import { formerVolumePath, ownVolumeDirectory, showInPodDirectory, volumePath } from './volume-layout.js'
 import {
   type MountedVolume,
@@ -113,6 +114,7 @@ export async function setUpVolumes(
   const failures: VolumeError[] = []
   for (const volume of volumes) {
     let persistent: PersistentVolume | undefined
+    const startedAt = parts.context.steadyClock.monotonic()
     try {
       persistent = await boundVolume(parts, state, volume, setup.arrivedAt)
       parts.volumes.attach?.(state.pod, volume)
@@ -123,7 +125,9 @@ export async function setUpVolumes(
       const mount = (located: VolumeContent) => mountVolume(parts, state, setup, volume, located)
       const mounted = byDriver ?? (await mountInPlace(parts, state, { volume, persistent, content }, mount))
       setup.volumes.set(volume.name, { ...mounted, group: annotatedGroup(persistent) })
+      observeMount(parts, volumePluginOf(volume, persistent), startedAt, 'success')
     } catch (error) {
+      observeMount(parts, volumePluginOf(volume, persistent), startedAt, 'fail-unknown')
       if (error instanceof AttachLimitError) throw error
       const step = persistent?.spec?.volumeMode === 'Block' ? 'MapVolume.MapPodDevice' : 'MountVolume.SetUp'
       failures.push(error instanceof VolumeError ? error : VolumeError.at(step, (persistent?.metadata ?? volume).name, error))

@@ -38,7 +38,7 @@ import { completeSandbox, runSandbox } from './sandbox.js'
 import type { FrozenPod } from './shutdown.js'
 import { podStatus } from './status.js'
 import { createStatusSync, type StatusSync } from './status-sync.js'
-import { observePodStart } from './timings.js'
+import { observePodStart, observePodWork } from './timings.js'
 
 export interface PodWorkerOptions {
   readonly parts: KubeletParts
@@ -74,6 +74,9 @@ export class PodWorker {
   #needsDevices: boolean
   /** The number of actions in progress. */
   #actions = 0
+  /** When the current run of actions began, on the steady clock. */
+  #busySince: number | undefined
+  #hasSynced = false
   readonly #removed = new AbortController()
 
   constructor(options: PodWorkerOptions) {
@@ -307,13 +310,22 @@ export class PodWorker {
   /** Runs an action without waiting for it, and dispatches the event for its result or failure. */
   #inBackground(run: () => Promise<PodEvent | undefined>, failed?: (message: string, error: unknown) => PodEvent | undefined): void {
     this.#actions++
+    this.#busySince ??= this.#parts.context.steadyClock.monotonic()
     run()
       .catch((error: unknown) => failed?.(messageOf(error), error))
       .then((event) => {
         this.#actions--
         if (event) this.dispatch(event)
+        if (this.#actions === 0) this.#endSync()
       })
       .catch((error: unknown) => this.#parts.context.crash(error))
+  }
+
+  #endSync(): void {
+    const operation = this.state.ending ? 'kill' : this.#hasSynced ? 'sync' : 'create'
+    if (this.#busySince !== undefined) observePodWork(this.#parts, operation, this.#busySince)
+    this.#busySince = undefined
+    this.#hasSynced = true
   }
 
   /** Retries with exponential back-off until `run` succeeds or the worker stops. */

@@ -1,5 +1,6 @@
 /** The pod network of the oci runtime: its configuration, and the requests that actors send to its socket. */
 import type { PublishedPort } from '../../base/node-mappings.js'
+import type { Component } from '../../base/pod-route.js'
 import type { NftTable } from './nftables.js'
 
 export interface Address {
@@ -25,8 +26,14 @@ export interface PodNetworkConfig {
   readonly nodes: readonly NodeAddresses[]
   /** The API servers on the host. Pods reach each at the gateway, on the same port. */
   readonly apiServers: readonly Address[]
-  /** Port 53 of `ip` leads to the DNS actor on the host. */
+  /** Port 53 of `ip` leads to the DNS actor on the host, and port 9153 has its metrics. */
   readonly dns?: { readonly ip: string; readonly server: Address }
+  /** The control plane's components that have a metrics port on the first node. For the store, that is its first replica. */
+  readonly controlPlane?: readonly Component[]
+  /** Every node has those ports, because the components' pods can be on any. */
+  readonly hasControlPlaneEverywhere?: boolean
+  /** The addresses of the metrics ports of the second and later store replicas. */
+  readonly storeIps?: readonly string[]
   /** Whether nodes have proxies. If so, a pod starts only after its node's rules are in place. */
   readonly hasProxies: boolean
   /** The only ports of the host's loopback that pods reach. */

@@ -28,6 +28,7 @@ import type { Forwarder, ForwardProblem } from '../network/forwarder.js'
 import type { HostNetworkConfig, NetworkClient, RuleSink } from '../network/protocol.js'
 import { keepRoutes, type WriteRoutes } from '../network/routes.js'
 import type { ProxyConfig } from './config.js'
+import { ProxyMetrics } from './metrics.js'
 import { startNftablesProxy } from './nftables-proxy.js'
 import { forwardingTable, nodeRanges } from './rules.js'
 
@@ -79,6 +80,9 @@ export const proxyActor: Behaviour<NoProtocol, ProxyConfig, ProxyPorts> = {
     })
     const nodeInformer = createInformer<Node>(context, client, nodes)
     const informers = [serviceInformer, sliceInformer, nodeInformer]
+    const metrics = new ProxyMetrics(context)
+    serviceInformer.addHandler(metrics.services)
+    sliceInformer.addHandler(metrics.slices)
     // A joined node leaves the shared addresses to the proxies of the control plane's process.
     const leadership = config.kubeconfig ? { leads: () => false, stop() {} } : followLeadership(context, () => schedule(0))
     const reported = forgetful(context.resets, () => new Set<string>())
@@ -99,6 +103,7 @@ export const proxyActor: Behaviour<NoProtocol, ProxyConfig, ProxyPorts> = {
     }
     async function apply(): Promise<void> {
       if (!informers.every((informer) => informer.hasSynced())) return schedule(batchMs)
+      const applied = metrics.beginSync()
       balancer.setNodes(nodeRanges(nodeInformer.cache.list()), config.node)
       const table = forwardingTable({
         services: serviceInformer.cache.list(),
@@ -108,6 +113,7 @@ export const proxyActor: Behaviour<NoProtocol, ProxyConfig, ProxyPorts> = {
         shared: leadership.leads(),
       })
       const problems = await forwarder.apply(table, balancer)
+      applied()
       retryMs = problems.length ? Math.min(retryMs * 2, retryMsMax) : retryMsMin
       if (problems.length) schedule(retryMs)
       for (const problem of problems) report(problem)

@@ -21,6 +21,7 @@ import {
 } from '../../client/resources.js'
 import type { Context } from '../../kernel/context.js'
 import type { HostNetworkConfig, NodeAddresses, NodeRules, RuleSink } from '../network/protocol.js'
+import { ProxyMetrics } from './metrics.js'
 import { dnsPod, policyRules } from './policy-table.js'
 import { serviceRules } from './service-table.js'
 
@@ -44,7 +45,12 @@ export function startNftablesProxy(options: NftablesProxyOptions): { inspect(): 
   const { context, client, network, node } = options
   const recorder = createEventRecorder({ context, client, component: 'kube-proxy', host: node.name })
   let changed = () => {}
-  const cluster = followCluster(options, () => changed())
+  const metrics = new ProxyMetrics(context)
+  const failedSyncs = context.metrics
+    .counter('kubeproxy_sync_proxy_rules_nftables_sync_failures_total', 'Failures to apply the rules.')
+    .series({ ip_family: 'IPv4' })
+  failedSyncs.add(0)
+  const cluster = followCluster(options, metrics, () => changed())
   let reported = new Set<string>()
   let syncs = 0
   let lastError: string | undefined
@@ -55,9 +61,11 @@ export function startNftablesProxy(options: NftablesProxyOptions): { inspect(): 
   })
 
   async function sync(): Promise<void> {
+    const applied = metrics.beginSync()
     const rules = hasBeenUp && cluster.rules()
     if (!rules) return
     const failures = await network.request('rules', rules)
+    applied()
     syncs++
     lastError = undefined
     for (const { object, address, message } of failures) {
@@ -78,6 +86,7 @@ export function startNftablesProxy(options: NftablesProxyOptions): { inspect(): 
         await synced
         await Promise.all([next, pause(syncIntervalMs)])
       } catch (error) {
+        failedSyncs.add()
         if (messageOf(error) !== lastError) context.log.warn('Cannot apply the network rules; retrying', { error: messageOf(error) })
         lastError = messageOf(error)
         await pause(retryMs)
@@ -88,18 +97,23 @@ export function startNftablesProxy(options: NftablesProxyOptions): { inspect(): 
 }
 
 /** `rules()` is undefined until every cache is filled: a partial view would remove rules that a predecessor installed. */
-function followCluster({ context, client, node, dnsIp, host }: NftablesProxyOptions, changed: () => void) {
+function followCluster({ context, client, node, dnsIp, host }: NftablesProxyOptions, metrics: ProxyMetrics, changed: () => void) {
   const informers: { hasSynced(): boolean }[] = []
-  function follow<T extends ApiObject>(resource: ResourceType<T>, options?: InformerOptions<T>): Informer<T>['cache'] {
+  function follow<T extends ApiObject>(
+    resource: ResourceType<T>,
+    options?: InformerOptions<T>,
+    observer?: Parameters<Informer<T>['addHandler']>[0],
+  ): Informer<T>['cache'] {
     const informer = createInformer<T>(context, client, resource, options)
+    if (observer) informer.addHandler(observer)
     informer.addHandler({ add: changed, update: changed, delete: changed })
     void informer.synced().then(changed)
     context.spawn(resource.resource, () => informer.run())
     informers.push(informer)
     return informer.cache
   }
-  const serviceCache = follow(services)
-  const slices = follow(endpointSlices)
+  const serviceCache = follow(services, {}, metrics.services)
+  const slices = follow(endpointSlices, {}, metrics.slices)
   const policyCache = host?.ownsPodNetwork === false ? undefined : follow(networkPolicies)
   const self = follow<Node>(nodes, { select: { fieldSelector: `metadata.name=${node.name}`, metadataOnly: true } })
   let peers: { readonly pods: Informer<Pod>['cache']; readonly namespaces: Informer<Namespace>['cache'] } | undefined

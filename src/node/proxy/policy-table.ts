@@ -35,6 +35,7 @@ export function dnsPod(podIP: string): Pod {
   const ports = [
     { name: 'dns', protocol: 'UDP', containerPort: 53 },
     { name: 'dns-tcp', protocol: 'TCP', containerPort: 53 },
+    { name: 'metrics', protocol: 'TCP', containerPort: 9153 },
   ]
   const metadata = { name: 'dns', namespace: 'kube-system', labels: { 'k8s-app': 'kube-dns' } }
   return { apiVersion: 'v1', kind: 'Pod', metadata, spec: { containers: [{ name: 'dns', ports }] }, status: { podIP } }

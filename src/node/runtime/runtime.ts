@@ -16,6 +16,7 @@
  * drivers/catalog.ts selects the implementation.
  */
 
+import type { MetricsSnapshot } from '../../base/metrics.js'
 import type { NodeMount } from '../../base/node-mappings.js'
 import type { Task } from '../../kernel/activity.js'
 import type { LogLimits } from './log-limits.js'
@@ -538,6 +539,8 @@ export interface Runtime {
   measure?(): Promise<readonly ContainerMeasurement[]>
   /** The file system that holds each directory; null if it is no directory or does not respond. */
   fileSystems?(directories: readonly string[]): Promise<readonly (FileSystemUsage | null)[]>
+  /** The kubelet's series for work that the runtime does in its place: managing the control groups of pods. */
+  metrics?(): Promise<MetricsSnapshot>
   /** Checks or creates a hostPath volume, and returns where it is on this machine. Only oci and cri nodes use it. */
   prepareHostPath?(path: NodePath, options: HostPathOptions): Promise<string>
   /** Measured by the runtime, because the kubelet may lack access to files that containers wrote. */

@@ -20,6 +20,7 @@ import {
   selectedNodeAnnotation,
 } from '../../api/volumes/matching.js'
 import { sleep, type TimerPurpose } from '../../base/clock.js'
+import { exponentialBuckets } from '../../base/metrics.js'
 import { getOwn } from '../../base/records.js'
 import { versionOf, withCause } from '../../client/causes.js'
 import { keyOf, persistentVolumeClaims, persistentVolumes, pods } from '../../client/resources.js'
@@ -56,6 +57,9 @@ export const volumeBinding: PluginFactory = (handle) => {
   /** The volumes chosen for pods whose binding is in progress. */
   const taken = new Set<Choice>()
   const changes = ['Add', 'Update'] as const
+  const durations = handle.metrics
+    .histogram('scheduler_volume_scheduling_duration_seconds', "Time taken to bind a pod's claims.", exponentialBuckets(0.001, 2, 20))
+    .series({ operation: 'bind' })
   return {
     name: 'VolumeBinding',
     events: [
@@ -112,8 +116,12 @@ export const volumeBinding: PluginFactory = (handle) => {
           { namespace, subresource: 'status' },
         )
       const client = withCause(handle.client, { read: versionOf(pods, pod.pod), reason: `its pod was placed on ${node}` })
+      const startedAt = handle.clock.monotonic()
+      const observe = () => durations.observe((handle.clock.monotonic() - startedAt) / 1000)
       for (const choice of choices) await startBinding(client, choice, node)
-      return untilBound(handle, pod, choices, node)
+      const bound = untilBound(handle, pod, choices, node)
+      bound.then(observe, observe)
+      return bound
     },
     postBind: (state) => release(taken, state.read(choicesKey)),
   }

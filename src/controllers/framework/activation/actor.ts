@@ -17,11 +17,12 @@ import type { ResourceType } from '../../../client/resources.js'
 import { createActorTransport } from '../../../client/transport-actor.js'
 import type { Behaviour } from '../../../kernel/behaviour.js'
 import type { Context } from '../../../kernel/context.js'
-import type { NoProtocol } from '../../../kernel/protocol.js'
+import type { GroupMetricsProtocol } from '../../../kernel/scrape.js'
 import { Collections } from './collections.js'
 import type { ActivatorConfig } from './config.js'
 import { evaluate, followHint, type Holds, type TriggerTarget } from './evaluate.js'
 import type { ControllerProtocol } from './idle.js'
+import { ManagerMetrics } from './manager-metrics.js'
 
 /** How often to check whether an active controller is idle. The check is skipped while an object matches one of its triggers. */
 export const idleCheckMs = 10_000
@@ -34,6 +35,7 @@ class Demand implements TriggerTarget {
   /** This host is not the leader, so the controller has no work. */
   isStandby = false
   readonly #context: Context
+  readonly #metrics: ManagerMetrics
   /** The last request to the supervisor was to activate. */
   #isRequested = false
   #hasFired = false
@@ -41,7 +43,14 @@ class Demand implements TriggerTarget {
   #check: Timer | undefined
   #releasesLeft: number
 
-  constructor(context: Context, name: string, { triggers, releasesOnce, prefilled = [] }: ActivatorConfig, collections: Collections) {
+  constructor(
+    context: Context,
+    name: string,
+    { triggers, releasesOnce, prefilled = [] }: ActivatorConfig,
+    collections: Collections,
+    metrics: ManagerMetrics,
+  ) {
+    this.#metrics = metrics
     this.#releasesLeft = releasesOnce ? 1 : Number.POSITIVE_INFINITY
     this.#context = context
     this.name = name
@@ -84,6 +93,7 @@ class Demand implements TriggerTarget {
       .call('idle', {})
       .catch(() => false)
     this.#isAsking = false
+    if (typeof isIdle === 'object') this.#metrics.record(this.name, isIdle)
     if (!isIdle || this.#hasFired) return
     this.#isRequested = false
     this.#releasesLeft--
@@ -91,7 +101,7 @@ class Demand implements TriggerTarget {
   }
 }
 
-export const activatorActor: Behaviour<NoProtocol, ActivatorConfig> = {
+export const activatorActor: Behaviour<GroupMetricsProtocol, ActivatorConfig> = {
   role: 'controller',
   init(context, config) {
     context.activity.reportOnlyDeclared()
@@ -99,7 +109,8 @@ export const activatorActor: Behaviour<NoProtocol, ActivatorConfig> = {
     const [always, asLeader] = [new Collections(), new Collections()]
     const isElected = (name: string): boolean => config.elected?.names.includes(name) ?? false
     const collectionsOf = (name: string): Collections => (isElected(name) ? asLeader : always)
-    const demands = Object.keys(config.triggers).map((name) => new Demand(context, name, config, collectionsOf(name)))
+    const metrics = new ManagerMetrics(context, Object.keys(config.triggers))
+    const demands = Object.keys(config.triggers).map((name) => new Demand(context, name, config, collectionsOf(name), metrics))
     // Hints fire after triggers, so that the controllers which act first get the spare threads.
     for (const demand of demands) for (const hint of config.hints?.[demand.name] ?? []) followHint(hint, collectionsOf(demand.name), demand)
     const elected = demands.filter(({ name }) => isElected(name))
@@ -109,6 +120,9 @@ export const activatorActor: Behaviour<NoProtocol, ActivatorConfig> = {
       for (const demand of elected) demand.isStandby = false
       watches += asLeader.start(context, client)
     })
-    return { inspect: () => ({ watches, held: demands.filter(({ isHeld }) => isHeld).map(({ name }) => name) }) }
+    return {
+      calls: { metrics: () => metrics.total() },
+      inspect: () => ({ watches, held: demands.filter(({ isHeld }) => isHeld).map(({ name }) => name) }),
+    }
   },
 }

@@ -6,11 +6,15 @@ import type { Informer } from '../../../client/informer.js'
 import type { ApiObject } from '../../../client/resources.js'
 import type { Context } from '../../../kernel/context.js'
 import type { Protocol } from '../../../kernel/protocol.js'
+import type { Scraped } from '../../../kernel/scrape.js'
 
 export interface ControllerProtocol extends Protocol {
   calls: {
-    /** True if the controller has seen everything written before this call, and has no work, no pending timer and no large cache. */
-    idle: { params: Record<string, never>; result: boolean }
+    /**
+     * True if the controller has seen everything written before this call, and has no work, no pending timer and no large cache. In place
+     * of true, a built-in controller sends its metrics, which must outlive its thread.
+     */
+    idle: { params: Record<string, never>; result: boolean | Scraped }
   }
 }
 

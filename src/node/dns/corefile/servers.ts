@@ -33,6 +33,8 @@ export interface Notice {
 export interface CompiledCorefile {
   readonly handler: Handler
   readonly notices: readonly Notice[]
+  /** Those of the server blocks. */
+  readonly zones: readonly string[]
 }
 
 interface Server {
@@ -75,7 +77,7 @@ export function compileCorefile(data: ConfigMapData, backends: Backends, machine
   for (const candidate of candidates) {
     const compiler = new Compiler(candidate, backends, machineNames, notices)
     const handler = compiler.attempt(corefile, '', '; the stock Corefile is used', () => compiler.compile())
-    if (handler) return { handler, notices }
+    if (handler) return { handler, notices, zones: compiler.zones }
   }
   throw new Error('The stock Corefile is invalid')
 }
@@ -93,11 +95,15 @@ class Compiler {
     this.#machineNames = machineNames
   }
 
+  get zones(): string[] {
+    return [...this.#servers.keys()]
+  }
+
   compile(): Handler {
     const { files, domain, warn } = this.#setup
     for (const block of files.servers()) this.attempt(block.origin, '', '; this server block is left out', () => this.#addServer(block))
     const servers = this.#servers
-    const zones = [...servers.keys()]
+    const { zones } = this
     const clusterZones = zones.filter((zone) => servers.get(zone)?.hasCluster)
     const main = servers.get(zoneOf(domain, clusterZones) ?? '?')
     if (!main) throw new CorefileError(`no server block for ${domain} has the kubernetes plugin`)

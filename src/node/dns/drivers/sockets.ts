@@ -11,7 +11,7 @@ import { type DnsResponse, emptyResponse } from '../message.js'
 import type { NameSockets, Query } from '../sockets.js'
 import { readFrames, writeFrame } from './frames.js'
 import { queryResolvers, type ResolversOptions } from './resolvers.js'
-import { readQuery, readResponse, writeQuery, writeResponse } from './wire.js'
+import { type ReadQuery, readQuery, readResponse, writeQuery, writeResponse } from './wire.js'
 
 /** The maximum number of queries in flight. Further queries get SERVFAIL. */
 const queriesMax = 1_000
@@ -27,10 +27,8 @@ export function createNameSockets(servers?: ResolversOptions['servers'], podNetw
   const resolvers = { except, servers, podNetwork }
   let inFlight = 0
 
-  /** Returns the encoded response to a message, or undefined if it gets none. */
-  async function respond(answer: QueryHandler, bytes: Uint8Array, protocol: Query['protocol']): Promise<Uint8Array | undefined> {
-    const query = readQuery(bytes)
-    if (!query) return undefined
+  /** Returns the encoded response to a query. */
+  async function responseTo(answer: QueryHandler, query: ReadQuery, bytes: Uint8Array, protocol: Query['protocol']): Promise<Uint8Array> {
     const { question, refusal } = query
     if (!question || inFlight >= queriesMax) return writeResponse(query, emptyResponse(refusal), protocol)
     inFlight++
@@ -42,9 +40,18 @@ export function createNameSockets(servers?: ResolversOptions['servers'], podNetw
     }
   }
   return {
-    async serve({ ip, port }, answer) {
-      const udp = await listenUdp(ip, port, (bytes) => respond(answer, bytes, 'udp'))
-      const tcp = await listenTcp(ip, port, (bytes) => respond(answer, bytes, 'tcp')).catch((error) => {
+    async serve({ ip, port }, answer, responded) {
+      async function respond(bytes: Uint8Array, protocol: Query['protocol']): Promise<Uint8Array | undefined> {
+        const startedAt = performance.now()
+        const query = readQuery(bytes)
+        if (!query) return undefined
+        const response = await responseTo(answer, query, bytes, protocol)
+        const { question, wantsDnssec = false } = query
+        responded?.({ question, protocol, wantsDnssec, queryBytes: bytes.length, response, elapsedMs: performance.now() - startedAt })
+        return response
+      }
+      const udp = await listenUdp(ip, port, (bytes) => respond(bytes, 'udp'))
+      const tcp = await listenTcp(ip, port, (bytes) => respond(bytes, 'tcp')).catch((error) => {
         udp.close()
         throw error
       })

@@ -58,7 +58,12 @@ function linkAdder(namespace: string): (link: string, commands: string[]) => Pro
     })
 }
 
-export async function openNodeNetwork(directory: string, router: Router, addresses: NodeAddresses): Promise<NodeNetwork> {
+export async function openNodeNetwork(
+  directory: string,
+  router: Router,
+  addresses: NodeAddresses,
+  controlPlane: ComponentPortsOptions['controlPlane'],
+): Promise<NodeNetwork> {
   const link = `nod${shortHash(JSON.stringify(addresses))}`
   const namespace = `${directory}/${link}`
   // Strict reverse-path filtering stops a pod from forging another pod's address.
@@ -74,7 +79,13 @@ export async function openNodeNetwork(directory: string, router: Router, address
   ])
 
   let health: ReturnType<ComponentPortsOptions['proxyHealth']> = { healthy: false }
-  const ports = await openComponentPorts({ namespace, nodeIp: addresses.ip, apiServers: router.apiServers, proxyHealth: () => health })
+  const ports = await openComponentPorts({
+    namespace,
+    nodeIp: addresses.ip,
+    apiServers: router.apiServers,
+    controlPlane,
+    proxyHealth: () => health,
+  })
   const sockets = namespaceSockets(namespace)
   const addLink = linkAdder(namespace)
   const writeServices = tableWriter(namespace, 'services')

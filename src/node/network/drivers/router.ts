@@ -5,6 +5,7 @@ import type { Address, PodNetworkConfig } from '../protocol.js'
 import { createNamespace, ip, tableWriter } from './commands.js'
 import { openEgress, uplink } from './egress.js'
 import { openHostAccess } from './host-access.js'
+import { openMetricsPort } from './metrics-ports.js'
 import { type NamespaceSockets, namespaceSockets } from './namespace-sockets.js'
 import { type Destination, hostSockets, relayTcp, relayUdp } from './relay.js'
 
@@ -25,11 +26,11 @@ export interface Router {
 const linkLocal = '169.254.0.0/16'
 
 export async function openRouter(namespace: string, config: PodNetworkConfig): Promise<Router> {
-  const { gateway, ranges, apiServers, dns, hostLoopbackPorts = [] } = config
+  const { gateway, ranges, apiServers, dns, storeIps = [], hostLoopbackPorts = [] } = config
   await createNamespace(namespace)
   await ip(namespace, [
     'link set lo up',
-    ...[gateway, routerAddresses.ingress, ...(dns ? [dns.ip] : [])].map((address) => `addr add ${address}/32 dev lo`),
+    ...[gateway, routerAddresses.ingress, ...(dns ? [dns.ip] : []), ...storeIps].map((address) => `addr add ${address}/32 dev lo`),
     ...[...ranges, linkLocal].map((range) => `route replace unreachable ${range} metric 1000`),
   ])
   const sockets = namespaceSockets(namespace)
@@ -42,6 +43,8 @@ export async function openRouter(namespace: string, config: PodNetworkConfig): P
       ...apiServers.map((server) => relayTcp(sockets, { host: gateway, port: server.port }, onHost(server))),
       ...(dns ? [relayTcp(sockets, { host: dns.ip, port: 53 }, onHost(dns.server))] : []),
       ...(dns ? [relayUdp(sockets, { host: dns.ip, port: 53 }, onHost(dns.server), { oneReply: true })] : []),
+      ...(dns ? [openMetricsPort(sockets, dns.ip, { component: 'dns', number: 1 }, apiServers)] : []),
+      ...storeIps.map((host, i) => openMetricsPort(sockets, host, { component: 'store', number: i + 2 }, apiServers)),
     ]),
     tableWriter(
       namespace,

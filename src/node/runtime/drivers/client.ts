@@ -76,6 +76,7 @@ export function connectRuntime({ socket: path, node }: RuntimeClientOptions): Ru
     removeLogs,
     stats: () => call('stats', {}),
     measure: () => call('measure', {}),
+    metrics: () => call('metrics', {}),
     fileSystems: (directories) => call('fileSystems', { directories }),
     close: () => control.close(),
   }

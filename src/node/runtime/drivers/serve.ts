@@ -16,6 +16,7 @@ import { type Frame, type Hello, readFrames, sendFrame } from './frames.js'
 import { measureContainer } from './measure-container.js'
 import { measureFileSystems } from './measure-disks.js'
 import { expandNodeMounts, prepareNodePath } from './node-files.js'
+import { groupTimings } from './pod-groups.js'
 import { execSync, serveSession } from './sessions.js'
 import { containerUsage } from './usage.js'
 
@@ -92,6 +93,7 @@ function commonCalls(containers: ContainerTable): Calls {
       const { code, stdout, stderr, timedOut } = await execSync(containers, id as string, command as string[], timeoutMs as number)
       return { code, timedOut, stdout: Buffer.from(stdout).toString('base64'), stderr: Buffer.from(stderr).toString('base64') }
     },
+    metrics: (_, node) => groupTimings(node),
     fileSystems: ({ directories }) => measureFileSystems(directories as string[]),
     measure: (_, node) =>
       Promise.all(

@@ -1,4 +1,5 @@
 /** The OCI runtime's pods and containers. */
+
 import { randomBytes } from 'node:crypto'
 import { mkdtempSync, rmSync, writeFileSync } from 'node:fs'
 import { open } from 'node:fs/promises'
@@ -8,6 +9,7 @@ import type { LayeredImageStore } from '../../../../images/types.js'
 import type { PodNetwork } from '../../../network/drivers/pod-network.js'
 import type { ContainerConfig, ExecOptions, Mount, SandboxConfig } from '../../runtime.js'
 import { type ContainerEntry, ContainerTable, createMessageFile, type ExecProcess, type SandboxEntry } from '../container-table.js'
+import { makePodGroup } from '../pod-groups.js'
 import { killTree } from '../processes.js'
 import { appArmorProfile, beforeProfileChange } from './apparmor.js'
 import { Bundle } from './bundle.js'
@@ -73,7 +75,7 @@ export class OciContainers extends ContainerTable<OciEntry, OciSandbox> {
     const sandbox: OciSandbox = { id, config, createdAt: Date.now(), ready: true, engine, pause, users, ownedVolumes: new Set() }
     try {
       await this.#network.attach(id, config, pause.pid)
-      sandbox.group = groups?.makePod(`pod${config.uid}-${id.slice(0, 8)}`, config)
+      sandbox.group = groups && makePodGroup(groups, id, config)
     } catch (error) {
       await this.#tearDown(sandbox)
       throw error

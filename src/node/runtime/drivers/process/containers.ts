@@ -11,6 +11,7 @@ import { describeStandIn, findImage, qualifiedImage, resolveImage } from '../../
 import type { ContainerConfig, ExecOptions, PulledImage, SandboxConfig } from '../../runtime.js'
 import type { ControlGroups } from '../cgroups.js'
 import { type ContainerEntry, ContainerTable, createMessageFile, type ExecProcess, type SandboxEntry } from '../container-table.js'
+import { makePodGroup } from '../pod-groups.js'
 import { killTree } from '../processes.js'
 import { killMarked, markerVariable } from '../stragglers.js'
 import { resolveSubPath } from '../sub-path.js'
@@ -74,7 +75,7 @@ export class Containers extends ContainerTable<ProcessEntry, ProcessSandbox> {
     await checkSysctls(this.options.level, config.sysctls)
     const id = randomBytes(32).toString('hex')
     const { level, groups } = this.options
-    const group = groups?.makePod(`pod${config.uid}-${id.slice(0, 8)}`, config)
+    const group = groups && makePodGroup(groups, id, config)
     const pause = level.name === 'ns' && config.namespaces?.pid === 'pod' ? await startPause(level, config.namespaces) : undefined
     this.sandboxes.set(id, { id, config, createdAt: Date.now(), ready: true, group, pause })
     return id

@@ -1,0 +1,52 @@
+/**
+ * The components' metrics ports that speak plain HTTP. The components are actors, which only another actor can read, so each request is
+ * passed to an API server (apiserver/metrics/components.ts). It recognizes the component by the request's source address.
+ */
+import { once } from 'node:events'
+import { createServer, type IncomingMessage, type ServerResponse } from 'node:http'
+import { pipeline } from 'node:stream/promises'
+import { type MetricsPort, metricsPortSource, metricsPorts } from '../../../base/pod-route.js'
+import type { Address } from '../protocol.js'
+import type { NamespaceSockets } from './namespace-sockets.js'
+import type { Relay } from './relay.js'
+
+const idleMs = 10_000
+/** Nothing else of a pod's request reaches the API server. */
+const relayedPaths: ReadonlySet<string> = new Set(['/metrics', '/metrics/slis', '/health', '/healthz', '/livez', '/readyz'])
+
+export async function openMetricsPort(
+  sockets: NamespaceSockets,
+  host: string,
+  port: MetricsPort,
+  apiServers: readonly Address[],
+): Promise<Relay> {
+  const http = createServer((request, response) => void relayScrape(request, response, port, apiServers)).setTimeout(idleMs)
+  const listener = await sockets.listen({ host, port: metricsPorts[port.component] })
+  listener.on('connection', (socket) => http.emit('connection', socket))
+  return { close: () => void listener.close() }
+}
+
+/** Never rejects. */
+export async function relayScrape(
+  { url = '' }: IncomingMessage,
+  response: ServerResponse,
+  from: MetricsPort,
+  apiServers: readonly Address[],
+): Promise<void> {
+  const [path = ''] = url.split('?')
+  if (!relayedPaths.has(path)) return void response.writeHead(404).end('404 page not found\n')
+  const closed = new AbortController()
+  response.once('close', () => closed.abort())
+  // Loaded here, because most clusters are never scraped.
+  const { get } = await import('node:https')
+  for (const server of apiServers) {
+    // The server is on this machine, and the request has no credentials.
+    const options = { ...server, path, localAddress: metricsPortSource(from), family: 4, rejectUnauthorized: false }
+    const request = get({ ...options, agent: false, signal: closed.signal }).on('error', () => {})
+    const [scraped] = (await once(request, 'response').catch(() => [])) as IncomingMessage[]
+    if (!scraped) continue
+    response.writeHead(scraped.statusCode ?? 502, { 'content-type': scraped.headers['content-type'] ?? 'text/plain' })
+    return pipeline(scraped, response).catch(() => {})
+  }
+  response.writeHead(503).end('Cannot read the metrics: no API server is running\n')
+}
