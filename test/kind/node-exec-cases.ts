@@ -5,7 +5,7 @@ import t from 'tap'
 import { kindProject } from './project.js'
 
 const { dir, sh, out, errorOf } = await kindProject(t)
-const on = (node: string) => `troupe node exec --name kind kind-${node} --`
+const on = (node: string) => `troupe node exec kind-${node}`
 const unique = `troupe-test-${Date.now()}`
 
 await sh('mkdir site; echo hello > site/index.html; kind create cluster --config <(sed /extraPort/d kind.yaml)')
@@ -13,6 +13,7 @@ await sh('mkdir site; echo hello > site/index.html; kind create cluster --config
 await t.test('the command has its streams, its arguments and its exit code', async (t) => {
   const script = `'cat; printf "[%s]" "$@"; hostname >&2; exit 7' sh '$a b' --name`
   t.strictSame(await sh(`echo in | ${on('worker')} sh -c ${script}`, 7), { code: 7, stdout: 'in\n[$a b][--name]', stderr: 'kind-worker\n' })
+  t.match(await errorOf('troupe node exec --name troupe kind-worker true', 3), 'Cannot find cluster "troupe"')
   t.match(await errorOf(`${on('worker')} absent`, 127), 'not found')
   t.match(await errorOf(`${on('worker')} sh -c 'systemctl restart containerd'`, 127), 'nodes run no systemd')
   t.equal(await out(`${on('worker')} ip -br address show eth0 | grep -o '172[0-9.]*'`), '172.30.0.3\n')

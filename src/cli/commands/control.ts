@@ -71,10 +71,6 @@ export async function changeNode(options: ControlOptions, verb: 'stop' | 'start'
   return done(`Node "${name}" is ${{ stop: 'stopped', start: 'ready', remove: 'removed' }[verb]}`)
 }
 
-export async function exec({ name }: ControlOptions, node: string, command: readonly string[]): Promise<number> {
-  return (await import('../../local-clusters/node-exec.js')).execOnNode(await registrationOf(name), { node, command })
-}
-
 export async function listInstances(options: ControlOptions): Promise<number> {
   print(await send(options, 'cloud.instances'), options.json === true, (instances) =>
     table(

@@ -1,6 +1,6 @@
 import { fileURLToPath } from 'node:url'
 import { formatDuration, parseDuration } from '../../api/meta/duration.js'
-import { messageOf } from '../../base/errors.js'
+import { codeOf, messageOf } from '../../base/errors.js'
 import { defaultKubernetesVersion } from '../../base/kubernetes-version.js'
 import { posixShell } from '../../base/shell.js'
 import { openKubeconfig } from '../../cluster/pki/drivers/kubeconfig-file.js'
@@ -26,15 +26,12 @@ const likeKind: ConfigFile = { addons: 'system', defaultProvisioner: 'rancher.io
 
 export async function createCluster(line: CommandLine): Promise<void> {
   await create(line).catch((cause: unknown) => {
-    throw new Error(`failed to create cluster: ${withFlagNote(messageOf(cause))}`, { cause })
+    throw new Error(`failed to create cluster: ${messageOf(cause)}`, { cause })
   })
 }
 
-/** The remedies in the errors of a start name flags that kind lacks. */
-const withFlagNote = (message: string): string =>
-  /\s--(?!(name|config|kubeconfig|image)\b)[a-z]/.test(message)
-    ? `${message}\nThe flags above are those of "troupe start --config FILE". The kind command takes only kind's.`
-    : message
+/** The remedies for a configuration can name flags that kind lacks. */
+const flagNote = '\nFor a remedy that needs one of Troupe\'s flags, give this file to "troupe start --config".'
 
 async function create(line: CommandLine): Promise<void> {
   const { flags } = line
@@ -63,7 +60,11 @@ async function create(line: CommandLine): Promise<void> {
 
 async function translate({ flags, givenName }: CommandLine): Promise<ReturnType<typeof translateKindFile>> {
   const { name, text } = flags.config ? await readConfigText(flags.config) : { name: '', text: defaultConfig }
-  return translateKindFile(name, text, {}, { name: givenName, image: flags.image || undefined, env: process.env })
+  try {
+    return translateKindFile(name, text, {}, { name: givenName, image: flags.image || undefined, env: process.env })
+  } catch (cause) {
+    throw flags.config && codeOf(cause) === 'FileUnusable' ? new Error(`${messageOf(cause)}${flagNote}`, { cause }) : cause
+  }
 }
 
 const alreadyExists = (kindName: string): Error => new Error(`node(s) already exist for a cluster with the name ${quoted(kindName)}`)
@@ -95,7 +96,7 @@ async function start({ name, dataDir }: KindCluster, options: ConfigFile, { flag
   process.stderr.write(outcome.warnings)
   if (!('registration' in outcome)) {
     log(` ✗ ${step}`)
-    throw new Error(outcome.cause ?? outcome.log.trim())
+    throw new Error(`${outcome.cause ?? outcome.log.trim()}${flags.config ? flagNote : ''}`)
   }
   log(` ✓ ${step}`)
   if (parseDuration(flags.wait ?? '0')) log(` • Ready after ${formatDuration(Math.round((Date.now() - startedAt) / 1000) * 1000)} 💚`)

@@ -73,7 +73,7 @@ async function run({ name, cluster }: Node, options: Omit<NodeCommand, 'node'>):
   if (code !== 0)
     log(
       `Note: ${quoted(name)} is a node of Troupe, and not a container. It has no files of kubeadm or containerd. It shows this machine's files ` +
-        `read-only, and "troupe node exec --name ${cluster.name}" can change those that you own.`,
+        `read-only, and "troupe node exec" can change those that you own.`,
     )
   return code
 }

@@ -62,7 +62,10 @@ function addNodeCommands(node: Command, run: Run): void {
   )
     .argument('<node>', 'Node name')
     .argument('<command...>', 'Command, with all the words after it; troupe exits with its status')
-    .action((name: string, command: string[], options) => run(async () => (await load()).exec(options, name, command)))
+    .action((name: string, command: string[], options, self: Command) => {
+      const isNamed = self.getOptionValueSource('name') !== 'default'
+      return run(async () => (await import('../commands/node-exec.js')).nodeExec({ ...options, isNamed }, name, command))
+    })
   takeCommandAfterArgument(exec)
   for (const [verb, description] of [
     ['stop', 'Power a node off: its containers die and it becomes unreachable'],
