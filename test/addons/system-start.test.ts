@@ -65,7 +65,11 @@ await t.test("a start without the add-on removes its pods, and leaves the user's
 
 await t.test('a start without the add-on leaves nothing of it', async (t) => {
   const own = { ...options, dataDir: join(root, 'second') }
-  await (await startCluster(t, own)).stop()
+  await (await startCluster(t, { ...own, addons: 'none' })).stop()
+  const enabled = await startCluster(t, own)
+  const pods = await enabled.client.list('pods', { namespace })
+  t.equal(pods.filter(({ status }) => status.containerStatuses?.[0].ready).length, 6, 'the start that enables it waits for the pods')
+  await enabled.stop()
   const cluster = await startCluster(t, { ...own, addons: 'none' })
   t.strictSame(await namesOf(cluster), [])
   for (const type of ['daemonsets', 'controllerrevisions']) t.strictSame(await cluster.client.list(type, { namespace }), [])

@@ -170,7 +170,9 @@ await t.test('the actors as pods', { skip, timeout: 600_000 }, async (t) => {
 
   await t.test('a chaos run passes while it kills actors, and cannot reach them through their pods', async (t) => {
     const run = (fault) => cluster.chaos.run({ name: 'p', duration: '2s', steps: [{ name: 's', fault }] }).result
-    t.match((await run({ type: 'kill', actors: ['dns', 'scheduler', 'proxy-*'] })).verdict, { outcome: 'passed' })
+    const { verdict, application } = await run({ type: 'kill', actors: ['dns', 'scheduler', 'proxy-*'] })
+    t.equal(verdict.outcome, 'passed')
+    t.strictSame(application?.workloads ?? [], [], "the restarts are not the application's")
     const restarted = await restartedBy(async () => {
       for (const fault of [
         { type: 'pod-kill', selector: { namespaces: [namespace] } },
@@ -184,6 +186,8 @@ await t.test('the actors as pods', { skip, timeout: 600_000 }, async (t) => {
   await t.test('the pods follow the nodes', async (t) => {
     await cluster.nodes.add()
     await cluster.nodes.stop('node-1')
+    // Its next run finds the node unreachable, and marks the node's pods as not ready at each check.
+    await cluster.kill('node-lifecycle-controller')
     await cluster.client.create({ apiVersion: 'v1', kind: 'Node', metadata: { name: 'elsewhere' } })
     await cluster.settled()
     const proxies = async () => (await list('k8s-app=kube-proxy')).map((pod) => `${pod.spec.nodeName} ${isReady(pod)}`).sort()

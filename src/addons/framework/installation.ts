@@ -19,13 +19,13 @@ function objectsOf({ name, rules, objects = [] }: AddonDefinition): AddonObject[
   ]
 }
 
-/** Installs the enabled add-ons of the catalog and uninstalls the others. It is safe to run again after a failure. */
+/** Installs the enabled add-ons of the catalog and uninstalls the others. Returns the new ones. It is safe to run again after a failure. */
 export async function syncInstallation(
   client: Client,
   catalog: readonly AddonDefinition[],
   enabled: readonly string[],
   facts: ClusterFacts,
-): Promise<void> {
+): Promise<string[]> {
   const { items: roles } = await client.list(clusterRoles, { labelSelector: addonLabel })
   await Promise.all(
     catalog.map(async (addon) => {
@@ -36,6 +36,7 @@ export async function syncInstallation(
       await addon.install?.(client, facts)
     }),
   )
+  return enabled.filter((name) => !roles.some(({ metadata }) => metadata.name === roleOf(name)))
 }
 
 /** Existing objects stay as they are, because the user may have edited them. */

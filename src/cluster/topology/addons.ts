@@ -8,6 +8,7 @@ import { sleep } from '../../base/clock.js'
 import { messageOf } from '../../base/errors.js'
 import { minorOf } from '../../base/kubernetes-version.js'
 import { createBackoff } from '../../client/backoff.js'
+import { barrier } from '../../client/barrier.js'
 import { createClient } from '../../client/client.js'
 import type { Transport } from '../../client/transport.js'
 import type { ClusterOptions, ClusterSettings } from '../../config/options.js'
@@ -18,6 +19,8 @@ import { mapWorkers, workersOf } from './placement.js'
 import { hasScrapeTargets, podRangesOf, podRouteOf, storeEndpointsOf } from './pod-network.js'
 import type { ClusterEnvironment } from './topology.js'
 import { extendConfig, supervisor, worker } from './workers.js'
+
+const firstPodsMsMax = 10_000
 
 function factsOf(settings: ClusterSettings, environment: ClusterEnvironment): ClusterFacts {
   return {
@@ -97,12 +100,16 @@ export async function installAddons(
   const client = createClient({ transport, clock: context.clock, userAgent: 'troupe' })
   const enabled = selectAddons(addonCatalog, options).map(({ definition }) => definition.name)
   const backoff = createBackoff(context.random, { firstMs: 500, maxMs: 30_000 })
-  const attempt = (): Promise<void> =>
+  const attempt = (): Promise<string[] | undefined> =>
     syncInstallation(client, addonCatalog, enabled, factsOf(settings, environment)).catch((error: unknown) => {
-      if (signal.aborted) return
+      if (signal.aborted) return undefined
       context.log.warn('Cannot update the objects of add-ons; retrying', { error: messageOf(error) })
       sleep(context.clock, backoff.next(), signal).then(attempt, () => {})
+      return undefined
     })
-  await attempt()
+  const added = await attempt()
+  // Only a new cluster's start waits for the controllers, but a script may look for the pods at once.
+  if (added?.includes('system') && environment.store?.founding === false)
+    await barrier({ ...host, clock: context.clock }, { kinds: ['cache', 'work'], patienceMs: firstPodsMsMax, signal })
   if (enabled.includes('logs')) void forwardActorLogs(host, signal)
 }
