@@ -65,13 +65,18 @@ export const apiHostOf = (registry: string): string => (registry === 'docker.io'
 export function parseAddress(text: string, defaultScheme: Address['scheme'] = 'https'): Address | undefined {
   const [, scheme = defaultScheme, host = '', path = ''] =
     /^(?:(https?):\/\/)?([\w.-]+(?::\d+)?|\[[\da-f:]+\](?::\d+)?)(\/[^?#\s]*)?$/i.exec(text) ?? []
-  const url = `${scheme}://${host}${path.replace(/\/+/g, '/')}`
-  if (host === '' || !URL.canParse(url)) return undefined
-  return {
-    scheme: scheme.toLowerCase() as Address['scheme'],
-    host: apiHostOf(host.toLowerCase()),
-    path: new URL(url).pathname.replace(/\/$/, ''),
+  if (host === '' || !URL.canParse(`${scheme}://${host}`)) return undefined
+  return { scheme: scheme.toLowerCase() as Address['scheme'], host: apiHostOf(host.toLowerCase()), path: cleanPath(path) }
+}
+
+/** Without empty parts, `.` and `..`. The root is the empty string. */
+function cleanPath(path: string): string {
+  const parts: string[] = []
+  for (const part of path.split('/')) {
+    if (part === '..') parts.pop()
+    else if (part !== '' && part !== '.') parts.push(`/${part}`)
   }
+  return parts.join('')
 }
 
 export const expectedAddress = 'a URL such as https://HOST[:PORT][/PATH], without a login or a query'
