@@ -37,6 +37,7 @@ await t.test('the actors as pods', { skip, timeout: 600_000 }, async (t) => {
       ],
     )
     t.ok(pods.every(isReady))
+    t.strictSame(await client.list('events', { namespace, fieldSelector: 'type=Warning' }), [])
     for (const node of ['node-1', 'node-2']) t.strictSame((await client.raw(`/api/v1/nodes/${node}/proxy/pods`)).items, [])
     t.match((await attempt('exec etcd-node-1 -- ls')).stderr, 'stands for a Troupe actor')
   })
@@ -186,7 +187,7 @@ await t.test('the actors as pods', { skip, timeout: 600_000 }, async (t) => {
   await t.test('the pods follow the nodes', async (t) => {
     await cluster.nodes.add()
     await cluster.nodes.stop('node-1')
-    // Its next run finds the node unreachable, and marks the node's pods as not ready at each check.
+    // Its next run finds the node unreachable, and marks the node's pods as not ready.
     await cluster.kill('node-lifecycle-controller')
     await cluster.client.create({ apiVersion: 'v1', kind: 'Node', metadata: { name: 'elsewhere' } })
     await cluster.settled()
@@ -197,6 +198,8 @@ await t.test('the actors as pods', { skip, timeout: 600_000 }, async (t) => {
     await cluster.clock.advance('1m')
     await cluster.settled()
     t.strictSame(await list('tier=control-plane'), before, 'the node lifecycle controller does not fight over them')
+    const events = await client.list('events', { namespace, fieldSelector: 'reason=NodeNotReady' })
+    t.strictSame(events, [])
     t.strictSame(await restartedBy(() => cluster.nodes.remove('node-1')), [])
     t.strictSame(await proxies(), ['node-2 true', 'node-3 true'])
     t.strictSame(

@@ -20,7 +20,7 @@ import type { SystemConfig } from '../framework/definition.js'
 import { hostsOf, mirrorPods } from './mirror-pods.js'
 import { podStatusOf } from './pod-status.js'
 import type { ActorReport, ActorReportsProtocol } from './protocol.js'
-import { concurrency, localNodeLabel } from './workloads.js'
+import { concurrency, labelNode, localNodeLabel } from './workloads.js'
 
 /** The work queue's only key. Where the pods belong depends on all nodes and actors. */
 export const everything = 'actors'
@@ -92,7 +92,7 @@ export class SystemReconciler {
     return actors
       .flatMap(({ node }) => (node && this.#nodes.cache.get(node.name)) || [])
       .filter(({ metadata }) => metadata.labels?.[localNodeLabel] !== 'true')
-      .map((node) => () => client.patch(nodes, node.metadata.name, 'merge', { metadata: { labels: { [localNodeLabel]: 'true' } } }))
+      .map((node) => () => labelNode(client, node.metadata.name, 'true'))
   }
 
   #remove(kit: ControllerKit, { metadata: { name, uid = '', deletionTimestamp } }: Pod): Write {

@@ -1,4 +1,6 @@
 /** The Deployment coredns and the DaemonSet kube-proxy, under kubeadm's names. The ordinary controllers make their pods. */
+
+import { transportAnnotation } from '../../api/meta/joined-nodes.js'
 import {
   actorWorkloads,
   eachProxy,
@@ -82,9 +84,18 @@ const unless = (isExpected: (error: unknown) => boolean) => (error: unknown) => 
   return undefined
 }
 
+export const labelNode = (client: Client, name: string, value: 'true' | null): Promise<unknown> =>
+  client.patch(nodes, name, 'merge', { metadata: { labels: { [localNodeLabel]: value } } }).catch(unless(isNotFound))
+
 /** Existing objects stay as they are, because the user may have edited or replaced them. */
 export async function installWorkloads(client: Client, { dnsIp, hasProxies, isPassive }: SystemConfig): Promise<void> {
   if (isPassive) return
+  // The actor would label the nodes too late: the scheduler would first report that none fits the pod of coredns.
+  if (dnsIp) {
+    const { items } = await client.list(nodes, { labelSelector: `!${localNodeLabel}`, metadataOnly: true })
+    for (const { metadata } of items)
+      if (metadata.annotations?.[transportAnnotation] === 'messages') await labelNode(client, metadata.name, 'true')
+  }
   await Promise.all([(dnsIp ? create : remove)(client, coreDns), (hasProxies ? create : remove)(client, kubeProxy)])
 }
 
@@ -123,6 +134,6 @@ export async function removeEverything(client: Client): Promise<void> {
   if (areRemoved.includes(false)) return
   const { items } = await client.list(nodes, { labelSelector: localNodeLabel, metadataOnly: true })
   await forEachLimited(items, concurrency, async ({ metadata }) => {
-    await client.patch(nodes, metadata.name, 'merge', { metadata: { labels: { [localNodeLabel]: null } } }).catch(unless(isNotFound))
+    await labelNode(client, metadata.name, null)
   })
 }
