@@ -192,7 +192,7 @@ t.test('the order of settings', async (t) => {
   const shapes = {
     'output.<order>': (all) => all,
     'output.entries.<order>': (all) => ({ entries: all }),
-    'output.rules.<order>': (all) => ({ rules: all.map((one) => ({ id: `r-${hex(4)}`, name: one.action, ...one })) }),
+    'output.IngressRules.<order>': (all) => ({ IngressRules: all.map((one) => ({ id: `r-${hex(4)}`, name: one.action, ...one })) }),
     'output.firewalls.ingress.<order>': (all) => ({
       firewalls: shuffled([
         { name: 'a', ingress: all },
@@ -217,7 +217,7 @@ t.test('the order of settings', async (t) => {
 t.test('resources with their own id or name, and lines of text, may come in any order', async (t) => {
   const prints = [
     (names) => json(names.map((name) => ({ name }))),
-    (names) => json({ buckets: names.map((color) => ({ id: hex(4), color })) }),
+    (names) => json({ blockchains: names.map((color) => ({ id: hex(4), color })) }),
     (names) => names,
     (names) => names.map((name) => `${hex(1)} ${name}`),
   ]

@@ -138,7 +138,10 @@ export class Comparer {
     return this.#oracle(expected, varying, [actual]).compare(0, stateOf(actual.objects))
   }
 
-  /** Also compares the steady parts of the values that vary. For a single creation, the baselines show which parts those are. */
+  /**
+   * Like #differences(), but it also compares the steady parts of the values that vary. If there is only one creation, the baselines show
+   * which parts are steady.
+   */
   #differencesInParts(created: readonly Snapshot[], actual: Snapshot): Difference[] {
     const [first, ...others] = new Set(created)
     const models = first && others.length > 0 ? [first, ...others] : first && !this.changesVaryingValue(first) ? this.#baselines : []

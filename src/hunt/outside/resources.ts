@@ -175,7 +175,10 @@ export class OutsideResources {
     })
   }
 
-  /** The lists whose order is compared. A service chooses the order of resources that have their own id or name. */
+  /**
+   * The lists whose order is compared. The service chooses the order of resources that have their own id or name, so those are left out,
+   * unless the list's name implies an order.
+   */
   #sequences(placement: Placement | undefined): Sequence[] {
     const filled = [...(placement?.filled ?? [])]
     const renamer = new Renamer(this.#aliases(placement))

@@ -160,7 +160,7 @@ function outsideLimitsOf({ service, check, reset }: Settings): string[] {
   const unseen = service ? 'the state of the service, such as leaked resources (--check prints it)' : 'anything outside the API'
   return [
     check ? 'what is outside the API and not printed by the check command' : unseen,
-    ...(check ? ['the order of its lines of text, and of resources with their own id or name'] : []),
+    ...(check ? ['the order of its lines of text, and of most lists of resources with ids or names'] : []),
     ...(!service && (check ?? reset) ? ["the operator's calls to other servers, which got no faults (see --service)"] : []),
   ]
 }
