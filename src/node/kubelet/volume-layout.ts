@@ -3,8 +3,15 @@
  * /var/lib/kubelet/pods and look for them there. As upstream, hostPath and image volumes have no such path.
  */
 import type { Pod, Volume } from '../../api/types/core-v1.js'
+import type { Runtime } from '../runtime/runtime.js'
 import { type KubeletConfig, runsContainers } from './config.js'
-import type { KubeletParts } from './parts.js'
+import type { Volumes } from './volumes.js'
+
+interface LayoutParts {
+  readonly config: KubeletConfig
+  readonly runtime: Runtime
+  readonly volumes: Volumes
+}
 
 type Plugin = 'empty-dir' | 'configmap' | 'secret' | 'downward-api' | 'projected' | 'local-volume' | 'csi'
 
@@ -42,7 +49,7 @@ export function actorDirectoryName({ metadata }: Pod): string | undefined {
   return /^[a-z0-9][-a-z0-9]*$/.test(name) ? name : undefined
 }
 
-export async function createActorDirectory({ config, volumes }: KubeletParts, pod: Pod): Promise<void> {
+export async function createActorDirectory({ config, volumes }: LayoutParts, pod: Pod): Promise<void> {
   const name = actorDirectoryName(pod)
   if (name && runsContainers(config)) await volumes.setUp(`${config.directory}/pods/${name}/volumes`, { type: 'empty' })
 }
@@ -52,7 +59,7 @@ export async function createActorDirectory({ config, volumes }: KubeletParts, po
  * it. Resolves with whether the runtime has made a mount.
  */
 export async function showInPodDirectory(
-  { runtime, config }: KubeletParts,
+  { runtime, config }: LayoutParts,
   pod: Pod,
   path: string,
   { hostPath, readOnly = false }: { readonly hostPath: string; readonly readOnly?: boolean },
