@@ -43,7 +43,7 @@ export interface AddonOption {
   parse(text: string): unknown
 }
 
-/** What is the same for every add-on. */
+/** The cluster's settings, which every add-on receives. */
 export interface ClusterFacts {
   /** False on the sim runtime, where pods do not listen. */
   readonly hasTraffic: boolean
@@ -75,7 +75,7 @@ export interface SystemConfig {
   readonly serviceCidr: string
   /** Absent if nodes get no pod ranges. */
   readonly podCidr?: string | undefined
-  /** Another host of this cluster may have the nodes, and with them the pods. This host then changes nothing. */
+  /** True on a host that shares an external etcd and has no nodes. It writes nothing, or it would delete the pods of the host with the nodes. */
   readonly isPassive: boolean
 }
 

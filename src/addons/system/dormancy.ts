@@ -15,7 +15,7 @@ const onAnyChange = (watched: Watched): Trigger => ({ select: { namespace }, ...
 const inOtherNamespaces = ({ resource }: Watched): Trigger => ({ resource, select: { fieldSelector: `metadata.namespace!=${namespace}` } })
 const theirPods = onAnyChange({ resource: pods, select: { namespace, labelSelector: 'tier!=control-plane' } })
 
-/** What else each controller reacts to. */
+/** By controller, the further changes that must wake it, because the add-on's workloads do not keep it active. */
 const inputs: Readonly<Record<string, readonly Trigger[]>> = {
   'deployment-controller': [onAnyChange({ resource: replicaSets }), theirPods],
   'replicaset-controller': [theirPods],

@@ -47,7 +47,7 @@ export function withActorRestarts(next: Committer, parts: Parts): Committer {
   }
 }
 
-/** A chaos run has an administrator's identity, but may act for any user. */
+/** Whether a user sent the request directly. A chaos run uses an administrator's credentials, even for the plan of a user with fewer rights. */
 const isUsersOwn = (call: ApiCall): boolean =>
   !isInternal(call) && (!call.sender || actsForUser(call.sender)) && call.headers['user-agent'] !== chaosUserAgent
 

@@ -28,7 +28,10 @@ interface Run {
 }
 
 const rolesWithPods: readonly string[] = ['store-replica', 'apiserver', 'scheduler', 'controller', 'proxy', 'dns']
-/** These carry the request that restarts them, and kubectl's next ones. Their kill waits until the requests have paused this long. */
+/**
+ * Killing one of these at once would fail the request that asked for it, and kubectl's next ones. So they are killed once no restart has
+ * been requested for `servingDelayMs`.
+ */
 const servingRoles: readonly string[] = ['store-replica', 'apiserver']
 const servingDelayMs = 1_000
 const probeMs = 5_000
@@ -77,7 +80,7 @@ export class ActorPods {
 
   async restart(subject: string): Promise<void> {
     const { context, signal } = this.#parts
-    // As with kill(), only a request that names a dormant actor wakes it. The proxy of a stopped node must stay down.
+    // The restart of a group, such as all controllers, skips its dormant members. A stopped actor, such as a stopped node's proxy, stays down.
     const workers = this.#workersOf(subject).filter(
       (worker) => worker.state !== 'stopped' && (nameOf(worker) === subject || worker.state !== 'running' || worker.incarnation),
     )

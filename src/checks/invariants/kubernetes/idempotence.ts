@@ -17,7 +17,7 @@ export const idempotence: Invariant = {
   begin: () => ({
     observe({ type, object }, { quietSinceMs, timeMs }) {
       if (quietSinceMs === undefined || heartbeats.has(groupKindOf(object)) || isHealthyNode(object)) return undefined
-      // Restarting a controller, so that it reconciles again, shows in its pod.
+      // This check restarts controllers, which changes the status of their pod.
       if (standsForActor(object)) return undefined
       const did = { ADDED: 'created', MODIFIED: 'changed', DELETED: 'deleted' }[type]
       return [{ objects: [describeObject(object)], message: `${did} ${timeMs - quietSinceMs} ms after the cluster became idle` }]
