@@ -48,14 +48,10 @@ export function endpointsFor(registry: string, { mirrors, clusterNetwork, hostsO
 
   const elsewhere = server?.address && !isSameServer(server.address, own.host) ? [server] : []
   const before = [...hosts, ...elsewhere]
+  const first = [...before.map(ofEntry), ...ofSettings]
+  if (isOff) return first
+  if (!configured) return [...first, endpointAt(own)]
+  if (server && elsewhere.length === 0) return [...first, ofEntry(server)]
   // On kind's nodes localhost is the node, so its files lead from there to a registry's container. Here localhost reaches that too.
-  const isReplaced = !(isLocal && (isDefault || before.some(namesContainer)))
-  const itself = !configured
-    ? [endpointAt(own)]
-    : server && elsewhere.length === 0
-      ? [ofEntry(server)]
-      : isReplaced
-        ? []
-        : [ofEntry(allCapabilities)]
-  return [...before.map(ofEntry), ...ofSettings, ...(isOff ? [] : itself)]
+  return isLocal && (isDefault || before.some(namesContainer)) ? [...first, ofEntry(allCapabilities)] : first
 }
