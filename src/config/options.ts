@@ -223,8 +223,11 @@ export function resolveOptions(options: ClusterOptions): ClusterSettings {
   const { hostLoopbackPorts = [] } = options
   if (hostLoopbackPorts.length > 0 && (simulated || advertiseAddress))
     refuse('hostLoopbackPorts', hostLoopbackPorts, 'omitted with the sim runtime and with advertiseAddress, where no pod runs on this host')
+  // kind's usual file sets only the folder of the hosts.toml files, and must also work on runtimes that pull nothing.
+  const { mirrors = [], tls = [] } = options.containerdRegistry ?? {}
+  const entries = { ...options, containerdRegistry: [...mirrors, ...tls] }
   for (const option of ['registryMirrors', 'insecureRegistries', 'containerdRegistry'] as const)
-    if (Object.keys(options[option] ?? {}).length > 0 && (runtime !== 'oci' || advertiseAddress))
+    if (entries[option]?.length && (runtime !== 'oci' || advertiseAddress))
       refuse(option, options[option], 'omitted unless pods run on the oci runtime, because no other pulls images with it')
   checkNodeNames(nodes, options.nodeNames)
   const names = nodeNamesOf(nodes, options.nodeNames)

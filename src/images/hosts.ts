@@ -40,9 +40,9 @@ export interface Transport {
 export interface HostEntry extends Transport {
   /** Absent: the registry's own. */
   readonly address?: Address | undefined
-  /** It may be asked for content by digest. */
+  /** containerd's capability `pull`: it may serve manifests and blobs by digest. */
   readonly canPull: boolean
-  /** It is also trusted to say which image a tag means. */
+  /** containerd's capability `resolve`: it may resolve a tag to a digest. */
   readonly canResolve: boolean
   /** Try HTTPS before the address's plain HTTP. */
   readonly triesTlsFirst?: boolean

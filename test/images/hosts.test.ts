@@ -50,7 +50,7 @@ function onNode(t, config = {}, variables = {}) {
   }
   const pull = (name = 'registry.test/app') => store.pull(name, { credentials })
   const urls = (name: string) => endpointsFor(name, { ...readSettings({ env }), hostsOf }).map(({ url }) => url.href)
-  return { write, pull, urls }
+  return { write, pull, urls, store }
 }
 
 const translate = (fields: object) =>
@@ -83,6 +83,28 @@ t.test("only the registry and its own file's server get its credentials", async 
 
   const ownMirror = { TROUPE_REGISTRY_MIRRORS: `${server}=http://${server},${server}=off` }
   t.equal((await onNode(t, {}, ownMirror).pull(`${server}/app`)).id, id, 'a registry that is listed as its own mirror')
+})
+
+t.test("the machine's login for a registry does not go to the server that a node's file names", async (t) => {
+  const logins = []
+  const server = await serve(t, withLogin(registry(), logins))
+  const savedFor = (host) => ({
+    DOCKER_CONFIG: t.testdir({ 'config.json': JSON.stringify({ auths: { [host]: { auth: basic.slice(6) } } }) }),
+  })
+  const pullWith = (host) => {
+    const { write, store } = onNode(t, {}, savedFor(host))
+    write('registry.test/hosts.toml', `server = "http://${server}"`)
+    return store.pull('registry.test/app')
+  }
+  await t.rejects(pullWith('registry.test'), { code: 'RegistryUnauthorized' })
+  t.strictSame([...new Set(logins)], [undefined])
+  t.equal((await pullWith(server)).id, id, "the server's own login works")
+})
+
+t.test('a file that only names the folder of hosts.toml works on a runtime that pulls nothing', async (t) => {
+  t.equal(resolveOptions({ runtime: 'sim', containerdRegistry: { configPath: [certs] } }).runtime, 'sim')
+  const mirrors = [{ registry: 'a.test', endpoints: ['b.test'] }]
+  t.throws(() => resolveOptions({ runtime: 'sim', containerdRegistry: { mirrors } }), /containerdRegistry/)
 })
 
 t.test('each host of a chain of redirects gets its own token, and no password', async (t) => {

@@ -34,7 +34,7 @@ export async function connectionTo(url: URL, settings: Settings, entry: HostEntr
   const proxy = route ? undefined : proxyFor(url, settings.env)
   const trust = async (server: URL, own?: HostEntry) =>
     server.protocol === 'https:' ? { secureContext: await secureContextFor(server, settings.env, own) } : {}
-  // A host entry with an address says by itself how far that server is trusted.
+  // A local server needs no TLS, unless a host entry gives its address. Then only that entry's scheme, ca and skip_verify apply.
   const isLocal = route !== undefined && entry?.address === undefined
   const options = { ...(await trust(url, entry)), rejectUnauthorized: !isLocal && !entry?.skipVerify && !isListedInsecure(url, settings) }
   if (proxy) {

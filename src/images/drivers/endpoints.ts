@@ -9,8 +9,10 @@ export interface Endpoint {
   readonly url: URL
   /** As written, which keeps a default port. */
   readonly host: string
-  /** It does not stand for the registry, and so does not get the registry's credentials. */
+  /** It does not stand for the registry, and so does not get a pod's credentials for the registry. */
   readonly isMirror: boolean
+  /** It has the registry's own address. No other gets this machine's login for the registry, because a node's files can name any server. */
+  readonly isRegistry: boolean
   /** Absent for the mirrors of the settings, and for a registry that containerd's files do not mention. */
   readonly entry?: HostEntry | undefined
 }
@@ -18,7 +20,7 @@ export interface Endpoint {
 const isSameServer = ({ scheme, host }: Address, other: string): boolean =>
   new URL(`${scheme}://${host}`).host === new URL(`${scheme}://${other}`).host
 
-/** A container's name has a single label. */
+/** Whether the host looks like a container's name and port, such as kind-registry:5000. */
 const namesContainer = ({ address }: HostEntry): boolean => /^(?!localhost\b)[\w-]+:\d+$/.test(address?.host ?? '')
 
 /**
@@ -37,6 +39,7 @@ export function endpointsFor(registry: string, { mirrors, clusterNetwork, hostsO
     url: new URL(`${entry?.triesTlsFirst ? 'https' : address.scheme}://${address.host}${address.path}`),
     host: address.host,
     isMirror: !trusted.some((host) => isSameServer(address, host)),
+    isRegistry: isSameServer(address, own.host),
     entry,
   })
   const ofEntry = (entry: HostEntry): Endpoint => endpointAt(entry.address ?? own, entry)
@@ -52,6 +55,7 @@ export function endpointsFor(registry: string, { mirrors, clusterNetwork, hostsO
   if (isOff) return first
   if (!configured) return [...first, endpointAt(own)]
   if (server && elsewhere.length === 0) return [...first, ofEntry(server)]
-  // On kind's nodes localhost is the node, so its files lead from there to a registry's container. Here localhost reaches that too.
+  // kind's hosts.toml maps localhost:5001 to a registry's container, because localhost is the node there. Troupe pulls on the machine,
+  // where localhost:5001 works, so that address stays as the last endpoint.
   return isLocal && (isDefault || before.some(namesContainer)) ? [...first, ofEntry(allCapabilities)] : first
 }

@@ -66,7 +66,7 @@ export class HttpClient {
     this.#signal = signal
   }
 
-  /** Whether plain HTTP and unverified certificates are acceptable from a server that was sent a request, at the address `at`. */
+  /** Whether plain HTTP and unverified certificates are allowed. `url` has been requested, and `at` is looked up in the insecure registries. */
   isInsecure(url: URL, at: URL = url): boolean {
     return this.#localHosts.has(url.host) || isListedInsecure(at, this.#settings)
   }
@@ -128,7 +128,7 @@ export class HttpClient {
   }
 }
 
-/** As Go's HTTP client, it keeps only Authorization and Cookie from the target of a redirect. */
+/** Adds the host entry's headers. As in Go's HTTP client, Authorization and Cookie are not sent after a redirect to another origin. */
 function withEntryHeaders(own: Request['headers'], entry: HostEntry | undefined, isRedirected = false): Record<string, string | string[]> {
   const headers: Record<string, string | string[]> = { ...own }
   for (const [name, values] of Object.entries(entry?.headers ?? {}))

@@ -48,7 +48,7 @@ export class Repository {
   #authorization: string | undefined
 
   constructor(endpoint: Endpoint, reference: Reference, { credentials: given, settings, signal, isLast }: RepositoryOptions) {
-    const { url, host, isMirror, entry } = endpoint
+    const { url, host, isMirror, isRegistry, entry } = endpoint
     const root = url.pathname.replace(/\/?$/, '/')
     this.endpoint = endpoint
     this.#reference = reference
@@ -61,7 +61,7 @@ export class Repository {
     this.#hasGivenCredentials = !isMirror && given.length > 0
     this.#withholdsCredentials = isMirror && given.length > 0
     this.#loadCredentials = async () => {
-      const hosts = new Set([host, url.host, ...(isMirror ? [] : [reference.registry])].map(canonicalRegistry))
+      const hosts = new Set([host, url.host, ...(isRegistry ? [reference.registry] : [])].map(canonicalRegistry))
       const saved = await Promise.all([...hosts].map((one) => savedCredentials(one, this.#name, settings.env, signal)))
       const problem = saved.find((one) => one.problem)?.problem
       return { credentials: [...(isMirror ? [] : given), ...saved.flatMap((one) => one.credentials)], ...(problem && { problem }) }

@@ -29,7 +29,7 @@ export class Sources {
         : `no host of ${reference.registry} has the ${reference.digest ? 'capability pull' : 'capabilities pull and resolve'}`
   }
 
-  /** The result of the first endpoint at which `work` succeeds. Those that have failed other than by lacking something come last. */
+  /** Runs `work` on each endpoint until it succeeds. Those that failed earlier with an error other than 'not found' are tried last. */
   async first<T>(work: (repository: Repository) => Promise<T>): Promise<T> {
     const broken = new Set([...this.#failures].flatMap(([{ code }, repository]) => (code === 'ImageNotFound' ? [] : [repository])))
     let failure: unknown
