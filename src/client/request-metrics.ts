@@ -30,7 +30,7 @@ function createRequestObserver({ metrics, steadyClock }: Context): ObserveReques
   }
 }
 
-/** A stream is counted when its headers arrive. The wrapper returns the same promises, so it does not delay their callers. */
+/** A stream is counted when its headers arrive. The original promises are returned, so that counting reorders no events. */
 export function withRequestMetrics(transport: Transport, context: Context): Transport {
   const observe = createRequestObserver(context)
   function observed<T extends { readonly status: number }>(method: string, send: () => Promise<T>): Promise<T> {

@@ -39,7 +39,8 @@ export const storeActor: Behaviour<StoreProtocol, StoreReplicaConfig, StorePorts
     const operations = createMemberOperations(context, settings, replica)
     const service = createStoreService(context, settings, replica, operations)
     countOperations(service, context)
-    collectNetwork(context, settings.peers)
+    // The simulator may skip the encoding of messages, so their size must not be observable there.
+    if (!ports.probe) collectNetwork(context, settings.peers)
     if (settings.autoCompaction)
       startCompactor({
         clock,

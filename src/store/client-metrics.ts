@@ -21,8 +21,11 @@ const methods = {
   watch: ['Watch', 'Watch', 'bidi_stream'],
 } as const
 
-/** The status with which etcd reports each error. Any other error is the client's. */
+/** The status with which etcd reports each error. Any other is 'Unknown'. */
 const grpcCodes: Readonly<Record<string, string>> = {
+  InvalidRequest: 'InvalidArgument',
+  KeyNotFound: 'InvalidArgument',
+  AuthRefused: 'InvalidArgument',
   Cancelled: 'Canceled',
   ActorDown: 'Canceled',
   Compacted: 'OutOfRange',
@@ -37,7 +40,7 @@ const grpcCodes: Readonly<Record<string, string>> = {
   DeadlineExceeded: 'Unavailable',
 }
 
-/** Replaces the service's operations with ones that count. They return the same promises, so they do not delay their callers. */
+/** Replaces the service's operations with ones that count. They return the original promises, so that counting reorders no events. */
 export function countOperations(service: StoreService, { metrics }: Context): void {
   const started = metrics.counter('grpc_server_started_total', 'Requests started.')
   const handled = metrics.counter('grpc_server_handled_total', 'Requests completed, by status.')
@@ -49,7 +52,7 @@ export function countOperations(service: StoreService, { metrics }: Context): vo
     for (const series of [starts, successes, handled.series({ ...labels, grpc_code: 'Unavailable' })]) series.add(0)
     const succeeded = (): void => successes.add()
     const failed = (error: unknown): void => {
-      const code = getOwn(grpcCodes, codeOf(error) ?? '') ?? 'InvalidArgument'
+      const code = getOwn(grpcCodes, codeOf(error) ?? '') ?? 'Unknown'
       handled.add(1, { ...labels, grpc_code: code })
       if (name === 'txn' && code === 'Unavailable') failedProposals.add()
     }

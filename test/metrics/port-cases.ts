@@ -97,7 +97,7 @@ await test('each pod leads to its own actor, and no series is served twice', asy
   t.notMatch(await kubectl('get --raw /api/v1/nodes/node-1/proxy/metrics'), /kubeproxy_/)
 })
 
-await test('a plain port relays nothing else', async (t) => {
+await test('an HTTP metrics port returns 404 for other paths', async (t) => {
   const paths = ['/version', '/metrics/../version', '/api/v1/secrets']
   t.strictSame(
     await codes('own', ...paths.map((path) => `http://172.30.0.2:2381${path}`), 'http://172.30.0.2:10256/metrics'),

@@ -5,6 +5,8 @@ import { metricsPortOf, metricsPortSource, metricsPorts } from '../../src/base/p
 import { createQueueMetrics } from '../../src/base/queue-metrics.js'
 import { withRequestMetrics } from '../../src/client/request-metrics.js'
 import { createWorkQueue } from '../../src/client/workqueue.js'
+import { podNetworkConfig, withPodNetwork } from '../../src/cluster/topology/pod-network.js'
+import { resolveOptions } from '../../src/config/options.js'
 import { ProxyMetrics } from '../../src/node/proxy/metrics.js'
 import { repeated, total } from '../support/series.js'
 
@@ -14,7 +16,7 @@ function fixture() {
   return { clock, metrics, context: { clock, steadyClock: clock, metrics }, read: (name, labels?) => total(metrics.text(), name, labels) }
 }
 
-t.test('snapshots add up by name and labels, and are not changed by it', async (t) => {
+t.test('sumSnapshots adds series with the same name and labels, and does not modify its inputs', async (t) => {
   const [a, b] = [createMetrics(), createMetrics()]
   for (const [metrics, value] of [
     [a, 1],
@@ -114,9 +116,16 @@ t.test('requests are counted by their outcome', async (t) => {
   t.equal(read('rest_client_request_duration_seconds_sum', { verb: 'PUT' }), 4)
 })
 
-t.test('only its own source address stands for a metrics port', async (t) => {
+t.test('metricsPortOf recognizes only the reserved source addresses', async (t) => {
   for (const component of Object.keys(metricsPorts))
     t.strictSame(metricsPortOf(`${metricsPortSource({ component, number: 3 })}:40000`), { component, number: 3 })
   for (const remote of ['127.0.0.1:245', '127.0.250.2:1', '127.0.244.1:1', '10.127.0.245:1', '1127.0.245.1:1'])
     t.equal(metricsPortOf(remote), undefined)
+})
+
+t.test("nodes keep the control plane's ports free unless the components have pods", async (t) => {
+  const portsOf = (options) =>
+    podNetworkConfig(withPodNetwork(resolveOptions({ runtime: 'oci', ...options })), { port: 1, runtimeSocket: '/s' }).controlPlane
+  t.equal(portsOf({}), undefined)
+  t.strictSame(portsOf({ addons: 'system' }), ['scheduler', 'controllers', 'store'])
 })

@@ -14,8 +14,8 @@ export interface ReconcileQueue {
 
 /**
  * Calls `reconcile` for each added name until the server stops. `reconcile` may return a delay in milliseconds to requeue the name. An
- * ApiError or CodedError is retried. Any other error is a bug and crashes the actor. `label` names the controller in logs and metrics. `mayWrite` says
- * whether a requeued name has something to write, for the barrier.
+ * ApiError or CodedError is retried. Any other error is a bug and crashes the actor. `label` names the controller in logs and metrics.
+ * `mayWrite` says whether a requeued name has something to write, for the barrier.
  */
 export function startReconciler(
   context: Context,

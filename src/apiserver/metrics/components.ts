@@ -41,7 +41,7 @@ export interface ComponentRequest {
   user(): Promise<User>
 }
 
-/** The others serve plain HTTP to anyone, as upstream. */
+/** These need authentication and authorization. The other components' ports are open to anyone, as upstream. */
 const protectedComponents: readonly Component[] = ['scheduler', 'controllers']
 const openPaths: readonly string[] = ['/healthz', '/livez', '/readyz']
 const actors = { scheduler: 'scheduler', controllers: 'activator', dns: 'dns' } as const

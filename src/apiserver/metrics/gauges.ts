@@ -48,7 +48,7 @@ export function createGauges({ kubernetesVersion, metrics, stored, usage, stored
     stored && metrics.gauge('apiserver_storage_objects', 'Number of stored objects by kind. Superseded by apiserver_resource_objects.')
   const size = storedBytes && metrics.gauge('apiserver_storage_size_bytes', 'Size of the storage database in bytes.')
   const unavailable = metrics.gauge('aggregator_unavailable_apiservice', 'APIServices which are marked as unavailable, by name.')
-  // This replaces the kernel's series, which describe only the actor's thread.
+  // Replaces the per-thread process_* series of kernel/scrape.ts with those of the whole process.
   if (usage) metrics.onCollect('process', processGauges(metrics, usage))
   return async () => {
     for (const one of [objects, older, unavailable]) one?.reset()

@@ -6,8 +6,9 @@ import { engineHostNames, hostName } from '../../base/cluster-names.js'
 import { CodedError } from '../../base/errors.js'
 import { networkSocketOf } from '../../base/network-socket.js'
 import type { PublishedPort } from '../../base/node-mappings.js'
-import type { PodRoute } from '../../base/pod-route.js'
+import type { Component, PodRoute } from '../../base/pod-route.js'
 import { type ClusterSettings, type NodeSettings, realNodesMax } from '../../config/options.js'
+import { controllerCatalog } from '../../controllers/catalog.js'
 import type { ControllerConfig } from '../../controllers/config.js'
 import type { DnsConfig } from '../../node/dns/config.js'
 import type { PodNetworkConfig } from '../../node/network/protocol.js'
@@ -105,6 +106,15 @@ export function nodeIpamOf(settings: ClusterSettings): ControllerConfig['nodeIpa
   return { clusterCidr, maskSize, reserved }
 }
 
+function controlPlaneOf({ components }: ClusterSettings, hasStore: boolean): Component[] {
+  const runs = {
+    scheduler: components?.hasScheduler !== false,
+    controllers: controllerCatalog.some(({ name }) => !components?.controllersOff.includes(name)),
+    store: hasStore,
+  }
+  return (['scheduler', 'controllers', 'store'] as const).filter((component) => runs[component])
+}
+
 export function podNetworkConfig(
   settings: ClusterSettings,
   { port, morePorts = [], published = [], runtimeSocket, nameServer, externalEtcd }: Endpoints,
@@ -119,13 +129,8 @@ export function podNetworkConfig(
     nodes: nodes.map(({ name, ip, podCidr }) => ({ name, ip, podCidr })),
     apiServers: [port, ...morePorts].map((own) => ({ host, port: own })),
     ...(nameServer?.endpoint ? { dns: { ip: nameServer.endpoint, server: { host: nameServer.ip, port: nameServer.port } } } : {}),
-    controlPlane: [
-      ...(components?.hasScheduler === false ? [] : (['scheduler'] as const)),
-      'controllers',
-      ...(externalEtcd ? [] : (['store'] as const)),
-    ],
-    ...(settings.hasActorPods && { hasControlPlaneEverywhere: true }),
-    storeIps: storeEndpointsOf(settings),
+    // Without the components' pods, these ports stay free for a user's own hostNetwork pods.
+    ...(settings.hasActorPods && { controlPlane: controlPlaneOf(settings, !externalEtcd), storeIps: storeEndpointsOf(settings) }),
     hasProxies: components?.hasProxies !== false,
     published,
     hostLoopbackPorts: settings.hostLoopbackPorts ?? [],

@@ -20,14 +20,14 @@ export function createDnsMetrics(metrics: Metrics): (exchange: Exchange, zone: s
   const requestBytes = metrics.histogram('coredns_dns_request_size_bytes', 'Size of queries.', bytesBuckets)
   const responseBytes = metrics.histogram('coredns_dns_response_size_bytes', 'Size of responses.', bytesBuckets)
   dnssec.add(0, labelsOf(''))
-  return ({ question, protocol, wantsDnssec, queryBytes, response, elapsedMs }, zone) => {
+  return ({ question, refusal, protocol, wantsDnssec, queryBytes, response, elapsedMs }, zone) => {
     const labels = labelsOf(zone)
     const byProtocol = { ...labels, proto: protocol }
     requests.add(1, { ...byProtocol, family: '1', type: question && namedTypes.has(question.type) ? question.type : 'other' })
     if (wantsDnssec) dnssec.add(1, labels)
-    // The code is in the low bits of the header's fourth byte.
+    // The code is in the low bits of the header's fourth byte, except for the refusal BADVERS.
     const code = (response[3] ?? 0) & 0xf
-    responses.add(1, { ...labels, rcode: responseCodes[code] ?? `RCODE${code}` })
+    responses.add(1, { ...labels, rcode: refusal ?? responseCodes[code] ?? `RCODE${code}` })
     seconds.observe(elapsedMs / 1000, labels)
     requestBytes.observe(queryBytes, byProtocol)
     responseBytes.observe(response.length, byProtocol)

@@ -1,5 +1,5 @@
 /** The NameSockets port, through which the cluster DNS receives queries and queries other servers. */
-import type { DnsResponse, Question } from './message.js'
+import type { DnsResponse, Question, ResponseCode } from './message.js'
 
 /** A received query. */
 export interface Query {
@@ -13,6 +13,8 @@ export interface Query {
 export interface Exchange extends Pick<Query, 'protocol'> {
   /** Undefined for a query that was refused as malformed or unsupported. */
   readonly question: Question | undefined
+  /** The code with which such a query was refused. */
+  readonly refusal: ResponseCode | undefined
   /** The EDNS DO bit. */
   readonly wantsDnssec: boolean
   readonly queryBytes: number

@@ -28,10 +28,8 @@ export interface PodNetworkConfig {
   readonly apiServers: readonly Address[]
   /** Port 53 of `ip` leads to the DNS actor on the host, and port 9153 has its metrics. */
   readonly dns?: { readonly ip: string; readonly server: Address }
-  /** The control plane's components that have a metrics port on the first node. For the store, that is its first replica. */
+  /** The control plane's components that have a metrics port on every node. For the store, that is its first replica. */
   readonly controlPlane?: readonly Component[]
-  /** Every node has those ports, because the components' pods can be on any. */
-  readonly hasControlPlaneEverywhere?: boolean
   /** The addresses of the metrics ports of the second and later store replicas. */
   readonly storeIps?: readonly string[]
   /** Whether nodes have proxies. If so, a pod starts only after its node's rules are in place. */

@@ -15,7 +15,7 @@ export class ManagerMetrics {
   readonly #onDemand: readonly string[]
   /** The last report of each controller. */
   readonly #latest = new Map<string, Scraped>()
-  /** The sum of the incarnations that have a successor. */
+  /** The summed counters of the controllers' runs that have ended and been replaced. */
   #retired: MetricsSnapshot = []
 
   /** `onDemand` names the actors that may be dormant. */

@@ -47,7 +47,16 @@ export function createNameSockets(servers?: ResolversOptions['servers'], podNetw
         if (!query) return undefined
         const response = await responseTo(answer, query, bytes, protocol)
         const { question, wantsDnssec = false } = query
-        responded?.({ question, protocol, wantsDnssec, queryBytes: bytes.length, response, elapsedMs: performance.now() - startedAt })
+        const refusal = question ? undefined : query.refusal
+        responded?.({
+          question,
+          refusal,
+          protocol,
+          wantsDnssec,
+          queryBytes: bytes.length,
+          response,
+          elapsedMs: performance.now() - startedAt,
+        })
         return response
       }
       const udp = await listenUdp(ip, port, (bytes) => respond(bytes, 'udp'))

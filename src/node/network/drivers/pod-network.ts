@@ -250,9 +250,8 @@ export class PodNetwork {
 
   async #openNode({ name, ip, podCidr }: NodeAddresses): Promise<NodeNetwork> {
     const key = `${name} ${ip} ${podCidr}`
-    const { nodes, controlPlane = [], hasControlPlaneEverywhere } = this.#config
-    const components = hasControlPlaneEverywhere || name === nodes[0]?.name ? controlPlane : []
-    const opening = this.#opening.get(key) ?? openNodeNetwork(this.#directory, this.#router, { name, ip, podCidr }, components)
+    const { controlPlane = [] } = this.#config
+    const opening = this.#opening.get(key) ?? openNodeNetwork(this.#directory, this.#router, { name, ip, podCidr }, controlPlane)
     this.#opening.set(key, opening)
     const node = await opening.catch((error) => {
       this.#opening.delete(key)

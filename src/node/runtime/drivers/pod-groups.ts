@@ -1,4 +1,4 @@
-/** The control groups of pods, with the time that their operations take. Upstream's kubelet manages these groups itself, and reports that. */
+/** The control groups of pods, with the duration of their operations. Upstream's kubelet manages these groups, and reports that. */
 import { createMetrics, defaultBuckets, type Metrics, type MetricsSnapshot } from '../../../base/metrics.js'
 import type { SandboxConfig } from '../runtime.js'
 import type { ContainerGroup, ControlGroups } from './cgroups.js'
