@@ -22,7 +22,7 @@ function onLoopback(address: string): URL | undefined {
   return URL.canParse(text) && isLoopback(new URL(text)) ? new URL(text) : undefined
 }
 
-/** The ports of the host's loopback at which the variables name a proxy, a mirror or a registry, and those of `more`. */
+/** The loopback ports of the proxies, mirrors and registries in the variables, and in `more`, a list of further addresses. */
 export function loopbackPorts(env: Environment, more: readonly string[] = []): number[] {
   const addresses = Object.values(pick(env, addressVariables)).flatMap((value) => listOf(value).map((item) => item.replace(/^[^=/]+=/, '')))
   const ports = [...addresses, ...more]

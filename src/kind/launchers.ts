@@ -10,7 +10,7 @@ const main = fileURLToPath(new URL('../cli/kind/main.js', import.meta.url))
 export const findProgram = (name: string): Promise<string | undefined> => launchers.findProgram(name)
 
 /**
- * The script in front of a container engine. The patterns only save the start of Node for commands that cannot be about a node or kind's
+ * The script in front of a container engine. Its `case` patterns avoid starting Node.js for commands that cannot concern a node or kind's
  * network. The real engine is found at each run, and takes over the process with all its open files.
  */
 function engineScript(engine: string): string {

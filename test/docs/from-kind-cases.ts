@@ -19,6 +19,8 @@ await t.test('the guide', async (t) => {
   t.match(await run('Use the port and the folder'), /\nhello\n$/)
   t.equal(await run('Run a command on a node'), 'index.html\n')
   t.match((await sh('troupe start --config kind.yaml --name kind')).stderr, 'already running')
+  await sh('troupe stop --name kind; troupe start --config kind.yaml --name kind')
+  t.equal((await sh('kubectl get ingressclass -o name')).stdout, '', 'the file does not bring the add-ons of troupe start')
   t.match(await run('Stop, start and delete'), /\nweb .* kind-worker /)
   t.equal((await sh('kubectl config get-contexts -o name')).stdout, '')
 })

@@ -82,6 +82,7 @@ await t.test('pods get the image that was loaded last', async (t) => {
   await sh(`cat old.tar | ${load} image-archive /dev/stdin`)
   t.equal(await outputOf('old', 'app:1'), 'old\n')
   await archive('new.tar', 'new', 'localhost/app:1')
+  t.match(await errorOf(`${load} image-archive new.tar`, 0), 'pods that name "app:1" get an earlier image')
   await archive('other.tar', 'other', 'localhost/team/other:latest')
   await sh('podman load -i new.tar; podman load -i other.tar')
   t.teardown(() => sh('podman unshare rm -rf .local/share/containers'))

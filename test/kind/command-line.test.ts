@@ -45,7 +45,7 @@ t.test('a wrong line is refused, so that it cannot delete the default cluster', 
     t.throws(() => parse(line), { message }, line)
 })
 
-t.test("each of kind's names has its own cluster", async (t) => {
+t.test('different kind names map to different Troupe names', async (t) => {
   process.env['XDG_DATA_HOME'] = t.testdir()
   const long = 'a'.repeat(45)
   const names = ['-a', '.', '..', `${long}1`, `${long}2`, 'v1-35', 'v1.35']

@@ -16,6 +16,8 @@ await t.test('the command has its streams, its arguments and its exit code', asy
   t.match(await errorOf('troupe node exec --name troupe kind-worker true', 3), 'Cannot find cluster "troupe"')
   t.match(await errorOf(`${on('worker')} absent`, 127), 'not found')
   t.match(await errorOf(`${on('worker')} sh -c 'systemctl restart containerd'`, 127), 'nodes run no systemd')
+  t.match(await errorOf(`${on('worker')} mount -t tmpfs a /mnt`, 127), 'no pod would see it')
+  t.equal(await out(`${on('worker')} sh -c 'test -e $KUBECONFIG || echo $KUBECONFIG'`), '/etc/kubernetes/admin.conf\n')
   t.equal(await out(`${on('worker')} ip -br address show eth0 | grep -o '172[0-9.]*'`), '172.30.0.3\n')
 })
 
@@ -72,6 +74,8 @@ await t.test("an engine's other commands fail with the cause, or reach the engin
   t.match(await withoutNetwork('network connect kind registry', 0), /^Warning: "registry" was not connected.*127\.0\.0\.1:5001/)
   t.match(await withoutNetwork('network connect kind hidden', 1), '"hidden" publishes no port')
   t.match(await withoutNetwork('run --network=kind app', 1), 'nodes are not on the network "kind"')
+  await sh(`printf '#!/bin/sh\\necho /kind-worker' > bin/podman`)
+  t.match(await withoutNetwork('exec kind-worker true', 1), 'both a container and a node')
   await sh('troupe node stop kind-worker --name kind')
   t.match(await errorOf(`${on('worker')} true`, 3), 'it is stopped')
 })

@@ -118,7 +118,7 @@ async function removeLog(dataDir: string): Promise<void> {
   await rmdir(dir).catch(() => {})
 }
 
-/** The record of the `kind` command goes last, so that the command can repeat a deletion that failed. */
+/** Removes the record of the `kind` command and the start's log. Call it once the data is gone, so that a failed deletion can be retried. */
 export async function removeRemains(dataDir: string): Promise<void> {
   removeKindRecord(dataDir)
   await removeLog(dataDir)

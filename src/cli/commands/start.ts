@@ -15,7 +15,7 @@ const withSystemPods = 'all,system'
 /** The defaults of options that are neither given nor remembered. A federation hub and a cluster of several hosts get none. */
 function defaultsFor({ container, federation, advertiseAddress, dataDir, addons: current }: ConfigFile): ConfigFile {
   if (federation || advertiseAddress) return {}
-  // An existing cluster does not get pods that it never had. One that began with them has no option worth reporting as remembered.
+  // Only new clusters get the system add-on. It stays the default of one that has it, so that it is not printed as a remembered option.
   const isNew = dataDir === undefined || contentOf(dataDir) !== 'cluster'
   const addons = isNew || current === withSystemPods ? withSystemPods : 'all'
   return container ? { addons } : { runtime: 'oci,process,sim', addons }

@@ -80,7 +80,7 @@ export async function upWith(config: Config<UpFlags>, command: readonly string[]
   }
   const launcher = launcherOfThisProcess()
   if (!launcher && !options.quiet) printRemembered(options)
-  // The `kind` command may have left the record of a failed start, which must not pass for that of this new cluster.
+  // Remove the record that a failed `kind create cluster --retain` left. Otherwise `kind delete cluster` would delete this new cluster.
   const { dataDir } = startOptions(options, false)
   if (!launcher && dataDir && contentOf(dataDir) === 'other' && !findStarting(options.name)) removeKindRecord(resolve(dataDir))
   if (options.restore !== undefined && !launcher && !options.cluster.container) {

@@ -31,7 +31,7 @@ interface Command {
   readonly takes?: string
 }
 
-/** By their words. */
+/** Keyed by the command's words, such as "create cluster". */
 const commands: Readonly<Record<string, Command>> = {
   '': { summary: "Troupe's kind command: it manages Troupe clusters for scripts that were written for kind", flags: ['version'] },
   create: { summary: 'Create a cluster' },
@@ -67,7 +67,7 @@ export interface CommandLine {
   readonly flags: Flags
   /** From --name or KIND_CLUSTER_NAME. */
   readonly givenName: string | undefined
-  /** With the default. */
+  /** `givenName`, or else "kind". */
   readonly kindName: string
 }
 

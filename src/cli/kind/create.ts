@@ -21,8 +21,11 @@ const troupeMain = fileURLToPath(new URL('../main.js', import.meta.url))
 const defaultConfig = 'kind: Cluster\napiVersion: kind.x-k8s.io/v1alpha4\n'
 const containerVariables = ['DOCKER_NETWORK', 'PODMAN_NETWORK', 'CONTAINERD_SNAPSHOTTER'].map((name) => `KIND_EXPERIMENTAL_${name}`)
 
-/** Scripts install their own ingress controller and metrics server, with which the other add-ons would collide. */
-const likeKind: ConfigFile = { addons: 'system', defaultProvisioner: 'rancher.io/local-path' }
+/**
+ * Scripts install their own ingress controller and metrics server, with which the other add-ons would collide. These are flags, because a
+ * later `troupe start --config` replaces all options that came from a file.
+ */
+const likeKind = ['--addons', 'system', '--default-provisioner', 'rancher.io/local-path']
 
 export async function createCluster(line: CommandLine): Promise<void> {
   await create(line).catch((cause: unknown) => {
@@ -30,7 +33,7 @@ export async function createCluster(line: CommandLine): Promise<void> {
   })
 }
 
-/** The remedies for a configuration can name flags that kind lacks. */
+/** Appended to errors, whose advice may name flags of `troupe start` that kind does not have. */
 const flagNote = '\nFor a remedy that needs one of Troupe\'s flags, give this file to "troupe start --config".'
 
 async function create(line: CommandLine): Promise<void> {
@@ -79,20 +82,29 @@ async function checkNameIsFree(kindName: string): Promise<void> {
 }
 
 /** Without Linux, the cluster runs in a container. */
-function placement(): ConfigFile {
-  if (process.platform === 'linux') return {}
-  return { container: { engine: process.env['KIND_EXPERIMENTAL_PROVIDER'] === 'podman' ? 'podman' : 'docker' } }
+function containerEngine(): 'docker' | 'podman' | undefined {
+  if (process.platform === 'linux') return undefined
+  return process.env['KIND_EXPERIMENTAL_PROVIDER'] === 'podman' ? 'podman' : 'docker'
 }
 
 async function start({ name, dataDir }: KindCluster, options: ConfigFile, { flags }: CommandLine): Promise<void> {
-  const config: ConfigFile = { ...options, ...likeKind, ...placement(), name }
+  const engine = containerEngine()
   // A build can take minutes, so its output belongs here and not in the log.
-  if (config.container) await (await import('../../container/image.js')).ensureImage({ ...config.container, quiet: flags.quiet })
+  if (engine) await (await import('../../container/image.js')).ensureImage({ engine, quiet: flags.quiet })
   const step = `Starting Troupe with Kubernetes ${options.kubernetesVersion ?? defaultKubernetesVersion}`
   log(` • ${step}  ...`)
   const startedAt = Date.now()
-  const args = [troupeMain, 'up', '--detach', '--config', '-', ...(Number(flags.verbosity) > 0 ? ['--verbose'] : [])]
-  const outcome = await launchDetached(name, detachedLogOf(name, dataDir), { args, input: JSON.stringify(config) })
+  const args = [
+    troupeMain,
+    'up',
+    '--detach',
+    '--config',
+    '-',
+    ...likeKind,
+    ...(engine ? ['--in', engine] : []),
+    ...(Number(flags.verbosity) > 0 ? ['--verbose'] : []),
+  ]
+  const outcome = await launchDetached(name, detachedLogOf(name, dataDir), { args, input: JSON.stringify({ ...options, name }) })
   process.stderr.write(outcome.warnings)
   if (!('registration' in outcome)) {
     log(` ✗ ${step}`)

@@ -17,7 +17,7 @@ export async function deleteCluster({ kindName, flags }: CommandLine): Promise<v
   await deleteByName(kindName, flags.kubeconfig)
 }
 
-/** Unlike kind's, it fails if a cluster remains. */
+/** Fails if a cluster could not be deleted. The real kind only logs that. */
 export async function deleteClusters({ args, flags }: CommandLine): Promise<void> {
   if (!flags.all && args.length === 0) throw new Error('no cluster names provided')
   const deleted: string[] = []

@@ -10,7 +10,7 @@ import { findProgram } from '../../kind/launchers.js'
 import { type KindCluster, kindClusters } from '../../local-clusters/kind-record.js'
 import { execOnNode, type NodeCommand } from '../../local-clusters/node-exec.js'
 import { exitCodes } from '../exit-codes.js'
-import { nodesOf, requireRunning } from './clusters.js'
+import { nodesOf, requireRunning, runningOf } from './clusters.js'
 import { log, quoted } from './output.js'
 
 /** Resolves with the exit code. */
@@ -49,12 +49,31 @@ export async function actionFor(engine: string, words: readonly string[]): Promi
     const { tokens } = parseArgs({ args, options, strict: false, allowPositionals: true, tokens: true })
     const { index = args.length } = tokens.find(({ kind }) => kind === 'positional') ?? {}
     const node = nodeNamed(args[index])
-    return node && (() => exec(node, args.slice(0, index), args.slice(index + 1)))
+    return node && unlessContainer(engine, node, () => exec(node, args.slice(0, index), args.slice(index + 1)))
   }
   const node = args.map((word) => nodeNamed(verb === 'cp' ? /^([^/:]+):/.exec(word)?.[1] : word)).find(Boolean)
   if (!node) return undefined
-  if (verb === 'cp') return () => copy(node, args)
-  return () => Promise.reject(new Error(`${quoted(node.name)} is a node of Troupe, and not a container. ${alternativeTo(verb, node)}`))
+  const refusal = `${quoted(node.name)} is a node of Troupe, and not a container. ${alternativeTo(verb, node)}`
+  return unlessContainer(engine, node, verb === 'cp' ? () => copy(node, args) : () => Promise.reject(new Error(refusal)))
+}
+
+/** The real kind gives its containers the same names. Such a container takes precedence over the node of a stopped cluster. */
+async function unlessContainer(engine: string, { name, cluster }: Node, action: Action): Promise<Action | undefined> {
+  const found = await outputOf(engine, 'container', 'inspect', '-f', '{{.Name}}', name)
+  if (found?.trim().replace(/^\//, '') !== name) return action
+  if (!(await runningOf(cluster))) return undefined
+  const problem = `${quoted(name)} is both a container and a node of Troupe. Use "troupe node exec", or take Troupe's folder off the PATH`
+  return () => Promise.reject(new Error(problem))
+}
+
+/** Runs the real engine. Undefined if it fails. */
+async function outputOf(engine: string, ...words: string[]): Promise<string | undefined> {
+  const program = await findProgram(engine)
+  if (!program) return undefined
+  return promisify(execFile)(program, words).then(
+    ({ stdout }) => stdout,
+    () => undefined,
+  )
 }
 
 function alternativeTo(verb: string, { name, cluster }: Node): string {
@@ -66,7 +85,7 @@ function alternativeTo(verb: string, { name, cluster }: Node): string {
   return `This machine cannot reach its address. "troupe status ${flag}" lists the URLs of the API server and of Services`
 }
 
-/** Scripts take the node for a container of its own, so they must not change this machine's files. */
+/** Scripts expect a node to be a disposable container, so this machine's files are mounted read-only. */
 async function run({ name, cluster }: Node, options: Omit<NodeCommand, 'node'>): Promise<number> {
   const { running } = await requireRunning(cluster.kindName, `unknown cluster ${quoted(cluster.kindName)}`)
   const code = await execOnNode(running, { ...options, node: name, protectsMachine: true })
@@ -124,17 +143,11 @@ async function networkAction(engine: string, verb: string, args: readonly string
     verb === 'network'
       ? ['connect', 'inspect'].includes(subcommand) && rest.includes('kind')
       : /(^| )--net(work)?[ =]kind( |$)/.test(args.join(' '))
-  const program = usesNetwork && (await findProgram(engine))
-  if (!program) return undefined
-  const outputOf = (...words: string[]): Promise<string | undefined> =>
-    promisify(execFile)(program, words).then(
-      ({ stdout }) => stdout,
-      () => undefined,
-    )
-  if ((await outputOf('network', 'inspect', 'kind')) !== undefined) return void log(`Warning: ${networkNote}`)
+  if (!usesNetwork) return undefined
+  if ((await outputOf(engine, 'network', 'inspect', 'kind')) !== undefined) return void log(`Warning: ${networkNote}`)
   return async () => {
     const container = verb === 'network' && subcommand === 'connect' ? rest.at(-1) : undefined
-    const ports = container && (await outputOf('port', container))?.trim()
+    const ports = container && (await outputOf(engine, 'port', container))?.trim()
     if (!ports) throw new Error(`network kind not found${container ? `, and ${quoted(container)} publishes no port` : ''}. ${networkNote}`)
     log(`Warning: ${quoted(container)} was not connected. ${networkNote}. It publishes ${ports.split('\n').join(', ')}`)
     return exitCodes.ok

@@ -65,9 +65,21 @@ export async function loadArchives(line: CommandLine): Promise<void> {
   if (line.args.length === 0) throw new Error('name of image archive is required')
   for (const path of line.args) await stat(path)
   await withStore(line, async (store) => {
-    // Standard input can be a socket, which cannot be opened by its path.
-    for (const path of line.args) await store.import(path === '/dev/stdin' ? process.stdin : path)
+    for (const path of line.args) {
+      // Standard input can be a socket, which cannot be opened by its path.
+      const loaded = await store.import(path === '/dev/stdin' ? process.stdin : path)
+      for (const image of loaded) await warnIfShadowed(store, image)
+    }
   })
+}
+
+/** Podman saves "app" as "localhost/app". A pod that names "app" gets it only if the store has no "docker.io/library/app". */
+async function warnIfShadowed(store: ImageCommands, { id, repoTags }: Image): Promise<void> {
+  for (const tag of repoTags.filter((one) => one.startsWith('localhost/'))) {
+    const name = tag.slice('localhost/'.length)
+    if (((await imageForPods(store, name))?.id ?? id) !== id)
+      log(`Warning: pods that name ${quoted(name)} get an earlier image, and not ${quoted(tag)}. Remove it with "troupe image rm ${name}"`)
+  }
 }
 
 async function withStore(

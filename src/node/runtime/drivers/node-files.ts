@@ -226,7 +226,7 @@ class NodeFiles {
     if (tree || isKernelPath(path) || isWithin(path, '/dev') || !lookAt(location)?.isDirectory()) return
     this.#merged.add(path)
     mkdirSync(this.#own(path).location, { recursive: true })
-    // An empty placeholder would not lead #layersOf() here.
+    // Reset the modification time, which marks placeholders: #layersOf() skips those.
     utimesSync(this.#own(path).location, new Date(), new Date())
   }
 
@@ -301,7 +301,8 @@ class NodeFiles {
     const ownNames = entriesOf(own.location).filter((name) => isOwnEntry(join(own.location, name), join(path, name)))
     const missingOnHost = ownNames.map((name) => join(path, name)).filter((entry) => !lookAt(entry))
     const needsMountPoints = path === varLog || missingOnHost.length > 0
-    // Where the user may write, only a command on the node creates entries other than the kubelet's.
+    // Where the user may write, pods create entries on the host. So an entry that only the node has came from `troupe node exec`, and the
+    // directory must be merged to show it.
     const hasAddedEntries = missingOnHost.some(
       (entry) => entry !== machineId && ![...this.#fixed.keys()].some((one) => isWithin(one, entry)),
     )

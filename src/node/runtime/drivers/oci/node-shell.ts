@@ -22,6 +22,8 @@ const missingPrograms: Readonly<Record<string, string>> = {
   'systemctl service journalctl':
     'nodes run no systemd. "troupe kill kubelet-NODE" restarts a kubelet, and "troupe logs" prints its log. A changed hosts.toml needs no restart',
   'kubeadm kubelet': 'the control plane and the kubelets are actors of Troupe. Configure them when the cluster is created',
+  kubectl: 'they have no kubeconfig. Run kubectl on this machine',
+  'mount umount': 'a mount would end with this command, and no pod would see it. Use extraMounts or --node-mount',
   'apt apt-get dpkg': "nodes have this machine's programs, so install the package there",
   'update-ca-certificates': "pulls trust this machine's CAs, and a ca.crt in the node's /etc/containerd/certs.d/REGISTRY",
 }
@@ -31,6 +33,8 @@ const enterRoot = (tools: string): string => `set -e
 mount -n -c -a -T "$1" || { echo 'Cannot mount the files of the node' >&2; exit 125; }
 rm "$1"
 hostname "$3" 2>/dev/null || true
+# Otherwise a client could find the kubeconfig of the machine's root, and act on another cluster.
+export KUBECONFIG=/etc/kubernetes/admin.conf
 root=$2 node=$3
 shift 3
 exec chroot "$root" /bin/sh -c ${posixShell.quote(`PATH=${posixShell.quote(tools)}:$PATH; unset OLDPWD; cd "$1" || exit 126; shift; exec "$@"`)} "$node" "$@"`
@@ -42,7 +46,10 @@ interface Namespaces {
   readonly hasUser: boolean
 }
 
-/** A command line for the cluster's PID namespace, to which the caller adds the working directory and the command. It works once. */
+/**
+ * A command line for the cluster's PID namespace, to which the caller adds the working directory and the command. It can run only once,
+ * because it deletes its mount table.
+ */
 export function prepareNodeShell(host: Host, request: NodeShellRequest, { network, hasUser }: Namespaces): string[] {
   const [root, tools, table] = ['root', 'bin', randomUUID()].map((name) => join(host.runDirectory, 'node-shell', name)) as [
     string,
@@ -81,7 +88,8 @@ function mountTable(host: Host, { directory, mounts, paths, protectsMachine }: N
     // In a user namespace, the kernel refuses to lift these flags.
     const { flags = [] } = current.findLast((mount) => isWithin(location, mount.path)) ?? {}
     const kept = readOnly ? ['ro', ...flags.filter((flag) => ['nosuid', 'nodev', 'noexec'].includes(flag))] : []
-    // The root lies below one of the machine's directories, whose mount must not copy it. A temporary file may be gone by now.
+    // unbindable: the new root is inside a host directory that is bound into it, and must not be copied into itself.
+    // nofail: a host file may have been deleted since it was listed.
     const options = [...(path === '/' ? ['bind', 'unbindable'] : ['rbind']), ...kept, ...(isMachines ? ['nofail'] : [])]
     return `${escaped(location)} ${escaped(join(root, path))} none ${options.join(',')} 0 0\n`
   })
