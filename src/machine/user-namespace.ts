@@ -116,7 +116,7 @@ async function removeAll(path: string): Promise<void> {
   }
 }
 
-/** Renames a directory. A new parent needs write access to the directory itself, which a rootless container may have taken away. */
+/** Renames a directory. Moving it to another parent needs write permission on it, and a rootless container may own it. */
 export async function moveTree(from: string, to: string): Promise<void> {
   await rename(from, to).catch((error: NodeJS.ErrnoException) =>
     error.code === 'EACCES' ? retryInUserNamespace(['mv', '-T', '--', resolve(from), resolve(to)], error) : Promise.reject(error),

@@ -17,6 +17,14 @@ async function start(t, settings = {}) {
   const removed: string[] = []
   const volumeFolders = { create: async () => {}, locate: async (_, path) => path, remove: async (_, path) => void removed.push(path) }
   await api.put('nodes', { metadata: { name: 'n1', labels: { 'kubernetes.io/hostname': 'host-one', rack: 'r7' } } })
+  const rbac = 'rbac.authorization.k8s.io'
+  const metadata = { name: 'provisioner' }
+  await api.put(`clusterroles.${rbac}`, { metadata, rules: [{ apiGroups: [''], resources: ['persistentvolumes'], verbs: ['*'] }] })
+  await api.put(`clusterrolebindings.${rbac}`, {
+    metadata,
+    roleRef: { apiGroup: rbac, kind: 'ClusterRole', ...metadata },
+    subjects: [{ kind: 'ServiceAccount', namespace: 'kube-system', name: 'default' }],
+  })
   harness.start(persistentVolumeBinderController, { settings: { volumeDirectory: '/data/volumes', ...settings }, ports: { volumeFolders } })
   const look = (name: string) => {
     const claim = api.get('persistentvolumeclaims', `default/${name}`)
@@ -189,6 +197,18 @@ t.test("the real provisioner's volume is bound, and is its own to delete", async
   await api.remove('persistentvolumeclaims', 'default/data')
   await run(60_000)
   t.strictSame([look('data').volume.status.phase, removed], ['Released', []])
+})
+
+t.test('a pod that may not create volumes holds up no claim', async (t) => {
+  const { api, claim } = await start(t)
+  await api.put('pods', { metadata: { name: 'real', namespace: 'default' }, spec: { containers: [real] } })
+  t.equal((await claim('data')).phase, 'Bound')
+})
+
+t.test('a local volume that all nodes share binds', async (t) => {
+  const { claim } = await start(t)
+  const { phase, volume } = await claim('data', { annotations: { defaultVolumeType: 'local' }, volumeBindingMode: 'Immediate' }, {}, {})
+  t.strictSame([phase, affinityOf(volume).operator], ['Bound', 'Exists'])
 })
 
 t.test('a simulated pod provisions nothing', async (t) => {

@@ -12,7 +12,17 @@ import type { ControllerKit } from '../framework/controller.js'
 
 export const bindCompletedAnnotation = 'pv.kubernetes.io/bind-completed'
 
+/** An installation of kind's, k3s's or minikube's provisioner. */
+export interface RealProvisioner {
+  /** Its Pod or Deployment, as the kind and the key. */
+  readonly object: string
+  /** Why it cannot start, if so. */
+  readonly failure?: string | undefined
+}
+
 export interface Binder {
+  /** The last search for each real provisioner, with its monotonic time and the revision of the pods that it saw. */
+  readonly searches: Map<string, { readonly at: number; readonly revision: number; readonly found: RealProvisioner | undefined }>
   readonly kit: ControllerKit
   readonly claims: Informer<PersistentVolumeClaim>
   readonly volumes: Informer<PersistentVolume>

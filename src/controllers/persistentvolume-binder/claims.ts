@@ -11,7 +11,10 @@ import { provision } from './provision.js'
 
 export interface ClaimBinder extends Binder {
   readonly classes: Informer<StorageClass>
-  /** The claims that wait for a pod, by queue key. If that is their first consumer, the value is their UID and their last event's message. */
+  /**
+   * Claims to check again periodically, by queue key. The value is the UID and last event message of a claim that waits for its first
+   * consumer, and '' for one that waits for a provisioner.
+   */
   readonly waiting: Map<string, string>
 }
 

@@ -26,6 +26,7 @@ export const persistentVolumeBinderController: Controller = {
       volumes: kit.watch(persistentVolumes, { indexes: { claim: ({ spec }) => (spec?.claimRef?.uid ? [spec.claimRef.uid] : []) } }),
       classes: kit.watch(storageClasses),
       waiting: new Map(),
+      searches: new Map(),
     }
     const { claims, volumes, classes } = binder
     const enqueueWaiting = () => {

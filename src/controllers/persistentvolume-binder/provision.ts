@@ -17,12 +17,17 @@ import { canStandIn, findRealProvisioner, traitsOf, type VolumeTraits } from './
 export const deletionFinalizer = 'kubernetes.io/pv-controller'
 const provisionerAnnotations = ['volume.beta.kubernetes.io/storage-provisioner', 'volume.kubernetes.io/storage-provisioner']
 
+/** A local volume must have a node affinity, even if all nodes share it. */
+const anyNode = {
+  required: { nodeSelectorTerms: [{ matchExpressions: [{ key: 'kubernetes.io/hostname', operator: 'Exists' as const }] }] },
+}
+
 const builtInTraits: VolumeTraits = { warnings: [], parameters: [] }
 
 const fail = ({ kit }: Binder, claim: PersistentVolumeClaim, message: string): undefined =>
   void kit.events.event(claim, 'Warning', 'ProvisioningFailed', message)
 
-/** Resolves with 'recheck' if the claim waits for a provisioner that the built-in one would replace, should it go away. */
+/** Resolves with 'recheck' if the outcome depends on whether the real provisioner is installed, which no watch reports. */
 export async function provision(
   binder: Binder,
   claim: PersistentVolumeClaim,
@@ -50,7 +55,7 @@ async function leaveTo(binder: Binder, claim: PersistentVolumeClaim, provisioner
 /** Both provisioners name the volume after the claim's UID, so even a real one that starts at this moment cannot add a second. */
 async function standIn(binder: Binder, claim: PersistentVolumeClaim, storageClass: StorageClass): Promise<'recheck' | undefined> {
   const { provisioner } = storageClass
-  const real = await findRealProvisioner(binder, provisioner)
+  const real = await findRealProvisioner(binder, claim, provisioner)
   if (real && !real.failure) {
     await leaveTo(binder, claim, provisioner, ` The provisioner is ${real.object}.`)
     return 'recheck'
@@ -82,7 +87,7 @@ async function createVolume(
   if (refusal) return fail(binder, claim, `The parameter powerLoss of ${ofClass} ${refusal}`)
   const path = `${localPathDirectory ?? volumeDirectory}/${volumeNameOf(claim)}`
   const plain = volumeFor(claim, storageClass, {
-    ...(traits.isLocal ? { local: { path } } : { hostPath: { path, type: 'DirectoryOrCreate' } }),
+    ...(traits.isLocal ? { local: { path }, nodeAffinity: anyNode } : { hostPath: { path, type: 'DirectoryOrCreate' } }),
     ...(node && (await affinityTo(binder, node, traits))),
   })
   const volume = parameters?.['powerLoss'] === 'true' ? withPowerLoss(plain) : plain

@@ -4,11 +4,12 @@
  */
 import { isPodTerminal } from '../../api/pods/phase.js'
 import type { Container, PersistentVolumeClaim, Pod, PodSpec } from '../../api/types/core-v1.js'
+import type { ClusterRoleBinding, Subject } from '../../api/types/rbac-v1.js'
 import type { StorageClass } from '../../api/types/storage-v1.js'
 import { selectedNodeAnnotation } from '../../api/volumes/matching.js'
 import { localPathProvisioner } from '../../api/volumes/provisioned.js'
-import { deployments, keyOf, pods } from '../../client/resources.js'
-import type { Binder } from './binding.js'
+import { clusterRoleBindings, clusterRoles, deployments, keyOf, pods } from '../../client/resources.js'
+import type { Binder, RealProvisioner } from './binding.js'
 
 /** The programs, by the provisioner name that they have by default. */
 const programs: ReadonlyMap<string, string> = new Map([
@@ -25,26 +26,49 @@ const startFailures = ['ErrImagePull', 'ImagePullBackOff', 'ErrImageNeverPull', 
 export const canStandIn = ({ provisioner, metadata }: StorageClass): boolean =>
   programs.has(provisioner) && metadata.annotations?.[externalAnnotation] !== 'true'
 
-interface RealProvisioner {
-  /** Its Pod or Deployment, as the kind and the key. */
-  readonly object: string
-  /** Why it cannot start, if so. */
-  readonly failure?: string | undefined
-}
+/** Claims that are reconciled together share one search, because it lists every pod. */
+const searchReuseMs = 1_000
 
 /** Looks for the real provisioner. It reads past the caches, because the provisioner is often applied together with the claim. */
-export async function findRealProvisioner({ kit }: Binder, provisioner: string): Promise<RealProvisioner | undefined> {
+export async function findRealProvisioner(
+  { kit, searches }: Binder,
+  claim: PersistentVolumeClaim,
+  provisioner: string,
+): Promise<RealProvisioner | undefined> {
   if (kit.settings.simulatesPods) return undefined
+  const [last, at] = [searches.get(provisioner), kit.context.clock.monotonic()]
+  if (last && at - last.at < searchReuseMs && last.revision >= Number(claim.metadata.resourceVersion)) return last.found
   const containerIn = (spec: PodSpec | undefined) => spec?.containers.find((container) => isProvisioner(container, provisioner))
-  const found = (await kit.client.list(pods, {})).items.flatMap((pod) => {
+  const listed = await kit.client.list(pods, {})
+  const running: RealProvisioner[] = []
+  for (const pod of listed.items) {
     const container = !isPodTerminal(pod) && !pod.metadata.deletionTimestamp && containerIn(pod.spec)
-    return container ? [{ object: `Pod ${keyOf(pod)}`, failure: startFailure(pod, container) }] : []
-  })
-  if (found.length > 0) return found.find(({ failure }) => !failure) ?? found[0]
-  const planned = (await kit.client.list(deployments, {})).items.find(
-    ({ metadata, spec }) => !metadata.deletionTimestamp && spec?.replicas !== 0 && containerIn(spec?.template.spec),
-  )
-  return planned && { object: `Deployment ${keyOf(planned)}` }
+    if (container && (await mayCreateVolumes(kit, pod.metadata.namespace, pod.spec)))
+      running.push({ object: `Pod ${keyOf(pod)}`, failure: startFailure(pod, container) })
+  }
+  let found = running.find(({ failure }) => !failure) ?? running[0]
+  for (const deployment of found ? [] : (await kit.client.list(deployments, {})).items) {
+    const { metadata, spec } = deployment
+    const isPlanned = !metadata.deletionTimestamp && spec?.replicas !== 0 && containerIn(spec?.template.spec)
+    if (isPlanned && (await mayCreateVolumes(kit, metadata.namespace, spec?.template.spec)))
+      found = { object: `Deployment ${keyOf(deployment)}` }
+  }
+  searches.set(provisioner, { at, revision: Number(listed.resourceVersion), found })
+  return found
+}
+
+/** The real provisioner needs this right. Without the check, anyone who may create a pod could hold up the claims of the whole cluster. */
+async function mayCreateVolumes({ client }: Binder['kit'], namespace = '', spec: PodSpec | undefined): Promise<boolean> {
+  const user = `system:serviceaccount:${namespace}:${spec?.serviceAccountName || 'default'}`
+  const groups = ['system:authenticated', 'system:serviceaccounts', `system:serviceaccounts:${namespace}`]
+  const isAccount = ({ kind, name, namespace: home }: Subject): boolean =>
+    kind === 'Group' ? groups.includes(name) : user === (kind === 'User' ? name : `system:serviceaccount:${home}:${name}`)
+  const bound = (await client.list<ClusterRoleBinding>(clusterRoleBindings, {})).items.filter(({ subjects }) => subjects?.some(isAccount))
+  const has = (list: readonly string[] | undefined, value: string) => list?.includes(value) || list?.includes('*')
+  return (await client.list(clusterRoles, {})).items
+    .filter(({ metadata }) => bound.some(({ roleRef }) => roleRef.name === metadata.name))
+    .flatMap(({ rules }) => rules ?? [])
+    .some(({ apiGroups, resources, verbs }) => has(apiGroups, '') && has(resources, 'persistentvolumes') && has(verbs, 'create'))
 }
 
 function isProvisioner({ name, image = '', command = [], args = [], env = [] }: Container, provisioner: string): boolean {
@@ -63,7 +87,7 @@ function startFailure({ status }: Pod, container: Container): string | undefined
   return reasons.find((reason) => reason !== undefined && startFailures.includes(reason))
 }
 
-/** What a provisioner other than the built-in one does with a claim. */
+/** How to provision a claim so that the volume matches what the class's own provisioner would create. */
 export interface VolumeTraits {
   readonly refusal?: string | undefined
   /** Where the real provisioner would have done something else. */

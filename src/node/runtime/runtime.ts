@@ -488,7 +488,7 @@ export interface Runtime {
   mountMemory(directory: string, options: MemoryOptions): Promise<boolean>
   /** Checks a local volume's path, and mounts it if needed. Rejects with 'VolumePath' or 'MountDevice' if that step fails. */
   mountLocal?(volume: LocalVolume): Promise<LocalVolumeMount>
-  /** Binds a directory in a pod's directory, unless a mount is there. It goes with that directory. Resolves to false if unsupported. */
+  /** Bind-mounts a directory in a pod's directory, whose removal unmounts it. Idempotent. Resolves to false if the runtime cannot mount. */
   bindVolume?(bind: VolumeBind): Promise<boolean>
   /** Unmounts the node's devices whose last pod's directory has been removed. */
   releaseLocal?(nodeDirectory: string): Promise<void>

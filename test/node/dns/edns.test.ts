@@ -33,6 +33,7 @@ t.test('dig', { skip: !findTool('dig') && 'dig is missing: apt-get install bind9
     '+opcode=15': [/opcode: RESERVED15, status: NOTIMP/, /EDNS: version: 0/],
     '+header-only': [/status: FORMERR/, /EDNS: version: 0/],
     '-c CH -t TXT': [/status: REFUSED.*QUERY: 1,/s, /EDNS: version: 0/],
+    '-c CLASS77 -t A': [/status: REFUSED/],
     '+bufsize=512 +ignore +dnssec': [/flags: qr tc/, /EDNS: version: 0, flags: do;/],
   }
   for (const [flags, patterns] of Object.entries(cases)) {

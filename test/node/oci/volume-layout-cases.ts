@@ -103,7 +103,7 @@ await test('the agent reads and restores each volume', async (t) => {
   t.strictSame(await found(), expected)
   await sh('agent', `cd ${volumes}; for v in */scratch */*/mount; do echo back > $v/restored; done`)
   t.equal(await sh('app', 'cat /scratch/restored /disk/restored /cloud/restored'), 'back\nback\nback')
-  // As upstream, the read-only flag is set after the mount has propagated.
+  // As upstream, the read-only flag is set after the mount has propagated, so only an agent that starts later gets it.
   await startAgent('late')
   t.match(await sh('late', `cd ${volumes}/*/frozen; touch file`), 'Read-only file system')
 })
@@ -139,7 +139,7 @@ await test("each running pod has a directory, which Velero's node-agent checks a
   )
 })
 
-await test("the pod's directory goes without the files of its claims", async (t) => {
+await test("deleting a pod removes its directory and keeps its claims' files", async (t) => {
   await client.delete('pod/app')
   await until('the directory is gone', () => !existsSync(`${home}/c/nodes/node-1/pods/${metadata.uid}`))
   t.equal(await sh('agent', `grep -c ${metadata.uid} /proc/mounts`), '0')

@@ -36,7 +36,9 @@ export function readQuery(bytes: Uint8Array): ReadQuery | undefined {
   const options = additionals.filter((one) => one.type === 'OPT')
   const [option] = options
   const read = { id, flags, ...(option && { datagramBytes: option.udpPayloadSize, wantsDnssec: option.flag_do }) }
-  const refuse = (refusal: ResponseCode): ReadQuery => ({ ...read, refusal, ...(asked && { refused: asked }) })
+  // dns-packet cannot encode a class that it does not know.
+  const refused = asked?.class?.startsWith('UNKNOWN') ? undefined : asked
+  const refuse = (refusal: ResponseCode): ReadQuery => ({ ...read, refusal, ...(refused && { refused }) })
   // RFC 6891, 6.1.1 to 6.1.3.
   if (options.length > 1 || (option && option.name !== '.')) return refuse('FORMERR')
   if (option?.ednsVersion) return refuse('BADVERS')

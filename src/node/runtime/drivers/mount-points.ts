@@ -26,14 +26,15 @@ export async function mountMemory(directory: string, { sizeBytes }: MemoryOption
   return true
 }
 
-/** Moves a mount to a new directory. Resolves with false if `from` is not a mount point. */
+/** Moves a mount to a new directory. Resolves with false if there is no mount to move. */
 export async function moveMount(from: string, to: string): Promise<boolean> {
-  if (!existsSync(from) || !isMountPoint(from)) return false
+  // An interrupted call leaves `to` mounted.
+  if (!existsSync(from) || ![from, to].some((path) => existsSync(path) && isMountPoint(path))) return false
   mkdirSync(to, { recursive: true, mode: 0o750 })
-  // The kernel does not move a mount whose parent is shared.
+  // Bind and unmount, because `mount --move` fails below a shared mount.
   if (!isMountPoint(to)) await runTool('mount', '-n', '--bind', from, to)
-  await runTool('umount', '-nl', from)
-  await rmdir(from)
+  if (isMountPoint(from)) await runTool('umount', '-nl', from)
+  await rmdir(from).catch((error: NodeJS.ErrnoException) => error.code === 'ENOTEMPTY' || Promise.reject(error))
   return true
 }
 
