@@ -31,7 +31,7 @@ import type {
 import type { EndpointSlice } from '../api/types/discovery-v1.js'
 import type { Ingress, IngressClass, IPAddress, ServiceCIDR } from '../api/types/networking-v1.js'
 import type { PodDisruptionBudget } from '../api/types/policy-v1.js'
-import type { ClusterRole } from '../api/types/rbac-v1.js'
+import type { ClusterRole, ClusterRoleBinding } from '../api/types/rbac-v1.js'
 import type { DeviceClass, ResourceClaim, ResourceClaimTemplate, ResourceSlice } from '../api/types/resource-v1.js'
 import type { DeviceTaintRule } from '../api/types/resource-v1alpha3.js'
 import type { PodGroup } from '../api/types/scheduling-v1alpha2.js'
@@ -131,7 +131,12 @@ export const resourceClaimTemplates = resourceType<ResourceClaimTemplate>(
   'ResourceClaimTemplate',
 )
 export const clusterRoles = resourceType<ClusterRole>('rbac.authorization.k8s.io/v1', 'clusterroles', 'ClusterRole', false)
-export const clusterRoleBindings = resourceType('rbac.authorization.k8s.io/v1', 'clusterrolebindings', 'ClusterRoleBinding', false)
+export const clusterRoleBindings = resourceType<ClusterRoleBinding>(
+  'rbac.authorization.k8s.io/v1',
+  'clusterrolebindings',
+  'ClusterRoleBinding',
+  false,
+)
 export const customResourceDefinitions = resourceType<CustomResourceDefinition>(
   'apiextensions.k8s.io/v1',
   'customresourcedefinitions',

@@ -4,7 +4,7 @@
  */
 import { isPodTerminal } from '../../api/pods/phase.js'
 import type { Container, PersistentVolumeClaim, Pod, PodSpec } from '../../api/types/core-v1.js'
-import type { ClusterRoleBinding, Subject } from '../../api/types/rbac-v1.js'
+import type { Subject } from '../../api/types/rbac-v1.js'
 import type { StorageClass } from '../../api/types/storage-v1.js'
 import { selectedNodeAnnotation } from '../../api/volumes/matching.js'
 import { localPathProvisioner } from '../../api/volumes/provisioned.js'
@@ -63,7 +63,7 @@ async function mayCreateVolumes({ client }: Binder['kit'], namespace = '', spec:
   const groups = ['system:authenticated', 'system:serviceaccounts', `system:serviceaccounts:${namespace}`]
   const isAccount = ({ kind, name, namespace: home }: Subject): boolean =>
     kind === 'Group' ? groups.includes(name) : user === (kind === 'User' ? name : `system:serviceaccount:${home}:${name}`)
-  const bound = (await client.list<ClusterRoleBinding>(clusterRoleBindings, {})).items.filter(({ subjects }) => subjects?.some(isAccount))
+  const bound = (await client.list(clusterRoleBindings, {})).items.filter(({ subjects }) => subjects?.some(isAccount))
   const has = (list: readonly string[] | undefined, value: string) => list?.includes(value) || list?.includes('*')
   return (await client.list(clusterRoles, {})).items
     .filter(({ metadata }) => bound.some(({ roleRef }) => roleRef.name === metadata.name))
