@@ -17,6 +17,7 @@ import { detachedLogOf } from '../local-clusters/registry.js'
 import type { Document } from './document.js'
 import type { PatchedNode } from './kubeadm.js'
 import { mountHolding } from './mounts.js'
+import { checkSystemAddon } from './networking.js'
 import { pairsOf } from './patches.js'
 import { mapOf, text } from './schema.js'
 import type { Translation } from './translation.js'
@@ -70,7 +71,7 @@ export function componentOptions(translation: Translation, version: KubernetesVe
   })
   const controlPlane = (component: ComponentOption, key: string, ...implied: Argument[]): Flags => {
     const given = extraArgs(cluster, key, 'extraArgs').filter((one) =>
-      component === 'kubeApiServer' ? !isListenerFlag(one, translation) : !opensMetrics(one),
+      component === 'kubeApiServer' ? !isListenerFlag(one, translation) : !opensMetrics(one, translation),
     )
     const mounted = cluster.read(volumes, key, 'extraVolumes') ?? []
     return flagsOf(component, [...implied, ...given], translation, (path) => {
@@ -100,7 +101,11 @@ function isListenerFlag({ field, name, value }: Argument, { report }: Translatio
 }
 
 /** The scheduler and the controllers serve their metrics at the node's address anyway. */
-const opensMetrics = ({ name, value }: Argument): boolean => name === 'bind-address' && value === '0.0.0.0'
+function opensMetrics({ field, name, value }: Argument, translation: Translation): boolean {
+  const opens = name === 'bind-address' && value === '0.0.0.0'
+  if (opens) checkSystemAddon(field, translation)
+  return opens
+}
 
 /** Checks each argument, and replaces its paths by this machine's. A later argument overrides an earlier one. */
 function flagsOf(

@@ -68,7 +68,14 @@ t.test("the patches of monitoring guides describe Troupe's listeners", async (t)
       },
       { kind: 'KubeProxyConfiguration', metricsBindAddress: host },
     )
-  t.strictSame(translate(listening('0.0.0.0')), translate({}))
+  const warningsOf = (fields, overrides) => translate(fields, overrides).warnings
+  const opened = { ...listening('0.0.0.0'), nodes: [{ role: 'control-plane', extraPortMappings: [{ containerPort: 10259 }] }] }
+  t.strictSame(warningsOf(opened, { addons: 'system' }), [])
+  t.strictSame(
+    warningsOf(opened, { addons: 'all' }).map((line) => /--addons system/.test(line)),
+    [true, true, true, true],
+  )
+  t.strictSame(optionsOf(listening('0.0.0.0')), optionsOf({}))
   t.equal(refusedFields(listening('10.0.0.1')).length, 4)
   const mapped = { extraPortMappings: [{ containerPort: 10259 }] }
   t.strictSame(refusedFields({ nodes: [mapped, mapped] }), ['nodes[1].extraPortMappings[0]'])
