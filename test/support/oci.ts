@@ -25,14 +25,12 @@ export function missingForOci(): string | false {
 }
 
 // The checkout, Node and kubectl may be in root's home directory, so they are bound where every user can read them.
-const setUp = (
-  address?: string,
-) => `cd "$1"; mount --rbind "$2" checkout; mount --rbind "$3" node; mount --bind "$4" kubectl; PATH=$5; shift 5
+const setUp = `cd "$1"; mount --rbind "$2" checkout; mount --rbind "$3" node; mount --bind "$4" kubectl; PATH=$5; shift 5
 for file in passwd subuid subgid; do mount --bind $file /etc/$file; done
-ip link set lo up; ${address ? `ip addr add ${address} dev lo; ` : ''}cd home; exec "$@"`
+ip link set lo up; cd home; exec "$@"`
 
-/** Arguments for `unshare` that run the Node program. Call remove() afterwards. `address` is one for the network besides 127.0.0.1. */
-export function isolated(identity: Identity, program: URL, env: Record<string, string> = {}, address?: string) {
+/** Arguments for `unshare` that run the Node program. Call remove() afterwards. */
+export function isolated(identity: Identity, program: URL, env: Record<string, string> = {}) {
   const scratch = mkdtempSync(join(tmpdir(), 'troupe-oci-'))
   const home = join(scratch, 'home')
   chmodSync(scratch, 0o755)
@@ -61,7 +59,7 @@ export function isolated(identity: Identity, program: URL, env: Record<string, s
       '-mn',
       'sh',
       '-ec',
-      setUp(address),
+      setUp,
       'sh',
       scratch,
       checkout,

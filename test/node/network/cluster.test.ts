@@ -7,14 +7,9 @@ import { isolated, missingForOci } from '../../support/oci.js'
 const timeout = 600_000
 t.setTimeout(timeout)
 t.test('rootless', { skip: missingForOci() || missingForImages([]) || noKubectl(), timeout }, async (t) => {
-  const { args, remove } = isolated(
-    'single-uid',
-    new URL('./cluster-cases.js', import.meta.url),
-    {
-      ARCHIVE: await imageArchive('busybox'),
-    },
-    '192.0.2.1',
-  )
+  const { args, remove } = isolated('single-uid', new URL('./cluster-cases.js', import.meta.url), {
+    ARCHIVE: await imageArchive('busybox'),
+  })
   t.teardown(remove)
   await t.spawn('unshare', args, { timeout }, 'cases')
 })

@@ -175,15 +175,14 @@ t.test("pods reach the host's servers, and of its loopback only the named ports"
   t.equal(await get(a, address, 9000), `outside ${outside}`, 'an interface that is down still has its address')
   await isClosed(address, 7000)
 
-  // Any connection would now come from the loopback, which servers trust.
+  await serve(host, 'redis', 6379, '0.0.0.0')
+  t.equal(await get(a, address, 6379), `redis ${outside}`)
+
   execFileSync('ip', ['addr', 'flush', 'dev', 'lan'])
-  await serve(host, 'for-pods', 7003, '127.0.251.1')
-  for (const port of [7000, 9000]) await isClosed(address, port)
+  t.equal(await get(a, address, 9000), 'outside 127.0.251.1', 'on a machine that has only its loopback')
   t.equal(await get(a, address, 7001), 'private 127.0.0.1')
-  t.equal(await get(a, address, 7003), 'for-pods 127.0.251.1')
-  const offline = (await a.bindUdp({ host: '0.0.0.0', port: 0 })).unref()
-  for (const port of [9000, 7003]) offline.send('?', port, address)
-  t.match(String((await once(offline, 'message'))[0]), /^for-pods/, 'the datagram for the server on 0.0.0.0 got no reply')
+  // Redis would take the pod for a local client.
+  for (const port of [7000, 6379]) await isClosed(address, port)
   execFileSync('ip', ['addr', 'add', `${outside}/24`, 'dev', 'lan'])
   execFileSync('ip', ['-batch', '-'], { input: 'link set lan up\nroute replace default via 198.51.100.2\n' })
 })

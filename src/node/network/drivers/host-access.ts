@@ -1,5 +1,6 @@
 /**
- * Leads every TCP and UDP port of the host's two addresses in the router to the host. It uses relays, so it works without /dev/net/tun.
+ * Leads every TCP and UDP port of the host's two addresses in the router to the host. It uses relays, so it works without /dev/net/tun
+ * and while the host is offline.
  *
  * One socket takes all ports of an address. Node cannot read the original destination of a redirected connection, so nftables writes it into the
  * source address: a connection to port 8080 (0x1f90) arrives from 255.0.31.144.
@@ -27,9 +28,7 @@ export async function openHostAccess(namespace: string, sockets: NamespaceSocket
   const relays = await Promise.all(
     addresses.flatMap((address) =>
       [relayTcp, relayUdp].map(async (open) => ({
-        ...(await open(sockets, { host: '0.0.0.0', port: 0 }, (client) =>
-          targetOf(client, open === relayTcp ? 'tcp' : 'udp', address, loopbackPorts),
-        )),
+        ...(await open(sockets, { host: '0.0.0.0', port: 0 }, (client) => targetOf(client, address, loopbackPorts))),
         match: `ip daddr ${address} meta l4proto ${protocolNumber(open === relayTcp ? 'TCP' : 'UDP')}`,
       })),
     ),
@@ -68,19 +67,14 @@ function encodingTable(relays: readonly { readonly match: string; readonly port:
   }
 }
 
-async function targetOf(
-  client: Address,
-  protocol: 'tcp' | 'udp',
-  address: string,
-  loopbackPorts: readonly number[],
-): Promise<RelayTarget | undefined> {
+async function targetOf(client: Address, address: string, loopbackPorts: readonly number[]): Promise<RelayTarget | undefined> {
   const [prefix, , high = 0, low = 0] = client.host.split('.').map(Number)
   const port = high * 256 + low
   if (prefix !== 255 || port === 0) return undefined
   if (loopbackPorts.includes(port)) return { sockets: loopbackSockets, address: { host: '127.0.0.1', port } }
   const engineHost = address === routerAddresses.engineHost || isOwnContainer() ? await findEngineHost() : undefined
   if (engineHost) return { sockets: hostSockets, address: { host: engineHost, port } }
-  const host = await addressForPods(protocol, port)
+  const host = await addressForPods(port)
   return host === undefined ? undefined : { sockets: machineSockets, address: { host, port }, source: host }
 }
 
