@@ -34,7 +34,7 @@ export const layers: Readonly<Record<string, Layer>> = {
   machine: {
     may: ['base'],
     parts: {
-      host: ['user-namespace', 'host-tools', 'make-directory'],
+      host: ['user-namespace', 'host-tools', 'make-directory', 'file-in-use'],
       commands: ['spawn-command', 'command-guard'],
       files: ['atomic-write', 'make-directory'],
       cache: ['cache-directory', 'launchers'],

@@ -3,6 +3,7 @@ import fs, { readdirSync, readFileSync, writeFileSync } from 'node:fs'
 import { syncBuiltinESMExports } from 'node:module'
 import t from 'tap'
 import { writeAtomically } from '../../src/machine/atomic-write.js'
+import { renameWhenFreeSync } from '../../src/machine/file-in-use.js'
 import { openDisk } from '../../src/store/drivers/disk.js'
 
 /** Makes the next calls fail with these codes, and returns the codes that are left. */
@@ -34,6 +35,19 @@ t.test("the store's files are renamed and removed once they are free", async (t)
   await t.test('rename', (t) => refuse(t, 'win32', 'rename', ['EPERM']) && disk.rename('a', 'c'))
   await t.test('remove', (t) => refuse(t, 'win32', 'rm', ['EBUSY']) && disk.remove('b'))
   t.strictSame(readdirSync(directory), ['c'])
+})
+
+t.test('a rename that cannot be awaited waits too', async (t) => {
+  const directory = t.testdir({ a: '' })
+  refuse(t, 'win32', 'rename', [])
+  const [original, codes] = [fs.renameSync, ['EPERM', 'EBUSY']]
+  fs.renameSync = (from, to) => {
+    if (codes.length > 0) throw Object.assign(new Error('refused'), { code: codes.shift() })
+    original(from, to)
+  }
+  syncBuiltinESMExports()
+  renameWhenFreeSync(`${directory}/a`, `${directory}/b`)
+  t.strictSame([codes, readdirSync(directory)], [[], ['b']])
 })
 
 for (const [title, platform, code, attempts] of [

@@ -15,6 +15,7 @@ import { open, rename } from 'node:fs/promises'
 import { join } from 'node:path'
 import { promisify } from 'node:util'
 import { CodedError } from '../../base/errors.js'
+import { renameWhenFree, renameWhenFreeSync } from '../../machine/file-in-use.js'
 import { makeDirectory } from '../../machine/make-directory.js'
 import { removeTree } from '../../machine/user-namespace.js'
 import type { Catalog } from '../catalog.js'
@@ -91,7 +92,7 @@ export class Layout {
     const file = await open(path, 'r+')
     // Not file.datasync(), which throws under Yarn's Plug'n'Play.
     await promisify(fdatasync)(file.fd).finally(() => file.close())
-    await rename(path, this.blobPath(digest))
+    await renameWhenFree(path, this.blobPath(digest))
   }
 
   async dropDamagedBlobs(layers: readonly Descriptor[]): Promise<void> {
@@ -190,7 +191,7 @@ function replaceFile(session: Session, path: string, text: string, { flush }: { 
   const temporary = session.temporaryPath()
   try {
     writeFileSync(temporary, text, { flush, mode: 0o600 })
-    renameSync(temporary, path)
+    renameWhenFreeSync(temporary, path)
   } finally {
     rmSync(temporary, { force: true })
   }

@@ -1,10 +1,11 @@
 /** Downloads the charts and Git repositories that a repository names, and keeps them in the user's cache folder. */
 import { existsSync } from 'node:fs'
-import { mkdir, mkdtemp, readdir, rename, rm } from 'node:fs/promises'
+import { mkdir, mkdtemp, readdir, rm } from 'node:fs/promises'
 import { join } from 'node:path'
 import { messageOf } from '../../../base/errors.js'
 import { runHelm } from '../../../cluster/handle/drivers/helm.js'
 import { cacheDirectory } from '../../../machine/cache-directory.js'
+import { renameWhenFree } from '../../../machine/file-in-use.js'
 import { cannotFollow } from '../fields.js'
 import { fetchRevision } from './git.js'
 import { Repository } from './repository.js'
@@ -77,9 +78,9 @@ function download(tools: Tools, { key, description, isPinned, fetch }: Download)
     const partial = await mkdtemp(`${target}-`)
     try {
       const result = await tools.limitDownloads(() => fetch(partial))
-      if (!isPinned) await rename(target, join(partial, '.replaced')).catch(() => {})
+      if (!isPinned) await renameWhenFree(target, join(partial, '.replaced')).catch(() => {})
       // Another check may have finished the same download in the meantime.
-      await rename(result, target).catch((error: unknown) => (existsSync(target) ? undefined : Promise.reject(error)))
+      await renameWhenFree(result, target).catch((error: unknown) => (existsSync(target) ? undefined : Promise.reject(error)))
       return new Repository(target)
     } catch (error) {
       throw cannotFollow(`${description} cannot be downloaded: ${messageOf(error)}`)
