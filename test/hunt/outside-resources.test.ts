@@ -192,7 +192,7 @@ t.test('the order of settings', async (t) => {
   const shapes = {
     'output.<order>': (all) => all,
     'output.entries.<order>': (all) => ({ entries: all }),
-    'output.IngressRules.<order>': (all) => ({ IngressRules: all.map((one) => ({ id: `r-${hex(4)}`, name: one.action, ...one })) }),
+    'output.NATRules.<order>': (all) => ({ NATRules: all.map((one) => ({ id: `r-${hex(4)}`, name: one.action, ...one })) }),
     'output.firewalls.ingress.<order>': (all) => ({
       firewalls: shuffled([
         { name: 'a', ingress: all },

@@ -15,7 +15,7 @@ export interface Sequence {
 
 /** Whether the list's name says that its order matters, even if its items have ids or names. */
 export function isNamedAsOrdered(list: string): boolean {
-  const lastWord = list.split(/[._-]|(?<=[a-z])(?=[A-Z])/).at(-1) ?? ''
+  const lastWord = list.split(/[._\s-]|(?<=[a-z\d])(?=[A-Z])|(?<=[A-Z])(?=[A-Z][a-z]{2})/).at(-1) ?? ''
   return /^((rule|route|acl|chain|filter|step|statement|middleware)s?|order)$/i.test(lastWord)
 }
 
@@ -44,7 +44,7 @@ export function reordering(usual: readonly Sequence[], own: readonly Sequence[])
     const model = usual.find(({ owner }) => owner === sequence.owner)
     if (!model) continue
     const [expected, actual] = [sharedLabels(model, sequence), sharedLabels(sequence, model)]
-    // If both lists are sorted, their printer chose the order. The lines of a text are always sorted.
+    // If both lists are sorted, assume that the check command sorted them. Lines of text are always sorted.
     if (expected.keys === actual.keys || (isSorted(expected.labels) && isSorted(actual.labels))) continue
     return { expected: JSON.stringify(expected.labels), actual: JSON.stringify(actual.labels) }
   }
