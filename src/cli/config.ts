@@ -13,6 +13,8 @@ export interface Config<Flags> {
   readonly flags: Flags
   /** A pipe can be read only once, so the background process gets this on its standard input. */
   readonly text?: string
+  /** The fields of a kind file that have no effect without the system add-on. */
+  readonly metricsFields?: readonly string[]
 }
 
 /** Refuses, before the file is parsed, more nodes than any runtime allows. */
@@ -41,7 +43,7 @@ export async function readConfig<Flags extends object>(path: string, flags: Flag
   const fields = readDocument(name, text, 'text')
   if (!('kind' in fields || 'apiVersion' in fields)) return { file: readConfigFile(name, text), flags, text }
   const { translateKindFile } = await import('../kind/translate.js')
-  const { options, warnings } = translateKindFile(name, text, await topLevelOptionsOf(flags))
+  const { options, warnings, metricsFields } = translateKindFile(name, text, await topLevelOptionsOf(flags))
   if (!isBackgroundProcess()) for (const warning of warnings) process.stderr.write(`Warning: ${warning}\n`)
-  return { file: options, flags: withListsOf(options, flags), text }
+  return { file: options, flags: withListsOf(options, flags), text, metricsFields }
 }

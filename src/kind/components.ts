@@ -17,7 +17,6 @@ import { detachedLogOf } from '../local-clusters/registry.js'
 import type { Document } from './document.js'
 import type { PatchedNode } from './kubeadm.js'
 import { mountHolding } from './mounts.js'
-import { checkSystemAddon } from './networking.js'
 import { pairsOf } from './patches.js'
 import { mapOf, text } from './schema.js'
 import type { Translation } from './translation.js'
@@ -100,10 +99,10 @@ function isListenerFlag({ field, name, value }: Argument, { report }: Translatio
   return usual !== undefined
 }
 
-/** The scheduler and the controllers serve their metrics at the node's address anyway. */
-function opensMetrics({ field, name, value }: Argument, translation: Translation): boolean {
+/** Whether the flag only opens the metrics port. It is not passed on, because the system add-on opens that port. */
+function opensMetrics({ field, name, value }: Argument, { metricsFields }: Translation): boolean {
   const opens = name === 'bind-address' && value === '0.0.0.0'
-  if (opens) checkSystemAddon(field, translation)
+  if (opens) metricsFields.push(field)
   return opens
 }
 

@@ -1,6 +1,5 @@
 /** The API server's address, the published ports, and the network add-ons that kubeadm installs. components.ts has the subnets. */
 import { isIPv6 } from 'node:net'
-import { isAddonEnabled } from '../addons/framework/names.js'
 import { getOwn } from '../base/records.js'
 import { list, oneOf, string, trueOrFalse } from '../base/schema.js'
 import type { ConfigFile } from '../config/config-file.js'
@@ -57,33 +56,19 @@ function refuseOtherNetworks({ file: { networking = {} }, report }: Translation)
   if (dnsSearch?.length) report.refuse('networking.dnsSearch', "nodes have no search domains. Use a pod's dnsConfig.searches instead")
 }
 
-/** For a field that opens the control plane's metrics ports. Only the system add-on opens them, and the `kind` command always has it. */
-export function checkSystemAddon(field: string, { command, overrides, report }: Translation): void {
-  if (command || isAddonEnabled(overrides.addons, 'system')) return
-  report.warn(
-    field,
-    'this port is open only with the system add-on. New clusters of "troupe start" have it, and others need --addons system',
-  )
-}
-
-/** Monitoring guides open these listeners, which Troupe's nodes have open anyway. components.ts reads the other components' flags. */
-function checkMetricsAddresses(translation: Translation): void {
-  const { cluster, proxy } = translation
+/** Accepts the listeners that monitoring guides set. The proxy's is always open, and etcd's needs the system add-on. */
+function checkMetricsAddresses({ cluster, proxy, metricsFields }: Translation): void {
   proxy.read(oneOf('0.0.0.0', '0.0.0.0:10249'), 'metricsBindAddress')
   const path = ['etcd', 'local', 'extraArgs', 'listen-metrics-urls']
-  if (cluster.read(oneOf('http://0.0.0.0:2381'), ...path)) checkSystemAddon(cluster.fieldOf(...path), translation)
+  if (cluster.read(oneOf('http://0.0.0.0:2381'), ...path)) metricsFields.push(cluster.fieldOf(...path))
 }
 
-function published(mapping: PortMapping, node: KindNode, translation: Translation): string[] {
-  const { report } = translation
+function published(mapping: PortMapping, node: KindNode, { report, metricsFields }: Translation): string[] {
   const { containerPort, hostPort = 0, listenAddress = '127.0.0.1', protocol = 'TCP' } = mapping
   const field = `${node.field}.extraPortMappings[${node.extraPortMappings?.indexOf(mapping)}]`
   const obstacle = node.isControlPlane && controlPlanePorts[containerPort]
   if (obstacle) report.refuse(field, obstacle)
-  if (node.isControlPlane && metricsPorts.includes(containerPort)) {
-    if (node.isFirst) checkSystemAddon(field, translation)
-    else report.refuse(field, "only the first control-plane node serves the control plane's metrics. Move the mapping there")
-  }
+  if (node.isControlPlane && metricsPorts.includes(containerPort)) metricsFields.push(field)
   if (protocol === 'SCTP') report.refuse(`${field}.protocol`, 'only TCP and UDP can be published')
   const address = isIPv6(listenAddress) ? `[${listenAddress}]` : listenAddress
   return [`${address}:${Math.max(hostPort, 0)}:${containerPort}/${protocol.toLowerCase()}@${node.name}`]

@@ -16,7 +16,7 @@ import { kindCluster } from './schema.js'
 import type { KindCommand, Translation } from './translation.js'
 import { versionOf } from './version.js'
 
-export interface Translated {
+export interface Translated extends Pick<Translation, 'metricsFields'> {
   readonly kindName: string
   readonly options: ConfigFile
   readonly warnings: string[]
@@ -44,6 +44,7 @@ export function translateKindFile(path: string, text: string, overrides: ConfigF
     overrides: command ? { ...overrides, name: troupeNameOf(kindName) } : overrides,
     command,
     mounts: new Mounts(),
+    metricsFields: [],
     report,
   }
   const kubernetesVersion = versionOf(translation)
@@ -65,6 +66,7 @@ export function translateKindFile(path: string, text: string, overrides: ConfigF
     kindName,
     options: Object.fromEntries(Object.entries(options).filter(([, value]) => !isEmpty(value))),
     warnings: report.warnings,
+    metricsFields: translation.metricsFields,
   }
 }
 

@@ -20,5 +20,7 @@ export interface Translation extends Kubeadm {
   /** Absent for `troupe up` and `troupe start`. */
   readonly command?: KindCommand | undefined
   readonly mounts: Mounts
+  /** Collects the fields that ask for the control plane's metrics ports, which only the system add-on opens. */
+  readonly metricsFields: string[]
   readonly report: Report
 }

@@ -321,7 +321,7 @@ export const layers: Readonly<Record<string, Layer>> = {
       ...['cluster:checks', 'cluster:files', 'cluster:backups', 'cluster:manifests', 'cluster:control'],
     ],
   },
-  kind: { may: ['base', 'api', 'client', 'flags', 'images:hosts', 'machine:cache', 'addons:definitions', 'config', 'local-clusters'] },
+  kind: { may: ['base', 'api', 'client', 'flags', 'images:hosts', 'machine:cache', 'config', 'local-clusters'] },
   container: {
     may: [
       ...['base', 'api', 'client', 'flags', 'images', 'nodejs', 'machine:commands', 'config', 'index.ts', 'local-clusters'],
@@ -347,6 +347,7 @@ export const layers: Readonly<Record<string, Layer>> = {
       ],
       ...['study', 'study/playground', 'study/site', 'hunt', 'chaos-search', 'dashboard', 'join'],
       ...['index.ts', 'entry/hunt.ts', 'entry/dashboard.ts', 'entry/join.ts', 'local-clusters', 'kind', 'container', 'envtest'],
+      'addons:definitions',
     ],
   },
 }

@@ -28,7 +28,12 @@ function refusedFields(fields: object, flags = {}): string[] {
 
 t.test('the default is one untainted control-plane node with real containers', async (t) => {
   const nodes = { nodes: 1, nodeNames: ['kind-control-plane'], nodeLabels: [`kind-control-plane:${role}=`] }
-  t.strictSame(translate({}), { kindName: 'kind', options: { contextName: 'kind-kind', runtime: 'oci', ...nodes }, warnings: [] })
+  t.strictSame(translate({}), {
+    kindName: 'kind',
+    options: { contextName: 'kind-kind', runtime: 'oci', ...nodes },
+    warnings: [],
+    metricsFields: [],
+  })
 })
 
 t.test('names count by role, and only the first control-plane node reads InitConfiguration', async (t) => {
@@ -68,17 +73,11 @@ t.test("the patches of monitoring guides describe Troupe's listeners", async (t)
       },
       { kind: 'KubeProxyConfiguration', metricsBindAddress: host },
     )
-  const warningsOf = (fields, overrides) => translate(fields, overrides).warnings
-  const opened = { ...listening('0.0.0.0'), nodes: [{ role: 'control-plane', extraPortMappings: [{ containerPort: 10259 }] }] }
-  t.strictSame(warningsOf(opened, { addons: 'system' }), [])
-  t.strictSame(
-    warningsOf(opened, { addons: 'all' }).map((line) => /--addons system/.test(line)),
-    [true, true, true, true],
-  )
   t.strictSame(optionsOf(listening('0.0.0.0')), optionsOf({}))
+  t.strictSame([translate(listening('0.0.0.0')).metricsFields.length, translate({}).metricsFields], [3, []])
   t.equal(refusedFields(listening('10.0.0.1')).length, 4)
   const mapped = { extraPortMappings: [{ containerPort: 10259 }] }
-  t.strictSame(refusedFields({ nodes: [mapped, mapped] }), ['nodes[1].extraPortMappings[0]'])
+  t.strictSame(translate({ nodes: [mapped, mapped] }).metricsFields, ['nodes[0].extraPortMappings[0]', 'nodes[1].extraPortMappings[0]'])
 })
 
 t.test('labels keep their text', async (t) => {

@@ -4,6 +4,7 @@ import { readFile } from 'node:fs/promises'
 import { constants } from 'node:os'
 import { resolve } from 'node:path'
 import { setTimeout as sleep } from 'node:timers/promises'
+import { isAddonEnabled } from '../../addons/framework/names.js'
 import { describeCrashes } from '../../base/crash-report.js'
 import { CodedError, messageOf } from '../../base/errors.js'
 import { contentOf } from '../../cluster/drivers/delete-data-dir.js'
@@ -35,7 +36,7 @@ import { spawnCommand, spawnProblem } from '../../machine/spawn-command.js'
 import { createLogWriter } from '../../nodejs/log-writer.js'
 import { countCertificateRequests } from '../certificate-requests.js'
 import type { Config } from '../config.js'
-import { type Launcher, launcherOfThisProcess, startDetached } from '../detach.js'
+import { isBackgroundProcess, type Launcher, launcherOfThisProcess, startDetached } from '../detach.js'
 import { exitCodes } from '../exit-codes.js'
 import { onInterrupt } from '../interrupt.js'
 import { applyClusterFlags } from '../program/cluster-flags.js'
@@ -61,6 +62,8 @@ export async function upWith(config: Config<UpFlags>, command: readonly string[]
   const { flags } = config
   const options = await readOptions(config, command)
   checkCombinations(options, command)
+  if (config.metricsFields?.length && !isAddonEnabled(options.cluster.addons, 'system') && !isBackgroundProcess())
+    process.stderr.write(`Warning: ${config.metricsFields.join(', ')}: these metrics ports stay closed without --addons system\n`)
   if (options.cluster.container)
     (await import('../../container/options.js')).checkContainerOptions(startOptions(options, command.length > 0))
   if (command.length > 0) return runCommand(options, command)
