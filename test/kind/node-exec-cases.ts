@@ -16,6 +16,7 @@ await t.test('the command has its streams, its arguments and its exit code', asy
   t.match(await errorOf('troupe node exec --name troupe kind-worker true', 3), 'Cannot find cluster "troupe"')
   t.match(await errorOf(`${on('worker')} absent`, 127), 'not found')
   t.match(await errorOf(`${on('worker')} sh -c 'systemctl restart containerd'`, 127), 'nodes run no systemd')
+  t.match(await errorOf(`${on('worker')} sh -c 'mount --make-rshared / && mount | grep proc >&2; exit 3'`, 3), / \/proc /)
   t.match(await errorOf(`${on('worker')} mount -t tmpfs a /mnt`, 127), 'no pod would see it')
   t.equal(await out(`${on('worker')} sh -c 'test -e $KUBECONFIG || echo $KUBECONFIG'`), '/etc/kubernetes/admin.conf\n')
   t.equal(await out(`${on('worker')} ip -br address show eth0 | grep -o '172[0-9.]*'`), '172.30.0.3\n')

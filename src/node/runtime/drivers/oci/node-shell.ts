@@ -28,6 +28,9 @@ const missingPrograms: Readonly<Record<string, string>> = {
   'update-ca-certificates': "pulls trust this machine's CAs, and a ca.crt in the node's /etc/containerd/certs.d/REGISTRY",
 }
 
+/** Lists the mounts. Scripts also make a node's mounts shared for storage drivers, and Troupe's nodes need no such step. */
+const harmlessMounts = `case "$*" in '' | -l) exec cat /proc/mounts ;; '--make-rshared /'* | '--make-shared /'*) exit 0 ;; esac\n`
+
 /** Its arguments are the table of mounts, the root, the node's name, the working directory and the command. */
 const enterRoot = (tools: string): string => `set -e
 mount -n -c -a -T "$1" || { echo 'Cannot mount the files of the node' >&2; exit 125; }
@@ -103,7 +106,7 @@ function writeMissingPrograms(directory: string): void {
     for (const name of names.split(' '))
       writeFileSync(
         join(directory, name),
-        `#!/bin/sh\necho ${posixShell.quote(`Troupe's nodes have no ${name}: ${reason}`)} >&2\nexit 127\n`,
+        `#!/bin/sh\n${name === 'mount' ? harmlessMounts : ''}echo ${posixShell.quote(`Troupe's nodes have no ${name}: ${reason}`)} >&2\nexit 127\n`,
         {
           mode: 0o755,
         },
