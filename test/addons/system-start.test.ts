@@ -63,7 +63,7 @@ await t.test("a start without the add-on removes its pods, and leaves the user's
   t.strictSame(await namesOf(cluster), ['kube-proxy-', 'kube-proxy-'])
 })
 
-await t.test('without a replaced workload, turning the add-on off also removes its node labels', async (t) => {
+await t.test("turning the add-on off removes its node labels if its workloads still have Troupe's images", async (t) => {
   const own = { ...options, dataDir: join(root, 'second') }
   await (await startCluster(t, { ...own, addons: 'none' })).stop()
   const enabled = await startCluster(t, own)

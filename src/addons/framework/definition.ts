@@ -67,6 +67,8 @@ interface AddonEnvironment extends ClusterFacts {
 export interface SystemConfig {
   /** The nodes that the options label as control-plane nodes. */
   readonly controlPlaneNodes: readonly string[]
+  /** The first node whose kubelet is in this process. */
+  readonly firstNode?: string | undefined
   /** Absent if the cluster has no DNS actor. */
   readonly dnsIp?: string | undefined
   readonly hasProxies: boolean

@@ -1,6 +1,5 @@
 /** The Deployment coredns and the DaemonSet kube-proxy, under kubeadm's names. The ordinary controllers make their pods. */
 
-import { transportAnnotation } from '../../api/meta/joined-nodes.js'
 import {
   actorWorkloads,
   eachProxy,
@@ -88,14 +87,10 @@ export const labelNode = (client: Client, name: string, value: 'true' | null): P
   client.patch(nodes, name, 'merge', { metadata: { labels: { [localNodeLabel]: value } } }).catch(unless(isNotFound))
 
 /** Existing objects stay as they are, because the user may have edited or replaced them. */
-export async function installWorkloads(client: Client, { dnsIp, hasProxies, isPassive }: SystemConfig): Promise<void> {
+export async function installWorkloads(client: Client, { dnsIp, hasProxies, isPassive, firstNode }: SystemConfig): Promise<void> {
   if (isPassive) return
-  // The actor would label the nodes too late: the scheduler would first report that none fits the pod of coredns.
-  if (dnsIp) {
-    const { items } = await client.list(nodes, { labelSelector: `!${localNodeLabel}`, metadataOnly: true })
-    for (const { metadata } of items)
-      if (metadata.annotations?.[transportAnnotation] === 'messages') await labelNode(client, metadata.name, 'true')
-  }
+  // The actor labels the other nodes. Until it has, the scheduler would report that no node fits the pod of coredns.
+  if (dnsIp && firstNode) await labelNode(client, firstNode, 'true')
   await Promise.all([(dnsIp ? create : remove)(client, coreDns), (hasProxies ? create : remove)(client, kubeProxy)])
 }
 

@@ -41,6 +41,7 @@ function systemOf(settings: ClusterSettings, environment: ClusterEnvironment): S
     controlPlaneNodes: Object.keys(nodeConfigs).filter(
       (name) => 'node-role.kubernetes.io/control-plane' in (nodeConfigs[name]?.labels ?? {}),
     ),
+    firstNode: hasKubelets ? settings.nodes[0]?.name : undefined,
     dnsIp: hasKubelets ? (nameServer?.endpoint ?? nameServer?.ip) : undefined,
     hasProxies: hasKubelets && components?.hasProxies !== false,
     replicaIps: Object.fromEntries(
@@ -108,7 +109,7 @@ export async function installAddons(
       return undefined
     })
   const added = await attempt()
-  // Only a new cluster's start waits for the controllers, but a script may look for the pods at once.
+  // A new cluster's start waits for the controllers later. An existing cluster's does not, so wait here for the system pods.
   if (added?.includes('system') && environment.store?.founding === false)
     await barrier({ ...host, clock: context.clock }, { kinds: ['cache', 'work'], patienceMs: firstPodsMsMax, signal })
   if (enabled.includes('logs')) void forwardActorLogs(host, signal)
