@@ -125,6 +125,16 @@ await playTests(t, 'metrics', {
     t.ok(total(kubelet, 'kubeproxy_sync_proxy_rules_duration_seconds_count') > 0)
   },
 
+  "a node's port that a user's pod holds does not lead to the component": async (t, { hand, create, remove }) => {
+    const { spec, ...pod } = podOf('own', { ports: [{ containerPort: 10259, hostPort: 10259 }] })
+    await create(api.pods, { ...pod, spec: { ...spec, nodeName: 'node-1', hostNetwork: true } })
+    t.notMatch((await get(hand, onPort(10259))).text, 'scheduler_')
+    t.equal((await get(hand, onPort(10257))).status, 200)
+    await remove(api.pods, 'own')
+    await sleep(hand.context.clock, 60_000)
+    t.match((await get(hand, onPort(10259))).text, 'scheduler_')
+  },
+
   'a component that is stopped fails its scrape and its health check': async (t, { hand }) => {
     await hand.supervisor.stopChild('scheduler')
     t.match(await get(hand, onPort(10259)), { status: 503, text: /Cannot reach .*scheduler/ })

@@ -6,8 +6,8 @@
  */
 
 import { ApiError, badRequest, notFound, serviceUnavailable } from '../../api/meta/status.js'
-import { actorOfPod, allControllers } from '../../api/pods/actor-pods.js'
-import type { Service } from '../../api/types/core-v1.js'
+import { actorOfPod, allControllers, isActorPod } from '../../api/pods/actor-pods.js'
+import type { Pod, Service } from '../../api/types/core-v1.js'
 import type { EndpointSlice } from '../../api/types/discovery-v1.js'
 import { CodedError } from '../../base/errors.js'
 import { type Component, metricsPorts } from '../../base/pod-route.js'
@@ -61,11 +61,21 @@ export async function serveProxy(call: ApiCall, incoming: HttpRequest, options: 
   )
 }
 
-/** The component whose metrics port the target names: on a local node, on an actor's pod, or on the Service kube-dns. */
+/**
+ * The component whose metrics port the target names: on a local node, on an actor's pod, or on the Service kube-dns.
+ * A node's port that a user's pod holds leads to that pod.
+ */
 function componentAt({ kind, namespace, name }: ResourceTarget, { components, lookup }: Options): ComponentTarget | undefined {
   const [, host, port] = splitName(name, kind.kind)
   const component = (Object.keys(metricsPorts) as Component[]).find((one) => String(metricsPorts[one]) === port)
-  if (kind.kind === 'Node') return component && components.isLocal(host) ? componentTarget(component, host) : undefined
+  if (kind.kind === 'Node') {
+    const listensThere = (pod: Pod): boolean =>
+      pod.spec?.nodeName === host &&
+      !isActorPod(pod) &&
+      Boolean(pod.spec?.containers.some(({ ports }) => ports?.some(({ hostPort }) => String(hostPort) === port)))
+    const isFree = component && components.isLocal(host) && !lookup.list<Pod>({ group: '', resource: 'pods' }).some(listensThere)
+    return isFree ? componentTarget(component, host) : undefined
+  }
   if (kind.kind === 'Pod') {
     const pod = component && lookup.get({ group: '', resource: 'pods' }, namespace, host)
     const actor = pod && actorOfPod(pod)
