@@ -26,7 +26,7 @@ const startFailures = ['ErrImagePull', 'ImagePullBackOff', 'ErrImageNeverPull', 
 export const canStandIn = ({ provisioner, metadata }: StorageClass): boolean =>
   programs.has(provisioner) && metadata.annotations?.[externalAnnotation] !== 'true'
 
-/** Claims that are reconciled together share one search, because it lists every pod. */
+/** A search lists every pod, so it is reused for this long, but only for claims that were last written before it. */
 const searchReuseMs = 1_000
 
 /** Looks for the real provisioner. It reads past the caches, because the provisioner is often applied together with the claim. */

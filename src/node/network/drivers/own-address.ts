@@ -7,8 +7,8 @@ import { loopbackForPods } from '../../../base/cluster-names.js'
 const trustingPorts: readonly number[] = [6379, 26379, 5672, 15672, 27017]
 
 /**
- * Servers trust clients on the loopback, so a pod must not appear to be one. A machine without another address has only `loopbackForPods`
- * to offer, which most servers tell apart from 127.0.0.1. For the ports of those that do not, the result is then undefined.
+ * Returns an address outside the loopback, because servers trust clients on it. If the machine has none, it returns `loopbackForPods`,
+ * which most servers tell apart from 127.0.0.1, or undefined for `trustingPorts`.
  */
 export async function addressForPods(port: number): Promise<string | undefined> {
   const online = Object.values(networkInterfaces())

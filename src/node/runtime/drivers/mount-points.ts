@@ -28,7 +28,7 @@ export async function mountMemory(directory: string, { sizeBytes }: MemoryOption
 
 /** Moves a mount to a new directory. Resolves with false if there is no mount to move. */
 export async function moveMount(from: string, to: string): Promise<boolean> {
-  // An interrupted call leaves `to` mounted.
+  // If only `to` is mounted, an earlier call was interrupted after the unmount, and this one finishes it.
   if (!existsSync(from) || ![from, to].some((path) => existsSync(path) && isMountPoint(path))) return false
   mkdirSync(to, { recursive: true, mode: 0o750 })
   // Bind and unmount, because `mount --move` fails below a shared mount.

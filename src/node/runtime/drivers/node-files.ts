@@ -226,7 +226,7 @@ class NodeFiles {
     if (tree || isKernelPath(path) || isWithin(path, '/dev') || !lookAt(location)?.isDirectory()) return
     this.#merged.add(path)
     mkdirSync(this.#own(path).location, { recursive: true })
-    // Reset the modification time, which marks placeholders: #layersOf() skips those.
+    // A placeholder has a special modification time, and #layersOf() skips it. With the current time, this directory is not skipped.
     utimesSync(this.#own(path).location, new Date(), new Date())
   }
 
