@@ -48,6 +48,9 @@ function inPlaceOf(wanted: string | undefined, field: string, { command, report 
   const fallback = minorIn(given)
   if (!isKubernetesVersion(fallback))
     return report.refuse(fallbackVariable, `it is "${given}", but must be one of ${kubernetesVersions.join(', ')}`)
-  report.warn(field, `${problem}. The cluster runs ${fallback}, because of ${fallbackVariable}. APIs that this version has removed are not served`)
+  report.warn(
+    field,
+    `${problem}. The cluster runs ${fallback}, because of ${fallbackVariable}. APIs that this version has removed are not served`,
+  )
   return fallback
 }
