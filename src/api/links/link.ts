@@ -1,0 +1,140 @@
+/** The description of a link between objects, and the result of resolving one. */
+import type { ObjectName } from '../causes/explanation.js'
+import type { LabelQuery } from '../meta/labels.js'
+import type { ApiObject } from '../meta/object.js'
+import type { PodSpec } from '../types/core-v1.js'
+
+export type Type = Pick<ObjectName, 'group' | 'kind'>
+export type FieldPath = readonly (string | number)[]
+
+/** The objects that links can lead to. It returns only what its user may read, so a suggestion reveals nothing else. */
+export interface LinkView {
+  get<T extends ApiObject>(object: ObjectName): Promise<T | 'absent' | 'forbidden'>
+  /** Undefined if it is forbidden or unknown. The namespace '' stands for all. A list for a `hint` only improves a suggestion. */
+  list<T extends ApiObject>(type: Type, namespace: string, purpose?: 'hint'): Promise<readonly T[] | undefined>
+  /** The kinds that exist. Without it, no reference is blamed for its kind. */
+  types?(): readonly (Type & { readonly namespaced: boolean })[]
+}
+
+/** One occurrence of a link's field in an object. */
+export interface Site {
+  readonly object: ApiObject
+  readonly source: ObjectName
+  readonly path: FieldPath
+  readonly value: unknown
+  /** The enclosing pod spec, for a link from `pods`. */
+  readonly pod: PodSpec | undefined
+  /** Reads a field beside this one, such as 'optional' or 'port.name'. Each leading '../' goes to the next enclosing object. */
+  beside(path: string): unknown
+}
+
+/**
+ * What it means that a link is broken. `blocks`: the source cannot work, or cannot start a new pod. `note`: it may be harmless.
+ * `optional`: it is allowed, and worth a note only if the value looks like a typing error.
+ */
+export type Effect = 'blocks' | 'note' | 'optional'
+
+/** A constant, or a value that depends on the fields around the link. */
+export type PerSite<T> = T | ((site: Site) => T)
+
+interface LinkBase {
+  /** Kinds as 'apps/Deployment' or '/Service'. `pods` is a pod and every pod template, with `path` relative to the pod spec. */
+  readonly from: readonly string[] | 'pods' | 'any'
+  /** Such as 'spec.tls[].secretName'. `[]` is each element of a list, `*` each value of a map, and `{a,b}` each of these fields. */
+  readonly path: string
+  /** The link exists only where this holds. An empty field is never a link. */
+  readonly when?: (site: Site) => boolean
+  readonly effect: PerSite<Effect>
+  /** What follows if it is broken. It continues 'so', as in 'its pods cannot start'. */
+  readonly consequence?: string
+  /** The `reason` that `troupe why` reports for the source. Default: 'BrokenLink'. */
+  readonly reason?: string
+}
+
+interface ToObjects extends LinkBase {
+  /** The target's kind. A function reads it from the reference, and returns undefined if that is not a link. */
+  readonly to: PerSite<Type | undefined>
+  /** The target's namespace, or '' for none or all. Default: the source's. It is ignored for a cluster-scoped kind. */
+  readonly namespace?: PerSite<string | undefined>
+}
+
+/** The field has the target's name. For `uid`, the field `uid` beside it must match too, if it is set. */
+export interface NameLink extends ToObjects {
+  readonly by: 'name' | 'uid'
+}
+
+export type Member = string | number
+
+/** The field names a key or a port of the target. If the target is missing, only the link to its name is broken. */
+export interface MemberLink extends ToObjects {
+  readonly by: 'key' | 'port'
+  /** The field with the target's name, as `Site.beside` takes it. */
+  readonly of: string
+  /** Undefined if any member will do. */
+  members(target: never, site: Site): readonly Member[] | undefined
+}
+
+/** The field names a part of its own object, such as a volume or a container's port. */
+export interface PartLink extends LinkBase {
+  readonly by: 'part'
+  /** What the parts are called, such as 'volume'. */
+  readonly noun: string
+  /** Undefined if they cannot be known. */
+  parts(site: Site, view: LinkView): readonly Member[] | undefined | Promise<readonly Member[] | undefined>
+  /** The parts that the field names. Default: its value. */
+  named?(site: Site): readonly Member[]
+}
+
+/** The field selects objects by their labels. Pod templates count as pods. */
+export interface SelectorLink extends ToObjects {
+  readonly by: 'selector'
+  /** Alternatives, of which one must match. */
+  queries(site: Site): readonly LabelQuery[]
+}
+
+/** A link with logic of its own, such as a host name inside a text. */
+export interface CustomLink extends LinkBase {
+  readonly by: 'custom'
+  /** The kinds that it can lead to. */
+  readonly to: readonly Type[]
+  resolve(site: Site, view: LinkView): Promise<readonly Resolution[]>
+}
+
+export type Link = NameLink | MemberLink | PartLink | SelectorLink | CustomLink
+
+/** Something that a broken link could have meant. */
+export interface Candidate {
+  readonly object: ObjectName
+  /** What differs from the link. */
+  readonly differs: 'name' | 'namespace' | 'kind' | 'uid' | 'member' | 'label'
+  /** A clause, such as 'ConfigMap app-config has a similar name' or 'Pod web-0 has tier=front'. */
+  readonly text: string
+  /** Whether the difference looks like a typing error. */
+  readonly isClose: boolean
+}
+
+export interface Resolution {
+  /** The name, key, port or selector, as text. */
+  readonly value: string
+  /** The object that the link asks for. The name is '' for a selector. */
+  readonly wanted: ObjectName
+  /** `unknown`: the view cannot tell. */
+  readonly state: 'ok' | 'broken' | 'unknown'
+  /** The objects that it leads to. An object that lacks the key or port is listed too. */
+  readonly targets: readonly ObjectName[]
+  /** For a broken link, what continues a sentence that begins with the field, as in 'names ConfigMap app, which does not exist'. */
+  readonly problem?: string
+  /** For a broken link, the best first. */
+  readonly nearest?: readonly Candidate[]
+  /** Overrides the effect of the link's row. */
+  readonly effect?: Effect
+}
+
+export interface ResolvedLink extends Resolution {
+  readonly link: Link
+  readonly source: ObjectName
+  readonly path: FieldPath
+  /** `path` as text, such as 'spec.template.spec.volumes[0].secret.secretName'. */
+  readonly field: string
+  readonly effect: Effect
+}

@@ -1,0 +1,76 @@
+/** Walks the table of links, from an object or back to it. */
+import type { ObjectName } from '../causes/explanation.js'
+import type { ApiObject } from '../meta/object.js'
+import type { Link, LinkView, ResolvedLink, Type } from './link.js'
+import { isClusterScoped } from './nearest.js'
+import { resolveSite } from './resolve.js'
+import { atSite, fieldText, groupOf, keyOfType, nameOf, sitesOf, templatePaths, typeOfKey } from './sites.js'
+import { links } from './table/catalog.js'
+
+/** Resolves the links of one object. `rows` narrows the table. */
+export async function linksFrom(view: LinkView, type: Type, object: ApiObject, rows: readonly Link[] = links): Promise<ResolvedLink[]> {
+  const source = nameOf(type, object)
+  const found: ResolvedLink[] = []
+  for (const link of rows)
+    for (const site of sitesOf(link, source, object))
+      for (const one of await resolveSite(view, link, site))
+        found.push({ ...one, link, source, path: site.path, field: fieldText(site.path), effect: one.effect ?? atSite(link.effect, site) })
+  return found
+}
+
+/** The links that lead to an object, or that name it although it is missing. Owner references are found only if the view lists its kinds. */
+export async function linksTo(view: LinkView, target: ObjectName): Promise<ResolvedLink[]> {
+  const isTarget = (one: ObjectName): boolean =>
+    keyOfType(one) === keyOfType(target) && one.namespace === target.namespace && one.name === target.name
+  const rows = links.filter((link) => canLeadTo(link, target))
+  const kinds = rows.flatMap(({ from }) =>
+    from === 'pods' ? [...templatePaths.keys()] : from === 'any' ? (view.types?.().map(keyOfType) ?? []) : from,
+  )
+  const found: ResolvedLink[] = []
+  for (const type of [...new Set(kinds)].map(typeOfKey)) {
+    const own = isClusterScoped(view, type) ? '' : target.namespace
+    for (const object of (await view.list(type, '', 'hint')) ?? (await view.list(type, own, 'hint')) ?? []) {
+      const reaching = !own || object.metadata.namespace === own ? rows : rows.filter((link) => link.by === 'custom' || 'namespace' in link)
+      found.push(...(await linksFrom(view, type, object, reaching)).filter(({ wanted, targets }) => [wanted, ...targets].some(isTarget)))
+    }
+  }
+  return found
+}
+
+function canLeadTo(link: Link, target: Type): boolean {
+  if (link.by === 'part' || !link.to) return false
+  if (typeof link.to === 'function') return true
+  const kinds = [link.to].flat().map(keyOfType)
+  return kinds.includes(keyOfType(target)) || (link.by === 'selector' && kinds.includes('/Pod') && templatePaths.has(keyOfType(target)))
+}
+
+/** Whether a link is broken in a way that its author would want to know. */
+export const isReportable = ({ state, effect, nearest = [] }: ResolvedLink): boolean =>
+  state === 'broken' && (effect !== 'optional' || nearest.some(({ isClose }) => isClose))
+
+/** What is wrong with a broken link, as in 'spec.x names Secret dv, which does not exist, so its pods cannot start (Secret db has ...)'. */
+export function describeLink({ field, problem, effect, link, nearest = [] }: ResolvedLink): string {
+  const consequence = link.consequence && (effect === 'blocks' || link.effect === effect) ? `, so ${link.consequence}` : ''
+  return `${field} ${problem}${consequence}${nearest.length > 0 ? ` (${nearest.map(({ text }) => text).join('; ')})` : ''}`
+}
+
+export const typeOf = ({ apiVersion, kind }: Pick<ApiObject, 'apiVersion' | 'kind'>): Type => ({ group: groupOf(apiVersion), kind })
+
+/** A view of a fixed set of objects. Of two with the same name, the later counts. Where `isKnown` is false, links are `unknown`. */
+export function viewOf(objects: Iterable<ApiObject>, isKnown: (type: Type) => boolean = () => true): LinkView {
+  const byType = new Map<string, Map<string, ApiObject>>()
+  for (const object of objects) {
+    const key = keyOfType(typeOf(object))
+    byType.set(key, (byType.get(key) ?? new Map()).set(`${object.metadata.namespace ?? ''}/${object.metadata.name}`, object))
+  }
+  return {
+    get: async <T extends ApiObject>(name: ObjectName) =>
+      (byType.get(keyOfType(name))?.get(`${name.namespace}/${name.name}`) as T | undefined) ?? (isKnown(name) ? 'absent' : 'forbidden'),
+    list: async <T extends ApiObject>(type: Type, namespace: string) =>
+      isKnown(type)
+        ? ([...(byType.get(keyOfType(type))?.values() ?? [])].filter(
+            ({ metadata }) => !namespace || metadata.namespace === namespace,
+          ) as T[])
+        : undefined,
+  }
+}
