@@ -14,6 +14,8 @@ export interface LinkView {
   list<T extends ApiObject>(type: Type, namespace: string, purpose?: 'hint'): Promise<readonly T[] | undefined>
   /** The kinds that exist. Without it, no reference is blamed for its kind. */
   types?(): readonly (Type & { readonly namespaced: boolean })[]
+  /** Set for manifests, which other objects may join in a cluster. The links of a request then `block` only on evidence of a mistake. */
+  readonly isPartial?: boolean
 }
 
 /** One occurrence of a link's field in an object. */
@@ -128,6 +130,10 @@ export interface Resolution {
   readonly nearest?: readonly Candidate[]
   /** Overrides the effect of the link's row. */
   readonly effect?: Effect
+  /** Overrides the reason of the link's row. */
+  readonly reason?: string
+  /** The field to correct, if it is not the link's own: a NetworkPolicy's rule, say, or a ConfigMap's key. `problem` names it too. */
+  readonly fault?: { readonly object: ObjectName; readonly path: FieldPath }
 }
 
 export interface ResolvedLink extends Resolution {
