@@ -175,6 +175,7 @@ export async function startWorker(
   context: WorkerContext,
   workers: ReadonlyMap<string, WorkerDefinition>,
   { file, enter = (run) => run(), onExpose }: WorkerPorts,
+  hiddenMethods: readonly string[] = [],
 ): Promise<Instance<Protocol>> {
   const { name } = context.self
   const definition = workers.get(name)
@@ -213,8 +214,8 @@ export async function startWorker(
     casts[method] = (message: never, received: Received) => awaitResult(context, method, handle(message, received))
   }
   return {
-    calls: withMissingHandlers(calls, name, 'call'),
-    casts: withMissingHandlers(casts, name, 'cast'),
+    calls: withMissingHandlers(calls, name, 'call', hiddenMethods),
+    casts: withMissingHandlers(casts, name, 'cast', hiddenMethods),
     inspect: () => ({ storage: valuesOf(file.read()), ...(exposed && { exposed: exposed() }) }),
   }
 }
@@ -237,11 +238,17 @@ function checkHandlers(name: string, handlers: object): void {
 }
 
 /** A message without a handler is a programming error. Only the scenario's call gets 'NoSuchMethod', because it may be checking for that. */
-function withMissingHandlers<T extends Record<string, unknown>>(handlers: T, name: string, type: 'call' | 'cast'): T {
+function withMissingHandlers<T extends Record<string, unknown>>(
+  handlers: T,
+  name: string,
+  type: 'call' | 'cast',
+  hidden: readonly string[],
+): T {
   const missing =
     (method: string) =>
     (_: unknown, { from }: Received): never => {
-      const problem = `"${name}" has no handler "${method}" for a ${type} from "${from.name}"; its handlers are: ${Object.keys(handlers).join(', ') || 'none'}`
+      const known = Object.keys(handlers).filter((one) => !hidden.includes(one))
+      const problem = `"${name}" has no handler "${method}" for a ${type} from "${from.name}"; its handlers are: ${known.join(', ') || 'none'}`
       throw type === 'call' && from.name === scenarioName ? new CodedError('NoSuchMethod', problem) : new TypeError(problem)
     }
   return Object.setPrototypeOf(handlers, new Proxy(Object.create(null), { get: (_, method) => missing(String(method)) }))

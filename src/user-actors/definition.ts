@@ -121,6 +121,9 @@ export function defineSystem(options: SystemOptions): SystemDefinition {
     }),
     completeState: boolean,
     hiddenMethods: strings,
+    hiddenValues: where(anyObject, 'an object whose values are true or functions', (all) =>
+      Object.values(all).every((one) => one === true || typeof one === 'function'),
+    ),
   })
   check(
     'defineSystem(): root',

@@ -200,6 +200,12 @@ export interface SystemOptions {
   readonly completeState?: boolean
   /** Handlers through which the scenario only inspects or sets up actors. The model checker's counterexamples and traces leave them out. */
   readonly hiddenMethods?: readonly string[]
+  /**
+   * Stored or exposed values that only the properties need, by key. The model checker's counterexamples and traces leave them out. A function
+   * may describe a change in their place, with words that follow the actor's name, such as 'becomes the leader'.
+   */
+  // biome-ignore lint/suspicious/noExplicitAny: as in States.
+  readonly hiddenValues?: Readonly<Record<string, true | ((before: any, after: any, actor: string) => string | undefined)>>
 }
 
 export interface SystemDefinition extends SystemOptions {

@@ -1,4 +1,5 @@
 // Read controller.md, and check your work with: troupe study grade controller.mjs
+// api.md describes what this code can call. To cancel a timer: const timer = after(ms, run); timer.cancel()
 export const lab = 'controller'
 
 /** Runs again after each crash. `cache` is filled by then, but may be old. */

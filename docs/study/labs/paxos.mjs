@@ -1,4 +1,5 @@
 // Read paxos.md, and check your work with: troupe study grade paxos.mjs
+// api.md describes what this code can call. To cancel a timer: const timer = after(ms, run); timer.cancel()
 export const lab = 'paxos'
 
 /** `id` is from 1 to `proposers`, and `acceptors` has the acceptors' names. A proposer never crashes, and proposes once. */

@@ -1,4 +1,5 @@
 // Read primary-backup.md, and check your work with: troupe study grade primary-backup.mjs
+// api.md describes what this code can call. To cancel a timer: const timer = after(ms, run); timer.cancel()
 export const lab = 'primary-backup'
 
 /** The clients are named c1 and c2, and never crash. Each gets one request at a time. */

@@ -1,4 +1,5 @@
 // Read raft-election.md, and check your work with: troupe study grade raft-election.mjs
+// api.md describes what this code can call. To cancel a timer: const timer = after(ms, run); timer.cancel()
 export const lab = 'raft-election'
 
 /** One server. It runs again after each crash, and only `storage` survives. `peers` has the names of the other servers. */

@@ -1,4 +1,5 @@
 // Read raft-kv.md, and check your work with: troupe study grade raft-kv.mjs
+// api.md describes what this code can call. To cancel a timer: const timer = after(ms, run); timer.cancel()
 export const lab = 'raft-kv'
 
 /** Replace this with your function of raft-log.mjs. */

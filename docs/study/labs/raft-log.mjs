@@ -1,4 +1,5 @@
 // Read raft-log.md, and check your work with: troupe study grade raft-log.mjs
+// api.md describes what this code can call. To cancel a timer: const timer = after(ms, run); timer.cancel()
 export const lab = 'raft-log'
 
 /** Start from your function of raft-election.mjs. `apply` and `submit` are new. */

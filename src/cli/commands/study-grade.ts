@@ -5,6 +5,7 @@ import { counterexampleLines } from '../../study/counterexample-lines.js'
 import { type GradeListener, type GradeRequest, gradeFile, gradeTest, labOfSolution, readLab } from '../../study/drivers/grading.js'
 import { findSubmissions, gradeSubmission, isFolder, type Marks, type Submission } from '../../study/drivers/submissions.js'
 import type { Checked, Grade } from '../../study/labs/grade.js'
+import { shownTest } from '../../study/labs/score.js'
 import { saveTrace, traceFormatOf } from '../../trace/drivers/save.js'
 import { exitCodes } from '../exit-codes.js'
 import { print, table } from '../output.js'
@@ -90,8 +91,8 @@ const notCheckedIn = (tests: readonly Checked[]): string[] =>
   [...new Set(tests.flatMap(({ skipped = [] }) => skipped))].map((what) => `Not checked: ${what}`)
 
 function firstProblem({ tests }: Marks): string {
-  const first = tests.find(({ outcome }) => outcome !== 'passed')
-  return first ? `${first.name}: ${first.counterexample?.message.split('\n')[0] ?? first.summary}` : notCheckedIn(tests).join('. ')
+  const shown = tests[shownTest(tests)]
+  return shown ? `${shown.name}: ${shown.counterexample?.message.split('\n')[0] ?? shown.summary}` : notCheckedIn(tests).join('. ')
 }
 
 function withReplay<T extends NamedResult>({ file, lab }: GradeRequest, test: T): T {
@@ -122,7 +123,9 @@ function describeGrade({ lab, score, maxScore, tests }: Grade): string {
     `${test.score}/${test.maxScore}`,
     `${messages?.mean ?? '-'}`,
   ])
-  const first = tests.find(({ outcome }) => outcome !== 'passed')
-  const details = first ? [describeTest(first)] : notCheckedIn(tests)
+  const shown = tests[shownTest(tests)]
+  // A test that has no run to show may have another cause, such as a forbidden call or an endless loop.
+  const runless = tests.find((test) => test.outcome !== 'passed' && !test.counterexample)
+  const details = shown ? [...new Set([runless ?? shown, shown])].map(describeTest) : notCheckedIn(tests)
   return [table(['TEST', 'RESULT', 'SCORE', 'MESSAGES PER RUN'], rows), ...details, `${lab}: ${score}/${maxScore}`].join('\n\n')
 }

@@ -84,7 +84,7 @@ export function addStudy(program: Command, run: Run): void {
     .option('--seed <seed>', "With --schedule: seed of the actors' random numbers (default: 1)")
     .option('--all-steps', 'Print every step of the counterexample, without folding')
     .option('--timeout <time>', 'Stop a test after this time; it earns no points (default: 5m)', duration)
-    .option('--trace <file>', 'Write the trace of the first counterexample; the extension sets the format, such as .html')
+    .option('--trace <file>', 'Write the trace of the shortest counterexample; the extension sets the format, such as .html')
     .option('--json', 'Print JSON')
     .action((file: string, options) => run(async () => (await import('../commands/study-grade.js')).grade(file, options)))
 }

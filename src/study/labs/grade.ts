@@ -8,7 +8,7 @@ import type { SystemDefinition } from '../../user-actors/types.js'
 import { labs } from './catalog.js'
 import type { Lab, LabTest, Solution } from './lab.js'
 import type { LabSummary } from './lab-file.js'
-import { scoreOf } from './score.js'
+import { scoreOf, shownTest } from './score.js'
 import { type MessageCounts, search, type TestResult } from './search.js'
 
 export interface Counterexample {
@@ -34,7 +34,7 @@ export interface Grade {
   readonly tests: readonly (Checked & { readonly name: string; readonly score: number; readonly maxScore: number })[]
 }
 
-/** The trace of the first counterexample. */
+/** The trace of the counterexample, or of a grade's shortest. */
 export type Traced<T> = T & { readonly trace?: TraceFile | undefined }
 
 export type { TestResult }
@@ -74,7 +74,7 @@ const optional = ['delays', 'reorders', 'timers', 'scenario'] as const
 export async function systemOf(test: LabTest, load: LoadSolution): Promise<SystemDefinition> {
   const { faults, ...system } = test.system((await load()) as Solution)
   const budget = { ...faults, optional: [...optional, ...(faults?.optional ?? [])] }
-  return { ...defineSystem({ title: test.name, ...system, faults: budget }), reload: () => systemOf(test, load) }
+  return { ...defineSystem({ title: test.name, hiddenMethods: [], ...system, faults: budget }), reload: () => systemOf(test, load) }
 }
 
 /** A longer run retries until its deadline. Shrinking it takes long and removes little. */
@@ -101,5 +101,5 @@ export function gradeOf({ name: lab, tests: all }: LabSummary, results: readonly
     return { name, score: scoreOf(points, result), maxScore: points, ...result }
   })
   const sum = (field: 'score' | 'maxScore'): number => tests.reduce((total, test) => total + test[field], 0)
-  return { lab, score: sum('score'), maxScore: sum('maxScore'), tests, trace: results.find(({ trace }) => trace)?.trace }
+  return { lab, score: sum('score'), maxScore: sum('maxScore'), tests, trace: results[shownTest(results)]?.trace }
 }

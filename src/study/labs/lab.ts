@@ -4,6 +4,7 @@ import { callback, list, object, required, string, strings, where } from '../../
 import { checkOptions, positiveInteger, worker } from '../../user-actors/definition.js'
 import type { Actor, ActorContext, SequentialSpec, System, WorkerDefinition, WorkerOptions } from '../../user-actors/types.js'
 import type { Lab } from './types.js'
+import { violation } from './violation.js'
 
 export type { Lab, LabTest, Solution } from './types.js'
 
@@ -61,7 +62,7 @@ export async function ask(system: System, name: string, method: string, message:
       error instanceof CodedError && error.code === 'DeadlineExceeded'
         ? `it did not return within ${timeoutMs / 1000} virtual seconds`
         : (error as Error).message
-    throw new Error(`${method} of ${name} failed: ${why}`, { cause: error })
+    throw violation(`${method} of ${name} failed: ${why}`, [name], { cause: error })
   }
 }
 

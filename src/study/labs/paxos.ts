@@ -9,6 +9,7 @@ import { runWithOldCopies } from './old-copies.js'
 import { acceptors, hostileMs, proposers, runAgainstPaxos } from './paxos-adversary.js'
 import { withShortTimeouts } from './short-timeouts.js'
 import { runWithStragglers } from './stragglers.js'
+import { violation } from './violation.js'
 
 const fruits = ['apple', 'cherry', 'fig', 'lime', 'pear', 'plum']
 
@@ -24,9 +25,10 @@ function proposing(system: System, timeoutMs?: number): Propose {
     const own = values[proposers.indexOf(name)]
     proposed.push(own)
     const value = await ask(system, name, 'propose', own, timeoutMs)
-    if (!proposed.includes(value)) throw new Error(`Validity: ${name} returned ${JSON.stringify(value)}, which nobody proposed`)
+    if (!proposed.includes(value)) throw violation(`Validity: ${name} returned ${JSON.stringify(value)}, which nobody proposed`, [name])
     first ??= { name, value }
-    if (first.value !== value) throw new Error(`Agreement: ${first.name} returned "${first.value}", but ${name} returned "${value}"`)
+    if (first.value !== value)
+      throw violation(`Agreement: ${first.name} returned "${first.value}", but ${name} returned "${value}"`, [first.name, name])
   }
   return (...names) => Promise.all(names.map(propose))
 }

@@ -15,7 +15,7 @@ import { continued, RunOn } from './run-on.js'
 import { complete, follow, parseSchedule } from './runs.js'
 import { verdictOf } from './single-run.js'
 import { visibleOf } from './transition.js'
-import { actorViews, choiceView, messageView, stepViews } from './view.js'
+import { actorViews, choiceView, flightViews, readerView, stepViews } from './view.js'
 
 export interface PlayOptions extends Omit<ModelOptions, 'seed' | 'merge'>, ExplainOptions {
   /** Seeds the actors' random numbers. Default '1'. */
@@ -64,10 +64,10 @@ function runView(model: Model, position: Position): ModelRun {
     hash: hashOf(position),
     steps: stepViews(model.definition, position),
     at: world.now,
-    actors: actorViews(position),
-    inFlight: world.network.map(({ message }) => messageView(message)),
+    actors: actorViews(model.definition, position),
+    inFlight: flightViews(model.definition, world),
     budget: world.budget,
-    choices: position.choices.map((choice) => choiceView(choice, world)),
+    choices: position.choices.map((choice) => readerView(model.definition, choice, world)),
     interruptions: previous
       ? model.interruptions(position).map((choice) => choiceView(choice, previous.world, visibleOf(position.step)))
       : [],

@@ -25,6 +25,7 @@ import { type Snapshot, snapshotOf } from '../properties.js'
 import { createProgress, playScenario } from '../scenario.js'
 import type { SystemDefinition, WorkerDefinition } from '../types.js'
 import { cached } from './cached.js'
+import { actorsNamedBy } from './explain/involved.js'
 import { isOption, Message, optionOf } from './message.js'
 import type { Verdict } from './protocol.js'
 
@@ -137,7 +138,9 @@ export class Process {
     const programmingError = programmingErrorOf(error)
     const broken =
       error instanceof NotLinearizable ? { property: 'linearizable', operations: error.operations } : { property: scenarioName }
-    if (this.#name === scenarioName) this.emit({ type: 'failed', verdict: { outcome: 'failed', ...broken, message } })
+    const actors = actorsNamedBy(error)
+    if (this.#name === scenarioName)
+      this.emit({ type: 'failed', verdict: { outcome: 'failed', ...broken, message, ...(actors && { actors }) } })
     else this.emit({ type: 'exit', reason: { type: 'crashed', message, ...(programmingError && { programmingError }) } })
   }
 
@@ -166,7 +169,7 @@ export class Process {
       },
     }
     const onExpose = (read: () => object): void => void (this.#exposed = () => this.#host.enter(read))
-    startWorker(this.#context(), this.#host.workers, { file, enter: this.#host.enter, onExpose })
+    startWorker(this.#context(), this.#host.workers, { file, enter: this.#host.enter, onExpose }, this.#host.definition.hiddenMethods)
       .then((instance) => {
         this.#instance = instance
         for (const message of this.#early.splice(0)) this.#receive(message)

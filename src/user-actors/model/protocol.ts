@@ -37,6 +37,8 @@ export interface MessageView {
   readonly method: string
   /** As JSON text. Empty for a message without a value. */
   readonly value: string
+  /** Set for a message of the system's `hiddenMethods`. */
+  readonly isHidden?: true
 }
 
 export interface ActorView {
@@ -48,6 +50,8 @@ export interface ActorView {
   readonly state: Readonly<Record<string, unknown>>
   /** The keys of `state` that the last step changed. */
   readonly changed: readonly string[]
+  /** Its values of the system's `hiddenValues`, which `state` lacks. */
+  readonly hiddenState?: Readonly<Record<string, unknown>>
 }
 
 /** An operation of a history that is not linearizable. Values are JSON text, and `call` and `return` number the history's events. */
@@ -75,6 +79,8 @@ export interface Verdict {
   readonly message: string
   /** Set if the property is 'linearizable'. */
   readonly operations?: readonly OperationView[]
+  /** The actor that crashed, or those in the `actors` property of the scenario's error. */
+  readonly actors?: readonly string[]
 }
 
 /** One step of a failed run, or a stretch of steps that is folded. */
@@ -99,8 +105,12 @@ export interface TurningPoint {
 
 /** A failed run, shortened for a reader. */
 export interface Explanation {
-  /** A sentence on the faults that the scenario injected before the first step, if it did. */
+  /** The faults that the scenario injected before the first step, and the changes of `hiddenValues` by then. */
   readonly start?: string
+  /** The actors that the failure concerns: those in the `actors` property of the error, or else those that the run points to. */
+  readonly actors?: readonly string[]
+  /** The number of the step at which the failure shows: the last, or the return of a result that is not linearizable. */
+  readonly step?: number
   /** The steps up to the failure, or to the end of the cycle's first turn. */
   readonly steps: readonly ExplainedSteps[]
   /** Set if a search found one before the last step. */

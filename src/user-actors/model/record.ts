@@ -5,7 +5,8 @@ import type { TraceRecorder } from '../../trace/recorder.js'
 import { encodeValue, stateCharsMax } from '../../trace/value.js'
 import { role, scenarioName } from '../definition.js'
 import type { SystemDefinition } from '../types.js'
-import { isHiddenMessage, isHiddenStep } from './hidden.js'
+import { canonical } from '../values.js'
+import { hiddenChanges, isHiddenChoice, isHiddenMessage, splitValues } from './hidden.js'
 import type { Message } from './message.js'
 import { type Position, pathTo } from './model.js'
 import type { ModelEvent } from './transition.js'
@@ -76,10 +77,14 @@ export function createPathRecorder(definition: SystemDefinition, recorder: Trace
     for (const [slot, { name }] of world.slots.entries())
       if (!lanes.has(name)) lanes.set(name, { slot, incarnation: 1, clock: world.slots.map(() => 0), state: '' })
     at = Math.max(world.now, at + 0.001)
-    for (const event of events) if (event.type !== 'note' || !isHiddenStep(definition, position)) record(event)
+    const isHidden = choice !== undefined && isHiddenChoice(definition, choice)
+    for (const event of events) if (event.type !== 'note' || !isHidden) record(event)
+    for (const { actor, text } of hiddenChanges(definition, position)) recorder.mark('note', at, actor, text)
     for (const { name, snapshot } of world.slots.slice(0, -1)) {
-      if (laneOf(name).state !== snapshot.text) recorder.state(at, name, encodeValue(snapshot.values, stateCharsMax))
-      laneOf(name).state = snapshot.text
+      const { shown, hidden } = splitValues(definition, snapshot.values)
+      const text = hidden ? canonical(shown) : snapshot.text
+      if (laneOf(name).state !== text) recorder.state(at, name, encodeValue(shown, stateCharsMax))
+      laneOf(name).state = text
     }
     if (verdict?.outcome === 'failed') recorder.mark('violation', at, choice?.actor ?? scenarioName, verdict.message)
   }

@@ -406,7 +406,12 @@ export class Transition {
     for (const one of gaveUp)
       this.#perform(this.#draft(name), { type: 'warning', text: `Supervisor "${one}" gave up after too many restarts` })
     if (gaveUp.includes('root'))
-      world.failure ??= { outcome: 'failed', property: 'crash', message: `The root supervisor gave up on "${name}": ${reason.message}` }
+      world.failure ??= {
+        outcome: 'failed',
+        property: 'crash',
+        message: `The root supervisor gave up on "${name}": ${reason.message}`,
+        actors: [name],
+      }
     const due = world.now + delayMs
     for (const [i, one] of actors.entries()) {
       this.#stop(one, { type: 'shutdown', message: `restarted with "${name}"` })
@@ -419,7 +424,7 @@ export class Transition {
     const watch = createCrashWatch(this.#rules.definition.expectedCrashes)
     const message = watch.exited(name, reason)
     world.crashes = [...world.crashes, ...watch.crashes()]
-    if (message !== undefined) world.failure ??= { outcome: 'failed', property: 'crash', message }
+    if (message !== undefined) world.failure ??= { outcome: 'failed', property: 'crash', message, actors: [name] }
     else if (watch.crashes()[0]?.expected === false) this.#rules.evidence.crashes.add(`${name}: ${reason.message}`)
   }
 

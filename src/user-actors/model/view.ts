@@ -6,7 +6,7 @@ import { unpack } from '../packing.js'
 import type { SystemDefinition } from '../types.js'
 import { canonical } from '../values.js'
 import type { Choice } from './choices.js'
-import { isHiddenStep } from './hidden.js'
+import { hiddenChanges, isHiddenChoice, isHiddenMessage, splitValues } from './hidden.js'
 import { isOption, type Message } from './message.js'
 import { type Position, pathTo } from './model.js'
 import type { Effect } from './process.js'
@@ -83,18 +83,30 @@ export function choiceView(choice: Choice, world: World, visible: readonly Effec
   }
 }
 
+/** choiceView(), without the text of a hidden step. */
+export function readerView(definition: SystemDefinition, choice: Choice, world: World, visible?: readonly Effect[]): ChoiceView {
+  const view = choiceView(choice, world, visible)
+  return isHiddenChoice(definition, choice) ? { ...view, text: `The scenario goes on at ${choice.at} ms`, isHidden: true } : view
+}
+
 export const stepViews = (definition: SystemDefinition, end: Position): ChoiceView[] =>
   pathTo(end).flatMap((position): ChoiceView[] => {
-    const { previous, choice, step, world } = position
+    const { previous, choice, step } = position
     if (!previous || !choice) return []
-    const view = choiceView(choice, previous.world, visibleOf(step))
-    return [isHiddenStep(definition, position) ? { ...view, text: `The scenario goes on at ${world.now} ms`, isHidden: true } : view]
+    const view = readerView(definition, choice, previous.world, visibleOf(step))
+    const changes = hiddenChanges(definition, position).map(({ actor, text }) => `${actor} ${text}`)
+    return [{ ...view, text: [view.text, ...changes].join('; ') }]
   })
 
-export function actorViews({ world, previous }: Position): ActorView[] {
+export const flightViews = (definition: SystemDefinition, { network }: World): MessageView[] =>
+  network.map(({ message }) => ({ ...messageView(message), ...(isHiddenMessage(definition, message) && { isHidden: true }) }))
+
+export function actorViews(definition: SystemDefinition, { world, previous }: Position): ActorView[] {
+  const asJson = (values: object): ActorView['state'] => JSON.parse(encodeValue(values, stateCharsMax))
   return world.slots.slice(0, -1).map(({ name, local, snapshot: { values } }, index) => {
     const before = previous?.world.slots[index]?.snapshot.values ?? values
-    const changed = Object.keys(values).filter((key) => canonical(values[key]) !== canonical(before[key]))
-    return { name, up: local !== undefined, state: JSON.parse(encodeValue(values, stateCharsMax)), changed }
+    const { shown, hidden } = splitValues(definition, values)
+    const changed = Object.keys(shown).filter((key) => canonical(shown[key]) !== canonical(before[key]))
+    return { name, up: local !== undefined, state: asJson(shown), changed, ...(hidden && { hiddenState: asJson(hidden) }) }
   })
 }

@@ -34,7 +34,7 @@ export class ApiServer {
       this.#onWrite?.()
     })
     this.#watches = new Watches(context, this.#store.history)
-    context.expose(() => ({ ...shown, violation: this.#store.violation ?? null }))
+    context.expose(() => ({ ...shown, grader: this.#store.violation ?? null }))
   }
 
   // The controller's requests.

@@ -5,12 +5,13 @@ import type { FaultBudget, States, SystemOptions } from '../../../user-actors/ty
 import { defineLab, type Lab, type LabTest } from '../lab.js'
 import { withShortTimeouts } from '../short-timeouts.js'
 import { runWithStragglers } from '../stragglers.js'
+import { violation } from '../violation.js'
 import { ApiServer } from './api-server.js'
 import { withClient } from './client.js'
 import { changing, lifeCycle, longOutage } from './scenarios.js'
 
 function keepsRules({ api }: States): boolean {
-  if (api?.['violation']) throw new Error(api['violation'])
+  if (api?.['grader']) throw violation(api['grader'], ['controller'])
   return true
 }
 
@@ -23,6 +24,8 @@ const systemOf =
     ),
     faults: { ...faults, crashable: ['controller'] },
     expectedCrashes: [],
+    hiddenMethods: ['progress', 'rests'],
+    hiddenValues: { grader: true },
     invariants: { Safety: keepsRules },
     scenario,
   })

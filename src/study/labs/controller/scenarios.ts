@@ -2,6 +2,7 @@
 import type { System } from '../../../user-actors/types.js'
 import { ask } from '../lab.js'
 import { longMs } from '../long-wait.js'
+import { violation } from '../violation.js'
 import { type Kind, kinds, type Spec } from './objects.js'
 import { requestTimeoutMs } from './watches.js'
 
@@ -79,7 +80,7 @@ class User {
   /** Waits until the controller has done its work, or for a number of its writes. */
   async awaitProgress(writes?: number): Promise<void> {
     const left = await ask(this.#system, 'api', 'progress', writes)
-    if (left) throw new Error(`Convergence: after ten seconds, ${left}`)
+    if (left) throw violation(`Convergence: after ten seconds, ${left}`, ['controller'])
   }
 
   async awaitRest(): Promise<void> {
@@ -87,7 +88,7 @@ class User {
       await this.awaitProgress()
       if (await ask(this.#system, 'api', 'rests', undefined)) return
     }
-    throw new Error('Rest: the controller keeps changing objects, ten seconds after they were as they should be')
+    throw violation('Rest: the controller keeps changing objects, ten seconds after they were as they should be', ['controller'])
   }
 
   #deletions(name: string): Record<string, () => void> {

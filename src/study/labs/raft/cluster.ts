@@ -1,6 +1,6 @@
 /** What the scenarios of the Raft labs do with the student's servers. */
 import type { Heal, System } from '../../../user-actors/types.js'
-import { ask } from '../lab.js'
+import { violation } from '../violation.js'
 import type { Leadership } from './observer.js'
 
 /** What a server has reported since its last start. */
@@ -82,12 +82,12 @@ export class Cluster {
   }
 
   statuses(group: readonly string[]): Promise<Status[]> {
-    return Promise.all(group.map((name) => ask(this.system, name, 'grader-status', undefined) as Promise<Status>))
+    return Promise.all(group.map((name) => this.#inspect<Status>(name, 'grader-status')))
   }
 
   /** The number of messages that the servers have sent since they started. */
   async messages(): Promise<number> {
-    const counts = await Promise.all(this.servers.map((name) => ask(this.system, name, 'grader-count', undefined) as Promise<number>))
+    const counts = await Promise.all(this.servers.map((name) => this.#inspect<number>(name, 'grader-count')))
     return counts.reduce((sum, count) => sum + count)
   }
 
@@ -99,7 +99,7 @@ export class Cluster {
       if (result) return result
       if (waitedMs >= deadlineMs) {
         const lines = statuses.map((status, i) => `\n  ${group[i]} ${describe(status)}`)
-        throw new Error(`Progress: ${group.join(', ')} did not ${goal} within ${deadlineMs / 1000} virtual seconds${lines.join('')}`)
+        throw violation(`Progress: ${group.join(', ')} did not ${goal} within ${deadlineMs / 1000} virtual seconds${lines.join('')}`, group)
       }
       await this.system.sleep(pollMs)
     }
@@ -114,5 +114,16 @@ export class Cluster {
     await this.leader()
     await this.system.sleep(1_000)
     return this.leader()
+  }
+
+  /** The error does not name the handler, which is not the student's. */
+  async #inspect<T>(name: string, method: string): Promise<T> {
+    try {
+      return (await this.system.actor(name).call(method, undefined, { timeoutMs: 60_000 })) as T
+    } catch (cause) {
+      throw violation(`Progress: ${name} does not handle messages. Its function must return its handlers, and not call stop()`, [name], {
+        cause,
+      })
+    }
   }
 }

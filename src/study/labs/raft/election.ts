@@ -1,5 +1,6 @@
 /** The grader of docs/study/labs/raft-election.md. */
 import { defineLab, type Lab, type LabTest } from '../lab.js'
+import { violation } from '../violation.js'
 import type { Cluster } from './cluster.js'
 import { electionAttacks, longOutage, lostCandidacy, shortElections, succession } from './election-attacks.js'
 import { everyPathOf, sampling } from './runners.js'
@@ -11,7 +12,8 @@ const idleMessagesMax = 300
 /** Throws if any of the group has announced a later term. */
 async function expectNoElection(cluster: Cluster, group: readonly string[], term: number, rule: string): Promise<void> {
   for (const { announced } of await cluster.statuses(group))
-    if (announced && announced.term > term) throw new Error(`${rule}, but ${announced.leader} became the leader of term ${announced.term}`)
+    if (announced && announced.term > term)
+      throw violation(`${rule}, but ${announced.leader} became the leader of term ${announced.term}`, [announced.leader])
 }
 
 async function staysQuiet(cluster: Cluster): Promise<void> {
@@ -21,7 +23,7 @@ async function staysQuiet(cluster: Cluster): Promise<void> {
   const sent = (await cluster.messages()) - before
   await expectNoElection(cluster, cluster.servers, term, `Stability: nothing failed in term ${term}`)
   if (sent > idleMessagesMax)
-    throw new Error(`Economy: idle servers sent ${sent} messages in ${idleMs} ms, and may send ${idleMessagesMax}`)
+    throw violation(`Economy: idle servers sent ${sent} messages in ${idleMs} ms, and may send ${idleMessagesMax}`, cluster.servers)
 }
 
 async function replacesLeaders(cluster: Cluster): Promise<void> {

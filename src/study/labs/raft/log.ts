@@ -1,5 +1,6 @@
 /** The grader of docs/study/labs/raft-log.md. */
 import { ask, defineLab, type Lab, type LabTest } from '../lab.js'
+import { violation } from '../violation.js'
 import { type Cluster, commonLeader, type Status, without } from './cluster.js'
 import { electionAttacks } from './election-attacks.js'
 import { comeback, fourTerms, logAttacks, longLogs, submitOption } from './log-attacks.js'
@@ -24,7 +25,7 @@ class Commands {
   async commit(group: readonly string[] = this.#cluster.servers): Promise<void> {
     let accepted: { readonly term: number; readonly command: string } | undefined
     await this.#cluster.until(group, 'agree on a leader and apply a new command', async (statuses) => {
-      for (const [i, status] of statuses.entries()) this.#check(group[i], status)
+      for (const [i, status] of statuses.entries()) this.#check(group[i] as string, status)
       if (statuses.every(({ applied }) => applied.includes(accepted?.command))) return true
       const current = commonLeader(group, statuses)
       if (!current || current.term === accepted?.term) return false
@@ -40,10 +41,10 @@ class Commands {
     return command
   }
 
-  #check(server: string | undefined, { applied }: Status): void {
+  #check(server: string, { applied }: Status): void {
     for (const [index, command] of applied.entries()) {
-      if (!this.#submitted.includes(command)) throw new Error(`Validity: ${server} applied "${command}", which nobody submitted`)
-      if (applied.indexOf(command) < index) throw new Error(`Validity: ${server} applied "${command}" twice`)
+      if (!this.#submitted.includes(command)) throw violation(`Validity: ${server} applied "${command}", which nobody submitted`, [server])
+      if (applied.indexOf(command) < index) throw violation(`Validity: ${server} applied "${command}" twice`, [server])
     }
   }
 }
@@ -53,10 +54,11 @@ async function appliesInOrder(cluster: Cluster): Promise<void> {
   const { leader } = await cluster.stableLeader()
   const commands = Array.from({ length: 12 }, () => system.random.pick(['left', 'right', 'up']))
   for (const follower of without(servers, leader))
-    if (await ask(system, follower, 'submit', 'down')) throw new Error(`Validity: the follower ${follower} accepted a command`)
+    if (await ask(system, follower, 'submit', 'down')) throw violation(`Validity: the follower ${follower} accepted a command`, [follower])
   for (const command of commands) {
     await system.choose([submitOption(leader)], { withinMs: 100 })
-    if (!(await ask(system, leader, 'submit', command))) throw new Error(`Progress: submit of the leader ${leader} did not return true`)
+    if (!(await ask(system, leader, 'submit', command)))
+      throw violation(`Progress: submit of the leader ${leader} did not return true`, [leader])
   }
   await cluster.until(servers, `apply ${commands.join(', ')}`, (all) => all.every(({ applied }) => applied.join() === commands.join()))
 }

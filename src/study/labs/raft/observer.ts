@@ -1,5 +1,6 @@
 /** Records what a student's server announces and applies, and states Raft's safety properties over those records. */
 import type { Properties, StableStorage, States } from '../../../user-actors/types.js'
+import { violation } from '../violation.js'
 
 /** It is in the server's storage under the key `grader`, so that a crash hides nothing. */
 export interface History {
@@ -21,6 +22,16 @@ const empty: History = { leaders: {}, applied: [], mistake: null }
 export const historyOf = (state: States[string] | undefined): History => state?.['grader'] ?? empty
 
 const quoted = (value: unknown): string => JSON.stringify(value)
+
+/** A step's calls of announce() and apply(), in words that follow the server's name. */
+export function describeReports(before: History = empty, after: History = empty, server: string): string {
+  const announced = Object.entries(after.leaders).filter(([term]) => !(term in before.leaders))
+  const applied = after.applied.slice(before.applied.length)
+  return [
+    ...announced.map(([term, leader]) => `announces ${leader === server ? 'itself' : leader} as the leader of term ${term}`),
+    ...(applied.length > 0 ? [`applies ${applied.join(', ')}`] : []),
+  ].join(' and ')
+}
 
 /** Observes one incarnation. */
 export class Observer {
@@ -71,7 +82,10 @@ function agreeOn(states: States, servers: readonly string[], field: 'leaders' | 
     for (const [key, value] of Object.entries(historyOf(states[name])[field])) {
       const other = first.get(key)
       if (!other) first.set(key, { name, value })
-      else if (other.value !== value) throw new Error(`${describe(key)} is "${other.value}" at ${other.name}, but "${value}" at ${name}`)
+      else if (other.value !== value) {
+        const leaders = field === 'leaders' ? [String(other.value), String(value)] : []
+        throw violation(`${describe(key)} is "${other.value}" at ${other.name}, but "${value}" at ${name}`, [other.name, name, ...leaders])
+      }
     }
   return true
 }
@@ -82,7 +96,7 @@ export const safetyOf = (servers: readonly string[]): Properties => ({
   SelfConsistency(states) {
     for (const name of servers) {
       const { mistake } = historyOf(states[name])
-      if (mistake) throw new Error(`${name} ${mistake}`)
+      if (mistake) throw violation(`${name} ${mistake}`, [name])
     }
     return true
   },

@@ -4,7 +4,7 @@ import type { Actor, ActorContext, FaultBudget, SystemOptions, WorkerDefinition 
 import { castOnly } from '../lab.js'
 import { StoppedClock } from './clock.js'
 import { Cluster, type Status } from './cluster.js'
-import { Observer, safetyOf } from './observer.js'
+import { describeReports, Observer, safetyOf } from './observer.js'
 
 export interface Setting {
   readonly servers: 3 | 5
@@ -64,6 +64,7 @@ export function raftSystem(setting: Setting, server: Actor<never> | undefined, c
     faults: hasAdversary ? { ...adversaryFaults, crashable: servers } : {},
     expectedCrashes: [],
     hiddenMethods: ['grader-status', 'grader-count', 'grader-start-clock', 'grader-stop'],
+    hiddenValues: { grader: describeReports },
     invariants: safetyOf(servers),
     async scenario(system) {
       const cluster = new Cluster(system, servers, clients)

@@ -2,6 +2,7 @@
 import { codeOf } from '../../../base/errors.js'
 import type { SequentialSpec, System } from '../../../user-actors/types.js'
 import { ask } from '../lab.js'
+import { violation } from '../violation.js'
 
 export const groups = ['g1', 'g2']
 export const clients = ['c1', 'c2']
@@ -75,7 +76,8 @@ export class ShardedStore {
     await this.idle()
     await this.#system.sleep(10_000)
     if (await this.#servesAlone(shard, 10_000)) return
-    throw new Error(`Ownership: ${this.#config.owners[shard]} has owned ${shard} for ten seconds, but cannot serve it alone`)
+    const owner = this.#config.owners[shard] as string
+    throw violation(`Ownership: ${owner} has owned ${shard} for ten seconds, but cannot serve it alone`, [owner])
   }
 
   async #servesAlone(shard: string, withinMs: number): Promise<boolean> {

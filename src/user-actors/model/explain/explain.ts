@@ -1,12 +1,14 @@
 /** Explains a failed run: its telling steps with what they changed, its cycle, and the values that broke the property. */
 import type { States } from '../../types.js'
-import { type Model, type Position, statesOf } from '../model.js'
+import { hiddenChanges } from '../hidden.js'
+import { type Model, type Position, pathTo, statesOf } from '../model.js'
 import type { Explanation } from '../protocol.js'
 import { compactSchedule } from '../runs.js'
 import { changeText, keysText, listText, valueText } from './changes.js'
 import { type Cycle, cycleOf, signatureOf } from './cycle.js'
 import type { Focus } from './focus.js'
 import { entryOf, fold, netChanges } from './fold.js'
+import { actorsBlamedBy, actorsIn, firstInvolved } from './involved.js'
 import { stepsOfMisfits } from './operations.js'
 import { type Read, readsOf } from './reads.js'
 import { type Step, stepsOf, weigh } from './steps.js'
@@ -41,20 +43,43 @@ export async function explain(model: Model, failed: Position, { allSteps, findsT
   const anchors = [turningPoint?.step, cycle?.steps.at(-1)?.number, (cycle?.steps[0]?.number ?? 0) - 1]
   const shown = steps.slice(0, cycle?.steps.at(-1)?.number).filter(({ isHidden, number }) => !isHidden || anchors.includes(number))
   const isWhole = allSteps || (!cycle && shown.length <= wholeStepsMax)
-  const misfits = stepsOfMisfits(steps, failed.verdict?.operations ?? []).map(({ number }) => number)
+  const misfitSteps = stepsOfMisfits(steps, failed.verdict?.operations ?? [])
+  const misfits = misfitSteps.map(({ number }) => number)
   // A history is checked at the end of the run, but what follows the wrong result does not explain it.
   const relevant = misfits.length > 0 ? steps.slice(0, Math.max(...misfits)) : steps
   const landmarks = [turningPoint?.step, cycle?.steps[0]?.number, relevant.length, ...misfits]
-  const { asked } = steps[0]?.before ?? failed.world
+  const start = describeStart(model, failed)
+  const actors = firstInvolved(states, [
+    failed.verdict?.actors,
+    property && actorsBlamedBy(property, states),
+    reads.map(({ path }) => path[0]),
+    actorsIn(misfitSteps),
+    actorsIn(shown.slice(-1)),
+  ])
+  const shownReads = focus.shown(reads)
+  // A property that read only hidden values is explained by the other values of the actors involved.
+  const others = focus.shown(everyValue(states)).filter(({ path }) => reads.length === 0 || actors.includes(path[0]))
   return {
-    ...(asked.length > 0 && { start: `Faults at the start: ${listText(asked)}` }),
+    actors,
+    step: relevant.length,
+    ...(start && { start }),
     steps: isWhole ? shown.map(entryOf) : fold(shown, weightsOf(relevant, focus, landmarks, cycle), focus),
     ...(turningPoint && { turningPoint }),
     ...(cycle && { cycle: describeCycle(cycle, steps, focus) }),
-    valuesTitle: reads.length > 0 ? `The values that "${name}" read at the end` : 'The values at the end',
-    values: valueLines(reads.length > 0 ? reads : everyValue(states)),
+    valuesTitle: shownReads.length > 0 ? `The values that "${name}" read at the end` : 'The values at the end',
+    values: valueLines(shownReads.length > 0 ? shownReads : others),
     schedule: compactSchedule(failed),
   }
+}
+
+function describeStart({ definition }: Model, failed: Position): string {
+  const first = pathTo(failed)[0] as Position
+  const changes = hiddenChanges(definition, first).map(({ actor, text }) => `${actor} ${text}`)
+  const { asked } = first.world
+  return [
+    ...(asked.length > 0 ? [`Faults at the start: ${listText(asked)}`] : []),
+    ...(changes.length > 0 ? [`At the start, ${listText(changes)}`] : []),
+  ].join('. ')
 }
 
 function weightsOf(

@@ -1,4 +1,6 @@
 /** Tells the values that matter to a failure from the counters and timestamps that change in every round. */
+import type { SystemDefinition } from '../../types.js'
+import { isHiddenKey } from '../hidden.js'
 import { overlaps, type ValueChange } from './changes.js'
 import type { Read } from './reads.js'
 
@@ -13,13 +15,15 @@ export function countsOf(keys: readonly string[]): Map<string, number> {
 
 export class Focus {
   readonly reads: readonly Read[]
+  readonly #definition: SystemDefinition
   readonly #actors: readonly string[]
   readonly #counts: ReadonlyMap<string, number>
   /** The names of the numbers that keep changing in some actor. */
   readonly #ticking: ReadonlySet<string>
 
   /** `changes` are those of the whole run. */
-  constructor(reads: readonly Read[], changes: readonly ValueChange[], actors: readonly string[]) {
+  constructor(definition: SystemDefinition, reads: readonly Read[], changes: readonly ValueChange[], actors: readonly string[]) {
+    this.#definition = definition
     this.reads = reads
     this.#actors = actors
     this.#counts = countsOf(changes.map(({ path }) => path.join()))
@@ -39,6 +43,11 @@ export class Focus {
 
   isRead({ path }: ValueChange): boolean {
     return this.reads.some((read) => overlaps(read.path, path))
+  }
+
+  /** Leaves out the system's `hiddenValues`. */
+  shown<T extends Pick<ValueChange, 'path'>>(values: readonly T[]): T[] {
+    return values.filter(({ path }) => !isHiddenKey(this.#definition, path[1]))
   }
 
   /** What the property read comes first, and ticks come last. */

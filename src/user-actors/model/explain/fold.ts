@@ -15,7 +15,7 @@ export function entryOf({ number, text, changes, choice }: Step): ExplainedSteps
 /** How the values after these steps differ from those before them. */
 export function netChanges(steps: readonly Step[], focus: Focus): ValueChange[] {
   const [first, last] = [steps[0], steps.at(-1)]
-  return first && last ? focus.sorted(changesBetween(first.before, last.after)) : []
+  return first && last ? focus.sorted(focus.shown(changesBetween(first.before, last.after))) : []
 }
 
 function summaryOf(steps: readonly Step[], focus: Focus): ExplainedSteps {

@@ -23,7 +23,7 @@ export interface Step {
   readonly isHidden: boolean
   /** Those of the values that the property read come first. */
   readonly changes: readonly ValueChange[]
-  /** The changes without the ticks. */
+  /** The changes without the ticks, but with those of hidden values. */
   readonly news: readonly ValueChange[]
   readonly events: readonly ModelEvent[]
   /** The positions in the history of the recorded calls and returns. */
@@ -53,7 +53,7 @@ export function stepsOf(
   const path = pathTo(end)
   const changed = path.slice(1).map(({ world }, index) => changesBetween((path[index] as Position).world, world))
   const actors = end.world.slots.map(({ name }) => name)
-  const focus = new Focus(reads, changed.flat(), actors)
+  const focus = new Focus(definition, reads, changed.flat(), actors)
   const steps = stepViews(definition, end).map(({ text, isHidden }, index): Step => {
     const changes = focus.sorted(changed[index] ?? [])
     const { world: before } = path[index] as Position
@@ -67,7 +67,8 @@ export function stepsOf(
       isHidden: isHidden === true && effects.length + changes.length === 0,
       news: changes.filter((change) => !focus.isTick(change)),
       instants: step?.effects.flatMap((effect) => (effect.type === 'recorded' ? [effect.instant] : [])) ?? [],
-      ...{ choice, changes, events, before, after },
+      changes: focus.shown(changes),
+      ...{ choice, events, before, after },
     }
   })
   return { steps, focus }
