@@ -83,7 +83,8 @@ function aroundTests(suite: Suite, resets: boolean): (t: TestContext) => Promise
     running = t.fullName
     const leave = async (): Promise<void> => {
       running = undefined
-      if (Reflect.get(t, 'error')) for (const line of (await failureReport(suite.cluster)).split('\n')) t.diagnostic(line)
+      if (Reflect.get(t, 'error'))
+        for (const line of (await failureReport(suite.cluster, [Reflect.get(t, 'error')])).split('\n')) t.diagnostic(line)
       await suite.afterEach()
     }
     // Unlike afterEach, this also runs for a test that calls skip().

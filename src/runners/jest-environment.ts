@@ -23,7 +23,7 @@ export default class TroupeEnvironment extends TestEnvironment {
   async handleTestEvent({ name, test }: { readonly name: string; readonly test?: { readonly errors: unknown[] } }): Promise<void> {
     if ((name !== 'test_fn_failure' && name !== 'hook_failure') || !test) return
     for (const cluster of clusters.inUse()) {
-      const report = await failureReport(cluster)
+      const report = await failureReport(cluster, test.errors.flat())
       test.errors.push(Object.assign(new Error(report), { stack: report }))
     }
   }

@@ -1,6 +1,7 @@
 /** The hooks behind one useCluster() call. */
 import { describeCrashes } from '../base/crash-report.js'
 import { CodedError, messageOf } from '../base/errors.js'
+import { withoutRepeats } from '../checks/diagnostics/repeats.js'
 import type { Checkpoint, Cluster, ClusterOptions } from '../index.js'
 import type { Lease } from './lease.js'
 import type { WorkerClusters } from './worker-clusters.js'
@@ -86,5 +87,10 @@ export function createSuite(given: UseClusterOptions, clusters: WorkerClusters, 
   }
 }
 
-export const failureReport = async (cluster: Cluster): Promise<string> =>
-  `Cluster "${cluster.name}" when the test failed:\n${await cluster.diagnostics().catch(messageOf)}`
+/** The cluster's diagnostics, without what the test's own errors say already, as that of a `waitFor()` does. */
+export async function failureReport(cluster: Cluster, errors: readonly unknown[]): Promise<string> {
+  // An error may come from a sandbox or be a plain copy, and node:test wraps it in another.
+  const messages = errors.flatMap((error) => [Object(error).message, Object(error).cause?.message])
+  const report = withoutRepeats(await cluster.diagnostics().catch(messageOf), messages.filter((one) => typeof one === 'string').join('\n'))
+  return `Cluster "${cluster.name}" when the test failed:\n${report}`
+}

@@ -33,7 +33,7 @@ export function useCluster(options: UseClusterOptions = {}): Cluster {
   }, suite.hookTimeoutMs)
   afterEach(async ({ task: { result } }) => {
     const error = result?.state === 'fail' ? result.errors?.at(-1) : undefined
-    if (error) error.message += `\n\n${await failureReport(suite.cluster)}`
+    if (error) error.message += `\n\n${await failureReport(suite.cluster, [error])}`
     await suite.afterEach()
   }, suite.hookTimeoutMs)
   afterAll(suite.afterAll, suite.hookTimeoutMs)

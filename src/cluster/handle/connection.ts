@@ -2,6 +2,7 @@
 
 import { ApiError } from '../../api/meta/status.js'
 import { CodedError, codeOf } from '../../base/errors.js'
+import type { Components } from '../../chaos/why/components.js'
 import type { SecretValues } from '../../checks/secrets.js'
 import type { BusyActor } from '../../client/barrier.js'
 import { type Client, createClient } from '../../client/client.js'
@@ -27,6 +28,7 @@ export class Connection {
   readonly client: Client
   readonly mapper: ResourceMapper
   readonly secrets: SecretValues
+  readonly components: Components
   /** Aborted when the cluster begins to stop. */
   readonly stopping: AbortSignal
   /** What this thread does in reaction to the store, for the barrier. */
@@ -42,7 +44,9 @@ export class Connection {
     server,
     environment,
     secrets,
+    components,
   }: {
+    readonly components: Components
     readonly secrets: SecretValues
     readonly server: string
     readonly environment: { readonly pki: Pki }
@@ -55,6 +59,7 @@ export class Connection {
     this.server = server
     this.pki = environment.pki
     this.secrets = secrets
+    this.components = components
     this.stopping = signal
     signal.addEventListener('abort', () => {
       for (const call of this.#calls) call.abort(signal.reason)

@@ -1,10 +1,15 @@
 /** Text that explains why a wait or a test failed. A part that cannot be read is reported in its place, so it never hides the failure. */
 
+import type { Explanation } from '../../api/causes/explanation.js'
 import { exactJson } from '../../api/codec/exact-json.js'
 import type { KubeObject } from '../../api/meta/object.js'
+import { controllerOf } from '../../api/meta/owner-references.js'
 import type { Event, Pod } from '../../api/types/core-v1.js'
 import { describeCrashes } from '../../base/crash-report.js'
-import { messageOf } from '../../base/errors.js'
+import { codeOf, messageOf } from '../../base/errors.js'
+import { grouped } from '../../base/lists.js'
+import { isRecord } from '../../base/records.js'
+import { answerLines, gistOf, type Once, statedOnce } from '../../checks/diagnostics/repeats.js'
 import { participants } from '../../client/barrier.js'
 import { deployments, events, nodes, pods } from '../../client/resources.js'
 import type { Supervisor } from '../../kernel/supervision/supervisor.js'
@@ -15,13 +20,26 @@ import { isReady } from './is-ready.js'
 import type { Unstructured } from './kinds.js'
 import { listAll } from './list-watch.js'
 import { readLog } from './pod-streams.js'
+import { findSuspects } from './suspects.js'
+import { why } from './why.js'
 
 const linesMax = 20
 const lineLengthMax = 1_000
 const logsMax = 3
+const answersMax = 20
+/** What a controller adds to its own name for each pod. */
+const replicaSuffix = /-([bcdfghj-np-tv-z2-9]{5}|\d+)$/
 const timeoutMs = 3_000
 
-type Lines = (signal: AbortSignal) => Promise<string[]>
+/** A line with a message is a function, because the lines before it decide whether that is repeated. */
+type Line = string | ((once: Once) => string)
+type Lines = (signal: AbortSignal) => Promise<Line[]>
+
+/** What `why` says about some objects, and lines that follow it, such as why it says nothing about others. */
+interface Answers {
+  readonly answers: readonly Explanation[]
+  readonly remarks: readonly string[]
+}
 
 /** A line is masked while it is whole. A client, a webhook or a container chooses part of it, so control characters are replaced. */
 function shownLine({ secrets }: Connection, line: string): string {
@@ -29,28 +47,74 @@ function shownLine({ secrets }: Connection, line: string): string {
   return masked.length > lineLengthMax ? `${masked.slice(0, lineLengthMax - 3)}...` : masked
 }
 
-async function sections(connection: Connection, parts: Readonly<Record<string, Lines>>): Promise<string> {
-  const texts = Object.entries(parts).map(async ([title, read]) => {
-    const lines = await connection.call('read this', { timeoutMs }, read).catch((error: unknown) => [messageOf(error)])
+/** The answers, and then the sections that have lines. */
+async function report(connection: Connection, asked: Promise<Answers>, parts: Readonly<Record<string, Lines>>): Promise<string> {
+  const reads = Object.entries(parts).map(async ([title, read]) => ({
+    title,
+    lines: await connection.call('read this', { timeoutMs }, read).catch((error: unknown): Line[] => [messageOf(error)]),
+  }))
+  const [given, sections] = await Promise.all([asked, Promise.all(reads)])
+  // Masking comes before anything that could cut a value in two.
+  const answers = connection.secrets.maskData(given.answers)
+  const unmasked = statedOnce(answers)
+  const once: Once = (message, about) => unmasked(connection.secrets.mask(message), about)
+  const texts = sections.flatMap(({ title, lines }) => {
     const shown = [...(lines.length > linesMax ? [`(${lines.length - linesMax} more)`] : []), ...lines.slice(-linesMax)]
-    return lines.length === 0 ? [] : [`${title}:`, ...shown.map((line) => `  ${shownLine(connection, line)}`)]
+    return lines.length === 0
+      ? []
+      : [`${title}:`, ...shown.map((line) => `  ${shownLine(connection, typeof line === 'string' ? line : line(once))}`)]
   })
-  return (await Promise.all(texts)).flat().join('\n')
+  return [...answerLines(answers), ...given.remarks, ...texts].join('\n')
 }
 
-/** The object's status, the pods that it selects, and recent events of the object and of those named after it. */
-export function describeObject(connection: Connection, { metadata, spec, status }: Unstructured): Promise<string> {
+/** Asks about one of each group of pods that are in the same state. It never rejects. */
+async function askWhy(connection: Connection, objects: readonly Unstructured[]): Promise<Answers> {
+  const distinct = firstOfEach(objects, (one) => (one.kind === 'Pod' ? replicaKey(one as Pod) : String(one.metadata.uid)))
+  const results = await Promise.allSettled(distinct.slice(0, answersMax).map((one) => why(connection, one, { timeoutMs })))
+  const failure = results.find((one) => one.status === 'rejected' && codeOf(one.reason) !== 'NotFound')
+  return {
+    answers: results.flatMap((one) => (one.status === 'fulfilled' ? [one.value] : [])),
+    remarks: [
+      ...(failure?.status === 'rejected' ? [shownLine(connection, messageOf(failure.reason))] : []),
+      ...(distinct.length > answersMax ? [`(${distinct.length - answersMax} more objects were not examined)`] : []),
+    ],
+  }
+}
+
+/** The answers that show a problem anywhere in the cluster. */
+async function askAboutCluster(connection: Connection): Promise<Answers> {
+  const { unfinished, quiet } = await connection.call('find what is stuck', { timeoutMs }, (signal) => findSuspects(connection, signal))
+  const [waits, links] = await Promise.all([askWhy(connection, unfinished), askWhy(connection, quiet)])
+  return {
+    answers: [...waits.answers.filter(({ blockers }) => blockers), ...links.answers.filter(({ stuck }) => stuck)].sort(
+      (a, b) => Number(b.stuck ?? false) - Number(a.stuck ?? false),
+    ),
+    remarks: [...waits.remarks, ...links.remarks],
+  }
+}
+
+/**
+ * What `why` says about the objects, and the note. Then the first one's status, the pods that it selects, and recent events of it and of the objects
+ * named after it.
+ */
+export function describeObjects(
+  connection: Connection,
+  objects: readonly [Unstructured, ...Unstructured[]],
+  note: string,
+): Promise<string> {
+  const [{ metadata, spec, status }] = objects
   const { name, namespace = '', deletionTimestamp, finalizers = [] } = metadata
   const labelSelector = Object.entries(spec?.selector?.matchLabels ?? {})
     .map((pair) => pair.join('='))
     .join(',')
   const isRelated = ({ involvedObject }: Event) => `${involvedObject.name}-`.startsWith(`${name}-`)
-  return sections(connection, {
-    'Deletion waits for finalizers': async () => (deletionTimestamp ? finalizers : []),
-    Status: async () =>
-      status ? Object.entries(status).flatMap(([field, value]) => [value].flat().map((one) => `${field}: ${exactJson(one)}`)) : ['none'],
-    Pods: async (signal) =>
-      labelSelector ? (await listAll(connection, pods, { namespace, labelSelector, signal })).items.map(podLine) : [],
+  const asked = askWhy(connection, objects)
+  const isUnexplained = async (): Promise<boolean> => !(await asked).answers[0]?.blockers
+  const noted = asked.then(({ answers, remarks }) => ({ answers, remarks: note ? [...remarks, note] : remarks }))
+  return report(connection, noted, {
+    'Deletion waits for finalizers': async () => (deletionTimestamp && (await isUnexplained()) ? finalizers : []),
+    Status: async () => (status ? statusLines(status, name) : ['none']),
+    Pods: async (signal) => (labelSelector ? podLines((await listAll(connection, pods, { namespace, labelSelector, signal })).items) : []),
     'Recent events': async (signal) => eventLines((await listAll(connection, events, { namespace, signal })).items.filter(isRelated)),
   })
 }
@@ -80,7 +144,11 @@ export async function describeCluster(
     }
   const servers = participants(supervisor, (role) => role === 'apiserver').map(({ spec }) => spec.start.name)
   const { failureLines } = await import('./failure-lines.js')
-  const text = await sections(connection, {
+  const asked = askAboutCluster(connection).then(
+    async (found): Promise<Answers> => (found.answers.length > 0 && (await secretsRead) ? { answers: [], remarks: [] } : found),
+    (error: unknown): Answers => ({ answers: [], remarks: [shownLine(connection, messageOf(error))] }),
+  )
+  const text = await report(connection, asked, {
     'Actors with problems': async () =>
       (await describeActors(supervisor))
         .filter(({ state, lastExit = 'shutdown', problems }) => state !== 'running' || !lastExit.startsWith('shutdown') || problems)
@@ -95,7 +163,7 @@ export async function describeCluster(
       (await listAll(connection, deployments, { signal })).items.map(
         ({ metadata, spec, status }) => `${metadata.namespace}/${metadata.name} ${status?.readyReplicas ?? 0}/${spec?.replicas} ready`,
       ),
-    'Pods that are not ready': quoted(async (signal) => (await unready(signal)).map(podLine)),
+    'Pods that are not ready': quoted(async (signal) => podLines(await unready(signal))),
     Logs: quoted(async (signal) => logLines(connection, await unready(signal), signal)),
     'Recent events': quoted(async (signal) => eventLines((await listAll(connection, events, { signal })).items)),
   })
@@ -108,17 +176,58 @@ export async function describeCluster(
 const unreadyContainers = ({ status }: Pod) =>
   [...(status?.initContainerStatuses ?? []), ...(status?.containerStatuses ?? [])].filter(({ ready }) => !ready)
 
-function podLine(pod: Pod): string {
-  const { metadata, status } = pod
-  const unscheduled = status?.conditions?.find(({ type }) => type === 'PodScheduled')?.message
-  const containers = unreadyContainers(pod).map(
-    ({ name, state, restartCount }) => `${name}: ${exactJson(state ?? {})}, ${restartCount} restarts`,
+const firstOfEach = <T>(items: readonly T[], keyOf: (item: T) => string): T[] =>
+  [...grouped(items, keyOf).values()].flatMap((all) => all.slice(0, 1))
+
+/** A copy of a status in which `change` has rewritten each `message`. */
+function withMessages(value: unknown, change: (message: string) => string): unknown {
+  if (Array.isArray(value)) return value.map((one) => withMessages(one, change))
+  if (!isRecord(value) || typeof value['toJSON'] === 'function') return value
+  const changed = (key: string, one: unknown): unknown =>
+    key === 'message' && typeof one === 'string' ? change(one) : withMessages(one, change)
+  return Object.fromEntries(Object.entries(value).map(([key, one]) => [key, changed(key, one)]))
+}
+
+const statusLines = (status: object, name: string): Line[] =>
+  Object.entries(status).flatMap(([field, value]) =>
+    [value].flat().map((one) => (once: Once) => `${field}: ${exactJson(withMessages(one, (message) => once(message, name)))}`),
   )
-  return [`${metadata.namespace}/${metadata.name} ${status?.phase}`, status?.message, unscheduled, ...containers].filter(Boolean).join('; ')
+
+const unscheduledOf = ({ status }: Pod): string | undefined => status?.conditions?.find(({ type }) => type === 'PodScheduled')?.message
+
+/** Equal for pods that are in the same state for the same reason. */
+function stateKey(pod: Pod): string {
+  const { metadata, status } = pod
+  const containers = unreadyContainers(pod).map(({ name, state: { waiting, terminated } = {} }) => [
+    name,
+    (waiting ?? terminated)?.reason,
+    terminated?.exitCode,
+    gistOf((waiting ?? terminated)?.message ?? '', metadata.name),
+  ])
+  const message = gistOf(`${status?.message} ${unscheduledOf(pod)}`, metadata.name)
+  return exactJson([metadata.namespace, status?.phase, Boolean(metadata.deletionTimestamp), message, containers])
+}
+
+/** Equal only for such pods of one controller, since others may run another program. */
+const replicaKey = (pod: Pod): string => `${controllerOf(pod)?.uid ?? pod.metadata.uid} ${stateKey(pod)}`
+
+const andMore = (count: number): string => (count > 1 ? ` and ${count - 1} more` : '')
+
+function podLines(all: readonly Pod[]): Line[] {
+  return [...grouped(all, replicaKey).values()].map((same) => (once) => {
+    const pod = same[0] as Pod
+    const { metadata, status } = pod
+    const say = (message: string): string => once(message, metadata.name)
+    const messages = [status?.message, unscheduledOf(pod)].flatMap((message) => (message ? say(message) : []))
+    const containers = unreadyContainers(pod).map(
+      ({ name, state, restartCount }) => `${name}: ${exactJson(withMessages(state ?? {}, say))}, ${restartCount} restarts`,
+    )
+    return [`${metadata.namespace}/${metadata.name}${andMore(same.length)} ${status?.phase}`, ...messages, ...containers].join('; ')
+  })
 }
 
 async function logLines(connection: Connection, unready: readonly Pod[], signal: AbortSignal): Promise<string[]> {
-  const started = unready.flatMap((pod) =>
+  const started = firstOfEach(unready, replicaKey).flatMap((pod) =>
     unreadyContainers(pod).flatMap(({ name, state, lastState }) =>
       state?.waiting && !lastState?.terminated ? [] : [{ pod, container: name }],
     ),
@@ -133,8 +242,20 @@ async function logLines(connection: Connection, unready: readonly Pod[], signal:
   return (await Promise.all(logs)).flat()
 }
 
-function eventLines(items: Event[]): string[] {
-  return items
-    .sort((a, b) => Number(a.metadata.resourceVersion) - Number(b.metadata.resourceVersion))
-    .map(({ type, reason, involvedObject: { kind, name }, message }) => `${type} ${reason} ${kind?.toLowerCase()}/${name}: ${message}`)
+/** Events with the same message share a line, which shows the latest. So do those about the same routine step in the life of replicas. */
+function eventLines(items: readonly Event[]): Line[] {
+  const keyOf = ({ type, reason, involvedObject: { kind, name }, message = '' }: Event): string => {
+    const isRoutine = type === 'Normal' && (kind === 'Pod' || reason === 'SuccessfulCreate' || reason === 'SuccessfulDelete')
+    return `${type} ${reason} ${kind} ${isRoutine ? name?.replace(replicaSuffix, '') : gistOf(message, name)}`
+  }
+  const latestFirst = items.toSorted((a, b) => Number(b.metadata.resourceVersion) - Number(a.metadata.resourceVersion))
+  const groups = [...grouped(latestFirst, keyOf).values()].reverse()
+  // A long section loses its first lines.
+  if (groups.length > linesMax) groups.sort((a, b) => Number(a[0]?.type !== 'Normal') - Number(b[0]?.type !== 'Normal'))
+  return groups.map((same) => (once) => {
+    const { type, reason, involvedObject, message = '' } = same[0] as Event
+    const { kind, name } = involvedObject
+    const objects = new Set(same.map((one) => `${one.involvedObject.namespace}/${one.involvedObject.name}`))
+    return `${type} ${reason} ${kind?.toLowerCase()}/${name}${andMore(objects.size)}: ${type === 'Normal' ? message : once(message, name)}`
+  })
 }

@@ -77,7 +77,7 @@ export async function createTestApi(
       typeof options?.labelSelector === 'string'
         ? waitForSelected(connection, ref, condition, { ...options, labelSelector: options.labelSelector })
         : waitFor(connection, ref, condition, options)) as TestApi['waitFor'],
-    why: (ref, options) => why(connection, cluster.components, ref, options),
+    why: (ref, options) => why(connection, ref, options),
     client: createClusterClient(connection),
     settled: (options) => settled(cluster, connection, options),
     checkpoint: (options) => checkpoints.take(options),

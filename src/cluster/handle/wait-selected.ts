@@ -18,16 +18,16 @@ export interface SelectorWaitOptions extends NamespaceOptions {
 /** What the wait still needs, for the error of a timeout. */
 interface Unmet {
   readonly note: string
-  readonly object?: Unstructured | undefined
+  readonly objects?: readonly Unstructured[]
 }
 
 type Verdict = { readonly result: Unstructured[] | undefined } | Unmet
 
 async function verdictOn(objects: Unstructured[], condition: WaitCondition<Unstructured[]>): Promise<Verdict> {
   const count = `${objects.length} ${objects.length === 1 ? 'object matches' : 'objects match'} the selector`
-  if (typeof condition === 'function') return (await condition(objects)) ? { result: objects } : { note: `${count}.`, object: objects[0] }
+  if (typeof condition === 'function') return (await condition(objects)) ? { result: objects } : { note: `${count}.`, objects }
   const check = checkOf(condition)
-  if (check === isAbsent) return objects.length === 0 ? { result: undefined } : { note: `${count}.`, object: objects[0] }
+  if (check === isAbsent) return objects.length === 0 ? { result: undefined } : { note: `${count}.`, objects }
   // During a rollout, an old pod can stay Ready while it terminates.
   const lasting = objects.filter(({ metadata }) => !metadata.deletionTimestamp)
   if (lasting.length === 0)
@@ -35,7 +35,7 @@ async function verdictOn(objects: Unstructured[], condition: WaitCondition<Unstr
   const unmet = lasting.filter((object) => !check(object))
   return unmet.length === 0
     ? { result: lasting }
-    : { note: `${count}. The condition does not hold for ${unmet.length}, such as ${unmet[0]?.metadata.name}.`, object: unmet[0] }
+    : { note: `${count}. The condition does not hold for ${unmet.length}, such as ${unmet[0]?.metadata.name}.`, objects: unmet }
 }
 
 export async function waitForSelected(
@@ -92,6 +92,7 @@ export async function waitForSelected(
       },
     )
   } catch (error) {
-    throw await explainTimeout(connection, error, last.object, last.note)
+    const [object, ...others] = last.objects ?? []
+    throw await explainTimeout(connection, error, object, last.note, others)
   }
 }

@@ -2,7 +2,7 @@
 import { sleep } from '../../base/clock.js'
 import { CodedError, codeOf, messageOf } from '../../base/errors.js'
 import { type Connection, unlessMissing } from './connection.js'
-import { describeObject } from './diagnostics.js'
+import { describeObjects } from './diagnostics.js'
 import type { AnyRef, Unstructured } from './kinds.js'
 import { listAndWatch } from './list-watch.js'
 import type { NamespaceOptions } from './options.js'
@@ -65,15 +65,16 @@ async function isMisspelled({ mapper }: Connection, ref: AnyRef, signal: AbortSi
   return (await mapper.byName(`${ref.kind}.${group}`, signal).catch(unlessMissing)) !== undefined
 }
 
-/** Turns a timeout into a 'WaitTimeout' that describes the object. Returns other errors unchanged. */
+/** Turns a timeout into a 'WaitTimeout' that explains the object, and any `others` that hold up the wait. Returns other errors unchanged. */
 export async function explainTimeout(
   connection: Connection,
   error: unknown,
   object: Unstructured | undefined,
   note = '',
+  others: readonly Unstructured[] = [],
 ): Promise<unknown> {
   if (codeOf(error) !== 'DeadlineExceeded') return error
-  const lines = [messageOf(error), note, object && (await describeObject(connection, object))]
+  const lines = [messageOf(error), object ? await describeObjects(connection, [object, ...others], note) : note]
   return new CodedError('WaitTimeout', lines.filter(Boolean).join('\n'), { details: { object } })
 }
 

@@ -4,7 +4,6 @@ import type { Explanation } from '../../api/causes/explanation.js'
 import { formatExplanation } from '../../api/causes/format.js'
 import type { AwaitingExplanation } from '../../api/causes/work.js'
 import { CodedError } from '../../base/errors.js'
-import type { Components } from '../../chaos/why/components.js'
 import { why as ask } from '../../client/why.js'
 import type { Connection } from './connection.js'
 import type { ObjectRef } from './kinds.js'
@@ -21,9 +20,9 @@ export interface WhyOptions extends NamespaceOptions {
   readonly resourceVersion?: string | undefined
 }
 
-export async function why(connection: Connection, components: Components, ref: ObjectRef, options: WhyOptions = {}): Promise<Explanation> {
+export async function why(connection: Connection, ref: ObjectRef, options: WhyOptions = {}): Promise<Explanation> {
   const { explainWithComponents } = await import('../../chaos/why/explain.js')
-  return explainWithComponents(components, options.timeoutMs, (limit) => askApiServer(connection, ref, { ...options, ...limit }))
+  return explainWithComponents(connection.components, options.timeoutMs, (limit) => askApiServer(connection, ref, { ...options, ...limit }))
 }
 
 function askApiServer(connection: Connection, ref: ObjectRef, options: WhyOptions): Promise<AwaitingExplanation> {

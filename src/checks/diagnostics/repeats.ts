@@ -1,0 +1,87 @@
+/** Keeps a report from stating a cause more than once, when several pods, Events or sections share it. */
+import type { Blocker, Explanation, ObjectName } from '../../api/causes/explanation.js'
+import { blockerLines, printable } from '../../api/causes/format.js'
+
+/** Shortens a message that the report has stated already. */
+export type Once = (message: string, about?: string) => string
+
+const reference = '(see above)'
+/** A shorter message, such as "Completed", can be part of another by chance. */
+const messageLengthMin = 16
+/** Uids, addresses, durations and the suffix of a pod's token volume. */
+const incidentals = /\b[\da-f]{8}(-[\da-f]{4}){3}-[\da-f]{12}\b|\b\d+(\.\d+){3}\b|(?<= )(\d+(\.\d+)?(ms|s|m|h))+\b|kube-api-access-\w+/g
+
+/** A message without what differs between the replicas that have one problem. `about` is the name of its object. */
+export function gistOf(message: string, about = ''): string {
+  const text = message.trim().replace(/\s+/g, ' ').replace(incidentals, '*')
+  // A short name can be a part of any word.
+  return about ? text.replace(new RegExp(`(?<![a-z\\d])${about.replace(/\W/g, '\\$&')}(?![a-z\\d-])`, 'g'), '*') : text
+}
+
+const flatten = (blockers: readonly Blocker[]): Blocker[] => blockers.flatMap((one) => [one, ...flatten(one.blockers)])
+
+/** Remembers the messages of one report, starting with those of its answers. */
+export function statedOnce(answers: readonly Explanation[]): Once {
+  const stated = flatten(answers.flatMap(({ blockers = [] }) => blockers)).map(({ message, object }) => gistOf(message, object.name))
+  const quoted = new Set<string>()
+  return (message, about) => {
+    const gist = gistOf(message, about)
+    if (gist.length < messageLengthMin) return message
+    const isStated = stated.some((one) => one.includes(gist))
+    // An Event often puts a word or two before the message of a container's state.
+    const rest = [...quoted].reduce((text, one) => text.replace(one, reference), message)
+    stated.push(gist)
+    quoted.add(message)
+    return isStated ? reference : rest
+  }
+}
+
+const titleOf = ({ kind, namespace, name }: ObjectName): string => printable(`${kind} ${namespace ? `${namespace}/` : ''}${name}`)
+
+/** Equal for two root causes that are the same problem. */
+function causeOf({ object, reason, message }: Blocker): string {
+  if (object.kind === 'Pod') return `${object.namespace} ${reason} ${gistOf(message, object.name)}`
+  return `${titleOf(object)} ${reason} ${reason === 'NotFound' ? '' : message}`
+}
+
+/** The answers of `why` about several objects. An object whose causes have all been shown gets one line, which names where. */
+export function answerLines(answers: readonly Explanation[]): string[] {
+  const firstWith = new Map<string, string>()
+  const shown: string[] = []
+  const sharing = new Map<string, string[]>()
+  for (const answer of answers) {
+    const roots = flatten(answer.blockers ?? []).filter(({ blockers }) => blockers.length === 0)
+    const causes = roots.map(causeOf)
+    const title = titleOf(answer.object)
+    if (causes.length > 0 && causes.every((one) => firstWith.has(one))) {
+      const earlier = [...new Set(causes.map((one) => firstWith.get(one)))].join(' and ')
+      sharing.set(earlier, [...(sharing.get(earlier) ?? []), title])
+      continue
+    }
+    for (const cause of causes) if (!firstWith.has(cause)) firstWith.set(cause, title)
+    shown.push(...blockerLines(answer).map(({ depth, text }) => `${'  '.repeat(depth)}${text}`))
+  }
+  return [...shown, ...[...sharing].map(([earlier, titles]) => `The same cause as for ${earlier}: ${titles.join(', ')}`)]
+}
+
+/** An indented report without the entries that `earlier` has already, each with all the lines below it. */
+export function withoutRepeats(report: string, earlier: string): string {
+  const known = new Set(earlier.split('\n').map((line) => line.trim()))
+  const lines = report.split('\n')
+  const depthOf = (line: string): number => line.length - line.trimStart().length
+  const isRepeated = (line: string, at: number): boolean => {
+    const end = lines.findIndex((next, i) => i > at && depthOf(next) <= depthOf(line))
+    const below = lines.slice(at + 1, end < 0 ? undefined : end)
+    // A section's title may differ from that of the same lines in an error.
+    const entry = depthOf(line) === 0 && below.length > 0 ? below : [line, ...below]
+    return entry.every((one) => known.has(one.trim()))
+  }
+  // Below the second level, a line is the cause of the one above it, which would be left without one.
+  let isDropping = false
+  return lines
+    .filter((line, at) => {
+      if (depthOf(line) <= 2) isDropping = isRepeated(line, at)
+      return !isDropping
+    })
+    .join('\n')
+}

@@ -1,0 +1,56 @@
+/** Chooses the objects that the report of a failed test asks `why` about. */
+import { conditionIs } from '../../api/meta/conditions.js'
+import { controllerOf } from '../../api/meta/owner-references.js'
+import { type Connection, unlessMissing } from './connection.js'
+import { isReady } from './is-ready.js'
+import type { Unstructured } from './kinds.js'
+import { listAll } from './list-watch.js'
+
+export interface Suspects {
+  /** Their status shows that they have not got where they should. Owners come before what they own. */
+  readonly unfinished: readonly Unstructured[]
+  /** Their status shows nothing, but a link of theirs may be broken. */
+  readonly quiet: readonly Unstructured[]
+}
+
+type Test = (object: Unstructured) => boolean
+
+const lacksReplicas: Test = ({ spec, status }) => {
+  const wanted = spec?.replicas ?? 1
+  return (status?.readyReplicas ?? 0) < wanted || (status?.updatedReplicas ?? wanted) < wanted
+}
+const never: Test = () => false
+
+/** By type, whether an object is unfinished. */
+const workTypes: Readonly<Record<string, Test>> = {
+  'deployments.apps': lacksReplicas,
+  'statefulsets.apps': lacksReplicas,
+  'daemonsets.apps': ({ status }) => (status?.numberReady ?? 0) < (status?.desiredNumberScheduled ?? 1),
+  'jobs.batch': ({ status }) => !conditionIs(status?.conditions, 'Complete', 'True'),
+  'replicasets.apps': lacksReplicas,
+  pods: (pod) => !isReady(pod) && pod.status?.phase !== 'Succeeded',
+  persistentvolumeclaims: ({ status }) => status?.phase !== 'Bound',
+  namespaces: never,
+}
+const quietTypes = [
+  'ingresses.networking.k8s.io',
+  'httproutes.gateway.networking.k8s.io',
+  'services',
+  'horizontalpodautoscalers.autoscaling',
+]
+
+export async function findSuspects(connection: Connection, signal: AbortSignal): Promise<Suspects> {
+  const list = async (type: string): Promise<Unstructured[]> => {
+    const resource = await connection.mapper.byName(type, signal).catch(unlessMissing)
+    if (!resource) return []
+    const apiVersion = resource.group ? `${resource.group}/${resource.version}` : resource.version
+    const { items } = await listAll(connection, resource, { signal })
+    return items.map((one) => ({ ...one, apiVersion, kind: resource.kind }))
+  }
+  const unfinishedOf = async ([type, isUnfinished]: [string, Test]): Promise<Unstructured[]> =>
+    (await list(type)).filter((one) => one.metadata.deletionTimestamp || isUnfinished(one))
+  const [work, quiet] = await Promise.all([Promise.all(Object.entries(workTypes).map(unfinishedOf)), Promise.all(quietTypes.map(list))])
+  const uids = new Set(work.flat().map(({ metadata }) => metadata.uid))
+  // The answer about an owner covers what it owns.
+  return { unfinished: work.flat().filter((one) => !uids.has(controllerOf(one)?.uid ?? '')), quiet: quiet.flat() }
+}
