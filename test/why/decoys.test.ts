@@ -77,7 +77,7 @@ await playTests(t, process.env.TROUPE_SEED ?? '1', {
         pod.spec.containers[0].env = [{ name: 'A', valueFrom: { configMapKeyRef: { name: 'x', key: 'k' } } }]
         await s.create(api.pods, pod)
       },
-      says: /Secret x does not exist\n.*\n.*ConfigMap x has no key k$/,
+      says: /Secret x does not exist.*\n.*\n.*ConfigMap x has no key k \(named in .*env\[0\].*; it has other\)$/,
       cure: (s) => Promise.all([s.create(api.secrets, {}), s.patch(api.configMaps, 'x', { data: { k: '' } })]),
       hasProgressed: has('Ready'),
     },

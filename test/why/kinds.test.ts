@@ -195,7 +195,7 @@ await playTests(t, process.env.TROUPE_SEED ?? '1', {
       { type: 'Degraded', status: 'False' },
       ...['Notified', 'Unsealed', 'UnitsReady', 'NoError', 'NotDegraded'].map((type) => ({ type, status: 'True' })),
     ]
-    t.match(await withStatus({ conditions }), /created Widget x\n\n.*no rule applies/)
+    t.match(await withStatus({ conditions }), /created Widget x\n\nNo problem.*\n.*no rule applies/)
     t.match(await withStatus({ conditions: [{ type: 'Running', status: 'False' }] }), 'Running=False')
     await s.patch(widgets, 'x', { spec: { licence: 'new' } })
     t.match(await withStatus({ conditions: [{ ...ready, observedGeneration: 1 }] }), /Waiting:\n.*observe its spec\n.*for an earlier spec/)

@@ -62,7 +62,7 @@ t.test('a cluster with two API servers', { timeout: 300_000 }, async (t) => {
     await send('scheduler', 'POST', configMaps, { metadata: { name: 'child', ownerReferences }, cause }, forged)
     const child = await cluster.why('cm/child')
     t.strictSame(summary(child), ['kubectl created ConfigMap', 'scheduler created ConfigMap inferred'])
-    t.match(formatExplanation(child), /\nscheduler \(\S+\) +created ConfigMap child \[inferred]\n\n.*no rule applies/)
+    t.match(formatExplanation(child), /\nscheduler \(\S+\) +created ConfigMap child \[inferred]\n\nNo problem.*\n.*no rule applies/)
     await send('kubectl', 'PATCH', `${configMaps}/child`, { data: { a: 'b' } })
     t.strictSame(summary(await cluster.why('cm/child', { field: 'data.a' })), ['kubectl patched ConfigMap'], 'no link for another writer')
   })

@@ -93,7 +93,7 @@ await playTests(t, process.env.TROUPE_SEED ?? '1', {
     'a missing StorageClass': badClaim(
       'fast',
       async () => {},
-      /StorageClass fast does not exist$/,
+      /StorageClass fast does not exist \(named in spec.storageClassName of PersistentVolumeClaim x\)$/,
       (s) => s.create(api.storageClasses, classOf('fast')),
     ),
     'a wrong access mode': badClaim(

@@ -109,6 +109,14 @@ export interface Blocker {
   readonly message: string
   /** Whether this wait, or one of its blockers, shows an error or is overdue. Otherwise it may end by itself, or is intended. */
   readonly stuck: boolean
+  /** Set for a risk or a guess that holds nothing up now. The notes of some reasons, such as 'Skewed', do not have it. */
+  readonly note?: true
+  /** The field with the broken reference, such as 'spec.volumes[0].secret.secretName'. */
+  readonly field?: string
+  /** The object that has `field`, if that is not `object`. */
+  readonly referrer?: ObjectName
+  /** What the reference could have meant, the best first. `text` says how it differs. */
+  readonly nearest?: readonly { readonly object: ObjectName; readonly text: string }[]
   /** The write that set the field in question, or that deleted a missing object. Absent if it is unknown. */
   readonly by?: Pick<CauseStep, 'actor' | 'user' | 'outside' | 'time'> & { readonly resourceVersion: string }
   /** The injected fault that causes it. */
@@ -134,6 +142,8 @@ export interface Explanation {
   readonly blockers?: readonly Blocker[]
   /** Set if one of `blockers` is stuck. */
   readonly stuck?: true
+  /** What the search for blockers examined, such as 'its rollout and its pods'. */
+  readonly checked?: readonly string[]
   /** Why the search for blockers is incomplete, such as 'you may not list pods'. */
   readonly notChecked?: readonly string[]
 }

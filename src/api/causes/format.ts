@@ -40,30 +40,65 @@ const noteReasons = [
 /** These are notes whatever is listed below them. */
 const remarkReasons = ['Unattended', 'NodesExcluded']
 
-export const isNote = ({ reason, blockers = [] }: { readonly reason: string; readonly blockers?: readonly unknown[] }): boolean =>
-  remarkReasons.includes(reason) || (noteReasons.includes(reason) && blockers.length === 0)
+export const isNote = ({
+  reason,
+  note,
+  blockers = [],
+}: Pick<Blocker, 'reason' | 'note'> & { readonly blockers?: readonly unknown[] }): boolean =>
+  note === true || remarkReasons.includes(reason) || (noteReasons.includes(reason) && blockers.length === 0)
 
 export interface BlockerLine {
   readonly depth: number
   readonly text: string
 }
 
-/** A heading, and below each blocker what it waits for. Empty if the object waits for nothing. */
-export function blockerLines({ object, blockers = [], stuck, notChecked = [] }: Explanation): BlockerLine[] {
+/** A heading, and below each blocker what it waits for. If the object waits for nothing, what was checked. */
+export function blockerLines({ object, blockers = [], stuck, checked = [], notChecked = [] }: Explanation): BlockerLine[] {
   const heading = { depth: 0, text: stuck ? 'Stuck:' : blockers.every(isNote) ? 'Note:' : 'Waiting:' }
-  const lines = blockers.length > 0 ? [heading, ...blockerTree(blockers, object.namespace)] : []
+  const nothing = checked.length > 0 ? [{ depth: 0, text: printable(`No problem was found. Checked: ${checked.join('; ')}`) }] : []
+  const lines = blockers.length > 0 ? [heading, ...blockerTree(blockers, object.namespace)] : nothing
   const skipped = `${notChecked.slice(0, skippedShown).join('; ')}${notChecked.length > skippedShown ? '; and more' : ''}`
   return skipped ? [...lines, { depth: 0, text: printable(`(not everything was checked: ${skipped})`) }] : lines
 }
 
-/** Objects in the namespace `home` are named without it. */
+/** Objects in the namespace `home` are named without it. Of pods that wait for the same, only the first is described. */
 export function blockerTree(blockers: readonly Blocker[], home: string, depth = 1): BlockerLine[] {
-  return blockers.flatMap(({ object, reason, message, by, blockers: next, more }) => {
+  return alike(blockers).flatMap(([first, ...others]) => {
+    if (!first) return []
+    const { object, reason, message, by, blockers: next, more } = first
     const namespace = object.namespace && object.namespace !== home ? `${object.namespace}/` : ''
     const writer = by ? ` [${reason === 'NotFound' ? 'deleted' : 'set'} by ${writerOf(by)}]` : ''
     const text = printable(`${object.kind} ${namespace}${object.name} ${message.trim().replace(/\s+/g, ' ')}${writer}`)
-    return [{ depth, text }, ...blockerTree(next, home, depth + 1), ...(more ? [{ depth: depth + 1, text: `(${more} more)` }] : [])]
+    const same = others.map((one) => one.object.name).join(', ')
+    return [
+      { depth, text },
+      ...blockerTree(next, home, depth + 1),
+      ...(more ? [{ depth: depth + 1, text: `(${more} more)` }] : []),
+      ...(same ? [{ depth, text: printable(`(the same for Pod ${same})`) }] : []),
+    ]
   })
+}
+
+interface Tree extends Pick<Blocker, 'object' | 'reason' | 'message'> {
+  readonly stuck?: boolean
+  readonly blockers?: readonly Tree[]
+}
+
+/** Groups the pods whose blockers differ only in the pod's name. Any other blocker is a group of its own, unless it is repeated. */
+export function alike<T extends Tree>(blockers: readonly T[]): T[][] {
+  const shapeOf = ({ object, reason, message, stuck = false, blockers: next = [] }: Tree, pod: string | undefined): unknown[] => [
+    [object.kind, object.namespace, object.kind === 'Pod' && object.name === pod ? '' : object.name],
+    [reason, stuck, pod ? message.replaceAll(`Pod ${pod}`, 'Pod') : message],
+    next.map((one) => shapeOf(one, pod)),
+  ]
+  const groups = new Map<string, T[]>()
+  for (const one of blockers) {
+    const key = JSON.stringify(shapeOf(one, one.object.kind === 'Pod' ? one.object.name : undefined))
+    const group = groups.get(key) ?? []
+    if (!group.some(({ object }) => object.name === one.object.name)) group.push(one)
+    groups.set(key, group)
+  }
+  return [...groups.values()]
 }
 
 export function explanationLines({ steps, cut, field }: Explanation, { all = false }: { readonly all?: boolean } = {}): ExplanationLine[] {

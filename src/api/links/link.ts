@@ -51,6 +51,8 @@ interface LinkBase {
   readonly consequence?: string
   /** The `reason` that `troupe why` reports for the source. Default: 'BrokenLink'. */
   readonly reason?: string
+  /** For a link from `pods`: the step of a pod's life that needs it. Without one, the pod needs it for as long as it runs. */
+  readonly neededFor?: 'admission' | 'scheduling' | 'volumes' | 'container'
 }
 
 interface ToObjects extends LinkBase {
@@ -76,11 +78,13 @@ export interface MemberLink extends ToObjects {
   members(target: never, site: Site): readonly Member[] | undefined
 }
 
-/** The field names a part of its own object, such as a volume or a container's port. */
+/** The field names something that is not an object, such as a volume, a container's port or a variable. */
 export interface PartLink extends LinkBase {
   readonly by: 'part'
   /** What the parts are called, such as 'volume'. */
   readonly noun: string
+  /** Continues 'which', for a part that is missing. Default: 'is not declared'. */
+  readonly lack?: string
   /** Undefined if they cannot be known. */
   parts(site: Site, view: LinkView): readonly Member[] | undefined | Promise<readonly Member[] | undefined>
   /** The parts that the field names. Default: its value. */

@@ -32,7 +32,12 @@ async function resolveName(view: LinkView, link: NameLink, site: Site, wanted: O
   const found = await view.get(wanted)
   if (found === 'forbidden') return { ...base, state: 'unknown' }
   const uid = link.by === 'uid' ? textBeside(site, 'uid') : undefined
-  if (found === 'absent') return { ...base, state: 'broken', ...(await absence(view, wanted, text, uid)) }
+  if (found === 'absent') {
+    if (typeof link.to === 'function' && view.types?.().every((one) => keyOfType(one) !== keyOfType(wanted)))
+      return { ...base, ...(await unknownKind(view, wanted, text)) }
+    const nearest = uid ? await withUid(view, wanted, uid, []) : await nearestObjects(view, wanted)
+    return { ...base, state: 'broken', problem: `names ${text}, which does not exist`, nearest }
+  }
   if (!uid || !found.metadata.uid || uid === found.metadata.uid) return { ...base, state: 'ok', targets: [wanted] }
   const namesake: Candidate = { object: wanted, differs: 'uid', text: 'the present one of that name has another uid', isClose: false }
   return {
@@ -43,17 +48,9 @@ async function resolveName(view: LinkView, link: NameLink, site: Site, wanted: O
   }
 }
 
-async function absence(
-  view: LinkView,
-  wanted: ObjectName,
-  text: string,
-  uid: string | undefined,
-): Promise<Pick<Resolution, 'problem' | 'nearest'>> {
-  const types = view.types?.()
-  if (!types || types.some((one) => keyOfType(one) === keyOfType(wanted))) {
-    const nearest = await nearestObjects(view, wanted)
-    return { problem: `names ${text}, which does not exist`, nearest: uid ? await withUid(view, wanted, uid, []) : nearest }
-  }
+/** An extension API server may serve a group that the view does not know. */
+async function unknownKind(view: LinkView, wanted: ObjectName, text: string): Promise<Pick<Resolution, 'state' | 'problem' | 'nearest'>> {
+  const types = view.types?.() ?? []
   const kinds = [
     wanted.kind,
     ...nearestNames(
@@ -68,7 +65,8 @@ async function absence(
     const text = `there is a ${type.kind} of that name in ${groupText(type)}`
     if (object) nearest.push({ object: nameOf(type, object), differs: 'kind', text, isClose: true })
   }
-  return { problem: `names ${text}, but ${groupText(wanted)} has no such kind`, nearest }
+  if (nearest.length === 0 && !types.some(({ group }) => group === wanted.group)) return { state: 'unknown' }
+  return { state: 'broken', problem: `names ${text}, but ${groupText(wanted)} has no such kind`, nearest }
 }
 
 const groupText = ({ group }: Type): string => (group ? `the API group ${group}` : 'the core API group')
@@ -104,7 +102,7 @@ async function resolveParts(view: LinkView, link: PartLink, site: Site): Promise
   return named.map((part): Resolution => {
     const base = { value: String(part), wanted: site.source, targets: [] }
     if (!parts || parts.includes(part)) return { ...base, state: parts ? 'ok' : 'unknown' }
-    const problem = `names the ${link.noun} ${part}, which is not declared`
+    const problem = `names the ${link.noun} ${part}, which ${link.lack ?? 'is not declared'}`
     return { ...base, state: 'broken', problem, nearest: nearestMembers(site.source, part, parts) }
   })
 }

@@ -44,6 +44,16 @@ export function valueAt(root: unknown, path: FieldPath): unknown {
   return value
 }
 
+/** Empty if there is no list. */
+export function listAt(root: unknown, ...path: FieldPath): unknown[] {
+  const value = valueAt(root, path)
+  return Array.isArray(value) ? value : []
+}
+
+/** One field of each item, where it is text. */
+export const textsOf = (items: readonly unknown[], ...path: FieldPath): string[] =>
+  items.map((item) => valueAt(item, path)).filter((value) => typeof value === 'string')
+
 export const fieldText = (path: FieldPath): string =>
   formatPath(path.map((step) => (typeof step === 'number' ? { element: String(step) } : step)))
 

@@ -3,7 +3,7 @@
  * server records only its own writes, so the others on this host are asked too.
  */
 
-import { findBlockers } from '../../api/causes/blockers/find.js'
+import { explainAbsence, findBlockers } from '../../api/causes/blockers/find.js'
 import { explain } from '../../api/causes/explain.js'
 import type { CauseStep, Explanation, ObjectName } from '../../api/causes/explanation.js'
 import type { CauseHistory, ObjectHistory } from '../../api/causes/history.js'
@@ -52,14 +52,16 @@ async function answer(scope: RequestScope, history: CauseHistory, setbacks: Setb
   let next = walk.next()
   while (!next.done) next = walk.next(await historiesOf(next.value))
   const chain = { ...next.value, steps: await redact(scope, call, next.value.steps) }
-  if (!stored || chain.question === 'write') return chain
-  const notChecked = new Set<string>()
+  if (chain.question === 'write' || (!stored && chain.field !== undefined)) return chain
+  const [checked, notChecked] = [new Set<string>(), new Set<string>()]
   const skip = (why: string): void => void notChecked.add(why)
-  const blockers = await findBlockers(createClusterView(scope, call, historiesOf, skip, setbacks), chain, stored)
+  const view = { ...createClusterView(scope, call, historiesOf, skip, setbacks), checked: (what: string): void => void checked.add(what) }
+  const blockers = stored ? await findBlockers(view, chain, stored) : await explainAbsence(view, object)
   return {
     ...chain,
     ...(blockers.length > 0 && { blockers }),
     ...(blockers.some(({ stuck }) => stuck) && { stuck: true as const }),
+    ...(checked.size > 0 && { checked: [...checked] }),
     ...(notChecked.size > 0 && { notChecked: [...notChecked] }),
   }
 }

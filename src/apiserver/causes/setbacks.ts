@@ -2,6 +2,7 @@
 
 import type { Refusal } from '../../api/causes/blockers/inquiry.js'
 import type { ObjectName } from '../../api/causes/explanation.js'
+import { withinLimit } from '../../api/causes/messages.js'
 import { activatorName, anyKind, type Work } from '../../api/causes/work.js'
 import { ApiError } from '../../api/meta/status.js'
 import type { Registry } from '../../api/registry.js'
@@ -18,7 +19,6 @@ interface Hit extends ObjectName {
 }
 
 const entriesMax = 1000
-const messageLengthMax = 1000
 /** A conflict, a missing object and an overloaded server are part of normal work. */
 const lastingCodes = [400, 403, 422, 500]
 
@@ -35,7 +35,7 @@ export class Setbacks {
 
   recordFailure({ incoming: { actor, method }, info }: Request, error: unknown): void {
     if (!actor || method === 'GET' || !(error instanceof ApiError) || !lastingCodes.includes(error.status.code ?? 0)) return
-    const refusal = { message: error.message.slice(0, messageLengthMax), timeMs: this.#clock.now() }
+    const refusal = { message: withinLimit(error.message), timeMs: this.#clock.now() }
     keepRecent(this.#refusals, keyOf(actor.name, this.#objectOf(info)), refusal, entriesMax)
   }
 

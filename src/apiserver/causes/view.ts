@@ -43,12 +43,16 @@ export function createClusterView(
   skip: (why: string) => void,
   setbacks: Setbacks,
 ): ClusterView {
-  const lists = new Map<string, readonly ApiObject[] | undefined>()
-  async function authorized(verb: 'get' | 'list', object: ObjectName): Promise<GroupResource | undefined> {
+  // Many links of many pods lead to the same few objects.
+  const decisions = new Map<string, boolean>()
+  const lists = new Map<string, readonly ApiObject[]>()
+  let types: StoredType[] | undefined
+  async function authorized(verb: 'get' | 'list', object: ObjectName, purpose?: 'hint'): Promise<GroupResource | undefined> {
     call.signal.throwIfAborted()
-    const resource = resourceOfType(scope, object)
-    if (await may(scope, call, verb, object)) return resource
-    skip(`you may not ${verb} ${resource.resource}`)
+    const [resource, key] = [resourceOfType(scope, object), `${verb} ${historyKey(object)}`]
+    if (!decisions.has(key)) decisions.set(key, await may(scope, call, verb, object))
+    if (decisions.get(key)) return resource
+    if (purpose !== 'hint') skip(`you may not ${verb} ${resource.resource}`)
     return undefined
   }
   // No RBAC rule covers faults or the requests of components, so they are for administrators only.
@@ -63,24 +67,24 @@ export function createClusterView(
       const resource = await authorized('get', object)
       return resource ? (scope.lookup.get<T>(resource, object.namespace, object.name) ?? 'absent') : 'forbidden'
     },
-    async list<T extends ApiObject>(type: Type, namespace: string) {
+    async list<T extends ApiObject>(type: Type, namespace: string, purpose?: 'hint') {
       const all = { ...type, namespace, name: '' }
       const key = historyKey(all)
-      if (!lists.has(key)) {
-        const resource = await authorized('list', all)
-        lists.set(key, resource && scope.lookup.list(resource, namespace || undefined))
-      }
+      const resource = lists.has(key) ? undefined : await authorized('list', all, purpose)
+      if (resource) lists.set(key, scope.lookup.list(resource, namespace || undefined))
       return lists.get(key) as readonly T[] | undefined
     },
     async writes(object) {
       const histories = await historiesOf(object)
       return histories && new ObjectWrites(object, histories)
     },
-    types() {
-      const stored = [...scope.registry.kinds()].filter(({ verbs, group, storedAs }) => verbs.includes('watch') && group === storedAs.group)
-      return [...new Map(stored.map((one) => [`${one.group}/${one.kind}`, typeOf(one)])).values()]
-    },
+    types: () => (types ??= storedTypes(scope)),
   }
+}
+
+function storedTypes({ registry }: RequestScope): StoredType[] {
+  const stored = [...registry.kinds()].filter(({ verbs, group, storedAs }) => verbs.includes('watch') && group === storedAs.group)
+  return [...new Map(stored.map((one) => [`${one.group}/${one.kind}`, typeOf(one)])).values()]
 }
 
 function typeOf({ group, kind, namespaced, versions, subresources }: Kind): StoredType {

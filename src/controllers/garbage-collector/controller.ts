@@ -320,8 +320,7 @@ async function attemptToDelete(kit: ControllerKit, state: State, uid: string): P
         )
       const { name, namespace, resourceVersion } = latest.metadata
       const preconditions = { uid, ...(resourceVersion ? { resourceVersion } : {}) }
-      const isWaitedFor = owners.some(([, owner]) => owner === 'waiting')
-      await because(kit, isWaitedFor ? 'its owner was waiting for its deletion' : 'its owners were gone')
+      await because(kit, deletionReason(state, identity, owners))
         .client.delete(resource, name, {
           propagationPolicy: decision.propagationPolicy,
           preconditions,
@@ -331,6 +330,20 @@ async function attemptToDelete(kit: ControllerKit, state: State, uid: string): P
       return undefined
     }
   }
+}
+
+/** An owner that exists counts as gone if the reference does not lead to it. */
+function deletionReason({ graph }: State, dependent: Identity, owners: readonly (readonly [OwnerReference, OwnerState])[]): string {
+  if (owners.some(([, state]) => state === 'waiting')) return 'its owner was waiting for its deletion'
+  for (const [i, [{ uid, kind, name }]] of owners.entries()) {
+    const holder = graph.get(uid)
+    if (!holder || holder.virtual) continue
+    const field = `metadata.ownerReferences[${i}]`
+    if (![dependent.namespace, ''].includes(holder.identity.namespace))
+      return `${field} named an owner in another namespace, which counts as gone`
+    if (holder.identity.kind !== kind || holder.identity.name !== name) return `${field} had the uid of an object with another kind or name`
+  }
+  return 'its owners were gone'
 }
 
 function reportInvalidNamespace({ events }: ControllerKit, dependent: Identity, { apiVersion, kind, name, uid }: OwnerReference): void {

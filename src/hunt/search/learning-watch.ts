@@ -101,7 +101,7 @@ async function explain(
   for (const [subject, namespace] of subjects) {
     const answer = await cluster.why(subject, { ...(namespace && { namespace }), signal }).then(
       // A chain is cut at hunt's reset, which is of no interest here.
-      ({ cut: _, ...why }) =>
+      ({ cut: _, checked: _checked, ...why }) =>
         why.blockers?.length
           ? blockerLines(why).map(({ depth, text }) => '  '.repeat(depth) + text)
           : formatExplanation(why).split('\n').slice(-2),

@@ -9,7 +9,7 @@ import { queryOf } from '../../scheduling/pod-info.js'
 import type { CertificateSigningRequest } from '../../types/certificates-v1.js'
 import type { PodCertificateRequest } from '../../types/certificates-v1beta1.js'
 import type { Namespace, Pod, ResourceQuota, Secret } from '../../types/core-v1.js'
-import type { ClusterRole, RoleBinding } from '../../types/rbac-v1.js'
+import type { ClusterRole } from '../../types/rbac-v1.js'
 import { workOf } from '../work.js'
 import { conditionsRule, fallbackRule } from './conditions.js'
 import { core, ifMissing, isOverdue, type Rule, routine, unobserved, waitingFor } from './inquiry.js'
@@ -50,12 +50,6 @@ export const clusterRoleRule: Rule<ClusterRole> = async (inquiry, role, object) 
   )
   const message = `lacks the rules of ClusterRole ${lacking?.metadata.name}, which it aggregates`
   return lacking ? [{ object, reason: 'Incomplete', message, awaits: workOf('clusterrole-aggregation-controller') }] : []
-}
-
-/** Also for a ClusterRoleBinding. */
-export const bindingRule: Rule<RoleBinding> = async (inquiry, { roleRef: { kind, name } }, object) => {
-  const role = { group: object.group, kind, namespace: kind === 'Role' ? object.namespace : '', name }
-  return waitingFor({ object, reason: 'NoTarget', message: 'grants nothing without its role' }, await ifMissing(inquiry, role))
 }
 
 export const secretRule: Rule<Secret> = async (inquiry, secret, object) => {

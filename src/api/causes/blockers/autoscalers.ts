@@ -18,7 +18,6 @@ import {
   isActive,
   isOverdue,
   listed,
-  missing,
   type Rule,
   routine,
   selectedPods,
@@ -44,8 +43,8 @@ export const autoscalerRule: Rule<HorizontalPodAutoscaler> = async (inquiry, aut
   const name = targetOf(autoscaler)
   const isStored = inquiry.types().some(({ group, kind }) => group === name.group && kind === name.kind)
   const target = isStored ? await inquiry.get<Deployment>(name) : undefined
-  if (target === 'absent')
-    return [{ object, reason: 'NoTarget', message: 'has nothing to scale', setIn: 'spec.scaleTargetRef', blockers: [missing(name)] }]
+  // Its conditions would only repeat the broken link.
+  if (target === 'absent') return []
   if (typeof target !== 'object') return failures(inquiry, autoscaler, object)
   // The pods count, not the template, because admission can add requests and containers.
   const pods = name.group === 'apps' ? (await selectedPods(inquiry, name.namespace, target.spec?.selector)).filter(isActive) : []

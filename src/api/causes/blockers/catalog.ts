@@ -1,7 +1,8 @@
 /** The rules for each kind. */
 import { anyKind, workOf } from '../work.js'
-import { bindingRule, certificateRequestRule, clusterRoleRule, namespaceRule, podCertificateRule, quotaRule, secretRule } from './access.js'
+import { certificateRequestRule, clusterRoleRule, namespaceRule, podCertificateRule, quotaRule, secretRule } from './access.js'
 import { autoscalerRule, scaledRule } from './autoscalers.js'
+import { changedSourcesRule } from './changed-sources.js'
 import { attributesRule, expansionRule } from './claim-changes.js'
 import { claimRule } from './claims.js'
 import { reportedBy } from './conditions.js'
@@ -9,7 +10,7 @@ import { daemonSetRule, excludedNodesRule } from './daemon-sets.js'
 import { deviceTaintRule, resourceClaimRule } from './devices.js'
 import { budgetRule, drainRule, evictionRule } from './drains.js'
 import { endpointSliceRule, endpointsRule, serviceEndpointsRule } from './endpoints.js'
-import { apiServiceRule, definitionRule, policyBindingRule, policyRule, webhooksRule } from './extensions.js'
+import { apiServiceRule, definitionRule, policyRule, webhooksRule } from './extensions.js'
 import type { Rule } from './inquiry.js'
 import { cronJobRule, finishedJobRule, jobRule } from './jobs.js'
 import { kubeletsRule, nodeRule, nodeUpkeepRule } from './nodes.js'
@@ -40,27 +41,30 @@ export const rules: Rules = {
   'storage.k8s.io/VolumeAttachment': [attachmentRule],
 }
 
-/** These apply only to the object in question, because what they find does not hold up an object that waits for it. */
+/**
+ * These apply only to the object in question, because what they find does not hold up an object that waits for it. A
+ * kind with an empty list has only its links.
+ */
 export const ownRules: Rules = {
   '/Endpoints': [endpointsRule],
   '/Namespace': [namespaceRule],
   '/Node': [drainRule, nodeUpkeepRule],
   '/PersistentVolume': [volumeRule],
   '/PersistentVolumeClaim': [expansionRule, attributesRule],
-  '/Pod': [failureRule, evictionRule, runningPodRule],
+  '/Pod': [failureRule, evictionRule, runningPodRule, changedSourcesRule],
   '/ReplicationController': [scaledRule],
   '/Secret': [secretRule],
   '/Service': [loadBalancerRule, reachabilityRule, serviceEndpointsRule],
-  'admissionregistration.k8s.io/MutatingAdmissionPolicyBinding': [policyBindingRule],
+  'admissionregistration.k8s.io/MutatingAdmissionPolicyBinding': [],
   'admissionregistration.k8s.io/MutatingWebhookConfiguration': [webhooksRule],
   'admissionregistration.k8s.io/ValidatingAdmissionPolicy': [policyRule],
-  'admissionregistration.k8s.io/ValidatingAdmissionPolicyBinding': [policyBindingRule],
+  'admissionregistration.k8s.io/ValidatingAdmissionPolicyBinding': [],
   'admissionregistration.k8s.io/ValidatingWebhookConfiguration': [webhooksRule],
   'apiextensions.k8s.io/CustomResourceDefinition': [definitionRule],
-  'apps/DaemonSet': [excludedNodesRule, kubeletsRule],
-  'apps/Deployment': [scaledRule, skewRule, kubeletsRule],
-  'apps/ReplicaSet': [scaledRule, skewRule, kubeletsRule],
-  'apps/StatefulSet': [scaledRule, skewRule, kubeletsRule],
+  'apps/DaemonSet': [excludedNodesRule, kubeletsRule, changedSourcesRule],
+  'apps/Deployment': [scaledRule, skewRule, kubeletsRule, changedSourcesRule],
+  'apps/ReplicaSet': [scaledRule, skewRule, kubeletsRule, changedSourcesRule],
+  'apps/StatefulSet': [scaledRule, skewRule, kubeletsRule, changedSourcesRule],
   'autoscaling/HorizontalPodAutoscaler': [autoscalerRule],
   'batch/CronJob': [cronJobRule],
   'batch/Job': [finishedJobRule],
@@ -71,10 +75,30 @@ export const ownRules: Rules = {
   'networking.k8s.io/ServiceCIDR': [reportedBy(workOf('service-cidr-controller'), 'Ready')],
   'policy/PodDisruptionBudget': [budgetRule],
   'rbac.authorization.k8s.io/ClusterRole': [clusterRoleRule],
-  'rbac.authorization.k8s.io/ClusterRoleBinding': [bindingRule],
-  'rbac.authorization.k8s.io/RoleBinding': [bindingRule],
+  'rbac.authorization.k8s.io/ClusterRoleBinding': [],
+  'rbac.authorization.k8s.io/RoleBinding': [],
   'resource.k8s.io/DeviceTaintRule': [deviceTaintRule],
   'storagemigration.k8s.io/StorageVersionMigration': [
     reportedBy(workOf('storage-version-migrator-controller', anyKind), 'Succeeded', 'Failed'),
   ],
+}
+
+/** What the rules of a kind examine, for an answer that finds nothing. The default is its status. */
+export const subjects: Readonly<Record<string, string>> = {
+  '/Namespace': 'its default ServiceAccount and root CA',
+  '/Node': 'its conditions, taints and drain',
+  '/PersistentVolume': 'its binding and reclaiming',
+  '/PersistentVolumeClaim': 'its binding, size and attributes',
+  '/Pod': 'its scheduling, containers and readiness',
+  '/ReplicationController': 'its pods and autoscalers',
+  '/ResourceQuota': 'its counted usage',
+  '/Service': 'its endpoints',
+  'apps/DaemonSet': 'its rollout, pods and nodes',
+  'apps/Deployment': 'its rollout, pods and autoscalers',
+  'apps/ReplicaSet': 'its pods and autoscalers',
+  'apps/StatefulSet': 'its rollout, pods and autoscalers',
+  'autoscaling/HorizontalPodAutoscaler': "its conditions and its pods' requests",
+  'batch/CronJob': 'its schedule and Jobs',
+  'batch/Job': 'its pods and completion',
+  'policy/PodDisruptionBudget': 'the disruptions that it allows, and overlaps',
 }

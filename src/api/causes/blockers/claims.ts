@@ -7,6 +7,7 @@ import { classOfClaim, classOfVolume, isVolumeOfClaim, selectedNodeAnnotation, v
 import { core, type Finding, followAll, type Inquiry, isOverdue, lastEvent, missing, named, type Rule, withDetail } from './inquiry.js'
 import { binderWork, claimUsers, provisionerWork, volumeNamed } from './volumes.js'
 
+const classType = { group: 'storage.k8s.io', kind: 'StorageClass' }
 const noProvisioner = 'kubernetes.io/no-provisioner'
 
 export const claimRule: Rule<PersistentVolumeClaim> = async (inquiry, claim, object) => {
@@ -15,7 +16,7 @@ export const claimRule: Rule<PersistentVolumeClaim> = async (inquiry, claim, obj
   const hasFailed = event?.type === 'Warning' || event?.reason === 'FailedBinding'
   const stuck = hasFailed || isOverdue(inquiry, event?.metadata.creationTimestamp)
   const unbound = { object, reason: 'Unbound', message: withDetail('is not bound', event?.message), stuck }
-  return [await (claim.spec?.volumeName ? byName : byClass)(inquiry, claim, unbound)]
+  return [await (claim.spec?.volumeName ? byName(inquiry, claim, unbound) : byClass(inquiry, claim, unbound, event?.message))]
 }
 
 const bindable = ({ object, reason }: Finding): Finding => ({
@@ -34,20 +35,22 @@ async function byName(inquiry: Inquiry, claim: PersistentVolumeClaim, unbound: F
   return blockers.length > 0 ? { ...unbound, blockers } : bindable(unbound)
 }
 
-async function byClass(inquiry: Inquiry, claim: PersistentVolumeClaim, unbound: Finding): Promise<Finding> {
+async function byClass(inquiry: Inquiry, claim: PersistentVolumeClaim, unbound: Finding, reported: string | undefined): Promise<Finding> {
   const volumes = await inquiry.list<PersistentVolume>(core('PersistentVolume'), '')
   const candidates = candidatesFor(claim, volumes ?? [])
   const fitting = candidates.filter((volume) => misfit(volume, claim).length === 0)
-  const className = { group: 'storage.k8s.io', kind: 'StorageClass', namespace: '', name: classOfClaim(claim) }
+  const className = { ...classType, namespace: '', name: classOfClaim(claim) }
   const found = className.name ? await inquiry.get<StorageClass>(className) : undefined
   if (found === 'forbidden') return unbound
   const { provisioner = noProvisioner, volumeBindingMode = 'Immediate' } = typeof found === 'object' ? found : {}
   if (provisioner === noProvisioner && volumes && fitting.length === 0) {
     // A claim can bind to an existing volume of a class that has no object. If there is such a volume, that was the intention.
     const lacksClass = found === 'absent' && !volumes.some((volume) => classOfVolume(volume) === className.name)
-    const message = 'is not bound: no PersistentVolume fits, and it has no StorageClass that provisions one'
+    const cause = className.name ? 'it has no StorageClass that provisions one' : await withoutClass(inquiry, claim)
+    const message = `is not bound: no PersistentVolume fits, and ${cause}${reported ? `. The controller reported: ${reported}` : ''}`
+    const field = 'spec.storageClassName'
     const misfits = candidates.flatMap((volume) => misfit(volume, claim))
-    return { ...unbound, message, stuck: true, blockers: lacksClass ? [missing(className), ...misfits] : misfits }
+    return { ...unbound, message, field, stuck: true, blockers: lacksClass ? [missing(className), ...misfits] : misfits }
   }
   const { annotations = {} } = claim.metadata
   if (volumeBindingMode === 'WaitForFirstConsumer' && !annotations[selectedNodeAnnotation])
@@ -55,6 +58,16 @@ async function byClass(inquiry: Inquiry, claim: PersistentVolumeClaim, unbound: 
   const chosen = annotations['volume.kubernetes.io/storage-provisioner']
   if (chosen) return { ...unbound, awaits: provisionerWork(chosen) }
   return fitting.length > 0 ? bindable(unbound) : { ...unbound, awaits: binderWork }
+}
+
+/** An empty class is not the same as none: only a claim without the field gets the default. */
+async function withoutClass(inquiry: Inquiry, { spec }: PersistentVolumeClaim): Promise<string> {
+  const classes = await inquiry.list<StorageClass>(classType, '', 'hint')
+  const fallback = classes?.find(({ metadata }) => metadata.annotations?.['storageclass.kubernetes.io/is-default-class'] === 'true')
+  if (spec?.storageClassName !== '')
+    return `it has no spec.storageClassName${classes && !fallback ? ', while no StorageClass is the default' : ''}`
+  const remedy = fallback ? ` (leave the field out to get the default StorageClass ${fallback.metadata.name})` : ''
+  return `its spec.storageClassName is "", which turns provisioning off${remedy}`
 }
 
 async function firstConsumer(inquiry: Inquiry, { object }: Finding): Promise<Finding> {

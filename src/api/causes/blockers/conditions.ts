@@ -30,7 +30,6 @@ const badIfFalse = /(Ready|Available|Healthy|Synced|Succeeded|Accepted|Establish
 /** With the status False, these say that nothing is going on. Running and Serving are states, not activities. */
 const activities = /((?<!Runn|Serv)ing|InProgress|Paused|Suspended)$/
 const recentMs = 10 * 60_000
-const warningsMax = 3
 const dependentTypes = [
   ...['Deployment', 'StatefulSet', 'DaemonSet', 'ReplicaSet'].map(apps),
   { group: 'batch', kind: 'Job' },
@@ -93,7 +92,7 @@ export const reportedBy =
   }
 
 export const fallbackRule: Rule<ApiObject> = async (inquiry, target, object) => {
-  inquiry.skip(`no rule applies to this ${object.kind}, so only its conditions, Warning events and dependents were examined`)
+  inquiry.skip(`no rule applies to this ${object.kind}, so only its references, conditions, Warning events and dependents were examined`)
   const found = [...(await statusRule(inquiry, target, object)), ...(await conditionsRule(inquiry, target, object))]
   const blockers: Finding[] = []
   for (const type of dependentTypes) blockers.push(...(await followAll(inquiry, type, await owned(inquiry, type, target))))
@@ -118,7 +117,9 @@ const statusRule: Rule<ApiObject> = async (inquiry, target, object) => {
 export async function warningsOf(inquiry: Inquiry, target: ApiObject, object: ObjectName): Promise<Finding[]> {
   const sinceMs = Math.max(inquiry.nowMs - recentMs, Date.parse(readinessOf(target)?.lastTransitionTime ?? '') || 0)
   const warnings = (await eventsOf(inquiry, target)).filter((event) => event.type === 'Warning' && lastSeenMs(event) > sinceMs)
-  return [...new Map(warnings.map(({ reason, message }) => [reason, message]))]
-    .slice(-warningsMax)
-    .map(([reason, message]) => ({ object, reason: 'Warning', message: withDetail(`had the Warning event ${reason}`, message) }))
+  return [...new Map(warnings.map(({ reason, message }) => [reason, message]))].map(([reason, message]) => ({
+    object,
+    reason: 'Warning',
+    message: withDetail(`had the Warning event ${reason}`, message),
+  }))
 }

@@ -1,7 +1,7 @@
 /** Why a container does not start, or does not keep running. */
 import type { ContainerStatus, Event, Pod } from '../../types/core-v1.js'
 import type { ObjectName } from '../explanation.js'
-import { core, eventsOf, type Finding, type Inquiry, isOverdue, listed, missing, type Rule, withDetail } from './inquiry.js'
+import { core, eventsOf, type Finding, type Inquiry, isOverdue, missing, type Rule, withDetail } from './inquiry.js'
 
 /** A kubelet forgets a container's failures after it has run this long. */
 const backoffResetMs = 10 * 60_000
@@ -22,7 +22,7 @@ export async function failingContainer(inquiry: Inquiry, pod: Pod, status: Conta
   }
   if (!/Err|BackOff|Invalid/.test(reason)) return []
   const blockers = await sourceInError(inquiry, message, object)
-  const origin = reason.includes('Image') ? ` from image ${image}${await missingPullSecrets(inquiry, pod)}` : ''
+  const origin = reason.includes('Image') ? ` from image ${image}` : ''
   const text = `cannot start container ${name}${origin} (${reason})`
   return blockers ? [{ object, reason, message: withDetail(text, message), stuck: true, blockers }] : []
 }
@@ -71,12 +71,4 @@ export const recentRestarts: Rule<Pod> = async (inquiry, pod, object) => {
       found.push({ object, reason: 'Restarted', message })
     }
   return found
-}
-
-/** The pull may fail for another reason, so these are no blockers. */
-async function missingPullSecrets(inquiry: Inquiry, { metadata: { namespace = '' }, spec }: Pod): Promise<string> {
-  const names: string[] = []
-  for (const { name } of spec?.imagePullSecrets ?? [])
-    if (name && (await inquiry.get({ ...core('Secret'), namespace, name })) === 'absent') names.push(name)
-  return names.length > 0 ? ` without its imagePullSecret ${listed(names)}, which does not exist` : ''
 }

@@ -1,5 +1,7 @@
 /** Why a ResourceClaim has no devices. */
 
+import { deviceClassLinks } from '../../links/table/storage.js'
+import { linksFrom } from '../../links/walk.js'
 import { findCondition } from '../../meta/conditions.js'
 import type { Pod } from '../../types/core-v1.js'
 import type { ResourceClaim, ResourceSlice } from '../../types/resource-v1.js'
@@ -18,6 +20,7 @@ import {
   unobserved,
   withDetail,
 } from './inquiry.js'
+import { followLink } from './links.js'
 
 const nameOf = (kind: string, namespace: string, name: string): ObjectName => ({ group: 'resource.k8s.io', kind, namespace, name })
 
@@ -30,17 +33,14 @@ export async function resourceClaimUsers(inquiry: Inquiry, claim: ObjectName): P
   return pods.filter((pod) => pod.spec?.resourceClaims?.some(({ name }) => claimNameOf(pod, name) === claim.name))
 }
 
-export const resourceClaimRule: Rule<ResourceClaim> = async (inquiry, { spec, status }, object) => {
-  if (status?.allocation) return []
-  const requests = (spec.devices?.requests ?? []).flatMap<{ deviceClassName: string }>(
-    ({ exactly, firstAvailable = [] }) => exactly ?? firstAvailable,
-  )
+export const resourceClaimRule: Rule<ResourceClaim> = async (inquiry, claim, object) => {
+  if (claim.status?.allocation) return []
+  const classes = await linksFrom(inquiry, object, claim, deviceClassLinks)
   const blockers: Finding[] = []
-  for (const name of new Set(requests.map((one) => one.deviceClassName)))
-    blockers.push(...(await ifMissing(inquiry, nameOf('DeviceClass', '', name))))
+  for (const link of classes) blockers.push(...(await followLink(inquiry, link)))
   if (blockers.length > 0) return [{ object, reason: 'Unallocated', message: 'cannot be allocated', blockers }]
   const slices = await inquiry.list<ResourceSlice>(nameOf('ResourceSlice', '', ''), '')
-  if (requests.length > 0 && slices?.every((slice) => !slice.spec.devices?.length))
+  if (classes.length > 0 && slices?.every((slice) => !slice.spec.devices?.length))
     return [
       { object, reason: 'Unallocated', message: 'cannot be allocated: no driver has published a device in a ResourceSlice', stuck: true },
     ]

@@ -1,15 +1,15 @@
 /** Why an extension of the API server does not work: a webhook, an admission policy, a custom resource definition or an aggregated API. */
-import type {
-  ValidatingAdmissionPolicy,
-  ValidatingAdmissionPolicyBinding,
-  ValidatingWebhookConfiguration,
-} from '../../types/admissionregistration-v1.js'
+import { backendLinks } from '../../links/table/extensions.js'
+import { linksFrom } from '../../links/walk.js'
+import type { ApiObject } from '../../meta/object.js'
+import type { ValidatingAdmissionPolicy, ValidatingWebhookConfiguration } from '../../types/admissionregistration-v1.js'
 import type { CustomResourceDefinition } from '../../types/apiextensions-v1.js'
 import type { APIService } from '../../types/apiregistration-v1.js'
 import type { ObjectName } from '../explanation.js'
 import { workOf } from '../work.js'
 import { conditionsRule } from './conditions.js'
-import { core, type Finding, followName, type Inquiry, ifMissing, named, type Rule, unobserved, waitingFor } from './inquiry.js'
+import { type Finding, type Inquiry, named, type Rule, unobserved, waitingFor } from './inquiry.js'
+import { followLink } from './links.js'
 
 export const apiServiceType = { group: 'apiregistration.k8s.io', kind: 'APIService' }
 const webhookTypes = ['Mutating', 'Validating'].map((type) => ({
@@ -17,20 +17,23 @@ const webhookTypes = ['Mutating', 'Validating'].map((type) => ({
   kind: `${type}WebhookConfiguration`,
 }))
 
-type ServiceReference = { readonly namespace?: string | undefined; readonly name?: string | undefined } | undefined
+/** What the Services that the object names wait for. `webhook` narrows them to that of one webhook, by its index. */
+async function backendsOf(inquiry: Inquiry, target: ApiObject, object: ObjectName, webhook?: number): Promise<Finding[]> {
+  const found: Finding[] = []
+  for (const link of await linksFrom(inquiry, object, target, backendLinks))
+    if (webhook === undefined || link.path[1] === webhook) found.push(...(await followLink(inquiry, link)))
+  return found
+}
 
-const followService = async (inquiry: Inquiry, { namespace = '', name }: ServiceReference = {}): Promise<Finding[]> =>
-  name ? followName(inquiry, { ...core('Service'), namespace, name }) : []
-
-const unreachable = async (inquiry: Inquiry, object: ObjectName, what: string, service: ServiceReference): Promise<Finding[]> =>
-  waitingFor({ object, reason: 'BackendUnavailable', message: `cannot reach ${what}` }, await followService(inquiry, service))
+const unreachable = (object: ObjectName, what: string, blockers: readonly Finding[]): Finding[] =>
+  waitingFor({ object, reason: 'BackendUnavailable', message: `cannot reach ${what}` }, blockers)
 
 /** Also for a MutatingWebhookConfiguration. */
-export const webhooksRule: Rule<ValidatingWebhookConfiguration> = async (inquiry, { webhooks = [] }, object) => {
+export const webhooksRule: Rule<ValidatingWebhookConfiguration> = async (inquiry, configuration, object) => {
   inquiry.skip('no webhook was called')
   const found: Finding[] = []
-  for (const { name, clientConfig } of webhooks)
-    found.push(...(await unreachable(inquiry, object, `its webhook ${name}`, clientConfig.service)))
+  for (const [i, { name }] of (configuration.webhooks ?? []).entries())
+    found.push(...unreachable(object, `its webhook ${name}`, await backendsOf(inquiry, configuration, object, i)))
   return found
 }
 
@@ -44,10 +47,11 @@ export async function webhooksIn(inquiry: Inquiry, error: string): Promise<Findi
     const configurations = await inquiry.list<ValidatingWebhookConfiguration>(type, '')
     if (!configurations) seesAll = false
     for (const configuration of configurations ?? []) {
-      const webhook = configuration.webhooks?.find((one) => one.name === name)
-      if (!webhook) continue
-      const blockers = await followService(inquiry, webhook.clientConfig.service)
-      found.push({ object: named(type, configuration), reason: 'Webhook', message: `has the webhook ${name}`, blockers })
+      const index = configuration.webhooks?.findIndex((one) => one.name === name) ?? -1
+      if (index < 0) continue
+      const object = named(type, configuration)
+      const blockers = await backendsOf(inquiry, configuration, object, index)
+      found.push({ object, reason: 'Webhook', message: `has the webhook ${name}`, blockers })
     }
   }
   return found.length === 0 && seesAll ? 'outdated' : found
@@ -55,13 +59,13 @@ export async function webhooksIn(inquiry: Inquiry, error: string): Promise<Findi
 
 export const apiServiceRule: Rule<APIService> = async (inquiry, apiService, object) => {
   const found = await conditionsRule(inquiry, apiService, object)
-  const blockers = found.length > 0 ? await followService(inquiry, apiService.spec?.service) : []
+  const blockers = found.length > 0 ? await backendsOf(inquiry, apiService, object) : []
   return found.map((one) => ({ ...one, blockers }))
 }
 
 export const definitionRule: Rule<CustomResourceDefinition> = async (inquiry, definition, object) => [
   ...(await conditionsRule(inquiry, definition, object)),
-  ...(await unreachable(inquiry, object, 'its conversion webhook', definition.spec.conversion?.webhook?.clientConfig?.service)),
+  ...unreachable(object, 'its conversion webhook', await backendsOf(inquiry, definition, object)),
 ]
 
 export const policyRule: Rule<ValidatingAdmissionPolicy> = async (inquiry, { metadata, status }, object) => {
@@ -69,10 +73,4 @@ export const policyRule: Rule<ValidatingAdmissionPolicy> = async (inquiry, { met
     return [await unobserved(inquiry, object, workOf('validatingadmissionpolicy-status-controller'))]
   const warnings = status?.typeChecking?.expressionWarnings ?? []
   return warnings.map(({ fieldRef, warning }) => ({ object, reason: 'Warning', message: `has a type error in ${fieldRef}: ${warning}` }))
-}
-
-/** Also for a MutatingAdmissionPolicyBinding. */
-export const policyBindingRule: Rule<ValidatingAdmissionPolicyBinding> = async (inquiry, { spec }, object) => {
-  const policy = { ...object, kind: object.kind.replace(/Binding$/, ''), name: spec?.policyName ?? '' }
-  return waitingFor({ object, reason: 'NoTarget', message: 'has no effect without its policy' }, await ifMissing(inquiry, policy))
 }

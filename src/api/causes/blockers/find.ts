@@ -1,15 +1,18 @@
 /** Finds what an object waits for, and what those objects wait for in turn, from the cluster's present state. */
+import { objectText } from '../../links/resolve.js'
 import type { ApiObject } from '../../meta/object.js'
 import type { Blocker, Explanation, ObjectName } from '../explanation.js'
-import { isNote } from '../format.js'
+import { alike, isNote } from '../format.js'
 import { historyKey } from '../history.js'
+import { withinLimit } from '../messages.js'
 import type { AwaitingBlocker } from '../work.js'
 import { beginsDeletion, isCut } from '../writes.js'
-import { ownRules, rules } from './catalog.js'
+import { ownRules, rules, subjects } from './catalog.js'
 import { fallbackRule } from './conditions.js'
 import { fightsOver } from './fights.js'
 import { type ClusterView, type Finding, type Inquiry, named, type Rule } from './inquiry.js'
-import { leftoverRule } from './leftovers.js'
+import { leftoverRule, mistakenOwner } from './leftovers.js'
+import { withLinks } from './links.js'
 import { withRefusedWrites } from './refusals.js'
 import { terminationRule } from './termination.js'
 
@@ -17,7 +20,6 @@ const examinedMax = 200
 /** The blockers listed for the object in question, and below each blocker. */
 const ownMax = 20
 const shownMax = 5
-const messageLengthMax = 1000
 
 /** A question about a field is answered only with the fights over it. */
 export async function findBlockers(
@@ -28,6 +30,7 @@ export async function findBlockers(
   let examined = 0
   const inquiryAt = (path: readonly string[]): Inquiry => ({
     ...view,
+    checked: (what) => (path.length === 1 ? view.checked?.(what) : undefined),
     follow: async (type, next) => (await examine(named(type, next), next, path)).filter(({ isRoutine }) => !isRoutine),
   })
   async function examine(name: ObjectName, target: ApiObject, path: readonly string[]): Promise<Finding[]> {
@@ -38,10 +41,13 @@ export async function findBlockers(
       return []
     }
     const inquiry = inquiryAt([...path, key])
+    const [isAsked, isTerminating] = [path.length === 0, target.metadata.deletionTimestamp !== undefined]
+    inquiry.checked(isTerminating ? 'its deletion' : (subjects[`${name.group}/${name.kind}`] ?? 'its status'))
     const found: Finding[] = []
-    for (const rule of target.metadata.deletionTimestamp ? [terminationRule] : rulesFor(name, path.length === 0))
+    for (const rule of isTerminating ? [terminationRule] : rulesFor(name, isAsked))
       found.push(...(await rule(inquiry, target as never, name)))
-    return path.length === 0 ? withRefusedWrites(inquiry, found) : found
+    const linked = isTerminating ? found : await withLinks(inquiry, target, name, found, isAsked)
+    return isAsked ? withRefusedWrites(inquiry, linked) : linked
   }
   const writes = await view.writes(object)
   const records = writes?.records.filter(({ timeMs }) => timeMs >= (view.resetAtMs ?? 0)) ?? []
@@ -55,10 +61,14 @@ export async function findBlockers(
   return Promise.all([...waits, ...fights].slice(0, ownMax).map((finding) => toBlocker(view, finding)))
 }
 
+/** The notes about an object that is gone. */
+export const explainAbsence = async (view: ClusterView, object: ObjectName): Promise<AwaitingBlocker[]> =>
+  Promise.all((await mistakenOwner(view, object)).map((finding) => toBlocker(view, finding)))
+
 function rulesFor({ group, kind }: ObjectName, isAsked: boolean): readonly Rule<never>[] {
-  const [shared = [], own = []] = [rules[`${group}/${kind}`], ownRules[`${group}/${kind}`]]
-  if (!isAsked) return shared
-  return [...(shared.length + own.length > 0 ? [...shared, ...own] : [fallbackRule]), leftoverRule]
+  const [shared, own] = [rules[`${group}/${kind}`], ownRules[`${group}/${kind}`]]
+  if (!isAsked) return shared ?? []
+  return [...(shared || own ? [...(shared ?? []), ...(own ?? [])] : [fallbackRule]), leftoverRule]
 }
 
 const awaitsComponent = ({ awaits = [], blockers = [] }: Finding): boolean => awaits.length > 0 || blockers.some(awaitsComponent)
@@ -66,18 +76,41 @@ const isStuck = ({ stuck = false, blockers = [] }: Finding): boolean => stuck ||
 
 async function toBlocker(view: ClusterView, finding: Finding): Promise<AwaitingBlocker> {
   const { hitsOn } = view
-  const { object, reason, message, blockers = [], awaits = [], isRoutine = false } = finding
+  const { object, reason, note, awaits = [], isRoutine = false } = finding
+  const groups = alike(finding.blockers ?? [])
+  // Many pods with one cause must not hide a pod with another.
+  const blockers = [...groups.flatMap((group) => group.slice(0, 1)), ...groups.flatMap((group) => group.slice(1))]
   const shown = [...blockers.filter(isStuck), ...blockers.filter((one) => !isStuck(one))].slice(0, shownMax)
   const by = await writerOf(view, finding)
   return {
     object,
     reason,
-    message: message.length > messageLengthMax ? `${message.slice(0, messageLengthMax)}…` : message,
+    message: withinLimit(finding.message) + citation(finding),
     stuck: isStuck(finding),
+    ...(note && { note }),
+    ...referenceOf(finding),
     ...(by && { by }),
     ...(hitsOn && { isRoutine, awaits: awaits.map((work) => ({ ...work, hits: hitsOn(work, object) })) }),
     blockers: await Promise.all(shown.map((one) => toBlocker(view, one))),
     ...(blockers.length > shownMax && { more: blockers.length - shownMax }),
+  }
+}
+
+/** Such as ' (named in spec.serviceName of StatefulSet db; Service dbs has a similar name)'. */
+function citation({ object, cites }: Finding): string {
+  if (!cites) return ''
+  const { field, source, nearest = [], link } = cites
+  const place = `${link.by === 'selector' ? 'see' : 'named in'} ${field} of ${objectText(source, object.namespace || source.namespace)}`
+  return ` (${[place, ...nearest.map(({ text }) => text)].join('; ')})`
+}
+
+function referenceOf(finding: Finding): Pick<Blocker, 'field' | 'referrer' | 'nearest'> {
+  const link = finding.cites ?? finding.describes
+  const { field, nearest = [] } = link ?? finding
+  return {
+    ...(field && { field }),
+    ...(link && historyKey(link.source) !== historyKey(finding.object) && { referrer: link.source }),
+    ...(nearest.length > 0 && { nearest: nearest.map(({ object, text }) => ({ object, text })) }),
   }
 }
 

@@ -1,5 +1,7 @@
 /** What the rules for blockers share: the cluster as the asking user may see it, and the limits of one answer. */
 
+import type { LinkView, ResolvedLink, Type } from '../../links/link.js'
+import { nameOf } from '../../links/sites.js'
 import { conditionIs } from '../../meta/conditions.js'
 import { rootCaConfigMap } from '../../meta/controller-defaults.js'
 import { matchesLabels } from '../../meta/labels.js'
@@ -15,7 +17,7 @@ import type { Blocker, ObjectName } from '../explanation.js'
 import { type Work, workOf } from '../work.js'
 import type { ObjectWrites } from '../writes.js'
 
-export type Type = Pick<ObjectName, 'group' | 'kind'>
+export type { Type }
 
 export interface StoredType extends Type {
   readonly namespaced: boolean
@@ -29,18 +31,17 @@ export interface Refusal {
 }
 
 /** Every read is authorized first, so that not even an object's absence is revealed. */
-export interface ClusterView {
+export interface ClusterView extends LinkView {
   readonly nowMs: number
   /** When the last reset ended. It may have undone the writes before it. */
   readonly resetAtMs?: number
-  get<T extends ApiObject>(object: ObjectName): Promise<T | 'absent' | 'forbidden'>
-  /** Undefined if it is forbidden. The namespace '' stands for all. */
-  list<T extends ApiObject>(type: Type, namespace: string): Promise<readonly T[] | undefined>
   /** Undefined if it is forbidden. */
   writes(object: ObjectName): Promise<ObjectWrites | undefined>
   types(): readonly StoredType[]
   /** Adds to what the answer says that it did not check. */
   skip(why: string): void
+  /** Adds to what the answer says that it checked. */
+  readonly checked?: (what: string) => void
   /** The actor's last refused write to the object. Absent if the user may not know. */
   readonly refusalOf?: ((actor: string, object: ObjectName) => Refusal | undefined) | undefined
   /** Absent unless the caller will check the awaited components. */
@@ -48,7 +49,11 @@ export interface ClusterView {
 }
 
 /** A blocker as a rule reports it. It is stuck if it says so, or if one of its own blockers is. */
-export interface Finding extends Pick<Blocker, 'object' | 'reason' | 'message'> {
+export interface Finding extends Pick<Blocker, 'object' | 'reason' | 'message' | 'note' | 'field' | 'nearest'> {
+  /** The broken link behind it. Its field and nearest candidates are added to the message. */
+  readonly cites?: ResolvedLink
+  /** The broken link that the message describes. */
+  readonly describes?: ResolvedLink
   readonly stuck?: boolean
   readonly blockers?: readonly Finding[]
   /** The field whose last writer is to be named, or 'deletion'. */
@@ -59,6 +64,8 @@ export interface Finding extends Pick<Blocker, 'object' | 'reason' | 'message'> 
 }
 
 export interface Inquiry extends ClusterView {
+  /** It counts only for the object in question. */
+  readonly checked: (what: string) => void
   /** What another object waits for. */
   follow(type: Type, object: ApiObject): Promise<Finding[]>
 }
@@ -74,12 +81,7 @@ export const apps = (kind: string): Type => ({ group: 'apps', kind })
 
 export const nodeNamed = (name: string): ObjectName => ({ ...core('Node'), namespace: '', name })
 
-export const named = ({ group, kind }: Type, { metadata }: ApiObject): ObjectName => ({
-  group,
-  kind,
-  namespace: metadata.namespace ?? '',
-  name: metadata.name,
-})
+export { nameOf as named } from '../../links/sites.js'
 
 export const isOverdue = ({ nowMs }: ClusterView, since: string | undefined, allowedMs = 0): boolean =>
   nowMs - (parseTime(since ?? '') ?? nowMs) > allowedMs + patienceMs
@@ -177,7 +179,7 @@ export async function controllersOf(view: ClusterView, pods: readonly Pod[]): Pr
   const found: [ObjectName, ReplicaSet][] = []
   for (const pod of new Map(pods.map((one) => [controllerOf(one)?.uid, one])).values()) {
     const { kind = '', name = '', uid } = controllerOf(pod) ?? {}
-    const object = { ...named(apps(kind), pod), name }
+    const object = { ...nameOf(apps(kind), pod), name }
     const owner = ['ReplicaSet', 'StatefulSet', 'DaemonSet'].includes(kind) && (await view.get<ReplicaSet>(object))
     if (typeof owner === 'object' && owner.metadata.uid === uid) found.push([object, owner])
   }

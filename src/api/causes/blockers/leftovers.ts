@@ -1,9 +1,13 @@
 /** Why an object still exists, although its namespace or its owners have been deleted. */
-import { type ApiObject, parseApiVersion } from '../../meta/object.js'
+import { ownerLink } from '../../links/table/workloads.js'
+import { describeLink, linksFrom } from '../../links/walk.js'
+import { type ApiObject, apiVersionOf, parseApiVersion } from '../../meta/object.js'
 import type { OwnerReference } from '../../types/meta-v1.js'
 import type { ObjectName } from '../explanation.js'
+import { isWithin } from '../field.js'
 import { workOf } from '../work.js'
-import { core, type Finding, type Inquiry, type Rule } from './inquiry.js'
+import { beginsDeletion } from '../writes.js'
+import { type ClusterView, core, type Finding, type Inquiry, type Rule } from './inquiry.js'
 
 export const collector = 'garbage-collector-controller'
 /** Owner references can form a cycle. */
@@ -44,4 +48,23 @@ function ownerName(inquiry: Inquiry, { apiVersion, kind, name }: OwnerReference,
   const type = inquiry.types().find((one) => one.kind === kind && one.group === parseApiVersion(apiVersion)?.group)
   if (!type || (type.namespaced && !namespace)) return undefined
   return { group: type.group, kind, namespace: type.namespaced ? namespace : '', name }
+}
+
+/**
+ * For an object that the garbage collector has deleted: the owner that it probably meant, if that still exists. The history has the owner
+ * only if an outside client created the object with it.
+ */
+export async function mistakenOwner(view: ClusterView, object: ObjectName): Promise<Finding[]> {
+  const records = (await view.writes(object))?.records ?? []
+  const own = records.filter(({ uid }) => uid === records.at(-1)?.uid)
+  const owner = own[0]?.owner
+  const isReowned = own.slice(1).some(({ changes }) => changes.some(({ path }) => isWithin(path, 'metadata.ownerReferences')))
+  if (!owner || isReowned || own.find(beginsDeletion)?.actor !== collector) return []
+  const ownerReferences = [{ ...owner, apiVersion: apiVersionOf({ group: owner.group, version: 'v1' }) }]
+  const remains = { apiVersion: '', kind: object.kind, metadata: { name: object.name, namespace: object.namespace, ownerReferences } }
+  const [link] = await linksFrom(view, object, remains, [ownerLink])
+  if (!link?.nearest?.length) return []
+  const field = 'metadata.ownerReferences'
+  const message = `was collected for a broken reference: ${describeLink({ ...link, field })}`
+  return [{ object, reason: 'BrokenLink', message, note: true, field, nearest: link.nearest }]
 }

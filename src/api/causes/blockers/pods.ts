@@ -5,12 +5,10 @@ import { actorOfPod, allControllers } from '../../pods/actor-pods.js'
 import { isPodTerminal } from '../../pods/phase.js'
 import type { Pod, Probe } from '../../types/core-v1.js'
 import type { ObjectName } from '../explanation.js'
-import { historyKey } from '../history.js'
 import { workOf } from '../work.js'
 import { containerEvents, exitText, failingContainer, recentRestarts, sourceInError, statusesOf } from './containers.js'
 import {
   type Finding,
-  flatten,
   type Inquiry,
   isOverdue,
   isReady,
@@ -24,16 +22,12 @@ import {
 } from './inquiry.js'
 import { kubeletWork, nodeOf, reporterOf } from './nodes.js'
 import { evictingTaints, rejectionRule } from './replacements.js'
-import { missingSources } from './sources.js'
 import { claimsOf, unscheduledRule } from './unscheduled.js'
 import { podVolumesRule } from './volumes.js'
 
 export const podRule: Rule<Pod> = async (inquiry, pod, object) => {
   if (isPodTerminal(pod) || isReady(pod)) return []
-  const waits = await (pod.spec?.nodeName ? scheduledRule : unscheduledRule)(inquiry, pod, object)
-  const known = new Set(flatten(waits).map((one) => historyKey(one.object)))
-  const sources = (await missingSources(inquiry, pod, object)).filter((one) => !known.has(historyKey(one.object)))
-  return [...waits, ...waitingFor({ object, reason: 'MissingSource', message: 'lacks data for its volumes or environment' }, sources)]
+  return (pod.spec?.nodeName ? scheduledRule : unscheduledRule)(inquiry, pod, object)
 }
 
 function waitsForActor(pod: Pod, object: ObjectName, actor: string): Finding {
@@ -63,8 +57,8 @@ export const failureRule: Rule<Pod> = async (inquiry, pod, object) => {
   const { phase, reason, message } = pod.status ?? {}
   const rejection = await rejectionRule(inquiry, pod, object)
   if (phase !== 'Failed' || rejection.length > 0) return rejection
-  const failed = statusesOf(pod).find(({ state }) => state?.terminated?.exitCode)
-  const detail = reason ? withDetail(reason, message) : failed && `container ${failed.name} ${exitText(failed)}`
+  const exits = statusesOf(pod).flatMap((one) => (one.state?.terminated?.exitCode ? `container ${one.name} ${exitText(one)}` : []))
+  const detail = reason ? withDetail(reason, message) : [message ?? [], exits].flat().join('; ')
   return [{ object, reason: 'Failed', message: withDetail('has failed', detail), stuck: true }]
 }
 

@@ -43,7 +43,7 @@ async function unschedulable(inquiry: Inquiry, pod: Pod, claims: readonly Findin
   return {
     object: named(core('Pod'), pod),
     reason: 'Unschedulable',
-    message: withDetail('is Pending', message.split(/ (?:no new claims to deallocate, )?preemption: /)[0]),
+    message: withDetail('is Pending', message),
     stuck: !mayPass || isOverdue(inquiry, pod.metadata.creationTimestamp),
     blockers: [...claims, ...blockers],
     awaits: outlook === 'unknown' ? awaits : [],

@@ -1,61 +1,132 @@
-/** The links from a pod to ConfigMaps and Secrets, and to their keys. */
-import type { ConfigMap, Container, PodSpec, Volume } from '../../types/core-v1.js'
-import type { Effect, Link, Site } from '../link.js'
-import { valueAt } from '../sites.js'
+/** The links from a pod to ConfigMaps and Secrets, to their keys, and to the files and variables that come from them. */
+import { rootCaConfigMap } from '../../meta/controller-defaults.js'
+import type { Effect, Link, LinkView, Site } from '../link.js'
+import { listAt, textsOf, valueAt } from '../sites.js'
+import { containerAt, eachContainer, isMounted, isVolumeKept } from './pod-parts.js'
 
-export const eachContainer = '{initContainers,containers,ephemeralContainers}[]'
-
-export const containersOf = (pod: PodSpec | undefined): Container[] =>
-  [pod?.initContainers, pod?.containers, pod?.ephemeralContainers].flatMap((list) => (list ?? []) as Container[])
-
-/** A manifest can also have `stringData`. */
-export const keysOf = (object: ConfigMap): string[] =>
+/** The keys of a ConfigMap or a Secret. A manifest can also have `stringData`. */
+export const keysOf = (object: unknown): string[] =>
   ['data', 'binaryData', 'stringData'].flatMap((field) => Object.keys(valueAt(object, [field]) ?? {}))
 
-/** The volume that contains the site. */
-export const volumeAt = ({ object, path }: Site): Volume => valueAt(object, path.slice(0, path.indexOf('volumes') + 2)) as Volume
-
-/** A StatefulSet's claim template replaces the volume of the same name. */
-export function isVolumeUsed(site: Site): boolean {
-  const templates = valueAt(site.object, ['spec', 'volumeClaimTemplates'])
-  return !Array.isArray(templates) || !templates.some((one) => valueAt(one, ['metadata', 'name']) === volumeAt(site).name)
-}
-
-/** The kubelet sets up only the volumes that are mounted. */
-export const isMounted = (site: Site): boolean =>
-  containersOf(site.pod).some(({ volumeMounts }) => volumeMounts?.some(({ name }) => name === volumeAt(site).name))
+const sources = [
+  { kind: 'ConfigMap', field: 'configMap', nameInVolume: 'name' },
+  { kind: 'Secret', field: 'secret', nameInVolume: 'secretName' },
+] as const
 
 const ofVariable = (site: Site): Effect => (site.beside('optional') ? 'optional' : 'blocks')
-const ofVolume =
-  (optional: string) =>
-  (site: Site): Effect =>
-    site.beside(optional) ? 'optional' : isMounted(site) ? 'blocks' : 'note'
+const ofVolume = (site: Site, optional: string): Effect => (site.beside(optional) || !isMounted(site) ? 'optional' : 'blocks')
 
-function linksToKind(kind: string, field: string, nameInVolume: string): Link[] {
+function linksToSource({ kind, field, nameInVolume }: (typeof sources)[number]): Link[] {
   const common = { from: 'pods', to: { group: '', kind }, reason: 'MissingSource', consequence: 'a new pod cannot start' } as const
-  const keyRef = `${eachContainer}.env[].valueFrom.${field}KeyRef`
   const inVolume = (path: string, name: string): Link[] => [
-    { ...common, path: `${path}.${name}`, by: 'name', when: isVolumeUsed, effect: ofVolume('optional') },
+    {
+      ...common,
+      path: `${path}.${name}`,
+      by: 'name',
+      // A controller publishes the root CA in every namespace.
+      when: (site) => isVolumeKept(site) && site.value !== rootCaConfigMap.name,
+      effect: (site) => ofVolume(site, 'optional'),
+      neededFor: 'volumes',
+    },
     {
       ...common,
       path: `${path}.items[].key`,
       by: 'key',
       of: `../${name}`,
       members: keysOf,
-      when: isVolumeUsed,
-      effect: ofVolume('../optional'),
+      when: (site) => isVolumeKept(site) && site.beside(`../${name}`) !== rootCaConfigMap.name,
+      effect: (site) => ofVolume(site, '../optional'),
+      neededFor: 'volumes',
     },
   ]
+  const inVariable = { ...common, effect: ofVariable, neededFor: 'container' } as const
+  const keyRef = `${eachContainer}.env[].valueFrom.${field}KeyRef`
   return [
     ...inVolume(`volumes[].${field}`, nameInVolume),
     ...inVolume(`volumes[].projected.sources[].${field}`, 'name'),
-    { ...common, path: `${eachContainer}.envFrom[].${field}Ref.name`, by: 'name', effect: ofVariable },
-    { ...common, path: `${keyRef}.name`, by: 'name', effect: ofVariable },
-    { ...common, path: `${keyRef}.key`, by: 'key', of: 'name', members: keysOf, effect: ofVariable },
+    { ...inVariable, path: `${eachContainer}.envFrom[].${field}Ref.name`, by: 'name' },
+    { ...inVariable, path: `${keyRef}.name`, by: 'name' },
+    { ...inVariable, path: `${keyRef}.key`, by: 'key', of: 'name', members: keysOf },
   ]
 }
 
+/** The links to ConfigMaps and Secrets, and to their keys. */
+export const sourceLinks: readonly Link[] = sources.flatMap(linksToSource)
+
+/** Undefined if the object cannot be read. */
+async function keysIn(view: LinkView, { source }: Site, kind: string, name: unknown): Promise<string[] | undefined> {
+  const found = await view.get({ group: '', kind, namespace: source.namespace, name: String(name) })
+  return typeof found === 'object' ? keysOf(found) : undefined
+}
+
+/** The files and directories of a mount's volume. Undefined unless they all come from ConfigMaps and Secrets that can be read. */
+async function filesOf(site: Site, view: LinkView): Promise<string[] | undefined> {
+  const volume = listAt(site.pod, 'volumes').find((one) => valueAt(one, ['name']) === site.beside('name'))
+  const projected = listAt(volume, 'projected', 'sources')
+  const files: string[] = []
+  for (const holder of projected.length > 0 ? projected : [volume]) {
+    const source = sources.find(({ field }) => valueAt(holder, [field]))
+    if (!source) return undefined
+    const items = textsOf(listAt(holder, source.field, 'items'), 'path')
+    const name = valueAt(holder, [source.field, holder === volume ? source.nameInVolume : 'name'])
+    const own = items.length > 0 ? items : await keysIn(view, site, source.kind, name)
+    if (!own) return undefined
+    files.push(...own)
+  }
+  return files.flatMap((file) => stepsOf(file).map((_, i, steps) => steps.slice(0, i + 1).join('/')))
+}
+
+const stepsOf = (path: string): string[] => path.split('/').filter((step) => step !== '' && step !== '.')
+
+/** The variables that the kubelet can expand at the site. A variable's value can use only those before it. */
+async function variablesAt(site: Site, view: LinkView): Promise<string[] | undefined> {
+  const container = containerAt(site)
+  const env = listAt(container, 'env')
+  const names = textsOf(site.path.at(-1) === 'value' ? env.slice(0, Number(site.path.at(-2))) : env, 'name')
+  for (const entry of listAt(container, 'envFrom'))
+    for (const { kind, field } of sources) {
+      const name = valueAt(entry, [`${field}Ref`, 'name'])
+      const keys = name ? await keysIn(view, site, kind, name) : []
+      if (!keys) return undefined
+      names.push(...keys.map((key) => `${valueAt(entry, ['prefix']) ?? ''}${key}`))
+    }
+  return names
+}
+
+/** The kubelet adds these for each Service. */
+const serviceVariable = /_SERVICE_(HOST|PORT)|_PORT_\d+_(TCP|UDP|SCTP)/
+
+/** A shell has the same syntax for a command's output, so only names in capitals count. `$$` is an escaped dollar sign. */
+const variablesIn = ({ value }: Site): string[] => [
+  ...new Set(
+    [...String(value).matchAll(/\$\$|\$\(([A-Z_][A-Z\d_]*)\)/g)].flatMap(([, name]) => (name && !serviceVariable.test(name) ? name : [])),
+  ),
+]
+
+const variable = {
+  from: 'pods',
+  by: 'part',
+  noun: 'variable',
+  lack: 'is not defined before it',
+  parts: variablesAt,
+  named: variablesIn,
+} as const
+const unexpanded = { ...variable, effect: 'note', consequence: 'the container gets the text unexpanded' } as const
+
 export const configurationLinks: readonly Link[] = [
-  ...linksToKind('ConfigMap', 'configMap', 'name'),
-  ...linksToKind('Secret', 'secret', 'secretName'),
+  ...sourceLinks,
+  {
+    from: 'pods',
+    path: `${eachContainer}.volumeMounts[].subPath`,
+    by: 'part',
+    noun: 'file',
+    lack: 'its volume does not have',
+    parts: filesOf,
+    named: ({ value }) => [stepsOf(String(value)).join('/')].filter(Boolean),
+    effect: 'note',
+    consequence: 'an empty directory is mounted instead',
+  },
+  { ...unexpanded, path: `${eachContainer}.env[].value` },
+  { ...unexpanded, path: `${eachContainer}.{command,args}[]` },
+  { ...variable, path: `${eachContainer}.volumeMounts[].subPathExpr`, effect: 'note', consequence: 'the container cannot be created' },
 ]

@@ -1,0 +1,139 @@
+/** Reports an object's broken links, and adds the field and the nearest candidate to the symptoms that other rules have found. */
+import type { Link, ResolvedLink } from '../../links/link.js'
+import { valueAt } from '../../links/sites.js'
+import { containerAt } from '../../links/table/pod-parts.js'
+import { describeLink, isReportable, linksFrom } from '../../links/walk.js'
+import { conditionIs } from '../../meta/conditions.js'
+import type { ApiObject } from '../../meta/object.js'
+import { isPodTerminal } from '../../pods/phase.js'
+import type { Pod } from '../../types/core-v1.js'
+import type { ObjectName } from '../explanation.js'
+import { historyKey } from '../history.js'
+import { statusesOf } from './containers.js'
+import { type Finding, flatten, followName, type Inquiry, isReady, missing } from './inquiry.js'
+
+const reasonOf = ({ reason, link }: ResolvedLink): string => reason ?? link.reason ?? 'BrokenLink'
+
+/** Whether the link names an object, and that object is missing. */
+const lacksObject = ({ link, nearest = [] }: ResolvedLink): boolean =>
+  (link.by === 'name' || link.by === 'uid') && !nearest.some(({ differs }) => differs === 'uid')
+
+/** What the link's target lacks, if the link has a single target. */
+function lackOf(link: ResolvedLink): Finding | undefined {
+  const { wanted: object, value } = link
+  if (lacksObject(link)) return { ...missing(object), cites: link }
+  if (link.link.by !== 'key' && link.link.by !== 'port') return undefined
+  const reason = link.link.by === 'key' ? 'MissingKey' : 'UnknownPort'
+  return { object, reason, message: `has no ${link.link.by} ${value}`, stuck: true, cites: link }
+}
+
+/** A finding about the link's source. Unless it is stuck, it is a note. */
+export function brokenLink(link: ResolvedLink, stuck: boolean = link.effect === 'blocks'): Finding {
+  const finding = { object: link.source, reason: reasonOf(link), ...(stuck ? { stuck } : { note: true as const }) }
+  const lack = lackOf(link)
+  if (!lack) return { ...finding, message: `has a broken reference: ${describeLink(link)}`, describes: link, setIn: link.field }
+  const { consequence, effect } = link.link
+  const follows = consequence && (link.effect === 'blocks' || link.effect === effect) ? `, so ${consequence}` : ''
+  return { ...finding, message: `has a broken reference${follows}`, blockers: [stuck ? lack : { ...lack, stuck, awaits: [] }] }
+}
+
+/** What the objects that the link names wait for, or what they lack. */
+export async function followLink(inquiry: Inquiry, link: ResolvedLink): Promise<Finding[]> {
+  if (link.state === 'broken') return [lackOf(link) ?? brokenLink(link)]
+  return link.state === 'ok' && link.link.by === 'name' ? followName(inquiry, link.wanted) : []
+}
+
+/** The rules for requests report these links, with the rest of the request's path. */
+const routesRequests = ({ group, kind }: ObjectName): boolean =>
+  group === 'gateway.networking.k8s.io' || ['/Service', 'networking.k8s.io/Ingress'].includes(`${group}/${kind}`)
+
+/**
+ * `found` is what the other rules say about the object. An object that was not asked about gets no further findings unless it is a pod that
+ * waits for something, because only then can its links hold up the object in question.
+ */
+export async function withLinks(
+  inquiry: Inquiry,
+  target: ApiObject,
+  object: ObjectName,
+  found: readonly Finding[],
+  isAsked: boolean,
+): Promise<Finding[]> {
+  if (!isAsked && found.every(({ isRoutine }) => isRoutine)) return [...found]
+  const links = await linksFrom(inquiry, object, target)
+  if (isAsked) for (const text of summaryOf(links)) inquiry.checked(text)
+  const broken = links.filter(({ state, link }) => state === 'broken' && (!routesRequests(object) || link.from === 'any'))
+  const cited = found.map((one) => cite(one, broken))
+  const pod = object.group === '' && object.kind === 'Pod' ? (target as Pod) : undefined
+  if (!isAsked && !pod) return cited
+  const known = flatten(cited).flatMap(({ cites, describes }) => cites ?? describes ?? [])
+  const added: Finding[] = []
+  for (const link of broken.filter(isReportable).sort((a, b) => Number(b.effect === 'blocks') - Number(a.effect === 'blocks'))) {
+    if (known.some((one) => isSameFault(one, link)) || (pod && isDecoy(pod, link))) continue
+    known.push(link)
+    added.push(brokenLink(link, link.effect === 'blocks' && (pod ? holdsUp(pod, link) : !isInTemplate(link))))
+  }
+  return [...cited, ...merged(added)]
+}
+
+/** A template's link breaks only what is made from it, and that has its own findings. */
+const isInTemplate = ({ link, path, source }: ResolvedLink): boolean =>
+  link.from === 'pods' || path.includes('volumeClaimTemplates') || source.kind.endsWith('Template')
+
+/** Whether the pod has passed the step that needs the link. */
+function hasPassed(pod: Pod, { link, path }: ResolvedLink): boolean {
+  const steps: Record<NonNullable<Link['neededFor']>, () => boolean> = {
+    admission: () => true,
+    scheduling: () => Boolean(pod.spec?.nodeName),
+    volumes: () => conditionIs(pod.status?.conditions, 'PodReadyToStartContainers', 'True') || statusesOf(pod).some(hasStarted),
+    container: () => statusesOf(pod).some((one) => hasStarted(one) && one.name === valueAt(containerAt({ object: pod, path }), ['name'])),
+  }
+  return link.neededFor !== undefined && steps[link.neededFor]()
+}
+
+const hasStarted = ({ state }: ReturnType<typeof statusesOf>[number]): boolean => Boolean(state?.running ?? state?.terminated)
+const holdsUp = (pod: Pod, link: ResolvedLink): boolean => !isReady(pod) && !isPodTerminal(pod) && !hasPassed(pod, link)
+
+/** Next to a pod's real trouble, a link that it no longer needs would pass for the cause. */
+const isDecoy = (pod: Pod, link: ResolvedLink): boolean => link.effect === 'blocks' && !isReady(pod) && hasPassed(pod, link)
+
+/** Whether one correction would repair both, as for a pod's link and that of its template. */
+function isSameFault(a: ResolvedLink, b: ResolvedLink): boolean {
+  if (a.value !== b.value) return false
+  if (lackOf(a) && lackOf(b)) return historyKey(a.wanted) === historyKey(b.wanted)
+  return a.link === b.link && a.source.namespace === b.source.namespace
+}
+
+/** A workload's link replaces that of its pod, because the workload is what the user edits. */
+function cite(finding: Finding, broken: readonly ResolvedLink[]): Finding {
+  const { cites, describes, object, reason } = finding
+  const earlier = cites ?? describes
+  const isAbout = (link: ResolvedLink): boolean =>
+    reason === 'NotFound'
+      ? lacksObject(link) && historyKey(link.wanted) === historyKey(object)
+      : !lackOf(link) && reason === reasonOf(link) && historyKey(link.source) === historyKey(object)
+  const matching = broken.filter((one) => (earlier ? isSameFault(one, earlier) : isAbout(one)))
+  const link = matching.find(({ effect }) => effect === 'blocks') ?? matching[0]
+  if (link && describes) return { ...finding, ...brokenLink(link, finding.stuck ?? false) }
+  const blockers = finding.blockers?.map((one) => cite(one, broken))
+  return { ...finding, ...(link && { cites: link }), ...(blockers && { blockers }) }
+}
+
+/** Links that break their source in the same way share one line. */
+function merged(findings: readonly Finding[]): Finding[] {
+  const byText = new Map<string, Finding>()
+  for (const one of findings) {
+    const key = JSON.stringify([one.reason, one.message, one.stuck])
+    byText.set(key, { ...one, blockers: [...(byText.get(key)?.blockers ?? []), ...(one.blockers ?? [])] })
+  }
+  return [...byText.values()]
+}
+
+/** Such as 'its references to ConfigMap a, Secret b'. Empty if no link to another object could be resolved. */
+function summaryOf(links: readonly ResolvedLink[]): string[] {
+  const resolved = links.filter(({ state, link }) => state !== 'unknown' && link.by !== 'part')
+  const names = [...new Set(resolved.map(({ wanted: { kind, name } }) => (name ? `${kind} ${name}` : `${kind}s by label`)))]
+  const more = names.length > namesMax ? ` and ${names.length - namesMax} more` : ''
+  return names.length > 0 ? [`its references to ${names.slice(0, namesMax).join(', ')}${more}`] : []
+}
+
+const namesMax = 10

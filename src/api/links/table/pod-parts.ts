@@ -1,0 +1,32 @@
+/** The containers and volumes around a link in a pod spec. The spec need not be valid. */
+import type { Site } from '../link.js'
+import { listAt, textsOf, valueAt } from '../sites.js'
+
+const containerLists = ['initContainers', 'containers', 'ephemeralContainers']
+
+export const eachContainer = `{${containerLists}}[]`
+
+export const containersOf = ({ pod }: Site): unknown[] => containerLists.flatMap((list) => listAt(pod, list))
+
+function enclosing({ object, path }: Pick<Site, 'object' | 'path'>, lists: readonly string[]): unknown {
+  const at = path.findIndex((step) => lists.includes(String(step)))
+  return at < 0 ? undefined : valueAt(object, path.slice(0, at + 2))
+}
+
+/** The container that has the field, if one does. */
+export const containerAt = (site: Pick<Site, 'object' | 'path'>): unknown => enclosing(site, containerLists)
+
+/** The volume that has the field, if one does. */
+export const volumeAt = (site: Pick<Site, 'object' | 'path'>): unknown => enclosing(site, ['volumes'])
+
+export const claimTemplateNames = ({ object }: Site): string[] =>
+  textsOf(listAt(object, 'spec', 'volumeClaimTemplates'), 'metadata', 'name')
+
+const isVolumeAmong = (site: Site, names: readonly string[]): boolean => names.some((name) => name === valueAt(volumeAt(site), ['name']))
+
+/** A StatefulSet's claim template replaces the volume of the same name. */
+export const isVolumeKept = (site: Site): boolean => !isVolumeAmong(site, claimTemplateNames(site))
+
+/** The kubelet sets up only the volumes that are mounted. */
+export const isMounted = (site: Site): boolean =>
+  containersOf(site).some((container) => isVolumeAmong(site, textsOf(listAt(container, 'volumeMounts'), 'name')))
