@@ -134,6 +134,8 @@ export interface Resolution {
   readonly nearest?: readonly Candidate[]
   /** Overrides the effect of the link's row. */
   readonly effect?: Effect
+  /** The field of the target through which the link continues, such as one port of a Service. */
+  readonly via?: FieldPath
   /** Overrides the reason of the link's row. */
   readonly reason?: string
   /** The field to correct, if it is not the link's own: a NetworkPolicy's rule, say, or a ConfigMap's key. `problem` names it too. */

@@ -1,11 +1,12 @@
 /** Creates a pod's sandbox: its address, hostname, DNS files, namespaces and pod-level limits. */
 import { isGateOn } from '../../api/gates/history.js'
+import { wantsClusterDns } from '../../api/pods/cluster-dns.js'
 import type { Pod } from '../../api/types/core-v1.js'
 import type { RuntimeClass } from '../../api/types/node-v1.js'
 import { hostEntries } from '../../base/cluster-names.js'
 import { resourceType } from '../../client/resources.js'
 import { hostsFile, podHostname } from '../network/loopback.js'
-import { clusterSearches, formatResolvConf, parseResolvConf, podResolvConf, wantsClusterDns } from '../network/resolv-conf.js'
+import { clusterSearches, formatResolvConf, parseResolvConf, podResolvConf } from '../network/resolv-conf.js'
 import type { NamespaceModes, RuntimeInfo, SandboxConfig } from '../runtime/runtime.js'
 import { portMappings, sysctlName } from './admission.js'
 import { pidsLimitOf, runsContainers } from './config.js'

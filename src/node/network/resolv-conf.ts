@@ -1,4 +1,5 @@
 /** Builds a pod's /etc/resolv.conf from dnsPolicy and dnsConfig, as upstream does (pkg/kubelet/network/dns/dns.go). */
+import { wantsClusterDns } from '../../api/pods/cluster-dns.js'
 import type { Pod } from '../../api/types/core-v1.js'
 
 /** A parsed resolv.conf. */
@@ -43,12 +44,6 @@ export interface ClusterNames {
   readonly clusterDomain: string
   /** Replaces the host's loopback, link-local and IPv6 resolvers, which a pod cannot reach from its own network namespace. */
   readonly hostResolver?: string | undefined
-}
-
-/** Reports whether a pod's dnsPolicy selects the cluster DNS. */
-export function wantsClusterDns({ spec }: Pod): boolean {
-  const policy = spec?.dnsPolicy ?? 'ClusterFirst'
-  return policy === 'ClusterFirstWithHostNet' || (policy === 'ClusterFirst' && !spec?.hostNetwork)
 }
 
 /** Returns a pod's resolver configuration. `host` is the host's. */

@@ -2,6 +2,8 @@
  * A node's proxy on the oci and cri runtimes. It computes the node's Service and NetworkPolicy rules and sends them to the pod network.
  * The rules live in the kernel, so they stay in force while this actor is down.
  */
+
+import { dnsPod } from '../../api/pods/cluster-dns.js'
 import type { Namespace, Node, Pod } from '../../api/types/core-v1.js'
 import type { NetworkPolicy } from '../../api/types/networking-v1.js'
 import { sleep } from '../../base/clock.js'
@@ -22,7 +24,7 @@ import {
 import type { Context } from '../../kernel/context.js'
 import type { HostNetworkConfig, NodeAddresses, NodeRules, RuleSink } from '../network/protocol.js'
 import { ProxyMetrics } from './metrics.js'
-import { dnsPod, policyRules } from './policy-table.js'
+import { policyRules } from './policy-table.js'
 import { serviceRules } from './service-table.js'
 
 export interface NftablesProxyOptions {

@@ -6,6 +6,7 @@
  */
 
 import { labelSelectorQuery, matchesLabels } from '../../api/meta/labels.js'
+import { numbersOfPort, restricts, rulesOf } from '../../api/meta/network-policy.js'
 import { isActorPod } from '../../api/pods/actor-pods.js'
 import { isTerminalPhase } from '../../api/pods/phase.js'
 import type { Namespace, Pod } from '../../api/types/core-v1.js'
@@ -29,17 +30,6 @@ const directions = [
   { type: 'Ingress', link: 'oifname', own: 'ip daddr', peer: 'ip saddr' },
 ] as const
 type Direction = (typeof directions)[number]
-
-/** The cluster's DNS is an actor, but policies select it by the labels and port names that CoreDNS has elsewhere. */
-export function dnsPod(podIP: string): Pod {
-  const ports = [
-    { name: 'dns', protocol: 'UDP', containerPort: 53 },
-    { name: 'dns-tcp', protocol: 'TCP', containerPort: 53 },
-    { name: 'metrics', protocol: 'TCP', containerPort: 9153 },
-  ]
-  const metadata = { name: 'dns', namespace: 'kube-system', labels: { 'k8s-app': 'kube-dns' } }
-  return { apiVersion: 'v1', kind: 'Pod', metadata, spec: { containers: [{ name: 'dns', ports }] }, status: { podIP } }
-}
 
 const addressOf = ({ status }: Pod): string | undefined => canonicalIPv4(status?.podIP ?? '')
 /** A static pod runs under the uid in its mirror pod's annotation. */
@@ -68,7 +58,7 @@ function addDirection(table: NftTable, input: PolicyInput, local: readonly Pod[]
   const { type, link, own, peer } = direction
   const { podCidr } = input
   const jumps = new Map<Pod, string[]>()
-  for (const policy of input.policies.filter(({ spec }) => spec?.policyTypes?.includes(type))) {
+  for (const policy of input.policies.filter((one) => restricts(one, type))) {
     const { namespace, name } = policy.metadata
     const selected = select(
       local.filter(({ metadata }) => metadata.namespace === namespace),
@@ -108,18 +98,14 @@ function dropUnknownPods(table: NftTable, { podCidr, policies, pods, node }: Pol
 }
 
 /** One nftables rule for each pair of peer and port. An empty list of either matches everything. */
-function allowRules(table: NftTable, input: PolicyInput, { metadata, spec }: NetworkPolicy, direction: Direction): string[] {
-  const rules =
-    direction.type === 'Ingress'
-      ? spec?.ingress?.map(({ from, ports }) => ({ peers: from, ports }))
-      : spec?.egress?.map(({ to, ports }) => ({ peers: to, ports }))
+function allowRules(table: NftTable, input: PolicyInput, policy: NetworkPolicy, direction: Direction): string[] {
   const peerMatch = (peer: NetworkPolicyPeer) =>
     peer.ipBlock
       ? blockMatch(direction.peer, peer.ipBlock)
-      : [`${direction.peer} @${peerSet(table, input, metadata.namespace ?? '', peer)}`]
-  return (rules ?? []).flatMap(({ peers, ports }) => {
-    const byPeer = peers?.length ? peers.flatMap(peerMatch) : ['']
-    const byPort = ports?.length ? ports.map((port) => portMatch(table, input, port)) : ['']
+      : [`${direction.peer} @${peerSet(table, input, policy.metadata.namespace ?? '', peer)}`]
+  return rulesOf(policy, direction.type).flatMap(({ peers, ports }) => {
+    const byPeer = peers.length > 0 ? peers.flatMap(peerMatch) : ['']
+    const byPort = ports.length > 0 ? ports.map((port) => portMatch(table, input, port)) : ['']
     return byPeer.flatMap((peer) => byPort.map((port) => `${peer} ${port} accept`.trim()))
   })
 }
@@ -154,10 +140,7 @@ function portMatch(table: NftTable, { pods }: PolicyInput, { protocol = 'TCP', p
 
 function namedPorts(pod: Pod, name: string, protocol: string): string[] {
   const ip = addressOf(pod)
-  const ports = [...(pod.spec?.containers ?? []), ...(pod.spec?.initContainers ?? [])].flatMap((container) => container.ports ?? [])
-  return ports
-    .filter((port) => ip && port.name === name && (port.protocol ?? 'TCP') === protocol)
-    .map((port) => `${ip} . ${port.containerPort}`)
+  return ip ? numbersOfPort(pod, name, protocol).map((number) => `${ip} . ${number}`) : []
 }
 
 const setOf = (keys: readonly string[]): Record<string, string> => Object.fromEntries(keys.map((key) => [key, '']))

@@ -1,5 +1,6 @@
 /** The table of links between objects. */
 import type { Link } from '../link.js'
+import { requestLinks } from '../requests/catalog.js'
 import { accessLinks } from './access.js'
 import { configurationLinks } from './configuration.js'
 import { extensionLinks } from './extensions.js'
@@ -16,4 +17,5 @@ export const links: readonly Link[] = [
   ...storageLinks,
   ...accessLinks,
   ...extensionLinks,
+  ...requestLinks,
 ]

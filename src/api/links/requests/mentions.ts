@@ -1,0 +1,128 @@
+/** Collects the addresses in a pod's variables, arguments and ConfigMaps. It reads no Secret. */
+import { getOwn } from '../../../base/records.js'
+import { expand } from '../../pods/environment.js'
+import type { ConfigMap, Container, PodSpec } from '../../types/core-v1.js'
+import type { FieldPath } from '../link.js'
+import { keyOfType, templatePaths, valueAt } from '../sites.js'
+import { type Address, addressesIn, isHostKey } from './addresses.js'
+import type { Network, Problem } from './network.js'
+import type { PodGroup } from './pod-groups.js'
+
+/** A text that a container is given. */
+export interface Setting {
+  /** The name of the variable, flag or key. */
+  readonly key: string
+  readonly value: string
+  /** The workload's field that brings it in. */
+  readonly path: FieldPath
+  /** The key of a ConfigMap that holds it. */
+  readonly origin?: Problem['fault']
+}
+
+export interface Mention extends Address {
+  readonly setting: Setting
+  /** The setting beside it that has the port, as DB_PORT has for DB_HOST. */
+  readonly portSetting?: Setting
+  /** Whether the workload's settings have this number anywhere. */
+  hasNumber(port: number): boolean
+}
+
+type Workload = Pick<PodGroup, 'object' | 'workload'>
+
+export function mentionsOf(network: Network, { object, workload }: Workload): Promise<Mention[]> {
+  return network.cached(`mentions ${keyOfType(object)} ${object.namespace}/${object.name}`, async () => {
+    const root = [...(templatePaths.get(keyOfType(object)) ?? []), 'spec']
+    const spec = (valueAt(workload, root) ?? {}) as PodSpec
+    const read = configMapReader(network, object.namespace)
+    const sets: Setting[][] = []
+    for (const list of ['initContainers', 'containers'] as const)
+      for (const [i, container] of (spec[list] ?? []).entries()) {
+        const variables = await variablesOf(container, [...root, list, i], read, object.namespace)
+        sets.push([...variables.values()], argumentsOf(container, [...root, list, i], variables))
+      }
+    const files = await filesOf(spec, root, read)
+    const all = [...sets.flat(), ...files]
+    const hasNumber = (port: number): boolean => all.some(({ value }) => new RegExp(`(?<![\\w:.])${port}(?!\\w)`).test(value))
+    const inFiles = files.flatMap((setting) => addressesIn(setting.key, setting.value).map((one) => ({ ...one, setting, isSure: false })))
+    return [...sets.flatMap(withPorts), ...inFiles].map((one) => ({ ...one, hasNumber }))
+  })
+}
+
+/** Returns each key of a ConfigMap as a setting. */
+type ConfigMapReader = (name: string | undefined, path: FieldPath) => Promise<Setting[]>
+
+const configMapReader =
+  ({ view }: Network, namespace: string): ConfigMapReader =>
+  async (name, path) => {
+    const object = { group: '', kind: 'ConfigMap', namespace, name: name ?? '' }
+    const found = name ? await view.get<ConfigMap>(object) : 'absent'
+    const entries = Object.entries(typeof found === 'object' ? (found.data ?? {}) : {})
+    return entries.map(([key, value]) => ({ key, value: String(value), path, origin: { object, path: ['data', key] } }))
+  }
+
+/** A later variable replaces an earlier one, also where its value is not known. */
+async function variablesOf(container: Container, at: FieldPath, read: ConfigMapReader, namespace: string): Promise<Map<string, Setting>> {
+  const variables = new Map<string, Setting>()
+  for (const [i, { configMapRef, prefix }] of (container.envFrom ?? []).entries())
+    for (const one of await read(configMapRef?.name, [...at, 'envFrom', i, 'configMapRef']))
+      variables.set((prefix ?? '') + one.key, { ...one, key: (prefix ?? '') + one.key })
+  const values = valuesOf(variables)
+  for (const [i, { name: key, value, valueFrom }] of (container.env ?? []).entries()) {
+    const { configMapKeyRef: reference, fieldRef } = valueFrom ?? {}
+    const path = [...at, 'env', i, ...(valueFrom ? ['valueFrom'] : ['value'])]
+    const stored = (await read(reference?.name, path)).find((one) => one.key === reference?.key)
+    const text = !valueFrom ? expand(String(value ?? ''), values) : fieldRef?.fieldPath === 'metadata.namespace' ? namespace : '*'
+    variables.set(key, { value: text, path, ...stored, key })
+    values.set(key, stored?.value ?? text)
+  }
+  return variables
+}
+
+const valuesOf = (variables: ReadonlyMap<string, Setting>): Map<string, string> =>
+  new Map([...variables].map(([key, { value }]) => [key, value]))
+
+/** The key of an argument is its flag, from `--flag=value` or from the argument before it. */
+function argumentsOf(container: Container, at: FieldPath, variables: ReadonlyMap<string, Setting>): Setting[] {
+  const values = valuesOf(variables)
+  return (['command', 'args'] as const).flatMap((list) =>
+    (container[list] ?? []).map((argument, i, all) => {
+      const [, flag, value = ''] = /^(?:(-[\w.-]+)=)?(.*)$/s.exec(expand(String(argument), values)) ?? []
+      const before = /^-[\w.-]+$/.test(all[i - 1] ?? '') && !value.startsWith('-') ? all[i - 1] : undefined
+      return { key: flag ?? before ?? '', value, path: [...at, list, i] }
+    }),
+  )
+}
+
+async function filesOf(spec: PodSpec, root: FieldPath, read: ConfigMapReader): Promise<Setting[]> {
+  const mounts = [...(spec.initContainers ?? []), ...(spec.containers ?? [])].flatMap(({ volumeMounts }) => volumeMounts ?? [])
+  const files: Setting[] = []
+  for (const [i, { name, configMap, projected }] of (spec.volumes ?? []).entries()) {
+    const used = mounts.filter((mount) => mount.name === name)
+    const sources = [
+      { source: configMap, path: ['configMap'] },
+      ...(projected?.sources ?? []).map((one, j) => ({ source: one.configMap, path: ['projected', 'sources', j, 'configMap'] })),
+    ]
+    for (const { source, path } of sources)
+      for (const file of used.length > 0 ? await read(source?.name, [...root, 'volumes', i, ...path]) : []) {
+        const fileName = source?.items?.length ? source.items.find(({ key }) => key === file.key)?.path : file.key
+        if (fileName && used.some(({ subPath }) => !subPath || fileName.startsWith(subPath))) files.push(file)
+      }
+  }
+  return files
+}
+
+/** Pairs DB_HOST with DB_PORT, and --db-host with --db-port. */
+function withPorts(settings: readonly Setting[]): Omit<Mention, 'hasNumber'>[] {
+  const byKey = Object.fromEntries(settings.map((one) => [one.key.toLowerCase(), one]))
+  return settings.flatMap((setting) => {
+    const stem = /^(.*?)(?:host(?:_?name)?|addr(?:ess)?|server|url|endpoint)s?$/.exec(setting.key.toLowerCase())?.[1]
+    const keys = stem && isHostKey(setting.key) && /[a-z]/.test(stem) ? [`${stem}port`, `${stem}port_number`] : []
+    const [portSetting] = keys.flatMap((key) => getOwn(byKey, key) ?? [])
+    const port = /^\d{1,5}$/.test(portSetting?.value.trim() ?? '') ? Number(portSetting?.value) || undefined : undefined
+    return addressesIn(setting.key, setting.value).map((address) =>
+      address.port === undefined && portSetting
+        ? { ...address, setting, port, defaultPort: undefined, portSetting }
+        : { ...address, setting },
+    )
+  })
+}

@@ -1,0 +1,127 @@
+/** Decides whether NetworkPolicies let a request pass. Policies add up: one rule of any policy that selects the pod is enough. */
+import { type Labels, matchesLabels } from '../../meta/labels.js'
+import { numbersOfPort, type PolicyRule, type PolicyType, restricts, rulesOf } from '../../meta/network-policy.js'
+import { queryOf } from '../../scheduling/pod-info.js'
+import type { LabelSelector } from '../../types/meta-v1.js'
+import type { IPBlock, NetworkPolicy, NetworkPolicyPeer, NetworkPolicyPort } from '../../types/networking-v1.js'
+import { type Cidr, cidrContains, parseCidr, parseIp } from '../../validation/ip.js'
+import { type Network, namespaceNameLabel } from './network.js'
+import type { PodGroup } from './pod-groups.js'
+
+export interface Request {
+  /** `router`: an Ingress controller or a Gateway, whose pods are not known. */
+  readonly client: PodGroup | 'router' | 'anyone'
+  readonly server: PodGroup
+  /** The pod's port, which is the one that policies see. */
+  readonly port: number
+  readonly protocol: string
+  /** The port at which the request reached the Service. */
+  readonly servicePort?: number
+}
+
+/** A request at one of its ends. */
+export interface Crossing extends Request {
+  readonly type: PolicyType
+  /** The pods that the policies select, and the other end. */
+  readonly subject: PodGroup
+  readonly other: Request['client']
+  readonly namespaces: ReadonlyMap<string, Labels>
+}
+
+export interface Denial {
+  readonly crossing: Crossing
+  readonly isolating: readonly NetworkPolicy[]
+  /** Set if a rule may admit the client, which is unknown, although none seems to. */
+  readonly isGuess: boolean
+}
+
+/** Where clusters take the addresses of pods from. */
+const podRanges = ['10.0.0.0/8', '172.16.0.0/12', '192.168.0.0/16', '100.64.0.0/10', 'fc00::/7'].flatMap((one) => parseCidr(one) ?? [])
+const routerName = /ingress|gateway|traefik|nginx|envoy|haproxy|kong|contour|caddy/
+
+export const matchesPod = (selector: LabelSelector | undefined, { pod }: PodGroup): boolean =>
+  matchesLabels(queryOf(selector ?? {}), pod.metadata.labels)
+
+/** Undefined if the request may pass, or if that cannot be known. */
+export async function denialOf(network: Network, type: PolicyType, request: Request): Promise<Denial | undefined> {
+  const [subject, other] = type === 'Ingress' ? [request.server, request.client] : [request.client, request.server]
+  // Policies do not apply to a pod in its node's network.
+  if (typeof subject === 'string' || subject.pod.spec?.hostNetwork) return undefined
+  const policies = (await network.policies(subject.object.namespace)) ?? []
+  const isolating = policies.filter((policy) => restricts(policy, type) && matchesPod(policy.spec?.podSelector, subject))
+  if (isolating.length === 0) return undefined
+  const crossing = { ...request, type, subject, other, namespaces: await network.namespaces() }
+  const open = isolating
+    .flatMap((policy) => rulesOf(policy, type))
+    .filter((rule) => admitsPort(rule, crossing) && admitsPeer(rule, crossing))
+  if (open.length === 0) return { crossing, isolating, isGuess: false }
+  if (typeof other !== 'string' || open.some(({ peers }) => peers.length === 0)) return undefined
+  for (const peer of open.flatMap(({ peers }) => peers)) if (await isPlausible(network, peer, crossing)) return undefined
+  return { crossing, isolating, isGuess: true }
+}
+
+export const admitsPort = ({ ports }: PolicyRule, { server, port, protocol }: Request): boolean =>
+  ports.length === 0 || ports.some((one) => coversPort(one, server, port, protocol))
+
+export function coversPort(
+  { port, endPort, protocol = 'TCP' }: NetworkPolicyPort,
+  server: PodGroup,
+  number: number,
+  wanted: string,
+): boolean {
+  if (protocol !== wanted) return false
+  if (typeof port === 'string') return numbersOfPort(server.pod, port, protocol).includes(number)
+  return port === undefined || port === null || (number >= port && number <= (endPort ?? port))
+}
+
+/** True also if it cannot be known. Network plugins differ in how they treat a peer in its node's network. */
+export function admitsPeer({ peers }: PolicyRule, crossing: Crossing): boolean {
+  const { other } = crossing
+  if (peers.length === 0 || typeof other === 'string' || other.pod.spec?.hostNetwork) return true
+  return peers.some((peer) =>
+    peer.ipBlock ? mayContain(peer.ipBlock, other) : admitsNamespace(peer, crossing, other) && matchesPod(peer.podSelector, other),
+  )
+}
+
+/** Of a Namespace that is not known, only the label with its name is. */
+export function admitsNamespace(
+  { namespaceSelector }: NetworkPolicyPeer,
+  { subject, namespaces }: Crossing,
+  { object }: PodGroup,
+): boolean {
+  if (!namespaceSelector) return object.namespace === subject.object.namespace
+  const [query, labels] = [queryOf(namespaceSelector), namespaces.get(object.namespace)]
+  if (labels || query === 'nothing') return matchesLabels(query, labels)
+  const byName = query.filter(({ key }) => key === namespaceNameLabel)
+  return matchesLabels(byName, { [namespaceNameLabel]: object.namespace })
+}
+
+function mayContain({ cidr, except }: IPBlock, { running }: PodGroup): boolean {
+  const block = parseCidr(cidr)
+  if (!block) return true
+  const holes = (except ?? []).flatMap((one) => parseCidr(one) ?? [])
+  const addresses = running.flatMap(({ status }) => status?.podIPs ?? []).flatMap(({ ip }) => parseIp(ip ?? '') ?? [])
+  if (addresses.length > 0) return addresses.some((ip) => cidrContains(block, ip) && !holes.some((hole) => cidrContains(hole, ip)))
+  const covers = (outer: Cidr, inner: Cidr): boolean => outer.prefixBits <= inner.prefixBits && cidrContains(outer, inner.base)
+  return podRanges.some((range) => covers(range, block) || (covers(block, range) && !holes.some((hole) => covers(hole, range))))
+}
+
+/** Whether a peer can be meant for a client that is not known. */
+async function isPlausible(network: Network, peer: NetworkPolicyPeer, { subject, other }: Crossing): Promise<boolean> {
+  const groups = await groupsOfPeer(network, subject.object.namespace, peer)
+  if (!groups) return true
+  const isRouter = ({ object, pod }: PodGroup): boolean =>
+    [object.name, ...(pod.spec?.containers ?? []).map(({ image }) => image ?? '')].some((name) => routerName.test(name))
+  return groups.some((group) => other === 'anyone' || peer.namespaceSelector || (group !== subject && isRouter(group)))
+}
+
+/** The pods that a peer selects. Undefined if there can be others, such as those of namespaces that manifests do not describe. */
+export async function groupsOfPeer(network: Network, home: string, peer: NetworkPolicyPeer): Promise<PodGroup[] | undefined> {
+  const { ipBlock, namespaceSelector, podSelector } = peer
+  const namespaces = await network.namespaces()
+  if (ipBlock || (namespaceSelector && (network.isPartial || namespaces.size === 0))) return undefined
+  const query = queryOf(namespaceSelector)
+  const isInScope = ({ object }: PodGroup): boolean => !namespaceSelector || matchesLabels(query, namespaces.get(object.namespace))
+  const groups = await network.groups(namespaceSelector ? '' : home, 'hint')
+  return groups?.filter((group) => isInScope(group) && matchesPod(podSelector, group))
+}

@@ -1,0 +1,169 @@
+/** Explains a denied request by the rule that comes nearest to admitting it. */
+import { distance, isMisspelling } from '../../../base/nearest.js'
+import { getOwn } from '../../../base/records.js'
+import { formatLabelQuery } from '../../meta/labels.js'
+import { declaredPorts, type PolicyRule, restricts, rulesOf } from '../../meta/network-policy.js'
+import { targetPortOf } from '../../meta/service-ports.js'
+import { queryOf } from '../../scheduling/pod-info.js'
+import type { LabelSelector } from '../../types/meta-v1.js'
+import type { NetworkPolicy, NetworkPolicyPeer, NetworkPolicyPort } from '../../types/networking-v1.js'
+import type { FieldPath } from '../link.js'
+import { type Labelled, nearestLabels } from '../nearest.js'
+import { objectText } from '../resolve.js'
+import { fieldText, nameOf } from '../sites.js'
+import { type Network, namespaceNameLabel, type Problem, policyType } from './network.js'
+import { few } from './pod-groups.js'
+import { admitsNamespace, admitsPeer, admitsPort, type Crossing, coversPort, type Denial, groupsOfPeer, matchesPod } from './policies.js'
+
+/** How much a field looks like a mistake. `stray`: it matches nothing at all. `other`: it is in use for something else. */
+const ranks = { mistaken: 0, stray: 1, other: 2 } as const
+
+interface Suspect {
+  readonly path: FieldPath
+  /** Continues a sentence that begins with the field. */
+  readonly text: string
+  readonly rank: (typeof ranks)[keyof typeof ranks]
+}
+
+export interface Fault extends Required<Pick<Problem, 'fault' | 'nearest'>> {
+  /** Such as 'NetworkPolicy deny admits no traffic to port 80/TCP of Deployment web'. */
+  readonly text: string
+  /** Whether a rule seems meant to admit the request. */
+  readonly isMistake: boolean
+  /** Whether the only policies are a default for the whole namespace, whose exceptions may be defined elsewhere. */
+  readonly isDefaultOnly: boolean
+}
+
+export async function faultOf(network: Network, { crossing, isolating, isGuess }: Denial, home: string): Promise<Fault> {
+  const { type, subject } = crossing
+  const policies = (await network.policies(subject.object.namespace)) ?? []
+  const suspects: (Suspect & { readonly policy: NetworkPolicy })[] = []
+  for (const policy of policies) suspects.push(...(await suspectsIn(network, policy, crossing, isGuess)).map((one) => ({ ...one, policy })))
+  const [best] = suspects.sort((a, b) => a.rank - b.rank)
+  const object = nameOf(policyType, best?.policy ?? (isolating[0] as NetworkPolicy))
+  const text = best && `${fieldText(best.path)} of ${objectText(object, home)} ${best.text}`
+  return {
+    text: denialText({ crossing, isolating, isGuess }, home),
+    fault: { object, path: best?.path ?? ['spec', type.toLowerCase()] },
+    nearest: text ? [{ object, differs: 'member', text, isClose: best.rank === ranks.mistaken }] : [],
+    isMistake: best?.rank === ranks.mistaken,
+    isDefaultOnly:
+      policies.every((one) => rulesOf(one, type).length === 0) && isolating.every(({ spec }) => !selectorText(spec?.podSelector)),
+  }
+}
+
+function denialText({ crossing, isolating, isGuess }: Denial, home: string): string {
+  const { type, client, server, subject, port, protocol } = crossing
+  const prefix = subject.object.namespace === home ? '' : `${subject.object.namespace}/`
+  const policies = `NetworkPolicy ${few(isolating.map(({ metadata }) => prefix + metadata.name))}`
+  const unknown = client === 'router' ? ' from an Ingress controller or a Gateway' : ' from any present pod'
+  const from = typeof client !== 'string' ? ` from ${objectText(client.object, home)}` : isGuess ? unknown : ''
+  const verb = isGuess ? 'seems to allow' : 'allows'
+  return `${policies} ${verb} no ${type.toLowerCase()}${from} to port ${port}/${protocol} of ${objectText(server.object, home)}`
+}
+
+const selectorText = (selector: LabelSelector | undefined): string => formatLabelQuery(queryOf(selector ?? {}))
+
+/** The fields of a policy of which each alone keeps one of its rules from admitting the request. */
+async function suspectsIn(network: Network, policy: NetworkPolicy, crossing: Crossing, isGuess: boolean): Promise<Suspect[]> {
+  const { type, subject } = crossing
+  const [isSelected, isRestricted] = [matchesPod(policy.spec?.podSelector, subject), restricts(policy, type)]
+  const found: Suspect[] = []
+  for (const [i, rule] of rulesOf(policy, type).entries()) {
+    const path = ['spec', type.toLowerCase(), i]
+    const hasPort = admitsPort(rule, crossing)
+    const hasPeer = admitsPeer(rule, crossing) && !(isGuess && isSelected && isRestricted && hasPort)
+    if ([isSelected, isRestricted, hasPort, hasPeer].filter((is) => !is).length !== 1) continue
+    if (!isSelected) found.push(...(await suspectSelector(network, policy, crossing)))
+    if (!isRestricted) found.push({ path: ['spec', 'policyTypes'], text: `lacks ${type}, so those rules are ignored`, rank: ranks.stray })
+    if (!hasPort) found.push(...(await suspectPorts(network, policy, rule, [...path, 'ports'], crossing)))
+    for (const [j, peer] of hasPeer ? [] : rule.peers.entries()) {
+      const suspect = await suspectPeer(network, peer, [...path, type === 'Ingress' ? 'from' : 'to', j], crossing)
+      if (suspect) found.push(suspect)
+    }
+  }
+  return found
+}
+
+/** Says how a selector misses the nearest of some objects. */
+function missedLabel(path: FieldPath, selector: LabelSelector | undefined, objects: readonly Labelled[], isStray: boolean): Suspect {
+  const [near] = nearestLabels([queryOf(selector ?? {})], objects)
+  const text = `selects ${selectorText(selector) || 'the pods of its own namespace'}${near ? `, but ${near.text}` : ''}`
+  const labels = objects.find(({ object }) => object === near?.object)?.labels
+  const isSlip = Object.entries(selector?.matchLabels ?? {}).some(([key, value]) => distance(value, getOwn(labels, key) ?? value) === 1)
+  return { path, text, rank: !isStray ? ranks.other : near?.isClose || isSlip ? ranks.mistaken : ranks.stray }
+}
+
+async function suspectSelector(network: Network, { spec }: NetworkPolicy, { subject }: Crossing): Promise<Suspect[]> {
+  const groups = (await network.groups(subject.object.namespace, 'hint')) ?? []
+  const labelled = [{ object: subject.object, labels: subject.pod.metadata.labels }]
+  const isNear = nearestLabels([queryOf(spec?.podSelector ?? {})], labelled).length > 0
+  if (!isNear || groups.some((group) => matchesPod(spec?.podSelector, group))) return []
+  return [missedLabel(['spec', 'podSelector'], spec?.podSelector, labelled, true)]
+}
+
+async function suspectPorts(
+  network: Network,
+  policy: NetworkPolicy,
+  { ports }: PolicyRule,
+  path: FieldPath,
+  crossing: Crossing,
+): Promise<Suspect[]> {
+  const { server, port, protocol, servicePort } = crossing
+  const targets = (await network.servicesOf(server)).flatMap(({ spec }) => spec?.ports ?? [])
+  const used = [...declaredPorts(server.pod), ...targets.map((one) => ({ ...one, containerPort: targetPortOf(server.pod, one) ?? 0 }))]
+  const allowed = few(ports.map((one) => `${one.port ?? 'all'}${one.endPort ? `-${one.endPort}` : ''}/${one.protocol ?? 'TCP'}`))
+  const isUsed = (one: NetworkPolicyPort): boolean =>
+    used.some(({ containerPort, protocol = 'TCP' }) => coversPort(one, server, containerPort, protocol))
+  const opensNothing = rulesOf(policy, crossing.type).every((rule) => rule.ports.length > 0 && !rule.ports.some(isUsed))
+  const names = declaredPorts(server.pod).flatMap((one) => (one.containerPort === port && one.name) || [])
+  return ports.map((one, i): Suspect => {
+    const isInUse = isUsed(one)
+    const isSlip = [String(port), ...names].some(
+      (meant) => distance(String(one.port), meant) === 1 || isMisspelling(String(one.port), meant),
+    )
+    const at = [...path, i, 'port']
+    if (one.port !== undefined && coversPort({ ...one, protocol }, server, port, protocol))
+      return {
+        path: [...path, i, 'protocol'],
+        text: `is ${one.protocol ?? 'TCP'}, not ${protocol}`,
+        rank: isInUse ? ranks.stray : ranks.mistaken,
+      }
+    const isOfService = targets.some((target) => target.port === servicePort && (one.port === target.port || one.port === target.name))
+    if (!isInUse && one.port !== undefined && isOfService)
+      return { path: at, text: `is the Service's port ${one.port}, but a policy applies to the pod's port`, rank: ranks.mistaken }
+    // An egress rule also serves other destinations, whose ports this one need not have.
+    if (isInUse || (crossing.type === 'Egress' && !isSlip)) return { path, text: `has only ${allowed}`, rank: ranks.other }
+    return {
+      path: at,
+      text: `is ${one.port ?? `any ${one.protocol} port`}, which those pods do not declare`,
+      rank: isSlip || opensNothing ? ranks.mistaken : ranks.stray,
+    }
+  })
+}
+
+async function suspectPeer(network: Network, peer: NetworkPolicyPeer, path: FieldPath, crossing: Crossing): Promise<Suspect | undefined> {
+  const { subject, other, namespaces } = crossing
+  const { ipBlock, namespaceSelector, podSelector } = peer
+  if (ipBlock) return { path: [...path, 'ipBlock'], text: `has ${ipBlock.cidr}, without those pods`, rank: ranks.other }
+  const namespace = typeof other === 'string' ? subject.object.namespace : other.object.namespace
+  const neighbours = (await network.groups(namespace, 'hint')) ?? []
+  const isStray = (await groupsOfPeer(network, subject.object.namespace, peer))?.length === 0
+  const isNamespaceWrong = typeof other === 'string' ? namespaceSelector && !podSelector : !admitsNamespace(peer, crossing, other)
+  if (!isNamespaceWrong) {
+    const pods = (typeof other === 'string' ? neighbours : [other]).map(({ object, pod }) => ({ object, labels: pod.metadata.labels }))
+    const isUnused = !neighbours.some((group) => matchesPod(podSelector, group))
+    return missedLabel([...path, 'podSelector'], podSelector, isUnused || typeof other !== 'string' ? pods : [], isUnused)
+  }
+  if (typeof other !== 'string' && !matchesPod(podSelector, other)) return undefined
+  if (!namespaceSelector) {
+    const text = `has no namespaceSelector, so it selects only pods of the namespace ${subject.object.namespace}`
+    return { path, text, rank: isStray ? ranks.stray : ranks.other }
+  }
+  const labelled = (typeof other === 'string' ? [...namespaces.keys()] : [namespace]).map((name) => ({
+    object: { group: '', kind: 'Namespace', namespace: '', name },
+    labels: namespaces.get(name) ?? { [namespaceNameLabel]: name },
+  }))
+  const suspect = missedLabel([...path, 'namespaceSelector'], namespaceSelector, labelled, true)
+  return suspect.rank === ranks.stray && !isStray && !podSelector ? { ...suspect, rank: ranks.other } : suspect
+}

@@ -1,0 +1,153 @@
+/** The link from one port of a Service to the port of its pods or endpoints. */
+import { stringsIn } from '../../../base/records.js'
+import type { ObjectName } from '../../causes/explanation.js'
+import { declaredPorts } from '../../meta/network-policy.js'
+import { targetPortOf } from '../../meta/service-ports.js'
+import type { Endpoints, Service, ServicePort } from '../../types/core-v1.js'
+import type { EndpointSlice } from '../../types/discovery-v1.js'
+import type { Candidate, LinkView, Resolution, Site } from '../link.js'
+import { nearestNames } from '../nearest.js'
+import { objectText } from '../resolve.js'
+import { nameOf } from '../sites.js'
+import { declares, obstacleTo, protocolOf } from './delivery.js'
+import { asksForInjection, blocksIf, hasSelector, Network, type Problem, resolution } from './network.js'
+import { few, groupsText, isBatch, objectsOf, type PodGroup } from './pod-groups.js'
+
+export const serviceNameLabel = 'kubernetes.io/service-name'
+const sliceType = { group: 'discovery.k8s.io', kind: 'EndpointSlice' }
+const endpointsType = { group: '', kind: 'Endpoints' }
+
+export async function resolvePort(site: Site, view: LinkView): Promise<Resolution[]> {
+  const [network, service, port] = [Network.of(view), site.object as Service, site.value as ServicePort]
+  const value = String(port.targetPort || port.port)
+  const wanted = { group: '', kind: 'Pod', namespace: site.source.namespace, name: '' }
+  const backends = await network.backends(service)
+  const problems = hasSelector(service)
+    ? await problemsAtPods(network, site, port, backends)
+    : [await withoutEndpointPort(network, site, port)]
+  const broken = problems.flatMap((problem) => (problem ? resolution(value, wanted, [], problem) : []))
+  return broken.length > 0 || backends.length === 0 ? broken : [resolution(value, wanted, objectsOf(backends))]
+}
+
+async function problemsAtPods(network: Network, site: Site, port: ServicePort, backends: PodGroup[]): Promise<(Problem | undefined)[]> {
+  if (backends.length === 0) return []
+  if (backends.every(({ pod }) => targetPortOf(pod, port) === undefined)) return [await unknownName(network, site, port, backends)]
+  const obstacle = await obstacleTo(network, site.object as Service, port, 'anyone', site.source.namespace)
+  const isDeclared = backends.some((group) => declares(group, port))
+  return [
+    isDeclared ? await foreignPods(network, site, port, backends) : undeclared(site, port, backends),
+    obstacle && { ...obstacle, problem: `has the port ${port.port}, but ${obstacle.problem}` },
+  ]
+}
+
+const atTarget = ({ source, path }: Site): NonNullable<Problem['fault']> => ({ object: source, path: [...path, 'targetPort'] })
+
+/** Whether some Service leads to this port of the pods. */
+async function isReached(network: Network, group: PodGroup, number: number): Promise<boolean> {
+  return (await network.servicesOf(group)).some(({ spec }) => spec?.ports?.some((one) => targetPortOf(group.pod, one) === number))
+}
+
+async function unknownName(network: Network, site: Site, port: ServicePort, backends: readonly PodGroup[]): Promise<Problem> {
+  const declared = backends.flatMap((group) => declaredPorts(group.pod).map((one) => ({ ...one, group })))
+  const names = declared.flatMap(({ name }) => name ?? [])
+  const [similar] = nearestNames(String(port.targetPort), names)
+  const object = (declared.find(({ name }) => name === similar?.name)?.group ?? backends[0])?.object ?? site.source
+  const nearest: Candidate[] = similar
+    ? [{ object, differs: 'member', text: `the nearest is ${similar.name}`, isClose: similar.isClose }]
+    : []
+  // Charts often leave a port in the Service for a feature that is switched off. Then each port of the pods is reached by another.
+  let hasSpare = (site.object as Service).spec?.ports?.length === 1 || names.includes(String(port.targetPort))
+  for (const { group, containerPort } of declared) hasSpare ||= !(await isReached(network, group, containerPort))
+  const isCertain = !network.isPartial || similar?.isClose === true || (hasSpare && !backends.some(asksForInjection))
+  const has = few(declared.map((one) => `${one.name ?? one.containerPort}/${protocolOf(one)}`)) || 'no port'
+  const pods = groupsText(backends, site.source.namespace)
+  const problem = `has no endpoints for port ${port.port}: its targetPort needs a port named ${port.targetPort}/${protocolOf(port)}, but ${pods} has ${has}`
+  return { reason: 'UnknownPort', problem, effect: blocksIf(isCertain), nearest, fault: atTarget(site) }
+}
+
+/** Whether a probe, an argument or a variable of the pods has the number, which suggests that they listen on it. */
+function mentions({ pod }: PodGroup, number: number): boolean {
+  const pattern = new RegExp(`(?<![\\w.-])${number}(?![\\w.])`)
+  return [...(pod.spec?.containers ?? []), ...(pod.spec?.initContainers ?? [])].some((container) => {
+    const { readinessProbe, livenessProbe, startupProbe, command, args, env } = container
+    const probes = [readinessProbe, livenessProbe, startupProbe].flatMap((probe) => probe ?? [])
+    const texts = stringsIn([command, args, env?.map(({ value }) => value), probes.map(({ exec }) => exec)])
+    return probes.some((one) => (one.httpGet ?? one.tcpSocket ?? one.grpc)?.port === number) || texts.some((text) => pattern.test(text))
+  })
+}
+
+/** A container may listen on a port that it does not declare, so this is always a guess. */
+function undeclared(site: Site, port: ServicePort, backends: readonly PodGroup[]): Problem | undefined {
+  const target = Number(port.targetPort || port.port)
+  const declared = backends.flatMap(({ pod }) => declaredPorts(pod)).map((one) => `${one.containerPort}/${protocolOf(one)}`)
+  const probed = backends
+    .flatMap(({ pod }) => pod.spec?.containers ?? [])
+    .flatMap(({ readinessProbe, livenessProbe }) => [readinessProbe, livenessProbe])
+    .flatMap((probe) => (probe?.httpGet ?? probe?.tcpSocket ?? probe?.grpc)?.port ?? [])
+  if (protocolOf(port) === 'TCP' && probed.includes(target)) return undefined
+  if (declared.length === 0 && (probed.length === 0 || backends.some((group) => mentions(group, target)))) return undefined
+  const known = declared.length > 0 ? `declare only ${few(declared)}` : `declare no port, and are probed on ${few(probed)}`
+  const pods = groupsText(backends, site.source.namespace)
+  const problem = `sends port ${port.port} to targetPort ${target}/${protocolOf(port)}, but its pods ${known} (${pods})`
+  return { reason: 'UndeclaredPort', problem, effect: 'note', fault: atTarget(site) }
+}
+
+/** Pods that the selector catches by accident get their share of the requests, unless the targetPort is a name that they lack. */
+async function foreignPods(network: Network, site: Site, port: ServicePort, backends: readonly PodGroup[]): Promise<Problem | undefined> {
+  if (port.targetPort && typeof port.targetPort === 'string') return undefined
+  const target = Number(port.targetPort || port.port)
+  const imagesOf = ({ pod }: PodGroup): string[] => (pod.spec?.containers ?? []).map(({ image = '' }) => image.replace(/[:@][^/]*$/, ''))
+  const meant = backends.filter((group) => declares(group, port))
+  const foreign = backends.filter((group) => !meant.some(({ object }) => object === group.object) && !mentions(group, target))
+  const lasting = foreign.filter((group) => !isBatch(group) && !(network.isPartial && group.pod.spec?.restartPolicy === 'Never'))
+  const shown = network.isPartial ? lasting : foreign
+  if (shown.length === 0) return undefined
+  // It is certain for another program, which is reached on a port of its own through a Service of its own.
+  let isCertain = false
+  for (const group of lasting.filter((one) => !imagesOf(one).some((image) => meant.flatMap(imagesOf).includes(image))))
+    for (const other of await network.servicesOf(group))
+      isCertain ||= other.metadata.name !== site.source.name && (other.spec?.ports ?? []).some((one) => declares(group, one))
+  const home = site.source.namespace
+  const problem = `sends port ${port.port} to targetPort ${target} of ${groupsText(meant, home)}, but spec.selector also selects ${groupsText(shown, home)}, which does not declare that port`
+  const fault = { object: site.source, path: ['spec', 'selector'] }
+  return { reason: 'ForeignPods', problem, effect: blocksIf(isCertain), fault, nearest: distinguishingLabel(meant, shown) }
+}
+
+function distinguishingLabel([first, ...others]: readonly PodGroup[], foreign: readonly PodGroup[]): Candidate[] {
+  const found = Object.entries(first?.pod.metadata.labels ?? {}).find(([key, value]) => {
+    const has = ({ pod }: PodGroup): boolean => pod.metadata.labels?.[key] === value
+    return !/hash$|pod-name$|pod-index$/.test(key) && others.every(has) && !foreign.some(has)
+  })
+  return first && found ? [{ object: first.object, differs: 'label', text: `${found.join('=')} tells them apart`, isClose: false }] : []
+}
+
+interface GivenEndpoints {
+  readonly object: ObjectName
+  readonly ports: readonly { readonly name?: string | undefined }[]
+}
+
+/** The EndpointSlices and Endpoints of a Service without a selector. Undefined if they may not be read. */
+export async function givenEndpoints({ view }: Network, { metadata }: Service): Promise<GivenEndpoints[] | undefined> {
+  const namespace = metadata.namespace ?? ''
+  const slices = await view.list<EndpointSlice>(sliceType, namespace)
+  const endpoints = (await view.list<Endpoints>(endpointsType, namespace, 'hint'))?.find((one) => one.metadata.name === metadata.name)
+  const ports = endpoints?.subsets?.flatMap((subset) => subset.ports ?? []) ?? []
+  const own = slices?.filter((one) => one.metadata.labels?.[serviceNameLabel] === metadata.name)
+  return (
+    own && [
+      ...(endpoints ? [{ object: nameOf(endpointsType, endpoints), ports }] : []),
+      ...own.map((one) => ({ object: nameOf(sliceType, one), ports: one.ports ?? [] })),
+    ]
+  )
+}
+
+/** A proxy pairs the ports of a Service and of its endpoints by their names. */
+async function withoutEndpointPort(network: Network, { object, source, path }: Site, port: ServicePort): Promise<Problem | undefined> {
+  const given = (await givenEndpoints(network, object as Service))?.filter(({ ports }) => ports.length > 0) ?? []
+  const names = given.flatMap(({ ports }) => ports.map(({ name }) => name ?? ''))
+  if (!given[0] || names.includes(port.name ?? '')) return undefined
+  const text = (name: string | undefined): string => (name ? `a port named ${name}` : 'a port without a name')
+  const problem = `needs endpoints with ${text(port.name)}, but ${objectText(given[0].object, source.namespace)} has ${few(names.map(text))}`
+  const effect = blocksIf((object as Service).spec?.clusterIP !== 'None')
+  return { reason: 'UnknownPort', problem, effect, fault: { object: source, path: [...path, 'name'] } }
+}
