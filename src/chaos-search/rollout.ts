@@ -1,10 +1,13 @@
 /** Waits for the applied workloads, pods and Jobs, and says what holds them up as soon as that shows. */
 import { setTimeout as sleep } from 'node:timers/promises'
+import type { Explanation } from '../api/causes/explanation.js'
 import type { KubeObject } from '../api/meta/object.js'
 import type { Event, Pod } from '../api/types/core-v1.js'
 import { CodedError, codeOf } from '../base/errors.js'
+import { grouped } from '../base/lists.js'
 import { shortLine } from '../checks/diagnostics/log-excerpt.js'
 import type { DiagnosticsRecorder } from '../checks/diagnostics/recorder.js'
+import { answerLines, flatten, gistOf, statedOnce } from '../checks/diagnostics/repeats.js'
 import { formatDuration } from '../checks/duration.js'
 import { containersOf, hasCompleted, isService, isUp, upForMs } from '../checks/invariants/pod-health.js'
 import { obstacleOf, refusalsIn, whyUnready } from '../checks/set-up.js'
@@ -26,6 +29,8 @@ const blockedMsMin = 45_000
 /** A container that has run for this long may be past its error. */
 const runningMsMin = 5_000
 const podsShown = 3
+const answersMax = 20
+const answerMsMax = 3_000
 const linesShown = 10
 
 export const currentOf = (cluster: Cluster, object: Unstructured, limits: CallOptions): Promise<Unstructured | undefined> =>
@@ -77,7 +82,12 @@ export async function awaitRollout(
     const isStuck = !isPatient && now - movedAt > Math.max(blockedMsMin, 2 * (movedAt - began))
     if (isStuck || now - readyAt > timeoutMs) {
       const title = `Cannot set up the application after ${formatDuration(Math.round(now - began))} (--start-timeout sets the limit): ${names}`
-      throw new CodedError('WaitTimeout', await explain(title, [...new Set([...blocked, ...open])], refusals))
+      // The pods' own states are shown even if `why` fails.
+      const asked = await Promise.allSettled(
+        awaited.slice(0, answersMax).map((one) => cluster.why(one, { signal, timeoutMs: answerMsMax })),
+      )
+      const answers = asked.flatMap((one) => (one.status === 'fulfilled' ? [one.value] : []))
+      throw new CodedError('WaitTimeout', await explain(title, [...new Set([...blocked, ...open])], refusals, answers))
     }
     // A pod often waits a moment for its claim.
     const news = blocked.filter((pod) => (pod.spec?.nodeName || now - movedAt > runningMsMin) && isNews(pod.metadata))
@@ -98,7 +108,7 @@ function belongsTo({ metadata: { uid, namespace, ownerReferences: [owner] = [] }
   return isOfReplicaSet || [uid, owner?.uid].includes(metadata.uid)
 }
 
-/** The function returns a title with the refusals, and with the pods' problems and last lines. Secrets are masked in it. */
+/** The function returns a title, the answers of `why`, the refusals, and the pods' problems and last lines. Secrets are masked in it. */
 function explainer(cluster: Cluster, recorder: DiagnosticsRecorder, signal: AbortSignal) {
   async function linesOf(pod: Pod): Promise<string[]> {
     const all = containersOf(pod).filter(({ state }) => state?.terminated?.exitCode !== 0)
@@ -108,10 +118,34 @@ function explainer(cluster: Cluster, recorder: DiagnosticsRecorder, signal: Abor
     const log = (await read(false)) || (await read(true))
     return [obstacleOf(pod) ?? `pod ${pod.metadata.name} is ${pod.status?.phase}`, ...(log.match(/.+/g) ?? []).map((line) => `  ${line}`)]
   }
-  return async (title: string, troubled: readonly Pod[], refusals: readonly Event[]): Promise<string> => {
-    const ofPods = await Promise.all(troubled.slice(0, podsShown).map(linesOf))
+  return async (
+    title: string,
+    troubled: readonly Pod[],
+    refusals: readonly Event[],
+    answers: readonly Explanation[] = [],
+  ): Promise<string> => {
+    const replicas = grouped(
+      troubled,
+      (pod) => `${pod.metadata.ownerReferences?.[0]?.uid ?? pod.metadata.uid} ${gistOf(obstacleOf(pod) ?? '', pod.metadata.name)}`,
+    )
+    const shown = [...replicas.values()].slice(0, podsShown).map(([first]) => first as Pod)
+    const ofPods = await Promise.all(shown.map(async (pod) => ({ pod, lines: await linesOf(pod) })))
     await recorder.list(secrets, signal)
-    const ofRefusals = refusals.map(({ involvedObject: { kind, name }, message }) => `${kind} ${name}: ${message}`)
-    return [title, ...ofRefusals, ...ofPods.flat()].map((line) => shortLine(recorder.secrets.mask(line))).join('\n  ')
+    const once = statedOnce(answers)
+    const ofRefusals = refusals.map(
+      ({ involvedObject: { kind, name }, message = '' }) => `${kind} ${name}: ${once(recorder.secrets.mask(message), name)}`,
+    )
+    const explained = new Set(
+      answers.flatMap(({ blockers = [] }) => flatten(blockers)).map(({ object }) => `${object.kind} ${object.namespace}/${object.name}`),
+    )
+    // Of a pod that an answer has, only the log is new.
+    const news = ofPods.flatMap(({ pod: { metadata }, lines: [problem = '', ...log] }) =>
+      explained.has(`Pod ${metadata.namespace}/${metadata.name}`)
+        ? log.length > 0
+          ? [`Log of pod ${metadata.name}:`, ...log]
+          : []
+        : [problem, ...log],
+    )
+    return [title, ...answerLines(answers), ...ofRefusals, ...news].map((line) => shortLine(recorder.secrets.mask(line))).join('\n  ')
   }
 }

@@ -1,9 +1,9 @@
 /** The hooks behind one useCluster() call. */
 import { describeCrashes } from '../base/crash-report.js'
 import { CodedError, messageOf } from '../base/errors.js'
-import { withoutRepeats } from '../checks/diagnostics/repeats.js'
 import type { Checkpoint, Cluster, ClusterOptions } from '../index.js'
 import type { Lease } from './lease.js'
+import { withoutRepeats } from './repeats.js'
 import type { WorkerClusters } from './worker-clusters.js'
 
 export interface UseClusterOptions extends ClusterOptions {
@@ -88,7 +88,7 @@ export function createSuite(given: UseClusterOptions, clusters: WorkerClusters, 
 }
 
 /** The cluster's diagnostics, without what the test's own errors say already, as that of a `waitFor()` does. */
-export async function failureReport(cluster: Cluster, errors: readonly unknown[]): Promise<string> {
+export async function failureReport(cluster: Cluster, errors: readonly unknown[] = []): Promise<string> {
   // An error may come from a sandbox or be a plain copy, and node:test wraps it in another.
   const messages = errors.flatMap((error) => [Object(error).message, Object(error).cause?.message])
   const report = withoutRepeats(await cluster.diagnostics().catch(messageOf), messages.filter((one) => typeof one === 'string').join('\n'))

@@ -57,8 +57,8 @@ t.test('a wait for several objects shows each different cause', async (t) => {
 
 t.test('the diagnostics have every cause once, and keep those of two namespaces apart', async (t) => {
   const text = await cluster.diagnostics()
-  t.match(text, /^Stuck:\n/)
-  t.equal(countOf(text, /ConfigMap (other\/)?settings\b/), 2, text)
+  t.match(text, /^Stuck in the namespace default:\n.*^Stuck in the namespace other:\n {2}Deployment web /ms)
+  t.equal(countOf(text, /ConfigMap settings\b/), 2, text)
   t.equal(countOf(text, 'Insufficient cpu'), 1)
   t.match(text, /^The same cause as for Deployment default\/web: Deployment default\/worker$/m)
   t.notMatch(text, 'Deployment fine')
@@ -68,6 +68,6 @@ t.test("a failed test's report leaves out what its error says", async (t) => {
   const error = await errorOf('deployment/zeta', 'Available')
   const report = await failureReport(cluster, [new Error('wrapped', { cause: error })])
   t.equal(countOf(error.message + report, 'Insufficient cpu'), 1, report)
-  t.match(report, /when the test failed:\nStuck:\n.*ConfigMap settings/s)
+  t.match(report, /when the test failed:\nStuck in the namespace default:\n.*ConfigMap settings/s)
   t.match(await failureReport(cluster, [undefined]), 'Insufficient cpu')
 })

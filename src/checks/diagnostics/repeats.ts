@@ -18,7 +18,8 @@ export function gistOf(message: string, about = ''): string {
   return about ? text.replace(new RegExp(`(?<![a-z\\d])${about.replace(/\W/g, '\\$&')}(?![a-z\\d-])`, 'g'), '*') : text
 }
 
-const flatten = (blockers: readonly Blocker[]): Blocker[] => blockers.flatMap((one) => [one, ...flatten(one.blockers)])
+/** The blockers and all that they wait for. */
+export const flatten = (blockers: readonly Blocker[]): Blocker[] => blockers.flatMap((one) => [one, ...flatten(one.blockers)])
 
 /** Remembers the messages of one report, starting with those of its answers. */
 export function statedOnce(answers: readonly Explanation[]): Once {
@@ -49,7 +50,11 @@ export function answerLines(answers: readonly Explanation[]): string[] {
   const firstWith = new Map<string, string>()
   const shown: string[] = []
   const sharing = new Map<string, string[]>()
-  for (const answer of answers) {
+  const telling = answers.filter(({ blockers = [] }) => blockers.length > 0)
+  const spansNamespaces = new Set(telling.map(({ object }) => object.namespace)).size > 1
+  let heading = ''
+  // Otherwise one answer says what was checked.
+  for (const answer of telling.length > 0 ? telling : answers.slice(0, 1)) {
     const roots = flatten(answer.blockers ?? []).filter(({ blockers }) => blockers.length === 0)
     const causes = roots.map(causeOf)
     const title = titleOf(answer.object)
@@ -59,29 +64,13 @@ export function answerLines(answers: readonly Explanation[]): string[] {
       continue
     }
     for (const cause of causes) if (!firstWith.has(cause)) firstWith.set(cause, title)
-    shown.push(...blockerLines(answer).map(({ depth, text }) => `${'  '.repeat(depth)}${text}`))
+    const [first = '', ...rest] = blockerLines(answer).map(({ depth, text }) => `${'  '.repeat(depth)}${text}`)
+    // An answer names the objects of its own namespace without it.
+    const { namespace } = answer.object
+    const next = spansNamespaces && namespace ? `${first.slice(0, -1)} in the namespace ${namespace}:` : first
+    if (next !== heading) shown.push(next)
+    shown.push(...rest)
+    heading = rest.at(-1)?.startsWith(' ') ? next : ''
   }
   return [...shown, ...[...sharing].map(([earlier, titles]) => `The same cause as for ${earlier}: ${titles.join(', ')}`)]
-}
-
-/** An indented report without the entries that `earlier` has already, each with all the lines below it. */
-export function withoutRepeats(report: string, earlier: string): string {
-  const known = new Set(earlier.split('\n').map((line) => line.trim()))
-  const lines = report.split('\n')
-  const depthOf = (line: string): number => line.length - line.trimStart().length
-  const isRepeated = (line: string, at: number): boolean => {
-    const end = lines.findIndex((next, i) => i > at && depthOf(next) <= depthOf(line))
-    const below = lines.slice(at + 1, end < 0 ? undefined : end)
-    // A section's title may differ from that of the same lines in an error.
-    const entry = depthOf(line) === 0 && below.length > 0 ? below : [line, ...below]
-    return entry.every((one) => known.has(one.trim()))
-  }
-  // Below the second level, a line is the cause of the one above it, which would be left without one.
-  let isDropping = false
-  return lines
-    .filter((line, at) => {
-      if (depthOf(line) <= 2) isDropping = isRepeated(line, at)
-      return !isDropping
-    })
-    .join('\n')
 }
