@@ -196,6 +196,25 @@ t.test('the owner tree ends at a cycle', async (t) => {
   ])
 })
 
+t.test('the links of an object lead both ways, and not to namesakes', async (t) => {
+  const reading = (...names) => ({
+    containers: [{ ...podSpec().containers[0], envFrom: names.map((name) => ({ configMapRef: { name } })) }],
+  })
+  const elsewhere = { namespace: 'kube-public' }
+  const stranger = deployment('stranger', 0, reading('linked'))
+  await cluster.apply([configMap('linked'), configMap('linked', {}, elsewhere), deployment('reader', 0, reading('linked', 'linkde'))])
+  await cluster.apply(stranger, elsewhere)
+  const { outgoing } = await call('resources/links', ref('deployments.apps', 'reader'))
+  const field = (i) => `spec.template.spec.containers[0].envFrom[${i}].configMapRef.name`
+  t.match(outgoing.links, [
+    { field: field(1), state: 'broken', objects: { length: 0 }, nearest: [ref('configmaps', 'linked')] },
+    { field: field(0), state: 'ok', objects: [ref('configmaps', 'linked')] },
+  ])
+  const { incoming } = await call('resources/links', ref('configmaps', 'linked'))
+  const users = incoming.links.flatMap(({ objects }) => objects).filter(({ kind }) => kind === 'Deployment')
+  t.strictSame(users, [{ ...ref('deployments.apps', 'reader'), kind: 'Deployment' }])
+})
+
 t.test('startDashboard checks its options, and closes with its signal or its cluster', async (t) => {
   await t.rejects(startDashboard(cluster, { port: dashboard.port }), { code: 'PortInUse' })
   await t.rejects(startDashboard(cluster, { prot: 1 }), { code: 'InvalidOption' })

@@ -99,6 +99,29 @@ test('Resources scales, edits with a diff, rolls back and shows owners', async (
   await screenshot('owners')
 })
 
+test('Resources shows the links of an object, marks a broken one, and leads to what it could have meant', async (t) => {
+  const backend = (name) => ({ path: `/${name}`, pathType: 'Prefix', backend: { service: { name, port: { number: 80 } } } })
+  await cluster.apply([
+    { apiVersion: 'v1', kind: 'Service', metadata: { name: 'shop' }, spec: { selector: { app: 'web' }, ports: [{ port: 80 }] } },
+    {
+      apiVersion: 'networking.k8s.io/v1',
+      kind: 'Ingress',
+      metadata: { name: 'front' },
+      spec: { rules: [{ http: { paths: [backend('shop'), backend('shpo')] } }] },
+    },
+  ])
+  await visit('resources?type=ingresses.networking.k8s.io&object=default/front&tab=Links')
+  const broken = region('Refers to').getByRole('listitem').filter({ hasText: 'shpo' })
+  await see('Broken', broken)
+  t.match(await broken.textContent(), 'spec.rules[0].http.paths[1].backend.service.name')
+  await screenshot('broken-link')
+  await broken.getByRole('link', { name: 'Service shop' }).click()
+  await see('Ingress front', region('Referred to by'))
+  await see(/^Pod web-/, region('Refers to'))
+  t.equal(await page.getByText('Broken', { exact: true }).count(), 0)
+  await screenshot('links')
+})
+
 test('the Replicas field follows a later change by another client', async (t) => {
   await cluster.apply(deployment('idle', 0, { ...spec('1m'), schedulerName: 'absent' }))
   await visit('resources?type=deployments.apps&object=default/idle')

@@ -61,6 +61,38 @@ export interface OwnerNode extends Ref {
   readonly omitted: number
 }
 
+export interface LinkedObject extends Ref {
+  readonly kind: string
+}
+
+/** A field that names or selects something. */
+export interface ObjectLink {
+  /** Its path in the object that has it. */
+  readonly field: string
+  readonly value: string
+  /** 'doubtful': it leads nowhere, which may be harmless. 'optional': it leads nowhere, which is allowed. */
+  readonly state: 'ok' | 'broken' | 'doubtful' | 'optional' | 'unknown'
+  /** What is wrong, as the rest of a sentence that begins with the field. '' if nothing is. */
+  readonly problem: string
+  /** The objects at its other end, and the number of those that are left out. */
+  readonly objects: readonly LinkedObject[]
+  readonly omitted: number
+  /** The other objects that `problem` names: what it could have meant, or what is in its way. */
+  readonly nearest: readonly LinkedObject[]
+}
+
+export interface LinkList {
+  readonly links: readonly ObjectLink[]
+  readonly omitted: number
+}
+
+export interface ObjectLinks {
+  readonly outgoing: LinkList
+  readonly incoming: LinkList
+  /** The kinds that could not be listed. */
+  readonly unread: readonly string[]
+}
+
 export interface ObjectEvent {
   readonly at: number
   readonly isWarning: boolean
@@ -95,6 +127,7 @@ export interface ResourcesApi {
     object: { params: Ref & { reveal?: boolean }; result: ObjectDetails }
     /** One tree for each topmost owner. */
     owners: { params: Ref; result: readonly OwnerNode[] }
+    links: { params: Ref; result: ObjectLinks }
     events: { params: Ref; result: readonly ObjectEvent[] }
     /** `field` is '' for the object itself. */
     why: { params: Ref & { field: string }; result: Causes }

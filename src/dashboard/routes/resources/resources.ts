@@ -3,6 +3,7 @@ import type { Ref, ResourcesApi } from '../../protocol/resources.js'
 import { type Backend, type Routes, requireText } from '../route.js'
 import { objectDetails, objectEvents } from './details.js'
 import { review, save } from './edit.js'
+import { objectLinks } from './links.js'
 import { ownerTrees } from './owners.js'
 import { revisions, rollback } from './rollout.js'
 import { connect, listableResources, type Scope, segment, typeOf } from './scope.js'
@@ -28,6 +29,7 @@ export function resourceRoutes(backend: Backend): Routes<ResourcesApi> {
       },
       object: onObject('read', objectDetails),
       owners: onObject('find the owners of', ownerTrees),
+      links: onObject('follow the links of', objectLinks),
       events: onObject('list the events of', objectEvents),
       why: async ({ type, namespace, name, field }, signal) =>
         backend.cluster.why(`${requireText(type, 'type')}/${segment(name)}`, {

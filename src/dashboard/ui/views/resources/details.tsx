@@ -8,6 +8,7 @@ import { focusList } from '../../components/filter.js'
 import { useShortcuts } from '../../lib/keyboard.js'
 import { setParams, useRoute } from '../../lib/router.js'
 import { ContainerLog, ContainerTerminal } from './container.js'
+import { Links } from './links.js'
 import { objectKey, resourcesApi, type TabProps } from './model.js'
 import { Events, Overview, Owners } from './overview.js'
 import { Revisions } from './revisions.js'
@@ -19,6 +20,7 @@ function tabsOf({ hasRevisions, containers }: ObjectDetails): Map<string, Compon
   return new Map(
     Object.entries({
       Overview,
+      Links,
       Owners,
       Events,
       Why,
