@@ -49,7 +49,7 @@ const seedsMax = 1_000
 export async function runManifestCheck(check: ManifestCheck): Promise<ManifestResult> {
   checkOptions(check)
   const { manifests, upgradeTo, remarks } = asDelivered(check)
-  const prepared = prepare({ ...check, manifests, upgradeTo }, check)
+  const prepared = await prepare({ ...check, manifests, upgradeTo }, check)
   const { spec, pods } = prepared
   const defaultSeeds = defaultSeedsOf(prepared)
   const { seed = '1', seeds = defaultSeeds, onProgress } = check

@@ -1,4 +1,5 @@
 /** Why the API server refused an object, and which change it objected to. */
+import { withinLimit } from '../api/causes/messages.js'
 import type { KubeObject } from '../api/meta/object.js'
 import type { Status } from '../api/meta/status.js'
 import { distance, isMisspelling } from '../base/nearest.js'
@@ -23,7 +24,10 @@ export const abridged = (message: string): string =>
   message.length > messageMax ? `${message.slice(0, messageMax / 2)} ... ${message.slice(-messageMax / 4)}` : message
 
 export function refusalOf({ message = '', details, reason }: Status): Refusal {
-  return { message: abridged(message), field: parseFieldPath(details?.causes?.[0]?.field ?? ''), isInvalid: reason === 'Invalid' }
+  // Each cause is abridged by itself, so that none is lost.
+  const causes = (details?.causes ?? []).flatMap((cause) => cause.message ?? [])
+  const shown = causes.reduce((text, cause) => text.replace(cause, () => abridged(cause)), message)
+  return { message: withinLimit(shown), field: parseFieldPath(details?.causes?.[0]?.field ?? ''), isInvalid: reason === 'Invalid' }
 }
 
 /** Turns 'spec.ports[0].name' into ['spec', 'ports', 0, 'name'], and 'data[tls.crt]' into ['data', 'tls.crt']. */

@@ -46,7 +46,20 @@ export interface Release {
   readonly unvalidated: readonly KubeObject[]
 }
 
+/** What is wrong with the links of one object. */
+export interface BrokenLink extends Pick<Sighting, 'rule' | 'message' | 'remedy' | 'field' | 'isNote'> {
+  readonly object: KubeObject
+}
+
+export interface BrokenLinks {
+  readonly found: readonly BrokenLink[]
+  /** The objects whose links could not be followed. */
+  readonly unread: readonly { readonly object: KubeObject; readonly problem: string }[]
+}
+
 export interface RehearsalSpec {
+  /** Those of the last release. They are the same in each run. */
+  readonly links?: BrokenLinks
   /** Turns off the optimizations that skip work, so that tests can show that they do not change the result. */
   readonly takesNoShortcuts?: boolean
   readonly kubernetesVersion: string | undefined

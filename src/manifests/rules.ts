@@ -7,6 +7,7 @@ export const manifestRules = [
   'refused',
   'upgrade-refused',
   'never-ready',
+  'broken-link',
   'webhook-lockout',
   'pod-churn',
   'no-recovery',

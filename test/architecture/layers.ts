@@ -203,7 +203,7 @@ export const layers: Readonly<Record<string, Layer>> = {
     parts: {
       recordings: ['recording', 'refusal', 'objects', 'service-ranges', 'types'],
       check: ['check', 'types', 'finding-id', 'rehearsal-spec', 'steps', 'input/gitops', 'input/remarks', 'report/'],
-      objects: ['objects', 'needs', 'rules', 'input/unknown-values', 'input/assumptions'],
+      objects: ['objects', 'references', 'rules', 'input/unknown-values', 'input/assumptions'],
       scenario: ['scenario', 'rehearsal-spec'],
     },
   },

@@ -5,8 +5,8 @@ import { queryOf } from '../../api/scheduling/pod-info.js'
 import { stringsIn } from '../../base/records.js'
 import { groupKindOf } from '../../checks/invariants/cluster-state.js'
 import { isDeployer } from '../input/gitops.js'
-import { needsOf } from '../needs.js'
 import { groupOf, identityOf, isDefinition, isKind, isWorkload, podMetadataOf, scales, valueAt } from '../objects.js'
+import { namedBy, needsOf } from '../references.js'
 import type { Manifest } from '../types.js'
 import { fieldsAt, listAt, textAt } from './fields.js'
 
@@ -41,7 +41,7 @@ export function inNamespace(manifest: Manifest, namespace: string): Manifest {
 export function dependenciesOf(own: readonly KubeObject[], others: readonly Manifest[]): Manifest[] {
   const workloads = own.filter(isWorkload)
   const needs = workloads.flatMap(needsOf).map(({ object }) => object)
-  const needed = new Set(needs.map(identityOf))
+  const needed = new Set(own.flatMap(namedBy).map(identityOf))
   const namespaces = new Set(own.map(({ metadata }) => metadata.namespace))
   const isNeeded = (object: KubeObject): boolean => {
     const { name, namespace } = object.metadata

@@ -1,9 +1,10 @@
-/** Chooses the nodes for an input without Node objects. A label, name or size that they might lack must not cause a finding. */
+/** Chooses the nodes for an input without Node objects. They have each label, name and size that real ones might have. */
 import { matchesRequiredNodeAffinity } from '../../api/meta/node-selector.js'
 import type { KubeObject } from '../../api/meta/object.js'
 import { Quantity } from '../../api/meta/quantity.js'
 import type { Node, NodeSelectorRequirement, Pod, PodSpec } from '../../api/types/core-v1.js'
 import { zoneLabel } from '../../base/cluster-names.js'
+import { isMisspelling } from '../../base/nearest.js'
 import { describeObject } from '../../checks/invariants/cluster-state.js'
 import { zoneAt } from '../../sim/nodes.js'
 import { containersIn, isKind, isWorkload, itemsOf, podSpecOf, valueAt } from '../objects.js'
@@ -36,7 +37,7 @@ export function assumedNodes(
   const first = Array.from({ length: 3 * pools }, (_, i) => draftAt(i))
   assumed.assume('assumed-nodes', `The cluster has ${first.length} nodes in 3 zones. Add Node objects to the input to describe yours`)
   const nodes = withSelected(first, selectionsOf(objects), assumed)
-  for (const key of new Set(workloads.flatMap((one) => topologyKeysOf(podSpecOf(one)))))
+  for (const key of new Set(workloads.flatMap((one) => topologyKeysOf(podSpecOf(one))).filter((one) => !isMisspelledKey(one))))
     for (const { labels } of nodes.filter((node) => !Object.hasOwn(node.labels, key))) {
       labels[key] = labels[zoneLabel] ?? ''
       assumed.assume('node-labels', 'These node labels have one value for each zone', key)
@@ -130,6 +131,28 @@ function withSelected(first: readonly Draft[], selections: ReturnType<typeof sel
   return [...base, ...added]
 }
 
+const regionLabel = 'topology.kubernetes.io/region'
+const standardKeys = [
+  ...Object.keys(draftAt(0).labels),
+  regionLabel,
+  'node.kubernetes.io/instance-type',
+  'node-role.kubernetes.io/control-plane',
+]
+/** The values that a kubelet can report for its platform. */
+const platforms: readonly (readonly [RegExp, readonly string[]])[] = [
+  [/^(beta\.)?kubernetes\.io\/os$/, ['linux', 'windows', 'darwin', 'freebsd']],
+  [
+    /^(beta\.)?kubernetes\.io\/arch$/,
+    ['amd64', 'arm64', 'arm', '386', 'ppc64le', 's390x', 'riscv64', 'loong64', 'mips64le', 'wasm', 'wasm32'],
+  ],
+]
+
+const isMisspelledKey = (key: string): boolean => !standardKeys.includes(key) && standardKeys.some((one) => isMisspelling(key, one))
+
+/** A mistake in one of Kubernetes' own labels is not assumed away. */
+const canExist = (key: string, value: string): boolean =>
+  !isMisspelledKey(key) && platforms.every(([pattern, values]) => !pattern.test(key) || values.includes(value))
+
 const isLabelText = (text: unknown): text is string => typeof text === 'string' && /^(\w([-.\w]{0,61}[a-z0-9])?)?$/i.test(text)
 const isLabelKey = (key: unknown): key is string =>
   typeof key === 'string' && key.split('/').length <= 2 && key.split('/').every((part) => part && isLabelText(part))
@@ -144,7 +167,10 @@ function wantedLabels({ nodeSelector = {}, affinity, nodeName }: Selection): Map
     [hostLabel, nodeName ? [nodeName] : []],
   ]
   return new Map(
-    wanted.flatMap(([key, values]) => (isLabelKey(key) && values.some(isLabelText) ? [[key, values.filter(isLabelText)]] : [])),
+    wanted.flatMap(([key, values]) => {
+      const possible = isLabelKey(key) ? values.filter(isLabelText).filter((value) => canExist(key, value)) : []
+      return possible.length > 0 ? [[key, possible]] : []
+    }),
   )
 }
 

@@ -2,13 +2,15 @@
  * Adds the objects that pods need and the input lacks. If a Deployment mounts a Secret that no manifest defines, the check assumes that
  * the Secret is made elsewhere, and creates one with the keys in use. contradictions.ts has the exceptions.
  */
+
+import { keysOf } from '../../api/links/table/configuration.js'
 import { matchesLabels } from '../../api/meta/labels.js'
 import type { KubeObject } from '../../api/meta/object.js'
 import { queryOf } from '../../api/scheduling/pod-info.js'
 import { grouped } from '../../base/lists.js'
 import { describeObject } from '../../checks/invariants/cluster-state.js'
-import { keysOf, needsOf } from '../needs.js'
 import { containersIn, identityOf, isKind, isWorkload, itemsOf, namespaceObject, podMetadataOf, podSpecOf } from '../objects.js'
+import { needsOf } from '../references.js'
 import type { Assumptions } from './assumptions.js'
 import type { Entry } from './entries.js'
 import { objectsOf } from './plan.js'
@@ -59,8 +61,8 @@ export function assumeMissingObjects(
   for (const { object, keys } of workloads.flatMap(needsOf).filter((one) => !isKind(one.object, 'PersistentVolumeClaim')))
     for (const source of need(object)) {
       const hasUnknownKeys = empty.has(source) || assumedObjects.includes(source)
-      if (keys.length === 0 || !hasUnknownKeys) continue
-      source['data'] = { ...(source['data'] as object), ...Object.fromEntries(keys.map((key) => [key, ''])) }
+      if (keys.size === 0 || !hasUnknownKeys) continue
+      source['data'] = { ...(source['data'] as object), ...Object.fromEntries([...keys.keys()].map((key) => [key, ''])) }
       if (empty.has(source))
         assumed.assume('filled-elsewhere', 'These are empty, and are filled by another program', describeObject(source))
     }

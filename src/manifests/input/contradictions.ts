@@ -2,11 +2,12 @@
 
 import type { KubeObject } from '../../api/meta/object.js'
 import { isHook } from '../../api/meta/release-hooks.js'
-import { isMisspelling, wordsOf } from '../../base/nearest.js'
+import { grouped } from '../../base/lists.js'
+import { distance, isMisspelling, wordsOf } from '../../base/nearest.js'
 import { stringsIn } from '../../base/records.js'
 import { describeObject, groupKindOf } from '../../checks/invariants/cluster-state.js'
-import { needsOf } from '../needs.js'
 import { containersIn, groupOf, identityOf, isKind, isWorkload, itemsOf, podSpecOf } from '../objects.js'
+import { namedBy } from '../references.js'
 
 export interface Evidence {
   /** What the release writes or keeps. */
@@ -39,14 +40,16 @@ export function contradictionOf(wanted: KubeObject, { objects, atOtherTimes, isE
   if (misspelled) return although(misspelled)
   // An operator names what it creates after its custom resource, or after itself.
   const hasOperator = (mayCreate && !isKind(wanted, 'ServiceAccount')) || objects.some((one) => isNamedAfter(name, one))
-  if (!namespace || hasOperator) return undefined
+  if (hasOperator || isKind(wanted, 'Namespace')) return undefined
+  // A cluster has many classes and roles whose names share words.
+  const isSimilar = (other: string): boolean => differsBySlip(name, other) || (namespace !== undefined && differsByWords(name, other))
   const similar = [
-    ...siblings.filter(({ metadata }) => differsByWords(name, metadata.name)),
+    ...siblings.filter(({ metadata }) => isSimilar(metadata.name)),
     ...sameKind.filter(({ metadata }) => metadata.name === name),
   ]
   const unused = similar.find((one) => !isUsed(one, objects))
   if (unused) return although(unused)
-  return ownNames.has(name) ? 'which is named after the release, but is not in the chart' : undefined
+  return namespace && ownNames.has(name) ? 'which is named after the release, but is not in the chart' : undefined
 }
 
 /** The hook Jobs that may create the object. There are none if something else in the input may. */
@@ -100,15 +103,29 @@ const isJobThatNames = (job: KubeObject, name: string): boolean =>
     stringsIn([command, args, itemsOf(env).map(({ value }) => value)]).some((text) => text.split(/[^\w.-]+/).includes(name)),
   )
 
-/** Whether one of `objects` uses the candidate. Besides a workload, a Secret can serve an Ingress, a custom resource or an image pull. */
+/** By identityOf(), the objects that name each object. It is computed once for each list. */
+const usersIn = new WeakMap<readonly KubeObject[], ReadonlyMap<string, readonly { readonly user: KubeObject }[]>>()
+
+/** Whether one of `objects` uses the candidate: through a link, or as a custom resource that has its name. */
 function isUsed(candidate: KubeObject, objects: readonly KubeObject[]): boolean {
-  const isSecret = isKind(candidate, 'Secret')
-  if (isSecret && /docker|service-account/.test(String(candidate['type']))) return true
-  return objects.some((one) => {
-    if (isWorkload(one)) return needsOf(one).some(({ object }) => identityOf(object) === identityOf(candidate))
-    const takesSecrets = one.kind === 'Ingress' || isOperated(one)
-    return isSecret && takesSecrets && stringsIn(one['spec']).includes(candidate.metadata.name)
-  })
+  if (isKind(candidate, 'Secret') && /docker|service-account/.test(String(candidate['type']))) return true
+  const users =
+    usersIn.get(objects) ??
+    grouped(
+      objects.flatMap((user) => namedBy(user).map((target) => ({ user, target }))),
+      ({ target }) => identityOf(target),
+    )
+  usersIn.set(objects, users)
+  // A role binding or a reserved volume only prepares an account or a claim for pods.
+  const isForPods = isKind(candidate, 'ServiceAccount', 'PersistentVolumeClaim')
+  if (users.get(identityOf(candidate))?.some(({ user }) => !isForPods || isWorkload(user))) return true
+  return objects.some((one) => isOperated(one) && stringsIn(one['spec']).includes(candidate.metadata.name))
+}
+
+/** Whether one name is the other with a further character, or with its characters in another order. */
+function differsBySlip(a: string, b: string): boolean {
+  if (Math.abs(a.length - b.length) === 1) return distance(a, b) === 1
+  return [...a].sort().join() === [...b].sort().join() && distance(a, b) === 2
 }
 
 /** Whether one name is the other with further words, as db and shop-db. */

@@ -1,8 +1,8 @@
 /** Finds the names that a chart builds from the name of its release. Nothing outside the chart is likely to create such an object. */
 import type { KubeObject } from '../../api/meta/object.js'
-import { needsOf } from '../needs.js'
 import { isWorkload } from '../objects.js'
 import { type ChartRecording, recordingsOf } from '../recording.js'
+import { needsOf } from '../references.js'
 import { objectsOf } from './plan.js'
 
 /** Charts shorten long names, but keep this much. */

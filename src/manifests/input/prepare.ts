@@ -21,6 +21,7 @@ import { allSteps } from '../steps.js'
 import type { ManifestCheckOptions, SourceLocation } from '../types.js'
 import { assumedNodes } from './assumed-nodes.js'
 import { type Assumption, Assumptions } from './assumptions.js'
+import { findBrokenLinks } from './broken-links.js'
 import { affectsPods, type Entry, entriesOf, isExported } from './entries.js'
 import { type CheckInput, existsAlready } from './gitops.js'
 import { ownNode } from './own-nodes.js'
@@ -48,8 +49,8 @@ const isNode = ({ object }: { readonly object: KubeObject }): boolean => isKind(
 
 const lacksNamespace = ({ manifest }: Entry): boolean => !existsAlready(manifest) && !manifest.object.metadata.namespace
 
-/** Throws 'InvalidManifest'. */
-export function prepare(input: CheckInput, options: ManifestCheckOptions): Prepared {
+/** Rejects with 'InvalidManifest'. */
+export async function prepare(input: CheckInput, options: ManifestCheckOptions): Promise<Prepared> {
   const { manifests, upgradeTo, recording, prunes, deployers, requiresNamespaces } = input
   const { namespace = 'default', kubernetesVersion } = options
   // An application can be empty.
@@ -92,6 +93,7 @@ export function prepare(input: CheckInput, options: ManifestCheckOptions): Prepa
   const spec: RehearsalSpec = {
     kubernetesVersion,
     nodes,
+    links: await findBrokenLinks({ before, after, nodes }),
     hasOwnNodes: own.length > 0,
     ...releases,
     liveReplicas: objectsOf(exported)

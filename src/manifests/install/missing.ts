@@ -1,10 +1,13 @@
 /** Reports workloads whose pods cannot start, because an object that they need does not exist at that time. */
+
+import { nearestNames } from '../../api/links/nearest.js'
+import { keysOf } from '../../api/links/table/configuration.js'
 import type { KubeObject } from '../../api/meta/object.js'
 import { describeObject } from '../../checks/invariants/cluster-state.js'
 import { diagnose, type StuckRule } from '../checks/stuck.js'
 import { deletedBy, deletionClause, writtenBy } from '../input/plan.js'
-import { keysOf, type Need, needsOf } from '../needs.js'
 import { identityOf, isBatch, isKind } from '../objects.js'
+import { type Need, needsOf } from '../references.js'
 import type { Progress } from './progress.js'
 
 /** An object, or a key of one, that pods need and the cluster does not have. */
@@ -20,7 +23,7 @@ function lackOf({ run, step, release, remaining, neverCreated }: Progress, need:
   const identity = identityOf(need.object)
   const found = run.live(need.object)
   const live = found?.metadata.deletionTimestamp ? undefined : found
-  const missingKey = live && need.keys.find((key) => !keysOf(live).includes(key))
+  const missingKey = live && [...need.keys.keys()].find((key) => !keysOf(live).includes(key))
   if (live && !missingKey) return undefined
 
   const what = missingKey ? `the key ${missingKey} of ${name}` : name
@@ -28,7 +31,11 @@ function lackOf({ run, step, release, remaining, neverCreated }: Progress, need:
   const meetsNeed = (object: KubeObject): boolean => identityOf(object) === identity && (!missingKey || keysOf(object).includes(missingKey))
   if (remaining.flatMap(writtenBy).some(meetsNeed))
     return lack('which is created only later', `Create ${name} in an earlier hook or wave, or start the pods later.`)
-  if (missingKey) return lack('which does not have it', 'Add the key, correct its name, or make it optional.')
+  if (missingKey) {
+    const [nearest] = nearestNames(missingKey, keysOf(live))
+    const clause = `which does not have it${nearest ? `, although it has ${nearest.name}` : ''}`
+    return { ...lack(clause, 'Add the key, correct its name, or make it optional.'), field: need.keys.get(missingKey) ?? need.field }
+  }
   if (neverCreated?.has(identity))
     return lack('which Helm had not created yet', `Give the hook its own ${need.object.kind}, as an earlier hook.`)
   const deleted = deletedBy(release.actions).get(identity)

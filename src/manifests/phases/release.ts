@@ -5,15 +5,16 @@ import { controllerReference } from '../../api/meta/owner-references.js'
 import { isHook } from '../../api/meta/release-hooks.js'
 import { describeObject, uidOf } from '../../checks/invariants/cluster-state.js'
 import { ofKind } from '../../checks/invariants/kinds.js'
+import { checkAutoscalers } from '../checks/autoscalers.js'
 import { AvailabilityWatch } from '../checks/availability.js'
-import { checkSelectors } from '../checks/selectors.js'
+import { reportBrokenLinks } from '../checks/links.js'
 import { checkSkew, skewOf } from '../checks/skew.js'
 import { isAssumed } from '../input/assumed-objects.js'
 import { performActions } from '../install/actions.js'
 import { checkNeeds } from '../install/missing.js'
 import type { Progress } from '../install/progress.js'
-import { needsOf } from '../needs.js'
 import { identityOf, isBatch, isKind, isTemporary, numberAt, replicasOf, valueAt } from '../objects.js'
+import { needsOf } from '../references.js'
 import type { Rehearsal } from '../rehearsal.js'
 import { runPhase } from './phase.js'
 
@@ -30,7 +31,7 @@ export async function install(run: Rehearsal): Promise<void> {
     await checkSkew(run, one, hasShrunk ? 'scale-skew' : 'install-skew', { isNote: !hasShrunk })
   }
   await removeTemporary(run)
-  if (!ledger.isOld) await checkSelectors(run)
+  if (!ledger.isOld) await checkLastRelease(run)
   ledger.isOld = false
 }
 
@@ -52,7 +53,12 @@ export async function upgrade(run: Rehearsal): Promise<void> {
     if (old && !old.skew) await checkSkew(run, one, replicasOf(one) < old.replicas ? 'scale-skew' : 'rollout-skew')
   }
   await removeTemporary(run)
-  await checkSelectors(run)
+  await checkLastRelease(run)
+}
+
+async function checkLastRelease(run: Rehearsal): Promise<void> {
+  await checkAutoscalers(run)
+  reportBrokenLinks(run)
 }
 
 /**

@@ -1,53 +1,21 @@
-/** Checks that each Service, disruption budget and autoscaler refers to something that exists, and that each autoscaler can work. */
+/** Checks that each autoscaler can act on its workload. */
 import { findCondition } from '../../api/meta/conditions.js'
 import type { KubeObject } from '../../api/meta/object.js'
 import type { MetricSpec } from '../../api/types/autoscaling-v2.js'
-import type { PodSpec, Service } from '../../api/types/core-v1.js'
+import type { PodSpec } from '../../api/types/core-v1.js'
 import { describeObject } from '../../checks/invariants/cluster-state.js'
-import { containersIn, podMetadataOf, podSpecOf, scales } from '../objects.js'
-import type { TrackedPod } from '../pod-tracker.js'
+import { podSpecOf, scales } from '../objects.js'
 import type { Autoscaler, Rehearsal } from '../rehearsal.js'
-import { budgetKind, hasSelector, selectorOf } from './groups.js'
 
 const targetField = ['spec', 'scaleTargetRef']
 
-export async function checkSelectors(run: Rehearsal): Promise<void> {
+export async function checkAutoscalers(run: Rehearsal): Promise<void> {
   for (const autoscaler of run.autoscalers()) await checkAutoscaler(run, autoscaler)
-  const services = run.cluster.all<KubeObject & Service>('Service').filter(hasSelector)
-  for (const service of services) checkPorts(run, service)
-  // Pod templates count too, because a workload may have no replicas at the moment.
-  const candidates = [...[...run.applied.values()].map(templateAsPod), ...run.pods.all]
-  for (const object of [...services, ...run.cluster.all(budgetKind)]) {
-    if (candidates.some(selectorOf(object))) continue
-    const remedy = 'Correct the selector, unless another program creates or labels its pods.'
-    const message = `${describeObject(object)} selects no pod of the input.`
-    run.ledger.add({ rule: 'selects-nothing', isNote: true, object, field: ['spec', 'selector'], message, remedy })
-  }
-}
-
-/** A workload's pod template, with as much of a pod as a selector reads: the namespace and the labels. */
-const templateAsPod = (workload: KubeObject): TrackedPod =>
-  ({ pod: { metadata: { ...workload.metadata, labels: podMetadataOf(workload).labels } } }) as TrackedPod
-
-/** Notes a Service's named targetPort that none of its pods has. */
-function checkPorts({ pods, ledger }: Rehearsal, object: KubeObject & Service): void {
-  const containers = pods
-    .present()
-    .filter(selectorOf(object))
-    .flatMap(({ pod }) => containersIn(podSpecOf(pod)))
-  if (containers.length === 0) return
-  const names = containers.flatMap(({ ports = [] }) => ports.map(({ name }) => name))
-  for (const [i, { port, targetPort }] of (object.spec?.ports ?? []).entries()) {
-    if (typeof targetPort !== 'string' || names.includes(targetPort)) continue
-    const message = `Port ${port} of ${describeObject(object)} has no endpoints, because none of its pods has a port named ${targetPort}.`
-    const remedy = 'Correct the name, unless an injected container has that port.'
-    ledger.add({ rule: 'selects-nothing', isNote: true, object, field: ['spec', 'ports', i, 'targetPort'], message, remedy })
-  }
 }
 
 async function checkAutoscaler(run: Rehearsal, autoscaler: Autoscaler): Promise<void> {
   const target = [...run.applied.values()].find((one) => scales(autoscaler, one))
-  if (!target) return noteMissingTarget(run, autoscaler)
+  if (!target) return
   const active = findCondition(autoscaler.status?.conditions, 'ScalingActive')
   if (active?.reason === 'AmbiguousSelector') return reportConflict(run, autoscaler, target)
   const hasCustomMetrics = autoscaler.spec.metrics?.some(({ type }) => type !== 'Resource' && type !== 'ContainerResource')
@@ -58,13 +26,6 @@ async function checkAutoscaler(run: Rehearsal, autoscaler: Autoscaler): Promise<
       describeObject(autoscaler),
     )
   if (active?.status === 'False') noteMissingRequest(run, autoscaler, describeObject(target))
-}
-
-function noteMissingTarget({ ledger }: Rehearsal, object: Autoscaler): void {
-  const { kind, name } = object.spec.scaleTargetRef
-  const message = `${describeObject(object)} scales ${kind} ${name}, which is no workload of the input.`
-  const remedy = 'Correct the name, unless it is made elsewhere.'
-  ledger.add({ rule: 'selects-nothing', isNote: true, object, field: targetField, message, remedy })
 }
 
 /** Reports autoscalers that select the same pods. Those of one workload share a finding. */

@@ -1,0 +1,145 @@
+/**
+ * Walks the table of links over the manifests as they are written, and decides which broken links are findings and which are notes.
+ * The input may be a part of a cluster, so a missing target is a finding only if the input shows that it is a mistake.
+ */
+import type { ObjectName } from '../../api/causes/explanation.js'
+import type { LinkView, ResolvedLink } from '../../api/links/link.js'
+import { isClusterScoped } from '../../api/links/nearest.js'
+import { keysOf } from '../../api/links/table/configuration.js'
+import { describeLink, isReportable, linksFrom, typeOf, viewOf } from '../../api/links/walk.js'
+import type { ApiObject, KubeObject } from '../../api/meta/object.js'
+import { messageOf } from '../../base/errors.js'
+import { grouped } from '../../base/lists.js'
+import { describeObject } from '../../checks/invariants/cluster-state.js'
+import { findingId } from '../finding-id.js'
+import { extendsServer, identityOf, isDefinition, isKind, referenceOf } from '../objects.js'
+import { isRehearsed, stubOf } from '../references.js'
+import type { BrokenLink, BrokenLinks, NodeModel } from '../rehearsal-spec.js'
+import { contradictionOf, type Evidence } from './contradictions.js'
+import { asWritten, type Entry, isExported } from './entries.js'
+import { existsAlready } from './gitops.js'
+
+/** The broken links of one object that a message lists. */
+const listedMax = 5
+/** The links of these kinds have the rule `selects-nothing`, which ids of accepted findings contain. */
+const selectingKinds = ['Service', 'policy/PodDisruptionBudget', 'autoscaling/HorizontalPodAutoscaler']
+
+export interface LinkedInput {
+  /** What exists after the installation, and what after the upgrade if there is one. */
+  readonly before: readonly Entry[]
+  readonly after: readonly Entry[]
+  readonly nodes: readonly NodeModel[]
+}
+
+export async function findBrokenLinks({ before, after, nodes }: LinkedInput): Promise<BrokenLinks> {
+  const objects = after.map(withOwnScope)
+  const view = partialView([...objects, ...nodes.map(nodeObject)])
+  const evidence: Evidence = {
+    objects,
+    atOtherTimes: new Map(before.map((entry) => [identityOf(withOwnScope(entry)), 'which the upgrade deletes'])),
+    isExport: after.some(({ manifest }) => isExported(manifest.object)),
+    ownNames: new Set(),
+  }
+  const found: BrokenLink[] = []
+  const unread: BrokenLinks['unread'][number][] = []
+  for (const [i, object] of objects.entries()) {
+    // Another application's check reports its links.
+    if (existsAlready((after[i] as Entry).manifest)) continue
+    try {
+      for (const link of await linksFrom(view, typeOf(object), object)) found.push(...judge(link, evidence))
+    } catch (error) {
+      // No API server has validated the objects yet.
+      unread.push({ object: stubOf(nameIn(object)), problem: messageOf(error) })
+    }
+  }
+  return { found: [...grouped(found, ({ rule, object }) => findingId({ rule, object: referenceOf(object) })).values()].map(merge), unread }
+}
+
+const nameIn = (object: KubeObject): ObjectName => ({ ...referenceOf(object), ...typeOf(object) })
+const noObjects = viewOf([])
+
+/** An entry has the default namespace unless its kind affects pods and is cluster-scoped. */
+function withOwnScope(entry: Entry): KubeObject {
+  const object = asWritten(entry)
+  if (!isClusterScoped(noObjects, typeOf(object)) && !extendsServer(object) && !isDefinition(object)) return object
+  const { namespace: _, ...metadata } = object.metadata
+  return { ...object, metadata }
+}
+
+const nodeObject = ({ name, labels, taints }: NodeModel): KubeObject => ({
+  apiVersion: 'v1',
+  kind: 'Node',
+  metadata: { name, labels },
+  spec: { taints },
+})
+
+/** The keys of an empty Secret or ConfigMap are unknown, because another program fills it. */
+function partialView(objects: readonly KubeObject[]): LinkView {
+  const view = viewOf(objects)
+  return {
+    ...view,
+    isPartial: true,
+    async get<T extends ApiObject>(name: ObjectName) {
+      const found = await view.get<T>(name)
+      const isEmpty = typeof found === 'object' && isKind(stubOf(name), 'Secret', 'ConfigMap') && keysOf(found).length === 0
+      return isEmpty ? 'forbidden' : found
+    },
+  }
+}
+
+/** 'mistake' if the input shows that the link is wrong, and 'doubt' if it may be. Undefined if the target is probably made elsewhere. */
+function verdictOn(link: ResolvedLink, evidence: Evidence): 'mistake' | 'doubt' | undefined {
+  const { wanted, effect, nearest = [] } = link
+  const hasCloseMatch = nearest.some(({ isClose }) => isClose)
+  switch (link.link.by) {
+    case 'name':
+    case 'uid': {
+      const isContradicted = contradictionOf(stubOf(wanted), evidence) !== undefined
+      // A loosely similar name says little about an object that often comes with the cluster, such as a certificate.
+      if (isContradicted && (hasCloseMatch || isUsuallyInInput(wanted))) return 'mistake'
+      return isContradicted || hasCloseMatch || (effect === 'blocks' && isUsuallyInInput(wanted)) ? 'doubt' : undefined
+    }
+    case 'selector':
+      if (hasCloseMatch && !evidence.isExport) return 'mistake'
+      // The result lists an affinity to other pods or nodes as an assumption.
+      return effect === 'note' && wanted.kind === 'Pod' ? 'doubt' : undefined
+    default:
+      // The target is there, or the row has allowed for a partial view.
+      return 'mistake'
+  }
+}
+
+/** An application brings its own Services and workloads, whereas classes, roles and Secrets often come with the cluster. */
+const isUsuallyInInput = ({ kind, namespace }: ObjectName): boolean =>
+  namespace !== '' && !/^(Secret|ConfigMap|Role|Gateway|Resource)/.test(kind)
+
+function judge(link: ResolvedLink, evidence: Evidence): BrokenLink[] {
+  if (!isReportable(link) || (link.effect === 'blocks' && isRehearsed(link.link))) return []
+  const verdict = verdictOn(link, evidence)
+  if (!verdict) return []
+  const { source, fault, wanted, nearest = [] } = link
+  // An object without a target, such as an autoscaler or a role binding, has no effect. The pods still run and serve.
+  const stopsSomething = link.effect === 'blocks' && (link.reason ?? link.link.reason) !== 'NoTarget'
+  const object = stubOf(fault?.object ?? source)
+  const isMissing = link.targets.length === 0 && (link.link.by === 'name' || link.link.by === 'selector')
+  const elsewhere = isMissing ? ` If the ${wanted.kind} is made elsewhere, add it to the manifests of the check.` : ''
+  return [
+    {
+      rule: isKind(object, ...selectingKinds) ? 'selects-nothing' : 'broken-link',
+      object,
+      field: fault?.path ?? link.path,
+      isNote: verdict === 'doubt' || !stopsSomething,
+      message: `In ${describeObject(stubOf(source))}, ${describeLink(link)}.`,
+      remedy: `Correct the field${nearest.length > 0 || isMissing ? ', or what it should lead to' : ''}.${elsewhere}`,
+    },
+  ]
+}
+
+/** An object has one finding for each rule. It has the place of the first link, and lists the others. */
+function merge(all: readonly BrokenLink[]): BrokenLink {
+  const ordered = all.toSorted((a, b) => Number(a.isNote) - Number(b.isNote))
+  // Several requests can fail at one field, as at a NetworkPolicy's rule.
+  const messages = [...grouped(ordered, ({ field }) => JSON.stringify(field)).values()].map(([first]) => first?.message)
+  const more = messages.length > listedMax ? [`${messages.length - listedMax} more of its links are broken.`] : []
+  return { ...(ordered[0] as BrokenLink), message: [...messages.slice(0, listedMax), ...more].join(' ') }
+}

@@ -1,0 +1,84 @@
+/** Reads from the table of links which objects a manifest names, and which of them its pods cannot start without. */
+import type { Link, MemberLink, NameLink, Site, Type } from '../api/links/link.js'
+import { isClusterScoped } from '../api/links/nearest.js'
+import { atSite, keyOfType, nameOf, sitesOf, textBeside } from '../api/links/sites.js'
+import { links } from '../api/links/table/catalog.js'
+import { typeOf, viewOf } from '../api/links/walk.js'
+import type { KubeObject } from '../api/meta/object.js'
+import { identityOf } from './objects.js'
+import type { FieldPath } from './types.js'
+
+export interface Need {
+  /** A minimal object with the needed kind and name. It can be created as it is, except for a claim, which lacks its spec. */
+  readonly object: KubeObject
+  /** The keys that pods read from it, if it is a Secret or a ConfigMap, each with the field that names it. */
+  readonly keys: ReadonlyMap<string, FieldPath>
+  /** The workload's reference to it. */
+  readonly field: FieldPath
+}
+
+/** The kinds that a check can assume for a pod, each with the fields that such an object must have. */
+const standIns: ReadonlyMap<string, (site: Site) => object> = new Map([
+  ...['ServiceAccount', 'Secret', 'ConfigMap', 'PersistentVolumeClaim'].map((kind) => [`/${kind}`, (_: Site): object => ({})] as const),
+  ['node.k8s.io/RuntimeClass', () => ({ handler: 'runc' })],
+  ['scheduling.k8s.io/PriorityClass', ({ pod }) => ({ value: pod?.priority ?? 0 })],
+])
+
+/** It knows the scope of the built-in kinds. */
+const noObjects = viewOf([])
+
+/** An object with only a kind and a name. */
+export const stubOf = ({ group, kind, namespace, name }: Type & { readonly namespace: string; readonly name: string }): KubeObject => ({
+  apiVersion: group ? `${group}/v1` : 'v1',
+  kind,
+  metadata: { ...(namespace && { namespace }), name },
+})
+
+interface Reference {
+  readonly link: NameLink | MemberLink
+  readonly site: Site
+  readonly target: KubeObject
+}
+
+function referencesIn(object: KubeObject, rows: readonly Link[]): Reference[] {
+  const source = nameOf(typeOf(object), object)
+  return rows.flatMap((link) => {
+    if (link.by !== 'name' && link.by !== 'key') return []
+    return sitesOf(link, source, object).flatMap((site): Reference[] => {
+      const type = atSite(link.to, site)
+      const name = 'of' in link ? textBeside(site, link.of) : site.value
+      if (!type || typeof name !== 'string' || typeof site.value !== 'string') return []
+      const namespace = isClusterScoped(noObjects, type) ? '' : (atSite(link.namespace, site) ?? source.namespace)
+      return [{ link, site, target: stubOf({ ...type, namespace, name }) }]
+    })
+  })
+}
+
+/** The objects that any field of this one names, as stubs. */
+export const namedBy = (object: KubeObject): KubeObject[] => referencesIn(object, links).map(({ target }) => target)
+
+/** Whether the row leads from a pod to an object that a check can assume. The simulated pod then shows whether such a link is broken. */
+export const isRehearsed = (link: Link): boolean =>
+  link.from === 'pods' && (link.by === 'name' || link.by === 'key') && typeof link.to === 'object' && standIns.has(keyOfType(link.to))
+
+const rehearsed = links.filter(isRehearsed)
+
+/** Those without which the API server refuses a pod come first. */
+export function needsOf(workload: KubeObject): Need[] {
+  const required = referencesIn(workload, rehearsed).filter(({ link, site }) => atSite(link.effect, site) === 'blocks')
+  const keys = required.filter(({ link }) => link.by === 'key')
+  const isForAdmission = ({ link }: Reference): number => Number(link.neededFor === 'admission')
+  return required
+    .filter(({ link }) => link.by === 'name')
+    .sort((a, b) => isForAdmission(b) - isForAdmission(a))
+    .map((reference) => {
+      const { site, target } = reference
+      const field = isForAdmission(reference) ? site.path : site.path.slice(0, -1)
+      const own = keys.filter((key) => identityOf(key.target) === identityOf(target) && field.every((step, i) => key.site.path[i] === step))
+      return {
+        object: { ...target, ...standIns.get(keyOfType(typeOf(target)))?.(site) },
+        keys: new Map(own.map((key) => [String(key.site.value), key.site.path])),
+        field,
+      }
+    })
+}
