@@ -53,6 +53,16 @@ t.test('a cluster with two API servers', { timeout: 300_000 }, async (t) => {
     await t.rejects(cluster.why('deploy/web', { field: 3 }), { code: 'InvalidOption' })
   })
 
+  await t.test('a collected object names the namespace of the owner that it meant', async (t) => {
+    const { body: owner } = await send('kubectl', 'POST', '/api/v1/namespaces/kube-public/configmaps', { metadata: { name: 'org' } })
+    const ownerReferences = [{ apiVersion: 'v1', kind: 'ConfigMap', name: 'org', uid: owner.metadata.uid }]
+    await send('kubectl', 'POST', configMaps, { metadata: { name: 'copy', ownerReferences } })
+    await until('it is collected', async () => (await send('kubectl', 'GET', `${configMaps}/copy`, undefined)).status === 404)
+    const { stuck, blockers } = await cluster.why('cm/copy')
+    t.notOk(stuck)
+    t.match(blockers, [{ field: 'metadata.ownerReferences', nearest: [{ object: { namespace: 'kube-public', name: 'org' } }] }])
+  })
+
   await t.test("an outside client's link is inferred, and cannot be made a recorded one", async (t) => {
     const { body: parent } = await send('kubectl', 'POST', configMaps, { metadata: { name: 'parent' } })
     const source = { group: '', kind: 'ConfigMap', namespace: 'default', ...parent.metadata, change: 'added' }

@@ -108,8 +108,10 @@ export function nearestLabels(queries: readonly LabelQuery[], objects: readonly 
 
 function missOf(
   query: readonly LabelRequirement[],
-  { object, labels = {} }: Labelled,
+  { object, labels: given }: Labelled,
 ): { rank: number; object: ObjectName; has: string } | undefined {
+  // A manifest can have `labels: null`.
+  const labels = given ?? {}
   const [failed, another] = query.filter((one) => !matchesLabels([one], labels))
   if (!failed || another) return undefined
   const { key, values, operator } = failed
@@ -118,7 +120,7 @@ function missOf(
   const isWanted = operator !== '!=' && operator !== 'notin' && operator !== '!'
   if (value !== undefined && !isWanted) return { rank: 2, object, has: `has ${key}=${value}, which ${wanted} excludes` }
   if (value !== undefined)
-    return { rank: rankOf(nearestNames(value, values)[0], 3), object, has: `has ${key}=${value} instead of ${wanted}` }
+    return { rank: rankOf(nearestNames(String(value), values.map(String))[0], 3), object, has: `has ${key}=${value} instead of ${wanted}` }
   const keys = Object.keys(labels).filter((one) => values.length === 0 || values.includes(labels[one] ?? ''))
   const [similar] = nearestNames(key, keys)
   const other = similar?.name ?? (values.length > 0 ? keys.find((one) => !query.some((asked) => asked.key === one)) : undefined)

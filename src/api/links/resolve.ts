@@ -36,7 +36,8 @@ async function resolveName(view: LinkView, link: NameLink, site: Site, wanted: O
     if (typeof link.to === 'function' && view.types?.().every((one) => keyOfType(one) !== keyOfType(wanted)))
       return { ...base, ...(await unknownKind(view, wanted, text)) }
     const nearest = uid ? await withUid(view, wanted, uid, []) : await nearestObjects(view, wanted)
-    return { ...base, state: 'broken', problem: `names ${text}, which does not exist`, nearest }
+    const scope = uid && nearest.some(({ differs }) => differs === 'namespace') ? ' here' : ''
+    return { ...base, state: 'broken', problem: `names ${text}, which does not exist${scope}`, nearest }
   }
   if (!uid || !found.metadata.uid || uid === found.metadata.uid) return { ...base, state: 'ok', targets: [wanted] }
   const namesake: Candidate = { object: wanted, differs: 'uid', text: 'the present one of that name has another uid', isClose: false }
@@ -136,7 +137,8 @@ async function podTemplates(view: LinkView, namespace: string): Promise<Labelled
     if (path[0] !== 'spec') continue
     const type = typeOfKey(key)
     for (const one of (await view.list(type, namespace, 'hint')) ?? [])
-      if (!isPartOfWorkload(one)) found.push({ object: nameOf(type, one), labels: valueAt(one, [...path, 'metadata', 'labels']) as Labels })
+      if (!isPartOfWorkload(one))
+        found.push({ object: nameOf(type, one), labels: valueAt(one, [...path, 'metadata', 'labels']) as Labels | undefined })
   }
   return found
 }

@@ -49,10 +49,14 @@ export const isReportable = ({ state, effect, nearest = [] }: ResolvedLink): boo
   state === 'broken' && (effect !== 'optional' || nearest.some(({ isClose }) => isClose))
 
 /** What is wrong with a broken link, as in 'spec.x names Secret dv, which does not exist, so its pods cannot start (Secret db has ...)'. */
-export function describeLink({ field, problem, effect, link, nearest = [] }: ResolvedLink): string {
-  const consequence = link.consequence && (effect === 'blocks' || link.effect === effect) ? `, so ${link.consequence}` : ''
-  return `${field} ${problem}${consequence}${nearest.length > 0 ? ` (${nearest.map(({ text }) => text).join('; ')})` : ''}`
+export function describeLink(link: ResolvedLink): string {
+  const { field, problem, nearest = [] } = link
+  return `${field} ${problem}${consequenceOf(link)}${nearest.length > 0 ? ` (${nearest.map(({ text }) => text).join('; ')})` : ''}`
 }
+
+/** Such as ', so its pods cannot start'. Empty where this occurrence has a milder effect than its row describes. */
+export const consequenceOf = ({ link, effect }: ResolvedLink): string =>
+  link.consequence && (effect === 'blocks' || link.effect === effect) ? `, so ${link.consequence}` : ''
 
 export const typeOf = ({ apiVersion, kind }: Pick<ApiObject, 'apiVersion' | 'kind'>): Type => ({ group: groupOf(apiVersion), kind })
 

@@ -1,5 +1,6 @@
 /** Finds what an object waits for, and what those objects wait for in turn, from the cluster's present state. */
 import { objectText } from '../../links/resolve.js'
+import { fieldText } from '../../links/sites.js'
 import type { ApiObject } from '../../meta/object.js'
 import type { Blocker, Explanation, ObjectName } from '../explanation.js'
 import { alike, isNote } from '../format.js'
@@ -106,10 +107,11 @@ function citation({ object, cites }: Finding): string {
 
 function referenceOf(finding: Finding): Pick<Blocker, 'field' | 'referrer' | 'nearest'> {
   const link = finding.cites ?? finding.describes
-  const { field, nearest = [] } = link ?? finding
+  const { nearest = [] } = link ?? finding
+  const [field, referrer] = link?.fault ? [fieldText(link.fault.path), link.fault.object] : [(link ?? finding).field, link?.source]
   return {
     ...(field && { field }),
-    ...(link && historyKey(link.source) !== historyKey(finding.object) && { referrer: link.source }),
+    ...(referrer && historyKey(referrer) !== historyKey(finding.object) && { referrer }),
     ...(nearest.length > 0 && { nearest: nearest.map(({ object, text }) => ({ object, text })) }),
   }
 }

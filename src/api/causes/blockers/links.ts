@@ -2,7 +2,7 @@
 import type { Link, ResolvedLink } from '../../links/link.js'
 import { valueAt } from '../../links/sites.js'
 import { containerAt } from '../../links/table/pod-parts.js'
-import { describeLink, isReportable, linksFrom } from '../../links/walk.js'
+import { consequenceOf, describeLink, isReportable, linksFrom } from '../../links/walk.js'
 import { conditionIs } from '../../meta/conditions.js'
 import type { ApiObject } from '../../meta/object.js'
 import { isPodTerminal } from '../../pods/phase.js'
@@ -31,10 +31,9 @@ function lackOf(link: ResolvedLink): Finding | undefined {
 export function brokenLink(link: ResolvedLink, stuck: boolean = link.effect === 'blocks'): Finding {
   const finding = { object: link.source, reason: reasonOf(link), ...(stuck ? { stuck } : { note: true as const }) }
   const lack = lackOf(link)
-  if (!lack) return { ...finding, message: `has a broken reference: ${describeLink(link)}`, describes: link, setIn: link.field }
-  const { consequence, effect } = link.link
-  const follows = consequence && (link.effect === 'blocks' || link.effect === effect) ? `, so ${consequence}` : ''
-  return { ...finding, message: `has a broken reference${follows}`, blockers: [stuck ? lack : { ...lack, stuck, awaits: [] }] }
+  const setIn = link.fault ? {} : { setIn: link.field }
+  if (!lack) return { ...finding, message: `has a broken reference: ${describeLink(link)}`, describes: link, ...setIn }
+  return { ...finding, message: `has a broken reference${consequenceOf(link)}`, blockers: [stuck ? lack : { ...lack, stuck, awaits: [] }] }
 }
 
 /** What the objects that the link names wait for, or what they lack. */
