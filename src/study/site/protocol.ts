@@ -21,6 +21,8 @@ export interface Site {
   readonly own: readonly SiteLesson[]
   readonly lessons: readonly SiteLesson[]
   readonly labs: readonly SiteLesson[]
+  /** The page that describes what a lab's code can call, as Markdown. */
+  readonly api: string
 }
 
 /** In the recommended order. */

@@ -61,10 +61,12 @@ export function isPaused({ rules }: World, name: string): boolean {
 }
 
 /** Monitors and the scenario do not use the network. */
-export const isBetweenActors = ({ type, from, to }: Message): boolean => type !== 'monitor' && from !== scenarioName && to !== scenarioName
+type Route = Pick<Message, 'type' | 'from' | 'to'>
+
+export const isBetweenActors = ({ type, from, to }: Route): boolean => type !== 'monitor' && from !== scenarioName && to !== scenarioName
 
 /** Whether a partition, chosen or injected by the scenario, lies between the sender and the receiver. */
-export function isCut({ partition, rules }: Pick<World, 'partition' | 'rules'>, message: Message): boolean {
+export function isCut({ partition, rules }: Pick<World, 'partition' | 'rules'>, message: Route): boolean {
   const { from, to } = message
   if ((!partition && rules.length === 0) || !isBetweenActors(message)) return false
   if (partition && partition.side.includes(from) !== partition.side.includes(to)) return true

@@ -7,6 +7,7 @@ import { keepTrace } from '../../trace/recorder.js'
 import { presentationOf } from '../definition.js'
 import type { SystemDefinition } from '../types.js'
 import { type ExplainOptions, explain } from './explain/explain.js'
+import { stepViewsWithFaults } from './explain/steps.js'
 import { checkIsolation } from './isolation.js'
 import { idsTo, type Model, type ModelOptions, type Position, pathTo, withModel } from './model.js'
 import type { ModelRun } from './protocol.js'
@@ -15,7 +16,7 @@ import { continued, RunOn } from './run-on.js'
 import { complete, follow, parseSchedule } from './runs.js'
 import { verdictOf } from './single-run.js'
 import { visibleOf } from './transition.js'
-import { actorViews, choiceView, flightViews, readerView, stepViews } from './view.js'
+import { actorViews, choiceView, flightViews, networkView, readerView } from './view.js'
 
 export interface PlayOptions extends Omit<ModelOptions, 'seed' | 'merge'>, ExplainOptions {
   /** Seeds the actors' random numbers. Default '1'. */
@@ -62,10 +63,11 @@ function runView(model: Model, position: Position): ModelRun {
     seed,
     schedule: idsTo(position).join(','),
     hash: hashOf(position),
-    steps: stepViews(model.definition, position),
+    steps: stepViewsWithFaults(model.definition, position),
     at: world.now,
     actors: actorViews(model.definition, position),
     inFlight: flightViews(model.definition, world),
+    ...networkView(position),
     budget: world.budget,
     choices: position.choices.map((choice) => readerView(model.definition, choice, world)),
     interruptions: previous

@@ -141,6 +141,12 @@ export interface ModelRun {
   readonly actors: readonly ActorView[]
   /** The messages that were sent but not yet delivered. */
   readonly inFlight: readonly MessageView[]
+  /** The message between actors that the last step delivered, dropped or duplicated. */
+  readonly lastMessage?: MessageView
+  /** The casts between actors that the last step sent, and that a partition or the scenario's `drop()` lost at once. */
+  readonly lost?: readonly MessageView[]
+  /** The links between actors that a partition cuts. */
+  readonly cuts?: readonly (readonly [from: string, to: string])[]
   /** The faults that may still be chosen. */
   readonly budget: Budget
   /** What can happen next. The first is the default. Empty when the run is over. */

@@ -5,12 +5,12 @@ import { encodeValue, inlineValue, shorten, stateCharsMax } from '../../trace/va
 import { unpack } from '../packing.js'
 import type { SystemDefinition } from '../types.js'
 import { canonical } from '../values.js'
-import type { Choice } from './choices.js'
+import { type Choice, isBetweenActors, isCut } from './choices.js'
 import { hiddenChanges, isHiddenChoice, isHiddenMessage, splitValues } from './hidden.js'
 import { isOption, type Message } from './message.js'
 import { type Position, pathTo } from './model.js'
 import type { Effect } from './process.js'
-import type { ActorView, ChoiceView, MessageView } from './protocol.js'
+import type { ActorView, ChoiceView, MessageView, ModelRun } from './protocol.js'
 import { visibleOf } from './transition.js'
 import type { World } from './world.js'
 
@@ -100,6 +100,18 @@ export const stepViews = (definition: SystemDefinition, end: Position): ChoiceVi
 
 export const flightViews = (definition: SystemDefinition, { network }: World): MessageView[] =>
   network.map(({ message }) => ({ ...messageView(message), ...(isHiddenMessage(definition, message) && { isHidden: true }) }))
+
+/** What the network did in the last step, and its partitions. */
+export function networkView({ world, choice, events }: Position): Pick<ModelRun, 'lastMessage' | 'lost' | 'cuts'> {
+  const names = world.slots.slice(0, -1).map(({ name }) => name)
+  const inFlight = new Set(world.network.map(({ serial }) => serial))
+  const gone = events.flatMap((event) => (event.type === 'sent' && !inFlight.has(event.serial) ? [event.message] : []))
+  return {
+    ...(choice?.flight && isBetweenActors(choice.flight.message) && { lastMessage: messageView(choice.flight.message) }),
+    lost: gone.filter((message) => message.type === 'cast' && isBetweenActors(message)).map(messageView),
+    cuts: names.flatMap((from) => names.filter((to) => isCut(world, { type: 'cast', from, to })).map((to) => [from, to] as const)),
+  }
+}
 
 export function actorViews(definition: SystemDefinition, { world, previous }: Position): ActorView[] {
   const asJson = (values: object): ActorView['state'] => JSON.parse(encodeValue(values, stateCharsMax))

@@ -1,5 +1,6 @@
 /** The files of a study site: those that build.mjs bundled, and the lessons. */
 
+import { readFile } from 'node:fs/promises'
 import { resolve } from 'node:path'
 import { CodedError } from '../../../base/errors.js'
 import { readAssetFolder } from '../../../dashboard/drivers/assets.js'
@@ -57,5 +58,6 @@ export async function readSite(files: readonly string[]): Promise<Site> {
     own,
     lessons: readLessons().filter(isKept),
     labs: await Promise.all(labs.filter(isKept).map(({ name }) => readPage(studyFile(`labs/${name}.mjs`)))),
+    api: await readFile(studyFile('labs/api.md'), 'utf8'),
   }
 }

@@ -1,4 +1,5 @@
-/** Each actor with its state. What the last step changed is marked. */
+/** Each actor with its state. What the last step changed is marked, and so are the actors involved in a failure, which come first. */
+import { Badge } from '../../../dashboard/ui/components/basics.js'
 import type { ActorView, ModelRun } from '../../../user-actors/model/protocol.js'
 import { ChoiceButton } from './choices.js'
 import type { Session } from './session.js'
@@ -10,11 +11,14 @@ interface Props {
 }
 
 export function Actors({ run, session }: Props) {
+  const rank = ({ name }: ActorView): number => (session.involved.includes(name) ? 0 : 1)
   return (
     <ul class="actors" aria-label="Actors">
-      {run.actors.map((actor) => (
-        <Actor key={actor.name} actor={actor} run={run} session={session} />
-      ))}
+      {run.actors
+        .toSorted((a, b) => rank(a) - rank(b))
+        .map((actor) => (
+          <Actor key={actor.name} actor={actor} run={run} session={session} />
+        ))}
     </ul>
   )
 }
@@ -22,11 +26,18 @@ export function Actors({ run, session }: Props) {
 function Actor({ actor: { name, up, state, changed }, run, session }: Props & { actor: ActorView }) {
   const choices = run.choices.filter(({ actor, type }) => actor === name && (type === 'crash' || type === 'restart'))
   const keys = [...new Set([...Object.keys(state), ...changed])]
+  const isInvolved = session.involved.includes(name)
   return (
-    <li class={`actor ${up ? 'ok' : 'bad down'}`} aria-label={name} aria-current={run.steps.at(-1)?.actor === name}>
+    <li
+      data-marked={isInvolved}
+      class={`actor ${up ? 'ok' : 'bad down'}`}
+      aria-label={name}
+      aria-current={run.steps.at(-1)?.actor === name}
+    >
       <div class="actor-name">
         <span class="dot" />
         <strong class="clip">{name}</strong>
+        {isInvolved && <Badge tone="bad">involved</Badge>}
         {!up && <span class="toned">down</span>}
         {choices.map((choice) => (
           <ChoiceButton key={choice.type} choice={choice} session={session} />

@@ -22,7 +22,8 @@ const faults: readonly string[] = ['drop', 'duplicate', 'crash', 'partition']
 /** The options of `system.choose()` are messages from the scenario to itself. */
 const isOption = ({ id }: ChoiceView): boolean => id.startsWith('scenario>scenario:')
 
-function labelOf({ id, type }: ChoiceView): string {
+function labelOf({ id, type, isHidden }: ChoiceView): string {
+  if (isHidden) return 'Continue'
   if (type === 'partition') return id.replace('partition:', '').replaceAll('+', ', ')
   return id === 'end' ? 'End' : labels[type]
 }
@@ -44,10 +45,13 @@ export function ChoiceButton({ choice, session, interrupts = false }: { choice: 
 }
 
 export function Choices({ run, session }: Props) {
-  const { verdict, choices, interruptions } = run
+  const { verdict, interruptions } = run
+  const choices = run.choices.filter(({ isHidden }) => !isHidden)
+  // The grader's own steps look alike, so only the next one is offered.
+  const hidden = run.choices.filter(({ isHidden }) => isHidden).slice(0, 1)
   const ofType = (wanted: ChoiceView['type']) => choices.filter(({ type }) => type === wanted)
   const sections = [
-    { title: 'Scenario', rows: choices.filter(isOption) },
+    { title: 'Scenario', rows: [...choices.filter(isOption), ...hidden] },
     { title: 'Timers', rows: ofType('timer') },
     { title: 'During the last step', rows: interruptions },
     { title: 'Network', rows: ofType('heal') },
@@ -91,7 +95,7 @@ function Messages({ run: { inFlight, choices, budget }, session }: Props) {
     .map((kind) => `${budget[kind]} ${budget[kind] === 1 ? kind.replace(/(?<=sh)es$|s$/, '') : kind}`)
   const rows = inFlight
     .map((message, index) => ({ message, choices: choices.filter((choice) => choice.message === index) }))
-    .filter((row) => !row.choices.some(isOption))
+    .filter((row) => !row.message.isHidden && !row.choices.some(isOption))
   return (
     <section aria-label="Messages in flight">
       <h3>

@@ -1,5 +1,7 @@
 /** A lab's score, and the choice of the test that the player shows. */
 import './grade.css'
+import type { ComponentChildren } from 'preact'
+import { useLayoutEffect, useRef } from 'preact/hooks'
 import { scoreOf } from '../../labs/score.js'
 import type { LabOutline } from '../protocol.js'
 import { outcomes } from './outcomes.js'
@@ -13,9 +15,11 @@ interface Props {
 
 const sum = (numbers: readonly number[]): number => numbers.reduce((total, one) => total + one, 0)
 
-export function Grade({ lab: { tests }, session }: Props) {
+export function Grade({ lab: { tests }, session, onChoose }: Props & { onChoose(test: number): void }) {
   const { busy, grade, test: shown, checkedRuns = 0 } = session.state.value
   const results = grade?.results ?? []
+  const strip = useRef<HTMLElement>(null)
+  useLayoutEffect(() => void strip.current?.querySelector('[aria-current=true]')?.scrollIntoView({ block: 'nearest' }), [grade, shown])
   if (busy === 'check')
     return (
       <div class="notice accent">
@@ -27,7 +31,7 @@ export function Grade({ lab: { tests }, session }: Props) {
   const rows = tests.flatMap((test, i) => (results[i] ? [{ ...test, ...results[i], score: scoreOf(test.points, results[i]) }] : []))
   const [score, maxScore] = [sum(rows.map((row) => row.score)), sum(rows.map((row) => row.points))]
   return (
-    <section class={`grade ${score === maxScore ? 'ok' : 'warn'}`} aria-label="Grade">
+    <section ref={strip} class={`grade ${score === maxScore ? 'ok' : 'warn'}`} aria-label="Grade">
       <header>
         <output aria-label="Score">
           {score} of {maxScore} points
@@ -35,7 +39,7 @@ export function Grade({ lab: { tests }, session }: Props) {
         {score === maxScore ? <NextLink session={session} /> : <span class="muted small">Choose a test to see its run</span>}
       </header>
       {rows.map((row, index) => (
-        <button key={row.name} type="button" title={row.summary} aria-current={index === shown} onClick={() => session.showTest(index)}>
+        <button key={row.name} type="button" title={row.summary} aria-current={index === shown} onClick={() => onChoose(index)}>
           <span class="clip">{row.name}</span>
           <span class={`${outcomes[row.outcome].tone} toned number`}>
             {row.outcome} {row.score}/{row.points}
@@ -51,12 +55,12 @@ export function Grade({ lab: { tests }, session }: Props) {
   )
 }
 
-export function TestPicker({ lab: { tests }, session }: Props) {
+export function TestPicker({ lab: { tests }, session, children }: Props & { children: ComponentChildren }) {
   const { test, grade } = session.state.value
   const result = grade?.code === session.code ? grade.results[test] : undefined
   return (
     <>
-      <label class="test-picker muted">
+      <div class="test-picker muted">
         Test
         <select aria-label="Test" value={test} onChange={(event) => session.showTest(event.currentTarget.selectedIndex)}>
           {tests.map(({ name }, index) => (
@@ -65,7 +69,8 @@ export function TestPicker({ lab: { tests }, session }: Props) {
             </option>
           ))}
         </select>
-      </label>
+        {children}
+      </div>
       {result && result.outcome !== 'passed' && !result.counterexample && <div class="notice warn">{result.summary}</div>}
     </>
   )

@@ -1,4 +1,5 @@
 /** What has happened: a sequence diagram, the list of steps, a failure's summary, or the timeline of a history that is not linearizable. */
+import type { ComponentChildren } from 'preact'
 import { useLayoutEffect, useRef, useState } from 'preact/hooks'
 import { TraceViewer } from '../../../trace/viewer/viewer.js'
 import type { ModelRun } from '../../../user-actors/model/protocol.js'
@@ -11,13 +12,20 @@ interface Props {
   session: Session
 }
 
-export function History({ run, session, isStale }: Props & { isStale: boolean }) {
-  const operations = run.verdict?.operations
-  const { explanation, path } = session.state.value
+interface HistoryProps extends Props {
+  isStale: boolean
+  /** Views that have no room of their own in this layout, by name. Their tabs come first. */
+  panels?: Readonly<Record<string, ComponentChildren>>
+}
+
+export function History({ run, session, isStale, panels = {} }: HistoryProps) {
+  const { failure, path } = session.state.value
+  const operations = failure?.verdict?.operations
+  const explanation = failure?.explanation
   const isFolded = explanation !== undefined && explanation.steps.length < path.length
-  const tabs = [...(operations ? ['Timeline'] : []), 'Diagram', 'Steps', ...(explanation ? ['Summary'] : [])]
+  const tabs = [...Object.keys(panels), ...(operations ? ['Timeline'] : []), 'Diagram', 'Steps', ...(explanation ? ['Summary'] : [])]
   const [chosen, setTab] = useState('')
-  const tab = tabs.includes(chosen) ? chosen : isFolded && !operations ? 'Summary' : tabs[0]
+  const tab = tabs.includes(chosen) ? chosen : isFolded && tabs[0] === 'Diagram' ? 'Summary' : (tabs[0] as string)
   const changeSeed = (event: SubmitEvent): void => {
     event.preventDefault()
     void session.restart(String(new FormData(event.target as HTMLFormElement).get('seed')).trim() || '1')
@@ -41,6 +49,7 @@ export function History({ run, session, isStale }: Props & { isStale: boolean })
           </output>
         </form>
       </header>
+      {panels[tab]}
       {tab === 'Timeline' && operations && <Timeline operations={operations} />}
       {tab === 'Diagram' && <Diagram run={run} />}
       {tab === 'Steps' && <Steps run={run} session={session} />}

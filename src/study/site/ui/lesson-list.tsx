@@ -1,15 +1,18 @@
-/** The first page. */
+/** The first page: the lessons and labs as a course, in the order of their catalogs. */
+import type { ComponentChildren } from 'preact'
 import { Badge } from '../../../dashboard/ui/components/basics.js'
 import { href } from '../../../dashboard/ui/lib/router.js'
 import type { Lesson } from '../../lesson-file.js'
-import type { Site } from '../protocol.js'
+import { pagesOf, type Site } from '../protocol.js'
 import { readDraft } from './drafts.js'
 import { Markdown, splitLead } from './markdown.js'
 
 /** Opens the student's edit, if there is one. */
 export const lessonHref = (name: string): string => href('lesson', { name, use: readDraft(name) === undefined ? undefined : 'edited' })
 
-export function LessonList({ site: { own, lessons, labs } }: { site: Site }) {
+export function LessonList({ site }: { site: Site }) {
+  const { own, lessons, labs } = site
+  const [first] = pagesOf(site)
   return (
     <div class="home">
       <header>
@@ -19,10 +22,23 @@ export function LessonList({ site: { own, lessons, labs } }: { site: Site }) {
           crash actors until something breaks. Then edit the code, and let the model checker try to break it again. In a lab, you write the
           protocol and a grader plays the network.
         </p>
+        {first && (
+          <p>
+            <a class="next" href={lessonHref(first.name)}>
+              Start the course
+            </a>
+          </p>
+        )}
       </header>
-      {own.length > 0 && <Lessons title="Course lessons" lessons={own} />}
-      <Lessons title={own.length > 0 ? 'More lessons' : 'Lessons'} lessons={lessons} />
-      {labs.length > 0 && <Lessons title="Labs" lessons={labs} />}
+      <Lessons title="Course lessons" lessons={own} />
+      <div class="course">
+        <Lessons title={own.length > 0 ? 'More lessons' : 'Lessons'} lessons={lessons}>
+          First, find and fix one bug in each.
+        </Lessons>
+        <Lessons title="Labs" lessons={labs}>
+          Then write whole protocols. <a href={href('api')}>What your code can call</a>
+        </Lessons>
+      </div>
       <section aria-label="Watch Troupe's own code">
         <h3>Watch Troupe's own code</h3>
         <div class="tiles">
@@ -51,23 +67,25 @@ export function LessonList({ site: { own, lessons, labs } }: { site: Site }) {
   )
 }
 
-function Lessons({ title, lessons }: { title: string; lessons: readonly Lesson[] }) {
+function Lessons({ title, lessons, children }: { title: string; lessons: readonly Lesson[]; children?: ComponentChildren }) {
+  if (lessons.length === 0) return null
   return (
     <section aria-label={title}>
-      <h3>{title}</h3>
-      <div class="tiles">
-        {lessons.map(({ name, title, question }) => {
-          const isEdited = readDraft(name) !== undefined
-          return (
-            <a key={name} class="card tile" href={lessonHref(name)}>
+      <h3>
+        {title} <span class="muted">{children}</span>
+      </h3>
+      <ol class="card syllabus">
+        {lessons.map(({ name, title, question }) => (
+          <li key={name}>
+            <a href={lessonHref(name)}>
               <strong>
-                {title} {isEdited && <Badge tone="accent">Edited</Badge>}
+                {title} {readDraft(name) !== undefined && <Badge tone="accent">Edited</Badge>}
               </strong>
               <Markdown text={splitLead(question)[0]} />
             </a>
-          )
-        })}
-      </div>
+          </li>
+        ))}
+      </ol>
     </section>
   )
 }

@@ -1,9 +1,10 @@
-/** A lesson or lab: its story and code on the left, and the run on the right. */
+/** A lesson or lab: its story and code on the left, and the run on the right. Either can fill the window. */
 import './lesson.css'
 import { useLayoutEffect, useMemo, useState } from 'preact/hooks'
 import { Card, Dialog } from '../../../dashboard/ui/components/basics.js'
 import { Diff } from '../../../dashboard/ui/components/diff.js'
-import type { Params } from '../../../dashboard/ui/lib/router.js'
+import { useShortcuts } from '../../../dashboard/ui/lib/keyboard.js'
+import { href, type Params } from '../../../dashboard/ui/lib/router.js'
 import { useStore } from '../../../dashboard/ui/lib/store.js'
 import type { SiteLesson } from '../protocol.js'
 import { CodeCard } from './code-card.js'
@@ -13,6 +14,12 @@ import { Player } from './player.js'
 import { Session } from './session.js'
 
 const layouts = { both: 'Both', code: 'Code', run: 'Run' }
+const layoutTitles: Readonly<Record<string, string>> = {
+  both: 'Show the code and the run (Esc)',
+  code: 'Fill the window with the code (c)',
+  run: 'Fill the window with the run (f)',
+  task: 'Show the whole task beside the run',
+}
 /** A lab's task is long, so it can take the code's place beside the run. */
 const labLayouts = { ...layouts, task: 'Task' }
 
@@ -22,33 +29,68 @@ export function LessonPage({ lesson, next, params }: { lesson: SiteLesson; next:
   // A lesson without a page has only what its system declares.
   const header = run?.trace.header
   const [layout, setLayout] = useState('both')
+  const [keepsStory, setKeepsStory] = useState(false)
+  const fillsWindow = layout === 'code' || layout === 'run'
+  const toggle = (name: string) => () => setLayout(layout === name ? 'both' : name)
+  useShortcuts({ c: toggle('code'), f: toggle('run') })
+  // Unlike a shortcut, Esc also works on the slider and the other fields.
+  useLayoutEffect(() => {
+    const onKey = ({ key, target, defaultPrevented }: KeyboardEvent): void => {
+      if (key === 'Escape' && !defaultPrevented && !(target as Element).closest('dialog')) setLayout('both')
+    }
+    if (fillsWindow) addEventListener('keydown', onKey)
+    return () => removeEventListener('keydown', onKey)
+  }, [fillsWindow])
+  const showTest = (test: number): void => {
+    if (layout === 'code') setLayout('run')
+    void session.showTest(test)
+  }
   useLayoutEffect(() => {
     void session.open()
     return () => session.stop()
   }, [session])
   return (
     <>
-      <div class="lesson-head">
+      <div class="lesson-head" data-fills-window={fillsWindow}>
         <div>
           <h2>{lesson.title === lesson.name ? (header?.title ?? lesson.name) : lesson.title}</h2>
           <Markdown text={splitLead(lesson.question || (header?.question ?? ''))[0]} />
         </div>
-        <fieldset class="segments" aria-label="Layout">
+        {layout === 'code' && (
+          <label class="row tight muted">
+            <input type="checkbox" checked={keepsStory} onChange={() => setKeepsStory(!keepsStory)} />
+            Show the {lesson.lab ? 'task' : 'story'}
+          </label>
+        )}
+        {lesson.lab && (
+          <a href={href('api')} target="_blank" rel="noreferrer">
+            What your code can call
+          </a>
+        )}
+        {fillsWindow && <span class="muted small">Esc goes back</span>}
+        <fieldset class="segments layouts" aria-label="Layout">
           {Object.entries(lesson.lab ? labLayouts : layouts).map(([name, label]) => (
-            <button key={name} type="button" aria-pressed={name === layout} onClick={() => setLayout(name)}>
+            <button
+              key={name}
+              type="button"
+              name={name}
+              title={layoutTitles[name]}
+              aria-pressed={name === layout}
+              onClick={() => setLayout(name)}
+            >
               {label}
             </button>
           ))}
         </fieldset>
       </div>
-      <div class="lesson fill" data-layout={layout} aria-busy={busy !== undefined}>
+      <div class="lesson fill" data-layout={layout} data-hides-story={layout === 'code' && !keepsStory} aria-busy={busy !== undefined}>
         <div class="lesson-text">
           <Story session={session} />
           <CodeCard session={session} />
         </div>
-        <Player session={session} />
+        <Player session={session} isWide={layout === 'run'} />
       </div>
-      {lesson.lab && !error && <Grade lab={lesson.lab} session={session} />}
+      {lesson.lab && !error && <Grade lab={lesson.lab} session={session} onChoose={showTest} />}
     </>
   )
 }

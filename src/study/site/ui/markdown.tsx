@@ -1,4 +1,4 @@
-/** Markdown as Preact elements. No HTML is ever parsed: tags show as text, images as their description, and only web links are links. */
+/** Markdown as Preact elements. No HTML is ever parsed: tags show as text, images as their description, and only links to the web or this site are links. */
 import { lexer, type MarkedToken, type Token, type Tokens } from 'marked'
 import type { ComponentChildren } from 'preact'
 import { useMemo } from 'preact/hooks'
@@ -64,9 +64,11 @@ function element(token: MarkedToken): ComponentChildren {
 
 function link({ href, tokens }: Tokens.Link): ComponentChildren {
   if (href.startsWith('#/')) return <a href={href}>{elements(tokens)}</a>
-  if (!/^https?:\/\//i.test(href)) return elements(tokens)
+  // A new tab keeps the lab's grade and run.
+  const address = /^(\.\/|labs\/)?api\.md(#|$)/.test(href) ? '#/api' : href
+  if (address === href && !/^https?:\/\//i.test(href)) return elements(tokens)
   return (
-    <a href={href} target="_blank" rel="noreferrer">
+    <a href={address} target="_blank" rel="noreferrer">
       {elements(tokens)}
     </a>
   )

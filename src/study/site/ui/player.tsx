@@ -3,10 +3,12 @@ import { useLayoutEffect, useRef, useState } from 'preact/hooks'
 import { messageOf } from '../../../base/errors.js'
 import { Dialog, Empty, Notice } from '../../../dashboard/ui/components/basics.js'
 import { useShortcuts } from '../../../dashboard/ui/lib/keyboard.js'
+import { serverNamesOf } from '../raft/servers.js'
 import { Actors } from './actors.js'
 import { Choices } from './choices.js'
 import { TestPicker } from './grade.js'
 import { History } from './history.js'
+import { RaftReplay } from './raft-replay.js'
 import type { Session } from './session.js'
 import { Verdict } from './verdict.js'
 
@@ -14,9 +16,13 @@ interface Props {
   session: Session
 }
 
-export function Player({ session }: Props) {
+/** `isWide` is set if the run fills the window. */
+export function Player({ session, isWide }: Props & { isWide: boolean }) {
   const { run, runCode, warning } = session.state.value
   const root = useRef<HTMLElement>(null)
+  // Another test has no run at first, and the layout must not jump meanwhile.
+  const hasRing = useRef(false)
+  if (run) hasRing.current = serverNamesOf(run).length > 0
   const hadFocus = root.current?.contains(document.activeElement)
   // A step removes the button that chose it. The keyboard continues at the next choice.
   useLayoutEffect(() => {
@@ -25,22 +31,31 @@ export function Player({ session }: Props) {
   })
   if (session.awaitsConsent) return <Consent session={session} />
   const isStale = runCode !== session.code
+  const isRaft = run !== undefined && hasRing.current
+  const state = run && (
+    <div class="position" inert={isStale}>
+      {!isRaft && <Verdict run={run} session={session} />}
+      <Actors run={run} session={session} />
+      <Choices run={run} session={session} />
+    </div>
+  )
+  const replay = isRaft && <RaftReplay run={run} session={session} isStale={isStale} />
   return (
-    <section ref={root} class="player" aria-label="Run">
+    <section ref={root} class={hasRing.current ? 'player raft-lab' : 'player'} aria-label="Run">
       <div class="card now">
         <Controls session={session} />
-        {session.lesson.lab && <TestPicker lab={session.lesson.lab} session={session} />}
+        {session.lesson.lab && (
+          <TestPicker lab={session.lesson.lab} session={session}>
+            <Slider session={session} />
+          </TestPicker>
+        )}
         {warning && <Notice tone="warn">{warning}</Notice>}
         {isStale && <Outdated session={session} />}
-        {run && (
-          <div class="position" inert={isStale}>
-            {run.verdict && <Verdict verdict={run.verdict} session={session} />}
-            <Actors run={run} session={session} />
-            <Choices run={run} session={session} />
-          </div>
-        )}
+        {isRaft ? !isStale && <Verdict run={run} session={session} isCompact /> : state}
       </div>
-      {run && <History run={run} session={session} isStale={isStale} />}
+      {isRaft && isWide && replay}
+      {isRaft && isWide && <div class="card raft-state">{state}</div>}
+      {run && <History run={run} session={session} isStale={isStale} panels={isRaft && !isWide ? { Servers: replay, State: state } : {}} />}
     </section>
   )
 }
@@ -83,17 +98,18 @@ function Outdated({ session }: Props) {
 }
 
 function Controls({ session }: Props) {
-  const { run, runCode, busy } = session.state.value
+  const { run, runCode, busy, path, failure } = session.state.value
   const count = run?.steps.length ?? 0
   const isCurrent = runCode === session.code
   const canAdvance = isCurrent && !run?.verdict
   const controls = [
     { label: 'Reset', key: 'r', title: 'Go to the start', isEnabled: true, act: () => void session.restart() },
-    { label: 'Back', key: 'b', title: 'Undo one step', isEnabled: isCurrent && count > 0, act: () => session.jump(count - 1) },
+    { label: 'Back', key: 'b', title: 'Undo one step', isEnabled: isCurrent && count > 0, act: () => session.back() },
     { label: 'Step', key: 's', title: 'Redo a step, or take the default one', isEnabled: canAdvance, act: () => session.step() },
     { label: 'Run to end', key: 'e', title: 'Take the remaining steps', isEnabled: canAdvance, act: () => session.finish() },
   ]
-  useShortcuts(Object.fromEntries(controls.map(({ key, act }) => [key, act])))
+  const toViolation = (): void => void (failure && session.jump(session.violationStep ?? 0))
+  useShortcuts({ ...Object.fromEntries(controls.map(({ key, act }) => [key, act])), v: toViolation })
   return (
     <header class="controls">
       {controls.map(({ label, key, title, isEnabled, act }) => (
@@ -108,9 +124,32 @@ function Controls({ session }: Props) {
       )}
       <output class="end muted number" aria-label="Position">
         Step {count}
+        {session.lesson.lab && count < path.length && ` of ${path.length}`}
       </output>
       <Share session={session} isEnabled={isCurrent} />
     </header>
+  )
+}
+
+function Slider({ session }: Props) {
+  const { run, runCode, path, target = run?.steps.length ?? 0 } = session.state.value
+  // The arrow keys skip the grader's steps, as Back and Step do.
+  const onKeyDown = (event: KeyboardEvent): void => {
+    if (!event.key.startsWith('Arrow')) return
+    event.preventDefault()
+    if (event.key === 'ArrowLeft' || event.key === 'ArrowDown') session.back()
+    else if (target < path.length) session.step()
+  }
+  return (
+    <input
+      type="range"
+      aria-label="Step of the run"
+      max={path.length}
+      value={target}
+      disabled={runCode !== session.code || path.length === 0}
+      onKeyDown={onKeyDown}
+      onInput={(event) => session.jump(event.currentTarget.valueAsNumber)}
+    />
   )
 }
 

@@ -4,6 +4,7 @@ import { href, type Params } from '../../../dashboard/ui/lib/router.js'
 import { Store } from '../../../dashboard/ui/lib/store.js'
 import type { ChoiceView, ModelRun } from '../../../user-actors/model/protocol.js'
 import type { TestResult } from '../../labs/grade.js'
+import { shownTest } from '../../labs/score.js'
 import type { LabOutline, SiteLesson } from '../protocol.js'
 import type { Position, Request, Results } from '../worker/protocol.js'
 import { readDraft, saveDraft } from './drafts.js'
@@ -24,8 +25,10 @@ export interface State {
   readonly runCode?: string | undefined
   /** The steps of the run, followed by those that were undone. */
   readonly path: readonly ChoiceView[]
-  /** Set if the path ends in a failure. */
-  readonly explanation?: ModelRun['explanation']
+  /** The run to the end of the path, if that is a failure. */
+  readonly failure?: ModelRun | undefined
+  /** The position that a jump is on its way to. */
+  readonly target?: number | undefined
   /** The path came from a check, the answer or a shared link, and not from the student. */
   readonly isGiven?: boolean
   readonly busy?: Request['type'] | undefined
@@ -82,6 +85,17 @@ export class Session {
     return run !== undefined && runCode === this.code && !busy
   }
 
+  /** The step at which the path's failure happened. A history is checked only at the end, so more steps can follow. */
+  get violationStep(): number | undefined {
+    const { failure } = this.state.value
+    return failure && (failure.explanation?.step ?? failure.steps.length)
+  }
+
+  /** The actors that are involved in a lab's failure. A lesson has so few that all would be marked. */
+  get involved(): readonly string[] {
+    return (this.lesson.lab && this.state.value.failure?.explanation?.actors) || []
+  }
+
   async open(): Promise<void> {
     const { code } = this.#params
     if (!code) return this.#playAddress()
@@ -119,20 +133,21 @@ export class Session {
     this.#set({ showsAnswer })
   }
 
-  showBug(): Promise<void> {
+  async showBug(): Promise<void> {
     this.#set({ version: 'lesson', warning: undefined })
-    return this.#play({ seed: '1', schedule: this.lesson.schedule ?? '', complete: true }, true)
+    await this.#play({ seed: '1', schedule: this.lesson.schedule ?? '', complete: true }, true)
   }
 
   /** Takes the same steps with the code that is shown now, as far as it offers them. */
-  replay(): Promise<void> {
-    const { run } = this.state.value
+  async replay(): Promise<void> {
+    const { run: shown, failure, isGiven } = this.state.value
+    const run = shown?.steps.length === this.violationStep ? failure : shown
     const { seed = '1', schedule = '' } = run ?? this.#params
-    return this.#play({ seed, schedule, lenient: true, complete: run?.verdict !== undefined }, this.state.value.isGiven)
+    await this.#play({ seed, schedule, lenient: true, complete: run?.verdict !== undefined }, isGiven)
   }
 
-  restart(seed = this.state.value.run?.seed ?? '1'): Promise<void> {
-    return this.#play({ seed, schedule: '' })
+  async restart(seed = this.state.value.run?.seed ?? '1'): Promise<void> {
+    await this.#play({ seed, schedule: '' })
   }
 
   choose(choice: ChoiceView): void {
@@ -145,29 +160,37 @@ export class Session {
     this.#move((steps) => scheduleOf([...steps.slice(0, -1), choice]))
   }
 
-  /** Goes to the position after `count` steps of the path. */
+  /** Goes to the position after `count` steps of the path. During a jump it changes the target, so a slider or a held key loses no input. */
   jump(count: number): void {
-    if (count >= 0) this.#move(() => scheduleOf(this.state.value.path.slice(0, count)))
+    if (this.state.value.target !== undefined) this.#set({ target: count })
+    else if (this.canMove) void this.#seek(count)
   }
 
-  /** Redoes a step that was undone, or else takes the default one. */
+  /** Undoes a step, and the grader's steps before it. */
+  back(): void {
+    const { run, path, target = run?.steps.length ?? 0 } = this.state.value
+    if (target > 0) this.jump(1 + path.slice(0, target - 1).findLastIndex(({ isHidden }) => !isHidden))
+  }
+
+  /** Redoes a step that was undone, after the grader's steps before it, or else takes the default one. */
   step(): void {
-    const { run, path } = this.state.value
-    const next = run && (path[run.steps.length] ?? run.choices[0])
-    if (next) this.#take(next)
+    const { run, path, target = run?.steps.length ?? 0 } = this.state.value
+    const next = path.findIndex(({ isHidden }, i) => i >= target && !isHidden)
+    if (target < path.length) this.jump(next < 0 ? path.length : next + 1)
+    else if (run?.choices[0]) this.#take(run.choices[0])
   }
 
   finish(): void {
     this.#move(() => scheduleOf(this.state.value.path), true)
   }
 
-  /** Shows a lab's test: its failing run if the grader found one, and otherwise its start. */
+  /** Shows a lab's test: the violation in its failing run if the grader found one, and otherwise its start. */
   async showTest(test: number): Promise<void> {
     const { grade } = this.state.value
     const failing = grade?.code === this.code ? grade.results[test]?.counterexample : undefined
     this.stop()
-    this.#set({ test, run: undefined, runCode: undefined })
-    if (failing) this.#showRun(failing, this.code, true)
+    this.#set({ test, run: undefined, runCode: undefined, path: [], failure: undefined })
+    if (failing) await this.#showAt(failing.explanation?.step, failing, this.code, true)
     else await this.restart()
   }
 
@@ -204,8 +227,12 @@ export class Session {
   }
 
   #place(): Params {
-    const { run, test } = this.state.value
-    return { name: this.lesson.name, test: this.lesson.lab?.tests[test]?.name, seed: run?.seed, schedule: run?.schedule }
+    const { run, failure, test } = this.state.value
+    const { name, lab } = this.lesson
+    // A lab's failure takes a whole grading to find again, so the address keeps all of its steps.
+    const whole = (lab && failure) || run
+    const step = whole?.schedule === run?.schedule ? undefined : String(run?.steps.length)
+    return { name, test: lab?.tests[test]?.name, seed: run?.seed, step, schedule: whole?.schedule }
   }
 
   async #grade(lab: LabOutline): Promise<void> {
@@ -220,13 +247,7 @@ export class Session {
       results = [...results, result]
     }
     this.#set({ grade: { code, results } })
-    if (code === this.code)
-      await this.showTest(
-        Math.max(
-          0,
-          results.findIndex(({ outcome }) => outcome !== 'passed'),
-        ),
-      )
+    if (code === this.code) await this.showTest(Math.max(0, shownTest(results)))
   }
 
   #set(changes: Partial<State>): void {
@@ -242,11 +263,22 @@ export class Session {
     if (run && this.canMove) void this.#play({ seed: run.seed, schedule: schedule(run.steps), complete })
   }
 
+  async #seek(count: number): Promise<void> {
+    this.#set({ target: count })
+    for (;;) {
+      const { run, path, target, isGiven } = this.state.value
+      if (!run || target === undefined || Math.min(target, path.length) === run.steps.length) break
+      const reached = await this.#play({ seed: run.seed, schedule: scheduleOf(path.slice(0, target)) }, isGiven)
+      if (!reached || this.state.value.target === target) break
+    }
+    this.#set({ target: undefined })
+  }
+
   async #playAddress(): Promise<void> {
-    const { seed = '1', schedule = '', hash } = this.#params
+    const { seed = '1', schedule = '', step = '', hash } = this.#params
     const { warning, version } = this.state.value
     // The draft may have changed since the address was written.
-    await this.#play({ seed, schedule, lenient: version === 'edited' }, hash !== undefined)
+    await this.#play({ seed, schedule, lenient: version === 'edited' }, hash !== undefined, /^\d+$/.test(step) ? Number(step) : undefined)
     const { run } = this.state.value
     if (hash && run && run.hash !== hash)
       this.#set({
@@ -255,11 +287,26 @@ export class Session {
     else if (warning) this.#set({ warning })
   }
 
-  async #play(position: Position, isGiven = false): Promise<void> {
+  /** Resolves with whether the run is shown. */
+  async #play(position: Position, isGiven = false, step?: number): Promise<boolean> {
     const { code } = this
+    const run = await this.#run(position, code)
+    return run !== undefined && this.#showAt(step, run, code, isGiven)
+  }
+
+  /** Makes a run the path, and shows the position after `step` steps of it, or else its end. */
+  async #showAt(step: number | undefined, whole: ModelRun, code: string, isGiven: boolean): Promise<boolean> {
+    const steps = whole.steps.slice(0, step)
+    const run = steps.length === whole.steps.length ? whole : await this.#run({ seed: whole.seed, schedule: scheduleOf(steps) }, code)
+    if (!run) return false
+    this.#showRun(whole, code, isGiven)
+    if (run !== whole) this.#showRun(run, code, isGiven)
+    return true
+  }
+
+  #run(position: Position, code: string): Promise<ModelRun | undefined> {
     const test = this.lesson.lab && { lab: this.lesson.lab, index: this.state.value.test }
-    const run = await this.#request({ type: 'play', code, test, position })
-    if (run) this.#showRun(run, code, isGiven)
+    return this.#request({ type: 'play', code, test, position })
   }
 
   /** All code runs through here. Resolves with undefined if the request failed or was stopped. */
@@ -281,8 +328,9 @@ export class Session {
     const isOnPath = runCode === code && before?.seed === run.seed && run.steps.every(({ id }, i) => id === path[i]?.id)
     if (run.verdict?.outcome === 'failed') this.#lastFailure = { run, code }
     // Only a check finds the point of no return, so its explanation outlasts a walk along the path.
-    const explanation = (isOnPath && !run.explanation?.turningPoint && this.state.value.explanation) || run.explanation
-    this.#set({ run, runCode: code, explanation, ...(!isOnPath && { path: run.steps, isGiven }) })
+    const kept = isOnPath && !run.explanation?.turningPoint ? this.state.value.failure : undefined
+    const failure = kept ?? (run.verdict?.outcome === 'failed' ? run : undefined)
+    this.#set({ run, runCode: code, failure, ...(!isOnPath && { path: run.steps, isGiven }) })
     this.#writeAddress()
   }
 

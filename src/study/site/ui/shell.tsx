@@ -1,4 +1,7 @@
-/** The frame around the pages. The address is #/ for the lessons and labs, #/lesson?name=NAME for one of them, and #/TAB for the other tabs. */
+/**
+ * The frame around the pages. The address is #/ for the lessons and labs, #/lesson?name=NAME for one of them,
+ * #/api for the labs' reference, and #/TAB for the other tabs.
+ */
 import { useEffect, useErrorBoundary, useMemo, useState } from 'preact/hooks'
 import { messageOf } from '../../../base/errors.js'
 import { Empty } from '../../../dashboard/ui/components/basics.js'
@@ -9,6 +12,7 @@ import { pagesOf, type Site, siteFile } from '../protocol.js'
 import { CheckPage } from './check.js'
 import { LessonPage } from './lesson.js'
 import { LessonList } from './lesson-list.js'
+import { Markdown } from './markdown.js'
 import { fetchFile, loadWorkerScript } from './sandbox.js'
 
 const tabs = new Map([
@@ -62,9 +66,16 @@ function Lessons() {
   const pages = site ? pagesOf(site) : []
   const lesson = pages.find(({ name }) => route.view === 'lesson' && name === route.params['name'])
   useEffect(() => void loadWorkerScript(), [])
-  useEffect(() => void (document.title = [lesson?.title, 'Troupe study'].filter(Boolean).join(' · ')), [lesson])
+  const title = route.view === 'api' ? 'What your code can call' : lesson?.title
+  useEffect(() => void (document.title = [title, 'Troupe study'].filter(Boolean).join(' · ')), [title])
   if (error) return <Empty title="Cannot load the lessons">{error.message}</Empty>
   if (!site) return <div class="empty loading">Loading…</div>
+  if (route.view === 'api')
+    return (
+      <article class="card reference">
+        <Markdown text={site.api} />
+      </article>
+    )
   if (route.view !== 'lesson') return <LessonList site={site} />
   if (!lesson) return <Empty title="No such lesson">This site has no lesson named "{route.params['name']}".</Empty>
   // Each change of the address by the user opens the lesson again.

@@ -1,4 +1,5 @@
 /** A failed run as the terminal prints it: folded, and with the values that changed. Each entry leads to its place in the run. */
+import { useLayoutEffect, useRef } from 'preact/hooks'
 import { foldText, remarksAfter } from '../../../user-actors/model/explain/lines.js'
 import type { Explanation } from '../../../user-actors/model/protocol.js'
 import './summary.css'
@@ -12,8 +13,15 @@ interface Props {
 
 export function Summary({ explanation, count, onJump }: Props) {
   const { start, steps, values, valuesTitle } = explanation
+  const list = useRef<HTMLOListElement>(null)
+  // The grader's steps have no entry, so this can be an earlier one.
+  const reached = steps.findLastIndex(({ first }) => first <= count)
+  useLayoutEffect(
+    () => void list.current?.querySelectorAll('button')[reached]?.scrollIntoView({ block: 'nearest' }),
+    [explanation, reached],
+  )
   return (
-    <ol class="steps run-summary scroll" aria-label="Summary">
+    <ol ref={list} class="steps run-summary scroll" aria-label="Summary">
       {start && (
         <li>
           <p>{start}</p>

@@ -2,7 +2,7 @@
 import './timeline.css'
 import { useLayoutEffect, useRef } from 'preact/hooks'
 import type { OperationView } from '../../../user-actors/model/protocol.js'
-import { formatJson } from './values.js'
+import { formatInput, formatJson } from './values.js'
 
 export function Timeline({ operations }: { operations: readonly OperationView[] }) {
   const list = useRef<HTMLOListElement>(null)
@@ -30,7 +30,7 @@ function Row({ operation: { input, output, call, return: returned, place, expect
   return (
     <li class={place ? 'ok' : expected === undefined ? 'later' : 'bad'}>
       <span class="mono">
-        {formatJson(input).replace(/^[{"](.+)[}"]$/, '$1')} → <b>{result}</b>
+        {formatInput(input)} → <b>{result}</b>
         {expected !== undefined && <b class="toned"> expected {formatJson(expected)}</b>}
       </span>
       <span>

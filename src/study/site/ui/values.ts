@@ -22,3 +22,6 @@ export function formatJson(text: string): string {
     return text
   }
 }
+
+/** The input of a recorded operation, without its outer quotes or braces. */
+export const formatInput = (text: string): string => formatJson(text).replace(/^[{"](.+)[}"]$/, '$1')

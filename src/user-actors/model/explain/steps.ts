@@ -3,6 +3,7 @@ import { scenarioName } from '../../definition.js'
 import type { SystemDefinition } from '../../types.js'
 import { type Choice, faultsIn } from '../choices.js'
 import { type Position, pathTo } from '../model.js'
+import type { ChoiceView } from '../protocol.js'
 import type { ModelEvent } from '../transition.js'
 import { stepViews } from '../view.js'
 import type { World } from '../world.js'
@@ -41,6 +42,19 @@ function sideEffects(choice: Choice, events: readonly ModelEvent[], before: Worl
     ...new Set(lifted.map(({ description }) => `end of ${description}`)),
     ...events.flatMap((event) => (event.type === 'ended' && !isChosen(event.actor) ? [`${event.actor} goes down`] : [])),
   ]
+}
+
+/** stepViews(), except that a step in which the scenario begins or ends a fault is not hidden, and names the fault. */
+export function stepViewsWithFaults(definition: SystemDefinition, end: Position): ChoiceView[] {
+  const path = pathTo(end)
+  return stepViews(definition, end).map((view, index) => {
+    const { choice, events, world } = path[index + 1] as Position & { readonly choice: Choice }
+    const { isHidden, ...shown } = view
+    // A hidden message can ask its receiver to stop, which is no fault.
+    const others = events.filter((event) => !(event.type === 'ended' && event.actor === choice.actor && event.reason.type === 'shutdown'))
+    const effects = isHidden ? sideEffects(choice, others, (path[index] as Position).world, world) : []
+    return effects.length > 0 ? { ...shown, text: [view.text, ...effects].join('; ') } : view
+  })
 }
 
 const kindOf = ({ type, flight }: Choice): string => (flight ? `${type === 'drop' ? 'dropped ' : ''}${flight.message.method}` : type)

@@ -1,22 +1,42 @@
-/** The servers' logs, aligned by index. */
+/** The servers' logs, aligned by index. The Raft page and the Raft labs draw it. */
 import { useLayoutEffect, useRef } from 'preact/hooks'
 import { Card } from '../../../../dashboard/ui/components/basics.js'
-import type { ServerView } from '../../../playground/demos/raft/view.js'
+import { shorten } from '../../../../trace/value.js'
+import type { LogEntry } from '../../raft/variables.js'
 import './raft-logs.css'
 
-const termTones = ['warn', 'accent', 'ok', 'info']
-const columnsMin = 12
+interface Row {
+  readonly name: string
+  readonly log: readonly LogEntry[]
+  readonly commit: number
+  readonly nextIndex?: number | undefined
+}
 
-export function Logs({ servers }: { servers: readonly ServerView[] }) {
+interface Props {
+  title: string
+  legend: string
+  rows: readonly Row[]
+  columnsMin: number
+  /** The servers that are involved in a violation. */
+  marked?: readonly string[]
+  /** An index to mark and keep in view, instead of the end of the logs. */
+  conflict?: number | undefined
+}
+
+const termTones = ['warn', 'accent', 'ok', 'info']
+const valueCharsMax = 14
+
+export function Logs({ title, legend, rows, columnsMin, marked = [], conflict }: Props) {
   const area = useRef<HTMLDivElement>(null)
-  const length = Math.max(columnsMin, ...servers.map(({ log }) => log.length + 1))
+  const length = Math.max(columnsMin, ...rows.map(({ log }) => log.length + 1))
   const indexes = Array.from({ length }, (_, i) => i + 1)
-  useLayoutEffect(() => void area.current?.scrollTo(length > columnsMin ? area.current.scrollWidth : 0, 0), [length])
-  const legend = (
-    <small class="muted">A box has an entry's term and value. Dashed: not known to be committed. ▸ The leader's next index</small>
-  )
+  useLayoutEffect(() => {
+    const box = area.current as HTMLDivElement
+    const column = box.querySelector<HTMLElement>('.conflict')
+    box.scrollTo(column ? column.offsetLeft - box.clientWidth / 2 : length > columnsMin ? box.scrollWidth : 0, 0)
+  }, [length, conflict])
   return (
-    <Card title="Logs" class="raft-logs" tools={legend}>
+    <Card title={title} class="raft-logs" tools={<small class="muted">{legend}</small>}>
       {/* biome-ignore lint/a11y/noNoninteractiveTabindex: the keyboard must be able to scroll it */}
       <div ref={area} tabIndex={0}>
         <table>
@@ -24,14 +44,17 @@ export function Logs({ servers }: { servers: readonly ServerView[] }) {
             <tr class="muted">
               <th scope="row">Index</th>
               {indexes.map((index) => (
-                <th key={index}>{index}</th>
+                <th key={index} class={index === conflict ? 'conflict' : ''}>
+                  {index}
+                  {index === conflict && ' ≠'}
+                </th>
               ))}
             </tr>
-            {servers.map((server) => (
-              <tr key={server.id}>
-                <th scope="row">{server.name}</th>
+            {rows.map((row) => (
+              <tr key={row.name} data-marked={marked.includes(row.name)}>
+                <th scope="row">{row.name}</th>
                 {indexes.map((index) => (
-                  <Entry key={index} server={server} index={index} />
+                  <Entry key={index} row={row} index={index} isConflict={index === conflict} />
                 ))}
               </tr>
             ))}
@@ -42,14 +65,16 @@ export function Logs({ servers }: { servers: readonly ServerView[] }) {
   )
 }
 
-function Entry({ server: { log, commit, nextIndex }, index }: { server: ServerView; index: number }) {
+function Entry({ row: { log, commit, nextIndex }, index, isConflict }: { row: Row; index: number; isConflict: boolean }) {
   const entry = log[index - 1]
   if (!entry) return <td data-next={index === nextIndex} />
+  const { term, value } = entry
   const state = index <= commit ? 'committed' : 'uncommitted'
-  const title = `${entry.value ? `"${entry.value}"` : "A new leader's empty entry"}, term ${entry.term}, ${state}`
+  const title = `${value ? `"${value}"` : 'An entry without a command'}${term === undefined ? '' : `, term ${term}`}, ${state}`
+  const tone = term === undefined ? 'neutral' : termTones.at(term % termTones.length)
   return (
-    <td class={`${state} ${termTones[entry.term % termTones.length]}`} title={title} data-next={index === nextIndex}>
-      <strong>{entry.term}</strong> {entry.value}
+    <td class={`${state} ${tone}`} title={title} data-next={index === nextIndex} data-conflict={isConflict && index <= commit}>
+      <strong>{term}</strong> {shorten(value, valueCharsMax)}
     </td>
   )
 }

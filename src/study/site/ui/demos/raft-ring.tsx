@@ -1,92 +1,166 @@
-/** The servers in a circle, and the messages between them. The tables beside it have the same facts as text. */
-import type { PacketView, RaftView, ServerView } from '../../../playground/demos/raft/view.js'
-import { roles, toneOf } from './raft-tones.js'
+/** Raft servers in a circle, and the messages between them. The Raft page and the Raft labs draw it, and list the same facts as text. */
+import type { ComponentChildren } from 'preact'
+import { shorten } from '../../../../trace/value.js'
+import type { ServerView } from '../../../playground/demos/raft/view.js'
+import { roles } from './raft-tones.js'
+import './raft-ring.css'
 
-interface Point {
+export interface RingServer extends Partial<Pick<ServerView, 'timer' | 'votes'>> {
+  readonly name: string
+  /** Decides its colour. Undefined if it is not known. */
+  readonly role: ServerView['role'] | undefined
+  readonly term: number | undefined
+  readonly isCutOff: boolean
+  /** The lines beside it. */
+  readonly labels: readonly string[]
+}
+
+interface Route {
+  readonly from: string
+  readonly to: string
+}
+
+export interface RingPacket extends Route {
+  readonly id: number
+  /** From 0 at the sender to 1 at the receiver. */
+  readonly progress: number
+  readonly tone: string
+  readonly isHollow: boolean
+  readonly title: string
+}
+
+/** A message that has just arrived, or was lost halfway. */
+export interface RingArrow extends Route {
+  readonly isLost: boolean
+}
+
+interface Props {
+  servers: readonly RingServer[]
+  /** At most three. */
+  clients?: readonly string[]
+  /** The servers and clients that are involved in a violation. */
+  marked?: readonly string[]
+  isCut(one: string, other: string): boolean
+  packets: readonly RingPacket[]
+  arrows?: readonly RingArrow[]
+  selected?: number | undefined
+  onSelect?(id: number): void
+  /** The legend. */
+  children: ComponentChildren
+}
+
+/** `margin` is the distance from its centre at which messages start and end. */
+interface Place {
   readonly x: number
   readonly y: number
+  readonly margin: number
 }
 
 const radius = 28
 const timerRadius = radius + 5
+const lineHeight = 14
+/** The corners that the circle leaves free. */
+const clientPlaces: readonly Place[] = [
+  { x: -215, y: -124, margin: 24 },
+  { x: 215, y: -124, margin: 24 },
+  { x: 0, y: 128, margin: 24 },
+]
 
-function placeOf(id: number, count: number): Point {
-  const angle = (2 * Math.PI * (id - 1)) / count
-  return { x: 150 * Math.sin(angle), y: (count > 3 ? 11 : 28) - 114 * Math.cos(angle) }
+function placeOf(index: number, count: number): Place {
+  const angle = (2 * Math.PI * index) / count
+  return { x: 150 * Math.sin(angle), y: (count > 3 ? 7 : 24) - 112 * Math.cos(angle), margin: timerRadius + 9 }
 }
 
-interface Props {
-  view: RaftView
-  at: number
-  selected: number | undefined
-  onSelect(id: number): void
-}
-
-export function Ring({ view: { servers, packets }, at, selected, onSelect }: Props) {
-  const place = (id: number): Point => placeOf(id, servers.length)
-  const links = servers.flatMap((a) =>
-    servers.filter((b) => a.id < b.id && a.isCutOff === b.isCutOff).map((b) => [place(a.id), place(b.id)] as const),
-  )
+export function Ring({ servers, clients = [], marked = [], isCut, packets, arrows = [], selected, onSelect, children }: Props) {
+  const places = new Map([
+    ...servers.map(({ name }, i) => [name, placeOf(i, servers.length)] as const),
+    ...clients.map((name, i) => [name, clientPlaces[i]] as const),
+  ])
+  const place = (name: string): Place => places.get(name) as Place
+  const isDrawn = ({ from, to }: Route): boolean => from !== to && places.get(from) !== undefined && places.get(to) !== undefined
+  const links = servers.flatMap(({ name: from }, i) => servers.slice(i + 1).map(({ name: to }) => ({ from, to })))
   return (
-    <>
-      <svg class="fill" viewBox="-260 -144 520 288" role="img" aria-label="The servers and the messages between them">
-        <path class="links" d={links.map(([a, b]) => `M${a.x} ${a.y}L${b.x} ${b.y}`).join('')} />
-        {servers.map((server) => (
-          <Server key={server.id} server={server} place={place(server.id)} />
+    <div class="raft-ring fill">
+      <svg class="fill" viewBox="-272 -144 544 288" role="img" aria-label="The servers and the messages between them">
+        {links.map(({ from, to }) => (
+          <path
+            key={`${from} ${to}`}
+            class={isCut(from, to) ? 'link cut' : 'link'}
+            d={`M${place(from).x} ${place(from).y}L${place(to).x} ${place(to).y}`}
+          />
         ))}
-        {packets.map((packet) => (
+        {arrows.filter(isDrawn).map(({ from, to, isLost }, i) => (
+          <Arrow key={i} from={place(from)} to={place(to)} isLost={isLost} />
+        ))}
+        {servers.map((server) => (
+          <Server key={server.name} server={server} place={place(server.name)} isMarked={marked.includes(server.name)} />
+        ))}
+        {clients.slice(0, clientPlaces.length).map((name) => (
+          <g
+            key={name}
+            class="client neutral"
+            data-marked={marked.includes(name)}
+            transform={`translate(${place(name).x} ${place(name).y})`}
+          >
+            <rect x={-17} y={-12} width={34} height={24} rx={6} />
+            <text y={4}>{name}</text>
+          </g>
+        ))}
+        {packets.filter(isDrawn).map((packet) => (
           <g
             key={packet.id}
-            class={`packet ${toneOf(packet)}`}
+            class={`packet ${packet.tone}`}
             data-selected={packet.id === selected}
-            onPointerDown={() => onSelect(packet.id)}
+            onPointerDown={() => onSelect?.(packet.id)}
           >
-            <Packet packet={packet} at={at} from={place(packet.message.from)} to={place(packet.message.to)} />
+            <Packet packet={packet} from={place(packet.from)} to={place(packet.to)} />
           </g>
         ))}
       </svg>
-      <small class="legend muted">
-        {Object.entries({ warn: 'vote', ok: 'append', neutral: 'heartbeat', bad: 'refusal' }).map(([tone, label]) => (
-          <span key={tone}>
-            <span class={`dot ${tone}`} /> {label}
-          </span>
-        ))}
-        <span>○ response</span>
-        <span>Arc: election timer</span>
-      </small>
-    </>
+      <small class="legend muted">{children}</small>
+    </div>
   )
 }
 
-function Server({ server: { name, role, term, timer, votes, isCutOff }, place: { x, y } }: { server: ServerView; place: Point }) {
+function Server({ server, place: { x, y }, isMarked }: { server: RingServer; place: Place; isMarked: boolean }) {
+  const { name, role, term, timer, votes = [], isCutOff, labels } = server
   const side = x < 0 ? -1 : 1
-  const textX = side * (timerRadius + 7)
+  const textX = side * (timerRadius + 8)
+  const lines = [...(isCutOff ? ['cut off'] : []), ...labels]
+  const top = 4 - (lineHeight * (lines.length - (votes.length > 0 ? 0 : 1))) / 2
+  const termText = `term ${term}`
   return (
-    <g class={`server ${role} ${roles[role].tone}`} transform={`translate(${x} ${y})`}>
+    <g class={`server ${role ?? ''} ${role ? roles[role].tone : 'neutral'}`} data-marked={isMarked} transform={`translate(${x} ${y})`}>
+      {isMarked && <circle class="mark" r={timerRadius} />}
       <circle class="body" r={radius} />
       {timer && role !== 'leader' && (
         <circle class="timer" r={timerRadius} pathLength={timer.longestMs} stroke-dasharray={`${timer.leftMs} ${timer.longestMs}`} />
       )}
-      <text class="name" y={-2}>
+      <text class="name" y={term === undefined ? 5 : -2}>
         {name}
       </text>
-      <text class="term" y={13}>
-        term {term}
-      </text>
-      <g text-anchor={side < 0 ? 'end' : 'start'}>
-        <text class="bad" x={textX} y={-20}>
-          {isCutOff && 'cut off'}
+      {term !== undefined && (
+        <text class="term" y={13} font-size={termText.length > 7 ? 10 : undefined}>
+          {termText.length > 8 ? shorten(String(term), 6) : termText}
         </text>
-        <text x={textX} y={-6}>
-          {role === 'preCandidate' ? 'pre-vote' : role}
+      )}
+      {lines.map((line, i) => (
+        <text
+          key={line}
+          class={isCutOff && i === 0 ? 'bad' : ''}
+          text-anchor={side < 0 ? 'end' : 'start'}
+          x={textX}
+          y={top + lineHeight * i}
+        >
+          {line}
         </text>
-      </g>
+      ))}
       {votes.map((vote, i) => (
         <text
           key={i}
           class={`vote ${vote ? 'ok' : vote === false ? 'bad' : 'neutral'}`}
           x={textX + 12 * (i + 0.5 - (side < 0 ? votes.length : 0))}
-          y={9}
+          y={top + lineHeight * lines.length}
         >
           {vote ? '✓' : vote === false ? '✕' : '·'}
         </text>
@@ -95,28 +169,30 @@ function Server({ server: { name, role, term, timer, votes, isCutOff }, place: {
   )
 }
 
-/** It keeps to the right of its link, so that messages in opposite directions pass each other. */
-function Packet({
-  packet: { message, sentAt, arrivesAt, route, summary },
-  at,
-  from,
-  to,
-}: {
-  packet: PacketView
-  at: number
-  from: Point
-  to: Point
-}) {
-  const margin = timerRadius + 9
-  const length = Math.hypot(to.x - from.x, to.y - from.y) - 2 * margin
+/** A transform after which the x axis runs from the sender's margin to the receiver's, and that distance. */
+function laneOf(from: Place, to: Place): { transform: string; length: number } {
   const degrees = (Math.atan2(to.y - from.y, to.x - from.x) * 180) / Math.PI
-  const distance = margin + (length * (at - sentAt)) / (arrivesAt - sentAt)
+  return {
+    transform: `translate(${from.x} ${from.y}) rotate(${degrees}) translate(${from.margin} 0)`,
+    length: Math.hypot(to.x - from.x, to.y - from.y) - from.margin - to.margin,
+  }
+}
+
+/** It keeps to the right of its link, so that messages in opposite directions pass each other. */
+function Packet({ packet: { progress, title, isHollow }, from, to }: { packet: RingPacket; from: Place; to: Place }) {
+  const { transform, length } = laneOf(from, to)
   return (
-    <g transform={`translate(${from.x} ${from.y}) rotate(${degrees}) translate(${distance} 5)`}>
-      <title>{`${route} ${message.type}: ${summary}`}</title>
+    <g transform={`${transform} translate(${length * progress} 7)`}>
+      <title>{title}</title>
       <circle class="target" r={13} />
-      <circle class={message.type.endsWith('Response') ? 'response' : ''} r={5.5} />
+      <circle class={isHollow ? 'hollow' : ''} r={5.5} />
       <path d="M8 -2.5L11 0L8 2.5Z" />
     </g>
   )
+}
+
+function Arrow({ from, to, isLost }: { from: Place; to: Place; isLost: boolean }) {
+  const { transform, length } = laneOf(from, to)
+  const d = isLost ? `M-6 0H${length / 2}m-5 -5l10 10m0 -10l-10 10` : `M-6 0H${length + 5}m-9 -5l9 5l-9 5`
+  return <path class={isLost ? 'arrow lost' : 'arrow'} transform={transform} d={d} />
 }
