@@ -1,6 +1,7 @@
 import t from 'tap'
 import { hostsOf, mirrorPods } from '../../src/addons/system/mirror-pods.js'
 import { podStatusOf } from '../../src/addons/system/pod-status.js'
+import { podStrategy } from '../../src/api/kinds/core/pod.js'
 
 const actor = (name, role, more = {}) => ({ name, role, state: 'running', restarts: 0, startedAt: 0, ...more })
 const kubelet = (name, isKwok = false) => actor(`kubelet-${name}`, 'kubelet', { node: { name, isKwok } })
@@ -66,4 +67,10 @@ t.test('a pod is not Ready without its actor, or with a container that nothing r
     status.containerStatuses.map(({ ready }) => ready),
     [false, true],
   )
+})
+
+t.test('the pod of an actor is deleted at once, whatever grace period is requested', async (t) => {
+  const graceOf = (given) => podStrategy.gracePeriodSeconds?.(given, 30)
+  t.equal(graceOf(pod), 0)
+  t.equal(graceOf({ ...pod, metadata: { ...pod.metadata, namespace: 'default' } }), 30, 'not a pod with that image in another namespace')
 })

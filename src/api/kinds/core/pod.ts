@@ -5,6 +5,7 @@ import { cloneJson } from '../../../base/records.js'
 import { type Gates, isGateOn } from '../../gates/history.js'
 import type { Strategy, StrategyContext } from '../../kind.js'
 import { formatTime } from '../../meta/time.js'
+import { isActorPod } from '../../pods/actor-pods.js'
 import { isTerminalPhase } from '../../pods/phase.js'
 import { tablePrinter } from '../../printers/cells.js'
 import { podRow } from '../../printers/pod.js'
@@ -154,9 +155,15 @@ function keepObservedGenerations(status: PodStatus, before: PodStatus | undefine
   }
 }
 
-/** A Pod that is unscheduled or has terminated is deleted without a grace period (CheckGracefulDelete). */
-function gracePeriodSeconds({ spec, status }: Pod, requested: number | bigint | undefined): number | bigint {
-  if (!spec?.nodeName || isTerminalPhase(status?.phase)) return 0
+/**
+ * A Pod that is unscheduled or has terminated is deleted without a grace period (CheckGracefulDelete).
+ *
+ * So is a pod that stands for an actor. It would otherwise be replaced under the same name milliseconds after the response, and
+ * "kubectl delete" waits forever if that happens between its get and its list.
+ */
+function gracePeriodSeconds(pod: Pod, requested: number | bigint | undefined): number | bigint {
+  const { spec, status } = pod
+  if (!spec?.nodeName || isTerminalPhase(status?.phase) || isActorPod(pod)) return 0
   const seconds = requested ?? spec.terminationGracePeriodSeconds ?? 0
   return seconds < 0 ? 1 : seconds
 }
