@@ -89,6 +89,8 @@ t.test('kubectl', { skip: noKubectl() }, async (t) => {
   })
   await t.test('Kubectl, replace', async (t) => {
     await ok('run swapped --image=busybox --command -- sleep 3600')
+    // A copy from before the binding lacks the nodeName, which an update must not change.
+    await ok('wait --for=condition=PodScheduled pod/swapped --timeout=5m')
     const pod = JSON.parse(await ok('get pod swapped -o json'))
     pod.spec.containers[0].image = 'busybox:1.29'
     // The kubelet updates the status concurrently, so replace unconditionally.

@@ -69,7 +69,7 @@ t.test('fileKeyRef reads what an init container wrote, and nothing outside the v
   const reader = shell('echo $X', { env: [{ name: 'X', valueFrom: { fileKeyRef: { volumeName: 'v', path: 'e', key: 'K' } } }] })
   const writer = (script: string) => ({ volumes, initContainers: [shell(script, { name: 'i', volumeMounts })] })
   t.equal(await output('env-file', reader, writer(`echo "K='teal'" >/v/e`)), 'teal')
-  await create('env-link', { containers: [reader], ...writer('ln -s ../../etc-hosts /v/e') })
+  await create('env-link', { containers: [reader], ...writer('ln -s ../../../etc-hosts /v/e') })
   t.match(await event('env-link', 'Failed'), /outside the volume/)
 })
 

@@ -87,7 +87,7 @@ t.test('an engine that passes the probe and runs nothing', async (t) => {
   t.match(await doctor(), { code: 1, runtime: 'process', oci: { status: 'failed', message: /crun: .*unknown version/ } })
   t.match(await upAndDown('oci,process'), {
     code: 0,
-    stdout: /Runtime +process.*\n +Skipped +oci: it failed to start \(crun: .*unknown version[\s\S]*"troupe delete"/,
+    stdout: /Runtime +process.*\n +Warning .*\n +Skipped +oci: it failed to start \(crun: .*unknown version[\s\S]*"troupe delete"/,
   })
   t.notMatch(readFileSync(join(home, 'troupe/troupe/state.json'), 'utf8'), /oci|ranges/, 'nothing of the first attempt is kept')
 })
