@@ -117,7 +117,7 @@ test('Resources shows the links of an object, marks a broken one, and leads to w
   await screenshot('broken-link')
   await broken.getByRole('link', { name: 'Service shop' }).click()
   await see('Ingress front', region('Referred to by'))
-  await see(/^Pod web-/, region('Refers to'))
+  await see('Deployment web', region('Refers to'))
   t.equal(await page.getByText('Broken', { exact: true }).count(), 0)
   await screenshot('links')
 })

@@ -121,6 +121,7 @@ function judge(link: ResolvedLink, evidence: Evidence): BrokenLink[] {
   // An object without a target, such as an autoscaler or a role binding, has no effect. The pods still run and serve.
   const stopsSomething = link.effect === 'blocks' && (link.reason ?? link.link.reason) !== 'NoTarget'
   const object = stubOf(fault?.object ?? source)
+  const [holder, linking] = [describeObject(object), describeObject(stubOf(source))]
   const isMissing = link.targets.length === 0 && (link.link.by === 'name' || link.link.by === 'selector')
   const elsewhere = isMissing ? ` If the ${wanted.kind} is made elsewhere, add it to the manifests of the check.` : ''
   return [
@@ -129,7 +130,7 @@ function judge(link: ResolvedLink, evidence: Evidence): BrokenLink[] {
       object,
       field: fault?.path ?? link.path,
       isNote: verdict === 'doubt' || !stopsSomething,
-      message: `In ${describeObject(stubOf(source))}, ${describeLink(link)}.`,
+      message: `${holder === linking ? 'In' : `${holder} breaks a link: in`} ${linking}, ${describeLink(link)}.`,
       remedy: `Correct the field${nearest.length > 0 || isMissing ? ', or what it should lead to' : ''}.${elsewhere}`,
     },
   ]
