@@ -132,6 +132,17 @@ t.test("a Service's ports", async (t) => {
   await expectLinks(t, 'an injected port', [injected, to({ port: 80, targetPort: 'proxy' })], [`note UnknownPort ${target()}`])
   await expectLinks(t, 'no targetPort', [deployment('web'), to({ port: 80 })], [`note UndeclaredPort ${target()}`], 'declare only 8080/TCP')
   await expectLinks(t, 'a probe shows the port', [deployment('web', { readinessProbe: { tcpSocket: { port: 80 } } }), to({ port: 80 })], [])
+  const probed = (path: string, more = {}) => deployment('web', { readinessProbe: { httpGet: { port: 'http', path } }, ...more })
+  for (const [title, pods, port, effect] of [
+    ['the probed port has the same name', probed('/healthz'), { name: 'http', port: 80 }, 'blocks'],
+    ['the probed port has the same number', probed('/healthz'), { port: 8080, targetPort: 8081 }, 'blocks'],
+    ['the probed port serves pages', probed('/'), { port: 80 }, 'blocks'],
+    ['the probed port may be for health only', probed('/healthz'), { port: 443, targetPort: 9443 }, 'note'],
+    ['an argument has the targetPort', probed('/', { args: ['--tls=:9443'] }), { port: 443, targetPort: 9443 }, 'note'],
+  ])
+    await expectLinks(t, title, [pods, to(port)], [`${effect} UndeclaredPort ${target()}`])
+  const headless = service('web', { clusterIP: 'None', ports: [{ port: 80, targetPort: 'htpt' }] })
+  await expectLinks(t, 'a headless Service works without its port', [deployment('web'), headless], [`note UnknownPort ${target()}`])
   await expectLinks(t, 'no declared port', [deployment('web', { ports: [] }), to({ port: 80 })], [])
 })
 

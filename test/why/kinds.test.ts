@@ -155,7 +155,7 @@ await playTests(t, process.env.TROUPE_SEED ?? '1', {
   async 'references that no status reports'(t, given) {
     const s = await inNamespace(given)
     await s.create(api.ingresses, ingressOf(81))
-    t.match(await s.why(api.ingresses, 'x'), /Service x does not exist\n.*no IngressClass is the default\n.*--addons ingress/)
+    t.match(await s.why(api.ingresses, 'x'), /Service x does not exist .*\n.*no IngressClass is the default\n.*--addons ingress/)
     await serve(s)
     t.match(await s.why(api.ingresses, 'x'), 'port 81 of Service x, which has 80')
     await s.patch(api.ingresses, 'x', ingressOf(80))

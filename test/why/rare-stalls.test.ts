@@ -195,9 +195,12 @@ const answers = {
     await policy('decoy', { app: 'y' })
     await policy('deny', {})
     await s.wait(2)
-    t.match(await s.why(api.services, 'x'), /Note:\n.*NetworkPolicy deny selects the Service's Pod a, b, .*$/)
-    await policy('allow', { name: 'a' }, [{}])
-    t.match(await s.why(api.services, 'x'), /deny selects the Service's Pod b, .*\n.*whether NetworkPolicy allow admits your client/)
+    t.match(await s.why(api.services, 'x'), /Note:\n.*NetworkPolicy deny allows no ingress to port 80\/TCP of Pod a, Pod b.*$/)
+    await policy('allow', { name: 'a' }, [{ from: [{ podSelector: {} }] }])
+    t.match(
+      await s.why(api.services, 'x'),
+      /deny allows no ingress to port 80\/TCP of Pod b .*\n.*whether NetworkPolicy allow admits your client/,
+    )
     await s.remove(policies, 'deny')
     t.notMatch(await s.why(api.services, 'x'), 'Note')
   },

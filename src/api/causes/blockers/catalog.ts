@@ -1,11 +1,12 @@
 /** The rules for each kind. */
+import { gatewayKinds, routeKinds } from '../../links/requests/gateways.js'
 import { anyKind, workOf } from '../work.js'
 import { certificateRequestRule, clusterRoleRule, namespaceRule, podCertificateRule, quotaRule, secretRule } from './access.js'
 import { autoscalerRule, scaledRule } from './autoscalers.js'
 import { changedSourcesRule } from './changed-sources.js'
 import { attributesRule, expansionRule } from './claim-changes.js'
 import { claimRule } from './claims.js'
-import { reportedBy } from './conditions.js'
+import { reportedBy, reportsRule } from './conditions.js'
 import { daemonSetRule, excludedNodesRule } from './daemon-sets.js'
 import { deviceTaintRule, resourceClaimRule } from './devices.js'
 import { budgetRule, drainRule, evictionRule } from './drains.js'
@@ -16,9 +17,10 @@ import { cronJobRule, finishedJobRule, jobRule } from './jobs.js'
 import { kubeletsRule, nodeRule, nodeUpkeepRule } from './nodes.js'
 import { failureRule, podRule, runningPodRule } from './pods.js'
 import { replacementRule } from './replacements.js'
+import { clientRule, networkPolicyRule, routeRule, serviceRequestsRule } from './requests.js'
 import { serviceRule } from './services.js'
 import { skewRule } from './spread.js'
-import { ingressRule, loadBalancerRule, reachabilityRule } from './traffic.js'
+import { addressRule, loadBalancerRule, reachabilityRule } from './traffic.js'
 import { attachmentRule, volumeRule } from './volumes.js'
 import { deploymentRule, replicaSetRule, statefulSetRule } from './workloads.js'
 
@@ -51,27 +53,29 @@ export const ownRules: Rules = {
   '/Node': [drainRule, nodeUpkeepRule],
   '/PersistentVolume': [volumeRule],
   '/PersistentVolumeClaim': [expansionRule, attributesRule],
-  '/Pod': [failureRule, evictionRule, runningPodRule, changedSourcesRule],
-  '/ReplicationController': [scaledRule],
+  '/Pod': [failureRule, evictionRule, runningPodRule, changedSourcesRule, clientRule],
+  '/ReplicationController': [scaledRule, clientRule],
   '/Secret': [secretRule],
-  '/Service': [loadBalancerRule, reachabilityRule, serviceEndpointsRule],
+  '/Service': [loadBalancerRule, serviceRequestsRule, reachabilityRule, serviceEndpointsRule],
   'admissionregistration.k8s.io/MutatingAdmissionPolicyBinding': [],
   'admissionregistration.k8s.io/MutatingWebhookConfiguration': [webhooksRule],
   'admissionregistration.k8s.io/ValidatingAdmissionPolicy': [policyRule],
   'admissionregistration.k8s.io/ValidatingAdmissionPolicyBinding': [],
   'admissionregistration.k8s.io/ValidatingWebhookConfiguration': [webhooksRule],
   'apiextensions.k8s.io/CustomResourceDefinition': [definitionRule],
-  'apps/DaemonSet': [excludedNodesRule, kubeletsRule, changedSourcesRule],
-  'apps/Deployment': [scaledRule, skewRule, kubeletsRule, changedSourcesRule],
-  'apps/ReplicaSet': [scaledRule, skewRule, kubeletsRule, changedSourcesRule],
-  'apps/StatefulSet': [scaledRule, skewRule, kubeletsRule, changedSourcesRule],
+  'apps/DaemonSet': [excludedNodesRule, kubeletsRule, changedSourcesRule, clientRule],
+  'apps/Deployment': [scaledRule, skewRule, kubeletsRule, changedSourcesRule, clientRule],
+  'apps/ReplicaSet': [scaledRule, skewRule, kubeletsRule, changedSourcesRule, clientRule],
+  'apps/StatefulSet': [scaledRule, skewRule, kubeletsRule, changedSourcesRule, clientRule],
   'autoscaling/HorizontalPodAutoscaler': [autoscalerRule],
-  'batch/CronJob': [cronJobRule],
-  'batch/Job': [finishedJobRule],
+  'batch/CronJob': [cronJobRule, clientRule],
+  'batch/Job': [finishedJobRule, clientRule],
   'certificates.k8s.io/CertificateSigningRequest': [certificateRequestRule],
   'certificates.k8s.io/PodCertificateRequest': [podCertificateRule],
   'discovery.k8s.io/EndpointSlice': [endpointSliceRule],
-  'networking.k8s.io/Ingress': [ingressRule],
+  ...Object.fromEntries([...gatewayKinds, ...routeKinds].map((kind) => [kind, [routeRule, reportsRule]])),
+  'networking.k8s.io/Ingress': [routeRule, addressRule],
+  'networking.k8s.io/NetworkPolicy': [networkPolicyRule],
   'networking.k8s.io/ServiceCIDR': [reportedBy(workOf('service-cidr-controller'), 'Ready')],
   'policy/PodDisruptionBudget': [budgetRule],
   'rbac.authorization.k8s.io/ClusterRole': [clusterRoleRule],
@@ -100,5 +104,7 @@ export const subjects: Readonly<Record<string, string>> = {
   'autoscaling/HorizontalPodAutoscaler': "its conditions and its pods' requests",
   'batch/CronJob': 'its schedule and Jobs',
   'batch/Job': 'its pods and completion',
+  'networking.k8s.io/Ingress': 'its address, and the path of its requests to ready pods',
+  'networking.k8s.io/NetworkPolicy': 'the requests of known Services, routes and workloads',
   'policy/PodDisruptionBudget': 'the disruptions that it allows, and overlaps',
 }

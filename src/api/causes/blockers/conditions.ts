@@ -93,6 +93,11 @@ export const reportedBy =
 
 export const fallbackRule: Rule<ApiObject> = async (inquiry, target, object) => {
   inquiry.skip(`no rule applies to this ${object.kind}, so only its references, conditions, Warning events and dependents were examined`)
+  return reportsRule(inquiry, target, object)
+}
+
+/** What an object's controller has reported, and what the objects that it controls wait for. */
+export const reportsRule: Rule<ApiObject> = async (inquiry, target, object) => {
   const found = [...(await statusRule(inquiry, target, object)), ...(await conditionsRule(inquiry, target, object))]
   const blockers: Finding[] = []
   for (const type of dependentTypes) blockers.push(...(await followAll(inquiry, type, await owned(inquiry, type, target))))

@@ -77,7 +77,7 @@ async function resolveHost(network: Network, client: PodGroup, mention: Mention)
       (await problemAt(network, client, mention, await behindAlias(network, service), pod !== undefined)))
   const index = service.spec?.ports?.findIndex(({ port }) => port === (mention.port ?? mention.defaultPort)) ?? -1
   const resolved = resolution(value, name, [name], problem && described(problem))
-  return [{ ...resolved, ...(!problem && mention.isSure && { effect: 'blocks' }), ...(index >= 0 && { via: ['spec', 'ports', index] }) }]
+  return [{ ...resolved, ...(index >= 0 && { via: ['spec', 'ports', index] }) }]
 }
 
 async function behindAlias(network: Network, service: Service): Promise<Service> {

@@ -52,7 +52,12 @@ export async function obstacleTo(
   }
   const [denial] = denials
   if (!denial) return typeof client === 'string' ? undefined : withoutLocalEndpoint(service, backends, client, home)
-  const { text, fault, nearest, isMistake, isDefaultOnly } = await faultOf(network, denial, home)
+  const { text, fault, nearest, isMistake, isDefaultOnly } = await faultOf(
+    network,
+    denial,
+    home,
+    denials.map(({ crossing }) => crossing.server),
+  )
   // It is no failure that a policy closes a port which nothing is known to use.
   const isWanted = client === 'anyone' ? isMistake : isMistake || !(network.isPartial && isDefaultOnly)
   const isCertain = isWanted && denials.length === servers.length && !denials.some(({ isGuess }) => isGuess)

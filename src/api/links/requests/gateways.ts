@@ -14,7 +14,7 @@ const group = 'gateway.networking.k8s.io'
 const gatewayType = { group, kind: 'Gateway' }
 const grantType = { group, kind: 'ReferenceGrant' }
 const secretType = { group: '', kind: 'Secret' }
-const gateways = [`${group}/Gateway`]
+export const gatewayKinds = [`${group}/Gateway`]
 const parentType = referencedType(gatewayType)
 
 /** The listener protocols to which each kind of route can attach. */
@@ -56,7 +56,7 @@ export const gatewayLinks: readonly Link[] = [
     resolve: attach,
   },
   {
-    from: gateways,
+    from: gatewayKinds,
     path: 'spec.gatewayClassName',
     by: 'name',
     to: { group, kind: 'GatewayClass' },
@@ -65,7 +65,7 @@ export const gatewayLinks: readonly Link[] = [
     consequence: 'no controller serves it',
   },
   {
-    from: gateways,
+    from: gatewayKinds,
     path: `${certificates}.name`,
     by: 'name',
     to: referencedType(secretType),
@@ -75,7 +75,7 @@ export const gatewayLinks: readonly Link[] = [
     reason: 'NoCertificate',
     consequence: 'that listener has no certificate',
   },
-  grantLink(gateways, `${certificates}.namespace`, secretType, () => true),
+  grantLink(gatewayKinds, `${certificates}.namespace`, secretType, () => true),
 ]
 
 /** A reference to another namespace needs a ReferenceGrant there. `path` leads to the reference's namespace. */

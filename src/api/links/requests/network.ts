@@ -36,14 +36,16 @@ export const selects = (service: Service, { pod }: PodGroup): boolean =>
   matchesLabels(labelsQuery(service.spec?.selector ?? {}), pod.metadata.labels)
 
 export class Network {
-  static readonly #ofViews = new WeakMap<LinkView, Network>()
+  static readonly #ofViews = new WeakMap<LinkView['list'], Network>()
   readonly view: LinkView
   readonly isPartial: boolean
   readonly #cache = new Map<string, Promise<unknown>>()
 
+  /** Copies of a view share what has been read, so a view must not outlive the state that it shows. */
   static of(view: LinkView): Network {
-    const network = Network.#ofViews.get(view) ?? new Network(view)
-    Network.#ofViews.set(view, network)
+    const known = Network.#ofViews.get(view.list)
+    const network = known?.view.get === view.get && known.view.isPartial === view.isPartial ? known : new Network(view)
+    Network.#ofViews.set(view.list, network)
     return network
   }
 

@@ -22,6 +22,15 @@ export interface PodGroup {
 }
 
 const podType = { group: '', kind: 'Pod' }
+const workloadTypes = [
+  'apps/Deployment',
+  'apps/StatefulSet',
+  'apps/DaemonSet',
+  'apps/ReplicaSet',
+  '/ReplicationController',
+  'batch/CronJob',
+  'batch/Job',
+].map(typeOfKey)
 /** Only so many pods of a StatefulSet are predicted. */
 const ordinalsMax = 200
 const namesMax = 5
@@ -31,7 +40,7 @@ export async function podGroupsIn(view: LinkView, namespace: string, purpose?: '
   const pods = await view.list<Pod>(podType, namespace, purpose)
   if (!pods) return undefined
   const workloads: { object: ObjectName; workload: ApiObject }[] = []
-  for (const type of [...templatePaths].flatMap(([key, path]) => (path[0] === 'spec' ? typeOfKey(key) : [])))
+  for (const type of workloadTypes)
     for (const workload of (await view.list(type, namespace, 'hint')) ?? []) workloads.push({ object: nameOf(type, workload), workload })
   const byUid = new Map(workloads.map((one) => [one.workload.metadata.uid ?? one, one]))
   const ownerOf = (object: ApiObject): (typeof workloads)[number] | undefined => byUid.get(controllerOf(object)?.uid ?? '')

@@ -12,7 +12,7 @@ import { type Labelled, nearestLabels } from '../nearest.js'
 import { objectText } from '../resolve.js'
 import { fieldText, nameOf } from '../sites.js'
 import { type Network, namespaceNameLabel, type Problem, policyType } from './network.js'
-import { few } from './pod-groups.js'
+import { few, groupsText, type PodGroup } from './pod-groups.js'
 import { admitsNamespace, admitsPeer, admitsPort, type Crossing, coversPort, type Denial, groupsOfPeer, matchesPod } from './policies.js'
 
 /** How much a field looks like a mistake. `stray`: it matches nothing at all. `other`: it is in use for something else. */
@@ -34,7 +34,8 @@ export interface Fault extends Required<Pick<Problem, 'fault' | 'nearest'>> {
   readonly isDefaultOnly: boolean
 }
 
-export async function faultOf(network: Network, { crossing, isolating, isGuess }: Denial, home: string): Promise<Fault> {
+export async function faultOf(network: Network, denial: Denial, home: string, servers = [denial.crossing.server]): Promise<Fault> {
+  const { crossing, isolating, isGuess } = denial
   const { type, subject } = crossing
   const policies = (await network.policies(subject.object.namespace)) ?? []
   const suspects: (Suspect & { readonly policy: NetworkPolicy })[] = []
@@ -43,7 +44,7 @@ export async function faultOf(network: Network, { crossing, isolating, isGuess }
   const object = nameOf(policyType, best?.policy ?? (isolating[0] as NetworkPolicy))
   const text = best && `${fieldText(best.path)} of ${objectText(object, home)} ${best.text}`
   return {
-    text: denialText({ crossing, isolating, isGuess }, home),
+    text: denialText(denial, servers, home),
     fault: { object, path: best?.path ?? ['spec', type.toLowerCase()] },
     nearest: text ? [{ object, differs: 'member', text, isClose: best.rank === ranks.mistaken }] : [],
     isMistake: best?.rank === ranks.mistaken,
@@ -52,14 +53,14 @@ export async function faultOf(network: Network, { crossing, isolating, isGuess }
   }
 }
 
-function denialText({ crossing, isolating, isGuess }: Denial, home: string): string {
-  const { type, client, server, subject, port, protocol } = crossing
+function denialText({ crossing, isolating, isGuess }: Denial, servers: readonly PodGroup[], home: string): string {
+  const { type, client, subject, port, protocol } = crossing
   const prefix = subject.object.namespace === home ? '' : `${subject.object.namespace}/`
   const policies = `NetworkPolicy ${few(isolating.map(({ metadata }) => prefix + metadata.name))}`
   const unknown = client === 'router' ? ' from an Ingress controller or a Gateway' : ' from any present pod'
   const from = typeof client !== 'string' ? ` from ${objectText(client.object, home)}` : isGuess ? unknown : ''
   const verb = isGuess ? 'seems to allow' : 'allows'
-  return `${policies} ${verb} no ${type.toLowerCase()}${from} to port ${port}/${protocol} of ${objectText(server.object, home)}`
+  return `${policies} ${verb} no ${type.toLowerCase()}${from} to port ${port}/${protocol} of ${groupsText(servers, home)}`
 }
 
 const selectorText = (selector: LabelSelector | undefined): string => formatLabelQuery(queryOf(selector ?? {}))

@@ -3,13 +3,13 @@ import { stringsIn } from '../../../base/records.js'
 import type { ObjectName } from '../../causes/explanation.js'
 import { declaredPorts } from '../../meta/network-policy.js'
 import { targetPortOf } from '../../meta/service-ports.js'
-import type { Endpoints, Service, ServicePort } from '../../types/core-v1.js'
+import type { Endpoints, Probe, Service, ServicePort } from '../../types/core-v1.js'
 import type { EndpointSlice } from '../../types/discovery-v1.js'
 import type { Candidate, LinkView, Resolution, Site } from '../link.js'
 import { nearestNames } from '../nearest.js'
 import { objectText } from '../resolve.js'
 import { nameOf } from '../sites.js'
-import { declares, obstacleTo, protocolOf } from './delivery.js'
+import { declares, isHeadless, obstacleTo, protocolOf } from './delivery.js'
 import { asksForInjection, blocksIf, hasSelector, Network, type Problem, resolution } from './network.js'
 import { few, groupsText, isBatch, objectsOf, type PodGroup } from './pod-groups.js'
 
@@ -35,7 +35,7 @@ async function problemsAtPods(network: Network, site: Site, port: ServicePort, b
   const obstacle = await obstacleTo(network, site.object as Service, port, 'anyone', site.source.namespace)
   const isDeclared = backends.some((group) => declares(group, port))
   return [
-    isDeclared ? await foreignPods(network, site, port, backends) : undeclared(site, port, backends),
+    isDeclared ? await foreignPods(network, site, port, backends) : await undeclared(network, site, port, backends),
     obstacle && { ...obstacle, problem: `has the port ${port.port}, but ${obstacle.problem}` },
   ]
 }
@@ -58,7 +58,9 @@ async function unknownName(network: Network, site: Site, port: ServicePort, back
   // Charts often leave a port in the Service for a feature that is switched off. Then each port of the pods is reached by another.
   let hasSpare = (site.object as Service).spec?.ports?.length === 1 || names.includes(String(port.targetPort))
   for (const { group, containerPort } of declared) hasSpare ||= !(await isReached(network, group, containerPort))
-  const isCertain = !network.isPartial || similar?.isClose === true || (hasSpare && !backends.some(asksForInjection))
+  const isMistake = similar?.isClose === true || (hasSpare && !backends.some(asksForInjection))
+  // The name of a headless Service leads to its pods whatever its ports are.
+  const isCertain = !network.isPartial || (isMistake && !isHeadless(site.object as Service))
   const has = few(declared.map((one) => `${one.name ?? one.containerPort}/${protocolOf(one)}`)) || 'no port'
   const pods = groupsText(backends, site.source.namespace)
   const problem = `has no endpoints for port ${port.port}: its targetPort needs a port named ${port.targetPort}/${protocolOf(port)}, but ${pods} has ${has}`
@@ -72,24 +74,43 @@ function mentions({ pod }: PodGroup, number: number): boolean {
     const { readinessProbe, livenessProbe, startupProbe, command, args, env } = container
     const probes = [readinessProbe, livenessProbe, startupProbe].flatMap((probe) => probe ?? [])
     const texts = stringsIn([command, args, env?.map(({ value }) => value), probes.map(({ exec }) => exec)])
-    return probes.some((one) => (one.httpGet ?? one.tcpSocket ?? one.grpc)?.port === number) || texts.some((text) => pattern.test(text))
+    return probes.some((one) => portOf(one) === number) || texts.some((text) => pattern.test(text))
   })
 }
 
-/** A container may listen on a port that it does not declare, so this is always a guess. */
-function undeclared(site: Site, port: ServicePort, backends: readonly PodGroup[]): Problem | undefined {
+/** A container may listen on a port that it does not declare, so this is a guess unless the pods show which port was meant. */
+async function undeclared(network: Network, site: Site, port: ServicePort, backends: readonly PodGroup[]): Promise<Problem | undefined> {
   const target = Number(port.targetPort || port.port)
   const declared = backends.flatMap(({ pod }) => declaredPorts(pod)).map((one) => `${one.containerPort}/${protocolOf(one)}`)
-  const probed = backends
-    .flatMap(({ pod }) => pod.spec?.containers ?? [])
-    .flatMap(({ readinessProbe, livenessProbe }) => [readinessProbe, livenessProbe])
-    .flatMap((probe) => (probe?.httpGet ?? probe?.tcpSocket ?? probe?.grpc)?.port ?? [])
+  const probed = backends.flatMap(probesOf).flatMap((probe) => portOf(probe) ?? [])
+  const isMentioned = backends.some((group) => mentions(group, target))
   if (protocolOf(port) === 'TCP' && probed.includes(target)) return undefined
-  if (declared.length === 0 && (probed.length === 0 || backends.some((group) => mentions(group, target)))) return undefined
+  if (declared.length === 0 && (probed.length === 0 || isMentioned)) return undefined
+  let isCertain = !isMentioned && !isHeadless(site.object as Service)
+  for (const group of backends) isCertain &&= !asksForInjection(group) && (await hasMeantPort(network, group, port))
   const known = declared.length > 0 ? `declare only ${few(declared)}` : `declare no port, and are probed on ${few(probed)}`
   const pods = groupsText(backends, site.source.namespace)
   const problem = `sends port ${port.port} to targetPort ${target}/${protocolOf(port)}, but its pods ${known} (${pods})`
-  return { reason: 'UndeclaredPort', problem, effect: 'note', fault: atTarget(site) }
+  return { reason: 'UndeclaredPort', problem, effect: blocksIf(isCertain), fault: atTarget(site) }
+}
+
+const probesOf = ({ pod }: PodGroup): Probe[] =>
+  (pod.spec?.containers ?? []).flatMap((one) => [one.readinessProbe, one.livenessProbe, one.startupProbe].flatMap((probe) => probe ?? []))
+
+const portOf = ({ httpGet, tcpSocket, grpc }: Probe): string | number | undefined => (httpGet ?? tcpSocket ?? grpc)?.port
+
+/** Whether a probe proves that the pods listen on a port which no Service reaches, and which is not there only for the probe. */
+async function hasMeantPort(network: Network, group: PodGroup, port: ServicePort): Promise<boolean> {
+  const declared = declaredPorts(group.pod)
+  for (const { name, containerPort } of declared) {
+    const probes = probesOf(group).filter((probe) => portOf(probe) === containerPort || (name && portOf(probe) === name))
+    const isAlone =
+      declared.length === 1 && group.pod.spec?.containers.length === 1 && !/health|probe|ready|metric|admin|status/.test(name ?? '')
+    const isMain = isAlone && probes.some(({ httpGet }) => !httpGet || (httpGet.path ?? '/') === '/')
+    const isCounterpart = containerPort === port.port || (name !== undefined && name === port.name)
+    if (probes.length > 0 && (isMain || isCounterpart) && !(await isReached(network, group, containerPort))) return true
+  }
+  return false
 }
 
 /** Pods that the selector catches by accident get their share of the requests, unless the targetPort is a name that they lack. */
@@ -148,6 +169,6 @@ async function withoutEndpointPort(network: Network, { object, source, path }: S
   if (!given[0] || names.includes(port.name ?? '')) return undefined
   const text = (name: string | undefined): string => (name ? `a port named ${name}` : 'a port without a name')
   const problem = `needs endpoints with ${text(port.name)}, but ${objectText(given[0].object, source.namespace)} has ${few(names.map(text))}`
-  const effect = blocksIf((object as Service).spec?.clusterIP !== 'None')
+  const effect = blocksIf(!isHeadless(object as Service))
   return { reason: 'UnknownPort', problem, effect, fault: { object: source, path: [...path, 'name'] } }
 }
