@@ -177,6 +177,9 @@ export function workersOf({ root }: SystemOptions): ReadonlyMap<string, WorkerDe
 
 export const hasEventually = ({ eventually = {} }: SystemOptions): boolean => Object.keys(eventually).length > 0
 
+/** Whether the scenario's delay() only sets the network's latency. */
+export const hidesDelays = ({ hiddenMethods = [] }: SystemDefinition): boolean => hiddenMethods.includes('system.delay')
+
 export const longestRestartDelayMs = ({ restartDelayMs = 0, children }: SupervisorDefinition): number =>
   Math.max(restartDelayMs, ...Object.values(children).map((child) => (child.type === 'supervisor' ? longestRestartDelayMs(child) : 0)))
 

@@ -43,7 +43,7 @@ export interface SystemHost {
   /** The numbers of the scenario's faults to leave out. The first fault is 1. */
   readonly skip?: readonly number[] | undefined
   /** Called for each fault that the scenario asks for, also if it is left out. */
-  readonly onFault?: ((description: string) => void) | undefined
+  readonly onFault?: ((description: string, method: string) => void) | undefined
   /** Called at each call and return of a recorded operation, with its position in the history. */
   readonly onInstant?: (instant: number) => void
   /** Set in the model checker, where each option is a step. */

@@ -198,7 +198,10 @@ export interface SystemOptions {
   readonly faults?: FaultBudget
   /** Promises that the actors remember nothing but what they store or expose. Exhaustive search then merges equal states. */
   readonly completeState?: boolean
-  /** Handlers through which the scenario only inspects or sets up actors. The model checker's counterexamples and traces leave them out. */
+  /**
+   * Handlers through which the scenario only inspects or sets up actors. The model checker's counterexamples and traces leave them out, with
+   * the scenario's timers. Add 'system.delay' if the scenario calls that only to set the network's latency.
+   */
   readonly hiddenMethods?: readonly string[]
   /**
    * Stored or exposed values that only the properties need, by key. The model checker's counterexamples and traces leave them out. A function

@@ -63,6 +63,9 @@ export interface LocalOptions {
   readonly merge?: boolean
 }
 
+const realTimerUse =
+  "started a real timer, which a simulation does not wait for. Instead of setTimeout() and setInterval(), use the context's after(ms, run), every(ms, run) or sleep(ms)"
+
 /** How many running processes are kept, to continue without a replay. */
 const processesMax = 2_000
 /** How many known steps a process repeats after it reached a known state by another way. */
@@ -86,7 +89,7 @@ export class Locals {
   #probes = 0
 
   constructor(definition: SystemDefinition, options: LocalOptions) {
-    const onTimer = (): void => this.#running?.refuse('started a real timer, which a simulation does not wait for')
+    const onTimer = (): void => this.#running?.refuse(realTimerUse)
     const onAmbient = (call: string): void => this.#running?.refuse(ambientUse(call))
     const enter: ReturnType<ModelScope> =
       options.rejectionScope?.(this.#closed.signal, (error) => this.#running?.crash(error), onTimer, onAmbient) ?? ((run) => run())

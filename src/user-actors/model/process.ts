@@ -18,15 +18,15 @@ import type { Protocol } from '../../kernel/protocol.js'
 import type { Enter } from '../../sim/own-actor.js'
 import { epochMs } from '../../sim/timeline.js'
 import { startWorker, type WorkerContext } from '../behaviour.js'
-import { role, scenarioName } from '../definition.js'
+import { hidesDelays, role, scenarioName } from '../definition.js'
 import { faultNumberOf } from '../faults.js'
 import { NotLinearizable } from '../operations.js'
 import { type Snapshot, snapshotOf } from '../properties.js'
 import { createProgress, playScenario } from '../scenario.js'
 import type { SystemDefinition, WorkerDefinition } from '../types.js'
 import { cached } from './cached.js'
-import { actorsNamedBy } from './explain/involved.js'
 import { isOption, Message, optionOf } from './message.js'
+import { actorsNamedBy } from './named-actors.js'
 import type { Verdict } from './protocol.js'
 
 export type Input =
@@ -204,7 +204,9 @@ export class Process {
       },
       choose: (options: readonly string[], withinMs: number) => this.#choose(options, withinMs),
       recordFault() {},
-      onFault: (text: string) => this.emit({ type: 'asked', text }),
+      onFault: (text: string, method: string) => {
+        if (method !== 'delay' || !hidesDelays(definition)) this.emit({ type: 'asked', text })
+      },
       onInstant: (instant: number) => this.emit({ type: 'recorded', instant }),
       warn: (text: string) => this.emit({ type: 'warning', text }),
       // Faults can fail every operation of one run, so only the whole search needs a history.

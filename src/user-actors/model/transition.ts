@@ -6,7 +6,7 @@ import { createRandom } from '../../base/random.js'
 import type { ExitReason } from '../../kernel/host.js'
 import { createCrashWatch } from '../../sim/crash-watch.js'
 import { afterTimer, startConvergence } from '../convergence.js'
-import { hasEventually } from '../definition.js'
+import { hasEventually, hidesDelays } from '../definition.js'
 import type { SystemDefinition } from '../types.js'
 import type { Awaitable } from './awaitable.js'
 import { type Choice, isBetweenActors, isCut, isPaused } from './choices.js'
@@ -337,6 +337,7 @@ export class Transition {
       case 'fault':
         world.rules = [...world.rules, { name: effect.name, spec: effect.spec, description: effect.description, draws: 0 }]
         evidence.injected(effect.description, 0)
+        if (effect.spec.type === 'delay' && hidesDelays(this.#rules.definition)) return
         return this.#fault(effect.name, `${effect.spec.type} ${effect.spec.id}`)
       case 'heal':
         return void (world.rules = world.rules.filter((rule) => rule.name !== effect.name || rule.spec.id !== effect.id))

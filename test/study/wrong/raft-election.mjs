@@ -1,10 +1,16 @@
-export const failures = /^(Invariant|Progress|Stability|Economy|Majority)/
+export const failures = /^(Invariant|Progress|Stability|Economy|Majority|Election timer)/
+
+const [refused, old] = ['refused vote requests', 'heartbeats of an old leader']
+const restart = "if (role !== 'leader') resetTimer();"
 
 export const wrong = {
   'raft-polling': {
+    'restarts its timer at any message': [old, 'if (sentIn > epoch)', 'wait(); $&'],
     'stores the term, but not the vote': ['every short election', 'const mail =', 'choice = null; $&'],
   },
   'raft-election-only': {
+    'restarts its timer at a request that it ignores': [refused, 'if (asked > term)', 'wait(); $&'],
+    "restarts its timer before it checks a heartbeat's term": [old, 'if (led < term)', 'wait(); $&'],
     'resumes as the leader if it had voted for itself': [
       'rivals among three servers',
       'void poll()',
@@ -17,6 +23,16 @@ export const wrong = {
     ],
   },
   'raft-paper': {
+    'does not restart its timer when it grants a vote': ['a granted vote', /(votedFor = from\s+save\(\))\s+resetTimer\(\)/, '$1'],
+    'restarts its timer at any vote request': [refused, 'const lastTerm =', `${restart} $&`],
+    'restarts its timer when it refuses a second vote in a term': [refused, 'const lastTerm =', `if (request.term === term) ${restart} $&`],
+    "restarts a follower's timer when it refuses a second vote": [
+      refused,
+      'const lastTerm =',
+      "if (request.term === term && role === 'follower') resetTimer(); $&",
+    ],
+    'restarts its timer at a vote request of an old term': [refused, 'const lastTerm =', `if (request.term < term) ${restart} $&`],
+    "restarts its timer at an old leader's heartbeat": [old, 'if (request.term < term)', `${restart} $&`],
     'stores the term, but not the vote': ['every short election', '{ term, votedFor, log })', '{ term, log })'],
     'votes first, and stores afterwards': [
       'rivals among three servers',
@@ -56,6 +72,11 @@ export const wrong = {
     ],
   },
   'raft-pre-vote': {
+    'restarts its timer at a message of an old term': [
+      old,
+      "else this.send(from, 'newerTerm')",
+      "else { this.elapsed = 0; this.send(from, 'newerTerm') }",
+    ],
     // a and c stand in one term. a wins, is cut off, steps down, and gets c's request.
     'has no empty entry, and forgets its vote when it steps down for lack of a quorum': [
       'rivals among three servers',
@@ -68,6 +89,8 @@ export const wrong = {
     'does not store when only the vote has changed': ['rivals among three servers', '[term, vote, log.length', '[term, log.length'],
   },
   'raft-loops': {
+    'does not restart its timer when it grants a vote': ['a granted vote', /postpone\(\)\s+return true/, 'return true'],
+    'restarts its timer before it decides on a vote': [refused, 'const own =', 'postpone(); $&'],
     'accepts a response of an earlier term': [
       'rivals among three servers',
       'calls.get(id)?.term === ballot.term',

@@ -2,8 +2,11 @@ export const failures = /^(Invariant|Progress|Validity)/
 
 const [fourTerms, three, five] = ['every sequence of four terms', 'short terms of three servers', 'short terms of five servers']
 
+const outdated = 'an outdated candidate'
+
 export const wrong = {
   'raft-polling': {
+    'restarts its timer at each higher term': [outdated, 'if (leader === name) wait()', 'wait()'],
     'trusts its empty entry to make counting safe, with batches of 100': [
       'long logs',
       ' && epochAt(has) === epoch',
@@ -22,6 +25,12 @@ export const wrong = {
     ],
   },
   'raft-paper': {
+    'restarts its timer at each higher term': [outdated, "if (role === 'leader') resetTimer()", 'resetTimer()'],
+    'restarts its timer when it refuses an outdated log': [
+      outdated,
+      'const granted =',
+      "if (!isUpToDate && role !== 'leader') resetTimer(); $&",
+    ],
     'commits an entry of an earlier term by counting copies': [fourTerms, ' && termAt(index) === term', ''],
     'replaces the rest of its log without comparing': [three, /if \(entries.some.*/, 'if (entries.length > 0) {'],
     'votes for the longer log': [fourTerms, /const isUpToDate = .*/, 'const isUpToDate = request.lastIndex >= log.length'],
@@ -77,6 +86,7 @@ export const wrong = {
     'checks the log only in the pre-vote': [three, 'if ((lastTerm -', "if (phase === 'preVote' && (lastTerm -"],
   },
   'raft-loops': {
+    'restarts its timer at each higher term': [outdated, "storage.set('ballot', (ballot = { term, vote }))", '{ postpone(); $& }'],
     'commits an entry of an earlier term by counting copies': [fourTerms, 'termOf(end) === led && ', ''],
     'stores the truncated log, and then the entries': [
       three,

@@ -1,7 +1,4 @@
-/**
- * An actor's own clock, which is stopped until the search moves it. Raft must be safe at any clock speed, and this way a search can time
- * out one server in one step. To the model checker, the actor always has one timer that is due.
- */
+/** Clocks that do not run at the normal speed. Raft must be safe at any speed. */
 import type { Timer } from '../../../base/clock.js'
 import type { ActorContext } from '../../../user-actors/types.js'
 
@@ -17,6 +14,22 @@ const silentTimersMax = 100
 /** A restart moves the clock by more than a search does, so it never goes back. */
 const restartMs = 3_600_000
 
+type ClockFunctions = Pick<ActorContext, 'now' | 'after' | 'every' | 'sleep'>
+
+export function clockAt(speed: number, { now, after, every, sleep }: ActorContext): ClockFunctions {
+  const scaled = (ms: number): number => (ms > 0 ? Math.ceil(ms / speed) : ms)
+  return {
+    now: () => Math.floor(now() * speed),
+    after: (ms, run) => after(scaled(ms), run),
+    every: (ms, run) => every(scaled(ms), run),
+    sleep: (ms) => sleep(scaled(ms)),
+  }
+}
+
+/**
+ * An actor's own clock, which is stopped until the search moves it. This way a search can time out one server in one step. To the model
+ * checker, the actor always has one timer that is due.
+ */
 export class StoppedClock {
   readonly #context: ActorContext
   readonly #sent: () => number
@@ -33,7 +46,7 @@ export class StoppedClock {
     this.#aheadMs = (context.incarnation - 1) * restartMs
   }
 
-  readonly functions: Pick<ActorContext, 'now' | 'after' | 'every' | 'sleep'> = {
+  readonly functions: ClockFunctions = {
     now: () => this.#context.now() + Math.floor(this.#aheadMs),
     after: (ms, run) => this.#after(ms, run),
     every: (ms, run) => this.#every(ms, run),

@@ -1,12 +1,20 @@
 /** What the scenarios of the Raft labs do with the student's servers. */
 import type { Heal, System } from '../../../user-actors/types.js'
 import { violation } from '../violation.js'
+import type { Copies, Copy, Muting } from './copies.js'
 import type { Leadership } from './observer.js'
 
 /** What a server has reported since its last start. */
 export interface Status {
   readonly announced: Leadership | undefined
   readonly applied: readonly unknown[]
+}
+
+/** What a scenario puts in the way of Progress, and the rule by which a correct server overcomes it. */
+export interface Obstacle {
+  readonly what: string
+  readonly rule: string
+  readonly advice: string
 }
 
 /** The option of choose() with which an adversary gives up. */
@@ -91,15 +99,40 @@ export class Cluster {
     return counts.reduce((sum, count) => sum + count)
   }
 
+  /** Needs the setting `keepsCopies`, as repeat() and mute() do. */
+  copiesOf(name: string): Promise<Copies> {
+    return this.#inspect(name, 'grader-copies')
+  }
+
+  repeat(copies: readonly Copy[]): void {
+    for (const name of new Set(copies.map(({ from }) => from)))
+      this.system.actor(name).cast(
+        'grader-repeat',
+        copies.filter(({ from }) => from === name),
+      )
+  }
+
+  /** Loses a server's messages, but not the copies of its old ones. */
+  mute(name: string, when: Muting): Promise<void> {
+    return this.#inspect(name, 'grader-mute', when)
+  }
+
   /** Polls a group until `check` has a result. `goal` completes "s1, s2 did not". */
-  async until<T>(group: readonly string[], goal: string, check: (statuses: Status[]) => T | Promise<T>): Promise<NonNullable<T>> {
+  async until<T>(
+    group: readonly string[],
+    goal: string,
+    check: (statuses: Status[]) => T | Promise<T>,
+    obstacle?: Obstacle,
+  ): Promise<NonNullable<T>> {
     for (let waitedMs = 0; ; waitedMs += pollMs) {
       const statuses = await this.statuses(group)
       const result = await check(statuses)
       if (result) return result
       if (waitedMs >= deadlineMs) {
-        const lines = statuses.map((status, i) => `\n  ${group[i]} ${describe(status)}`)
-        throw violation(`Progress: ${group.join(', ')} did not ${goal} within ${deadlineMs / 1000} virtual seconds${lines.join('')}`, group)
+        const lines = [...(obstacle ? [obstacle.advice] : []), ...statuses.map((status, i) => `${group[i]} ${describe(status)}`)]
+        const [rule, cause] = obstacle ? [`Progress and ${obstacle.rule}`, `, while ${obstacle.what}`] : ['Progress', '']
+        const headline = `${rule}: ${group.join(', ')} did not ${goal} within ${deadlineMs / 1000} virtual seconds${cause}`
+        throw violation([headline, ...lines].join('\n  '), group)
       }
       await this.system.sleep(pollMs)
     }
@@ -117,9 +150,9 @@ export class Cluster {
   }
 
   /** The error does not name the handler, which is not the student's. */
-  async #inspect<T>(name: string, method: string): Promise<T> {
+  async #inspect<T>(name: string, method: string, message?: unknown): Promise<T> {
     try {
-      return (await this.system.actor(name).call(method, undefined, { timeoutMs: 60_000 })) as T
+      return (await this.system.actor(name).call(method, message, { timeoutMs: 60_000 })) as T
     } catch (cause) {
       throw violation(`Progress: ${name} does not handle messages. Its function must return its handlers, and not call stop()`, [name], {
         cause,

@@ -3,6 +3,7 @@ import { defineLab, type Lab, type LabTest } from '../lab.js'
 import { violation } from '../violation.js'
 import type { Cluster } from './cluster.js'
 import { electionAttacks, longOutage, lostCandidacy, shortElections, succession } from './election-attacks.js'
+import { grantedVote, oldHeartbeats, refusedRequests } from './election-timer.js'
 import { everyPathOf, sampling } from './runners.js'
 import { raftSystem, type Setting } from './system.js'
 
@@ -61,15 +62,36 @@ const on =
 
 const attacked = (servers: Setting['servers']) => on({ servers, hasAdversary: true, scenario: recovers })
 
+export const refusedRequestsTest: Omit<LabTest, 'points'> = {
+  name: 'refused vote requests',
+  seeds: 16,
+  system: on({ servers: 3, keepsCopies: true, scenario: refusedRequests }),
+}
+
+export const oldHeartbeatsTest: Omit<LabTest, 'points'> = {
+  name: 'heartbeats of an old leader',
+  seeds: 4,
+  system: on({ servers: 3, keepsCopies: true, scenario: oldHeartbeats }),
+}
+
+export const grantedVoteTest: Omit<LabTest, 'points'> = {
+  name: 'a granted vote',
+  seeds: 80,
+  system: on({ servers: 3, keepsCopies: true, speedOfS3: 0.01, scenario: grantedVote }),
+}
+
 export const raftElection: Lab = defineLab({
   name: 'raft-election',
   title: 'Raft: leader election',
   goal: 'Elect at most one leader in each term, and replace it when it fails.',
   exports: ['raft'],
   tests: [
-    { name: 'one leader, which stays', points: 15, seeds: 10, system: on({ servers: 3, scenario: staysQuiet }) },
+    { name: 'one leader, which stays', points: 10, seeds: 10, system: on({ servers: 3, scenario: staysQuiet }) },
     { name: 'leaders fail', points: 15, seeds: 20, system: on({ servers: 3, scenario: replacesLeaders }) },
-    { name: 'no majority', points: 15, seeds: 10, system: on({ servers: 5, scenario: needsMajority }) },
+    { name: 'no majority', points: 10, seeds: 10, system: on({ servers: 5, scenario: needsMajority }) },
+    { ...refusedRequestsTest, points: 4 },
+    { ...oldHeartbeatsTest, points: 4 },
+    { ...grantedVoteTest, points: 2 },
     {
       name: 'every short election',
       points: 15,

@@ -4,9 +4,10 @@ import type { SequentialSpec } from '../../../user-actors/types.js'
 import { ask, defineLab, type Lab, type LabTest } from '../lab.js'
 import { withShortTimeouts } from '../short-timeouts.js'
 import { type Cluster, deadlineMs, without } from './cluster.js'
+import { grantedVoteTest, oldHeartbeatsTest, refusedRequestsTest } from './election.js'
 import { electionAttacks } from './election-attacks.js'
 import { kvAttacks, leaderChange, type OperationType, operationTypes, putAgain, startOption } from './kv-attacks.js'
-import { attackedLog, fourTermsTest } from './log.js'
+import { attackedLog, fourTermsTest, outdatedCandidateTest } from './log.js'
 import { comeback, logAttacks } from './log-attacks.js'
 import { everyPathOf, finish, sampling } from './runners.js'
 import { raftSystem, type Setting } from './system.js'
@@ -155,7 +156,11 @@ export const raftKv: Lab = defineLab({
       system: attackedLog(5),
     },
     { ...fourTermsTest, points: 5 },
-    { name: 'three clients', points: 15, seeds: 6, system: on({ servers: 3, scenario: withoutFaults }) },
+    { ...refusedRequestsTest, points: 1 },
+    { ...oldHeartbeatsTest, points: 1 },
+    { ...grantedVoteTest, points: 1 },
+    { ...outdatedCandidateTest, points: 2 },
+    { name: 'three clients', points: 10, seeds: 6, system: on({ servers: 3, scenario: withoutFaults }) },
     withShortTimeouts({ name: 'lost requests and replies', points: 15, seeds: 6, system: on({ servers: 3, scenario: withLostMessages }) }),
     { name: 'partitions and crashes', points: 15, seeds: 8, system: on({ servers: 5, scenario: withFailovers }) },
     {

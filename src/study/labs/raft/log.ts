@@ -2,7 +2,9 @@
 import { ask, defineLab, type Lab, type LabTest } from '../lab.js'
 import { violation } from '../violation.js'
 import { type Cluster, commonLeader, type Status, without } from './cluster.js'
+import { grantedVoteTest, oldHeartbeatsTest, refusedRequestsTest } from './election.js'
 import { electionAttacks } from './election-attacks.js'
+import { outdatedCandidate } from './election-timer.js'
 import { comeback, fourTerms, logAttacks, longLogs, submitOption } from './log-attacks.js'
 import { everyPathOf, sampling } from './runners.js'
 import { raftSystem, type Setting } from './system.js'
@@ -115,15 +117,30 @@ export const fourTermsTest: Omit<LabTest, 'points'> = {
   system: attackedLog(3),
 }
 
+export const outdatedCandidateTest: Omit<LabTest, 'points'> = {
+  name: 'an outdated candidate',
+  seeds: 6,
+  // At this speed, the longest timeout of a usual range ends before another server's shortest.
+  system: on({
+    servers: 3,
+    speedOfS3: 3,
+    scenario: (cluster) => outdatedCandidate(cluster, (group) => new Commands(cluster).commit(group)),
+  }),
+}
+
 export const raftLog: Lab = defineLab({
   name: 'raft-log',
   title: 'Raft: the replicated log',
   goal: 'Have all servers apply the same commands in the same order, through partitions and crashes.',
   exports: ['raft'],
   tests: [
-    { name: 'commands in order', points: 15, seeds: 5, system: on({ servers: 3, scenario: appliesInOrder }) },
-    { name: 'servers catch up', points: 15, seeds: 8, system: on({ servers: 5, scenario: repairsLogs }) },
+    { name: 'commands in order', points: 10, seeds: 5, system: on({ servers: 3, scenario: appliesInOrder }) },
+    { name: 'servers catch up', points: 10, seeds: 8, system: on({ servers: 5, scenario: repairsLogs }) },
     { name: 'crashes and lost messages', points: 15, seeds: 12, system: on({ servers: 3, scenario: survivesCrashes }) },
+    { ...refusedRequestsTest, points: 2 },
+    { ...oldHeartbeatsTest, points: 2 },
+    { ...grantedVoteTest, points: 2 },
+    { ...outdatedCandidateTest, points: 4 },
     { name: 'rival candidates', points: 10, ...sampling(electionAttacks, 10, 30), system: attackedLog(5) },
     { ...fourTermsTest, points: 15 },
     { name: 'short terms of three servers', points: 15, ...sampling(logAttacks, 80, 7), system: attackedLog(3) },

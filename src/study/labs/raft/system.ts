@@ -2,14 +2,19 @@
 import { supervisor } from '../../../user-actors/definition.js'
 import type { Actor, ActorContext, FaultBudget, SystemOptions, WorkerDefinition } from '../../../user-actors/types.js'
 import { castOnly } from '../lab.js'
-import { StoppedClock } from './clock.js'
+import { clockAt, StoppedClock } from './clock.js'
 import { Cluster, type Status } from './cluster.js'
+import { type Copy, type Muting, Outbox } from './copies.js'
 import { describeReports, Observer, safetyOf } from './observer.js'
 
 export interface Setting {
   readonly servers: 3 | 5
   /** Whether an Adversary makes the runs. The clocks are then stopped until the scenario ends the faults. */
   readonly hasAdversary?: boolean
+  /** Whether the scenario can repeat the servers' messages. */
+  readonly keepsCopies?: boolean
+  /** The speed of the clock of s3. Default 1. */
+  readonly speedOfS3?: number
   readonly scenario: (cluster: Cluster) => Promise<unknown>
 }
 
@@ -23,7 +28,7 @@ const adversaryFaults: FaultBudget = {
   optional: ['drops', 'duplicates', 'crashes'],
 }
 
-function countingCasts({ actor }: ActorContext, onCast: () => void): ActorContext['actor'] {
+function countingCasts(actor: ActorContext['actor'], onCast: () => void): ActorContext['actor'] {
   return (name) => {
     const ref = actor(name)
     const cast: typeof ref.cast = (...args) => {
@@ -34,20 +39,29 @@ function countingCasts({ actor }: ActorContext, onCast: () => void): ActorContex
   }
 }
 
-function graded(actor: Actor<never> | undefined, servers: readonly string[], hasAdversary: boolean): WorkerDefinition {
+function graded(actor: Actor<never> | undefined, servers: readonly string[], setting: Setting): WorkerDefinition {
   const start: Actor = async (context) => {
     let sent = 0
-    const clock = hasAdversary ? new StoppedClock(context, () => sent) : undefined
+    const clock = setting.hasAdversary ? new StoppedClock(context, () => sent) : undefined
+    const time = setting.speedOfS3 && context.name === 's3' ? clockAt(setting.speedOfS3, context) : clock?.functions
+    const outbox = setting.keepsCopies ? new Outbox(context) : undefined
     const observer = servers.includes(context.name) ? new Observer(context.storage, servers) : undefined
     const peers = servers.filter((name) => name !== context.name)
-    const config = observer ? { peers, announce: observer.announce, apply: observer.apply } : { servers: peers }
-    const handlers = await actor?.({ ...context, ...clock?.functions, actor: countingCasts(context, () => sent++) }, config as never)
+    const announce = (term: number, leader: string): void => {
+      observer?.announce(term, leader)
+      outbox?.announced(term, leader)
+    }
+    const config = observer ? { peers, announce, apply: observer.apply } : { servers: peers }
+    const handlers = await actor?.({ ...context, ...time, actor: countingCasts((outbox ?? context).actor, () => sent++) }, config as never)
     if (!handlers) throw new TypeError(`The actor "${context.name}" must return an object of message handlers`)
     // Changed in place, because the handlers may use `this`.
     return Object.assign(Object.isExtensible(handlers) ? handlers : { ...handlers }, {
       'grader-status': (): Status => ({ announced: observer?.latest, applied: observer?.applied ?? [] }),
       'grader-count': () => sent,
       'grader-start-clock': () => clock?.start(),
+      'grader-copies': () => outbox?.copies,
+      'grader-repeat': (copies: readonly Copy[]) => outbox?.send(copies),
+      'grader-mute': (when: Muting) => outbox?.mute(when),
       'grader-stop': () => context.stop(),
     })
   }
@@ -58,12 +72,21 @@ export function raftSystem(setting: Setting, server: Actor<never> | undefined, c
   const { hasAdversary = false, scenario } = setting
   const servers = Array.from({ length: setting.servers }, (_, i) => `s${i + 1}`)
   const clients = client ? ['c1', 'c2', 'c3'] : []
-  const workers = [...servers, ...clients].map((name) => [name, graded(servers.includes(name) ? server : client, servers, hasAdversary)])
+  const workers = [...servers, ...clients].map((name) => [name, graded(servers.includes(name) ? server : client, servers, setting)])
   return {
     root: supervisor(Object.fromEntries(workers), { maxRestarts: plenty }),
     faults: hasAdversary ? { ...adversaryFaults, crashable: servers } : {},
     expectedCrashes: [],
-    hiddenMethods: ['grader-status', 'grader-count', 'grader-start-clock', 'grader-stop'],
+    hiddenMethods: [
+      'system.delay',
+      'grader-status',
+      'grader-count',
+      'grader-start-clock',
+      'grader-copies',
+      'grader-repeat',
+      'grader-mute',
+      'grader-stop',
+    ],
     hiddenValues: { grader: describeReports },
     invariants: safetyOf(servers),
     async scenario(system) {

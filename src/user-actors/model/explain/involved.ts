@@ -1,12 +1,7 @@
 /** Finds the actors that a failure concerns. */
 import type { Properties, States } from '../../types.js'
+import { actorsNamedBy } from '../named-actors.js'
 import type { Step } from './steps.js'
-
-/** The names in an error's `actors` property. */
-export function actorsNamedBy(error: unknown): string[] | undefined {
-  const actors = (error as { readonly actors?: unknown } | null | undefined)?.actors
-  return Array.isArray(actors) ? actors.filter((name) => typeof name === 'string') : undefined
-}
 
 /** Runs a broken property once more, for the error that it throws. */
 export function actorsBlamedBy(property: Properties[string], states: States): string[] | undefined {

@@ -1,7 +1,8 @@
 /** What each step of a run did, and how much that tells a reader. */
-import { scenarioName } from '../../definition.js'
+import { hidesDelays, scenarioName } from '../../definition.js'
 import type { SystemDefinition } from '../../types.js'
 import { type Choice, faultsIn } from '../choices.js'
+import { isHiddenChoice } from '../hidden.js'
 import { type Position, pathTo } from '../model.js'
 import type { ChoiceView } from '../protocol.js'
 import type { ModelEvent } from '../transition.js'
@@ -33,10 +34,18 @@ export interface Step {
   readonly after: World
 }
 
+/** A hidden message can ask its receiver to stop, which is no fault. */
+const isHiddenStop = (definition: SystemDefinition, choice: Choice, events: readonly ModelEvent[]): boolean =>
+  isHiddenChoice(definition, choice) &&
+  events.some((event) => event.type === 'ended' && event.actor === choice.actor && event.reason.type === 'shutdown')
+
 /** The faults that the step's choice does not name: those of the scenario, and crashes of the actors' own. */
-function sideEffects(choice: Choice, events: readonly ModelEvent[], before: World, after: World): string[] {
-  const isChosen = (actor: string): boolean => actor === choice.actor && (choice.type === 'crash' || choice.cut !== undefined)
-  const lifted = before.rules.filter((rule) => !after.rules.some(({ description }) => description === rule.description))
+function sideEffects(definition: SystemDefinition, choice: Choice, events: readonly ModelEvent[], before: World, after: World): string[] {
+  const isChosen = (actor: string): boolean =>
+    actor === choice.actor && (choice.type === 'crash' || choice.cut !== undefined || isHiddenStop(definition, choice, events))
+  const lifted = before.rules
+    .filter(({ spec }) => spec.type !== 'delay' || !hidesDelays(definition))
+    .filter((rule) => !after.rules.some(({ description }) => description === rule.description))
   return [
     ...after.asked.slice(before.asked.length),
     ...new Set(lifted.map(({ description }) => `end of ${description}`)),
@@ -50,9 +59,7 @@ export function stepViewsWithFaults(definition: SystemDefinition, end: Position)
   return stepViews(definition, end).map((view, index) => {
     const { choice, events, world } = path[index + 1] as Position & { readonly choice: Choice }
     const { isHidden, ...shown } = view
-    // A hidden message can ask its receiver to stop, which is no fault.
-    const others = events.filter((event) => !(event.type === 'ended' && event.actor === choice.actor && event.reason.type === 'shutdown'))
-    const effects = isHidden ? sideEffects(choice, others, (path[index] as Position).world, world) : []
+    const effects = isHidden ? sideEffects(definition, choice, events, (path[index] as Position).world, world) : []
     return effects.length > 0 ? { ...shown, text: [view.text, ...effects].join('; ') } : view
   })
 }
@@ -72,13 +79,13 @@ export function stepsOf(
     const changes = focus.sorted(changed[index] ?? [])
     const { world: before } = path[index] as Position
     const { world: after, events, choice, step } = path[index + 1] as Position & { readonly choice: Choice }
-    const effects = sideEffects(choice, events, before, after)
+    const effects = sideEffects(definition, choice, events, before, after)
     return {
       number: index + 1,
       text: [text, ...effects].join('; '),
       kind: isHidden ? scenarioName : kindOf(choice),
       isFault: faultsIn(choice) > 0 || effects.length > 0 || choice.type === 'heal' || choice.type === 'restart',
-      isHidden: isHidden === true && effects.length + changes.length === 0,
+      isHidden: isHidden === true && effects.length === 0 && (changes.length === 0 || isHiddenStop(definition, choice, events)),
       news: changes.filter((change) => !focus.isTick(change)),
       instants: step?.effects.flatMap((effect) => (effect.type === 'recorded' ? [effect.instant] : [])) ?? [],
       changes: focus.shown(changes),

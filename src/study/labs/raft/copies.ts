@@ -1,0 +1,65 @@
+/** Keeps some of a server's messages, so that a scenario can have the network repeat them, and loses others. It does not read their content. */
+import type { ActorContext } from '../../../user-actors/types.js'
+
+export interface Copy {
+  readonly from: string
+  readonly to: string
+  readonly method: string
+  readonly message: unknown
+}
+
+/** A server's last message to each peer. */
+export interface Copies {
+  readonly latest: readonly Copy[]
+  /** At the time when it last announced itself as a new leader, which makes them requests for votes. */
+  readonly beforeLeading: readonly Copy[]
+  /** That time. */
+  readonly ledAt: number | undefined
+}
+
+export type Muting = 'now' | 'once it leads'
+
+export class Outbox {
+  readonly #context: ActorContext
+  readonly #latest = new Map<string, Copy>()
+  #beforeLeading: readonly Copy[] = []
+  #ledTerm: number | undefined
+  #ledAt: number | undefined
+  #muting: Muting | undefined
+
+  constructor(context: ActorContext) {
+    this.#context = context
+  }
+
+  get copies(): Copies {
+    return { latest: [...this.#latest.values()], beforeLeading: this.#beforeLeading, ledAt: this.#ledAt }
+  }
+
+  readonly actor: ActorContext['actor'] = (to) => {
+    const { actor, name: from } = this.#context
+    const ref = actor(to)
+    const cast = (method: string, message: unknown): void => {
+      if (this.#muting === 'now' && to !== from) return
+      ref.cast(method, message)
+      if (to !== from) this.#latest.set(to, { from, to, method, message: structuredClone(message) })
+    }
+    return { ...ref, cast } as never
+  }
+
+  announced(term: number, leader: string): void {
+    if (leader !== this.#context.name || term === this.#ledTerm) return
+    this.#ledTerm = term
+    this.#ledAt = this.#context.now()
+    this.#muting &&= 'now'
+    this.#beforeLeading = this.copies.latest
+  }
+
+  /** Loses the student's messages to others. */
+  mute(when: Muting): void {
+    this.#muting = when
+  }
+
+  send(copies: readonly Copy[]): void {
+    for (const { to, method, message } of copies) this.#context.actor(to).cast(method, message)
+  }
+}
