@@ -65,8 +65,22 @@ function awaitResult(context: WorkerContext, label: string, result: unknown): vo
   if (isThenable(result)) context.spawn(label, () => Promise.resolve(result as Promise<void>))
 }
 
+const replacements: Readonly<Record<string, string>> = {
+  'Date.now()': 'now()',
+  'Date()': 'now()',
+  'new Date()': 'now()',
+  'performance.now()': 'now()',
+  'Math.random()': 'random.float() or random.between(low, high)',
+  'crypto.randomUUID()': 'random.uint32()',
+  'crypto.getRandomValues()': 'random.bytes(size)',
+  'setImmediate()': 'after(0, run) or sleep(0)',
+  'fetch()': 'actor(name).cast(method, message)',
+  'node:fs': 'storage',
+}
+
 /** Why a simulation cannot check code that made this call. */
-export const ambientUse = (call: string): string => `used ${call}, which a seed cannot replay. Use the context's now(), random and timers`
+export const ambientUse = (call: string): string =>
+  `used ${call}, which a seed cannot replay. Use the context's ${replacements[call] ?? 'now(), random and timers'}`
 
 /** It also crashes the actor, because a retry loop would catch the error and send nothing. */
 function packed(context: WorkerContext, what: string, value: unknown, format: 'msgpack' | 'json' = 'msgpack'): unknown {

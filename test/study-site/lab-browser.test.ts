@@ -1,9 +1,10 @@
-/** A teacher's lab on an exported site, in Chromium. */
+/** A teacher's lab on an exported site, and the errors of a lab's code, in Chromium. */
 import { join } from 'node:path'
 import t from 'tap'
 import * as library from '../../src/entry/labs.js'
 import { withoutChromium } from '../support/dashboard.js'
 import { codeBlocks } from '../support/doc-examples.js'
+import { wrongCalls } from '../support/lab-calls.js'
 import { solutionOf } from '../support/labs.js'
 import { openSite } from '../support/study-site.js'
 
@@ -33,4 +34,22 @@ t.test("a teacher's lab is graded in the browser", { skip: withoutChromium, time
   await part('Score').waitFor({ state: 'detached' })
   t.equal(await grade(), '10 of 10 points')
   t.same(problems, [])
+})
+
+t.test('a call that cannot work names the right one, as in Node', { skip: withoutChromium, timeout }, async (t) => {
+  const { page, visit } = await openSite(t)
+  const part = (label) => page.getByLabel(label, { exact: true })
+  await visit('lesson?name=raft-election')
+  await part('Hash').waitFor()
+  for (const [call, advice] of wrongCalls) {
+    await part('Source code').press('ControlOrMeta+a')
+    await page.keyboard.insertText(
+      `export const lab = 'raft-election'; export function raft(ctx) { const timer = ctx.after(300, () => {}); ${call}; return {} }`,
+    )
+    const run = page.getByRole('button', { name: 'Run the code' })
+    await run.click()
+    await run.waitFor({ state: 'detached' })
+    await page.locator('.lesson[aria-busy=false]').waitFor()
+    t.match(await part('Verdict').textContent(), advice, call)
+  }
 })

@@ -40,7 +40,7 @@ t.test('a student copies, edits and grades', { timeout }, async (t) => {
   const study = (...words) => spawnSync(process.execPath, [main, 'study', ...words], { cwd, encoding: 'utf8' })
   const write = (code) => writeFileSync(join(cwd, 'exactly-once.mjs'), code)
 
-  t.equal(study('copy', 'exactly-once').stdout, 'exactly-once.mjs\nexactly-once.md\n')
+  t.equal(study('copy', 'exactly-once').stdout, 'exactly-once.mjs\nexactly-once.md\napi.md\n')
   const skeleton = study('grade', 'exactly-once.mjs', '--trace', 'bug.html')
   t.equal(skeleton.status, 1)
   t.match(skeleton.stdout, /lost messages: .* 1 fault\.\nrequest of c1 failed[\s\S]*\d\. Drop [\s\S]*exactly-once: 20\/100\n$/)

@@ -79,6 +79,7 @@ interface Handout {
   readonly name: string
   readonly code: string
   readonly page: string
+  readonly isLab: boolean
   /** The subcommand that checks the code. */
   readonly command: string
 }
@@ -86,7 +87,13 @@ interface Handout {
 async function handoutOf(name: string): Promise<Handout> {
   if (isPath(name)) {
     const lab = await readLab(name)
-    return { name: lab.name, code: lab.skeleton ?? '', page: lab.page ?? '', command: `grade --lab ${shellOf(process).word(name)}` }
+    return {
+      name: lab.name,
+      code: lab.skeleton ?? '',
+      page: lab.page ?? '',
+      isLab: true,
+      command: `grade --lab ${shellOf(process).word(name)}`,
+    }
   }
   const isLab = labs.some((lab) => lab.name === name)
   if (!isLab && !lessons.some((lesson) => lesson.name === name))
@@ -95,19 +102,28 @@ async function handoutOf(name: string): Promise<Handout> {
       `Unknown lesson or lab "${name}"; available: ${[...lessons, ...labs].map((one) => one.name).join(', ')}`,
     )
   const read = (type: string): string => readFileSync(studyFile(`${isLab ? 'labs/' : ''}${name}.${type}`), 'utf8')
-  return { name, code: read('mjs'), page: read('md'), command: isLab ? 'grade' : 'check' }
+  return { name, code: read('mjs'), page: read('md'), isLab, command: isLab ? 'grade' : 'check' }
+}
+
+/** The page that describes what a lab's code can call. Several labs can share a directory, so it is left out if the name is taken. */
+function apiPageFor(name: string, directory: string): { readonly text: string; readonly to: string }[] {
+  const [text, to] = [readFileSync(studyFile('labs/api.md'), 'utf8'), join(directory, 'api.md')]
+  if (name !== 'api' && !existsSync(to)) return [{ text, to }]
+  process.stderr.write(`${to} is kept. The page of what a lab's code can call is ${studyFile('labs/api.md')}\n`)
+  return []
 }
 
 /** Copies the code and the page of a lesson or a lab. It never replaces a file. */
 export async function copy(source: string, directory = '.', { json = false }: OutputOptions = {}): Promise<number> {
-  const { name, code, page, command } = await handoutOf(source)
+  const { name, code, page, isLab, command } = await handoutOf(source)
   const copies = [
     { text: code, to: join(directory, `${name}.mjs`) },
     { text: page, to: join(directory, `${name}.md`) },
   ]
+  const taken = copies.find(({ to }) => existsSync(to))
+  if (taken) throw new CodedError('FileUnusable', `Cannot copy "${name}": ${taken.to} already exists. Name another directory.`)
+  if (isLab) copies.push(...apiPageFor(name, directory))
   const files = copies.map(({ to }) => to)
-  const taken = files.find((file) => existsSync(file))
-  if (taken) throw new CodedError('FileUnusable', `Cannot copy "${name}": ${taken} already exists. Name another directory.`)
   try {
     makeDirectory(directory)
     for (const { text, to } of copies) writeFileSync(to, text, { flag: 'wx' })

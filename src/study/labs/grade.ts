@@ -4,6 +4,7 @@ import type { TraceFile } from '../../trace/event.js'
 import { defineSystem } from '../../user-actors/definition.js'
 import type { CheckOptions } from '../../user-actors/model/check.js'
 import type { Explanation, Verdict } from '../../user-actors/model/protocol.js'
+import { strictExports } from '../../user-actors/strict/context.js'
 import type { SystemDefinition } from '../../user-actors/types.js'
 import { labs } from './catalog.js'
 import type { Lab, LabTest, Solution } from './lab.js'
@@ -72,7 +73,7 @@ export type LoadSolution = () => Promise<Readonly<Record<string, unknown>>>
 const optional = ['delays', 'reorders', 'timers', 'scenario'] as const
 
 export async function systemOf(test: LabTest, load: LoadSolution): Promise<SystemDefinition> {
-  const { faults, ...system } = test.system((await load()) as Solution)
+  const { faults, ...system } = test.system(strictExports(await load()) as Solution)
   const budget = { ...faults, optional: [...optional, ...(faults?.optional ?? [])] }
   return { ...defineSystem({ title: test.name, hiddenMethods: [], ...system, faults: budget }), reload: () => systemOf(test, load) }
 }

@@ -44,6 +44,8 @@ export function watchEventLoop(onError: (error: unknown) => void): void {
     if (scopes.size === 0) onError(event.reason)
     for (const { handle } of scopes) handle(event.reason)
   })
+  // Code that was written for Node then gets the same errors here.
+  Object.assign(globalThis, { setImmediate: nextTask, clearImmediate: (timer: number) => clearTimeout(timer) })
   watchAmbient((call) => {
     for (const { onAmbient } of scopes) onAmbient?.(call)
   })
