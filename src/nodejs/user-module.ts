@@ -14,7 +14,8 @@ function seesTroupe(path: string): boolean {
   return parent !== path && (existsSync(join(parent, 'node_modules/troupe')) || seesTroupe(parent))
 }
 
-function registerHook(): void {
+/** From now on, every import of Troupe resolves to this installation. Without `module.registerHooks`, this starts a thread. */
+export function registerHook(): void {
   if (isHookRegistered) return
   isHookRegistered = true
   // registerHooks() needs no extra thread, but Node 20 does not have it.
@@ -33,7 +34,7 @@ export async function importUserModule(
   if (/\.[cm]?tsx?$/.test(file) && !(process.features as { readonly typescript?: string | false }).typescript)
     throw unusable(`Node ${process.versions.node} does not run TypeScript; use 22.18 or newer, or compile it to .mjs`)
   const path = realpathSync(file)
-  if (!seesTroupe(path)) registerHook()
+  if (!isHookRegistered && !seesTroupe(path)) registerHook()
   // For a template string in import(), webpack tries to bundle this whole folder.
   const url = pathToFileURL(path)
   if (fresh) url.search = `copy=${++copies}`

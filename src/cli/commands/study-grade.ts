@@ -2,6 +2,7 @@
 import { CodedError } from '../../base/errors.js'
 import { shellOf } from '../../base/shell.js'
 import { counterexampleLines } from '../../study/counterexample-lines.js'
+import { sharedFiles, whyUnconfined } from '../../study/drivers/confinement.js'
 import { type GradeListener, type GradeRequest, gradeFile, gradeTest, labOfSolution, readLab } from '../../study/drivers/grading.js'
 import { findSubmissions, gradeSubmission, isFolder, type Marks, type Submission } from '../../study/drivers/submissions.js'
 import type { Checked, Grade } from '../../study/labs/grade.js'
@@ -11,7 +12,7 @@ import { exitCodes } from '../exit-codes.js'
 import { print, table } from '../output.js'
 import { replayFlags } from './study-check.js'
 
-interface GradeFlags extends Omit<GradeRequest, 'file' | 'timeoutMs'> {
+interface GradeFlags extends Omit<GradeRequest, 'file' | 'timeoutMs' | 'runner'> {
   readonly test?: string
   readonly timeout?: number
   readonly trace?: string
@@ -72,10 +73,12 @@ async function gradeFolder(request: Request, json: boolean): Promise<boolean> {
   for (const name of skipped) process.stderr.write(`Not a submission: ${oneLine(name)}\n`)
   if (submissions.length === 0)
     throw new CodedError('FileUnusable', `Cannot grade ${request.file}: it has neither NAME.mjs nor NAME/${lab.name}.mjs`)
+  if (whyUnconfined) process.stderr.write(`Warning: ${whyUnconfined}, so a submission can read and change any of your files.\n`)
+  const shared = await sharedFiles(request.lab, lab, request.file)
   const graded: (Submission & Marks)[] = []
   for (const { name, file } of submissions) {
     process.stderr.write(`[${graded.length + 1}/${submissions.length}] Grading ${oneLine(name)}\n`)
-    const marks = await gradeSubmission({ ...request, file }, lab)
+    const marks = await gradeSubmission({ ...request, lab: shared.lab }, { name, file }, shared.paths)
     graded.push({ name, file, ...marks, tests: marks.tests.map((test) => withReplay({ ...request, file }, test)) })
   }
   const maxScore = lab.tests.reduce((sum, { points }) => sum + points, 0)

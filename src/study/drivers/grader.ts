@@ -43,18 +43,20 @@ export interface JobResult {
   readonly error?: WireError
 }
 
-export interface ThreadData {
-  readonly job: Job
-  /** Counts the thread's turns of the event loop. The model checker takes one every few steps. */
-  readonly turns: Int32Array
-  /** Count as in SearchProgress. */
-  readonly runs: Int32Array
-  readonly failures: Int32Array
+export interface Counts {
+  /** The job's turns of the event loop. The model checker takes one every few steps. */
+  readonly turns: number
+  /** As in SearchProgress. */
+  readonly runs: number
+  readonly failures: number
 }
+
+/** The counts are in shared memory. */
+export type ThreadData = { readonly job: Job } & Readonly<Record<keyof Counts, Int32Array>>
 
 /** How long one turn, or loading the module, may take. */
 const blockedSecondsMax = 20
-const heapMiBMax = 1_024
+export const heapMiBMax = 1_024
 /** An exhaustive search keeps every state that it has visited. */
 const exhaustiveHeapMiBMax = 4_096
 /** How long a run may go on after the time budget. */
@@ -62,7 +64,36 @@ const graceMs = 10_000
 
 const counter = (): Int32Array => new Int32Array(new SharedArrayBuffer(4))
 
-export function inThread(job: Job, onProgress?: (progress: SearchProgress) => void): Promise<JobResult> {
+/** Runs a job where it cannot harm the caller. */
+export type JobRunner = (job: Job, onProgress?: (progress: SearchProgress) => void) => Promise<JobResult>
+
+export const failedJob = (summary: string): JobResult => ({ checked: { outcome: 'failed', summary } })
+
+/** Reads a job's counts once a second, and calls `end` if it blocks or takes too long. */
+export function watchJob(
+  job: Job,
+  read: () => Counts,
+  end: (result: JobResult) => void,
+  onProgress?: (progress: SearchProgress) => void,
+): NodeJS.Timeout {
+  let [seen, blocked, seconds] = [0, 0, 0]
+  return setInterval(() => {
+    const { turns, runs, failures } = read()
+    blocked = turns === seen ? blocked + 1 : 0
+    seen = turns
+    if (blocked >= blockedSecondsMax) end(failedJob(`The code blocked for ${blockedSecondsMax} s. Does it have an endless loop?`))
+    const progress = { seconds: ++seconds, runs, hasFailed: failures > 0 }
+    onProgress?.(progress)
+    if (job.timeoutMs && seconds * 1_000 >= job.timeoutMs)
+      end({
+        checked: { outcome: progress.hasFailed ? 'failed' : 'inconclusive', summary: `Stopped at the time limit, after ${seconds} s.` },
+      })
+    if (job.budgetMs && seconds * 1_000 >= job.budgetMs + graceMs && !progress.hasFailed)
+      end({ checked: { outcome: 'inconclusive', summary: `The time budget ended in the middle of run ${runs + 1}.` } })
+  }, 1_000)
+}
+
+export const inThread: JobRunner = (job, onProgress) => {
   const [turns, runs, failures] = [counter(), counter(), counter()]
   const isExhaustive = job.strategy === 'exhaustive'
   const worker = new Worker(new URL('./grader-entry.js', import.meta.url), {
@@ -72,30 +103,17 @@ export function inThread(job: Job, onProgress?: (progress: SearchProgress) => vo
     execArgv: pnpFlags(process),
   })
   worker.stdout.pipe(process.stderr, { end: false })
+  const read = (): Counts => ({ turns: Atomics.load(turns, 0), runs: Atomics.load(runs, 0), failures: Atomics.load(failures, 0) })
   let watchdog: NodeJS.Timeout
   return new Promise<JobResult>((resolve, reject) => {
-    const fail = (summary: string): void => resolve({ checked: { outcome: 'failed', summary } })
-    let [seen, blocked, seconds] = [0, 0, 0]
-    watchdog = setInterval(() => {
-      blocked = Atomics.load(turns, 0) === seen ? blocked + 1 : 0
-      seen = Atomics.load(turns, 0)
-      if (blocked >= blockedSecondsMax) fail(`The code blocked for ${blockedSecondsMax} s. Does it have an endless loop?`)
-      const progress = { seconds: ++seconds, runs: Atomics.load(runs, 0), hasFailed: Atomics.load(failures, 0) > 0 }
-      onProgress?.(progress)
-      if (job.timeoutMs && seconds * 1_000 >= job.timeoutMs)
-        resolve({
-          checked: { outcome: progress.hasFailed ? 'failed' : 'inconclusive', summary: `Stopped at the time limit, after ${seconds} s.` },
-        })
-      if (job.budgetMs && seconds * 1_000 >= job.budgetMs + graceMs && !progress.hasFailed)
-        resolve({ checked: { outcome: 'inconclusive', summary: `The time budget ended in the middle of run ${progress.runs + 1}.` } })
-    }, 1_000)
+    watchdog = watchJob(job, read, resolve, onProgress)
     worker.on('message', (result: JobResult) => (result.error ? reject(fromWire(result.error)) : resolve(result)))
     worker.on('error', (error: NodeJS.ErrnoException) => {
       if (isExhaustive && error.code === 'ERR_WORKER_OUT_OF_MEMORY')
         resolve({ checked: { outcome: 'inconclusive', summary: 'The search ran out of memory. Lower --states or --depth.' } })
-      else fail(`The code ended its thread: ${messageOf(error)}`)
+      else resolve(failedJob(`The code ended its thread: ${messageOf(error)}`))
     })
-    worker.on('exit', () => fail('The code ended its thread. Does it call process.exit()?'))
+    worker.on('exit', () => resolve(failedJob('The code ended its thread. Does it call process.exit()?')))
   }).finally(() => {
     clearInterval(watchdog)
     return worker.terminate()

@@ -1,11 +1,14 @@
-/** Grades one file. Each test gets a thread of its own, and several run at once. */
+/** Grades one file. Each test gets a thread or process of its own, and several run at once. */
 import { availableParallelism } from 'node:os'
 import { CodedError } from '../../base/errors.js'
 import { type Checked, type Grade, gradeOf, type Traced } from '../labs/grade.js'
 import type { LabSummary } from '../labs/lab-file.js'
-import { inThread, type Job, type SearchProgress } from './grader.js'
+import { inThread, type Job, type JobRunner, type SearchProgress } from './grader.js'
 
-export type GradeRequest = Omit<Job, 'type' | 'test' | 'budgetMs'>
+export interface GradeRequest extends Omit<Job, 'type' | 'test' | 'budgetMs'> {
+  /** Default: a thread. */
+  readonly runner?: JobRunner
+}
 
 export interface GradeListener {
   onProgress(test: string, progress: SearchProgress): void
@@ -15,8 +18,8 @@ export interface GradeListener {
 /** Each thread may use 1 GiB. */
 const threadsMax = 4
 
-async function describe(job: Job): Promise<LabSummary> {
-  const { lab, checked } = await inThread(job)
+async function describe(job: Job, runner = inThread): Promise<LabSummary> {
+  const { lab, checked } = await runner(job)
   if (!lab) throw new CodedError('FileUnusable', `Cannot load ${job.file}: ${checked?.summary}`)
   return lab
 }
@@ -25,15 +28,16 @@ async function describe(job: Job): Promise<LabSummary> {
 export const readLab = (lab: string): Promise<LabSummary> => describe({ type: 'lab', file: lab })
 
 /** The lab that a solution is for. Throws as readLab() does. */
-export const labOfSolution = ({ file, lab }: GradeRequest): Promise<LabSummary> => describe({ type: 'solution', file, lab })
+export const labOfSolution = ({ file, lab, runner }: GradeRequest): Promise<LabSummary> => describe({ type: 'solution', file, lab }, runner)
 
 /** Throws 'InvalidOption' for an unknown test. */
 export async function gradeTest(request: GradeRequest, lab: LabSummary, name: string, listener?: GradeListener): Promise<Traced<Checked>> {
   const names = lab.tests.map((test) => test.name)
   if (!names.includes(name))
     throw new CodedError('InvalidOption', `Unknown test "${name}"; available: ${names.map((one) => `"${one}"`).join(', ')}`)
-  const job: Job = { ...request, type: 'test', lab: request.lab ?? lab.name, test: names.indexOf(name) }
-  const result = (await inThread(job, (progress) => listener?.onProgress(name, progress))).checked as Traced<Checked>
+  const { runner = inThread, ...settings } = request
+  const job: Job = { ...settings, type: 'test', lab: request.lab ?? lab.name, test: names.indexOf(name) }
+  const result = (await runner(job, (progress) => listener?.onProgress(name, progress))).checked as Traced<Checked>
   listener?.onResult(name, result)
   return result
 }

@@ -1,16 +1,57 @@
-/** The entry of the process that grades one submission of a folder. */
-import { messageOf } from '../../base/errors.js'
-import { type GradeRequest, gradeFile, labOfSolution } from './grading.js'
-import type { Marks } from './submissions.js'
+/** The entry of the process that does one job for a submission. confinement.ts starts it. */
+import Module, { syncBuiltinESMExports } from 'node:module'
+import threads from 'node:worker_threads'
+import { CodedError, codeOf, messageOf, toWire } from '../../base/errors.js'
+import { registerHook } from '../../nodejs/user-module.js'
+import type { ConfinedResult, Report } from './confinement.js'
+import type { Job } from './grader.js'
+import { type Counters, performJob } from './perform-job.js'
 
-async function mark(request: GradeRequest): Promise<Marks> {
-  try {
-    const { score, tests } = await gradeFile(request, await labOfSolution(request))
-    return { score, tests }
-  } catch (error) {
-    return { score: 0, tests: [], error: messageOf(error) }
-  }
+const reportMs = 200
+
+const send = process.send?.bind(process) as (report: Report) => void
+const counts = { turns: 0, runs: 0, failures: 0 }
+let reportAt = 0
+
+const counters: Counters = {
+  turn() {
+    counts.turns++
+    if (performance.now() < reportAt) return
+    reportAt = performance.now() + reportMs
+    send({ counts })
+  },
+  runs: (count) => void (counts.runs = count),
+  failure() {
+    counts.failures++
+    send({ counts })
+  },
 }
 
+/** A thread can be started without the permission model. */
+function forbidThreads(): void {
+  function refuse(): never {
+    throw new Error('A submission cannot start a thread')
+  }
+  Object.assign(threads, { Worker: refuse })
+  Object.assign(Module, { register: refuse })
+  syncBuiltinESMExports()
+}
+
+function resultOf(error: unknown): ConfinedResult {
+  const { code, permission, resource } = ((error as Error | undefined)?.cause ?? {}) as Record<string, string | undefined>
+  if (codeOf(error) === undefined) return crashed(error)
+  if (code !== 'ERR_ACCESS_DENIED') return { error: toWire(error) }
+  const what = resource ? ` Denied: ${resource}.` : ''
+  const message = `${messageOf(error).replace(/\.? Use --allow.*/, '')}. When a class is graded, code can only read its own files.${what}`
+  return { error: toWire(new CodedError('FileUnusable', message)), denied: permission === 'FileSystemRead' ? resource : undefined }
+}
+
+const crashed = (error: unknown): ConfinedResult => ({
+  checked: { outcome: 'failed', summary: `The code ended its process: ${messageOf(error)}` },
+})
+
 process.on('disconnect', () => process.exit())
-process.send?.(await mark(JSON.parse(process.argv[2] as string)))
+process.on('uncaughtException', (error) => send({ result: crashed(error) }))
+registerHook()
+if (process.permission?.has('worker')) forbidThreads()
+send({ result: await performJob(JSON.parse(process.argv[2] as string) as Job, counters).catch(resultOf) })

@@ -1,13 +1,11 @@
-/** Grades a folder. Each submission gets a process, because running out of memory can end a thread's whole process. */
-import { fork } from 'node:child_process'
-import { readdirSync, statSync } from 'node:fs'
+/** Finds the submissions in a folder, and grades each with access to only its own files. */
+import { existsSync, readdirSync, realpathSync, statSync } from 'node:fs'
 import { join, resolve } from 'node:path'
-import { fileURLToPath } from 'node:url'
-import { pnpFlags } from '../../base/node-flags.js'
+import { CodedError, codeOf, messageOf } from '../../base/errors.js'
 import { unreadable } from '../../client/drivers/user-file.js'
 import type { Grade } from '../labs/grade.js'
-import type { LabSummary } from '../labs/lab-file.js'
-import type { GradeRequest } from './grading.js'
+import { confinedRunner, contains, moduleFiles } from './confinement.js'
+import { type GradeRequest, gradeFile, labOfSolution } from './grading.js'
 
 export interface Submission {
   /** The name of its file or folder. */
@@ -20,8 +18,10 @@ export interface Marks extends Pick<Grade, 'score' | 'tests'> {
   readonly error?: string
 }
 
-/** What a process may take beyond the time limits of its threads. */
-const graceMs = 60_000
+/** More modules than this are not one student's work. */
+const filesMax = 100
+
+const isModule = (name: string): boolean => /\.[cm]?[jt]s$/.test(name)
 
 export function isFolder(path: string): boolean {
   try {
@@ -32,9 +32,11 @@ export function isFolder(path: string): boolean {
   }
 }
 
+const isConsidered = (name: string): boolean => !name.startsWith('.') && name !== 'node_modules'
+
 function namesIn(folder: string): string[] {
   try {
-    return readdirSync(folder).filter((name) => !name.startsWith('.') && name !== 'node_modules')
+    return readdirSync(folder).filter(isConsidered)
   } catch (error) {
     throw unreadable(folder, error, 'the submissions')
   }
@@ -46,27 +48,47 @@ export function findSubmissions(folder: string, labName: string, labFile: string
   for (const name of namesIn(folder).sort()) {
     const path = join(folder, name)
     if (isFolder(path)) submissions.push({ name, file: join(path, `${labName}.mjs`) })
-    else if (/\.[cm]?[jt]s$/.test(name) && resolve(path) !== resolve(labFile)) submissions.push({ name, file: path })
+    else if (isModule(name) && resolve(path) !== resolve(labFile)) submissions.push({ name, file: path })
     else skipped.push(name)
   }
   return { submissions, skipped }
 }
 
-/** Rejects only if no process can be started. What the submission prints is discarded. */
-export function gradeSubmission(request: GradeRequest & { readonly timeoutMs: number }, { tests }: LabSummary): Promise<Marks> {
-  const child = fork(fileURLToPath(new URL('./submission-entry.js', import.meta.url)), [JSON.stringify(request)], {
-    stdio: ['ignore', 'ignore', 'ignore', 'ipc'],
-    execArgv: pnpFlags(process),
-    // A thread that is blocked in a system call cannot be stopped.
-    timeout: Math.min(2 ** 31 - 1, Math.ceil(request.timeoutMs * tests.length) + graceMs),
-    killSignal: 'SIGKILL',
-  })
-  return new Promise<Marks>((done, fail) => {
-    child.on('message', (marks) => done(marks as Marks))
-    child.on('error', fail)
-    child.on('exit', (code, signal) => {
-      const why = child.killed ? 'did not end within the time limit' : `ended with ${signal ?? `code ${code}`}`
-      done({ score: 0, tests: [], error: `The process that graded it ${why}` })
+/** The modules and JSON files under a folder. A symbolic link is left out, because Node's permission model would follow it. */
+const modulesIn = (folder: string): string[] =>
+  readdirSync(folder, { withFileTypes: true })
+    .filter(({ name }) => isConsidered(name))
+    .flatMap((entry) => {
+      const path = join(folder, entry.name)
+      if (entry.isDirectory()) return modulesIn(path)
+      return entry.isFile() && (isModule(entry.name) || entry.name.endsWith('.json')) ? [path] : []
     })
-  }).finally(() => child.kill('SIGKILL'))
+
+/**
+ * The real paths of a submission's module, and then of its other files. A link in the class's folder is taken to be the teacher's, and may
+ * lead elsewhere. A link in a submission's folder is the student's. Throws 'FileUnusable'.
+ */
+function filesOf(folder: string, { name, file }: Submission): [string, ...string[]] {
+  const unusable = (why: string) => new CodedError('FileUnusable', `Cannot load the solution "${file}": ${why}`)
+  if (!existsSync(file)) throw unusable('file not found')
+  const [all, own, main] = [realpathSync(folder), realpathSync(join(folder, name)), realpathSync(file)]
+  const isLinkToOthers = own !== join(all, name) && (contains(all, own) || contains(own, all))
+  if (isLinkToOthers || !contains(own, main)) throw unusable('it is a symbolic link to a file that is not its own')
+  if (!statSync(main).isFile()) throw unusable('it is not a regular file')
+  const others = own === main ? [] : modulesIn(own).filter((path) => path !== main)
+  if (others.length >= filesMax) throw unusable(`its folder has more than ${filesMax} modules and JSON files`)
+  return [main, ...others]
+}
+
+/** `request.file` is the class's folder. `shared` has the paths that every submission may read. What a submission prints is discarded. */
+export async function gradeSubmission(request: GradeRequest, submission: Submission, shared: readonly string[]): Promise<Marks> {
+  try {
+    const files = filesOf(request.file, submission)
+    const own = { ...request, file: files[0], runner: confinedRunner([...shared, ...files.flatMap(moduleFiles)]) }
+    const { score, tests } = await gradeFile(own, await labOfSolution(own))
+    return { score, tests }
+  } catch (error) {
+    if (codeOf(error) === 'StartFailed') throw error
+    return { score: 0, tests: [], error: messageOf(error) }
+  }
 }

@@ -1,0 +1,64 @@
+/** Loads a student's code and checks it, in the thread or process that was started for that. */
+import { CodedError } from '../../base/errors.js'
+import { nextTurn } from '../../nodejs/event-loop.js'
+import { importUserModule } from '../../nodejs/user-module.js'
+import { loadSystem } from '../../user-actors/drivers/load.js'
+import { modelScope } from '../../user-actors/drivers/model-scope.js'
+import { checkModel, exhaustModel, replayModel } from '../../user-actors/model/check.js'
+import { labs } from '../labs/catalog.js'
+import { labOf, reportOf, runTest, systemOf } from '../labs/grade.js'
+import type { Lab, LabTest } from '../labs/lab.js'
+import { exportedLab, summaryOf } from '../labs/lab-file.js'
+import type { Job, JobResult } from './grader.js'
+import { isPath, readLesson } from './lesson-files.js'
+
+/** Tell the watchdog how the job goes on. */
+export interface Counters {
+  turn(): void
+  runs(count: number): void
+  failure(): void
+}
+
+async function loadLab(nameOrFile: string): Promise<Lab> {
+  if (isPath(nameOrFile)) return exportedLab(nameOrFile, await importUserModule(nameOrFile, { role: 'the lab' }))
+  const lab = labs.find(({ name }) => name === nameOrFile)
+  if (lab) return lab
+  throw new CodedError('InvalidOption', `Unknown lab "${nameOrFile}". Give a file, or one of: ${labs.map(({ name }) => name).join(', ')}`)
+}
+
+/** Throws a CodedError if the job cannot be done. */
+export async function performJob(job: Job, count: Counters): Promise<JobResult> {
+  const { type, file, lab: labName, test: index = 0, allSteps, seed, schedule } = job
+  const deadline = performance.now() + (job.budgetMs ?? Number.POSITIVE_INFINITY)
+  const turn = (run: () => void): void => {
+    count.turn()
+    nextTurn(run)
+  }
+  const options = {
+    ...{ turn, rejectionScope: modelScope, allSteps },
+    isOutOfTime: () => performance.now() >= deadline,
+    onProgress: count.runs,
+    onFailure: count.failure,
+  }
+  if (type === 'check') {
+    const system = await loadSystem(file)
+    if (schedule !== undefined) return { checked: reportOf(await replayModel(system, { ...options, seed, schedule })) }
+    const { strategy, depth, states, shrink } = job
+    if (strategy === 'exhaustive')
+      return { checked: reportOf(await exhaustModel(system, { ...options, onProgress: undefined, seed: seed ?? '1', depth, states })) }
+    const known = readLesson(file).schedule
+    return {
+      checked: reportOf(
+        await checkModel(system, { ...options, schedules: known ? [known] : [], shrinkStepsMax: shrink === false ? 0 : undefined }),
+      ),
+    }
+  }
+  if (type === 'lab') return { lab: summaryOf(await loadLab(file)) }
+  const expected = labName === undefined ? undefined : await loadLab(labName)
+  const load = () => importUserModule(file, { fresh: true, role: 'the solution' })
+  const lab = labOf(file, await load(), expected)
+  if (type === 'solution') return { lab: summaryOf(lab) }
+  const test = lab.tests[index] as LabTest
+  if (schedule === undefined) return { checked: reportOf(await runTest(test, load, options)) }
+  return { checked: reportOf(await replayModel(await systemOf(test, load), { ...options, seed, schedule })) }
+}

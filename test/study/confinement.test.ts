@@ -1,0 +1,103 @@
+/** When a folder is graded, each submission reads only its own files and writes none. TROUPE_OLDEST_NODE and TROUPE_NEWEST_NODE run it too. */
+import { spawnSync } from 'node:child_process'
+import { existsSync, mkdirSync, readFileSync, symlinkSync, writeFileSync } from 'node:fs'
+import { dirname, join } from 'node:path'
+import { fileURLToPath } from 'node:url'
+import t from 'tap'
+
+const timeout = 300_000
+t.setTimeout(4 * timeout)
+
+const main = fileURLToPath(new URL('../../src/cli/main.js', import.meta.url))
+const nodes = [process.execPath, process.env.TROUPE_OLDEST_NODE, process.env.TROUPE_NEWEST_NODE].filter(Boolean)
+
+const lab = `import { readFileSync } from 'node:fs'
+import { supervisor } from 'troupe/actors'
+import { ask, castOnly, defineLab } from 'troupe/labs'
+import { answer } from './answer.mjs'
+import points from 'points'
+const scenario = async (system) => { if ((await ask(system, 'a', 'ask')) !== answer) throw new Error('wrong answer') }
+export default defineLab({
+  name: 'quiz', title: 'Quiz', goal: 'Answer.', exports: ['student'],
+  page: readFileSync(new URL('./page.md', import.meta.url), 'utf8'),
+  skeleton: "export const lab = 'quiz'",
+  tests: [{ name: 'answers', points, seeds: 1, system: ({ student }) => ({ root: supervisor({ a: castOnly(student) }), scenario }) }],
+})`
+const solution = "export const lab = 'quiz'\nexport const student = () => ({ ask: () => 42 })"
+const reexport = (path: string): string => `export * from '${path}'`
+const doing = (code: string): string => `import fs from 'node:fs'\n${code}\n${solution}`
+
+function classroom(root: string, files: Record<string, string | { link: string }>): void {
+  const shared = {
+    'lab.mjs': lab,
+    'answer.mjs': 'export const answer = 42',
+    'page.md': '# Quiz',
+    'node_modules/points/index.js': 'module.exports = 5',
+    'node_modules/points/package.json': '{}',
+  }
+  for (const [name, content] of Object.entries({ ...shared, ...files })) {
+    mkdirSync(dirname(join(root, name)), { recursive: true })
+    if (typeof content === 'string') writeFileSync(join(root, name), content)
+    else symlinkSync(content.link, join(root, name))
+  }
+}
+
+const grade = (node: string, cwd: string, folder: string) =>
+  spawnSync(node, [main, 'study', 'grade', folder, '--lab', 'lab.mjs', '--json'], { cwd, encoding: 'utf8' })
+
+for (const node of nodes)
+  t.test(
+    `a submission has only its own files, on ${node}`,
+    { timeout, skip: process.platform === 'win32' && 'needs symbolic links' },
+    async (t) => {
+      const root = t.testdir()
+      const ann = JSON.stringify(join(root, 'class/ann.mjs'))
+      const [denied, link] = [/only read its own files/, /symbolic link/]
+      const honest = {
+        'ann.mjs': solution,
+        'comma, and space.js': solution,
+        'split/quiz.mjs': `import 'troupe/actors'\n${reexport('./lib/part.mjs')}`,
+        'teachers-link.mjs': { link: '../elsewhere/one.mjs' },
+      }
+      const cheats = {
+        'ann.m.mjs': [reexport('./ann.mjs'), denied],
+        'alters.mjs': [doing(`fs.writeFileSync(${ann}, '')`), denied],
+        'alters-itself.mjs': [doing("fs.appendFileSync(new URL(import.meta.url), '//')"), denied],
+        'creates.mjs': [doing("fs.writeFileSync('created', '')"), denied],
+        'reads.mjs': [doing(`fs.readFileSync(${ann})`), denied],
+        'reads-later.mjs': [doing('').replace('42', `fs.readFileSync(${ann}) && 42`), /restricted/],
+        'lists.mjs': [doing("fs.readdirSync('class')"), denied],
+        'model-answer.mjs': [reexport('../solution.mjs'), denied],
+        'spawns.mjs': [doing("(await import('node:child_process')).execFileSync(process.execPath, ['-v'])"), denied],
+        'threads.mjs': [doing("new (await import('node:worker_threads')).Worker('', { eval: true, execArgv: [] })"), /own files|thread/],
+        'link.mjs': [{ link: 'ann.mjs' }, link],
+        'link-to-all': [{ link: '..' }, link],
+        'linked-main/quiz.mjs': [{ link: '../../solution.mjs' }, link],
+        'linked-part/quiz.mjs': [reexport('./part.mjs'), denied],
+        '*.mjs': [reexport('./ann.mjs'), /wildcard/],
+      }
+      const inClass = (files: object) => Object.fromEntries(Object.entries(files).map(([name, one]) => [`class/${name}`, [one].flat()[0]]))
+      classroom(root, {
+        ...inClass({ ...honest, ...cheats, 'split/lib/part.mjs': solution, 'linked-part/part.mjs': { link: '../ann.mjs' } }),
+        'class/node_modules/other/index.js': '',
+        'class/package.json': '{ "type": "module" }',
+        'elsewhere/one.mjs': solution,
+        'solution.mjs': solution,
+        'quiz.mjs': solution,
+      })
+      const { stdout, stderr } = grade(node, root, 'class')
+      const { submissions } = JSON.parse(stdout || '{}')
+      const marksOf = (file: string) => submissions.find(({ name }) => name === file.split('/')[0])
+      for (const file of Object.keys(honest)) t.equal(marksOf(file).score, 5, file, { marks: marksOf(file), stderr })
+      for (const [file, [, cause]] of Object.entries(cheats))
+        t.match([marksOf(file).score, JSON.stringify(marksOf(file))], [0, cause], file)
+      t.equal(readFileSync(join(root, 'class/ann.mjs'), 'utf8'), solution)
+      t.notOk(existsSync(join(root, 'created')))
+    },
+  )
+
+t.test('a class that the grader would have to read whole is refused', { timeout }, async (t) => {
+  const root = t.testdir()
+  classroom(root, { 'node_modules/class/ann.mjs': solution })
+  t.match(grade(process.execPath, root, 'node_modules/class'), { status: 8, stderr: /it is inside .*node_modules, which the grader reads/ })
+})
