@@ -109,7 +109,7 @@ async function handoutOf(name: string): Promise<Handout> {
 function apiPageFor(name: string, directory: string): { readonly text: string; readonly to: string }[] {
   const [text, to] = [readFileSync(studyFile('labs/api.md'), 'utf8'), join(directory, 'api.md')]
   if (name !== 'api' && !existsSync(to)) return [{ text, to }]
-  process.stderr.write(`${to} is kept. The page of what a lab's code can call is ${studyFile('labs/api.md')}\n`)
+  process.stderr.write(`${to} was not replaced. The current page of what a lab's code can call is ${studyFile('labs/api.md')}\n`)
   return []
 }
 
