@@ -111,6 +111,7 @@ await playTests(t, process.env.TROUPE_SEED ?? '1', {
     await s.wait(3)
     const text = await s.why(api.deployments, 'x')
     t.match(text, /Stuck:.*Deployment x has a broken reference: spec.template.*tcpSocket.port .*the nearest is http.*the same for Pod/s)
+    t.match(text, 'readinessProbe.tcpSocket, with port htpp)')
     t.equal(text.split('the nearest is http').length, 2)
     t.match(await s.why(api.services, 'x'), 'ConfigMap none does not exist')
   },

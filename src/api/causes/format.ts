@@ -68,14 +68,9 @@ export function blockerTree(blockers: readonly Blocker[], home: string, depth = 
     const { object, reason, message, by, blockers: next, more } = first
     const namespace = object.namespace && object.namespace !== home ? `${object.namespace}/` : ''
     const writer = by ? ` [${reason === 'NotFound' ? 'deleted' : 'set'} by ${writerOf(by)}]` : ''
-    const text = printable(`${object.kind} ${namespace}${object.name} ${message.trim().replace(/\s+/g, ' ')}${writer}`)
-    const same = others.map((one) => one.object.name).join(', ')
-    return [
-      { depth, text },
-      ...blockerTree(next, home, depth + 1),
-      ...(more ? [{ depth: depth + 1, text: `(${more} more)` }] : []),
-      ...(same ? [{ depth, text: printable(`(the same for Pod ${same})`) }] : []),
-    ]
+    const same = others.length > 0 ? ` (the same for Pod ${others.map((one) => one.object.name).join(', ')})` : ''
+    const text = printable(`${object.kind} ${namespace}${object.name} ${message.trim().replace(/\s+/g, ' ')}${writer}${same}`)
+    return [{ depth, text }, ...blockerTree(next, home, depth + 1), ...(more ? [{ depth: depth + 1, text: `(${more} more)` }] : [])]
   })
 }
 
@@ -84,11 +79,11 @@ interface Tree extends Pick<Blocker, 'object' | 'reason' | 'message'> {
   readonly blockers?: readonly Tree[]
 }
 
-/** Groups the pods whose blockers differ only in the pod's name. Any other blocker is a group of its own, unless it is repeated. */
+/** Groups the pods whose blockers differ only in the pod's name and address. Any other blocker is a group of its own, unless it is repeated. */
 export function alike<T extends Tree>(blockers: readonly T[]): T[][] {
   const shapeOf = ({ object, reason, message, stuck = false, blockers: next = [] }: Tree, pod: string | undefined): unknown[] => [
     [object.kind, object.namespace, object.kind === 'Pod' && object.name === pod ? '' : object.name],
-    [reason, stuck, pod ? message.replaceAll(`Pod ${pod}`, 'Pod') : message],
+    [reason, stuck, pod ? message.replaceAll(`Pod ${pod}`, 'Pod').replace(/\b\d+(\.\d+){3}\b/g, '') : message],
     next.map((one) => shapeOf(one, pod)),
   ]
   const groups = new Map<string, T[]>()

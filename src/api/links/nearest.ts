@@ -124,7 +124,8 @@ function missOf(
   const keys = Object.keys(labels).filter((one) => values.length === 0 || values.includes(labels[one] ?? ''))
   const [similar] = nearestNames(key, keys)
   const other = similar?.name ?? (values.length > 0 ? keys.find((one) => !query.some((asked) => asked.key === one)) : undefined)
-  if (other) return { rank: rankOf(similar, 2), object, has: `has ${other}=${labels[other]} instead of ${wanted}` }
+  if (other)
+    return { rank: rankOf(similar, 2), object, has: `has ${other}${values.length > 0 ? `=${labels[other]}` : ''} instead of ${wanted}` }
   return query.length > 1 ? { rank: 3, object, has: `lacks only the label ${wanted}` } : undefined
 }
 

@@ -48,6 +48,23 @@ export function exitText({ state, lastState }: ContainerStatus): string {
 export const containerEvents = async (inquiry: Inquiry, pod: Pod, { name }: ContainerStatus): Promise<Event[]> =>
   (await eventsOf(inquiry, pod)).filter(({ involvedObject }) => involvedObject.fieldPath?.endsWith(`{${name}}`))
 
+/** The field of the probe that an Unhealthy event is about, and its request. The kubelet's message names neither. */
+export function probeOf(pod: Pod, container: string, { message = '' }: Event): string {
+  const type = (['startupProbe', 'livenessProbe', 'readinessProbe'] as const).find((one) =>
+    message.toLowerCase().startsWith(one.replace('Probe', ' probe')),
+  )
+  for (const list of ['initContainers', 'containers'] as const) {
+    const index = pod.spec?.[list]?.findIndex(({ name }) => name === container) ?? -1
+    const probe = type && pod.spec?.[list]?.[index]?.[type]
+    if (!probe) continue
+    const { httpGet, tcpSocket, grpc } = probe
+    const handler = httpGet ? 'httpGet' : tcpSocket ? 'tcpSocket' : grpc ? 'grpc' : 'exec.command'
+    const port = (httpGet ?? tcpSocket ?? grpc)?.port
+    return ` (see spec.${list}[${index}].${type}.${handler}${port ? `, with ${httpGet ? `path ${httpGet.path} and ` : ''}port ${port}` : ''})`
+  }
+  return ''
+}
+
 /** An exit code does not show that the kubelet killed the container, but the Events of its last run do. */
 async function lastExit(inquiry: Inquiry, pod: Pod, status: ContainerStatus): Promise<string> {
   const exit = status.state?.terminated ?? status.lastState?.terminated
@@ -57,7 +74,7 @@ async function lastExit(inquiry: Inquiry, pod: Pod, status: ContainerStatus): Pr
     const failure = events.findLast(
       ({ reason, message }) => reason === 'FailedPostStartHook' || (reason === 'Unhealthy' && !message?.startsWith('Readiness')),
     )
-    if (failure) return `it ${exitText(status)}. The kubelet has killed it: ${failure.message}`
+    if (failure) return `it ${exitText(status)}. The kubelet has killed it: ${failure.message}${probeOf(pod, status.name, failure)}`
   }
   return `it ${exitText(status)}${exit?.exitCode === 0 ? ', and its restartPolicy restarts even a command that succeeds' : ''}`
 }

@@ -6,7 +6,7 @@ import { isPodTerminal } from '../../pods/phase.js'
 import type { Pod, Probe } from '../../types/core-v1.js'
 import type { ObjectName } from '../explanation.js'
 import { workOf } from '../work.js'
-import { containerEvents, exitText, failingContainer, recentRestarts, sourceInError, statusesOf } from './containers.js'
+import { containerEvents, exitText, failingContainer, probeOf, recentRestarts, sourceInError, statusesOf } from './containers.js'
 import {
   type Finding,
   type Inquiry,
@@ -138,7 +138,8 @@ async function unready(inquiry: Inquiry, pod: Pod, object: ObjectName): Promise<
   const spec = [...(pod.spec?.initContainers ?? []), ...(pod.spec?.containers ?? [])].find(({ name }) => name === probed.name)
   const stuck = isOverdue(inquiry, probed.state?.running?.startedAt, allowanceMs(spec?.startupProbe) + allowanceMs(spec?.readinessProbe))
   const event = (await containerEvents(inquiry, pod, probed)).findLast(({ reason }) => reason === 'Unhealthy')
-  return { object, reason: 'NotReady', message: withDetail(`waits for container ${probed.name} to be ready`, event?.message), stuck }
+  const failure = event && `${event.message}${probeOf(pod, probed.name, event)}`
+  return { object, reason: 'NotReady', message: withDetail(`waits for container ${probed.name} to be ready`, failure), stuck }
 }
 
 /** How long a probe lets a container take. */

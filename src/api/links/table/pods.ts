@@ -16,6 +16,9 @@ const secret = { from: 'pods', by: 'name', to: typeOfKey('/Secret') } as const
 
 /** Every namespace has the account `default`. */
 const isOwnAccount = ({ value }: Site): boolean => value !== 'default'
+/** A StatefulSet's pod has it from `spec.serviceName`, which is a link itself. */
+const hasOwnSubdomain = ({ object }: Site): boolean =>
+  !textsOf(listAt(object, 'metadata', 'ownerReferences'), 'kind').includes('StatefulSet')
 const volumeNames = (site: Site): string[] => [...textsOf(listAt(site.pod, 'volumes'), 'name'), ...claimTemplateNames(site)]
 const containerNames = (site: Site): string[] => textsOf(containersOf(site), 'name')
 
@@ -69,7 +72,15 @@ export const podLinks: readonly Link[] = [
     to: typeOfKey('certificates.k8s.io/ClusterTrustBundle'),
     effect: (site) => (site.beside('optional') ? 'optional' : 'note'),
   },
-  { from: 'pods', path: 'subdomain', by: 'name', to: typeOfKey('/Service'), effect: 'note', consequence: 'the pod has no DNS name' },
+  {
+    from: 'pods',
+    path: 'subdomain',
+    by: 'name',
+    to: typeOfKey('/Service'),
+    when: hasOwnSubdomain,
+    effect: 'note',
+    consequence: 'the pod has no DNS name',
+  },
   { ...part, path: `${eachContainer}.{volumeMounts,volumeDevices}[].name`, noun: 'volume', parts: volumeNames },
   { ...part, path: `${eachContainer}.env[].valueFrom.fileKeyRef.volumeName`, noun: 'volume', parts: volumeNames },
   { ...part, path: `${eachContainer}.env[].valueFrom.resourceFieldRef.containerName`, noun: 'container', parts: containerNames },
