@@ -18,6 +18,10 @@ const namespacedKinds = [
   ...['policy/PodDisruptionBudget', 'autoscaling/HorizontalPodAutoscaler'],
 ]
 
+/** Each permits requests in its namespace, whichever application has it. */
+export const permitsRequests = (object: KubeObject): boolean =>
+  isKind(object, 'networking.k8s.io/NetworkPolicy', 'gateway.networking.k8s.io/ReferenceGrant')
+
 /** The built-in groups have no dot, or end in k8s.io. */
 const isCustom = (object: KubeObject): boolean => groupOf(object).includes('.') && !groupOf(object).endsWith('.k8s.io')
 
@@ -26,7 +30,7 @@ export const isDeclaration = (object: KubeObject): boolean => isDeployer(object)
 
 /** Whether dependenciesOf() can ever choose it. */
 export const isShareable = (object: KubeObject): boolean =>
-  isKind(object, ...clusterKinds, ...namespacedKinds) || (isCustom(object) && !isDeclaration(object))
+  isKind(object, ...clusterKinds, ...namespacedKinds) || permitsRequests(object) || (isCustom(object) && !isDeclaration(object))
 
 /** The manifest with the namespace that it gets if it names none. */
 export function inNamespace(manifest: Manifest, namespace: string): Manifest {
@@ -41,11 +45,14 @@ export function inNamespace(manifest: Manifest, namespace: string): Manifest {
 export function dependenciesOf(own: readonly KubeObject[], others: readonly Manifest[]): Manifest[] {
   const workloads = own.filter(isWorkload)
   const needs = workloads.flatMap(needsOf).map(({ object }) => object)
-  const needed = new Set(own.flatMap(namedBy).map(identityOf))
+  const named = own.flatMap(namedBy)
+  const needed = new Set(named.map(identityOf))
+  const reached = new Set([...workloads, ...named].map(({ metadata }) => metadata.namespace))
   const namespaces = new Set(own.map(({ metadata }) => metadata.namespace))
   const isNeeded = (object: KubeObject): boolean => {
     const { name, namespace } = object.metadata
     if (needed.has(identityOf(object))) return true
+    if (permitsRequests(object)) return reached.has(namespace)
     if (isKind(object, 'Namespace')) return namespaces.has(name)
     if (isKind(object, ...sharedKinds)) return workloads.length > 0
     if (!namespaces.has(namespace) || workloads.length === 0) return false

@@ -122,6 +122,7 @@ function judge(link: ResolvedLink, evidence: Evidence): BrokenLink[] {
   const stopsSomething = link.effect === 'blocks' && (link.reason ?? link.link.reason) !== 'NoTarget'
   const object = stubOf(fault?.object ?? source)
   const [holder, linking] = [describeObject(object), describeObject(stubOf(source))]
+  const isNote = verdict === 'doubt' || !stopsSomething
   const isMissing = link.targets.length === 0 && (link.link.by === 'name' || link.link.by === 'selector')
   const elsewhere = isMissing ? ` If the ${wanted.kind} is made elsewhere, add it to the manifests of the check.` : ''
   return [
@@ -129,8 +130,8 @@ function judge(link: ResolvedLink, evidence: Evidence): BrokenLink[] {
       rule: isKind(object, ...selectingKinds) ? 'selects-nothing' : 'broken-link',
       object,
       field: fault?.path ?? link.path,
-      isNote: verdict === 'doubt' || !stopsSomething,
-      message: `${holder === linking ? 'In' : `${holder} breaks a link: in`} ${linking}, ${describeLink(link)}.`,
+      isNote,
+      message: `${holder === linking ? 'In' : `${holder} ${isNote ? 'may break' : 'breaks'} a link: in`} ${linking}, ${describeLink(link)}.`,
       remedy: `Correct the field${nearest.length > 0 || isMissing ? ', or what it should lead to' : ''}.${elsewhere}`,
     },
   ]

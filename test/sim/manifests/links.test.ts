@@ -1,5 +1,6 @@
 /** A broken link is a finding if the input shows a mistake, a note if it may be one, and nothing if the target is made elsewhere. */
 import t from 'tap'
+import { dependenciesOf } from '../../../src/manifests/gitops/dependencies.js'
 import { affinity, autoscaler, budget, object, service, workload } from './objects.js'
 import { rehearse } from './rehearse.js'
 import { secret, using } from './release-objects.js'
@@ -121,4 +122,22 @@ t.test('an invalid object is refused, and does not end the check', async (t) => 
     workload('pod', { pod: { volumes: 'none', nodeSelector: 3, affinity: { podAffinity: [] } } }),
   ]
   t.same((await check([workload('web'), ...invalid])).found, ['refused budget', 'refused pod', 'refused ports'])
+})
+
+t.test('an application of a repository gets what its links lead to from the others', async (t) => {
+  const inNamespace = (namespace) => (one) => ({ ...one, metadata: { ...one.metadata, namespace } })
+  const policy = (name) => object('networking.k8s.io/v1', 'NetworkPolicy', name, { spec: { podSelector: {} } })
+  const own = [workload('web'), ingress('front', 'api')].map(inNamespace('shop'))
+  const others = [
+    ...[service('api'), service('unrelated'), policy('near')].map(inNamespace('shop')),
+    ...[service('api'), policy('far')].map(inNamespace('other')),
+  ]
+  const chosen = dependenciesOf(
+    own,
+    others.map((one) => ({ object: one })),
+  )
+  t.same(
+    chosen.map(({ object: { metadata } }) => `${metadata.namespace}/${metadata.name}`),
+    ['shop/api', 'shop/near'],
+  )
 })

@@ -163,12 +163,12 @@ t.test('volumes of the input tie pods to their zone', async (t) => {
   const { found, noted } = await rehearse([volume('a'), volume('b'), db, service('db', { ports: [{ port: 80, targetPort: 'typo' }] })], {
     steps: ['stop-zone'],
   })
-  t.same([found, noted], [['zone-outage db'], ['selects-nothing db']])
+  t.same([found, noted], [['selects-nothing db', 'zone-outage db'], []])
   const local = object('storage.k8s.io/v1', 'StorageClass', 'disk', {
     provisioner: 'kubernetes.io/no-provisioner',
     volumeBindingMode: 'WaitForFirstConsumer',
   })
-  t.same((await rehearse([local, volume('a'), volume('b'), db, service('db')], { steps: ['stop-zone'] })).found, found)
+  t.same((await rehearse([local, volume('a'), volume('b'), db, service('db')], { steps: ['stop-zone'] })).found, ['zone-outage db'])
 })
 
 t.test('an upgrade [filter: before-upgrade]', async (t) => {
@@ -201,6 +201,7 @@ t.test('an upgrade [filter: before-upgrade]', async (t) => {
     'refused left',
     'rollout-outage web',
     'rollout-stuck stuck',
+    'selects-nothing web',
     ...['disk', 'job', 'rights', 'selector'].map((name) => `upgrade-refused ${name}`),
   ])
   t.has(

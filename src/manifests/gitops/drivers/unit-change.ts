@@ -9,6 +9,7 @@ import { annotationOf, identityOf, isManifestOf, isWorkload } from '../../object
 import { needsOf } from '../../references.js'
 import type { Manifest, ManifestFinding } from '../../types.js'
 import type { Change } from '../change.js'
+import { permitsRequests } from '../dependencies.js'
 import { fieldsAt, listAt, textAt, textsAt } from '../fields.js'
 import type { Application } from './application.js'
 import type { Unit } from './unit.js'
@@ -70,7 +71,7 @@ async function inputOf(first: Revision, next: Revision | undefined, recorder: Re
 function noLongerNeeded(from: Unit, to: Unit): Manifest[] {
   const wanted = [...to.objects.filter(isWorkload).flatMap(needsOf), ...to.dependencies].map(({ object }) => object)
   const identities = new Set([...to.objects, ...wanted].map(identityOf))
-  return from.dependencies.filter(({ object }) => !identities.has(identityOf(object)))
+  return from.dependencies.filter(({ object }) => !identities.has(identityOf(object)) && !permitsRequests(object))
 }
 
 function manifestsOf(application: Application, { applied, dependencies }: Unit): Manifest[] {
