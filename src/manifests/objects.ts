@@ -99,6 +99,8 @@ export function isManifestOf(written: KubeObject, { kind, metadata }: Pick<KubeO
   return written.kind === kind && hasName && hasNamespace
 }
 
+export const builtInNamespaces = ['default', 'kube-system', 'kube-public', 'kube-node-lease']
+
 export const namespaceObject = (name: string): KubeObject => ({ apiVersion: 'v1', kind: 'Namespace', metadata: { name } })
 
 /** Whether the object changes how the API server handles requests, as a webhook, an APIService or a FlowSchema does. */

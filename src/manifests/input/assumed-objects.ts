@@ -9,7 +9,17 @@ import type { KubeObject } from '../../api/meta/object.js'
 import { queryOf } from '../../api/scheduling/pod-info.js'
 import { grouped } from '../../base/lists.js'
 import { describeObject } from '../../checks/invariants/cluster-state.js'
-import { containersIn, identityOf, isKind, isWorkload, itemsOf, namespaceObject, podMetadataOf, podSpecOf } from '../objects.js'
+import {
+  builtInNamespaces,
+  containersIn,
+  identityOf,
+  isKind,
+  isWorkload,
+  itemsOf,
+  namespaceObject,
+  podMetadataOf,
+  podSpecOf,
+} from '../objects.js'
 import { needsOf } from '../references.js'
 import type { Assumptions } from './assumptions.js'
 import type { Entry } from './entries.js'
@@ -17,8 +27,6 @@ import { objectsOf } from './plan.js'
 import { neededStorage } from './storage.js'
 
 export const assumedLabel = 'troupe.dev/assumed'
-
-const builtInNamespaces = ['default', 'kube-system', 'kube-public', 'kube-node-lease']
 
 export interface Supply {
   readonly assumedObjects: readonly KubeObject[]

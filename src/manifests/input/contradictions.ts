@@ -1,13 +1,14 @@
 /** Decides whether the input contradicts the assumption that a missing object is made elsewhere. */
 
+import { keysOf } from '../../api/links/table/configuration.js'
 import type { KubeObject } from '../../api/meta/object.js'
 import { isHook } from '../../api/meta/release-hooks.js'
 import { grouped } from '../../base/lists.js'
 import { distance, isMisspelling, wordsOf } from '../../base/nearest.js'
 import { stringsIn } from '../../base/records.js'
 import { describeObject, groupKindOf } from '../../checks/invariants/cluster-state.js'
-import { containersIn, groupOf, identityOf, isKind, isWorkload, itemsOf, podSpecOf } from '../objects.js'
-import { namedBy } from '../references.js'
+import { builtInNamespaces, containersIn, groupOf, identityOf, isKind, isWorkload, itemsOf, podSpecOf } from '../objects.js'
+import { namedBy, needsOf } from '../references.js'
 
 export interface Evidence {
   /** What the release writes or keeps. */
@@ -33,6 +34,8 @@ export function contradictionOf(wanted: KubeObject, { objects, atOtherTimes, isE
   const atOtherTime = atOtherTimes.get(identityOf(wanted))
   if (atOtherTime) return atOtherTime
   if (isExport) return undefined
+  const meantNamespace = isKind(wanted, 'Namespace') && namespaceMeantBy(name, objects)
+  if (meantNamespace) return `which looks like a misspelling of ${meantNamespace}`
   const sameKind = objects.filter((one) => groupKindOf(one) === groupKindOf(wanted))
   const siblings = sameKind.filter(({ metadata }) => metadata.namespace === namespace)
   const although = (similar: KubeObject): string => `which the input lacks, although it has ${describeObject(similar)}`
@@ -46,10 +49,29 @@ export function contradictionOf(wanted: KubeObject, { objects, atOtherTimes, isE
   const similar = [
     ...siblings.filter(({ metadata }) => isSimilar(metadata.name)),
     ...sameKind.filter(({ metadata }) => metadata.name === name),
+    ...siblings.filter((one) => wouldServe(one, wanted, objects)),
   ]
   const unused = similar.find((one) => !isUsed(one, objects))
   if (unused) return although(unused)
   return namespace && ownNames.has(name) ? 'which is named after the release, but is not in the chart' : undefined
+}
+
+/** A similar name that every cluster has, or that several objects have while only one has this name. */
+function namespaceMeantBy(name: string, objects: readonly KubeObject[]): string | undefined {
+  const contents = grouped(objects, ({ metadata }) => String(metadata.namespace ?? ''))
+  const common = [...contents].flatMap(([other, all]) => (all.length > 1 && contents.get(name)?.length === 1 ? other : []))
+  return [...builtInNamespaces, ...common].find((other) => isMisspelling(name, other))
+}
+
+/** Whether the candidate was made for pods like those that need the object: it is a claim or an account, or a ConfigMap with their keys. */
+function wouldServe(candidate: KubeObject, wanted: KubeObject, objects: readonly KubeObject[]): boolean {
+  if (isKind(wanted, 'PersistentVolumeClaim')) return true
+  if (isKind(wanted, 'ServiceAccount'))
+    return candidate.metadata.name !== 'default' && !objects.some((one) => allowsCreatingPods(one, wanted))
+  if (!isKind(wanted, 'ConfigMap')) return false
+  const needs = objects.filter(isWorkload).flatMap(needsOf)
+  const keys = needs.flatMap(({ object, keys }) => (identityOf(object) === identityOf(wanted) ? [...keys.keys()] : []))
+  return keys.length > 0 && keys.every((key) => keysOf(candidate).includes(key))
 }
 
 /** The hook Jobs that may create the object. There are none if something else in the input may. */
@@ -87,14 +109,20 @@ function asksFor(object: KubeObject, wanted: KubeObject): boolean {
 }
 
 /** Whether `role` is a Role or ClusterRole that allows creating the object. */
-function allowsCreating(role: KubeObject, { kind, metadata }: KubeObject): boolean {
+function allowsCreating(role: KubeObject, { kind, metadata }: KubeObject, group = ''): boolean {
   if (role.kind === 'Role' && role.metadata.namespace !== metadata.namespace) return false
   const has = (list: unknown, item: string): boolean => stringsIn(list).some((one) => one === item || one === '*')
   const rules = groupOf(role) === 'rbac.authorization.k8s.io' ? itemsOf(role['rules'] as Record<string, unknown>[]) : []
   return rules.some(
-    ({ apiGroups, verbs, resources }) => has(apiGroups, '') && has(verbs, 'create') && has(resources, `${kind.toLowerCase()}s`),
+    ({ apiGroups, verbs, resources }) => has(apiGroups, group) && has(verbs, 'create') && has(resources, `${kind.toLowerCase()}s`),
   )
 }
+
+/** A program with such a role can start pods that use an account which no manifest does. */
+const allowsCreatingPods = (role: KubeObject, beside: KubeObject): boolean =>
+  Object.entries({ Pod: '', Job: 'batch', Deployment: 'apps', StatefulSet: 'apps', DaemonSet: 'apps' }).some(([kind, group]) =>
+    allowsCreating(role, { ...beside, kind }, group),
+  )
 
 /** Whether a Job has the name in its command line or environment. */
 const isJobThatNames = (job: KubeObject, name: string): boolean =>
@@ -122,9 +150,11 @@ function isUsed(candidate: KubeObject, objects: readonly KubeObject[]): boolean 
   return objects.some((one) => isOperated(one) && stringsIn(one['spec']).includes(candidate.metadata.name))
 }
 
-/** Whether one name is the other with a further character, or with its characters in another order. */
+/** Whether one name is the other with a further character, two characters exchanged, or another letter in a word of three or more. */
 function differsBySlip(a: string, b: string): boolean {
   if (Math.abs(a.length - b.length) === 1) return distance(a, b) === 1
+  const changed = wordsOf(a).find((word, i) => word !== wordsOf(b)[i]) ?? ''
+  if (distance(a, b) === 1) return /^[a-z]{3,}$/.test(changed)
   return [...a].sort().join() === [...b].sort().join() && distance(a, b) === 2
 }
 

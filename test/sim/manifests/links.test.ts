@@ -3,7 +3,7 @@ import t from 'tap'
 import { dependenciesOf } from '../../../src/manifests/gitops/dependencies.js'
 import { affinity, autoscaler, budget, object, service, workload } from './objects.js'
 import { rehearse } from './rehearse.js'
-import { secret, using } from './release-objects.js'
+import { claim, secret, using } from './release-objects.js'
 
 const check = (input, options = {}) => rehearse(input, { steps: ['install'], ...options })
 const listening = { ports: [{ name: 'http', containerPort: 8080 }] }
@@ -101,6 +101,22 @@ t.test('a mistake that keeps pods from starting is not assumed away, and is repo
     findings.find(({ object }) => object.name === 'key'),
     { field: /secretKeyRef\.key$/, message: 'although it has keys' },
   )
+})
+
+t.test('an unused object that would serve shows a mistake, whatever its name', async (t) => {
+  const mounting = (claimName) => ({ pod: { volumes: [{ name: 'v', persistentVolumeClaim: { claimName } }] } })
+  const reading = (name, key) => ({ container: { env: [{ name: 'A', valueFrom: { configMapKeyRef: { name, key } } }] } })
+  const input = [
+    ...[workload('disk', mounting('uploads')), claim('files')],
+    ...[workload('keys', reading('tuning', 'size')), object('v1', 'ConfigMap', 'settings', { data: { size: '1' } })],
+    ...[workload('account', { pod: { serviceAccountName: 'robot' } }), object('v1', 'ServiceAccount', 'builder')],
+    workload('other-keys', reading('outside', 'colour')),
+    workload('lost', { metadata: { namespace: 'defualt' } }),
+  ]
+  t.same((await check(input)).found, ['never-ready account', 'never-ready disk', 'never-ready keys', 'refused lost'])
+  const starter = rbac('Role', 'starter', { rules: [{ apiGroups: ['batch'], resources: ['jobs'], verbs: ['create'] }] })
+  const users = [workload('a', mounting('files')), workload('b', reading('settings', 'size')), starter]
+  t.same((await check([...input.slice(0, -1), ...users])).found, [])
 })
 
 t.test('an upgrade is checked as it ends', async (t) => {
