@@ -116,7 +116,7 @@ await playTests(t, process.env.TROUPE_SEED ?? '1', {
     t.match(await s.why(api.services, 'x'), 'ConfigMap none does not exist')
   },
 
-  async 'references of other kinds'(t, given) {
+  async 'autoscalers, budgets, bindings, claims and webhooks name what they could have meant'(t, given) {
     const s = await inNamespace(given)
     await s.create(api.deployments, workloadOf('x'))
     await s.create(api.services, serviceOf({ ports: [{ port: 443 }] }))

@@ -14,7 +14,7 @@ export interface LinkView {
   list<T extends ApiObject>(type: Type, namespace: string, purpose?: 'hint'): Promise<readonly T[] | undefined>
   /** The kinds that exist. Without it, no reference is blamed for its kind. */
   types?(): readonly (Type & { readonly namespaced: boolean })[]
-  /** Set for manifests, which other objects may join in a cluster. The links of a request then `block` only on evidence of a mistake. */
+  /** Set for manifests, which other objects may join in a cluster. The rows in requests/ then block only if they show a mistake. */
   readonly isPartial?: boolean
 }
 
@@ -92,14 +92,14 @@ export interface PartLink extends LinkBase {
 }
 
 /** The field selects objects by their labels. Pod templates count as pods. */
-export interface SelectorLink extends ToObjects {
+interface SelectorLink extends ToObjects {
   readonly by: 'selector'
   /** Alternatives, of which one must match. */
   queries(site: Site): readonly LabelQuery[]
 }
 
 /** A link with logic of its own, such as a host name inside a text. */
-export interface CustomLink extends LinkBase {
+interface CustomLink extends LinkBase {
   readonly by: 'custom'
   /** The kinds that it can lead to. */
   readonly to: readonly Type[]

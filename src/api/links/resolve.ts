@@ -109,7 +109,7 @@ async function resolveParts(view: LinkView, link: PartLink, site: Site): Promise
 }
 
 /** `wanted` has the kind and the namespace to search. */
-export async function resolveSelector(view: LinkView, wanted: ObjectName, queries: readonly LabelQuery[]): Promise<Resolution> {
+async function resolveSelector(view: LinkView, wanted: ObjectName, queries: readonly LabelQuery[]): Promise<Resolution> {
   const value = queries.map(formatLabelQuery).join(' or ')
   const matching = (all: readonly Labelled[]): ObjectName[] =>
     all.filter(({ labels }) => queries.some((query) => matchesLabels(query, labels))).map(({ object }) => object)

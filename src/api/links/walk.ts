@@ -54,7 +54,7 @@ export function describeLink(link: ResolvedLink): string {
   return `${field} ${problem}${consequenceOf(link)}${nearest.length > 0 ? ` (${nearest.map(({ text }) => text).join('; ')})` : ''}`
 }
 
-/** Such as ', so its pods cannot start'. Empty where this occurrence has a milder effect than its row describes. */
+/** Such as ', so its pods cannot start'. Empty if this occurrence is harmless, while the row's consequence describes a failure. */
 export const consequenceOf = ({ link, effect }: ResolvedLink): string =>
   link.consequence && (effect === 'blocks' || link.effect === effect) ? `, so ${link.consequence}` : ''
 

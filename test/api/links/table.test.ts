@@ -43,7 +43,7 @@ const pathsFrom = (kind: string): string[][] =>
     return from === 'any' || from.includes(kind) ? [expand(path)] : []
   })
 
-t.test('the table and the schemas', { skip: noReference }, async (t) => {
+t.test('the rows match the reference fields of the schemas', { skip: noReference }, async (t) => {
   const kinds = fieldsByKind()
   const sources = new Set(links.flatMap(({ from }) => (typeof from === 'string' ? '/Pod' : from)))
   const builtIn = [...sources].filter((kind) => groupOf(kind) !== 'gateway.networking.k8s.io')

@@ -88,7 +88,7 @@ t.test('a toleration counts only if it nearly matches a taint', async (t) => {
   t.strictSame(await problems(pod({}, { tolerations: [{ key: 'gpu' }, { key: 'dedicated' }] }), tainted), [])
 })
 
-t.test("a probe's port", async (t) => {
+t.test("a probe's port blocks only if it is an unknown name", async (t) => {
   const probing = (port: unknown, ports: Loose[], probe = 'readinessProbe') => ({ ports, [probe]: { httpGet: { port } } })
   const http = [{ name: 'http', containerPort: 8080 }]
   const beside = (container: Loose) => pod({}, { containers: [container, { ports: [{ name: 'admin', containerPort: 9000 }] }] })
@@ -103,6 +103,7 @@ t.test('a variable must be defined before its use', async (t) => {
   const env = [
     { name: 'URL', value: '$(HOST):$(P_KEY) $$(ESCAPED) $(DB_SERVICE_HOST)' },
     { name: 'HOST', value: 'x' },
+    { name: 'DB_PASSWORD', value: 'Xy$(PART)z' },
   ]
   const source = pod({ env, envFrom: [{ prefix: 'P_', configMapRef: { name: 'x' } }], args: ['$(HOST) $(date)'] })
   const [first, ...rest] = await problems(source, configMap('x', { KEY: '' }))
@@ -139,7 +140,7 @@ t.test('what the view does not know is neither broken nor suggested', async (t) 
   ])
 })
 
-t.test('the links to an object', async (t) => {
+t.test('a reverse lookup finds the links to an object, and not those to a namesake', async (t) => {
   const web = deployment('web', { app: 'web' }, reading('x'))
   const subjects = [{ kind: 'ServiceAccount', namespace: 'a', name: 'x' }]
   const binding = object('rbac.authorization.k8s.io/v1', 'RoleBinding', 'r', { subjects }, { namespace: 'b' })

@@ -74,7 +74,7 @@ export async function withLinks(
   return [...cited, ...merged(added)]
 }
 
-/** A template's link breaks only what is made from it, and that has its own findings. */
+/** A broken link in a template is only a note: the pods or claims made from it report the failure. */
 const isInTemplate = ({ link, path, source }: ResolvedLink): boolean =>
   link.from === 'pods' || path.includes('volumeClaimTemplates') || source.kind.endsWith('Template')
 
@@ -92,7 +92,7 @@ function hasPassed(pod: Pod, { link, path }: ResolvedLink): boolean {
 const hasStarted = ({ state }: ReturnType<typeof statusesOf>[number]): boolean => Boolean(state?.running ?? state?.terminated)
 const holdsUp = (pod: Pod, link: ResolvedLink): boolean => !isReady(pod) && !isPodTerminal(pod) && !hasPassed(pod, link)
 
-/** Next to a pod's real trouble, a link that it no longer needs would pass for the cause. */
+/** Whether an unready pod is past the step that needs the link. Reporting it would suggest a wrong cause. */
 const isDecoy = (pod: Pod, link: ResolvedLink): boolean => link.effect === 'blocks' && !isReady(pod) && hasPassed(pod, link)
 
 /** Whether one correction would repair both, as for a pod's link and that of its template. */

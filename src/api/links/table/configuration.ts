@@ -103,6 +103,10 @@ const variablesIn = ({ value }: Site): string[] => [
   ),
 ]
 
+/** A password can contain `$(` by chance, and no part of it may be printed. */
+const mayBeLiteralPassword = (site: Site): boolean =>
+  /pass|pwd|secret|token|key|credential|auth/i.test(String(site.beside('name'))) && !/^\$\(\w+\)$/.test(String(site.value))
+
 const variable = {
   from: 'pods',
   by: 'part',
@@ -126,7 +130,7 @@ export const configurationLinks: readonly Link[] = [
     effect: 'note',
     consequence: 'an empty directory is mounted instead',
   },
-  { ...unexpanded, path: `${eachContainer}.env[].value` },
+  { ...unexpanded, path: `${eachContainer}.env[].value`, when: (site) => !mayBeLiteralPassword(site) },
   { ...unexpanded, path: `${eachContainer}.{command,args}[]` },
   { ...variable, path: `${eachContainer}.volumeMounts[].subPathExpr`, effect: 'note', consequence: 'the container cannot be created' },
 ]

@@ -35,7 +35,7 @@ const termQuery = (term: unknown): LabelQuery =>
 
 const nodeTerms = ({ value }: Site): LabelQuery[] => listAt(value, 'nodeSelectorTerms').map(termQuery)
 
-/** All namespaces are searched unless the term means exactly one. */
+/** Returns '' (all namespaces) if the term has a namespaceSelector or several namespaces. */
 function namespaceOfTerm(site: Site): string | undefined {
   const names = textsOf(listAt(site.beside('namespaces')))
   return site.beside('namespaceSelector') || names.length > 1 ? '' : names[0]
@@ -86,7 +86,7 @@ export const placementLinks: readonly Link[] = [
     by: 'part',
     noun: 'taint',
     lack: 'no node has',
-    // Kubernetes sets its own taints only in an outage.
+    // Nodes have these taints only during an outage, so their absence is normal.
     when: ({ value }) => !String(value).startsWith('node.kubernetes.io/'),
     parts: async (_, view) => (await view.list(node, '', 'hint'))?.flatMap((one) => textsOf(listAt(one, 'spec', 'taints'), 'key')),
   },

@@ -16,7 +16,7 @@ const secret = { from: 'pods', by: 'name', to: typeOfKey('/Secret') } as const
 
 /** Every namespace has the account `default`. */
 const isOwnAccount = ({ value }: Site): boolean => value !== 'default'
-/** A StatefulSet's pod has it from `spec.serviceName`, which is a link itself. */
+/** A StatefulSet's pod gets its subdomain from `spec.serviceName`, which has its own link. */
 const hasOwnSubdomain = ({ object }: Site): boolean =>
   !textsOf(listAt(object, 'metadata', 'ownerReferences'), 'kind').includes('StatefulSet')
 const volumeNames = (site: Site): string[] => [...textsOf(listAt(site.pod, 'volumes'), 'name'), ...claimTemplateNames(site)]
@@ -25,7 +25,7 @@ const containerNames = (site: Site): string[] => textsOf(containersOf(site), 'na
 const portsOf = (containers: readonly unknown[], field: string): Member[] =>
   containers.flatMap((one) => listAt(one, 'ports')).flatMap((port) => (valueAt(port, [field]) as Member | undefined) ?? [])
 
-/** A name must be a port of the same container. A number reaches the whole pod, and means nothing if the container declares no port. */
+/** A name must be a port of the same container. A number may be any container's, and is not checked if this one declares no port. */
 function probedPorts(site: Site): Member[] | undefined {
   if (typeof site.value === 'string') return portsOf([containerAt(site)], 'name')
   return portsOf([containerAt(site)], 'containerPort').length > 0 ? portsOf(containersOf(site), 'containerPort') : undefined
