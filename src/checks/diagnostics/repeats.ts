@@ -8,14 +8,18 @@ export type Once = (message: string, about?: string) => string
 const reference = '(see above)'
 /** A shorter message, such as "Completed", can be part of another by chance. */
 const messageLengthMin = 16
-/** Uids, addresses, durations and the suffix of a pod's token volume. */
-const incidentals = /\b[\da-f]{8}(-[\da-f]{4}){3}-[\da-f]{12}\b|\b\d+(\.\d+){3}\b|(?<= )(\d+(\.\d+)?(ms|s|m|h))+\b|kube-api-access-\w+/g
+/** Uids, the addresses of connections, durations and the suffix of a pod's token volume. */
+const incidentals =
+  /\b[\da-f]{8}(-[\da-f]{4}){3}-[\da-f]{12}\b|\b\d+(\.\d+){3}(?=:\d)|(?<= )(\d+[hm])*\d+(\.\d+)?m?s\b|kube-api-access-\w+/g
+
+/** What a controller adds to its own name for each pod. */
+export const replicaSuffix = /-([bcdfghj-np-tv-z2-9]{5}|\d+)$/
 
 /** A message without what differs between the replicas that have one problem. `about` is the name of its object. */
 export function gistOf(message: string, about = ''): string {
   const text = message.trim().replace(/\s+/g, ' ').replace(incidentals, '*')
-  // A short name can be a part of any word.
-  return about ? text.replace(new RegExp(`(?<![a-z\\d])${about.replace(/\W/g, '\\$&')}(?![a-z\\d-])`, 'g'), '*') : text
+  // Another name, such as `api`, can also be that of an image or a Secret, and then tells two causes apart.
+  return replicaSuffix.test(about) ? text.replace(new RegExp(`(?<![a-z\\d])${about.replace(/\W/g, '\\$&')}(?![a-z\\d-])`, 'g'), '*') : text
 }
 
 /** The blockers and all that they wait for. */

@@ -9,7 +9,7 @@ import { describeCrashes } from '../../base/crash-report.js'
 import { codeOf, messageOf } from '../../base/errors.js'
 import { grouped } from '../../base/lists.js'
 import { isRecord } from '../../base/records.js'
-import { answerLines, gistOf, type Once, statedOnce } from '../../checks/diagnostics/repeats.js'
+import { answerLines, gistOf, type Once, replicaSuffix, statedOnce } from '../../checks/diagnostics/repeats.js'
 import { participants } from '../../client/barrier.js'
 import { deployments, events, nodes, pods } from '../../client/resources.js'
 import type { Supervisor } from '../../kernel/supervision/supervisor.js'
@@ -27,8 +27,6 @@ const linesMax = 20
 const lineLengthMax = 1_000
 const logsMax = 3
 const answersMax = 20
-/** What a controller adds to its own name for each pod. */
-const replicaSuffix = /-([bcdfghj-np-tv-z2-9]{5}|\d+)$/
 const timeoutMs = 3_000
 
 /** A line with a message is a function, because the lines before it decide whether that is repeated. */

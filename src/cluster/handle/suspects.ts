@@ -1,6 +1,7 @@
 /** Chooses the objects that the report of a failed test asks `why` about. */
 import { conditionIs } from '../../api/meta/conditions.js'
 import { controllerOf } from '../../api/meta/owner-references.js'
+import type { Endpoint } from '../../api/types/discovery-v1.js'
 import { type Connection, unlessMissing } from './connection.js'
 import { isReady } from './is-ready.js'
 import type { Unstructured } from './kinds.js'
@@ -9,7 +10,7 @@ import { listAll } from './list-watch.js'
 export interface Suspects {
   /** Their status shows that they have not got where they should. Owners come before what they own. */
   readonly unfinished: readonly Unstructured[]
-  /** Their status shows nothing, but a link of theirs may be broken. */
+  /** Their status shows nothing, but a link of theirs may be broken. The Services with a ready endpoint come last. */
   readonly quiet: readonly Unstructured[]
 }
 
@@ -51,6 +52,15 @@ export async function findSuspects(connection: Connection, signal: AbortSignal):
     (await list(type)).filter((one) => one.metadata.deletionTimestamp || isUnfinished(one))
   const [work, quiet] = await Promise.all([Promise.all(Object.entries(workTypes).map(unfinishedOf)), Promise.all(quietTypes.map(list))])
   const uids = new Set(work.flat().map(({ metadata }) => metadata.uid))
+  const served = new Set(
+    (await list('endpointslices.discovery.k8s.io'))
+      .filter((slice) => slice['endpoints']?.some((one: Endpoint) => one.conditions?.ready))
+      .map(({ metadata }) => `Service ${metadata.namespace}/${metadata.labels?.['kubernetes.io/service-name']}`),
+  )
+  const isServed = ({ kind, metadata }: Unstructured): number => Number(served.has(`${kind} ${metadata.namespace}/${metadata.name}`))
   // The answer about an owner covers what it owns.
-  return { unfinished: work.flat().filter((one) => !uids.has(controllerOf(one)?.uid ?? '')), quiet: quiet.flat() }
+  return {
+    unfinished: work.flat().filter((one) => !uids.has(controllerOf(one)?.uid ?? '')),
+    quiet: quiet.flat().sort((a, b) => isServed(a) - isServed(b)),
+  }
 }

@@ -12,7 +12,7 @@ import { messageOf } from '../../base/errors.js'
 import { grouped } from '../../base/lists.js'
 import { describeObject } from '../../checks/invariants/cluster-state.js'
 import { findingId } from '../finding-id.js'
-import { extendsServer, identityOf, isDefinition, isKind, referenceOf } from '../objects.js'
+import { extendsServer, identityOf, isDefinition, isKind, itemsOf, referenceOf, valueAt } from '../objects.js'
 import { isRehearsed, stubOf } from '../references.js'
 import type { BrokenLink, BrokenLinks, NodeModel } from '../rehearsal-spec.js'
 import { contradictionOf, type Evidence } from './contradictions.js'
@@ -43,7 +43,7 @@ export async function findBrokenLinks({ before, after, nodes }: LinkedInput): Pr
   const found: BrokenLink[] = []
   const unread: BrokenLinks['unread'][number][] = []
   for (const [i, object] of objects.entries()) {
-    // Another application's check reports its links.
+    // This object belongs to another GitOps application, which is checked separately.
     if (existsAlready((after[i] as Entry).manifest)) continue
     try {
       for (const link of await linksFrom(view, typeOf(object), object)) found.push(...judge(link, evidence))
@@ -58,7 +58,7 @@ export async function findBrokenLinks({ before, after, nodes }: LinkedInput): Pr
 const nameIn = (object: KubeObject): ObjectName => ({ ...referenceOf(object), ...typeOf(object) })
 const noObjects = viewOf([])
 
-/** An entry has the default namespace unless its kind affects pods and is cluster-scoped. */
+/** Removes the default namespace that an entry also gives to cluster-scoped objects. */
 function withOwnScope(entry: Entry): KubeObject {
   const object = asWritten(entry)
   if (!isClusterScoped(noObjects, typeOf(object)) && !extendsServer(object) && !isDefinition(object)) return object
@@ -96,17 +96,27 @@ function verdictOn(link: ResolvedLink, evidence: Evidence): 'mistake' | 'doubt' 
     case 'uid': {
       const isContradicted = contradictionOf(stubOf(wanted), evidence) !== undefined
       // A loosely similar name says little about an object that often comes with the cluster, such as a certificate.
-      if (isContradicted && (hasCloseMatch || isUsuallyInInput(wanted))) return 'mistake'
+      if (isContradicted && (hasCloseMatch || (isUsuallyInInput(wanted) && couldTakeItsPlace(link, evidence)))) return 'mistake'
       return isContradicted || hasCloseMatch || (effect === 'blocks' && isUsuallyInInput(wanted)) ? 'doubt' : undefined
     }
     case 'selector':
       if (hasCloseMatch && !evidence.isExport) return 'mistake'
-      // The result lists an affinity to other pods or nodes as an assumption.
+      // An unmatched affinity is listed as an assumption, so it needs no note.
       return effect === 'note' && wanted.kind === 'Pod' ? 'doubt' : undefined
     default:
-      // The target is there, or the row has allowed for a partial view.
+      // Key, port and part links have their target in the input, and custom links already allow for missing objects.
       return 'mistake'
   }
+}
+
+/** A Service with a loosely similar name is another one, unless it has the port that the link asks for. */
+function couldTakeItsPlace({ source, path, wanted, nearest = [] }: ResolvedLink, { objects }: Evidence): boolean {
+  const find = (name: ObjectName): KubeObject | undefined => objects.find((one) => identityOf(one) === identityOf(stubOf(name)))
+  const given = valueAt(find(source), ...path.slice(0, -1), 'port')
+  const port = valueAt(given, 'number') ?? valueAt(given, 'name') ?? given
+  if (wanted.kind !== 'Service' || port === undefined || nearest.length === 0) return true
+  const ports = nearest.flatMap(({ object }) => itemsOf(valueAt(find(object), 'spec', 'ports') as { port?: number; name?: string }[]))
+  return ports.some((one) => one.port === port || one.name === port)
 }
 
 /** An application brings its own Services and workloads, whereas classes, roles and Secrets often come with the cluster. */
@@ -141,7 +151,9 @@ function judge(link: ResolvedLink, evidence: Evidence): BrokenLink[] {
 function merge(all: readonly BrokenLink[]): BrokenLink {
   const ordered = all.toSorted((a, b) => Number(a.isNote) - Number(b.isNote))
   // Several requests can fail at one field, as at a NetworkPolicy's rule.
-  const messages = [...grouped(ordered, ({ field }) => JSON.stringify(field)).values()].map(([first]) => first?.message)
+  const messages = [...grouped(ordered, ({ field }) => JSON.stringify(field)).values()].map(([first]) =>
+    first?.isNote && !ordered[0]?.isNote ? `Less certain: ${first.message}` : first?.message,
+  )
   const more = messages.length > listedMax ? [`${messages.length - listedMax} more of its links are broken.`] : []
   return { ...(ordered[0] as BrokenLink), message: [...messages.slice(0, listedMax), ...more].join(' ') }
 }

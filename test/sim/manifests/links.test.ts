@@ -65,6 +65,8 @@ t.test('what is made elsewhere is no finding [filter: made-elsewhere]', async (t
     ingress('admin', 'shop-admin'),
     ...[object('example.com/v1', 'Database', 'orders'), ...app('orders-rw-pool'), ingress('db', 'orders-rw')],
     service('operated'),
+    // It is unused, but lacks the port.
+    ...app('grafana-renderer', { ports: [{ port: 8081, targetPort: 'http' }] }),
     binding('viewer', 'ClusterRole', 'view'),
     workload('pinned', { pod: { nodeSelector: { 'kubernetes.io/arch': 'arm64' }, imagePullSecrets: [{ name: 'registry' }] } }),
     workload('beside', { pod: affinity('podAffinity', 'cache') }),
