@@ -26,6 +26,7 @@ t.test('addresses are found, and a guess has a question mark', async (t) => {
     ['X', 's3://bucket/key', ''],
     ['X', 'http://localhost:80', ''],
     ['DB_HOST', '10.0.0.1', ''],
+    ['', 'redis-cli -h node-"$i" ping', ''],
     ['NO_PROXY', 'a.b.svc', ''],
     ['', 'until nc -z db 5432; do sleep 1; done', 'db:5432?'],
     ['app.yaml', 'db:\n  host: db\n  port: 5432\n# url: http://old\nurl: "http://api:80/x"', 'db:5432? api:80?'],

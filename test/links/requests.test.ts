@@ -220,6 +220,13 @@ t.test("a NetworkPolicy's peers", async (t) => {
     ['note Isolated NetworkPolicy/allow spec.ingress[0].from[0].podSelector'],
   )
 
+  const routed = (cidr: string) => [...web, ingress('web'), from({ ipBlock: { cidr } })]
+  const outside = ['note Isolated NetworkPolicy/allow spec.ingress[0].from[0].ipBlock']
+  await expectLinks(t, 'a controller may be in a private range', routed('10.0.0.0/8'), [])
+  await expectLinks(t, 'but hardly in a public one', routed('203.0.113.0/24'), outside)
+  await expectLinks(t, "a cluster's own controller", routed('172.30.0.0/24'), [], '', false)
+  await expectLinks(t, 'has a known address', routed('10.0.0.0/8'), outside, '', false)
+
   const dns = { ports: [{ port: 53, protocol: 'UDP' }] }
   const out = (...egress) => policy('out', 'api', { policyTypes: ['Egress'], egress })
   t.strictSame(await blocked([client(), out(dns, { to: [app('web')], ports: [{ port: 8080 }] })]), [])

@@ -100,8 +100,8 @@ async function toBlocker(view: ClusterView, finding: Finding): Promise<AwaitingB
 /** Such as ' (named in spec.serviceName of StatefulSet db; Service dbs has a similar name)'. */
 function citation({ object, cites }: Finding): string {
   if (!cites) return ''
-  const { field, source, nearest = [], link } = cites
-  const place = `${link.by === 'selector' ? 'see' : 'named in'} ${field} of ${objectText(source, object.namespace || source.namespace)}`
+  const { field, source, nearest = [], wanted } = cites
+  const place = `${wanted.name ? 'named in' : 'see'} ${field} of ${objectText(source, object.namespace || source.namespace)}`
   return ` (${[place, ...nearest.map(({ text }) => text)].join('; ')})`
 }
 

@@ -6,7 +6,7 @@ import { routeKinds } from '../../links/requests/gateways.js'
 import { isSame, Network, selects } from '../../links/requests/network.js'
 import { predictedGroups } from '../../links/requests/pod-groups.js'
 import { objectText } from '../../links/resolve.js'
-import { fieldText, typeOfKey } from '../../links/sites.js'
+import { fieldText, typeOfKey, valueAt } from '../../links/sites.js'
 import { describeLink, isReportable, linksFrom } from '../../links/walk.js'
 import type { ApiObject } from '../../meta/object.js'
 import { isPodTerminal } from '../../pods/phase.js'
@@ -41,7 +41,7 @@ const faultKey = ({ fault, source, path, reason, value }: ResolvedLink): string 
   JSON.stringify([historyKey(fault?.object ?? source), fault?.path ?? path, reason, fault?.object.kind === 'NetworkPolicy' || value])
 
 /** The broken links, with one for each field to correct. A certain one is preferred. */
-export function distinct(links: readonly ResolvedLink[]): ResolvedLink[] {
+function distinct(links: readonly ResolvedLink[]): ResolvedLink[] {
   const byFault = new Map<string, ResolvedLink>()
   for (const link of links.filter(isReportable).sort((a, b) => Number(b.effect === 'blocks') - Number(a.effect === 'blocks')))
     if (!byFault.has(faultKey(link))) byFault.set(faultKey(link), link)
@@ -50,14 +50,14 @@ export function distinct(links: readonly ResolvedLink[]): ResolvedLink[] {
 
 const asNote = (finding: Finding): Finding => ({ ...finding, stuck: false, note: true, blockers: (finding.blockers ?? []).map(asNote) })
 
+/** A link to a Service is itself checked for these, with its own client. */
+const dependsOnClient = ({ reason }: ResolvedLink): boolean => reason === 'Isolated' || reason === 'NoLocalEndpoint'
+
 /** What is wrong with a Service that a link leads to, as far as it concerns the link's port. */
-async function behind(inquiry: Inquiry, { wanted, via, link }: ResolvedLink, service: Service): Promise<Finding[]> {
+async function behind(inquiry: Inquiry, { wanted, via }: ResolvedLink, service: Service): Promise<Finding[]> {
   const isOnPath = (path: FieldPath = []): boolean => !via || path[1] !== 'ports' || path[2] === via[2]
   const followed = (await inquiry.follow(wanted, service)).filter(({ describes }) => isOnPath(describes?.path))
-  // The link itself has been checked against the policies, with its own client. Routers send to the endpoints, whatever their node.
-  const isChecked = ({ reason, path }: ResolvedLink): boolean =>
-    reason === 'Isolated' || (reason === 'NoLocalEndpoint' && (link.from !== 'pods' || path[1] !== 'internalTrafficPolicy'))
-  const others = (await furtherServiceLinks(inquiry, wanted, service)).filter((one) => isOnPath(one.path) && !isChecked(one))
+  const others = (await furtherServiceLinks(inquiry, wanted, service)).filter((one) => isOnPath(one.path) && !dependsOnClient(one))
   return [...followed, ...others.map((one) => requestFinding(one))]
 }
 
@@ -107,8 +107,7 @@ export const routeRule: Rule<ApiObject> = async (inquiry, route, object) => {
 export const clientRule: Rule<ApiObject> = async (inquiry, client, object) => {
   if (object.kind === 'Pod' && isPodTerminal(client as Pod)) return []
   const links = await linksFrom(inquiry, object, client, clientLinks)
-  const isDone = object.kind === 'Job' && 'completionTime' in ((client as { status?: object }).status ?? {})
-  const found = distinct(links).map((link) => requestFinding(link, link.effect === 'blocks' && !isDone))
+  const found = distinct(links).map((link) => requestFinding(link, link.effect === 'blocks' && !isCompleted(client)))
   for (const [link, service] of await servicesOf(inquiry, links)) {
     if (predictedGroups(object, client).some((group) => selects(service, group))) continue
     const blockers = (await behind(inquiry, link, service)).filter((one) => one.note || flatten([one]).some(isLasting))
@@ -117,6 +116,8 @@ export const clientRule: Rule<ApiObject> = async (inquiry, client, object) => {
   }
   return found
 }
+
+const isCompleted = (workload: ApiObject): boolean => valueAt(workload, ['status', 'completionTime']) !== undefined
 
 const isLasting = ({ stuck, reason }: Finding): boolean => stuck === true || reason === 'ScaledToZero'
 
@@ -128,8 +129,7 @@ async function brokenRequests(inquiry: Inquiry, namespace: string): Promise<Reso
     for (const type of ['networking.k8s.io/Ingress', ...routeKinds, '/Service'].map(typeOfKey))
       for (const one of (await inquiry.list(type, scope, 'hint')) ?? []) sources.set(historyKey(named(type, one)), [named(type, one), one])
     for (const { object, workload } of (await network.groups(scope, 'hint')) ?? [])
-      if (object.kind !== 'Job' || !('completionTime' in ((workload as { status?: object }).status ?? {})))
-        sources.set(historyKey(object), [object, workload])
+      if (!isCompleted(workload)) sources.set(historyKey(object), [object, workload])
     if (sources.size > sourcesMax) break
   }
   if (sources.size > sourcesMax) inquiry.skip(`only ${sourcesMax} routes, Services and workloads were searched for requests to it`)
@@ -147,7 +147,7 @@ export const serviceRequestsRule: Rule<Service> = async (inquiry, service, objec
       (isSame(wanted, object) || nearest.some((one) => isSame(one.object, object) && (one.isClose || effect === 'blocks'))),
   )
   inquiry.checked('its ports and NetworkPolicies, and the routes and workloads that name it')
-  const isAtService = (link: ResolvedLink): boolean => own.includes(link) || ['Isolated', 'NoLocalEndpoint'].includes(link.reason ?? '')
+  const isAtService = (link: ResolvedLink): boolean => own.includes(link) || dependsOnClient(link)
   return distinct([...own, ...incoming]).map((link) => requestFinding(link, link.effect === 'blocks' && isAtService(link)))
 }
 

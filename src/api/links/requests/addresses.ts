@@ -125,7 +125,7 @@ function inLine(line: string, next: string): Address[] {
 
 function parsed(text: string, known: Omit<Address, 'host' | 'port'>): Address[] {
   const [, host, port] = /^([a-z*][a-z\d*-]{0,70}(?:\.[a-z\d*-]{1,70}){0,12}\.?)(?::(\d{1,5}|\*))?$/.exec(text.toLowerCase()) ?? []
-  if (!host || notHosts.test(host)) return []
+  if (!host || host.endsWith('-') || notHosts.test(host)) return []
   if (port === undefined) return [{ ...known, host }]
   return [{ ...known, host, port: Number(port) || undefined, defaultPort: undefined }]
 }

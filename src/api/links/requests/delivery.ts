@@ -20,7 +20,7 @@ export const declares = ({ pod }: PodGroup, port: ServicePort): boolean =>
   declaredPorts(pod).some((one) => one.containerPort === targetPortOf(pod, port) && protocolOf(one) === protocolOf(port))
 
 /** The pods that are meant to serve the port: those that declare it, if any does. */
-export function serversOf(backends: readonly PodGroup[], port: ServicePort): PodGroup[] {
+function serversOf(backends: readonly PodGroup[], port: ServicePort): PodGroup[] {
   const declaring = backends.filter((group) => declares(group, port))
   return declaring.length > 0 ? declaring : backends.filter(({ pod }) => targetPortOf(pod, port) !== undefined)
 }

@@ -1,4 +1,5 @@
 /** Decides whether NetworkPolicies let a request pass. Policies add up: one rule of any policy that selects the pod is enough. */
+import { routerAddresses } from '../../../base/cluster-names.js'
 import { type Labels, matchesLabels } from '../../meta/labels.js'
 import { numbersOfPort, type PolicyRule, type PolicyType, restricts, rulesOf } from '../../meta/network-policy.js'
 import { queryOf } from '../../scheduling/pod-info.js'
@@ -79,7 +80,7 @@ export function admitsPeer({ peers }: PolicyRule, crossing: Crossing): boolean {
   const { other } = crossing
   if (peers.length === 0 || typeof other === 'string' || other.pod.spec?.hostNetwork) return true
   return peers.some((peer) =>
-    peer.ipBlock ? mayContain(peer.ipBlock, other) : admitsNamespace(peer, crossing, other) && matchesPod(peer.podSelector, other),
+    peer.ipBlock ? mayContain(peer.ipBlock, addressesOf([other])) : admitsNamespace(peer, crossing, other) && matchesPod(peer.podSelector, other),
   )
 }
 
@@ -96,22 +97,31 @@ export function admitsNamespace(
   return matchesLabels(byName, { [namespaceNameLabel]: object.namespace })
 }
 
-function mayContain({ cidr, except }: IPBlock, { running }: PodGroup): boolean {
+const addressesOf = (groups: readonly PodGroup[]): string[] =>
+  groups.flatMap(({ running }) => running).flatMap(({ status }) => status?.podIPs?.map(({ ip }) => ip) ?? [])
+
+/** Without known addresses, it asks whether the block has any that a cluster could use. */
+function mayContain({ cidr, except }: IPBlock, known: readonly string[]): boolean {
   const block = parseCidr(cidr)
   if (!block) return true
   const holes = (except ?? []).flatMap((one) => parseCidr(one) ?? [])
-  const addresses = running.flatMap(({ status }) => status?.podIPs ?? []).flatMap(({ ip }) => parseIp(ip ?? '') ?? [])
+  const addresses = known.flatMap((ip) => parseIp(ip) ?? [])
   if (addresses.length > 0) return addresses.some((ip) => cidrContains(block, ip) && !holes.some((hole) => cidrContains(hole, ip)))
   const covers = (outer: Cidr, inner: Cidr): boolean => outer.prefixBits <= inner.prefixBits && cidrContains(outer, inner.base)
   return podRanges.some((range) => covers(range, block) || (covers(block, range) && !holes.some((hole) => covers(hole, range))))
 }
 
+const isRouter = ({ object, pod }: PodGroup): boolean =>
+  [object.name, ...(pod.spec?.containers ?? []).map(({ image }) => image ?? '')].some((name) => routerName.test(name))
+
 /** Whether a peer can be meant for a client that is not known. */
 async function isPlausible(network: Network, peer: NetworkPolicyPeer, { subject, other }: Crossing): Promise<boolean> {
+  if (peer.ipBlock && other === 'router') {
+    const routers = network.isPartial ? [] : ((await network.groups('', 'hint'))?.filter(isRouter) ?? [])
+    return mayContain(peer.ipBlock, network.isPartial ? [] : [routerAddresses.ingress, ...addressesOf(routers)])
+  }
   const groups = await groupsOfPeer(network, subject.object.namespace, peer)
   if (!groups) return true
-  const isRouter = ({ object, pod }: PodGroup): boolean =>
-    [object.name, ...(pod.spec?.containers ?? []).map(({ image }) => image ?? '')].some((name) => routerName.test(name))
   return groups.some((group) => other === 'anyone' || peer.namespaceSelector || (group !== subject && isRouter(group)))
 }
 

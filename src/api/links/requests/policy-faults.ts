@@ -146,7 +146,10 @@ async function suspectPorts(
 async function suspectPeer(network: Network, peer: NetworkPolicyPeer, path: FieldPath, crossing: Crossing): Promise<Suspect | undefined> {
   const { subject, other, namespaces } = crossing
   const { ipBlock, namespaceSelector, podSelector } = peer
-  if (ipBlock) return { path: [...path, 'ipBlock'], text: `has ${ipBlock.cidr}, without those pods`, rank: ranks.other }
+  if (ipBlock) {
+    const text = `has ${ipBlock.cidr}${ipBlock.except?.length ? ` except ${few(ipBlock.except)}` : ''}, without that address`
+    return { path: [...path, 'ipBlock'], text, rank: other === 'router' ? ranks.stray : ranks.other }
+  }
   const namespace = typeof other === 'string' ? subject.object.namespace : other.object.namespace
   const neighbours = (await network.groups(namespace, 'hint')) ?? []
   const isStray = (await groupsOfPeer(network, subject.object.namespace, peer))?.length === 0

@@ -85,7 +85,9 @@ async function undeclared(network: Network, site: Site, port: ServicePort, backe
   const probed = backends.flatMap(probesOf).flatMap((probe) => portOf(probe) ?? [])
   const isMentioned = backends.some((group) => mentions(group, target))
   if (protocolOf(port) === 'TCP' && probed.includes(target)) return undefined
-  if (declared.length === 0 && (probed.length === 0 || isMentioned)) return undefined
+  // Many programs are probed on a port of their own, which is too common to note for manifests.
+  const isSuspect = !isMentioned && (network.isPartial ? probed.includes(port.port) : probed.length > 0)
+  if (declared.length === 0 && !isSuspect) return undefined
   let isCertain = !isMentioned && !isHeadless(site.object as Service)
   for (const group of backends) isCertain &&= !asksForInjection(group) && (await hasMeantPort(network, group, port))
   const known = declared.length > 0 ? `declare only ${few(declared)}` : `declare no port, and are probed on ${few(probed)}`
