@@ -224,7 +224,7 @@ t.test("a NetworkPolicy's peers", async (t) => {
   const outside = ['note Isolated NetworkPolicy/allow spec.ingress[0].from[0].ipBlock']
   await expectLinks(t, 'a controller may be in a private range', routed('10.0.0.0/8'), [])
   await expectLinks(t, 'but hardly in a public one', routed('203.0.113.0/24'), outside)
-  await expectLinks(t, "a cluster's own controller", routed('172.30.0.0/24'), [], '', false)
+  await expectLinks(t, "a cluster's own controller", routed('172.30.0.1/32'), [], '', false)
   await expectLinks(t, 'has a known address', routed('10.0.0.0/8'), outside, '', false)
 
   const dns = { ports: [{ port: 53, protocol: 'UDP' }] }

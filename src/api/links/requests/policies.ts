@@ -1,5 +1,4 @@
 /** Decides whether NetworkPolicies let a request pass. Policies add up: one rule of any policy that selects the pod is enough. */
-import { routerAddresses } from '../../../base/cluster-names.js'
 import { type Labels, matchesLabels } from '../../meta/labels.js'
 import { numbersOfPort, type PolicyRule, type PolicyType, restricts, rulesOf } from '../../meta/network-policy.js'
 import { queryOf } from '../../scheduling/pod-info.js'
@@ -38,6 +37,8 @@ export interface Denial {
 
 /** Where clusters take the addresses of pods from. */
 const podRanges = ['10.0.0.0/8', '172.16.0.0/12', '192.168.0.0/16', '100.64.0.0/10', 'fc00::/7'].flatMap((one) => parseCidr(one) ?? [])
+/** Pods see the requests of Troupe's ingress add-on come from the first address of the node range. */
+const addonAddress = '172.30.0.1'
 const routerName = /ingress|gateway|traefik|nginx|envoy|haproxy|kong|contour|caddy/
 
 export const matchesPod = (selector: LabelSelector | undefined, { pod }: PodGroup): boolean =>
@@ -80,7 +81,9 @@ export function admitsPeer({ peers }: PolicyRule, crossing: Crossing): boolean {
   const { other } = crossing
   if (peers.length === 0 || typeof other === 'string' || other.pod.spec?.hostNetwork) return true
   return peers.some((peer) =>
-    peer.ipBlock ? mayContain(peer.ipBlock, addressesOf([other])) : admitsNamespace(peer, crossing, other) && matchesPod(peer.podSelector, other),
+    peer.ipBlock
+      ? mayContain(peer.ipBlock, addressesOf([other]))
+      : admitsNamespace(peer, crossing, other) && matchesPod(peer.podSelector, other),
   )
 }
 
@@ -118,7 +121,7 @@ const isRouter = ({ object, pod }: PodGroup): boolean =>
 async function isPlausible(network: Network, peer: NetworkPolicyPeer, { subject, other }: Crossing): Promise<boolean> {
   if (peer.ipBlock && other === 'router') {
     const routers = network.isPartial ? [] : ((await network.groups('', 'hint'))?.filter(isRouter) ?? [])
-    return mayContain(peer.ipBlock, network.isPartial ? [] : [routerAddresses.ingress, ...addressesOf(routers)])
+    return mayContain(peer.ipBlock, network.isPartial ? [] : [addonAddress, ...addressesOf(routers)])
   }
   const groups = await groupsOfPeer(network, subject.object.namespace, peer)
   if (!groups) return true
