@@ -21,7 +21,7 @@ export default defineLab({
   name: 'quiz', title: 'Quiz', goal: 'Answer.', exports: ['student'],
   page: readFileSync(new URL('./page.md', import.meta.url), 'utf8'),
   skeleton: "export const lab = 'quiz'",
-  tests: [{ name: 'answers', points, seeds: 1, system: ({ student }) => ({ root: supervisor({ a: castOnly(student) }), scenario }) }],
+  tests: [{ name: 'answers', points, seeds: 1, system: ({ student }) => ({ title: readFileSync(new URL('./title.txt', import.meta.url), 'utf8'), root: supervisor({ a: castOnly(student) }), scenario }) }],
 })`
 const solution = "export const lab = 'quiz'\nexport const student = () => ({ ask: () => 42 })"
 const reexport = (path: string): string => `export * from '${path}'`
@@ -32,6 +32,7 @@ function classroom(root: string, files: Record<string, string | { link: string }
     'lab.mjs': lab,
     'answer.mjs': 'export const answer = 42',
     'page.md': '# Quiz',
+    'title.txt': 'Read by system()',
     'node_modules/points/index.js': 'module.exports = 5',
     'node_modules/points/package.json': '{}',
   }

@@ -88,6 +88,7 @@ t.test('harmless habits are no error', async (t) => {
     clearTimeout(undefined)
     const timer = ctx.after(5000, () => { throw new Error('a cancelled timer fired') })
     timer.label = 'mine'
+    timer.unref?.()
     const { cancel } = timer
     cancel(); timer.cancel()
     Promise.resolve(timer); Promise.resolve(ctx.actor('s1')); Promise.resolve(ctx)

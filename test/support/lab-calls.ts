@@ -8,6 +8,8 @@ export const wrongCalls: readonly (readonly [call: string, advice: string])[] = 
   ['ctx.cancel(timer)', 'timer.cancel()'],
   ['ctx.clearTimeout?.(timer)', 'timer.cancel()'],
   ['ctx.after.cancel(timer)', 'timer.cancel()'],
+  ['ctx.stop(timer)', 'timer.cancel()'],
+  ['ctx.random.uint32(300)', 'random.between(low, high)'],
   ['timer.stop()', 'timer.cancel()'],
   ['timer.refresh?.()', 'start another with after(ms, run)'],
   ['timer.reset(300)', 'start another with after(ms, run)'],

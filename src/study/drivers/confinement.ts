@@ -22,7 +22,7 @@ export interface ConfinedResult extends JobResult {
 export type Report = { readonly counts: Counts } | { readonly result: ConfinedResult }
 
 const entry = fileURLToPath(new URL('./submission-entry.js', import.meta.url))
-/** Troupe's modules. The package's own folder could hold the submissions. */
+/** Troupe's compiled modules. Not the whole package folder, because the submissions may be in it. */
 const code = join(entry, '../../..')
 /** A lab that reads more files than this is not searched further. */
 const labFilesMax = 100
@@ -54,7 +54,7 @@ function flagsFor(readable: readonly string[]): string[] {
     ...[...new Set(readable)].map((path) => `--allow-fs-read=${path}`),
     // The model does not cover the files of node:sqlite.
     ...(hasFlag('--no-experimental-sqlite') ? ['--no-experimental-sqlite'] : []),
-    // Before Node 22.15, a resolution hook needs a thread. The entry starts that one, and then takes the means away.
+    // Before Node 22.15, a resolution hook needs a thread. The entry starts that one, and then disables Worker and module.register().
     ...('registerHooks' in Module ? [] : ['--allow-worker']),
   ]
 }
@@ -63,7 +63,7 @@ function runConfined(readable: readonly string[], job: Job, onProgress?: (progre
   const child = fork(entry, [JSON.stringify(job)], {
     stdio: ['ignore', 'ignore', 'ignore', 'ipc'],
     execArgv: [...flagsFor(readable), `--max-old-space-size=${heapMiBMax}`],
-    // It could grant more, or preload a file that the process may not read.
+    // NODE_OPTIONS could grant more, or preload a file that the process may not read.
     env: { ...process.env, NODE_OPTIONS: undefined },
   })
   let counts: Counts = { turns: 0, runs: 0, failures: 0 }
@@ -96,7 +96,7 @@ export const confinedRunner =
     return result
   }
 
-/** A name in each folder above a path. */
+/** The path of `name` in each ancestor folder of `path`. */
 const above = (path: string, name: string): string[] =>
   dirname(path) === path ? [] : [join(dirname(path), name), ...above(dirname(path), name)]
 

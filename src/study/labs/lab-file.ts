@@ -16,7 +16,7 @@ export const declaredLab = (code: string): string | undefined => /^\s*export\s+c
 
 /** Also builds each test's system, so that a mistake there is not blamed on every student. Throws 'InvalidScenario'. */
 export function exportedLab(file: string, exports: Readonly<Record<string, unknown>>): Lab {
-  const invalid = (why: string) => new CodedError('InvalidScenario', `Cannot use ${file} as a lab: ${why}`)
+  const invalid = (why: string, cause?: unknown) => new CodedError('InvalidScenario', `Cannot use ${file} as a lab: ${why}`, { cause })
   const exported = exports['default'] as Lab | undefined
   if (!exported?.tests) throw invalid('its default export must be made by defineLab()')
   const lab = defineLab(exported)
@@ -27,7 +27,7 @@ export function exportedLab(file: string, exports: Readonly<Record<string, unkno
     try {
       defineSystem(test.system(idleActors))
     } catch (error) {
-      throw invalid(`in the test "${test.name}": ${messageOf(error)}`)
+      throw invalid(`in the test "${test.name}": ${messageOf(error)}`, error)
     }
   return lab
 }

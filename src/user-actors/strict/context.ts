@@ -29,7 +29,7 @@ export function strictExports(exports: Readonly<Record<string, unknown>>): Recor
 const isContext = (value: unknown): value is ActorContext =>
   isObject(value) && ['actor', 'after', 'every', 'sleep'].every((name) => isFunction(value[name]))
 
-/** A timer throws the error again, because a retry loop may catch it. */
+/** Also throws from a timer, so that the test fails even if the student's code catches the error. */
 const refusalIn =
   (context: ActorContext): Refuse =>
   (problem) => {
@@ -49,6 +49,11 @@ function strictContext(context: ActorContext, refuse: Refuse): ActorContext {
     after: strict(timers('after', context, refuse), functionShape('after', 'after(ms, run)'), refuse),
     every: strict(timers('every', context, refuse), functionShape('every', 'every(ms, run)'), refuse),
     sleep: sleeps(context, refuse),
+    stop: checked(
+      context.stop,
+      refuse,
+      (timer) => isObject(timer) && 'cancel' in timer && 'stop() ends the actor. For a timer, use timer.cancel()',
+    ),
     ...(storage && { storage: strictStorage(storage, refuse) }),
     ...(random && { random: strictRandom(random, refuse) }),
     ...(log && { log: uncallable(log, { title: 'log' }, 'log.info(message)', refuse) }),
@@ -74,7 +79,7 @@ const checked =
     return problem ? refuse(problem) : call(...(args as never[]))
   }
 
-/** For an object whose name invites a call. */
+/** Makes calling the object itself, as in log('x'), an error that names `usage`. */
 function uncallable<T extends object>(members: T, shape: Shape, usage: string, refuse: Refuse): T {
   const call = (): never => refuse(`${shape.title} is not a function. Use ${usage}`)
   return strict(Object.assign(call, members), shape, refuse)
@@ -145,11 +150,12 @@ function strictRandom(random: Random, refuse: Refuse): Random {
   const members = {
     ...random,
     float: checked(random.float, refuse, (low) => low !== undefined && `random.float() takes no arguments. ${range}`),
+    uint32: checked(random.uint32, refuse, (low) => low !== undefined && `random.uint32() takes no arguments. ${range}`),
     below: checked(random.below, refuse, (bound, high, list) => {
       const hasTwo = high !== undefined && !Array.isArray(list)
       return (!isNumber(bound) || hasTwo) && `random.below(bound) takes one number. ${range}`
     }),
-    // The range from 0 to -1, of an empty list, is not in the wrong order.
+    // between(0, list.length - 1) is allowed for an empty list.
     between: checked(
       random.between,
       refuse,

@@ -12,8 +12,8 @@ export interface Shape {
   readonly otherwise?: (name: string) => string
 }
 
-/** The language and common libraries look for these in any object. */
-const probes = new Set(['then', 'toJSON', 'inspect', 'href', 'prototype'])
+/** The language and common libraries look for these in any object, or in any timer. */
+const probes = new Set(['then', 'toJSON', 'inspect', 'href', 'prototype', 'ref', 'unref'])
 
 function adviceFor(target: object, name: string, { guesses = [], otherwise }: Shape): string {
   const members = Object.keys(target)

@@ -11,9 +11,9 @@ export interface Copy {
 /** A server's last message to each peer. */
 export interface Copies {
   readonly latest: readonly Copy[]
-  /** At the time when it last announced itself as a new leader, which makes them requests for votes. */
+  /** `latest` as it was when the server last became the leader: its vote requests. */
   readonly beforeLeading: readonly Copy[]
-  /** That time. */
+  /** When it last became the leader. */
   readonly ledAt: number | undefined
 }
 

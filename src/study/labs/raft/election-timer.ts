@@ -1,6 +1,6 @@
 /**
  * Scenarios for the rule that says what restarts the election timer. A needless restart usually only delays an election. Here the message
- * that causes it keeps arriving, so the election never comes, and Progress fails whatever the student's timeouts are.
+ * that causes it keeps arriving, so the election never comes, and Progress fails.
  */
 import { violation } from '../violation.js'
 import { type Cluster, commonLeader, type Obstacle, type Status, without } from './cluster.js'
@@ -19,7 +19,8 @@ const rule = 'Election timer'
 const ruleFor = (what: string): Obstacle => ({
   what,
   rule,
-  advice: 'Restart the timer only when you start an election, grant a vote, or hear from the leader of the current term.',
+  advice:
+    'Does the timer restart only for a new election, a granted vote or the current leader? Is it random, and does a candidate time out again?',
 })
 
 /** Waits for a common leader, while the network delivers the copies again and again. */
@@ -45,7 +46,7 @@ async function afterSplitVote(cluster: Cluster): Promise<void> {
   const isSplit = (sent: readonly Copy[]): boolean => servers.every((name) => sent.some(({ from }) => from === name))
   for (let ms = 0; ms < timeoutMsMax && !isSplit(await requests()); ms += pollMs) await system.sleep(pollMs)
   const copies = await requests()
-  // This turns the candidates into followers.
+  // A restart turns the candidates into followers.
   if (system.random.chance(0.5)) await cluster.crash(servers)
   for (const heal of heals) await heal()
   await electDespite(cluster, servers, copies, 'copies of the vote requests of a split vote kept arriving')
@@ -69,7 +70,7 @@ export const refusedRequests = (cluster: Cluster): Promise<void> =>
 export const oldHeartbeats = (cluster: Cluster): Promise<void> => afterTwoLeaders(cluster, 'heartbeats')
 
 /**
- * s3 lacks a committed command, and its clock must be fast, so that it times out first in term after term. It may also depose each new
+ * s3 lacks a committed command, and with `speedOfS3` above 1 it times out first in term after term. It may also depose each new
  * leader at once, so one election is enough.
  */
 export async function outdatedCandidate(cluster: Cluster, commit: (group: readonly string[]) => Promise<void>): Promise<void> {
@@ -84,7 +85,7 @@ export async function outdatedCandidate(cluster: Cluster, commit: (group: readon
 }
 
 /**
- * s1 can win only with the vote of s2, and falls silent when it has. s2 can then win with the vote of s3, whose clock must be slow. In some
+ * s1 can win only with the vote of s2, and falls silent when it has. s2 can then win with the vote of s3, which needs `speedOfS3` far below 1. In some
  * seeds, s2 was about to time out when it voted.
  */
 export async function grantedVote(cluster: Cluster): Promise<void> {
@@ -96,10 +97,10 @@ export async function grantedVote(cluster: Cluster): Promise<void> {
     if (second === undefined) continue
     const { ledAt: first = Number.POSITIVE_INFINITY } = await cluster.copiesOf('s1')
     if (second < first || second - first >= hastyMs) return
-    throw violation(`${rule}: s2 voted for s1, and replaced it only ${second - first} ms later. Granting a vote must restart the timer.`, [
-      's1',
-      's2',
-    ])
+    throw violation(
+      `${rule}: s2 voted for s1, and replaced it only ${second - first} ms later. Granting a vote must restart the timer.\n  This test loses all messages of s1 once it has won, and slows the clock of s3.`,
+      ['s1', 's2'],
+    )
   }
   await cluster.until(['s1', 's2'], 'elect a leader', (statuses) => statuses.some(({ announced }) => announced))
 }
