@@ -24,6 +24,15 @@ export const wrong = {
   },
   'raft-paper': {
     'does not restart its timer when it grants a vote': ['a granted vote', /(votedFor = from\s+save\(\))\s+resetTimer\(\)/, '$1'],
+    'restarts a short timer at any vote request': [
+      refused,
+      'const lastTerm =',
+      `${restart} $&`,
+      '300, 600',
+      '75, 150',
+      'every(100',
+      'every(45',
+    ],
     'restarts its timer at any vote request': [refused, 'const lastTerm =', `${restart} $&`],
     'restarts its timer when it refuses a second vote in a term': [refused, 'const lastTerm =', `if (request.term === term) ${restart} $&`],
     "restarts a follower's timer when it refuses a second vote": [

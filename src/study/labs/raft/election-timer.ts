@@ -6,8 +6,8 @@ import { violation } from '../violation.js'
 import { type Cluster, commonLeader, type Obstacle, type Status, without } from './cluster.js'
 import type { Copy } from './copies.js'
 
-/** Shorter than any useful election timeout. */
-const repeatMs = 100
+/** Shorter than any election timeout that the page allows. */
+const repeatMs = 45
 const pollMs = 50
 /** The page allows no longer timeout, but a design may poll its deadline. */
 const timeoutMsMax = 1_500
@@ -91,8 +91,8 @@ export async function outdatedCandidate(cluster: Cluster, commit: (group: readon
 export async function grantedVote(cluster: Cluster): Promise<void> {
   await cluster.system.partition('s1', 's3')
   await cluster.mute('s1', 'once it leads')
-  for (let ms = 0; ms < timeoutMsMax; ms += repeatMs) {
-    await cluster.system.sleep(repeatMs)
+  for (let ms = 0; ms < timeoutMsMax; ms += 2 * pollMs) {
+    await cluster.system.sleep(2 * pollMs)
     const { ledAt: second } = await cluster.copiesOf('s2')
     if (second === undefined) continue
     const { ledAt: first = Number.POSITIVE_INFINITY } = await cluster.copiesOf('s1')
