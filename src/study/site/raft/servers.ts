@@ -15,7 +15,7 @@ export interface LabServer extends Omit<Variables, 'log' | 'commitIndex'> {
   readonly announced: Leadership | undefined
   readonly log: readonly LogEntry[] | undefined
   readonly omitted: number
-  /** The number of entries that it takes for committed. */
+  /** The number of entries that it believes are committed. */
   readonly commit: number
   readonly applied: readonly string[]
 }

@@ -2,7 +2,7 @@
 import { isRecord } from '../../../base/records.js'
 import { formatValue } from '../../../trace/value.js'
 
-/** 'notLeader' is all that a false `isLeader` says. */
+/** 'notLeader': the server exposes only `isLeader: false`, so it may be a follower or a candidate. */
 type Role = 'follower' | 'preCandidate' | 'candidate' | 'leader' | 'notLeader'
 
 export interface LogEntry {
@@ -42,7 +42,7 @@ const isInteger = (value: unknown): value is number => Number.isSafeInteger(valu
 const ownFields = (record: object): Field[] =>
   Object.entries(record).map(([name, value]) => [name.toLowerCase().replaceAll('_', ''), value])
 
-/** Outer fields come first. A table by server or by index describes peers or entries, and a message its sender, so those are not opened. */
+/** Outer fields come first. It skips nested objects that describe a peer, a log entry or a message, whose term is not this server's. */
 function fieldsOf(state: object, servers: readonly string[]): Field[] {
   const describesSelf = ([name, value]: Field): boolean =>
     isRecord(value) && !servers.includes(name) && !/\d$|message|msg|request|reply|response|entry|snapshot/.test(name)

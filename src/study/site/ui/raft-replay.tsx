@@ -66,7 +66,7 @@ function OwnLogs({ servers, marked }: ServersProps) {
 function Applied({ servers, marked }: ServersProps) {
   const rows = servers.map(({ name, applied }) => ({ name, log: applied.map((value) => ({ value })), commit: applied.length }))
   const conflict = firstConflict(rows.map(({ log }) => log))
-  return <Logs title="Applied" legend="Also before a crash" rows={rows} columnsMin={4} marked={marked} conflict={conflict} />
+  return <Logs title="Applied" legend="Includes those before a crash" rows={rows} columnsMin={4} marked={marked} conflict={conflict} />
 }
 
 /** Some solutions send everything to one handler, and name the kind in a field. */
@@ -76,7 +76,7 @@ function kindOf({ method = '', value = '' }: { readonly method?: string; readonl
   return shorten(typeof type === 'string' ? type : method, 24)
 }
 
-/** Kinds get these in the order of their first use, so a request and its response usually share a colour. */
+/** The colours of the kinds of message. They are given in the order of first use, so a request and its response usually share a colour. */
 const looks = ['warn', 'ok', 'accent', 'info'].flatMap((tone) => [false, true].map((isHollow) => ({ tone, isHollow })))
 const otherLook = { tone: 'neutral', isHollow: false }
 
@@ -145,9 +145,11 @@ function ringServer(server: LabServer, servers: readonly LabServer[], isMarked: 
   ].filter((label) => typeof label === 'string')
   const announcedRole = leader === undefined ? undefined : leader === name ? 'leader' : 'follower'
   const showsVotes = votes !== undefined && (role === 'candidate' || role === 'leader')
+  // Many solutions leave their own vote out of the set, and add one to its size.
+  const voters = [...(votes ?? []), ...(votedFor === name ? [name] : [])]
   return {
     ...{ name, term, isCutOff, labels },
     role: status !== 'running' ? 'stopped' : role === 'notLeader' ? 'follower' : (role ?? announcedRole),
-    votes: showsVotes ? servers.map((voter) => votes.includes(voter.name) || undefined) : [],
+    votes: showsVotes ? servers.map((voter) => voters.includes(voter.name) || undefined) : [],
   }
 }
