@@ -129,7 +129,10 @@ await playTests(t, process.env.TROUPE_SEED ?? '1', {
     await s.create(webhookConfigurations, webhookOf(s.namespace, 'CONNECT'))
     await s.wait(2)
     t.match(await s.why(api.horizontalPodAutoscalers, 'x'), /Stuck:.*there is a Deployment of that name in the API group apps/s)
-    t.match(await s.why(api.podDisruptionBudgets, 'x'), /Note:\n.*spec.selector .*Deployment x has app=x instead of name=x/)
+    t.match(
+      await s.why(api.podDisruptionBudgets, 'x'),
+      /Note:\n.*may have a broken reference: spec.selector .*Deployment x has app=x instead of name=x/,
+    )
     t.match(await s.why(roleBindings, 'x'), /Stuck:.*there is a ClusterRole of that name/s)
     t.match(
       await s.why(api.persistentVolumeClaims, 'x'),

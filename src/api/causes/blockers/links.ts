@@ -32,7 +32,8 @@ export function brokenLink(link: ResolvedLink, stuck: boolean = link.effect === 
   const finding = { object: link.source, reason: reasonOf(link), ...(stuck ? { stuck } : { note: true as const }) }
   const lack = lackOf(link)
   const setIn = link.fault ? {} : { setIn: link.field }
-  if (!lack) return { ...finding, message: `has a broken reference: ${describeLink(link)}`, describes: link, ...setIn }
+  const verb = link.effect === 'blocks' ? 'has' : 'may have'
+  if (!lack) return { ...finding, message: `${verb} a broken reference: ${describeLink(link)}`, describes: link, ...setIn }
   return { ...finding, message: `has a broken reference${consequenceOf(link)}`, blockers: [stuck ? lack : { ...lack, stuck, awaits: [] }] }
 }
 
@@ -112,7 +113,8 @@ function cite(finding: Finding, broken: readonly ResolvedLink[]): Finding {
       : !lackOf(link) && reason === reasonOf(link) && historyKey(link.source) === historyKey(object)
   const matching = broken.filter((one) => (earlier ? isSameFault(one, earlier) : isAbout(one)))
   const link = matching.find(({ effect }) => effect === 'blocks') ?? matching[0]
-  if (link && describes) return { ...finding, ...brokenLink(link, finding.stuck ?? false) }
+  if (link && describes)
+    return historyKey(link.source) === historyKey(describes.source) ? finding : { ...finding, ...brokenLink(link, finding.stuck ?? false) }
   const blockers = finding.blockers?.map((one) => cite(one, broken))
   return { ...finding, ...(link && { cites: link }), ...(blockers && { blockers }) }
 }
