@@ -27,6 +27,7 @@ t.test('addresses are found, and a guess has a question mark', async (t) => {
     ['X', 'http://localhost:80', ''],
     ['DB_HOST', '10.0.0.1', ''],
     ['', 'redis-cli -h node-"$i" ping', ''],
+    ['IMAGE_SERVICE_URL', 'http://thumb:81', 'thumb:81'],
     ['NO_PROXY', 'a.b.svc', ''],
     ['', 'until nc -z db 5432; do sleep 1; done', 'db:5432?'],
     ['app.yaml', 'db:\n  host: db\n  port: 5432\n# url: http://old\nurl: "http://api:80/x"', 'db:5432? api:80?'],
@@ -78,7 +79,8 @@ t.test('names', async (t) => {
   for (const host of ['postgres.shpo', 'postgres.shpo.svc']) await check(host, 'blocks', 'in the namespace shop')
   for (const host of ['postgres.shop.cluster.local', 'postgres.svc.cluster.local', 'postgres.shop.svc.cluster.locl'])
     await check(host, 'blocks', 'full name is postgres.shop.svc.cluster.local')
-  await check('my-postgres:5432', 'blocks')
+  await check('my-postgres:5432', 'note')
+  await check('postgres.shop.svc.cluster-a.local')
   await check('my-postgres:9187', 'note')
   await check('mysql', 'note')
   await check('postgres.data.svc', 'note')

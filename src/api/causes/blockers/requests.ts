@@ -61,7 +61,7 @@ async function behind(inquiry: Inquiry, { wanted, via }: ResolvedLink, service: 
   return [...followed, ...others.map((one) => requestFinding(one))]
 }
 
-/** These leave the Service without endpoints, which its shared rule reports. */
+/** services.ts already reports these reasons, as missing endpoints. */
 const endpointReasons = ['NoMatchingPods', 'ScaledToZero', 'NoSelector', 'UnknownPort']
 
 const furtherServiceLinks = async (inquiry: Inquiry, name: ObjectName, service: Service): Promise<ResolvedLink[]> =>

@@ -40,7 +40,7 @@ const hostKey = /(host|hostname|addr|address|addresse|endpoint)s?$/
 const vagueKey = /(server|url|uri|dsn|broker|node|seed|peer|service|svc|upstream|backend|target|connect|connection|master|leader)s?$/
 /** These name the pod itself, are seen only by browsers, or are no addresses. */
 const ignoredKey =
-  /noproxy|allowed|trusted|cors|origin|v(irtual)?host|listen|bind|advertise|public|external|redirect|callback|issuer|audience|image|^host(name)?$/
+  /noproxy|allowed|trusted|cors|origins?$|v(irtual)?host|listen(?!er)|bind(?!ing)|advertise|public|external|redirect|callback|issuer|audience|image$|^host(name)?$/
 const credentialKey = /(password|passwd|pass|pwd|token|secret|key|credentials?|auth)$/
 const notHosts = /^(localhost|true|false|none|null|nil|auto|yes|no|on|off|any|all|default|disabled|enabled|unix|stdout|stderr|changeme)$/
 

@@ -106,7 +106,7 @@ async function withoutDns(network: Network, client: PodGroup): Promise<Problem |
   const denial = await denialOf(network, 'Egress', request)
   if (!denial) return undefined
   const { text, fault, nearest, isDefaultOnly } = await faultOf(network, denial, object.namespace)
-  // In the cluster for which manifests are written, the DNS can have other labels, or OpenShift's port.
+  // The real cluster's DNS pods may have other labels, or listen on 5353 as in OpenShift.
   const rules = denial.isolating.flatMap((policy) => rulesOf(policy, 'Egress')).filter(({ ports }) => ports.length > 0)
   const isForOtherDns = rules.some((rule) => [53, 5353].some((port) => admitsPort(rule, { ...request, port })))
   const isCertain = !network.isPartial || nearest.some(({ isClose }) => isClose) || !(isDefaultOnly || isForOtherDns)

@@ -6,7 +6,7 @@ import type { Service, ServicePort } from '../../types/core-v1.js'
 import type { Candidate } from '../link.js'
 import { nearestNames } from '../nearest.js'
 import { objectText } from '../resolve.js'
-import { nameOf } from '../sites.js'
+import { nameOf, typeOfKey } from '../sites.js'
 import { blocksIf, type Network, type Problem, serviceType } from './network.js'
 import { few, type PodGroup } from './pod-groups.js'
 import { type Denial, denialOf, type Request } from './policies.js'
@@ -60,8 +60,25 @@ export async function obstacleTo(
   )
   // It is no failure that a policy closes a port which nothing is known to use.
   const isWanted = client === 'anyone' ? isMistake : isMistake || !(network.isPartial && isDefaultOnly)
-  const isCertain = isWanted && denials.length === servers.length && !denials.some(({ isGuess }) => isGuess)
+  const isCertain =
+    isWanted &&
+    !(await hasPluginPolicies(network, denial.crossing.subject.object.namespace)) &&
+    denials.length === servers.length &&
+    !denials.some(({ isGuess }) => isGuess)
   return { reason: 'Isolated', problem: text, effect: blocksIf(isCertain), fault, nearest }
+}
+
+/** The policies of network plugins can allow more, and are not evaluated. */
+async function hasPluginPolicies({ view }: Network, namespace: string): Promise<boolean> {
+  for (const [key, scope] of [
+    ['cilium.io/CiliumNetworkPolicy', namespace],
+    ['cilium.io/CiliumClusterwideNetworkPolicy', ''],
+    ['projectcalico.org/NetworkPolicy', namespace],
+    ['projectcalico.org/GlobalNetworkPolicy', ''],
+    ['policy.networking.k8s.io/AdminNetworkPolicy', ''],
+  ] as const)
+    if ((await view.list(typeOfKey(key), scope, 'hint'))?.length) return true
+  return false
 }
 
 function withoutLocalEndpoint(service: Service, backends: readonly PodGroup[], client: PodGroup, home: string): Problem | undefined {

@@ -108,7 +108,7 @@ async function resolveGrant(view: LinkView, source: ObjectName, target: ObjectNa
     const lacked = isTo ? `spec.from lacks ${source.kind} in ${source.namespace}` : `spec.to lacks ${target.kind} ${target.name}`
     if (isFrom || isTo) nearest.push({ object, differs: 'member', text: `in ${objectText(object, '')}, ${lacked}`, isClose: false })
   }
-  // Manifests that have the target describe its namespace, and so would have the grant too.
+  // If the manifests contain the target, they should contain its ReferenceGrant too.
   const isCertain = !view.isPartial || typeof (await view.get(target)) === 'object'
   const problem = `leads to ${objectText(target, '')}, but no ReferenceGrant there permits that`
   return [

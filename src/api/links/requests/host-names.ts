@@ -18,7 +18,7 @@ export interface Reading {
   readonly service: ObjectName
   /** The first label of POD.SERVICE. */
   readonly pod?: string | undefined
-  /** Whether the name cannot be one of the Internet. */
+  /** Whether the name can only be an in-cluster name. */
   readonly isInternal: boolean
   /** An ending that is a misspelling of svc.cluster.local. */
   readonly wrongEnding?: string
@@ -38,7 +38,7 @@ export function readingsOf(host: string, home: string): Reading[] {
     const found = count === 2 ? reading(undefined, first, second) : reading(first, second, third)
     if (ending === 'svc' || ending === fullEnding) return found
     // A cluster can have another domain, such as cluster2.local. The records below pod.cluster.local are no Service's.
-    const isMisspelled = ending === 'cluster.local' || (!/\d|^pod/.test(ending) && distance(ending, fullEnding) <= 2)
+    const isMisspelled = ending === 'cluster.local' || (!/\d|-|^pod/.test(ending) && distance(ending, fullEnding) <= 2)
     if (isMisspelled && !labels.slice(0, count).some((one) => one === 'svc' || one === 'pod') && labels[count + 1] !== 'svc')
       return found.map((one) => ({ ...one, wrongEnding: ending }))
   }
@@ -52,7 +52,7 @@ const isOrdinalName = (pod: string): boolean => /-\d+$|\*/.test(pod)
 export async function lookUp(network: Network, host: string, home: string): Promise<(Reading & { readonly found: Service }) | undefined> {
   for (const reading of readingsOf(host, home)) {
     const found = await network.service(reading.service.namespace, reading.service.name)
-    // With a Service named io, docker.io is still no pod.
+    // Do not read docker.io as the pod docker of a Service named io.
     const isPlausible =
       !reading.pod || reading.isInternal || isOrdinalName(reading.pod) || (found && isHeadless(found) && !host.match(/\.\w{2,3}$/))
     if (found && isPlausible) return { ...reading, found }
@@ -80,7 +80,9 @@ export async function unknownHost(network: Network, client: PodGroup, mention: M
       const fits = (port === undefined ? isSlip(wanted.name, service.metadata.name) : hasPort) && !selects(service, client)
       // Manifests often leave their namespace to the command line, and still have it in a host name.
       const isMoved = candidate.differs === 'namespace' && !network.isPartial && isInternal
-      isMistake ||= candidate.isClose || (fits && (isMoved || (candidate.differs === 'name' && (await isUnused(network, service)))))
+      const isAlike = candidate.differs === 'name' && (!network.isPartial || isSlip(wanted.name, service.metadata.name))
+      isMistake ||= (candidate.isClose && (port === undefined || hasPort)) || (fits && isMoved)
+      isMistake ||= (candidate.isClose || (fits && isAlike)) && (await isUnused(network, service))
     }
     const isExpected = mention.isSure && isInternal && (!network.isPartial || wanted.namespace === home)
     if (!isMistake && !isExpected && !(mention.isSure && nearest.length > 0)) continue

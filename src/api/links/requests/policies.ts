@@ -19,7 +19,7 @@ export interface Request {
   readonly servicePort?: number
 }
 
-/** A request at one of its ends. */
+/** A request as the client's egress policies or the server's ingress policies see it. */
 export interface Crossing extends Request {
   readonly type: PolicyType
   /** The pods that the policies select, and the other end. */
@@ -31,7 +31,7 @@ export interface Crossing extends Request {
 export interface Denial {
   readonly crossing: Crossing
   readonly isolating: readonly NetworkPolicy[]
-  /** Set if a rule may admit the client, which is unknown, although none seems to. */
+  /** Set if the client is unknown and a rule opens the port, but its peers select no pod that could be that client. */
   readonly isGuess: boolean
 }
 

@@ -49,7 +49,7 @@ export async function faultOf(network: Network, denial: Denial, home: string, se
     nearest: text ? [{ object, differs: 'member', text, isClose: best.rank === ranks.mistaken }] : [],
     isMistake: best?.rank === ranks.mistaken,
     isDefaultOnly:
-      policies.every((one) => rulesOf(one, type).length === 0) && isolating.every(({ spec }) => !selectorText(spec?.podSelector)),
+      policies.every((one) => rulesOf(one, type).every(isForDns)) && isolating.every(({ spec }) => !selectorText(spec?.podSelector)),
   }
 }
 
@@ -62,6 +62,8 @@ function denialText({ crossing, isolating, isGuess }: Denial, servers: readonly 
   const verb = isGuess ? 'seems to allow' : 'allows'
   return `${policies} ${verb} no ${type.toLowerCase()}${from} to port ${port}/${protocol} of ${groupsText(servers, home)}`
 }
+
+const isForDns = ({ ports }: PolicyRule): boolean => ports.length > 0 && ports.every(({ port }) => port === 53)
 
 const selectorText = (selector: LabelSelector | undefined): string => formatLabelQuery(queryOf(selector ?? {}))
 
@@ -77,7 +79,7 @@ async function suspectsIn(network: Network, policy: NetworkPolicy, crossing: Cro
     if ([isSelected, isRestricted, hasPort, hasPeer].filter((is) => !is).length !== 1) continue
     if (!isSelected) found.push(...(await suspectSelector(network, policy, crossing)))
     if (!isRestricted) found.push({ path: ['spec', 'policyTypes'], text: `lacks ${type}, so those rules are ignored`, rank: ranks.stray })
-    if (!hasPort) found.push(...(await suspectPorts(network, policy, rule, [...path, 'ports'], crossing)))
+    if (!hasPort) found.push(...(await suspectPorts(network, rule, [...path, 'ports'], crossing)))
     for (const [j, peer] of hasPeer ? [] : rule.peers.entries()) {
       const suspect = await suspectPeer(network, peer, [...path, type === 'Ingress' ? 'from' : 'to', j], crossing)
       if (suspect) found.push(suspect)
@@ -103,20 +105,13 @@ async function suspectSelector(network: Network, { spec }: NetworkPolicy, { subj
   return [missedLabel(['spec', 'podSelector'], spec?.podSelector, labelled, true)]
 }
 
-async function suspectPorts(
-  network: Network,
-  policy: NetworkPolicy,
-  { ports }: PolicyRule,
-  path: FieldPath,
-  crossing: Crossing,
-): Promise<Suspect[]> {
+async function suspectPorts(network: Network, { ports }: PolicyRule, path: FieldPath, crossing: Crossing): Promise<Suspect[]> {
   const { server, port, protocol, servicePort } = crossing
   const targets = (await network.servicesOf(server)).flatMap(({ spec }) => spec?.ports ?? [])
   const used = [...declaredPorts(server.pod), ...targets.map((one) => ({ ...one, containerPort: targetPortOf(server.pod, one) ?? 0 }))]
   const allowed = few(ports.map((one) => `${one.port ?? 'all'}${one.endPort ? `-${one.endPort}` : ''}/${one.protocol ?? 'TCP'}`))
   const isUsed = (one: NetworkPolicyPort): boolean =>
     used.some(({ containerPort, protocol = 'TCP' }) => coversPort(one, server, containerPort, protocol))
-  const opensNothing = rulesOf(policy, crossing.type).every((rule) => rule.ports.length > 0 && !rule.ports.some(isUsed))
   const names = declaredPorts(server.pod).flatMap((one) => (one.containerPort === port && one.name) || [])
   return ports.map((one, i): Suspect => {
     const isInUse = isUsed(one)
@@ -138,7 +133,7 @@ async function suspectPorts(
     return {
       path: at,
       text: `is ${one.port ?? `any ${one.protocol} port`}, which those pods do not declare`,
-      rank: isSlip || opensNothing ? ranks.mistaken : ranks.stray,
+      rank: isSlip || one.endPort ? ranks.mistaken : ranks.stray,
     }
   })
 }
@@ -147,7 +142,7 @@ async function suspectPeer(network: Network, peer: NetworkPolicyPeer, path: Fiel
   const { subject, other, namespaces } = crossing
   const { ipBlock, namespaceSelector, podSelector } = peer
   if (ipBlock) {
-    const text = `has ${ipBlock.cidr}${ipBlock.except?.length ? ` except ${few(ipBlock.except)}` : ''}, without that address`
+    const text = `has ${ipBlock.cidr}${ipBlock.except?.length ? ` except ${few(ipBlock.except)}` : ''}, which does not contain the other end's address`
     return { path: [...path, 'ipBlock'], text, rank: other === 'router' ? ranks.stray : ranks.other }
   }
   const namespace = typeof other === 'string' ? subject.object.namespace : other.object.namespace

@@ -79,13 +79,15 @@ async function selectsNothing(network: Network, service: Service, groups: readon
   return { reason: 'NoMatchingPods', problem: `${value} matches no pod`, effect: blocksIf(isMistake || !network.isPartial), nearest }
 }
 
-/** Whether the pods declare the Service's ports, and no other Service of the same sort leads to them. */
+/** Whether the pods declare the Service's ports, and no other Service that is equally headless or not leads to them. */
 async function isMeantFor(network: Network, service: Service, group: PodGroup): Promise<boolean> {
   const ports = service.spec?.ports ?? []
   const isNamesake = group.object.name === service.metadata.name
   if (isBatch(group) || !(isNamesake || (ports.length > 0 && ports.every((port) => declares(group, port))))) return false
   const targets = ports.map((port) => targetPortOf(group.pod, port))
   const rivals = (await network.servicesOf(group)).filter((other) => isHeadless(other) === isHeadless(service))
+  // With one label, any pod misses the selector by one label.
+  if (!isNamesake && Object.keys(service.spec?.selector ?? {}).length === 1) return false
   return isNamesake || !rivals.some(({ spec }) => spec?.ports?.some((port) => targets.includes(targetPortOf(group.pod, port))))
 }
 
