@@ -90,7 +90,7 @@ await playTests(
       await s.create(policies, allow('api', 80))
       for (const object of ['svc/web', 'netpol/x'])
         await expect(object, 'stuck NetworkPolicy:Isolated', "a policy applies to the pod's port")
-      await expect('deploy/api', 'stuck Deployment:Isolated', 'spec.ingress[0].ports[0].port of NetworkPolicy x')
+      await expect('deploy/api', 'stuck NetworkPolicy:Isolated', 'spec.ingress[0].ports[0].port of NetworkPolicy x')
       await s.patch(policies, 'x', allow('apj', 8080))
       for (const object of ['svc/web', 'netpol/x'])
         await expect(object, 'stuck NetworkPolicy:Isolated', 'Deployment api has app=api instead of app=apj')
