@@ -9,6 +9,9 @@ export const routerAddresses = {
   ingress: '172.30.0.252',
 } as const
 
+/** The router's first address in the node range. Pods see the ingress add-on's requests come from here. */
+export const nodeGateway = '172.30.0.1'
+
 /** The add-on sees connections from pods come from here, and asks the pod network for the pod's address. */
 export const ingressRelaySource = '127.0.252.1'
 

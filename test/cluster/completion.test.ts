@@ -16,7 +16,7 @@ t.setTimeout(300_000)
 const cases = [
   ['troupe star', 'troupe start'],
   ['troupe chaos sea', 'troupe chaos search'],
-  ['troupe check --upg', 'troupe check --upgrade-to'],
+  ['troupe check --upgrade-t', 'troupe check --upgrade-to'],
   ['troupe study check --strategy ex', 'troupe study check --strategy exhaustive'],
   ['troupe check -f values-of', 'troupe check -f values-of-mine.yaml'],
   ['troupe check values-of', 'troupe check values-of-mine.yaml'],

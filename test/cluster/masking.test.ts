@@ -219,10 +219,10 @@ t.test('a Secret is known although the API refuses to list it, or a replica is p
 })
 
 t.test('no part of a value is left where a long line is cut', async (t) => {
-  const lines = [3, 6, 9, 12].map((kept) => `${'-'.repeat(1_000 - 'long/app: '.length - kept)}${password}${'-'.repeat(50)}`)
+  const lines = [3, 6, 9, 12].map((kept) => `${'-'.repeat(500 - 'long/app: '.length - kept)}${password}${'-'.repeat(540)}cause`)
   await failPod(cluster, 'long', lines.join('\n'))
   const text = await cluster.diagnostics()
-  t.match(text, /-<secre.*\.\.\.$/m)
+  t.match(text, /-<secre \(\d+ characters are left out\) -+cause$/m, 'the cause at the end is kept')
   t.notMatch(text, '-Tr0')
 })
 

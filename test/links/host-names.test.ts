@@ -61,7 +61,7 @@ t.test('no part of a credential is taken for an address', async (t) => {
   t.strictSame(await brokenLinks([...postgres, secret, deployment('api', { envFrom: [{ secretRef: { name: 's' } }] })]), [])
 })
 
-t.test('names', async (t) => {
+t.test('a host name must lead to a Service, and a near miss shows a mistake', async (t) => {
   const check = (host: string, effect?: string, text = '', pod = {}) =>
     expectLinks(t, host, [...postgres, client({ DB_HOST: host }, pod)], effect ? [`${effect} UnknownHost ${first}`] : [], text)
   for (const host of [
@@ -93,7 +93,7 @@ t.test('names', async (t) => {
   await expectLinks(t, 'with its dnsPolicy', withHost({ hostNetwork: true, dnsPolicy: 'ClusterFirstWithHostNet' }), [])
 })
 
-t.test('ports', async (t) => {
+t.test('the port of an address must be a port of its Service', async (t) => {
   const web = [deployment('web'), service('web', { ports: [{ port: 81, targetPort: 8080 }] })]
   await expectLinks(
     t,
@@ -129,7 +129,7 @@ t.test('ports', async (t) => {
   )
 })
 
-t.test('the pods of a StatefulSet', async (t) => {
+t.test("the name of a StatefulSet's pod must have a DNS record", async (t) => {
   const objects = (host: string, serviceName = 'nodes') => {
     const set = { ...deployment('db'), kind: 'StatefulSet' }
     Object.assign(set.spec, { serviceName, replicas: 2 })
@@ -143,7 +143,7 @@ t.test('the pods of a StatefulSet', async (t) => {
   await expectLinks(t, 'too few replicas', objects('db-2.nodes'), [`note UnknownHost ${first}`])
 })
 
-t.test('ConfigMaps', async (t) => {
+t.test('addresses in the ConfigMaps that a pod uses are followed too', async (t) => {
   const settings = (data, name = 'settings') => objectOf('v1', 'ConfigMap', name, { data })
   const envFrom = [{ configMapRef: { name: 'settings' } }]
   const wrong = [...postgres, settings({ DB_HOST: 'postgers' })]

@@ -15,7 +15,7 @@ import {
 
 const web = [deployment('web'), service('web')]
 
-t.test('an Ingress', async (t) => {
+t.test('an Ingress must name an existing Service and port', async (t) => {
   const backend = 'Ingress/front spec.defaultBackend.service'
   await expectLinks(t, 'by number', [...web, ingress('web')], [])
   await expectLinks(t, 'by name', [...web, ingress('web', { name: 'web' })], [])
@@ -55,7 +55,7 @@ t.test('an Ingress', async (t) => {
   ])
 })
 
-t.test("a Service's selector", async (t) => {
+t.test('a selector that matches no pod blocks only if something shows a mistake', async (t) => {
   const nothing = (effect: string, name = 'web') => [`${effect} NoMatchingPods Service/${name} spec.selector`]
   const blue = deployment('web', {}, {}, { color: 'blue' })
   await expectLinks(
@@ -79,6 +79,8 @@ t.test("a Service's selector", async (t) => {
     [blue, service('web'), service('next', { selector: { app: 'web', color: 'green' } })],
     nothing('note', 'next'),
   )
+  const operated = service('web', { selector: { app: 'queue' }, ports: [{ port: 5672 }] })
+  await expectLinks(t, "the pods of an operator that has the Service's name", [deployment('web'), operated], nothing('note'))
   await expectLinks(t, 'pods from elsewhere', [...web, service('other')], nothing('note', 'other'))
   await expectLinks(t, 'a cluster has no elsewhere', [...web, service('other')], nothing('blocks', 'other'), '', false)
   const set = { ...deployment('web'), kind: 'StatefulSet' }
@@ -110,7 +112,7 @@ t.test('a selector that catches other pods', async (t) => {
   await expectLinks(t, 'it is told to listen', [own, deployment('v2', { ports: [], args: ['--port=8080'] }, {}, part), wide()], [])
 })
 
-t.test("a Service's ports", async (t) => {
+t.test('a targetPort must lead to a port of the pods', async (t) => {
   const to = (...ports) => service('web', { ports })
   const target = (i = 0) => `Service/web spec.ports[${i}].targetPort`
   await expectLinks(
@@ -162,7 +164,7 @@ t.test('Services without pods, and traffic policies', async (t) => {
   await expectLinks(t, 'Local on every node', [{ ...deployment('web'), kind: 'DaemonSet' }, local], [])
 })
 
-t.test("a NetworkPolicy's ports", async (t) => {
+t.test("a NetworkPolicy must allow the pod's port", async (t) => {
   const allow = (...ports) => policy('allow', 'web', { ingress: [{ ports }] })
   const at = (field: string) => [`blocks Isolated NetworkPolicy/allow spec.ingress[0].ports[0].${field}`]
   for (const port of [{ port: 8080 }, { port: 'http' }, { port: 8000, endPort: 8080 }, { protocol: 'TCP' }])
@@ -190,7 +192,7 @@ t.test("a NetworkPolicy's ports", async (t) => {
   )
 })
 
-t.test("a NetworkPolicy's peers", async (t) => {
+t.test('a NetworkPolicy must allow the client', async (t) => {
   const client = (name = 'api', url = 'http://web.shop') => deployment(name, { env: envOf({ WEB_URL: url }) })
   const from = (...peers) => policy('allow', 'web', { ingress: [{ from: peers }] })
   const app = (name: string) => ({ podSelector: { matchLabels: { app: name } } })
@@ -246,7 +248,7 @@ t.test("a NetworkPolicy's peers", async (t) => {
   )
 })
 
-t.test('routes and Gateways', async (t) => {
+t.test('a route must attach to a Gateway, and reach its backends', async (t) => {
   const gateway = (listener = {}, name = 'public') =>
     gatewayObject('Gateway', name, { listeners: [{ name: 'http', port: 80, protocol: 'HTTP', ...listener }] })
   const route = (backend = {}, parent = {}, spec = {}, kind = 'HTTPRoute') =>

@@ -56,7 +56,12 @@ export interface BlockerLine {
 export function blockerLines({ object, blockers = [], stuck, checked = [], notChecked = [] }: Explanation): BlockerLine[] {
   const heading = { depth: 0, text: stuck ? 'Stuck:' : blockers.every(isNote) ? 'Note:' : 'Waiting:' }
   const nothing = checked.length > 0 ? [{ depth: 0, text: printable(`No problem was found. Checked: ${checked.join('; ')}`) }] : []
-  const lines = blockers.length > 0 ? [heading, ...blockerTree(blockers, object.namespace)] : nothing
+  // Under "Stuck", a guess would read as a cause.
+  const guesses = stuck ? blockers.filter((one) => one.note && !one.stuck) : []
+  const section = (title: BlockerLine, listed: readonly Blocker[]): BlockerLine[] =>
+    listed.length > 0 ? [title, ...blockerTree(listed, object.namespace)] : []
+  const others = blockers.filter((one) => !guesses.includes(one))
+  const lines = blockers.length > 0 ? [...section(heading, others), ...section({ depth: 0, text: 'Note:' }, guesses)] : nothing
   const skipped = `${notChecked.slice(0, skippedShown).join('; ')}${notChecked.length > skippedShown ? '; and more' : ''}`
   return skipped ? [...lines, { depth: 0, text: printable(`(not everything was checked: ${skipped})`) }] : lines
 }

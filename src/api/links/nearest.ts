@@ -119,8 +119,12 @@ function missOf(
   const value = getOwn(labels, key)
   const isWanted = operator !== '!=' && operator !== 'notin' && operator !== '!'
   if (value !== undefined && !isWanted) return { rank: 2, object, has: `has ${key}=${value}, which ${wanted} excludes` }
-  if (value !== undefined)
-    return { rank: rankOf(nearestNames(String(value), values.map(String))[0], 3), object, has: `has ${key}=${value} instead of ${wanted}` }
+  if (value !== undefined) {
+    const [similar] = nearestNames(String(value), values.map(String))
+    // Every namespace and node has a label with its own name, so any of them would miss such a selector by one label.
+    if (!similar && value === object.name && object.namespace === '') return undefined
+    return { rank: rankOf(similar, 3), object, has: `has ${key}=${value} instead of ${wanted}` }
+  }
   const keys = Object.keys(labels).filter((one) => values.length === 0 || values.includes(labels[one] ?? ''))
   const [similar] = nearestNames(key, keys)
   const other = similar?.name ?? (values.length > 0 ? keys.find((one) => !query.some((asked) => asked.key === one)) : undefined)

@@ -74,7 +74,7 @@ export function answerLines(answers: readonly Explanation[]): string[] {
     const next = spansNamespaces && namespace ? `${first.slice(0, -1)} in the namespace ${namespace}:` : first
     if (next !== heading) shown.push(next)
     shown.push(...rest)
-    heading = rest.at(-1)?.startsWith(' ') ? next : ''
+    heading = rest.length > 0 && rest.every((line) => line.startsWith(' ')) ? next : ''
   }
   return [...shown, ...[...sharing].map(([earlier, titles]) => `The same cause as for ${earlier}: ${titles.join(', ')}`)]
 }

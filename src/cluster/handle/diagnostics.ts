@@ -1,6 +1,7 @@
 /** Text that explains why a wait or a test failed. A part that cannot be read is reported in its place, so it never hides the failure. */
 
 import type { Explanation } from '../../api/causes/explanation.js'
+import { withinLimit } from '../../api/causes/messages.js'
 import { exactJson } from '../../api/codec/exact-json.js'
 import type { KubeObject } from '../../api/meta/object.js'
 import { controllerOf } from '../../api/meta/owner-references.js'
@@ -41,8 +42,7 @@ interface Answers {
 
 /** A line is masked while it is whole. A client, a webhook or a container chooses part of it, so control characters are replaced. */
 function shownLine({ secrets }: Connection, line: string): string {
-  const masked = secrets.mask(line).replace(/[^\P{Cc}\t]+/gu, ' ')
-  return masked.length > lineLengthMax ? `${masked.slice(0, lineLengthMax - 3)}...` : masked
+  return withinLimit(secrets.mask(line).replace(/[^\P{Cc}\t]+/gu, ' '), lineLengthMax)
 }
 
 /** The answers, and then the sections that have lines. */

@@ -2,7 +2,7 @@
 
 import { type Cidr, cidrContains, formatIp, parseCidr } from '../../api/validation/ip.js'
 import type { ApiServerConfig } from '../../apiserver/config.js'
-import { engineHostNames, hostName } from '../../base/cluster-names.js'
+import { engineHostNames, hostName, nodeGateway } from '../../base/cluster-names.js'
 import { CodedError } from '../../base/errors.js'
 import { networkSocketOf } from '../../base/network-socket.js'
 import type { PublishedPort } from '../../base/node-mappings.js'
@@ -16,7 +16,6 @@ import type { ProxyConfig } from '../../node/proxy/config.js'
 import type { NameServer } from './name-server.js'
 
 const nodeCidr = '172.30.0.0/24'
-const gateway = '172.30.0.1'
 
 /** The part of ClusterEnvironment that the network depends on. */
 interface Endpoints {
@@ -123,7 +122,7 @@ export function podNetworkConfig(
   const host = settings.host === '0.0.0.0' || settings.host === '::' ? '127.0.0.1' : settings.host
   return {
     socket: networkSocketOf(runtimeSocket),
-    gateway,
+    gateway: nodeGateway,
     ranges: [nodeCidr, podRangesOf(settings).clusterCidr, serviceCidr],
     serviceCidr,
     nodes: nodes.map(({ name, ip, podCidr }) => ({ name, ip, podCidr })),
@@ -161,7 +160,7 @@ export function apiServerNetwork(settings: ClusterSettings, environment: Endpoin
     return { ...unenforced('on the process runtime; use --runtime oci'), ...(portMap ? { podNetwork: { portMap } } : {}) }
   const { socket, ranges, dns, hasProxies } = podNetworkConfig(settings, environment)
   return {
-    advertiseAddress: gateway,
+    advertiseAddress: nodeGateway,
     podNetwork: { socket, ranges },
     ...(dns ? { nameServer: { ip: dns.ip, port: 53, hasMetricsPort: true } } : {}),
     ...(hasProxies ? {} : unenforced('while the proxies are disabled')),
@@ -182,7 +181,7 @@ export function dnsNetwork(settings: ClusterSettings, environment: Endpoints): P
 export function podNetworkNames({ runtime, advertiseAddress, nodes: first }: ClusterSettings): string[] {
   if (runtime !== 'oci' || advertiseAddress) return [hostName, ...engineHostNames]
   const nodes = Array.from({ length: realNodesMax }, (_, i) => [first[i]?.name ?? `node-${i + 1}`, addressIn(nodeCidr, i + 2)])
-  return [gateway, hostName, ...engineHostNames, ...nodes.flat()]
+  return [nodeGateway, hostName, ...engineHostNames, ...nodes.flat()]
 }
 
 /** How an actor reaches pods. Undefined where it can dial their addresses. */

@@ -1,5 +1,6 @@
 /** The walk over the table of links, on plain objects. */
 import t from 'tap'
+import { blockerLines } from '../../../src/api/causes/format.js'
 import { links as table } from '../../../src/api/links/table/catalog.js'
 import { describeLink, isReportable, linksFrom, linksTo, typeOf, viewOf } from '../../../src/api/links/walk.js'
 import type { Loose } from '../../support/resource-harness.js'
@@ -188,4 +189,21 @@ t.test('a field of the wrong type does not stop the walk', async (t) => {
       errors.push(error.stack),
     )
   t.strictSame([...new Set(errors)], [])
+})
+
+t.test('a selector for a node by its name is not offered an unrelated node', async (t) => {
+  const named = (name: string) => node(name, { 'kubernetes.io/hostname': name })
+  const pinned = pod({}, { nodeSelector: { 'kubernetes.io/hostname': 'storage-a' } })
+  t.notMatch((await problems(pinned, named('canary')))[0], /canary/)
+  t.match((await problems(pinned, named('canary'), named('storage-b')))[0], /Node storage-b has/)
+})
+
+t.test('beside a cause, a guess has a heading of its own', async (t) => {
+  const name = { group: '', kind: 'Service', namespace: 'a', name: 'web' }
+  const blocker = (message: string, more: Loose) => ({ object: name, reason: 'BrokenLink', message, blockers: [], ...more })
+  const blockers = [blocker('may be wrong', { stuck: false, note: true }), blocker('is wrong', { stuck: true })]
+  t.strictSame(
+    blockerLines({ object: name, stuck: true, blockers }).map(({ text }) => text),
+    ['Stuck:', 'Service web is wrong', 'Note:', 'Service web may be wrong'],
+  )
 })

@@ -1,4 +1,5 @@
 /** Decides whether NetworkPolicies let a request pass. Policies add up: one rule of any policy that selects the pod is enough. */
+import { nodeGateway } from '../../../base/cluster-names.js'
 import { type Labels, matchesLabels } from '../../meta/labels.js'
 import { numbersOfPort, type PolicyRule, type PolicyType, restricts, rulesOf } from '../../meta/network-policy.js'
 import { queryOf } from '../../scheduling/pod-info.js'
@@ -37,8 +38,6 @@ export interface Denial {
 
 /** Where clusters take the addresses of pods from. */
 const podRanges = ['10.0.0.0/8', '172.16.0.0/12', '192.168.0.0/16', '100.64.0.0/10', 'fc00::/7'].flatMap((one) => parseCidr(one) ?? [])
-/** Pods see the requests of Troupe's ingress add-on come from the first address of the node range. */
-const addonAddress = '172.30.0.1'
 const routerName = /ingress|gateway|traefik|nginx|envoy|haproxy|kong|contour|caddy/
 
 export const matchesPod = (selector: LabelSelector | undefined, { pod }: PodGroup): boolean =>
@@ -121,7 +120,7 @@ const isRouter = ({ object, pod }: PodGroup): boolean =>
 async function isPlausible(network: Network, peer: NetworkPolicyPeer, { subject, other }: Crossing): Promise<boolean> {
   if (peer.ipBlock && other === 'router') {
     const routers = network.isPartial ? [] : ((await network.groups('', 'hint'))?.filter(isRouter) ?? [])
-    return mayContain(peer.ipBlock, network.isPartial ? [] : [addonAddress, ...addressesOf(routers)])
+    return mayContain(peer.ipBlock, network.isPartial ? [] : [nodeGateway, ...addressesOf(routers)])
   }
   const groups = await groupsOfPeer(network, subject.object.namespace, peer)
   if (!groups) return true

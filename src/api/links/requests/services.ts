@@ -1,6 +1,7 @@
 /** The links from a Service to its pods, or to the endpoints and the host name that stand in for them. */
 import { getOwn } from '../../../base/records.js'
 import { formatLabelQuery, labelsQuery, matchesLabels } from '../../meta/labels.js'
+import { declaredPorts } from '../../meta/network-policy.js'
 import { targetPortOf } from '../../meta/service-ports.js'
 import type { Service } from '../../types/core-v1.js'
 import type { Candidate, Link, LinkView, Resolution, Site } from '../link.js'
@@ -79,10 +80,15 @@ async function selectsNothing(network: Network, service: Service, groups: readon
   return { reason: 'NoMatchingPods', problem: `${value} matches no pod`, effect: blocksIf(isMistake || !network.isPartial), nearest }
 }
 
-/** Whether the pods declare the Service's ports, and no other Service that is equally headless or not leads to them. */
+/**
+ * Whether the Service was probably written for these pods: their workload has its name, or they declare its ports and no other Service
+ * leads to those. A headless Service and an ordinary one may share pods, so neither rules out the other.
+ */
 async function isMeantFor(network: Network, service: Service, group: PodGroup): Promise<boolean> {
   const ports = service.spec?.ports ?? []
-  const isNamesake = group.object.name === service.metadata.name
+  // An operator's Deployment can have the name of the Service for the pods that it makes, but then declares other ports.
+  const hasOtherPorts = ports.length > 0 && declaredPorts(group.pod).length > 0 && !ports.some((port) => declares(group, port))
+  const isNamesake = group.object.name === service.metadata.name && !hasOtherPorts
   if (isBatch(group) || !(isNamesake || (ports.length > 0 && ports.every((port) => declares(group, port))))) return false
   const targets = ports.map((port) => targetPortOf(group.pod, port))
   const rivals = (await network.servicesOf(group)).filter((other) => isHeadless(other) === isHeadless(service))
