@@ -16,7 +16,10 @@ import { supervisor } from 'troupe/actors'
 import { ask, castOnly, defineLab } from 'troupe/labs'
 import { answer } from './answer.mjs'
 import points from 'points'
-const scenario = async (system) => { if ((await ask(system, 'a', 'ask')) !== answer) throw new Error('wrong answer') }
+const scenario = async (system) => {
+  const question = readFileSync(new URL('./question.txt', import.meta.url), 'utf8')
+  if ((await ask(system, 'a', question)) !== answer) throw new Error('wrong answer')
+}
 export default defineLab({
   name: 'quiz', title: 'Quiz', goal: 'Answer.', exports: ['student'],
   page: readFileSync(new URL('./page.md', import.meta.url), 'utf8'),
@@ -33,6 +36,7 @@ function classroom(root: string, files: Record<string, string | { link: string }
     'answer.mjs': 'export const answer = 42',
     'page.md': '# Quiz',
     'title.txt': 'Read by system()',
+    'question.txt': 'ask',
     'node_modules/points/index.js': 'module.exports = 5',
     'node_modules/points/package.json': '{}',
   }
@@ -58,6 +62,7 @@ for (const node of nodes)
         'ann.mjs': solution,
         'comma, and space.js': solution,
         'split/quiz.mjs': `import 'troupe/actors'\n${reexport('./lib/part.mjs')}`,
+        'packaged/quiz.mjs': reexport('own'),
         'teachers-link.mjs': { link: '../elsewhere/one.mjs' },
       }
       const cheats = {
@@ -67,6 +72,8 @@ for (const node of nodes)
         'creates.mjs': [doing("fs.writeFileSync('created', '')"), denied],
         'reads.mjs': [doing(`fs.readFileSync(${ann})`), denied],
         'reads-later.mjs': [doing('').replace('42', `fs.readFileSync(${ann}) && 42`), /restricted/],
+        'reads-answer-later.mjs': [doing('').replace('42', "fs.readFileSync('solution.mjs') && 42"), /restricted/],
+        'linked-package/quiz.mjs': [reexport('./node_modules/part.mjs'), denied],
         'lists.mjs': [doing("fs.readdirSync('class')"), denied],
         'model-answer.mjs': [reexport('../solution.mjs'), denied],
         'spawns.mjs': [doing("(await import('node:child_process')).execFileSync(process.execPath, ['-v'])"), denied],
@@ -81,6 +88,9 @@ for (const node of nodes)
       classroom(root, {
         ...inClass({ ...honest, ...cheats, 'split/lib/part.mjs': solution, 'linked-part/part.mjs': { link: '../ann.mjs' } }),
         'class/node_modules/other/index.js': '',
+        'class/packaged/node_modules/own/package.json': '{ "type": "module", "main": "index.js" }',
+        'class/packaged/node_modules/own/index.js': solution,
+        'class/linked-package/node_modules/part.mjs': { link: '../../ann.mjs' },
         'class/package.json': '{ "type": "module" }',
         'elsewhere/one.mjs': solution,
         'solution.mjs': solution,
@@ -102,3 +112,19 @@ t.test('a class that the grader would have to read whole is refused', { timeout 
   classroom(root, { 'node_modules/class/ann.mjs': solution })
   t.match(grade(process.execPath, root, 'node_modules/class'), { status: 8, stderr: /it is inside .*node_modules, which the grader reads/ })
 })
+
+t.test(
+  "a scenario that reads a file among the submissions is an error of the lab, and not the student's failure",
+  { timeout },
+  async (t) => {
+    const root = t.testdir()
+    classroom(root, {
+      'lab.mjs': lab.replace('./question.txt', './class/question.txt'),
+      'class/question.txt': 'ask',
+      'class/ann.mjs': solution,
+    })
+    const [marks] = JSON.parse(grade(process.execPath, root, 'class').stdout).submissions
+    t.match(marks.error, /A scenario of the lab reads .*question\.txt/)
+    t.strictSame(marks.tests, [])
+  },
+)

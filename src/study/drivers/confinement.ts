@@ -16,6 +16,8 @@ import { isPath } from './lesson-files.js'
 export interface ConfinedResult extends JobResult {
   /** The file that the job failed for, because it may not read it. */
   readonly denied?: string | undefined
+  /** The file that the scenario of a teacher's lab tried to read. The job then has no result. */
+  readonly deniedToScenario?: string | undefined
 }
 
 /** What the process sends. */
@@ -88,13 +90,29 @@ function runConfined(readable: readonly string[], job: Job, onProgress?: (progre
   })
 }
 
-export const confinedRunner =
-  (readable: readonly string[]): JobRunner =>
-  async (job, onProgress) => {
-    const result = await runConfined(readable, job, onProgress)
-    if (result.error) throw fromWire(result.error)
-    return result
+/** If a scenario is denied a file in its lab's folder, the job runs again with that file, unless it is among the `submissions`. */
+export function confinedRunner(readable: readonly string[], submissions: string): JobRunner {
+  const granted: string[] = []
+  const belongsToLab = (path: string, lab = ''): boolean => {
+    const real = existsSync(path) ? realpathSync(path) : path
+    const others = realpathSync(submissions)
+    return isPath(lab) && contains(dirname(lab), path) && !contains(others, real) && !contains(real, others)
   }
+  return async (job, onProgress) => {
+    for (;;) {
+      const tried = [...granted]
+      const { deniedToScenario: path, ...result } = await runConfined([...readable, ...tried], job, onProgress)
+      if (result.error) throw fromWire(result.error)
+      if (path === undefined) return result
+      if (tried.includes(path) || tried.length >= labFilesMax || !belongsToLab(path, job.lab))
+        throw new CodedError(
+          'FileUnusable',
+          `A scenario of the lab reads ${path}. When a class is graded, it can read up to ${labFilesMax} files in the lab's folder, outside the submissions.`,
+        )
+      granted.push(path)
+    }
+  }
+}
 
 /** The path of `name` in each ancestor folder of `path`. */
 const above = (path: string, name: string): string[] =>

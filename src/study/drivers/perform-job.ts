@@ -26,8 +26,27 @@ async function loadLab(nameOrFile: string): Promise<Lab> {
   throw new CodedError('InvalidOption', `Unknown lab "${nameOrFile}". Give a file, or one of: ${labs.map(({ name }) => name).join(', ')}`)
 }
 
+type ErrorListener = (error: unknown) => void
+
+/** The same test, but `listener` also sees each error that its scenario throws. */
+function withListener(test: LabTest, listener: ErrorListener): LabTest {
+  const system: LabTest['system'] = (solution) => {
+    const definition = test.system(solution)
+    const scenario: typeof definition.scenario = async (running) => {
+      try {
+        return await definition.scenario(running)
+      } catch (error) {
+        listener(error)
+        throw error
+      }
+    }
+    return { ...definition, scenario }
+  }
+  return { ...test, system }
+}
+
 /** Throws a CodedError if the job cannot be done. */
-export async function performJob(job: Job, count: Counters): Promise<JobResult> {
+export async function performJob(job: Job, count: Counters, onScenarioError?: ErrorListener): Promise<JobResult> {
   const { type, file, lab: labName, test: index = 0, allSteps, seed, schedule } = job
   const deadline = performance.now() + (job.budgetMs ?? Number.POSITIVE_INFINITY)
   const turn = (run: () => void): void => {
@@ -58,7 +77,8 @@ export async function performJob(job: Job, count: Counters): Promise<JobResult> 
   const load = () => importUserModule(file, { fresh: true, role: 'the solution' })
   const lab = labOf(file, await load(), expected)
   if (type === 'solution') return { lab: summaryOf(lab) }
-  const test = lab.tests[index] as LabTest
+  const given = lab.tests[index] as LabTest
+  const test = onScenarioError ? withListener(given, onScenarioError) : given
   if (schedule === undefined) return { checked: reportOf(await runTest(test, load, options)) }
   return { checked: reportOf(await replayModel(await systemOf(test, load), { ...options, seed, schedule })) }
 }

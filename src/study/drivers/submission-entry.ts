@@ -5,6 +5,7 @@ import { CodedError, codeOf, messageOf, toWire } from '../../base/errors.js'
 import { registerHook } from '../../nodejs/user-module.js'
 import type { ConfinedResult, Report } from './confinement.js'
 import type { Job } from './grader.js'
+import { isPath } from './lesson-files.js'
 import { type Counters, performJob } from './perform-job.js'
 
 const reportMs = 200
@@ -50,8 +51,15 @@ const crashed = (error: unknown): ConfinedResult => ({
   checked: { outcome: 'failed', summary: `The code ended its process: ${messageOf(error)}` },
 })
 
+/** The scenario is the teacher's code, so this is no failure of the submission. The parent ends this process at the first result. */
+function reportDenial(error: unknown): void {
+  const { code, permission, resource } = (error ?? {}) as Record<string, string | undefined>
+  if (code === 'ERR_ACCESS_DENIED' && permission === 'FileSystemRead') send({ result: { deniedToScenario: resource } })
+}
+
 process.on('disconnect', () => process.exit())
 process.on('uncaughtException', (error) => send({ result: crashed(error) }))
 registerHook()
 if (process.permission?.has('worker')) forbidThreads()
-send({ result: await performJob(JSON.parse(process.argv[2] as string) as Job, counters).catch(resultOf) })
+const job = JSON.parse(process.argv[2] as string) as Job
+send({ result: await performJob(job, counters, isPath(job.lab ?? '') ? reportDenial : undefined).catch(resultOf) })

@@ -80,11 +80,24 @@ function filesOf(folder: string, { name, file }: Submission): [string, ...string
   return [main, ...others]
 }
 
+/** The `node_modules` in a submission's folder, unless a symbolic link leads out of it. */
+function packagesOf(submission: string): string[] {
+  const folder = join(realpathSync(submission), 'node_modules')
+  const staysInside = (path: string): boolean =>
+    readdirSync(path, { withFileTypes: true }).every((entry) => {
+      const inner = join(path, entry.name)
+      if (entry.isSymbolicLink()) return existsSync(inner) && contains(folder, realpathSync(inner))
+      return !entry.isDirectory() || staysInside(inner)
+    })
+  return isFolder(folder) && realpathSync(folder) === folder && staysInside(folder) ? [folder] : []
+}
+
 /** `request.file` is the class's folder. `shared` has the paths that every submission may read. What a submission prints is discarded. */
 export async function gradeSubmission(request: GradeRequest, submission: Submission, shared: readonly string[]): Promise<Marks> {
   try {
     const files = filesOf(request.file, submission)
-    const own = { ...request, file: files[0], runner: confinedRunner([...shared, ...files.flatMap(moduleFiles)]) }
+    const readable = [...shared, ...files.flatMap(moduleFiles), ...packagesOf(join(request.file, submission.name))]
+    const own = { ...request, file: files[0], runner: confinedRunner(readable, request.file) }
     const { score, tests } = await gradeFile(own, await labOfSolution(own))
     return { score, tests }
   } catch (error) {

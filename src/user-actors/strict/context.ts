@@ -165,7 +165,8 @@ function strictRandom(random: Random, refuse: Refuse): Random {
     chance: checked(
       random.chance,
       refuse,
-      (probability) => !isNumber(probability) && 'random.chance(probability) takes a number from 0 to 1',
+      // A computed probability may exceed 1 a little. Much more is a percentage.
+      (probability) => !(isNumber(probability) && probability < 2) && 'random.chance(probability) takes a number from 0 to 1',
     ),
     pick: checked(
       random.pick,
