@@ -109,7 +109,7 @@ const tests = {
       await check(t, given, `deploy/${name}`, `${rollout} Pod:${reason}`, new RegExp(`Pod ${old} .*old Pod ${old} .*maxUnavailable 0`, 's'))
     }
     await check(t, given, 'ds/daemon', 'stuck DaemonSet:Incomplete Pod:Unschedulable Pod:HostPort', 'maxUnavailable 0')
-    await check(t, given, 'deploy/moved', `${rollout} Pod:NodeSelector`, /allows no node \(see .*nodeSelector of Deployment moved;.*\)$/)
+    await check(t, given, 'deploy/moved', `${rollout} Pod:NodeSelector`, /allows no node \(see .*nodeSelector of Deployment moved\)$/)
   },
 
   async 'affinity and anti-affinity'(t, given) {
