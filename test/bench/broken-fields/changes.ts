@@ -43,6 +43,9 @@ const enumerations: readonly (readonly [field: RegExp, ...values: string[]])[] =
   [/./, 'true', 'false'],
 ]
 
+/** A change that asks for more pods than this is drawn again, because each pod is a real container. */
+const mostReplicas = 30
+
 export const keyOf = (path: Path): string => String(path.findLast((part) => typeof part === 'string'))
 
 /** An empty map or list, such as `podSelector: {}`, is a leaf too. */
@@ -100,6 +103,7 @@ export function drawChanges({ name, objects }: Application, seed: string, count:
       .map(([operator, edit]) => ({ operator, to: edit(leaf, random, leaves) }))
       .filter(({ to }) => to !== undefined)
     const edit: { operator: string; to?: unknown } = random.pick([...edits, { operator: 'removal' }])
+    if (['replicas', 'minReplicas'].includes(keyOf(leaf.path)) && Number(edit.to) > mostReplicas) continue
     const key = JSON.stringify([leaf.index, leaf.path, edit.to])
     if (!drawn.has(key)) drawn.set(key, { id: `${name}-${drawn.size + 1}`, ...leaf, ...edit })
   }

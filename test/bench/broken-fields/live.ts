@@ -22,7 +22,8 @@ export interface Observation {
   readonly answers: readonly Answer[]
 }
 
-const refusals = ['Invalid', 'BadRequest', 'Forbidden', 'NotFound', 'UnknownResource', 'InvalidManifest']
+/** As upstream, server-side apply refuses a wrong type or quantity without a reason, which is 'RequestFailed'. */
+const refusals = ['RequestFailed', 'Invalid', 'BadRequest', 'Forbidden', 'NotFound', 'UnknownResource', 'InvalidManifest']
 const control = { kind: 'Job', metadata: { name: 'control' }, spec: { template: { spec: { containers: [{ image: 'control:1' }] } } } }
 
 async function ask(cluster: Cluster, object: Manifest): Promise<Answer> {
@@ -44,10 +45,8 @@ async function observe(cluster: Cluster, original: readonly Manifest[], requests
   try {
     await cluster.apply(objects)
   } catch (error) {
-    const { code, message, details } = error as { code: string; message: string; details?: { message?: string } }
-    // Server-side apply reports a wrong type or a missing list key with the status 500, as upstream does.
-    const isMalformed = details?.message?.startsWith('failed to create typed patch object')
-    if (!refusals.includes(code) && !isMalformed) throw error
+    const { code, message } = error as { code: string; message: string }
+    if (!refusals.includes(code)) throw error
     return { label: 'refused', evidence: message, answers: [] }
   }
   const stall = await findStall(cluster, objects, original)
