@@ -91,10 +91,10 @@ export async function provideImages(
     const own = uses.filter((use) => use.name === name)
     const isRoot = own.every((use) => use.isRoot)
     const image = await imageOf(readFileSync(programFile), merged(own.flatMap((use) => use.roles)), isRoot)
-    const { repository, tag } = parseReference(name)
-    await push(`${repository}:${tag ?? 'latest'}`, image)
+    const { registry, repository, tag = 'latest' } = parseReference(name)
+    await push(`${repository}:${tag}`, image)
     const archive = join(tmpdir(), 'stand-in.tar')
-    writeFileSync(archive, await ociArchiveOf(image, [name]))
+    writeFileSync(archive, await ociArchiveOf(image, [`${registry}/${repository}:${tag}`]))
     await openImageStore().import(archive)
   }
 }

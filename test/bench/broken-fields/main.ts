@@ -94,7 +94,9 @@ async function scoreChange({ name, objects }: Application, change: Change): Prom
   const checked = findings.length > 0 ? 'finding' : notes.length > 0 ? 'note' : 'silent'
   if (label === 'harmless') {
     const stuck = answers.filter(({ explanation }) => explanation?.stuck)
-    const alarms = [...(stuck.length > 0 ? ['false alarm of why'] : []), ...(checked === 'finding' ? ['false alarm of check'] : [])]
+    const isOld = stuck.every(({ asked }) => unchanged.some((one) => one.asked === asked && one.explanation?.stuck))
+    const ofWhy = isOld ? 'false alarm of why, as without the change' : 'false alarm of why'
+    const alarms = [...(stuck.length > 0 ? [ofWhy] : []), ...(checked === 'finding' ? ['false alarm of check'] : [])]
     const counts = [label, 'harmless and scored', ...alarms, ...(checked === 'note' ? ['harmless with a note'] : [])]
     return { counts, lines: [...stuck.flatMap(answerLines), ...remarks] }
   }
