@@ -7,7 +7,7 @@
  *
  * Each GROUP is a folder with APPLICATION/manifests.yaml, and optionally APPLICATION/surroundings.yaml. FOLDER keeps the labels, the
  * changed manifests and the answers of each version of Troupe, and a second start continues there. `--only` takes ids of changes, or names
- * of applications. The program prints each miss and false alarm on stderr, and a JSON line of figures for each group on stdout.
+ * of applications. The program prints each failure and false alarm on stderr, and a JSON line of figures for each group on stdout.
  */
 import { execFileSync, spawnSync } from 'node:child_process'
 import { createHash } from 'node:crypto'
