@@ -140,9 +140,20 @@ t.test('a targetPort must lead to a port of the pods', async (t) => {
     ['the probed port has the same number', probed('/healthz'), { port: 8080, targetPort: 8081 }, 'blocks'],
     ['the probed port serves pages', probed('/'), { port: 80 }, 'blocks'],
     ['the probed port may be for health only', probed('/healthz'), { port: 443, targetPort: 9443 }, 'note'],
+    [
+      'a variable sets the port',
+      deployment('web', { env: [{ name: 'HTTP_PORT', value: '8080' }] }),
+      { port: 8080, targetPort: 808 },
+      'blocks',
+    ],
+    ['a flag sets the port', deployment('web', { args: ['--listen=:8080'] }), { name: 'http', port: 80 }, 'blocks'],
+    ['an address has that number', deployment('web', { args: ['--api-addr=example.com:8080'] }), { port: 8080, targetPort: 808 }, 'note'],
     ['an argument has the targetPort', probed('/', { args: ['--tls=:9443'] }), { port: 443, targetPort: 9443 }, 'note'],
   ])
     await expectLinks(t, title, [pods, to(port)], [`${effect} UndeclaredPort ${target()}`])
+  const proxied = probed('/healthz')
+  proxied.spec.template.spec.containers.push({ name: 'proxy', image: 'nginx' })
+  await expectLinks(t, 'a sidecar may listen on it', [proxied, to({ name: 'http', port: 80 })], [`note UndeclaredPort ${target()}`])
   const headless = service('web', { clusterIP: 'None', ports: [{ port: 80, targetPort: 'htpt' }] })
   await expectLinks(t, 'a headless Service works without its port', [deployment('web'), headless], [`note UnknownPort ${target()}`])
   await expectLinks(t, 'no declared port', [deployment('web', { ports: [] }), to({ port: 80 })], [])

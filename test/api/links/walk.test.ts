@@ -89,7 +89,21 @@ t.test('a toleration counts only if it nearly matches a taint', async (t) => {
   t.strictSame(await problems(pod({}, { tolerations: [{ key: 'gpu' }, { key: 'dedicated' }] }), tainted), [])
 })
 
-t.test("a probe's port blocks only if it is an unknown name", async (t) => {
+t.test("a probe's undeclared port blocks if another probe requests the same path on a declared port", async (t) => {
+  const probed = (path: string, more: Loose = {}) =>
+    pod({
+      ports: [{ name: 'http', containerPort: 80 }],
+      readinessProbe: { httpGet: { port: 79, path: '/health' } },
+      livenessProbe: { httpGet: { port: 'http', path } },
+      ...more,
+    })
+  t.match(await problems(probed('/health')), [/^blocks: .*readinessProbe.httpGet.port names the port 79/])
+  t.match(await problems(probed('/')), [/^note: /])
+  t.match(await problems(probed('/health', { args: ['--admin=:79'] })), [/^note: /], 'the program is told to use that port')
+  t.match(await problems(probed('/health', { startupProbe: { tcpSocket: { port: 79 } } })), [/^note: /, /^note: /], 'two probes agree')
+})
+
+t.test("without such a sign, a probe's port blocks only if it is an unknown name", async (t) => {
   const probing = (port: unknown, ports: Loose[], probe = 'readinessProbe') => ({ ports, [probe]: { httpGet: { port } } })
   const http = [{ name: 'http', containerPort: 8080 }]
   const beside = (container: Loose) => pod({}, { containers: [container, { ports: [{ name: 'admin', containerPort: 9000 }] }] })

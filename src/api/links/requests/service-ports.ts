@@ -1,5 +1,4 @@
 /** The link from one port of a Service to the port of its pods or endpoints. */
-import { stringsIn } from '../../../base/records.js'
 import type { ObjectName } from '../../causes/explanation.js'
 import { declaredPorts } from '../../meta/network-policy.js'
 import { targetPortOf } from '../../meta/service-ports.js'
@@ -7,6 +6,7 @@ import type { Endpoints, Probe, Service, ServicePort } from '../../types/core-v1
 import type { EndpointSlice } from '../../types/discovery-v1.js'
 import type { Candidate, LinkView, Resolution, Site } from '../link.js'
 import { nearestNames } from '../nearest.js'
+import { hasNumberInSettings, isToldToListen, portOfProbe, probesOf } from '../port-evidence.js'
 import { objectText } from '../resolve.js'
 import { nameOf } from '../sites.js'
 import { declares, isHeadless, obstacleTo, protocolOf } from './delivery.js'
@@ -68,21 +68,16 @@ async function unknownName(network: Network, site: Site, port: ServicePort, back
 }
 
 /** Whether a probe, an argument or a variable of the pods has the number, which suggests that they listen on it. */
-function mentions({ pod }: PodGroup, number: number): boolean {
-  const pattern = new RegExp(`(?<![\\w.-])${number}(?![\\w.])`)
-  return [...(pod.spec?.containers ?? []), ...(pod.spec?.initContainers ?? [])].some((container) => {
-    const { readinessProbe, livenessProbe, startupProbe, command, args, env } = container
-    const probes = [readinessProbe, livenessProbe, startupProbe].flatMap((probe) => probe ?? [])
-    const texts = stringsIn([command, args, env?.map(({ value }) => value), probes.map(({ exec }) => exec)])
-    return probes.some((one) => portOf(one) === number) || texts.some((text) => pattern.test(text))
-  })
-}
+const mentions = ({ pod }: PodGroup, number: number): boolean =>
+  [...(pod.spec?.containers ?? []), ...(pod.spec?.initContainers ?? [])].some(
+    (container) => probesOf(container).some((one) => portOfProbe(one) === number) || hasNumberInSettings(container, number),
+  )
 
 /** A container may listen on a port that it does not declare, so this is a guess unless the pods show which port was meant. */
 async function undeclared(network: Network, site: Site, port: ServicePort, backends: readonly PodGroup[]): Promise<Problem | undefined> {
   const target = Number(port.targetPort || port.port)
   const declared = backends.flatMap(({ pod }) => declaredPorts(pod)).map((one) => `${one.containerPort}/${protocolOf(one)}`)
-  const probed = backends.flatMap(probesOf).flatMap((probe) => portOf(probe) ?? [])
+  const probed = backends.flatMap(probesIn).flatMap((probe) => portOfProbe(probe) ?? [])
   const isMentioned = backends.some((group) => mentions(group, target))
   if (protocolOf(port) === 'TCP' && probed.includes(target)) return undefined
   // Many programs are probed on a port of their own, which is too common to note for manifests.
@@ -96,21 +91,21 @@ async function undeclared(network: Network, site: Site, port: ServicePort, backe
   return { reason: 'UndeclaredPort', problem, effect: blocksIf(isCertain), fault: atTarget(site) }
 }
 
-const probesOf = ({ pod }: PodGroup): Probe[] =>
-  (pod.spec?.containers ?? []).flatMap((one) => [one.readinessProbe, one.livenessProbe, one.startupProbe].flatMap((probe) => probe ?? []))
+const probesIn = ({ pod }: PodGroup): Probe[] => (pod.spec?.containers ?? []).flatMap(probesOf)
 
-const portOf = ({ httpGet, tcpSocket, grpc }: Probe): string | number | undefined => (httpGet ?? tcpSocket ?? grpc)?.port
-
-/** Whether a probe proves that the pods listen on a port which no Service reaches, and which is not there only for the probe. */
+/** Whether a probe or a setting shows that the pods listen on a port which no Service reaches, and which is not there only for the probe. */
 async function hasMeantPort(network: Network, group: PodGroup, port: ServicePort): Promise<boolean> {
+  // A container that declares no port, such as a proxy, may be the one that listens on the targetPort.
+  if (group.pod.spec?.containers.some(({ ports }) => !ports?.length)) return false
   const declared = declaredPorts(group.pod)
   for (const { name, containerPort } of declared) {
-    const probes = probesOf(group).filter((probe) => portOf(probe) === containerPort || (name && portOf(probe) === name))
+    const probes = probesIn(group).filter((probe) => portOfProbe(probe) === containerPort || (name && portOfProbe(probe) === name))
     const isAlone =
       declared.length === 1 && group.pod.spec?.containers.length === 1 && !/health|probe|ready|metric|admin|status/.test(name ?? '')
     const isMain = isAlone && probes.some(({ httpGet }) => !httpGet || (httpGet.path ?? '/') === '/')
     const isCounterpart = containerPort === port.port || (name !== undefined && name === port.name)
-    if (probes.length > 0 && (isMain || isCounterpart) && !(await isReached(network, group, containerPort))) return true
+    const isShown = probes.length > 0 || group.pod.spec?.containers.some((one) => isToldToListen(one, containerPort))
+    if (isShown && (isMain || isCounterpart) && !(await isReached(network, group, containerPort))) return true
   }
   return false
 }

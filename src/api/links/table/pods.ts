@@ -1,6 +1,8 @@
 /** The links from a pod to its account, its classes and its claims, and between the parts of its spec. */
+import type { Container } from '../../types/core-v1.js'
 import type { Link, Member, Site } from '../link.js'
-import { listAt, textsOf, typeOfKey, valueAt } from '../sites.js'
+import { isProbeContradicted } from '../port-evidence.js'
+import { listAt, textBeside, textsOf, typeOfKey, valueAt } from '../sites.js'
 import { claimTemplateNames, containerAt, containersOf, eachContainer, isMounted, isVolumeKept } from './pod-parts.js'
 
 const admitted = { from: 'pods', by: 'name', effect: 'blocks', consequence: 'a new pod is refused', neededFor: 'admission' } as const
@@ -33,6 +35,10 @@ function probedPorts(site: Site): Member[] | undefined {
 
 const probePort = { from: 'pods', by: 'part', noun: 'port', lack: 'its container does not declare', parts: probedPorts } as const
 const portOf = (handlers: string): string => `${eachContainer}.${handlers}.{httpGet,tcpSocket,grpc}.port`
+const isContradicted = (site: Site): boolean =>
+  site.path.at(-2) === 'httpGet' &&
+  typeof site.value === 'number' &&
+  isProbeContradicted(containerAt(site) as Container, site.value, textBeside(site, 'path') ?? '/')
 const isLocal = (site: Site): boolean => !site.beside('host')
 
 export const podLinks: readonly Link[] = [
@@ -103,9 +109,15 @@ export const podLinks: readonly Link[] = [
     path: portOf('{readinessProbe,startupProbe}'),
     when: (site) => typeof site.value === 'string' || isLocal(site),
     // A container may listen on a port that it does not declare.
-    effect: ({ value }) => (typeof value === 'string' ? 'blocks' : 'note'),
+    effect: (site) => (typeof site.value === 'string' || isContradicted(site) ? 'blocks' : 'note'),
     consequence: 'the probe never succeeds',
   },
-  { ...probePort, path: portOf('livenessProbe'), when: isLocal, effect: 'note' },
+  {
+    ...probePort,
+    path: portOf('livenessProbe'),
+    when: isLocal,
+    effect: (site) => (isContradicted(site) ? 'blocks' : 'note'),
+    consequence: 'the container is restarted again and again',
+  },
   { ...probePort, path: portOf('lifecycle.{postStart,preStop}'), when: isLocal, effect: 'note' },
 ]
