@@ -81,6 +81,8 @@ t.test('a selector that matches no pod blocks only if something shows a mistake'
   )
   const operated = service('web', { selector: { app: 'queue' }, ports: [{ port: 5672 }] })
   await expectLinks(t, "the pods of an operator that has the Service's name", [deployment('web'), operated], nothing('note'))
+  const suffixed = service('web-svc', { selector: { app: 'site' } })
+  await expectLinks(t, 'a name with the kind as a suffix', [deployment('web'), suffixed], nothing('blocks', 'web-svc'))
   await expectLinks(t, 'pods from elsewhere', [...web, service('other')], nothing('note', 'other'))
   await expectLinks(t, 'a cluster has no elsewhere', [...web, service('other')], nothing('blocks', 'other'), '', false)
   const set = { ...deployment('web'), kind: 'StatefulSet' }
@@ -330,4 +332,20 @@ t.test('a route must attach to a Gateway, and reach its backends', async (t) => 
       'invalid objects',
     )
   }
+})
+
+t.test('a path that an Ingress lists twice for one host is a note', async (t) => {
+  const backend = { service: { name: 'web', port: { number: 80 } } }
+  const rule = (host: string, ...paths: [string, string][]) => ({
+    host,
+    http: { paths: paths.map(([path, pathType]) => ({ path, pathType, backend })) },
+  })
+  const routing = (...rules) => [...web, objectOf('networking.k8s.io/v1', 'Ingress', 'in', { spec: { rules } })]
+  const [prefix, exact]: [string, string][] = [
+    ['/a', 'Prefix'],
+    ['/a', 'Exact'],
+  ]
+  const repeated = ['note BrokenLink Ingress/in spec.rules[1].http.paths[0].path']
+  await expectLinks(t, 'in two rules', routing(rule('a.test', prefix), rule('a.test', prefix)), repeated, 'spec.rules[0].http.paths[0]')
+  await expectLinks(t, 'another host or type', routing(rule('a.test', prefix, exact), rule('b.test', prefix)), [])
 })

@@ -36,6 +36,26 @@ await playTests(
   t,
   process.env.TROUPE_SEED ?? '1',
   {
+    async 'a guess about an unready workload is printed once'(t, given) {
+      const s = await inNamespace(given)
+      const settings = { env: [{ name: 'DB_URL', value: `http://db.${s.namespace}.svc.cluster.local:81` }] }
+      await s.create(api.deployments, workloadOf('api', {}, settings, { nodeSelector: { absent: 'label' } }))
+      await s.wait(3)
+      t.equal((await s.why(api.deployments, 'api')).match(/there is no Service db/g)?.length, 1)
+    },
+
+    async 'a workload that is ready between two crashes has a note about its restarts'(t, given) {
+      const s = await inNamespace(given)
+      const crashing = workloadOf('api')
+      crashing.spec.template.metadata.annotations = { 'troupe.dev/run-seconds': '20', 'troupe.dev/exit-code': '3' }
+      await s.create(api.deployments, crashing)
+      await s.wait(10)
+      await check(t, given, 'deploy/api', '', '', { namespace: s.namespace })
+      await s.wait(52)
+      await check(t, given, 'deploy/api', 'Deployment:Restarted Pod:Restarted', /Note:.*2 times: .*code 3/s, { namespace: s.namespace })
+      await s.remove(api.deployments, 'api')
+    },
+
     async 'a client'(t, given) {
       const { s, expect, change } = await shop(t, given)
       await expect('deploy/api', '', /Checked: .*Service web/)

@@ -53,7 +53,23 @@ export function contradictionOf(wanted: KubeObject, { objects, atOtherTimes, isE
   ]
   const unused = similar.find((one) => !isUsed(one, objects))
   if (unused) return although(unused)
+  const commoner = commonerSpelling(wanted, objects)
+  if (commoner) return `which the input lacks, and which looks like a misspelling of ${commoner}, a name that more workloads use`
   return namespace && ownNames.has(name) ? 'which is named after the release, but is not in the chart' : undefined
+}
+
+/** The name of another object of the same kind and namespace, which more workloads need than this one, and which this one misspells. */
+function commonerSpelling(wanted: KubeObject, objects: readonly KubeObject[]): string | undefined {
+  const { name, namespace } = wanted.metadata
+  const isSibling = (one: KubeObject): boolean => one.kind === wanted.kind && one.metadata.namespace === namespace
+  const namesIn = (workload: KubeObject): string[] =>
+    needsOf(workload).flatMap(({ object }) => (isSibling(object) ? object.metadata.name : []))
+  const workloads = objects.filter((one) => isWorkload(one) && one.metadata.namespace === namespace)
+  const users = grouped(
+    workloads.flatMap((one) => [...new Set(namesIn(one))]),
+    (one) => one,
+  )
+  return [...users].find(([other, all]) => isMisspelling(name, other) && all.length > (users.get(name)?.length ?? 0))?.[0]
 }
 
 /** A similar name that every cluster has, or that several objects have while only one has this name. */

@@ -121,6 +121,12 @@ t.test('an unused object that would serve shows a mistake, whatever its name', a
   t.same((await check([...input.slice(0, -1), ...users])).found, [])
 })
 
+t.test('a missing object is a mistake if more workloads need one whose name it misspells', async (t) => {
+  const users = (...names: string[]) => names.map((name, i) => workload(`user-${i}`, using(name)))
+  t.same((await check(users('database', 'database', 'databsae'))).found, ['never-ready user-2'])
+  t.same((await check(users('database', 'databsae'))).found, [], 'either could be the right one')
+})
+
 t.test('an upgrade is checked as it ends', async (t) => {
   const [broken, working] = [80, 81].map((port) => [
     ...app('shop', { ports: [{ port, targetPort: 'http' }] }),

@@ -7,6 +7,7 @@ import { changedSourcesRule } from './changed-sources.js'
 import { attributesRule, expansionRule } from './claim-changes.js'
 import { claimRule } from './claims.js'
 import { reportedBy, reportsRule } from './conditions.js'
+import { restartingPodsRule } from './containers.js'
 import { daemonSetRule, excludedNodesRule } from './daemon-sets.js'
 import { deviceTaintRule, resourceClaimRule } from './devices.js'
 import { budgetRule, drainRule, evictionRule } from './drains.js'
@@ -63,10 +64,10 @@ export const ownRules: Rules = {
   'admissionregistration.k8s.io/ValidatingAdmissionPolicyBinding': [],
   'admissionregistration.k8s.io/ValidatingWebhookConfiguration': [webhooksRule],
   'apiextensions.k8s.io/CustomResourceDefinition': [definitionRule],
-  'apps/DaemonSet': [excludedNodesRule, kubeletsRule, changedSourcesRule, clientRule],
-  'apps/Deployment': [scaledRule, skewRule, kubeletsRule, changedSourcesRule, clientRule],
-  'apps/ReplicaSet': [scaledRule, skewRule, kubeletsRule, changedSourcesRule, clientRule],
-  'apps/StatefulSet': [scaledRule, skewRule, kubeletsRule, changedSourcesRule, clientRule],
+  'apps/DaemonSet': [excludedNodesRule, kubeletsRule, restartingPodsRule, changedSourcesRule, clientRule],
+  'apps/Deployment': [scaledRule, skewRule, kubeletsRule, restartingPodsRule, changedSourcesRule, clientRule],
+  'apps/ReplicaSet': [scaledRule, skewRule, kubeletsRule, restartingPodsRule, changedSourcesRule, clientRule],
+  'apps/StatefulSet': [scaledRule, skewRule, kubeletsRule, restartingPodsRule, changedSourcesRule, clientRule],
   'autoscaling/HorizontalPodAutoscaler': [autoscalerRule],
   'batch/CronJob': [cronJobRule, clientRule],
   'batch/Job': [finishedJobRule, clientRule],

@@ -1,10 +1,26 @@
 /** Why a container does not start, or does not keep running. */
+import type { Deployment } from '../../types/apps-v1.js'
 import type { ContainerStatus, Event, Pod } from '../../types/core-v1.js'
 import type { ObjectName } from '../explanation.js'
-import { core, eventsOf, type Finding, type Inquiry, isOverdue, missing, type Rule, withDetail } from './inquiry.js'
+import {
+  core,
+  eventsOf,
+  type Finding,
+  type Inquiry,
+  isOverdue,
+  isReady,
+  missing,
+  named,
+  type Rule,
+  selectedPods,
+  waitingFor,
+  withDetail,
+} from './inquiry.js'
 
 /** A kubelet forgets a container's failures after it has run this long. */
 const backoffResetMs = 10 * 60_000
+/** The restarted containers that are listed for one workload. */
+const restartsMax = 5
 
 export const statusesOf = ({ status }: Pod): ContainerStatus[] => [
   ...(status?.initContainerStatuses ?? []),
@@ -88,4 +104,13 @@ export const recentRestarts: Rule<Pod> = async (inquiry, pod, object) => {
       found.push({ object, reason: 'Restarted', message })
     }
   return found
+}
+
+/** For a workload with a label selector. Its own status shows no trace of the crashes while its pods are ready. */
+export const restartingPodsRule: Rule<Deployment> = async (inquiry, { spec }, object) => {
+  const ready = (await selectedPods(inquiry, object.namespace, spec?.selector)).filter(isReady)
+  const blockers: Finding[] = []
+  for (const pod of ready)
+    if (blockers.length < restartsMax) blockers.push(...(await recentRestarts(inquiry, pod, named(core('Pod'), pod))))
+  return waitingFor({ object, reason: 'Restarted', message: 'has pods that are ready now, but have restarted', note: true }, blockers)
 }

@@ -62,7 +62,7 @@ export async function withLinks(
   const links = await linksFrom(inquiry, object, target)
   if (isAsked) for (const text of summaryOf(links)) inquiry.checked(text)
   const broken = links.filter(({ state, link }) => state === 'broken' && (!routesRequests(object) || link.from === 'any'))
-  const cited = found.map((one) => cite(one, broken))
+  const cited = withoutRepeats(found.map((one) => cite(one, broken)))
   const pod = object.group === '' && object.kind === 'Pod' ? (target as Pod) : undefined
   if (!isAsked && !pod) return cited
   const known = flatten(cited).flatMap(({ cites, describes }) => cites ?? describes ?? [])
@@ -117,6 +117,14 @@ function cite(finding: Finding, broken: readonly ResolvedLink[]): Finding {
     return historyKey(link.source) === historyKey(describes.source) ? finding : { ...finding, ...brokenLink(link, finding.stuck ?? false) }
   const blockers = finding.blockers?.map((one) => cite(one, broken))
   return { ...finding, ...(link && { cites: link }), ...(blockers && { blockers }) }
+}
+
+/** Leaves out a note about a workload's link if that link is already described below one of its pods. */
+function withoutRepeats(findings: readonly Finding[]): Finding[] {
+  const nested = flatten(findings.flatMap(({ blockers = [] }) => blockers)).flatMap(({ describes }) => describes ?? [])
+  const isNested = (link: ResolvedLink): boolean =>
+    nested.some((one) => one.field === link.field && one.value === link.value && historyKey(one.source) === historyKey(link.source))
+  return findings.filter(({ note, describes }) => !(note && describes && isNested(describes)))
 }
 
 /** Links that break their source in the same way share one line. */

@@ -21,6 +21,8 @@ const toPort = { by: 'custom', to: [serviceType], effect: 'blocks' } as const
 const isService = (site: Site): boolean => site.beside('port.name') !== 'use-annotation'
 /** A backend with the weight 0 gets no requests. */
 const isWeighted = (site: Site): boolean => site.beside('weight') !== 0
+/** With such backends, the annotations can give one path several conditions. */
+const isOwnBackend = (site: Site): boolean => site.beside('backend.service.port.name') !== 'use-annotation'
 const isRoutedToService = (site: Site): boolean => backendType(site)?.kind === 'Service' && backendType(site)?.group === ''
 const isIssued = ({ object }: Site): boolean =>
   Object.keys(object.metadata.annotations ?? {}).some((key) => /cert-manager|tls-acme/.test(key))
@@ -47,6 +49,15 @@ export const routeLinks: readonly Link[] = [
     consequence: 'it has no certificate for TLS',
   },
   { from: ingress, path: 'spec.rules[].host', by: 'custom', to: [], effect: 'note', resolve: async (site) => uncoveredHost(site) },
+  {
+    from: ingress,
+    path: 'spec.rules[].http.paths[].path',
+    by: 'custom',
+    to: [],
+    effect: 'note',
+    when: isOwnBackend,
+    resolve: async (site) => repeatedPath(site),
+  },
   {
     ...toBackend,
     from: routeKinds,
@@ -126,4 +137,17 @@ function uncoveredHost({ object, source, value }: Site): Resolution[] {
   const other = nearestNames(host, unused)[0]?.name ?? unused[0]
   const problem = `is ${host}, which spec.tls does not list. It has ${other}, for which there is no rule`
   return other ? [resolution(host, source, [], { reason: 'NoCertificate', problem, effect: 'note' })] : []
+}
+
+/** A second entry for the same host, path and type gets no requests. It was probably meant for another path. */
+function repeatedPath({ object, source, value, path, beside }: Site): Resolution[] {
+  const rules = (object as Ingress).spec?.rules ?? []
+  const [ownRule, ownPath] = [Number(path[2]), Number(path[5])]
+  for (const [i, { host, http }] of rules.slice(0, ownRule + 1).entries()) {
+    const j = (http?.paths ?? []).findIndex((one) => one.path === value && one.pathType === beside('pathType'))
+    if (host !== rules[ownRule]?.host || j < 0 || (i === ownRule && j === ownPath)) continue
+    const problem = `is ${value}, which spec.rules[${i}].http.paths[${j}] already has for the same host`
+    return [resolution(String(value), source, [], { reason: 'BrokenLink', problem, effect: 'note' })]
+  }
+  return []
 }

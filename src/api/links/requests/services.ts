@@ -80,6 +80,8 @@ async function selectsNothing(network: Network, service: Service, groups: readon
   return { reason: 'NoMatchingPods', problem: `${value} matches no pod`, effect: blocksIf(isMistake || !network.isPartial), nearest }
 }
 
+const stemOf = (name: string): string => name.replace(/-(service|svc|deployment|deploy|statefulset)$/, '')
+
 /**
  * Whether the Service was probably written for these pods: their workload has its name, or they declare its ports and no other Service
  * leads to those. A headless Service and an ordinary one may share pods, so neither rules out the other.
@@ -88,7 +90,7 @@ async function isMeantFor(network: Network, service: Service, group: PodGroup): 
   const ports = service.spec?.ports ?? []
   // An operator's Deployment can have the name of the Service for the pods that it makes, but then declares other ports.
   const hasOtherPorts = ports.length > 0 && declaredPorts(group.pod).length > 0 && !ports.some((port) => declares(group, port))
-  const isNamesake = group.object.name === service.metadata.name && !hasOtherPorts
+  const isNamesake = stemOf(group.object.name) === stemOf(service.metadata.name) && !hasOtherPorts
   if (isBatch(group) || !(isNamesake || (ports.length > 0 && ports.every((port) => declares(group, port))))) return false
   const targets = ports.map((port) => targetPortOf(group.pod, port))
   const rivals = (await network.servicesOf(group)).filter((other) => isHeadless(other) === isHeadless(service))
