@@ -138,7 +138,7 @@ function explainer(cluster: Cluster, recorder: DiagnosticsRecorder, signal: Abor
     const explained = new Set(
       answers.flatMap(({ blockers = [] }) => flatten(blockers)).map(({ object }) => `${object.kind} ${object.namespace}/${object.name}`),
     )
-    // Of a pod that an answer has, only the log is new.
+    // If an answer of `why` already describes the pod, only its log is added.
     const news = ofPods.flatMap(({ pod: { metadata }, lines: [problem = '', ...log] }) =>
       explained.has(`Pod ${metadata.namespace}/${metadata.name}`)
         ? log.length > 0

@@ -24,7 +24,7 @@ const standIns: ReadonlyMap<string, (site: Site) => object> = new Map([
   ['scheduling.k8s.io/PriorityClass', ({ pod }) => ({ value: pod?.priority ?? 0 })],
 ])
 
-/** It knows the scope of the built-in kinds. */
+/** An empty view, with which isClusterScoped() falls back to the names of the built-in kinds. */
 const noObjects = viewOf([])
 
 /** An object with only a kind and a name. */
@@ -63,7 +63,7 @@ export const isRehearsed = (link: Link): boolean =>
 
 const rehearsed = links.filter(isRehearsed)
 
-/** Those without which the API server refuses a pod come first. */
+/** The objects that a workload's pods need in order to start. Those without which the API server refuses a pod come first. */
 export function needsOf(workload: KubeObject): Need[] {
   const required = referencesIn(workload, rehearsed).filter(({ link, site }) => atSite(link.effect, site) === 'blocks')
   const keys = required.filter(({ link }) => link.by === 'key')

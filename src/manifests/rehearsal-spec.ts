@@ -58,7 +58,7 @@ export interface BrokenLinks {
 }
 
 export interface RehearsalSpec {
-  /** Those of the last release. They are the same in each run. */
+  /** The broken links of the last release. They are the same in each run. */
   readonly links?: BrokenLinks
   /** Turns off the optimizations that skip work, so that tests can show that they do not change the result. */
   readonly takesNoShortcuts?: boolean

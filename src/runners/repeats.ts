@@ -12,7 +12,7 @@ export function withoutRepeats(report: string, earlier: string): string {
     const entry = depthOf(line) === 0 && below.length > 0 ? below : [line, ...below]
     return entry.every((one) => known.has(one.trim()))
   }
-  // Below the second level, a line is the cause of the one above it, which would be left without one.
+  // Only entries of the first two levels are dropped. A deeper line is the cause of its parent, and stays as long as the parent does.
   let isDropping = false
   return lines
     .filter((line, at) => {

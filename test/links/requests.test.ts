@@ -92,7 +92,7 @@ t.test('a selector that matches no pod blocks only if something shows a mistake'
   await expectLinks(t, 'no replicas', [idle, service('web')], ['note ScaledToZero Deployment/web spec.replicas'])
 })
 
-t.test('a selector that catches other pods', async (t) => {
+t.test("a selector that also matches another workload's pods is reported, unless they get no requests or serve them", async (t) => {
   const part = { part: 'shop' }
   const wide = (port = {}) => service('web', { selector: part, ports: [{ port: 80, targetPort: 8080, ...port }] })
   const own = deployment('web', {}, {}, part)
@@ -161,7 +161,7 @@ t.test('a targetPort must lead to a port of the pods', async (t) => {
   await expectLinks(t, 'no declared port', [deployment('web', { ports: [] }), to({ port: 80 })], [])
 })
 
-t.test('Services without pods, and traffic policies', async (t) => {
+t.test('a Service needs matching endpoints or a valid externalName, and a Local traffic policy is a note', async (t) => {
   const manual = service('web', { selector: undefined })
   const endpoints = (name?: string) => objectOf('v1', 'Endpoints', 'web', { subsets: [{ ports: [{ name, port: 1 }] }] })
   await expectLinks(t, 'given endpoints', [manual, endpoints('web')], [])

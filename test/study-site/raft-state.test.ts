@@ -116,7 +116,7 @@ t.test('each design shows its committed commands, and is told what else to expos
   }
 })
 
-t.test('clients are no servers, and other labs have none', async (t) => {
+t.test('clients are not listed as servers, and labs other than Raft list no servers', async (t) => {
   t.strictSame(serverNamesOf(await play('raft-kv', 'three clients', solutionOf('raft-paper'), '')), ['s1', 's2', 's3'])
   const { name } = labs.find((lab) => lab.name === 'paxos').tests[0]
   t.strictSame(serverNamesOf(await play('paxos', name, solutionOf('paxos'), '')), [])

@@ -1,4 +1,6 @@
-/** When a folder is graded, each submission reads only its own files and writes none. TROUPE_OLDEST_NODE and TROUPE_NEWEST_NODE run it too. */
+/**
+ * When a folder is graded, each submission reads only its own files and writes none. TROUPE_OLDEST_NODE and TROUPE_NEWEST_NODE run it too.
+ */
 import { spawnSync } from 'node:child_process'
 import { existsSync, mkdirSync, readFileSync, symlinkSync, writeFileSync } from 'node:fs'
 import { dirname, join } from 'node:path'

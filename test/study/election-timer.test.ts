@@ -1,4 +1,6 @@
-/** The tests of Raft's election timer pass correct designs with other timing, and name their rule. wrong/ has the mistakes that they catch. */
+/**
+ * The tests of Raft's election timer pass correct designs with other timing, and name their rule. wrong/ has the mistakes that they catch.
+ */
 import t from 'tap'
 import { labs } from '../../src/study/labs/catalog.js'
 import { firstFailure, solutionOf } from '../support/labs.js'
@@ -56,7 +58,7 @@ t.test('each lab has 100 points, and each Raft lab checks the timer', async (t) 
 })
 
 for (const [title, code] of Object.entries(correct))
-  t.test(title, { timeout }, async (t) => {
+  t.test(`a correct design passes: ${title}`, { timeout }, async (t) => {
     const failure = await firstFailure(tests, code)
     t.equal(failure && `${failure.test}: ${failure.counterexample?.verdict.message ?? failure.summary}`, undefined)
   })

@@ -1,4 +1,6 @@
-/** The changes and the scoring of the benchmark in test/bench/broken-fields/, which must not give credit for an echo. */
+/**
+ * The changes and the scoring of the benchmark in test/bench/broken-fields/, which must not credit an answer for repeating the question.
+ */
 import t from 'tap'
 import { drawChanges, withChange } from '../bench/broken-fields/changes.js'
 import { newRemarks, scoreAnswer } from '../bench/broken-fields/scoring.js'
@@ -14,7 +16,7 @@ function changed(index, path, from, to) {
 const line = (kind, name, message, ...blockers) => ({ object: { kind, name }, message, blockers })
 const answer = (asked, ...blockers) => ({ asked, explanation: { blockers, checked: ['Service web', 'targetPort 8081'] } }) as never
 
-t.test('a seed gives the same different changes, of every leaf, and each alters its object', async (t) => {
+t.test('changes are repeatable by seed, distinct, cover every leaf, and each alters its object', async (t) => {
   const application = { name: 'shop', objects, surroundings: [] }
   const changes = drawChanges(application, '1', 120)
   t.strictSame(drawChanges(application, '1', 10), changes.slice(0, 10))

@@ -164,7 +164,7 @@ await playTests(t, process.env.TROUPE_SEED ?? '1', {
     t.match(await s.why(api.deployments, 'all'), 'No problem was found')
   },
 
-  async 'an owner that exists, but is not the one that the reference leads to'(t, given) {
+  async 'why says whether the owner of a garbage-collected object was in another namespace, misnamed or gone'(t, given) {
     const [s, other] = [await inNamespace(given), await inNamespace(given)]
     const ownedBy = ({ apiVersion, kind, metadata: { name, uid } }, wrong = {}) => [{ apiVersion, kind, name, uid, ...wrong }]
     const [foreign, own, gone] = [await other.create(api.configMaps, {}), await s.create(api.configMaps, {}), await createSettings(s)]

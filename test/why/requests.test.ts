@@ -56,7 +56,7 @@ await playTests(
       await s.remove(api.deployments, 'api')
     },
 
-    async 'a client'(t, given) {
+    async 'a wrong port, selector or host name is reported for the client that uses it'(t, given) {
       const { s, expect, change } = await shop(t, given)
       await expect('deploy/api', '', /Checked: .*Service web/)
       await expect('svc/web', '')
@@ -83,7 +83,7 @@ await playTests(
       await expect('deploy/api', 'Deployment:UnknownHost', 'Note:')
     },
 
-    async 'a traffic policy'(t, given) {
+    async 'internalTrafficPolicy Local blocks a client on a node without an endpoint'(t, given) {
       const { s, expect, change } = await shop(t, given)
       await change({ internalTrafficPolicy: 'Local' })
       await expect('deploy/api', 'stuck Deployment:NoLocalEndpoint', "no ready pod on the client's node node-2")
@@ -99,7 +99,7 @@ await playTests(
       await expect('svc/web', '')
     },
 
-    async 'a NetworkPolicy'(t, given) {
+    async 'a NetworkPolicy that denies a request is reported for the Service, the client and itself'(t, given) {
       const { s, expect } = await shop(t, given)
       const allow = (app: string, number: number) => ({
         spec: {
@@ -133,7 +133,7 @@ await playTests(
       t.match(await s.why(api.ingresses, 'x'), /routes to Service web\n.*targetPort 8081\/TCP, but its pods declare only 8080/)
     },
 
-    async 'a route'(t, given) {
+    async 'an HTTPRoute reports a missing Gateway, GatewayClass or Service, and a backend without pods'(t, given) {
       const schema = { openAPIV3Schema: { type: 'object', 'x-kubernetes-preserve-unknown-fields': true } }
       const [routes, gateways, classes] = [
         api.resourceType(`${group}/v1`, 'httproutes', 'HTTPRoute', true),

@@ -84,7 +84,9 @@ interface Tree extends Pick<Blocker, 'object' | 'reason' | 'message'> {
   readonly blockers?: readonly Tree[]
 }
 
-/** Groups the pods whose blockers differ only in the pod's name and address. Any other blocker is a group of its own, unless it is repeated. */
+/**
+ * Groups the pods whose blockers differ only in the pod's name and address. Any other blocker is a group of its own, unless it is repeated.
+ */
 export function alike<T extends Tree>(blockers: readonly T[]): T[][] {
   const shapeOf = ({ object, reason, message, stuck = false, blockers: next = [] }: Tree, pod: string | undefined): unknown[] => [
     [object.kind, object.namespace, object.kind === 'Pod' && object.name === pod ? '' : object.name],

@@ -1,6 +1,6 @@
 /** The limit on a component's message. */
 
-/** The most that a condition's message can have. */
+/** The maximum length of a condition's message in Kubernetes. */
 const messageLengthMax = 32_768
 
 /** A longer message keeps both ends, because a wrapped error has its cause last. */

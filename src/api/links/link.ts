@@ -14,7 +14,7 @@ export interface LinkView {
   list<T extends ApiObject>(type: Type, namespace: string, purpose?: 'hint'): Promise<readonly T[] | undefined>
   /** The kinds that exist. Without it, no reference is blamed for its kind. */
   types?(): readonly (Type & { readonly namespaced: boolean })[]
-  /** Set for manifests, which other objects may join in a cluster. The rows in requests/ then block only if they show a mistake. */
+  /** Set if the cluster may have more objects, as for manifests. Links in requests/ then block only on evidence of a mistake. */
   readonly isPartial?: boolean
 }
 
@@ -74,7 +74,7 @@ export interface MemberLink extends ToObjects {
   readonly by: 'key' | 'port'
   /** The field with the target's name, as `Site.beside` takes it. */
   readonly of: string
-  /** Undefined if any member will do. */
+  /** The target's keys or ports. Undefined if any value is valid. */
   members(target: never, site: Site): readonly Member[] | undefined
 }
 
@@ -85,7 +85,7 @@ export interface PartLink extends LinkBase {
   readonly noun: string
   /** Continues 'which', for a part that is missing. Default: 'is not declared'. */
   readonly lack?: string
-  /** Undefined if they cannot be known. */
+  /** The parts that exist. Undefined if they cannot be known. */
   parts(site: Site, view: LinkView): readonly Member[] | undefined | Promise<readonly Member[] | undefined>
   /** The parts that the field names. Default: its value. */
   named?(site: Site): readonly Member[]

@@ -18,7 +18,9 @@ export async function linksFrom(view: LinkView, type: Type, object: ApiObject, r
   return found
 }
 
-/** The links that lead to an object, or that name it although it is missing. Owner references are found only if the view lists its kinds. */
+/**
+ * The links that lead to an object, or that name it although it is missing. Owner references are found only if the view lists its kinds.
+ */
 export async function linksTo(view: LinkView, target: ObjectName): Promise<ResolvedLink[]> {
   const isTarget = (one: ObjectName): boolean =>
     keyOfType(one) === keyOfType(target) && one.namespace === target.namespace && one.name === target.name
@@ -54,7 +56,7 @@ export function describeLink(link: ResolvedLink): string {
   return `${field} ${problem}${consequenceOf(link)}${nearest.length > 0 ? ` (${nearest.map(({ text }) => text).join('; ')})` : ''}`
 }
 
-/** Such as ', so its pods cannot start'. Empty if this occurrence is harmless, while the row's consequence describes a failure. */
+/** Such as ', so its pods cannot start'. Empty unless this occurrence blocks, or has the fixed effect of its row in the table. */
 export const consequenceOf = ({ link, effect }: ResolvedLink): string =>
   link.consequence && (effect === 'blocks' || link.effect === effect) ? `, so ${link.consequence}` : ''
 

@@ -57,7 +57,7 @@ export function answerLines(answers: readonly Explanation[]): string[] {
   const telling = answers.filter(({ blockers = [] }) => blockers.length > 0)
   const spansNamespaces = new Set(telling.map(({ object }) => object.namespace)).size > 1
   let heading = ''
-  // Otherwise one answer says what was checked.
+  // If no answer has a blocker, the first is shown, because it lists what was checked.
   for (const answer of telling.length > 0 ? telling : answers.slice(0, 1)) {
     const roots = flatten(answer.blockers ?? []).filter(({ blockers }) => blockers.length === 0)
     const causes = roots.map(causeOf)

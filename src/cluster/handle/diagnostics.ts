@@ -30,7 +30,7 @@ const logsMax = 3
 const answersMax = 20
 const timeoutMs = 3_000
 
-/** A line with a message is a function, because the lines before it decide whether that is repeated. */
+/** A line that quotes a message is a function, so that `once` can shorten the message if an earlier line has it. */
 type Line = string | ((once: Once) => string)
 type Lines = (signal: AbortSignal) => Promise<Line[]>
 
@@ -92,8 +92,8 @@ async function askAboutCluster(connection: Connection): Promise<Answers> {
 }
 
 /**
- * What `why` says about the objects, and the note. Then the first one's status, the pods that it selects, and recent events of it and of the objects
- * named after it.
+ * What `why` says about the objects, followed by `note`. Then the first one's status, the pods that it selects, and recent events of it
+ * and of the objects named after it.
  */
 export function describeObjects(
   connection: Connection,
@@ -206,7 +206,7 @@ function stateKey(pod: Pod): string {
   return exactJson([metadata.namespace, status?.phase, Boolean(metadata.deletionTimestamp), message, containers])
 }
 
-/** Equal only for such pods of one controller, since others may run another program. */
+/** Like stateKey(), but equal only for pods of one controller, since others may run another program. */
 const replicaKey = (pod: Pod): string => `${controllerOf(pod)?.uid ?? pod.metadata.uid} ${stateKey(pod)}`
 
 const andMore = (count: number): string => (count > 1 ? ` and ${count - 1} more` : '')
@@ -248,7 +248,7 @@ function eventLines(items: readonly Event[]): Line[] {
   }
   const latestFirst = items.toSorted((a, b) => Number(b.metadata.resourceVersion) - Number(a.metadata.resourceVersion))
   const groups = [...grouped(latestFirst, keyOf).values()].reverse()
-  // A long section loses its first lines.
+  // A long section loses its first lines, so warnings are moved to the end.
   if (groups.length > linesMax) groups.sort((a, b) => Number(a[0]?.type !== 'Normal') - Number(b[0]?.type !== 'Normal'))
   return groups.map((same) => (once) => {
     const { type, reason, involvedObject, message = '' } = same[0] as Event

@@ -8,7 +8,7 @@ import type { Unstructured } from './kinds.js'
 import { listAll } from './list-watch.js'
 
 export interface Suspects {
-  /** Their status shows that they have not got where they should. Owners come before what they own. */
+  /** Objects that are not ready, complete or bound, or are being deleted. One whose controller is listed is left out. */
   readonly unfinished: readonly Unstructured[]
   /** Their status shows nothing, but a link of theirs may be broken. The Services with a ready endpoint come last. */
   readonly quiet: readonly Unstructured[]

@@ -65,7 +65,9 @@ async function isMisspelled({ mapper }: Connection, ref: AnyRef, signal: AbortSi
   return (await mapper.byName(`${ref.kind}.${group}`, signal).catch(unlessMissing)) !== undefined
 }
 
-/** Turns a timeout into a 'WaitTimeout' that explains the object, and any `others` that hold up the wait. Returns other errors unchanged. */
+/**
+ * Turns a timeout into a 'WaitTimeout' that explains the object, and any `others` that hold up the wait. Returns other errors unchanged.
+ */
 export async function explainTimeout(
   connection: Connection,
   error: unknown,

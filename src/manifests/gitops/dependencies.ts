@@ -18,7 +18,7 @@ const namespacedKinds = [
   ...['policy/PodDisruptionBudget', 'autoscaling/HorizontalPodAutoscaler'],
 ]
 
-/** Each permits requests in its namespace, whichever application has it. */
+/** Whether the object can permit requests in its namespace, including those of other applications. */
 export const permitsRequests = (object: KubeObject): boolean =>
   isKind(object, 'networking.k8s.io/NetworkPolicy', 'gateway.networking.k8s.io/ReferenceGrant')
 

@@ -149,7 +149,7 @@ const platforms: readonly (readonly [RegExp, readonly string[]])[] = [
 
 const isMisspelledKey = (key: string): boolean => !standardKeys.includes(key) && standardKeys.some((one) => isMisspelling(key, one))
 
-/** A mistake in one of Kubernetes' own labels is not assumed away. */
+/** Whether a real node could have this label. No node is assumed for a misspelled well-known key or an impossible platform. */
 const canExist = (key: string, value: string): boolean =>
   !isMisspelledKey(key) && platforms.every(([pattern, values]) => !pattern.test(key) || values.includes(value))
 

@@ -19,9 +19,9 @@ import { contradictionOf, type Evidence } from './contradictions.js'
 import { asWritten, type Entry, isExported } from './entries.js'
 import { existsAlready } from './gitops.js'
 
-/** The broken links of one object that a message lists. */
+/** The maximum number of one object's broken links that a message lists. */
 const listedMax = 5
-/** The links of these kinds have the rule `selects-nothing`, which ids of accepted findings contain. */
+/** Broken links of these kinds keep the rule name `selects-nothing`, because users' ids of accepted findings contain it. */
 const selectingKinds = ['Service', 'policy/PodDisruptionBudget', 'autoscaling/HorizontalPodAutoscaler']
 
 export interface LinkedInput {
@@ -109,7 +109,7 @@ function verdictOn(link: ResolvedLink, evidence: Evidence): 'mistake' | 'doubt' 
   }
 }
 
-/** A Service with a loosely similar name is another one, unless it has the port that the link asks for. */
+/** Whether a nearest candidate could be the intended target. A similarly named Service must have the port that the link asks for. */
 function couldTakeItsPlace({ source, path, wanted, nearest = [] }: ResolvedLink, { objects }: Evidence): boolean {
   const find = (name: ObjectName): KubeObject | undefined => objects.find((one) => identityOf(one) === identityOf(stubOf(name)))
   const given = valueAt(find(source), ...path.slice(0, -1), 'port')

@@ -12,7 +12,7 @@ import { exportedLab, summaryOf } from '../labs/lab-file.js'
 import type { Job, JobResult } from './grader.js'
 import { isPath, readLesson } from './lesson-files.js'
 
-/** Tell the watchdog how the job goes on. */
+/** Callbacks that report the job's progress to the watchdog. */
 export interface Counters {
   turn(): void
   runs(count: number): void

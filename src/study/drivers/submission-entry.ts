@@ -28,7 +28,7 @@ const counters: Counters = {
   },
 }
 
-/** A thread can be started without the permission model. */
+/** Threads are forbidden, because a worker thread could run outside the permission model. */
 function forbidThreads(): void {
   function refuse(): never {
     throw new Error('A submission cannot start a thread')

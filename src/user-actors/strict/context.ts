@@ -40,7 +40,7 @@ const refusalIn =
     throw error
   }
 
-/** A teacher's lab may have removed members, or added its own. */
+/** Wraps the context's members in checks. A teacher's lab may have removed some members, or added its own. */
 function strictContext(context: ActorContext, refuse: Refuse): ActorContext {
   const { storage, random, log } = context
   const members = {

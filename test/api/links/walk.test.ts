@@ -103,7 +103,7 @@ t.test("a probe's undeclared port blocks if another probe requests the same path
   t.match(await problems(probed('/health', { startupProbe: { tcpSocket: { port: 79 } } })), [/^note: /, /^note: /], 'two probes agree')
 })
 
-t.test("without such a sign, a probe's port blocks only if it is an unknown name", async (t) => {
+t.test("without a contradicting probe, a probe's port blocks only if it is an unknown name", async (t) => {
   const probing = (port: unknown, ports: Loose[], probe = 'readinessProbe') => ({ ports, [probe]: { httpGet: { port } } })
   const http = [{ name: 'http', containerPort: 8080 }]
   const beside = (container: Loose) => pod({}, { containers: [container, { ports: [{ name: 'admin', containerPort: 9000 }] }] })
@@ -212,7 +212,7 @@ t.test('a selector for a node by its name is not offered an unrelated node', asy
   t.match((await problems(pinned, named('canary'), named('storage-b')))[0], /Node storage-b has/)
 })
 
-t.test('beside a cause, a guess has a heading of its own', async (t) => {
+t.test('a note beside a cause is printed under its own heading', async (t) => {
   const name = { group: '', kind: 'Service', namespace: 'a', name: 'web' }
   const blocker = (message: string, more: Loose) => ({ object: name, reason: 'BrokenLink', message, blockers: [], ...more })
   const blockers = [blocker('may be wrong', { stuck: false, note: true }), blocker('is wrong', { stuck: true })]

@@ -1,6 +1,6 @@
 /**
- * The part of the benchmark that needs its own network. It observes the changes of one application on a live cluster, and saves the results.
- * Its arguments are the application's group folder, its name, and the options as JSON.
+ * The part of the benchmark that needs its own network. It observes the changes of one application on a live cluster, and saves the
+ * results. Its arguments are the application's group folder, its name, and the options as JSON.
  */
 import { applicationsIn } from './applications.js'
 import { describeChange, withChange } from './changes.js'

@@ -45,7 +45,7 @@ t.test('a finding has the line of the field and the nearest name', async (t) => 
   t.equal((await check(input, { accepted: [{ id, reason: 'known' }] })).outcome, 'passed')
 })
 
-t.test('each step of a request', async (t) => {
+t.test('a wrong Ingress port, selector, targetPort or NetworkPolicy port is a finding', async (t) => {
   const policy = { podSelector: { matchLabels: { app: 'closed' } }, ingress: [{ ports: [{ port: 80 }] }] }
   const { found } = await check([
     ...[...app('fine'), ingress('fine', 'fine'), ingress('wrong-port', 'fine', 8080)],
@@ -105,7 +105,7 @@ t.test('a mistake that keeps pods from starting is not assumed away, and is repo
   )
 })
 
-t.test('an unused object that would serve shows a mistake, whatever its name', async (t) => {
+t.test('a missing object is a finding if an unused one could replace it, whatever its name', async (t) => {
   const mounting = (claimName) => ({ pod: { volumes: [{ name: 'v', persistentVolumeClaim: { claimName } }] } })
   const reading = (name, key) => ({ container: { env: [{ name: 'A', valueFrom: { configMapKeyRef: { name, key } } }] } })
   const input = [
@@ -127,7 +127,7 @@ t.test('a missing object is a mistake if more workloads need one whose name it m
   t.same((await check(users('database', 'databsae'))).found, [], 'either could be the right one')
 })
 
-t.test('an upgrade is checked as it ends', async (t) => {
+t.test('links are checked in the state after an upgrade', async (t) => {
   const [broken, working] = [80, 81].map((port) => [
     ...app('shop', { ports: [{ port, targetPort: 'http' }] }),
     ingress('front', 'shop', 81),

@@ -46,7 +46,7 @@ export const rules: Rules = {
 
 /**
  * These apply only to the object in question, because what they find does not hold up an object that waits for it. A
- * kind with an empty list has only its links.
+ * kind with an empty list skips the fallback rule, but its links are still checked.
  */
 export const ownRules: Rules = {
   '/Endpoints': [endpointsRule],

@@ -17,7 +17,7 @@ import { core, type Finding, type Inquiry, isActive, listed, named, type Rule, s
 /** The oldest pods are the likeliest to have old values. */
 const podsMax = 20
 
-/** A container's copy of a source. */
+/** Data that a container read from a ConfigMap or Secret when it started, and that is not updated afterwards. */
 interface Copy {
   readonly container: string
   /** Undefined for all keys. */

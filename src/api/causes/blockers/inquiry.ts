@@ -64,7 +64,7 @@ export interface Finding extends Pick<Blocker, 'object' | 'reason' | 'message' |
 }
 
 export interface Inquiry extends ClusterView {
-  /** It counts only for the object in question. */
+  /** Records what was checked. It does nothing while another object than the one asked about is being followed. */
   readonly checked: (what: string) => void
   /** What another object waits for. */
   follow(type: Type, object: ApiObject): Promise<Finding[]>

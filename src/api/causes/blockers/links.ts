@@ -18,7 +18,7 @@ const reasonOf = ({ reason, link }: ResolvedLink): string => reason ?? link.reas
 const lacksObject = ({ link, nearest = [] }: ResolvedLink): boolean =>
   (link.by === 'name' || link.by === 'uid') && !nearest.some(({ differs }) => differs === 'uid')
 
-/** What the link's target lacks, if the link has a single target. */
+/** A finding about the link's target: it is missing, or lacks the key or port. Undefined for other links, such as selectors. */
 function lackOf(link: ResolvedLink): Finding | undefined {
   const { wanted: object, value } = link
   if (lacksObject(link)) return { ...missing(object), cites: link }
@@ -37,7 +37,7 @@ export function brokenLink(link: ResolvedLink, stuck: boolean = link.effect === 
   return { ...finding, message: `has a broken reference${consequenceOf(link)}`, blockers: [stuck ? lack : { ...lack, stuck, awaits: [] }] }
 }
 
-/** What the objects that the link names wait for, or what they lack. */
+/** For a broken link, what is missing. For a working link by name, what its target waits for. */
 export async function followLink(inquiry: Inquiry, link: ResolvedLink): Promise<Finding[]> {
   if (link.state === 'broken') return [lackOf(link) ?? brokenLink(link)]
   return link.state === 'ok' && link.link.by === 'name' ? followName(inquiry, link.wanted) : []
@@ -103,7 +103,7 @@ function isSameFault(a: ResolvedLink, b: ResolvedLink): boolean {
   return a.link === b.link && a.source.namespace === b.source.namespace
 }
 
-/** A workload's link replaces that of its pod, because the workload is what the user edits. */
+/** Attaches the matching broken link to a finding and its blockers. A workload's link replaces its pod's, as users edit the workload. */
 function cite(finding: Finding, broken: readonly ResolvedLink[]): Finding {
   const { cites, describes, object, reason } = finding
   const earlier = cites ?? describes

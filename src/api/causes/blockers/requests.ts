@@ -40,7 +40,7 @@ export function requestFinding(link: ResolvedLink, stuck: boolean = link.effect 
 const faultKey = ({ fault, source, path, reason, value }: ResolvedLink): string =>
   JSON.stringify([historyKey(fault?.object ?? source), fault?.path ?? path, reason, fault?.object.kind === 'NetworkPolicy' || value])
 
-/** The broken links, with one for each field to correct. A certain one is preferred. */
+/** The broken links, with one for each field to correct. One with the effect `blocks` is preferred. */
 function distinct(links: readonly ResolvedLink[]): ResolvedLink[] {
   const byFault = new Map<string, ResolvedLink>()
   for (const link of links.filter(isReportable).sort((a, b) => Number(b.effect === 'blocks') - Number(a.effect === 'blocks')))
@@ -50,7 +50,7 @@ function distinct(links: readonly ResolvedLink[]): ResolvedLink[] {
 
 const asNote = (finding: Finding): Finding => ({ ...finding, stuck: false, note: true, blockers: (finding.blockers ?? []).map(asNote) })
 
-/** A link to a Service is itself checked for these, with its own client. */
+/** Whether the problem depends on who sends the request. Each link to a Service is checked for such problems with its own client. */
 const dependsOnClient = ({ reason }: ResolvedLink): boolean => reason === 'Isolated' || reason === 'NoLocalEndpoint'
 
 /** What is wrong with a Service that a link leads to, as far as it concerns the link's port. */
@@ -151,7 +151,7 @@ export const serviceRequestsRule: Rule<Service> = async (inquiry, service, objec
   return distinct([...own, ...incoming]).map((link) => requestFinding(link, link.effect === 'blocks' && isAtService(link)))
 }
 
-/** The known requests that the policy keeps from their pods. */
+/** Reports the requests of routes, Services and workloads that this policy denies. */
 export const networkPolicyRule: Rule<NetworkPolicy> = async (inquiry, _, object) => {
   const links = (await brokenRequests(inquiry, object.namespace)).filter(({ fault }) => fault && isSame(fault.object, object))
   return distinct(links).map((link) => requestFinding(link))

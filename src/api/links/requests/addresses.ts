@@ -33,12 +33,12 @@ export const defaultPorts: ReadonlyMap<string, number> = new Map([
   ['nats', 4222],
   ['mqtt', 1883],
 ])
-/** After other schemes, such as s3 and file, comes no host name unless a port follows. */
+/** Network schemes besides those in `defaultPorts`. With any other, such as s3 or file, a URL counts only if it has a port. */
 const networkScheme = /^(grpcs?|tcp|udp|dns|rediss|amqps|ldaps?|smtps?|bolt|neo4j|sqlserver|memcached?|clickhouse|kafka)$/
 
 const hostKey = /(host|hostname|addr|address|addresse|endpoint)s?$/
 const vagueKey = /(server|url|uri|dsn|broker|node|seed|peer|service|svc|upstream|backend|target|connect|connection|master|leader)s?$/
-/** These name the pod itself, are seen only by browsers, or are no addresses. */
+/** Keys whose values are the pod's own address, an address for browsers, or not an address at all. */
 const ignoredKey =
   /noproxy|allowed|trusted|cors|origins?$|v(irtual)?host|listen(?!er)|bind(?!ing)|advertise|public|external|redirect|callback|issuer|audience|image$|^host(name)?$/
 const credentialKey = /(password|passwd|pass|pwd|token|secret|key|credentials?|auth)$/
@@ -60,7 +60,7 @@ export function addressesIn(key: string, value: string): Address[] {
 
 const withPortSure = (address: Address, isSure: boolean): Address => (isSure && address.port ? { ...address, isSure } : address)
 
-/** A URL, a connection string or a list of addresses. A name without a port counts only if `isBareName`, or if it is a Service's. */
+/** A URL, a connection string or a list of addresses. A name without a port counts only if `isBareName`, or if it has `.svc`. */
 function inWord(word: string, isBareName: boolean): Address[] {
   if (word.length > wordLengthMax) return []
   if (word.includes('://')) return word.split(/[,;](?=(?:[\w.-]{1,100}=)?[a-z][\w+.:-]{0,40}:\/\/)/i).flatMap(inUrl)

@@ -156,7 +156,7 @@ async function obstacleAtAll(
   return obstacles[0]
 }
 
-/** Several workloads can import all keys of one ConfigMap, and each use only some. */
+/** Whether the address comes from a ConfigMap that several workloads import with envFrom. This client may then not use that key. */
 async function isShared(network: Network, client: PodGroup, { setting: { origin, path } }: Mention): Promise<boolean> {
   if (!origin || !path.includes('envFrom')) return false
   const groups = (await network.groups(client.object.namespace, 'hint')) ?? []

@@ -68,7 +68,7 @@ export async function obstacleTo(
   return { reason: 'Isolated', problem: text, effect: blocksIf(isCertain), fault, nearest }
 }
 
-/** The policies of network plugins can allow more, and are not evaluated. */
+/** Whether there are Cilium, Calico or admin network policies. They are not evaluated, and may allow what a NetworkPolicy denies. */
 async function hasPluginPolicies({ view }: Network, namespace: string): Promise<boolean> {
   for (const [key, scope] of [
     ['cilium.io/CiliumNetworkPolicy', namespace],

@@ -26,7 +26,7 @@ export interface Reading {
 
 const fullEnding = 'svc.cluster.local'
 
-/** In the order of a pod's search domains. */
+/** The Services that `host` could name for a pod in the namespace `home`, in the order of the pod's DNS search domains. */
 export function readingsOf(host: string, home: string): Reading[] {
   const labels = host.replace(/\.$/, '').split('.')
   const reading = (pod: string | undefined, name = '', namespace = home, isInternal = true): Reading[] =>
@@ -95,7 +95,7 @@ export async function unknownHost(network: Network, client: PodGroup, mention: M
 
 const isSlip = (wanted: string, name: string): boolean => wanted !== name && distance(wanted, name) <= 2
 
-/** Whether no workload beside the Service names it. */
+/** Whether no workload in the Service's namespace has its host name in a setting. The Service's own pods do not count. */
 async function isUnused(network: Network, service: Service): Promise<boolean> {
   const name = nameOf(serviceType, service)
   const used = await network.cached(`named ${name.namespace}`, async () => {
@@ -140,7 +140,7 @@ export async function unknownPod(network: Network, service: Service, pod: string
     return unknown(`${objectText(name, home)} is not headless, so its pods may have no names`, false, {
       fault: { object: name, path: ['spec', 'clusterIP'] },
     })
-  // A list of peers often has more than there are.
+  // A list of peers often names more pods than there are replicas, so this is only a note.
   const index = Number(pod.slice(stem.length + 1)) - (ordinals?.start ?? 0)
   if (index < 0 || index >= replicas) return unknown(`${set} has no pod ${pod}: its spec.replicas is ${replicas}`, false)
   const own = sets.filter((one) => one.running.length > 0 && one.pod.metadata.name === pod)

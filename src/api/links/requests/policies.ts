@@ -86,7 +86,7 @@ export function admitsPeer({ peers }: PolicyRule, crossing: Crossing): boolean {
   )
 }
 
-/** Of a Namespace that is not known, only the label with its name is. */
+/** If the Namespace object is not known, only the selector's requirements on the namespace's name label are checked. */
 export function admitsNamespace(
   { namespaceSelector }: NetworkPolicyPeer,
   { subject, namespaces }: Crossing,
@@ -102,7 +102,7 @@ export function admitsNamespace(
 const addressesOf = (groups: readonly PodGroup[]): string[] =>
   groups.flatMap(({ running }) => running).flatMap(({ status }) => status?.podIPs?.map(({ ip }) => ip) ?? [])
 
-/** Without known addresses, it asks whether the block has any that a cluster could use. */
+/** Whether the block contains one of the `known` addresses or, if there are none, overlaps a usual range of pod addresses. */
 function mayContain({ cidr, except }: IPBlock, known: readonly string[]): boolean {
   const block = parseCidr(cidr)
   if (!block) return true

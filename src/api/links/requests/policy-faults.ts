@@ -67,7 +67,7 @@ const isForDns = ({ ports }: PolicyRule): boolean => ports.length > 0 && ports.e
 
 const selectorText = (selector: LabelSelector | undefined): string => formatLabelQuery(queryOf(selector ?? {}))
 
-/** The fields of a policy of which each alone keeps one of its rules from admitting the request. */
+/** For each rule that fails only one test (pod selector, policy type, port or peer), the fields that make it deny the request. */
 async function suspectsIn(network: Network, policy: NetworkPolicy, crossing: Crossing, isGuess: boolean): Promise<Suspect[]> {
   const { type, subject } = crossing
   const [isSelected, isRestricted] = [matchesPod(policy.spec?.podSelector, subject), restricts(policy, type)]

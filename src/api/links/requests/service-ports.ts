@@ -55,7 +55,7 @@ async function unknownName(network: Network, site: Site, port: ServicePort, back
   const nearest: Candidate[] = similar
     ? [{ object, differs: 'member', text: `the nearest is ${similar.name}`, isClose: similar.isClose }]
     : []
-  // Charts often leave a port in the Service for a feature that is switched off. Then each port of the pods is reached by another.
+  // Charts often keep a Service port for a disabled feature. In that case, other Service ports already reach all ports of the pods.
   let hasSpare = (site.object as Service).spec?.ports?.length === 1 || names.includes(String(port.targetPort))
   for (const { group, containerPort } of declared) hasSpare ||= !(await isReached(network, group, containerPort))
   const isMistake = similar?.isClose === true || (hasSpare && !backends.some(asksForInjection))
@@ -80,7 +80,7 @@ async function undeclared(network: Network, site: Site, port: ServicePort, backe
   const probed = backends.flatMap(probesIn).flatMap((probe) => portOfProbe(probe) ?? [])
   const isMentioned = backends.some((group) => mentions(group, target))
   if (protocolOf(port) === 'TCP' && probed.includes(target)) return undefined
-  // Many programs are probed on a port of their own, which is too common to note for manifests.
+  // Many programs have a separate port for probes. So in manifests, only a probe on the Service's own port number is suspect.
   const isSuspect = !isMentioned && (network.isPartial ? probed.includes(port.port) : probed.length > 0)
   if (declared.length === 0 && !isSuspect) return undefined
   let isCertain = !isMentioned && !isHeadless(site.object as Service)
@@ -93,7 +93,9 @@ async function undeclared(network: Network, site: Site, port: ServicePort, backe
 
 const probesIn = ({ pod }: PodGroup): Probe[] => (pod.spec?.containers ?? []).flatMap(probesOf)
 
-/** Whether a probe or a setting shows that the pods listen on a port which no Service reaches, and which is not there only for the probe. */
+/**
+ * Whether a probe or a setting shows that the pods listen on a port which no Service reaches, and which is not there only for the probe.
+ */
 async function hasMeantPort(network: Network, group: PodGroup, port: ServicePort): Promise<boolean> {
   // A container that declares no port, such as a proxy, may be the one that listens on the targetPort.
   if (group.pod.spec?.containers.some(({ ports }) => !ports?.length)) return false
@@ -120,7 +122,7 @@ async function foreignPods(network: Network, site: Site, port: ServicePort, back
   const lasting = foreign.filter((group) => !isBatch(group) && !(network.isPartial && group.pod.spec?.restartPolicy === 'Never'))
   const shown = network.isPartial ? lasting : foreign
   if (shown.length === 0) return undefined
-  // It is certain for another program, which is reached on a port of its own through a Service of its own.
+  // The match is surely a mistake if those pods run other images, and another Service leads to a port that they declare.
   let isCertain = false
   for (const group of lasting.filter((one) => !imagesOf(one).some((image) => meant.flatMap(imagesOf).includes(image))))
     for (const other of await network.servicesOf(group))

@@ -96,7 +96,7 @@ async function variablesAt(site: Site, view: LinkView): Promise<string[] | undef
 /** The kubelet adds these for each Service. */
 const serviceVariable = /_SERVICE_(HOST|PORT)|_PORT_\d+_(TCP|UDP|SCTP)/
 
-/** A shell has the same syntax for a command's output, so only names in capitals count. `$$` is an escaped dollar sign. */
+/** The names in `$(NAME)` references. Only capitals count, because `$(date)` may be shell syntax. `$$` is an escaped dollar sign. */
 const variablesIn = ({ value }: Site): string[] => [
   ...new Set(
     [...String(value).matchAll(/\$\$|\$\(([A-Z_][A-Z\d_]*)\)/g)].flatMap(([, name]) => (name && !serviceVariable.test(name) ? name : [])),

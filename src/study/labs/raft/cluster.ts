@@ -112,7 +112,7 @@ export class Cluster {
       )
   }
 
-  /** Loses a server's messages, but not the copies of its old ones. */
+  /** Drops a server's new messages. repeat() can still send copies of its old ones. */
   mute(name: string, when: Muting): Promise<void> {
     return this.#inspect(name, 'grader-mute', when)
   }

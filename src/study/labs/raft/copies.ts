@@ -1,4 +1,4 @@
-/** Keeps some of a server's messages, so that a scenario can have the network repeat them, and loses others. It does not read their content. */
+/** Records a server's outgoing messages so that a scenario can repeat them, and drops them while it is muted. It ignores their content. */
 import type { ActorContext } from '../../../user-actors/types.js'
 
 export interface Copy {
@@ -54,7 +54,7 @@ export class Outbox {
     this.#beforeLeading = this.copies.latest
   }
 
-  /** Loses the student's messages to others. */
+  /** Drops the messages that the student's code sends to other actors, from `when` on. */
   mute(when: Muting): void {
     this.#muting = when
   }

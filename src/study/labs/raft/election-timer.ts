@@ -6,13 +6,13 @@ import { violation } from '../violation.js'
 import { type Cluster, commonLeader, type Obstacle, type Status, without } from './cluster.js'
 import type { Copy } from './copies.js'
 
-/** Shorter than any election timeout that the page allows. */
+/** Shorter than any election timeout that the lab's instructions allow. */
 const repeatMs = 45
 const pollMs = 50
-/** The page allows no longer timeout, but a design may poll its deadline. */
+/** The longest election timeout that the lab's instructions allow, plus a margin for solutions that poll their deadline. */
 const timeoutMsMax = 1_500
 
-/** A granted vote postpones the next election by more than this, because the page allows no timeout below 50 ms. */
+/** A voter that wins sooner than this after its candidate did not restart its timer: the lab allows no timeout below 50 ms. */
 const hastyMs = 60
 const rule = 'Election timer'
 
@@ -85,8 +85,8 @@ export async function outdatedCandidate(cluster: Cluster, commit: (group: readon
 }
 
 /**
- * s1 can win only with the vote of s2, and falls silent when it has. s2 can then win with the vote of s3, which needs `speedOfS3` far below 1. In some
- * seeds, s2 was about to time out when it voted.
+ * Checks that granting a vote restarts the timer. s1 can win only with the vote of s2, and is muted once it leads. s2 can then win with
+ * the vote of s3, whose clock must be slow (`speedOfS3` far below 1). In some seeds, s2 was about to time out when it voted.
  */
 export async function grantedVote(cluster: Cluster): Promise<void> {
   await cluster.system.partition('s1', 's3')

@@ -1,4 +1,6 @@
-/** Finds Raft's variables in what a student's server exposes and stores. Students choose their own names and shapes, so any may be absent. */
+/**
+ * Finds Raft's variables in what a student's server exposes and stores. Students choose their own names and shapes, so any may be absent.
+ */
 import { isRecord } from '../../../base/records.js'
 import { formatValue } from '../../../trace/value.js'
 

@@ -1,4 +1,7 @@
-/** Markdown as Preact elements. No HTML is ever parsed: tags show as text, images as their description, and only links to the web or this site are links. */
+/**
+ * Markdown as Preact elements. No HTML is ever parsed: tags show as text, images as their description, and only links to the web or this
+ * site are links.
+ */
 import { lexer, type MarkedToken, type Token, type Tokens } from 'marked'
 import type { ComponentChildren } from 'preact'
 import { useMemo } from 'preact/hooks'

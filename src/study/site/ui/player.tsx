@@ -20,7 +20,7 @@ interface Props {
 export function Player({ session, isWide }: Props & { isWide: boolean }) {
   const { run, runCode, warning } = session.state.value
   const root = useRef<HTMLElement>(null)
-  // Another test has no run at first, and the layout must not jump meanwhile.
+  // After a switch to another test there is briefly no run. Remembering the ring keeps the layout from jumping.
   const hasRing = useRef(false)
   if (run) hasRing.current = serverNamesOf(run).length > 0
   const hadFocus = root.current?.contains(document.activeElement)

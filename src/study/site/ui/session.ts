@@ -160,7 +160,9 @@ export class Session {
     this.#move((steps) => scheduleOf([...steps.slice(0, -1), choice]))
   }
 
-  /** Goes to the position after `count` steps of the path. During a jump it changes the target, so a slider or a held key loses no input. */
+  /**
+   * Goes to the position after `count` steps of the path. During a jump it changes the target, so a slider or a held key loses no input.
+   */
   jump(count: number): void {
     if (this.state.value.target !== undefined) this.#set({ target: count })
     else if (this.canMove) void this.#seek(count)
