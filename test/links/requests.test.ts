@@ -349,3 +349,34 @@ t.test('a path that an Ingress lists twice for one host is a note', async (t) =>
   await expectLinks(t, 'in two rules', routing(rule('a.test', prefix), rule('a.test', prefix)), repeated, 'spec.rules[0].http.paths[0]')
   await expectLinks(t, 'another host or type', routing(rule('a.test', prefix, exact), rule('b.test', prefix)), [])
 })
+
+t.test("a network plugin's policy may allow more, so a denial beside one is a note", async (t) => {
+  const denied = [...web, policy('only', 'web', { ingress: [{ ports: [{ port: 80 }] }] })]
+  const isolated = (effect: string) => [`${effect} Isolated NetworkPolicy/only spec.ingress[0].ports[0].port`]
+  await expectLinks(t, 'without one', denied, isolated('blocks'))
+  await expectLinks(
+    t,
+    'in another namespace',
+    [...denied, objectOf('cilium.io/v2', 'CiliumNetworkPolicy', 'a/more', {})],
+    isolated('blocks'),
+  )
+  for (const [apiVersion, kind] of [
+    ['cilium.io/v2', 'CiliumNetworkPolicy'],
+    ['projectcalico.org/v3', 'NetworkPolicy'],
+    ['crd.projectcalico.org/v1', 'NetworkPolicy'],
+    ['crd.projectcalico.org/v1', 'GlobalNetworkPolicy'],
+  ])
+    await expectLinks(t, `${apiVersion} ${kind}`, [...denied, objectOf(apiVersion, kind, 'more', {})], isolated('note'))
+})
+
+t.test('a subPath mounts one file of a ConfigMap, and not those whose names begin with it', async (t) => {
+  const settings = objectOf('v1', 'ConfigMap', 'files', { data: { app: '', 'app.yaml': 'url: http://web:81' } })
+  const mounting = (subPath: string) =>
+    deployment(
+      'api',
+      { volumeMounts: [{ name: 'v', mountPath: '/x', subPath }] },
+      { volumes: [{ name: 'v', configMap: { name: 'files' } }] },
+    )
+  await expectLinks(t, 'another file', [...web, settings, mounting('app')], [])
+  await expectLinks(t, 'that file', [...web, settings, mounting('app.yaml')], ['note UnknownPort ConfigMap/files data["app.yaml"]'])
+})

@@ -75,6 +75,8 @@ async function hasPluginPolicies({ view }: Network, namespace: string): Promise<
     ['cilium.io/CiliumClusterwideNetworkPolicy', ''],
     ['projectcalico.org/NetworkPolicy', namespace],
     ['projectcalico.org/GlobalNetworkPolicy', ''],
+    ['crd.projectcalico.org/NetworkPolicy', namespace],
+    ['crd.projectcalico.org/GlobalNetworkPolicy', ''],
     ['policy.networking.k8s.io/AdminNetworkPolicy', ''],
   ] as const)
     if ((await view.list(typeOfKey(key), scope, 'hint'))?.length) return true

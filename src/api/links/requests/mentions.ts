@@ -105,7 +105,8 @@ async function filesOf(spec: PodSpec, root: FieldPath, read: ConfigMapReader): P
     for (const { source, path } of sources)
       for (const file of used.length > 0 ? await read(source?.name, [...root, 'volumes', i, ...path]) : []) {
         const fileName = source?.items?.length ? source.items.find(({ key }) => key === file.key)?.path : file.key
-        if (fileName && used.some(({ subPath }) => !subPath || fileName.startsWith(subPath))) files.push(file)
+        if (fileName && used.some(({ subPath }) => !subPath || `${fileName}/`.startsWith(`${subPath.replace(/\/$/, '')}/`)))
+          files.push(file)
       }
   }
   return files
