@@ -8,5 +8,6 @@ export function reportBrokenLinks({ spec: { links }, ledger, broken }: Rehearsal
   for (const link of links?.found ?? [])
     if (!isRefused(link.object) && !broken.has(describeObject(link.object))) ledger.add({ ...link, workloads: [] })
   for (const { object, problem } of links?.unread ?? [])
-    if (!isRefused(object)) ledger.skipped.add(`the links of ${describeObject(object)}: ${problem}`)
+    if (!isRefused(object))
+      ledger.skipped.add(`the links of ${describeObject(object)}, which probably lead to an invalid object (${problem})`)
 }
