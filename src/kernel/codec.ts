@@ -24,9 +24,11 @@ const packr = new Packr({ useRecords: false, moreTypes: false, int64AsType: 'num
 
 /**
  * A reusable encoding buffer. Without it, msgpackr allocates memory for each value, which becomes garbage at once. msgpackr creates the
- * buffer, so that it has the type into which msgpackr writes strings fastest.
+ * buffer, so that it has the type into which msgpackr writes strings fastest. It grows with the messages, up to a limit.
  */
-const scratch = packr.pack(new Uint8Array(64 * 1024))
+let scratch = packr.pack(new Uint8Array(64 * 1024))
+/** Enough for a page of large values from the store. */
+const scratchBytesMax = 6 * 1024 * 1024
 
 /** Encodes an envelope into a new buffer, which can be transferred to another thread. Throws code 'BadMessage'. */
 export function encodeEnvelope(envelope: Envelope): Uint8Array<ArrayBuffer> {
@@ -46,6 +48,8 @@ export function encodeEnvelope(envelope: Envelope): Uint8Array<ArrayBuffer> {
   for (let i = 0; i < 4; i++) frame[1 + i] = end >> (8 * i)
   frame.set(packed, headBytes)
   writeClock(clock, frame, end)
+  if (end > scratch.length && scratch.length < scratchBytesMax)
+    scratch = packr.pack(new Uint8Array(Math.min(scratchBytesMax, end + (end >> 2))))
   return frame
 }
 

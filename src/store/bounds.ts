@@ -20,7 +20,9 @@ export const bounds = {
   sessionWritesMax: 16_384,
   /** A watch item is sent at this many events or bytes. A larger revision is never split. */
   watchItemEventsMax: 512,
-  watchItemBytesMax: 1024 * 1024,
+  watchItemBytesMax: 256 * 1024,
+  /** The items that a client's watch may have unread. It bounds the memory of a watch that is far behind. */
+  watchCreditItems: 64,
   /** Revisions that a lagging watcher scans before it yields to others. */
   watchScanRevisionsMax: 20_000,
   /** Compacted revisions that are freed per tick, which takes a few milliseconds. */

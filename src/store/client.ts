@@ -8,6 +8,7 @@ import { sleep } from '../base/clock.js'
 import { codeOf } from '../base/errors.js'
 import { limits } from '../base/limits.js'
 import type { ActorRef, Context } from '../kernel/context.js'
+import { bounds } from './bounds.js'
 import { ClientSession } from './client-session.js'
 import { isSortedOrFiltered } from './mvcc/selection.js'
 import type {
@@ -166,12 +167,13 @@ async function* resumableWatch(
     if (signal?.aborted) return
     throw error
   }
+  const options = { credit: bounds.watchCreditItems, ...(signal ? { signal } : {}) }
   for (let opened = false; !signal?.aborted; ) {
     const replica = selector.current
     const { ref, detector } = replica
     let alive = false
     try {
-      for await (const item of detector.guardStream(ref.stream('watch', { ...params, startRevision: next }, signal ? { signal } : {}))) {
+      for await (const item of detector.guardStream(ref.stream('watch', { ...params, startRevision: next }, options))) {
         const first = !alive
         alive = true
         selector.sample()
@@ -198,7 +200,7 @@ async function readPages(params: RangeParams, read: (page: RangeParams) => Promi
   if (params.countOnly || isSortedOrFiltered(params) || first.items.length >= wanted || params.end === undefined) return first
   const items: KeyValue[] = [...first.items]
   // Later pages read at the first page's revision, which is already linearizable.
-  const page: RangeParams = { ...params, revision: params.revision || first.revision }
+  const page: RangeParams = { ...params, revision: params.revision || first.revision, skipCount: true }
   while (items.length < wanted) {
     const last = items.at(-1)
     const next = await read({

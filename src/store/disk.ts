@@ -32,8 +32,11 @@ export interface DiskFile {
 export interface Disk {
   /** Returns all file names, sorted. */
   list(): Promise<readonly string[]>
-  /** Reads up to `length` bytes at `offset`. By default, reads the whole file. */
-  read(name: string, offset?: number, length?: number): Promise<Uint8Array>
+  /**
+   * Reads up to `length` bytes at `offset`. By default, reads the whole file. `spent` is the result of an earlier read that is no longer
+   * needed. Its memory may be reused, which is several times faster than filling new pages.
+   */
+  read(name: string, offset?: number, length?: number, spent?: Uint8Array): Promise<Uint8Array>
   /** Creates an empty file, replacing any of that name. */
   create(name: string): Promise<DiskFile>
   /** Opens an existing file for appending. */

@@ -35,6 +35,8 @@ export interface RangeParams extends Range {
   readonly limit?: number
   readonly keysOnly?: boolean
   readonly countOnly?: boolean
+  /** For a read of one page: it does not scan the rest of the range, so `count` may be too low. */
+  readonly skipCount?: boolean
   /** Default: by key, ascending. `limit` applies after sorting. */
   readonly sort?: RangeSort | undefined
   /** Filters by revision. As in etcd, `count` still includes the items that are filtered out. */

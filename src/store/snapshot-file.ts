@@ -3,7 +3,6 @@
  * which each checksum continues from the previous one. The first frame is the SnapshotMarker, and the others are the state's blocks
  * (mvcc/snapshot.ts). A file is written under a temporary name, synced and renamed, so a file with the final name is complete.
  */
-import { joinBytes } from '../base/bytes.js'
 import { CodedError } from '../base/errors.js'
 import { ByteReader, ByteWriter } from './bytes.js'
 import { crc32c } from './crc32c.js'
@@ -17,8 +16,11 @@ const frameHeaderBytes = 8
 const formatVersion = 1
 const magic = 'TRPSNAP'
 
-/** The size of the chunks in which a file is read and sent. */
+const frameBytesMax = 64 * 1024 * 1024
+
+/** The sizes of the chunks in which a file is sent, and loaded. */
 const chunkBytes = 512 * 1024
+const loadChunkBytes = 4 * 1024 * 1024
 
 export function snapshotName(index: number): string {
   return `snapshot-${String(index).padStart(16, '0')}.snap`
@@ -67,11 +69,27 @@ export async function* snapshotChunks(disk: Disk, index: number, begin = 0): Asy
   }
 }
 
+/** Reads a stored snapshot into two buffers in turn, so that the disk fills one while `take` works on the other. */
+async function readAhead(disk: Disk, index: number, take: (chunk: Uint8Array) => void): Promise<void> {
+  const name = snapshotName(index)
+  let spent: Uint8Array | undefined
+  let chunk = await disk.read(name, 0, loadChunkBytes)
+  for (let offset = chunk.length; chunk.length > 0; offset += chunk.length) {
+    const next = disk.read(name, offset, loadChunkBytes, spent)
+    spent = chunk
+    try {
+      take(spent)
+    } finally {
+      chunk = await next
+    }
+  }
+}
+
 /** Loads a stored snapshot. Throws code 'DataCorrupt'. */
 export async function loadSnapshotFile(disk: Disk, marker: SnapshotMarker): Promise<StoreState> {
   const receiver = createSnapshotReceiver(marker)
   try {
-    for await (const chunk of snapshotChunks(disk, marker.index)) receiver.chunk(chunk)
+    await readAhead(disk, marker.index, receiver.chunk)
   } catch (error) {
     if (error instanceof CodedError && error.code === 'FileNotFound') throw corrupt(marker, 'its file is missing')
     throw error
@@ -81,7 +99,7 @@ export async function loadSnapshotFile(disk: Disk, marker: SnapshotMarker): Prom
 
 /** Verifies and loads a snapshot from chunks of any size. */
 export interface SnapshotReceiver {
-  /** Throws code 'DataCorrupt'. */
+  /** The caller may reuse the bytes afterwards. Throws code 'DataCorrupt'. */
   chunk(bytes: Uint8Array): void
   /** Returns the loaded state. Throws code 'DataCorrupt' if the snapshot is incomplete. */
   finish(): StoreState
@@ -94,11 +112,43 @@ export function createSnapshotReceiver(wanted?: Pick<SnapshotMarker, 'index' | '
   let marker: Pick<SnapshotMarker, 'index' | 'term'> = wanted ?? { index: 0, term: 0 }
   let received: SnapshotMarker | undefined
   const loader = createKeyspaceLoader()
-  let rest: Uint8Array = new Uint8Array(0)
+  /** Its first `held` bytes are the start of a frame that continues in the next chunk. */
+  let partial = new Uint8Array(frameHeaderBytes)
+  let held = 0
   let crc = 0
   let begun = false
 
-  function frame(payload: Uint8Array): void {
+  /** The size of the frame that `bytes` start with, or of a header if they are too short to show it. */
+  function sizeOfFrame(bytes: Uint8Array): number {
+    if (bytes.length < frameHeaderBytes) return frameHeaderBytes
+    const length = new ByteReader(bytes).fixed32()
+    if (length > frameBytesMax) throw corrupt(marker, 'a frame is damaged')
+    return frameHeaderBytes + length
+  }
+
+  /** Adds to the partial frame, and loads it once it is complete. Returns the number of bytes used. */
+  function collect(bytes: Uint8Array): number {
+    const size = sizeOfFrame(partial.subarray(0, held))
+    if (partial.length < size) {
+      const larger = new Uint8Array(size)
+      larger.set(partial.subarray(0, held))
+      partial = larger
+    }
+    const used = Math.min(bytes.length, size - held)
+    partial.set(bytes.subarray(0, used), held)
+    held += used
+    const whole = partial.subarray(0, held)
+    if (held === sizeOfFrame(whole)) {
+      held = 0
+      frame(whole)
+    }
+    return used
+  }
+
+  function frame(bytes: Uint8Array): void {
+    const payload = bytes.subarray(frameHeaderBytes)
+    crc = crc32c(payload, crc)
+    if (crc !== new ByteReader(bytes, 4).fixed32()) throw corrupt(marker, 'a checksum does not match')
     if (begun) return loader.block(payload)
     begun = true
     received = decodeMarker(payload)
@@ -112,21 +162,17 @@ export function createSnapshotReceiver(wanted?: Pick<SnapshotMarker, 'index' | '
       return received
     },
     chunk(bytes) {
-      rest = rest.length === 0 ? bytes : joinBytes([rest, bytes])
-      while (rest.length >= frameHeaderBytes) {
-        const reader = new ByteReader(rest)
-        const [length, expected] = [reader.fixed32(), reader.fixed32()]
-        if (length > 64 * 1024 * 1024) throw corrupt(marker, 'a frame is damaged')
-        if (rest.length < frameHeaderBytes + length) return
-        const payload = reader.raw(length)
-        crc = crc32c(payload, crc)
-        if (crc !== expected) throw corrupt(marker, 'a checksum does not match')
-        frame(payload)
-        rest = rest.subarray(frameHeaderBytes + length)
+      for (let rest = bytes; rest.length > 0; ) {
+        const size = held === 0 ? sizeOfFrame(rest) : Number.POSITIVE_INFINITY
+        if (size > rest.length) rest = rest.subarray(collect(rest))
+        else {
+          frame(rest.subarray(0, size))
+          rest = rest.subarray(size)
+        }
       }
     },
     finish() {
-      if (rest.length > 0) throw corrupt(marker, 'the file is truncated')
+      if (held > 0) throw corrupt(marker, 'the file is truncated')
       return new StoreState(loader.finish(), loader.extras as StateExtras | undefined)
     },
   }

@@ -234,7 +234,7 @@ function decodeRecord(reader: ByteReader, slabs: Slabs): WalRecord {
     case recordType.normalEntry:
     case recordType.configEntry: {
       const [index, term] = [reader.uint(), reader.uint()]
-      // Copy the data, because a view would keep the whole segment in memory.
+      // Copy the data, because the segment's memory is reused.
       const data = slabs.keep(reader.blob())
       return { type: 'entry', entry: { index, term, type: type === recordType.normalEntry ? 'normal' : 'config', data } }
     }

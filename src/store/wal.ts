@@ -203,11 +203,12 @@ async function readSegments(
   const segments: Segment[] = []
   const slabs = new Slabs()
   let chain: number | undefined
+  let bytes: Uint8Array | undefined
   for (const [i, sequence] of sequences.entries()) {
     const name = segmentName(sequence)
     const isLast = i === sequences.length - 1
     if (i > 0 && sequence !== (sequences[i - 1] as number) + 1) throw damaged(name, 'the previous segment is missing')
-    const bytes = await disk.read(name)
+    bytes = await disk.read(name, 0, undefined, bytes)
     const header = decodeSegmentHeader(name, bytes)
     if (header === 'torn') {
       if (!isLast) throw damaged(name, 'its header is missing')

@@ -34,6 +34,12 @@ t.test('JSON values survive encoding and decoding', async (t) => {
   t.same([...back.params.bytes], [0, 255, 7], 'byte arrays are preserved')
 })
 
+t.test('frames stay intact while the encoding buffer grows and is reused', async (t) => {
+  const values = [10, 100_000, 20, 3_000_000, 3_000_001, 7_000_000, 8_000_000, 70_000, 0].map((length, i) => Buffer.alloc(length, i + 1))
+  const frames = values.map((params) => encodeEnvelope({ type: 'cast', method: 'm', params, trace: { clock: [1] } }))
+  for (const [i, frame] of frames.entries()) t.ok(values[i].equals(decodeEnvelope(frame).params), `${values[i].length} bytes`)
+})
+
 t.test('every envelope type survives encoding and decoding', async (t) => {
   const trace = { clock: [3, 0, 2 ** 33], slot: 2 }
   const error = { code: 'Conflict', message: 'no' }

@@ -47,6 +47,24 @@ function contract(name: string, open: () => Promise<{ disk: Disk; again: () => P
     await end()
   })
 
+  t.test(`${name}: a read that is given a spent result returns only its own bytes`, async (t) => {
+    const { disk, end } = await open()
+    await replaceFile(disk, 'x', [bytes('0123456789')])
+    let spent: Uint8Array | undefined
+    for (const [offset, length, expected] of [
+      [0, 4, '0123'],
+      [8, 4, '89'],
+      [4, 4, '4567'],
+      [1, 9, '123456789'],
+      [10, 4, ''],
+    ] as const) {
+      spent = await disk.read('x', offset, length, spent)
+      t.equal(text(spent), expected)
+    }
+    await disk.close()
+    await end()
+  })
+
   t.test(`${name}: files are replaced, renamed and removed`, async (t) => {
     const { disk, end } = await open()
     await replaceFile(disk, 'x', [bytes('old')])

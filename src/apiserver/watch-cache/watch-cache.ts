@@ -30,8 +30,9 @@ const retryMs = 100
 /** The number of unclaimed events kept individually. Older ones are folded into #unclaimed. */
 const unclaimedEventsMax = 4_096
 
-/** A value from the store is a view of a whole message, which it would keep in memory. */
-const copyOf = (item: KeyValue): KeyValue => ({ ...item, value: new Uint8Array(item.value) })
+/** A value from the store is a view of a whole message, which it would keep in memory. It is copied unless it nearly fills that. */
+const detach = (value: Uint8Array): Uint8Array => (value.length >= value.buffer.byteLength * 0.9 ? value : new Uint8Array(value))
+const detached = (item: KeyValue): KeyValue => ({ ...item, value: detach(item.value) })
 
 export interface WatchCache {
   readonly revision: number
@@ -220,7 +221,7 @@ class StoreWatchCache implements WatchCache {
     const items: Listed[] = []
     const end = prefixEnd(registryPrefix)
     for (let key = registryPrefix; ; ) {
-      const page = await this.#store.range({ key, end, revision, limit: listPageKeys }, { signal, onePage: true })
+      const page = await this.#store.range({ key, end, revision, limit: listPageKeys, skipCount: true }, { signal, onePage: true })
       for (const item of page.items) items.push(this.#listed(item))
       const last = page.items.at(-1)
       if (!page.more || !last) return items
@@ -231,10 +232,10 @@ class StoreWatchCache implements WatchCache {
   /** Reuses an unchanged item, so that a rebuild does not hold everything twice. After a rollback equal revisions prove nothing. */
   #listed(item: KeyValue): Listed {
     const resourceCache = this.#resourceOf(item.key)
-    if (resourceCache && findUnreadable(item, resourceCache.form)) return item
+    if (resourceCache && findUnreadable(item, resourceCache.form)) return detached(item)
     const stored = resourceCache && this.#itemOf(resourceCache, item)
     const known = resourceCache?.get(item.key)
-    return known?.revision === item.modRevision && known.text === stored?.text ? known : (stored ?? item)
+    return known?.revision === item.modRevision && known.text === stored?.text ? known : (stored ?? detached(item))
   }
 
   async #reset(items: readonly Listed[], at: number): Promise<void> {
@@ -253,7 +254,7 @@ class StoreWatchCache implements WatchCache {
       else if (resourceCache && this.#markUnreadable(resourceCache, item)) {
         const lastReadable = resourceCache.get(item.key)
         if (lastReadable) perResource.get(resourceCache)?.push(lastReadable)
-      } else this.#unclaimed.set(item.key, copyOf(item))
+      } else this.#unclaimed.set(item.key, item)
     }
     this.revision = this.#start = at
     this.#rebuilds++
@@ -279,7 +280,7 @@ class StoreWatchCache implements WatchCache {
       after = next
       if (!event.item.key.startsWith(registryPrefix)) continue
       const resourceCache = this.#resourceOf(event.item.key)
-      if (!resourceCache) this.#keepUnclaimed({ ...event, item: copyOf(event.item) })
+      if (!resourceCache) this.#keepUnclaimed({ ...event, item: detached(event.item) })
       else {
         this.#apply(resourceCache, event)
         touched.add(resourceCache)
@@ -349,8 +350,7 @@ class StoreWatchCache implements WatchCache {
 
   #itemOf(resourceCache: ResourceCache, { key, value, modRevision }: KeyValue): StoredItem | undefined {
     const location = splitKey(key.slice(prefixOf(resourceCache).length), resourceCache.namespaced)
-    // A copy, because the value is a view of a whole message.
-    return location && new StoredItem({ key, ...location }, modRevision, new Uint8Array(value), resourceCache.form)
+    return location && new StoredItem({ key, ...location }, modRevision, detach(value), resourceCache.form)
   }
 
   /** Finds the resource cache with the longest matching prefix. One resource's prefix may be nested in another's. */

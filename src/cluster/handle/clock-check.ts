@@ -16,6 +16,8 @@ const toleranceMs = minuteMs
 const renewalsMax = 20
 /** Finds candidates without decoding every object. */
 const stamps = /"(?:creationTimestamp|time|lastScheduleTime)":"(\d{4}-[^"]{15,30})"/g
+/** How much of an object is searched. Its metadata comes first, and a full store would take seconds to search. */
+const headBytes = 64 * 1024
 
 interface Stamp {
   readonly object: string
@@ -38,7 +40,7 @@ export async function warnOfFutureObjects(cluster: Started, snapshot: Snapshot):
 function* objectsAfter(snapshot: Snapshot, limit: number): Iterable<Stamp> {
   const limitText = new Date(limit).toISOString()
   for (const item of snapshot.values()) {
-    const text = Buffer.from(item.value.buffer, item.value.byteOffset, item.value.length).toString('latin1')
+    const text = Buffer.from(item.value.buffer, item.value.byteOffset, item.value.length).toString('latin1', 0, headBytes)
     const object = [...text.matchAll(stamps)].some(([, time = '']) => time > limitText) ? decodeIfValid(item) : undefined
     if (!object) continue
     const { kind, metadata, status } = object

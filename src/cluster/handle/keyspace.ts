@@ -76,8 +76,8 @@ export class Keyspace {
       return this.read(signal, at)
     }
     let snapshot: Snapshot = new Map(known.snapshot)
-    // Copies, because a value is a view of the whole response.
-    for (const item of items) snapshot.set(item.key, { ...item, value: new Uint8Array(item.value) })
+    // A value is a view of a whole response. Those of the first read are all kept, by the first checkpoint. Later ones are copied.
+    for (const item of items) snapshot.set(item.key, known.revision === 0 ? item : { ...item, value: new Uint8Array(item.value) })
     if (snapshot.size !== count) {
       const present = await this.#range({ revision, keysOnly: true }, signal)
       const all = snapshot
@@ -91,7 +91,7 @@ export class Keyspace {
   async #range(query: Omit<RangeParams, 'key'>, signal: AbortSignal): Promise<{ revision: number; count: number; items: KeyValue[] }> {
     const items: KeyValue[] = []
     for (let key = '/registry/', revision = query.revision ?? 0, count = 0; ; ) {
-      const params = { ...query, key, end: '/registry0', revision, limit: pageKeys }
+      const params = { ...query, key, end: '/registry0', revision, limit: pageKeys, skipCount: count > 0 }
       const page = await this.#retry((replica, options) => replica.call('range', params, options), signal)
       revision ||= page.revision
       count ||= page.count

@@ -30,7 +30,7 @@ export async function openDisk(directory: string, { syncs = true } = {}): Promis
 
   return {
     list: () => coded('list the files', async () => (await readdir(directory)).sort()),
-    read: (name, offset = 0, length) => coded(`read "${name}"`, () => readPart(path(name), offset, length)),
+    read: (name, offset = 0, length, spent) => coded(`read "${name}"`, () => readPart(path(name), offset, length, spent)),
     create: (name) =>
       coded(`create "${name}"`, async () => {
         const file = await track(name, constants.O_RDWR | constants.O_CREAT | constants.O_TRUNC)
@@ -144,11 +144,11 @@ async function writeAll(handle: FileHandle, chunks: readonly Uint8Array[], begin
 /** IOV_MAX on Linux. */
 const writevMax = 1024
 
-async function readPart(path: string, offset: number, length: number | undefined): Promise<Uint8Array> {
+async function readPart(path: string, offset: number, length: number | undefined, spent: Uint8Array | undefined): Promise<Uint8Array> {
   const handle = await open(path, 'r')
   try {
     const wanted = Math.max(0, Math.min(length ?? Number.POSITIVE_INFINITY, (await handle.stat()).size - offset))
-    const bytes = new Uint8Array(wanted)
+    const bytes = spent && spent.buffer.byteLength >= wanted ? new Uint8Array(spent.buffer) : new Uint8Array(wanted)
     let at = 0
     while (at < wanted) {
       const { bytesRead } = await handle.read(bytes, at, wanted - at, offset + at)

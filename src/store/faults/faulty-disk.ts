@@ -84,10 +84,10 @@ class FaultyDisk implements Disk {
     return this.#disk.list()
   }
 
-  async read(name: string, offset = 0, length = Number.POSITIVE_INFINITY): Promise<Uint8Array> {
+  async read(name: string, offset = 0, length = Number.POSITIVE_INFINITY, spent?: Uint8Array): Promise<Uint8Array> {
     if (this.active) await this.slow('read')
     const held = this.files.get(name)?.held ?? []
-    if (held.length === 0) return this.#disk.read(name, offset, length)
+    if (held.length === 0) return this.#disk.read(name, offset, length, spent)
     return joinBytes([await this.#disk.read(name), ...held]).slice(offset, offset + length)
   }
 

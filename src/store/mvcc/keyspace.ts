@@ -108,7 +108,7 @@ export class Keyspace {
   }
 
   #range(params: RangeParams, bytesMax: number): RangeResult {
-    const { revision = 0, limit = 0, keysOnly = false, countOnly = false } = params
+    const { revision = 0, limit = 0, keysOnly = false, countOnly = false, skipCount = false } = params
     const error = this.readError(revision)
     if (error) throw error
     const items: KeyValue[] = []
@@ -118,7 +118,8 @@ export class Keyspace {
       const item = revision === 0 ? versions.live : versions.liveAt(revision)
       if (!item) return true
       count++
-      if (countOnly || (limit > 0 && items.length >= limit) || room <= 0) return true
+      if (countOnly) return true
+      if ((limit > 0 && items.length >= limit) || room <= 0) return !skipCount
       items.push(keysOnly ? { ...item, value: nothing } : item)
       room -= item.key.length + (keysOnly ? 64 : item.value.length + 64)
       return true
