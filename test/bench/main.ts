@@ -28,6 +28,7 @@ const benchmarks = [
   'writes',
   'why',
   'scheduling',
+  'after-load',
   'scale',
   'quota',
   'logs',
