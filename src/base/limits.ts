@@ -5,7 +5,7 @@
 import { assert } from './assert.js'
 
 export const limits = {
-  /** Listing more objects than this takes longer than starting a thread, so a controller that needs them stays active. */
+  /** Listing more objects than this takes longer than starting a thread, so a controller that has cached them stays active. */
   cheapListMax: 500,
   /** Default deadline of a call between actors. */
   callTimeoutMsDefault: 10_000,

@@ -5,7 +5,8 @@
 
 import type { Cause } from '../api/causes/explanation.js'
 import { exactJson, parseExact } from '../api/codec/exact-json.js'
-import { omitManagedFieldsHeader } from '../api/meta/headers.js'
+import { interestHeader, omitManagedFieldsHeader } from '../api/meta/headers.js'
+import type { Interest } from '../api/meta/interest.js'
 import { ApiError, type Status } from '../api/meta/status.js'
 import { readAll } from '../base/bytes.js'
 import { asWork, type Clock, sleep } from '../base/clock.js'
@@ -17,6 +18,8 @@ import { decodeWatch, type WatchEvent } from './watch-stream.js'
 
 /** The key under which causes.ts adds a write's cause to its options. */
 export const causeOption = Symbol('cause')
+/** The key under which a reflector adds its interest to the options of a list or watch. */
+export const interestOption = Symbol('interest')
 
 export interface CallOptions {
   /** Aborting it cancels the call. */
@@ -254,7 +257,7 @@ async function listObjects<T extends ApiObject>(
     path,
     options,
     undefined,
-    options.metadataOnly ? { accept: metadataOnlyAccept.list } : {},
+    { ...(options.metadataOnly && { accept: metadataOnlyAccept.list }), ...interestHeaders(options) },
   )
   const apiVersion = resource.group === '' ? resource.version : `${resource.group}/${resource.version}`
   for (const item of list.items ?? []) {
@@ -278,11 +281,19 @@ async function watchObjects<T extends ApiObject>(
   const accept = options.metadataOnly ? { accept: metadataOnlyAccept.object } : {}
   const omit = options.omitManagedFields ? { [omitManagedFieldsHeader]: 'true' } : {}
   const response = await open(
-    { method: 'GET', path: withQuery(pathOf(resource, options.namespace), query), headers: { ...accept, ...omit } },
+    {
+      method: 'GET',
+      path: withQuery(pathOf(resource, options.namespace), query),
+      headers: { ...accept, ...omit, ...interestHeaders(options) },
+    },
     { ...(options.signal && { signal: options.signal }), ...(options.allowWatchBookmarks && { silenceMsMax: bookmarkSilenceMsMax }) },
   )
   if (response.status !== 200) throw decodeError(response.status, await readAll(response.chunks))
   return decodeWatch<T>(response.chunks)
+}
+
+function interestHeaders({ [interestOption]: interest }: CallOptions & { readonly [interestOption]?: Interest }): Record<string, string> {
+  return interest ? { [interestHeader]: JSON.stringify(interest) } : {}
 }
 
 /** A Transport with the client's default headers and retries. */

@@ -5,7 +5,8 @@
  * event, never expires, and also covers updates.
  *
  * What the cache must show depends on the write:
- * - wrote: the response's resourceVersion, or a list that started after the write.
+ * - wrote: the response's resourceVersion, or a list that started after the write. If the informer's interest excludes the result, the
+ *   write's event may never arrive, so it is enough that the object has left the cache.
  * - deleted: that the object is gone or terminating.
  * - unknown (no response): a list that starts after the write. One is requested immediately.
  */
@@ -41,7 +42,9 @@ export function createReadYourWrites(): ReadYourWrites {
       const written = metadata?.resourceVersion
       if (!written) return
       const listsAtWrite = informer.progress().listsAsked
-      expect(key, () => hasObserved(informer.progress(), written, listsAtWrite))
+      const result = { metadata } as ApiObject
+      const hasLeft = (): boolean => informer.excludes(result) && !informer.cache.get(keyOf(result))
+      expect(key, () => hasObserved(informer.progress(), written, listsAtWrite) || hasLeft())
     },
     deleted(key, informer, object) {
       const { uid } = object.metadata

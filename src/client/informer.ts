@@ -5,6 +5,7 @@
  * It also reports its progress, so that a controller can wait until it has observed its own writes (consistency.ts).
  */
 
+import type { InterestTerm } from '../api/meta/interest.js'
 import { eitherSignal } from '../base/abort.js'
 import { isRecord } from '../base/records.js'
 import type { Context } from '../kernel/context.js'
@@ -12,7 +13,7 @@ import { type Delivery, deliver, noteRead } from './causes.js'
 import type { Client, ListOptions } from './client.js'
 import { createIndexer, type IndexFunction, type Lister } from './indexer.js'
 import type { KeptWatches, WatchReader } from './kept-watches.js'
-import { createReflector, reflectorEnvironment } from './reflector.js'
+import { createReflector, type Reflector, reflectorEnvironment } from './reflector.js'
 import { type ApiObject, compareResourceVersions, keyOf, type ResourceType } from './resources.js'
 
 export interface InformerHandler<T extends ApiObject> {
@@ -22,7 +23,7 @@ export interface InformerHandler<T extends ApiObject> {
   delete?(object: T): void
 }
 
-export interface Informer<T extends ApiObject> {
+export interface Informer<T extends ApiObject> extends Pick<Reflector, 'cover' | 'excludes'> {
   readonly resource: ResourceType<T>
   readonly cache: Lister<T>
   /** The handler's `add` is also called for every object that is already cached. */
@@ -49,6 +50,11 @@ export interface Progress {
 
 export interface InformerOptions<T extends ApiObject> {
   readonly select?: Pick<ListOptions, 'namespace' | 'labelSelector' | 'fieldSelector' | 'metadataOnly'>
+  /**
+   * Limits the cache to the objects that these terms include. It is called before each list, and cover() asks for a new term. When an
+   * object changes so that it is excluded, handlers get that update. `trim` must keep the metadata that the terms read.
+   */
+  readonly interest?: () => readonly InterestTerm[]
   readonly indexes?: Readonly<Record<string, IndexFunction<T>>>
   /** Removes unneeded fields before an object is cached. managedFields are always removed. */
   readonly trim?: (object: T) => void
@@ -83,7 +89,7 @@ export function createInformer<T extends ApiObject>(
   let listsAsked = 0
   let listSeen = 0
 
-  function put(given: T, list?: Delivery['list'], isTrimmed = false): void {
+  function put(given: T, list?: Delivery['list'], isTrimmed = false, isModified = false): void {
     const object = options.trim && Object.isFrozen(given) ? trimmableCopy(given) : given
     delete object.metadata.managedFields
     if (!isTrimmed) options.trim?.(object)
@@ -92,11 +98,14 @@ export function createInformer<T extends ApiObject>(
     if (old && old.metadata.uid !== object.metadata.uid) remove(keyOf(object), undefined, list)
     cache.set(object)
     const before = old?.metadata.uid === object.metadata.uid ? old : undefined
-    deliver({ resource, change: before ? 'modified' : 'added', object, old: before, list, isOutput: options.isOutput }, () => {
-      for (const handler of handlers)
-        if (before) handler.update?.(before, object)
-        else handler.add?.(object)
-    })
+    deliver(
+      { resource, change: before || isModified ? 'modified' : 'added', object, old: before, list, isOutput: options.isOutput },
+      () => {
+        for (const handler of handlers)
+          if (before) handler.update?.(before, object)
+          else handler.add?.(object)
+      },
+    )
   }
   function remove(key: string, last: T | undefined, list?: Delivery['list']): void {
     const old = cache.delete(key)
@@ -111,19 +120,23 @@ export function createInformer<T extends ApiObject>(
     listSeen = listsAsked
     const kept = new Set(items.map(keyOf))
     for (const object of cache.list()) if (!kept.has(keyOf(object))) remove(keyOf(object), undefined, list)
+    putChanged(items, list, trimmed)
+    for (const resolve of waiting.splice(0)) resolve()
+    options.onListed?.()
+  }
+  function putChanged(items: readonly T[], list: Delivery['list'], trimmed?: ReadonlySet<T>): void {
     for (const object of items) {
       const known = cache.get(keyOf(object))?.metadata
       // Compare the uid too, because a restored store reuses resourceVersions.
       if (known?.resourceVersion !== object.metadata.resourceVersion || known?.uid !== object.metadata.uid)
         put(object, list, trimmed?.has(object))
     }
-    for (const resolve of waiting.splice(0)) resolve()
-    options.onListed?.()
   }
   const reader: WatchReader<T> = {
     resource,
     signal: options.signal ? eitherSignal(context.signal, options.signal) : context.signal,
     ...(options.select ? { select: options.select } : {}),
+    interest: options.interest,
     cached: () => cache.list(),
     inherit: replace,
     sink: {
@@ -136,7 +149,17 @@ export function createInformer<T extends ApiObject>(
         if (type === 'DELETED') {
           delete object.metadata.managedFields
           remove(keyOf(object), object)
-        } else put(object)
+        } else put(object, undefined, false, type === 'MODIFIED')
+      },
+      leave(object, at) {
+        resourceVersion = at
+        if (!cache.get(keyOf(object))) return
+        put(object)
+        cache.delete(keyOf(object))
+      },
+      extend(items, includes) {
+        for (const object of cache.list()) if (!includes(object)) cache.delete(keyOf(object))
+        putChanged(items, 'start')
       },
       bookmark(at) {
         resourceVersion = at
@@ -167,6 +190,8 @@ export function createInformer<T extends ApiObject>(
     synced: () => (listSeen > 0 ? Promise.resolve() : new Promise((resolve) => waiting.push(resolve))),
     progress: () => ({ resourceVersion, listsAsked, listSeen }),
     refresh: () => reflector.relist(),
+    cover: (term) => reflector.cover(term),
+    excludes: (object) => reflector.excludes(object),
     run: () => reflector.run(),
   }
 }

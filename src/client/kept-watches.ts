@@ -4,13 +4,15 @@
  */
 import { resourceKeyOf } from '../api/meta/object.js'
 import { onAbort } from '../base/abort.js'
+import { defined } from '../base/assert.js'
 import type { Context } from '../kernel/context.js'
 import type { Client } from './client.js'
 import { createReflector, type Reflector, type ReflectorOptions, type ReflectorSink, reflectorEnvironment } from './reflector.js'
 import { type ApiObject, keyOf } from './resources.js'
 
 /** An informer, as its watch sees it. */
-export interface WatchReader<T extends ApiObject> extends Pick<ReflectorOptions<T>, 'resource' | 'select' | 'sink' | 'signal'> {
+export interface WatchReader<T extends ApiObject>
+  extends Pick<ReflectorOptions<T>, 'resource' | 'select' | 'interest' | 'sink' | 'signal'> {
   cached(): readonly T[]
   /** Like the sink's replace(). The objects in `trimmed` come from the previous informer's cache. */
   inherit(items: readonly T[], resourceVersion: string, trimmed: ReadonlySet<T>): void
@@ -22,13 +24,18 @@ class KeptWatch implements ReflectorSink<ApiObject> {
   readonly reflector: Reflector
   readonly stop = new AbortController()
   reader: WatchReader<ApiObject> | undefined
+  /** The latest reader's interest. The reflector also lists while there is no reader. */
+  #wanted: WatchReader<ApiObject>['interest']
   #objects = new Map<string, ApiObject>()
   #trimmed = new Set<ApiObject>()
 
-  constructor(context: Context, client: Client, { resource, select = {} }: WatchReader<ApiObject>) {
+  constructor(context: Context, client: Client, first: WatchReader<ApiObject>) {
+    const { resource, select = {} } = first
+    this.#wanted = first.interest
     const { signal } = this.stop
-    this.id = idOf({ resource, select })
-    this.reflector = createReflector({ ...reflectorEnvironment(context), client, resource, select, sink: this, signal })
+    const interest = first.interest && (() => this.#wanted?.() ?? [])
+    this.id = idOf(first)
+    this.reflector = createReflector({ ...reflectorEnvironment(context), client, resource, select, interest, sink: this, signal })
     onAbort(context.signal, () => this.stop.abort(context.signal.reason), signal)
     context.spawn(`watch ${resource.resource}`, () => this.reflector.run())
   }
@@ -36,6 +43,7 @@ class KeptWatch implements ReflectorSink<ApiObject> {
   attach(reader: WatchReader<ApiObject>): void {
     const position = this.reflector.position()
     this.reader = reader
+    this.#wanted = reader.interest
     reader.sink.listing()
     const items = [...this.#objects].sort(([a], [b]) => (a < b ? -1 : 1)).map(([, object]) => object)
     if (position !== '') reader.inherit(items, position, this.#trimmed)
@@ -69,10 +77,20 @@ class KeptWatch implements ReflectorSink<ApiObject> {
   bookmark(resourceVersion: string): void {
     this.reader?.sink.bookmark(resourceVersion)
   }
+
+  leave(object: ApiObject, resourceVersion: string): void {
+    if (this.reader) this.reader.sink.leave?.(object, resourceVersion)
+    else this.#objects.delete(keyOf(object))
+  }
+
+  extend(items: readonly ApiObject[], includes: (object: ApiObject) => boolean): void {
+    if (this.reader) this.reader.sink.extend?.(items, includes)
+    else this.replace([...[...this.#objects.values()].filter(includes), ...items], '')
+  }
 }
 
-function idOf({ resource, select = {} }: Pick<WatchReader<ApiObject>, 'resource' | 'select'>): string {
-  return `${resourceKeyOf(resource)} ${resource.kind} ${resource.namespaced} ${JSON.stringify(select)}`
+function idOf({ resource, select = {}, interest }: WatchReader<ApiObject>): string {
+  return `${resourceKeyOf(resource)} ${resource.kind} ${resource.namespaced} ${JSON.stringify(select)} ${interest !== undefined}`
 }
 
 export class KeptWatches {
@@ -87,7 +105,7 @@ export class KeptWatches {
     this.#client = client
   }
 
-  reflectorFor(reader: WatchReader<ApiObject>): Pick<Reflector, 'run' | 'relist'> {
+  reflectorFor(reader: WatchReader<ApiObject>): Omit<Reflector, 'position'> {
     let watch: KeptWatch | undefined
     const run = async (): Promise<void> => {
       // As after a list, objects arrive only when the component has finished setting itself up.
@@ -100,7 +118,12 @@ export class KeptWatches {
       await new Promise<void>((resolve) => reader.signal.addEventListener('abort', () => resolve(), { once: true }))
       if (watch.reader === reader) this.#close(watch)
     }
-    return { run, relist: () => watch?.reflector.relist() }
+    return {
+      run,
+      relist: () => watch?.reflector.relist(),
+      cover: (term) => defined(watch, 'an informer syncs before it is asked to cover a term').reflector.cover(term),
+      excludes: (object) => watch?.reflector.excludes(object) ?? false,
+    }
   }
 
   detachAll(): void {

@@ -10,8 +10,12 @@
  * Events and bookmarks advance the position. A watch that ends or breaks is resumed from the position. 410 Gone means that the server has
  * discarded the changes after it, and causes a relist. Every failure is followed by a jittered backoff, because many clients fail at the
  * same moment.
+ *
+ * With an interest (api/meta/interest.ts), the sink holds only the objects that it includes. To cover a new term, the reflector stops its
+ * watch, lists only that term's objects, and resumes the watch from its position with the wider interest.
  */
 
+import { covers, type Interest, type InterestTerm, termOf } from '../api/meta/interest.js'
 import { resourceKeyOf } from '../api/meta/object.js'
 import { assert } from '../base/assert.js'
 import { asHeartbeat, type Clock, sleep } from '../base/clock.js'
@@ -21,8 +25,9 @@ import type { Random } from '../base/random.js'
 import type { CacheGoals, Task } from '../kernel/activity.js'
 import type { Context } from '../kernel/context.js'
 import { type Backoff, createBackoff } from './backoff.js'
-import type { Client, ListOptions } from './client.js'
-import { type ApiObject, compareResourceVersions, type ResourceType } from './resources.js'
+import { type Client, interestOption, type ListOptions } from './client.js'
+import { ListedInterest } from './listed-interest.js'
+import { type ApiObject, compareResourceVersions, keyOf, type ResourceType } from './resources.js'
 import { isExpired, reasonOf } from './status-error.js'
 import { createStuckReport, type StuckReport } from './stuck-report.js'
 
@@ -42,12 +47,18 @@ export interface ReflectorSink<T extends ApiObject> {
   replace(items: readonly T[], resourceVersion: string): void
   apply(type: 'ADDED' | 'MODIFIED' | 'DELETED', object: T, resourceVersion: string): void
   bookmark(resourceVersion: string): void
+  /** Required with an interest. Called in place of apply() when the interest excludes the object's new version. */
+  leave?(object: T, resourceVersion: string): void
+  /** Required with an interest. Called when it has changed: adds or updates `items`, and drops the objects that it no longer includes. */
+  extend?(items: readonly T[], includes: (object: T) => boolean): void
 }
 
 export interface ReflectorOptions<T extends ApiObject> {
   readonly client: Client
   readonly resource: ResourceType<T>
   readonly select?: Pick<ListOptions, 'namespace' | 'labelSelector' | 'fieldSelector' | 'metadataOnly'>
+  /** Returns the terms that are needed now. Called before each list. */
+  readonly interest?: (() => readonly InterestTerm[]) | undefined
   readonly sink: ReflectorSink<T>
   readonly clock: Clock
   readonly random: Random
@@ -67,6 +78,10 @@ export interface Reflector {
   relist(): void
   /** Returns the position, or '' before the first list. */
   position(): string
+  /** Resolves when the sink has the term's objects. Returns undefined if it has them already. */
+  cover(term: InterestTerm): Promise<void> | undefined
+  /** Whether the interest that was listed last excludes this version of an object. */
+  excludes(object: Pick<ApiObject, 'metadata'>): boolean
 }
 
 export function createReflector<T extends ApiObject>(options: ReflectorOptions<T>): Reflector {
@@ -78,6 +93,9 @@ class ListWatcher<T extends ApiObject> implements Reflector {
   readonly #name: string
   readonly #backoff: Backoff
   readonly #stuck: StuckReport
+  readonly #interest: ListedInterest | undefined
+  /** The objects that #extend() listed beyond the position, with the list's resourceVersion. Their events up to it are skipped. */
+  readonly #ahead = new Map<string, string>()
   #position = ''
   /** The sink has every event up to this revision. An event does not prove that of its own revision, which may have several. */
   #completeThrough = -1
@@ -93,6 +111,7 @@ class ListWatcher<T extends ApiObject> implements Reflector {
     const key = ['informer', name, select.namespace, select.labelSelector, select.fieldSelector].filter(Boolean).join(' ')
     this.#options = options
     this.#name = name
+    this.#interest = options.interest && new ListedInterest(options.interest)
     // With jitter, a server that has returned is found within 30 s.
     this.#backoff = createBackoff(random, { firstMs: 20, maxMs: 15_000 })
     this.#stuck = createStuckReport(clock, (cause) => options.problem?.(key, cause && `Cannot list and watch ${name}: ${cause}`))
@@ -111,10 +130,11 @@ class ListWatcher<T extends ApiObject> implements Reflector {
     while (!signal.aborted)
       try {
         if (this.#relistWanted) await this.#list()
-        if (!this.#relistWanted && !signal.aborted) await this.#watch()
+        else if (this.#interest?.isAwaited) await this.#extend(this.#interest)
+        else await this.#watch()
       } catch (error) {
         if (signal.aborted) break
-        const wasInterrupted = this.#watching?.signal.aborted && this.#relistWanted
+        const wasInterrupted = this.#watching?.signal.aborted && (this.#relistWanted || this.#interest?.isAwaited)
         this.#watching = undefined
         if (wasInterrupted) continue
         this.#stuck.failed(error)
@@ -135,6 +155,16 @@ class ListWatcher<T extends ApiObject> implements Reflector {
 
   position(): string {
     return this.#position
+  }
+
+  cover(term: InterestTerm): Promise<void> | undefined {
+    const listed = this.#interest?.covering(term)
+    if (listed) this.#watching?.abort(new Error('wider interest'))
+    return listed
+  }
+
+  excludes(object: Pick<ApiObject, 'metadata'>): boolean {
+    return this.#interest?.includes(object) === false
   }
 
   /** A resource without a goal is not in the cluster's store: it is no longer served, or an extension server has it. */
@@ -161,22 +191,14 @@ class ListWatcher<T extends ApiObject> implements Reflector {
   }
 
   async #list(): Promise<void> {
-    const { client, resource, select, sink, signal } = this.#options
+    const { sink } = this.#options
     this.#relistWanted = false
     try {
       sink.listing()
-      const items: T[] = []
-      let token = ''
-      let resourceVersion = ''
-      do {
-        const page = await client.list(resource, { ...select, limit: pageItems, ...(token ? { continue: token } : {}), signal })
-        for (const item of page.items) {
-          delete item.metadata.managedFields
-          items.push(item)
-        }
-        resourceVersion = page.resourceVersion
-        token = page.continue
-      } while (token !== '')
+      const interest = this.#interest?.next()
+      const { items, resourceVersion } = await this.#readPages(interest)
+      if (interest) this.#interest?.listed(interest)
+      this.#ahead.clear()
       this.#position = resourceVersion
       this.#completeThrough = Number(resourceVersion) || 0
       sink.replace(items, resourceVersion)
@@ -187,12 +209,50 @@ class ListWatcher<T extends ApiObject> implements Reflector {
     }
   }
 
+  /** Lists the objects that the next interest adds. The position stays, because the other objects may have changed since. */
+  async #extend(interest: ListedInterest): Promise<void> {
+    const next = interest.next()
+    const { items, resourceVersion } = await this.#readPages(next.filter((term) => !covers(interest.current, term)))
+    // The store was restored, so the position means nothing.
+    if (compareResourceVersions(resourceVersion, this.#position) < 0) return this.relist()
+    interest.listed(next)
+    for (const [key, at] of this.#ahead) if (compareResourceVersions(at, this.#position) <= 0) this.#ahead.delete(key)
+    for (const item of items) this.#ahead.set(keyOf(item), resourceVersion)
+    this.#options.sink.extend?.(items, interest.includes)
+  }
+
+  async #readPages(interest: Interest | undefined): Promise<{ items: T[]; resourceVersion: string }> {
+    const { client, resource, select, signal } = this.#options
+    // The server reads only that namespace's keys.
+    const namespace = interest?.every((term) => term.namespace === interest[0]?.namespace) && interest[0]?.namespace
+    const options = { ...(namespace && { namespace }), ...select, [interestOption]: interest, limit: pageItems, signal }
+    const items: T[] = []
+    for (let token = ''; ; ) {
+      const page = await client.list(resource, token ? { ...options, continue: token } : options)
+      for (const item of page.items) {
+        delete item.metadata.managedFields
+        if (!interest || covers(interest, termOf(item.metadata))) items.push(item)
+      }
+      token = page.continue
+      if (token === '') return { items, resourceVersion: page.resourceVersion }
+    }
+  }
+
+  #apply(type: 'ADDED' | 'MODIFIED' | 'DELETED', object: T, resourceVersion: string): void {
+    const { sink } = this.#options
+    const listedAt = this.#ahead.size > 0 && this.#ahead.get(keyOf(object))
+    if (listedAt && compareResourceVersions(resourceVersion, listedAt) <= 0) sink.bookmark(resourceVersion)
+    else if (type !== 'DELETED' && this.excludes(object)) sink.leave?.(object, resourceVersion)
+    else sink.apply(type, object, resourceVersion)
+  }
+
   async #watch(): Promise<void> {
     const { client, resource, select, sink, clock, random } = this.#options
     this.#watching = new AbortController()
     const { signal } = this.#watching
     const events = await client.watch(resource, {
       ...select,
+      ...(this.#interest && { [interestOption]: this.#interest.current }),
       resourceVersion: this.#position,
       allowWatchBookmarks: true,
       omitManagedFields: true,
@@ -211,7 +271,7 @@ class ListWatcher<T extends ApiObject> implements Reflector {
         this.#position = resourceVersion
         this.#completeThrough = (Number(resourceVersion) || 0) - (type === 'BOOKMARK' ? 0 : 1)
         if (type === 'BOOKMARK') sink.bookmark(resourceVersion)
-        else sink.apply(type, object, resourceVersion)
+        else this.#apply(type, object, resourceVersion)
         if (++seen > 1) continue
         this.#forgetFailures()
         this.#stuck.clear()

@@ -137,20 +137,16 @@ await playTests(
   t,
   'large',
   {
-    'many pods keep the workload controllers active, and most wait for the pods to stop changing': async (t, { hand, create, remove }) => {
+    'many pods activate no workload controller, but one that has cached them all stays active': async (t, { hand, create, remove }) => {
       const names = ['deployment', 'replicaset', 'statefulset', 'daemonset', 'job', 'endpoints', 'endpointslice', 'cronjob', 'disruption']
       const activeAfter = async (ms) => {
         await sleep(hand.context.clock, ms)
         return names.filter((name) => !info(hand, `${name}-controller`).dormant)
       }
-      const add = (i) => create(api.pods, podOf(`p${i}`, {}, { schedulerName: 'none' }))
-      for (let i = 1; i <= limits.cheapListMax; i++) await add(i)
+      for (let i = 0; i <= limits.cheapListMax; i++) await create(api.pods, podOf(`p${i}`, {}, { schedulerName: 'none' }))
       t.same(await activeAfter(2_000), [])
-      await add(0)
-      t.same(await activeAfter(500), names.slice(0, 2))
-      t.same(await activeAfter(3 * idleCheckMs), names.slice(0, 7))
-      await hand.supervisor.activate('disruption-controller')
-      t.ok((await activeAfter(3 * idleCheckMs)).includes('disruption'), 'any controller keeps a large cache')
+      for (const name of names) await hand.supervisor.activate(`${name}-controller`)
+      t.same(await activeAfter(3 * idleCheckMs), ['disruption'])
       await remove(api.pods, 'p0')
       t.same(await activeAfter(3 * idleCheckMs), [])
     },

@@ -269,8 +269,11 @@ const complete = (harness: ControllerHarness, image: string, replicas: number) =
     pods.every(({ spec }: Loose) => spec.containers[0].image === image)
   )
 }
+/** Repeats the update if a status write of the controller came between. */
 const change = (harness: ControllerHarness, spec: Loose) =>
-  harness.api.put('deployments.apps', { ...current(harness), spec: { ...current(harness).spec, ...spec } })
+  harness.api
+    .put('deployments.apps', { ...current(harness), spec: { ...current(harness).spec, ...spec } })
+    .catch((error) => (error.status?.code === 409 ? change(harness, spec) : Promise.reject(error)))
 
 t.test('a rollout stays within maxSurge and maxUnavailable, and can be undone', async (t) => {
   for (let seed = 0; seed < 5; seed++) {

@@ -18,6 +18,7 @@ import { put } from './put.js'
 import { resourceOf } from './read.js'
 import { warnTo } from './request-attributes.js'
 import type { RequestScope } from './request-scope.js'
+import { interestOf } from './selection.js'
 import { watch } from './watch.js'
 import { isOwnStatusWrite } from './writer.js'
 
@@ -48,9 +49,16 @@ async function onResource(scope: RequestScope, call: ApiCall, target: ResourceTa
     case 'get':
       return { type: 'object', code: 200, served: present(kind, await scope.reader.get(target, call.query, call)), kind }
     case 'list':
-      return scope.reader.list(target, call.query, call)
+      return scope.reader.list(target, call.query, call, interestOf(call))
     case 'watch':
-      return watch(scope, target, call.query, call.signal, call.sender !== undefined && omitManagedFieldsHeader in call.headers)
+      return watch(
+        scope,
+        target,
+        call.query,
+        call.signal,
+        call.sender !== undefined && omitManagedFieldsHeader in call.headers,
+        interestOf(call),
+      )
     case 'create':
       return create(scope, call, target)
     case 'update':

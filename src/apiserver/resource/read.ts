@@ -28,7 +28,7 @@ import { decodeContinue, encodeContinue } from './continue-token.js'
 import { keyOf, prefixOf, registryPrefix, splitKey } from './keys.js'
 import { type ListOptions, parseListOptions, parseResourceVersion } from './list-options.js'
 import { present } from './present.js'
-import { type Selection, selectionOf } from './selection.js'
+import { narrowed, type Selection, selectionOf } from './selection.js'
 
 /** How long a read waits for the watch cache to reach a revision (cacher's blockTimeout). */
 const freshnessTimeoutMs = 3_000
@@ -153,9 +153,9 @@ export class Reader {
   }
 
   /** Like list(), but returns the stored items. Used by deletecollection. */
-  async select(target: ResourceTarget, query: URLSearchParams, caller?: Caller): Promise<Selected> {
+  async select(target: ResourceTarget, query: URLSearchParams, caller?: Caller, interest?: Selection['matches']): Promise<Selected> {
     const options = parseListOptions(query, false)
-    const selection = selectionOf(target.kind, options.labelSelector, options.fieldSelector)
+    const selection = narrowed(selectionOf(target.kind, options.labelSelector, options.fieldSelector), interest)
     const prefix = prefixOf(target.kind, target.namespace)
     const page = await this.#page({ target, options, selection, prefix, caller })
     await this.#converter.prepare(target.kind, page.items)
@@ -172,8 +172,8 @@ export class Reader {
     }
   }
 
-  async list(target: ResourceTarget, query: URLSearchParams, caller?: Caller): Promise<HandlerResult> {
-    const { items, metadata } = await this.select(target, query, caller)
+  async list(target: ResourceTarget, query: URLSearchParams, caller?: Caller, interest?: Selection['matches']): Promise<HandlerResult> {
+    const { items, metadata } = await this.select(target, query, caller, interest)
     const { kind } = target
     return { type: 'list', kind, items: items.map((item): Served => present(kind, item)), metadata }
   }

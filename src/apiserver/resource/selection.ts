@@ -1,8 +1,11 @@
 /** Combines the label and field selectors of a list or watch into one predicate. */
 import type { Kind } from '../../api/kind.js'
 import { type FieldSelector, parseFieldSelector, requiredFieldValue, SelectorError } from '../../api/meta/fields.js'
+import { interestHeader } from '../../api/meta/headers.js'
+import { covers, type Interest } from '../../api/meta/interest.js'
 import { type LabelRequirement, matchesLabels, parseLabelSelector } from '../../api/meta/labels.js'
 import { badRequest } from '../../api/meta/status.js'
+import type { ApiCall } from '../pipeline/request.js'
 import type { StoredItem } from '../watch-cache/stored-item.js'
 import { presentObject } from './present.js'
 
@@ -31,6 +34,19 @@ export function selectionOf(kind: Kind, labelSelector: string, fieldSelector: st
       fieldTerms.every(({ term, read }) => (read(item) === term.value) === term.equal) &&
       (labels.length === 0 || matchesLabels(labels, item.labels)),
   }
+}
+
+/** The interest of an informer in one of Troupe's actors, as a predicate. */
+export function interestOf({ sender, headers }: ApiCall): ((item: StoredItem) => boolean) | undefined {
+  const text = headers[interestHeader]
+  if (sender === undefined || text === undefined) return undefined
+  const interest: Interest = JSON.parse(text)
+  return (item) => interest.length > 0 && covers(interest, item.term)
+}
+
+/** Narrows a selection to the items that pass `filter` too. */
+export function narrowed(selection: Selection, filter: ((item: StoredItem) => boolean) | undefined): Selection {
+  return filter ? { ...selection, everything: false, matches: (item) => filter(item) && selection.matches(item) } : selection
 }
 
 const isPod = ({ group, kind }: Kind): boolean => group === '' && kind === 'Pod'

@@ -58,6 +58,7 @@ export async function watch(
   query: URLSearchParams,
   signal: AbortSignal,
   isOwnInformer = false,
+  interest?: Selection['matches'],
 ): Promise<HandlerResult> {
   const { kind, namespace, name } = target
   const hasWatchList = isGateOn('WatchList', scope.registry.gates)
@@ -85,7 +86,7 @@ export async function watch(
     type: 'watch',
     kind,
     isCompressible,
-    events: new Watch(scope, { kind, namespace, options, selection, initial, signal, isOwnInformer }),
+    events: new Watch(scope, { kind, namespace, options, selection, initial, signal, isOwnInformer, interest }),
   }
 }
 
@@ -98,6 +99,8 @@ interface WatchSettings {
   readonly signal: AbortSignal
   /** The watcher is an informer in one of Troupe's actors. */
   readonly isOwnInformer: boolean
+  /** A change is sent only if this accepts the object before or after it. Unlike a selector, it does not alter the event's type. */
+  readonly interest: Selection['matches'] | undefined
 }
 
 type Batch = readonly ServedEvent[]
@@ -296,8 +299,9 @@ class Watch extends Feed<Batch> {
 
   /** An object that stops matching the selectors is sent as DELETED, and one that starts matching as ADDED. */
   #toWatchEvent({ type, revision, item, previous }: CacheEvent): ServedEvent | undefined {
-    const { kind, namespace, selection } = this.#settings
+    const { kind, namespace, selection, interest } = this.#settings
     if (namespace !== '' && item.namespace !== namespace) return undefined
+    if (interest && !interest(item) && !(previous && interest(previous))) return undefined
     const now = type !== 'DELETED' && selection.matches(item)
     const before = previous !== undefined && selection.matches(previous)
     if (now) return { type: before ? 'MODIFIED' : 'ADDED', served: present(kind, item) }

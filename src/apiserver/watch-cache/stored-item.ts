@@ -3,6 +3,7 @@
  * parsing: the resourceVersion is spliced into the text. Everything else is decoded on demand and may be evicted (decoded-cache.ts).
  */
 import { exactJson } from '../../api/codec/exact-json.js'
+import { type InterestTerm, termOf } from '../../api/meta/interest.js'
 import type { KubeObject } from '../../api/meta/object.js'
 import type { ObjectSchema } from '../../api/schema/types.js'
 import { defined } from '../../base/assert.js'
@@ -16,10 +17,11 @@ const decoder = new TextDecoder()
 const encoder = new TextEncoder()
 /** Metadata nearly always ends within this many bytes. */
 const headBytes = 16 * 1024
-/** Larger label sets are parsed again each time, so that an item's share of the heap stays small. */
+/** More labels and finalizers than this are parsed again each time, so that an item's share of the heap stays small. */
 const keptLabelsMax = 32
 
 type Labels = Readonly<Record<string, string>>
+const noLabels: Labels = {}
 
 interface Decoded {
   readonly object: KubeObject
@@ -39,7 +41,7 @@ export class StoredItem implements Served, Evictable {
   /** A string only in the short-lived result of a write. */
   readonly #value: Uint8Array | string
   #decoded: Decoded | undefined
-  #labels: Labels | undefined
+  #term: InterestTerm | undefined
   #nodeName: string | undefined
   /** Results of a conversion webhook by API version. They cannot be recomputed locally, so they stay. */
   #converted: Map<string, StoredItem> | undefined
@@ -73,16 +75,20 @@ export class StoredItem implements Served, Evictable {
   }
 
   get labels(): Labels {
-    if (this.#labels) return this.#labels
-    const { labels }: { labels?: Labels | undefined } = this.#decoded?.object.metadata ?? JSON.parse(this.metadataJson())
-    if (labels && Object.keys(labels).length > keptLabelsMax) return labels
-    this.#labels = detached(labels ?? {})
-    return this.#labels
+    return this.term.labels ?? noLabels
+  }
+
+  /** The metadata that selectors and interests read. */
+  get term(): InterestTerm {
+    return this.#term ?? this.#readTerm()
   }
 
   /** A Pod's spec.nodeName. */
   get nodeName(): string {
-    this.#nodeName ??= detached((this.object as { spec?: { nodeName?: string } }).spec?.nodeName ?? '')
+    if (this.#nodeName !== undefined) return this.#nodeName
+    this.#nodeName = detached((this.object as { spec?: { nodeName?: string } }).spec?.nodeName ?? '')
+    // The pod is decoded now, so this is cheap. Otherwise a controller's first list would wait while every pod's metadata is parsed.
+    if (!this.#term) this.#readTerm()
     return this.#nodeName
   }
 
@@ -114,7 +120,7 @@ export class StoredItem implements Served, Evictable {
   /** The same object at another revision, for a DELETED event. */
   at(revision: number): StoredItem {
     const item = new StoredItem(this, revision, this.#value, this.#form)
-    item.#labels = this.#labels
+    item.#term = this.#term
     item.#nodeName = this.#nodeName
     if (this.#converted) item.#converted = new Map([...this.#converted].map(([version, view]) => [version, view.at(revision)]))
     return item
@@ -169,6 +175,13 @@ export class StoredItem implements Served, Evictable {
 
   evict(): void {
     this.#decoded = undefined
+  }
+
+  #readTerm(): InterestTerm {
+    const term = termOf(this.#decoded?.object.metadata ?? JSON.parse(this.metadataJson()))
+    if (Object.keys(term.labels ?? noLabels).length + (term.finalizers?.length ?? 0) > keptLabelsMax) return term
+    this.#term = detached(term)
+    return this.#term
   }
 
   #decode(): Decoded {

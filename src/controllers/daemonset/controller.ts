@@ -8,13 +8,7 @@ import type { ControllerRevision, DaemonSet, DaemonSetStatus } from '../../api/t
 import type { Node, Pod } from '../../api/types/core-v1.js'
 import { because } from '../../client/causes.js'
 import type { Informer } from '../../client/informer.js'
-import {
-  controllerRevisions,
-  daemonSets as daemonSetsResource,
-  keyOf,
-  nodes as nodesResource,
-  pods as podsResource,
-} from '../../client/resources.js'
+import { controllerRevisions, daemonSets as daemonSetsResource, keyOf, nodes as nodesResource } from '../../client/resources.js'
 import { isNotFound } from '../../client/status-error.js'
 import { dueToAvailability } from '../framework/availability.js'
 import { type Controller, type ControllerKit, enqueueSelf, type ReconcileResult } from '../framework/controller.js'
@@ -23,6 +17,7 @@ import { claim, controllerOf } from '../framework/ownership.js'
 import { pace } from '../framework/pace.js'
 import { createPods, deletePods } from '../framework/pod-control.js'
 import { availabilityTime, availableInMs } from '../framework/pods.js'
+import { type SelectedPods, watchClaimablePods } from '../framework/selected-pods.js'
 import { isEmptySelector, matcherOf } from '../framework/selector.js'
 import { daemonSetDefinition } from './definition.js'
 import { constructHistory, trimHistory } from './history.js'
@@ -36,7 +31,7 @@ const backoffMsMax = 900_000
 
 interface State {
   readonly sets: Informer<DaemonSet>
-  readonly pods: Informer<Pod>
+  readonly pods: SelectedPods<DaemonSet>
   readonly revisions: Informer<ControllerRevision>
   readonly nodes: Informer<Node>
   /** Backoff for deleting failed pods, keyed by DaemonSet, generation and node: the last deletion and the delay before the next. */
@@ -48,10 +43,10 @@ export const daemonSetController: Controller = {
   // Upstream's --concurrent-daemonset-syncs.
   workers: 2,
   start(kit) {
+    const sets = kit.watch(daemonSetsResource, { indexes: namespaceIndexes })
     const state: State = {
-      sets: kit.watch(daemonSetsResource, { indexes: namespaceIndexes }),
-      pods: kit.watch(podsResource, {
-        indexes: claimIndexes,
+      sets,
+      pods: watchClaimablePods(kit, sets, ({ spec }) => spec?.selector, {
         // Of a pod's spec, only the target node is read.
         trim: (pod) => {
           const { nodeName, affinity } = pod.spec ?? {}
@@ -66,7 +61,7 @@ export const daemonSetController: Controller = {
       }),
       failures: new Map(),
     }
-    const { sets, pods, revisions, nodes } = state
+    const { pods, revisions, nodes } = state
     const options = {
       owners: sets,
       selectorOf: ({ spec }: DaemonSet) => spec?.selector,
@@ -116,6 +111,7 @@ async function reconcile(kit: ControllerKit, state: State, key: string): Promise
   if (set.metadata.deletionTimestamp) return undefined
   const matches = matcherOf(set.spec?.selector)
   const owned = { client: kit.client, writes: kit.writes, owner: set, ownerResource: daemonSetsResource, matches }
+  await state.pods.listedFor(set)
   const revisions = await claim({ ...owned, informer: state.revisions, candidates: claimable(state.revisions.cache, set) })
   const pods = await claim({ ...owned, informer: state.pods, candidates: claimable(state.pods.cache, set) })
   const history = await constructHistory(kit, state, set, revisions, pods)

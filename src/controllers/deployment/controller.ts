@@ -5,23 +5,20 @@
 
 import { isGateOn } from '../../api/gates/history.js'
 import { semanticallyEqual } from '../../api/meta/equality.js'
+import type { InterestTerm } from '../../api/meta/interest.js'
 import { isPodTerminal } from '../../api/pods/phase.js'
 import type { Deployment, DeploymentStatus, ReplicaSet } from '../../api/types/apps-v1.js'
 import type { Pod } from '../../api/types/core-v1.js'
 import { messageOf } from '../../base/errors.js'
 import { because, dueTo, versionOf } from '../../client/causes.js'
 import type { Informer } from '../../client/informer.js'
-import {
-  deployments as deploymentsResource,
-  keyOf,
-  pods as podsResource,
-  replicaSets as replicaSetsResource,
-} from '../../client/resources.js'
+import { deployments as deploymentsResource, keyOf, replicaSets as replicaSetsResource } from '../../client/resources.js'
 import { isAlreadyExists, isNamespaceTerminating, isNotFound } from '../../client/status-error.js'
 import { type Controller, type ControllerKit, enqueueSelf, type ReconcileResult } from '../framework/controller.js'
 import { claimable, claimIndexes, dependentHandler, namespaceIndexes } from '../framework/dependent-handler.js'
 import { createDependent, deleteDependent, tryAgain } from '../framework/dependents.js'
 import { claim, controllerOf } from '../framework/ownership.js'
+import { type SelectedPods, watchSelectedPods } from '../framework/selected-pods.js'
 import { isEmptySelector, matcherOf } from '../framework/selector.js'
 import { trimPod } from '../framework/trim-pod.js'
 import { deploymentDefinition } from './definition.js'
@@ -33,22 +30,23 @@ import { condition, hasProgressDeadline, withCondition } from './status.js'
 interface Caches {
   readonly deployments: Informer<Deployment>
   readonly replicaSets: Informer<ReplicaSet>
-  readonly pods: Informer<Pod>
+  readonly pods: SelectedPods<Deployment>
 }
 
 export const deploymentController: Controller = {
   name: deploymentDefinition.name,
   start(kit) {
+    const deployments = kit.watch(deploymentsResource, { indexes: namespaceIndexes })
     const caches: Caches = {
-      deployments: kit.watch(deploymentsResource, { indexes: namespaceIndexes }),
+      deployments,
       replicaSets: kit.watch(replicaSetsResource, { indexes: claimIndexes }),
       // Pods are watched only to check whether old ones still run, so most fields are dropped.
-      pods: kit.watch(podsResource, {
+      pods: watchSelectedPods(kit, deployments, podsToAwait, {
         indexes: claimIndexes,
         trim: (pod) => {
-          const { ownerReferences } = pod.metadata
+          const { ownerReferences, labels } = pod.metadata
           trimPod(pod)
-          pod.metadata.ownerReferences = ownerReferences
+          Object.assign(pod.metadata, { ownerReferences, labels })
         },
       }),
     }
@@ -69,6 +67,12 @@ export const deploymentController: Controller = {
     })
     return (key, kit) => reconcile(kit, caches, key)
   },
+}
+
+/** Only the Recreate strategy reads pods. As upstream, it sees those that the Deployment selects. */
+function podsToAwait(deployment: Deployment): InterestTerm | undefined {
+  const { metadata, spec } = deployment
+  return isRollingUpdate(deployment) ? undefined : { namespace: metadata.namespace, labels: spec?.selector?.matchLabels }
 }
 
 /** Enqueues the pod's Deployment if it uses the Recreate strategy, which waits for all old pods to terminate. */
@@ -95,6 +99,7 @@ async function reconcile(kit: ControllerKit, caches: Caches, key: string): Promi
     candidates: claimable(caches.replicaSets.cache, deployment),
     matches: matcherOf(deployment.spec?.selector),
   })
+  await caches.pods.listedFor(deployment)
   const hasRunningPods = (uid: string) => caches.pods.cache.byIndex('claim', uid).some((pod) => !isPodTerminal(pod))
   const plan = planDeployment({ deployment, replicaSets, hasRunningPods, now: kit.now() })
   for (const action of plan.actions) await applyAction(kit, caches, deployment, action)

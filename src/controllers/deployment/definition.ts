@@ -1,8 +1,7 @@
-import { limits } from '../../base/limits.js'
-import { deployments, pods } from '../../client/resources.js'
+import { deployments } from '../../client/resources.js'
 import type { ControllerDefinition } from '../framework/definition.js'
 
 export const deploymentDefinition = {
   name: 'deployment-controller',
-  triggers: [{ resource: deployments }, { resource: pods, moreThan: limits.cheapListMax }],
+  triggers: [{ resource: deployments }],
 } as const satisfies ControllerDefinition

@@ -5,13 +5,14 @@ import { formatTime } from '../../api/meta/time.js'
 import type { Endpoints } from '../../api/types/core-v1.js'
 import { messageOf } from '../../base/errors.js'
 import { byNamespace } from '../../client/indexer.js'
-import { endpoints as endpointsResource, keyOf, pods as podsResource, services as servicesResource } from '../../client/resources.js'
+import { endpoints as endpointsResource, keyOf, services as servicesResource } from '../../client/resources.js'
 import { isAlreadyExists, isConflict, isNamespaceTerminating } from '../../client/status-error.js'
 import { type Controller, type ControllerKit, enqueueSelf } from '../framework/controller.js'
 import { deleteDependent, tryAgain } from '../framework/dependents.js'
 import { pace } from '../framework/pace.js'
+import { watchSelectedPods } from '../framework/selected-pods.js'
 import { matcherOfPairs } from '../framework/selector.js'
-import { isHeadless, lastTriggerTime, servicePodHandler, trimToEndpoint } from '../framework/service-endpoints.js'
+import { isHeadless, lastTriggerTime, podsOfService, servicePodHandler, trimToEndpoint } from '../framework/service-endpoints.js'
 import { endpointsDefinition } from './definition.js'
 import { planEndpoints } from './reconcile.js'
 
@@ -27,7 +28,7 @@ export const endpointsController: Controller = {
   component: 'endpoint-controller',
   start(kit) {
     const services = kit.watch(servicesResource, { indexes: { namespace: byNamespace } })
-    const pods = kit.watch(podsResource, { indexes: { namespace: byNamespace }, trim: trimToEndpoint })
+    const pods = watchSelectedPods(kit, services, podsOfService, { indexes: { namespace: byNamespace }, trim: trimToEndpoint })
     const endpoints = kit.watch(endpointsResource, { isOutput: true })
     services.addHandler(enqueueSelf(kit.queue))
     pods.addHandler(servicePodHandler(kit.queue, services))
@@ -45,8 +46,9 @@ export const endpointsController: Controller = {
         if (!current) kit.writes.forget(key)
         return undefined
       }
-      const { selector, type } = service.spec ?? {}
-      if (!selector || Object.keys(selector).length === 0 || type === 'ExternalName') return undefined
+      const selector = podsOfService(service)?.labels
+      if (!selector) return undefined
+      await pods.listedFor(service)
       const matches = matcherOfPairs(selector)
       const selected = pods.cache.byIndex('namespace', service.metadata.namespace ?? '').filter(({ metadata }) => matches(metadata.labels))
       const { subsets, truncated } = planEndpoints(service, selected)

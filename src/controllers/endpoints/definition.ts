@@ -1,5 +1,4 @@
-import { limits } from '../../base/limits.js'
-import { endpoints, pods, services } from '../../client/resources.js'
+import { endpoints, services } from '../../client/resources.js'
 import type { ControllerDefinition } from '../framework/definition.js'
 
 export const endpointsDefinition = {
@@ -9,6 +8,5 @@ export const endpointsDefinition = {
     { resource: services, has: 'spec.selector' },
     { resource: endpoints, select: { labelSelector: 'endpoints.kubernetes.io/managed-by' } },
     { resource: endpoints, select: { labelSelector: 'endpointslice.kubernetes.io/skip-mirror!=true,!endpoints.kubernetes.io/managed-by' } },
-    { resource: pods, moreThan: limits.cheapListMax, whenQuiet: true },
   ],
 } as const satisfies ControllerDefinition

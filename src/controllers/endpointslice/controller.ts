@@ -6,24 +6,19 @@
 import { isGateOn } from '../../api/gates/history.js'
 import { semanticallyEqual } from '../../api/meta/equality.js'
 import { formatTime } from '../../api/meta/time.js'
-import type { Node, Pod, Service } from '../../api/types/core-v1.js'
+import type { Node, Service } from '../../api/types/core-v1.js'
 import type { Endpoint, EndpointSlice } from '../../api/types/discovery-v1.js'
 import { messageOf } from '../../base/errors.js'
 import { byNamespace } from '../../client/indexer.js'
 import type { Informer } from '../../client/informer.js'
-import {
-  endpointSlices,
-  keyOf,
-  nodes as nodesResource,
-  pods as podsResource,
-  services as servicesResource,
-} from '../../client/resources.js'
+import { endpointSlices, keyOf, nodes as nodesResource, services as servicesResource } from '../../client/resources.js'
 import { isNamespaceTerminating } from '../../client/status-error.js'
 import { type Controller, type ControllerKit, enqueueSelf } from '../framework/controller.js'
 import { createDependent, deleteDependent } from '../framework/dependents.js'
 import { pace } from '../framework/pace.js'
+import { type SelectedPods, watchSelectedPods } from '../framework/selected-pods.js'
 import { matcherOfPairs } from '../framework/selector.js'
-import { lastTriggerTime, servicePodHandler, trimToEndpoint } from '../framework/service-endpoints.js'
+import { lastTriggerTime, podsOfService, servicePodHandler, trimToEndpoint } from '../framework/service-endpoints.js'
 import { endpointSliceDefinition } from './definition.js'
 import { lacksNode, managedBy, managedByLabel, type ObservedService, planSlices, type SlicePlan, serviceNameLabel } from './reconcile.js'
 import { assignTopologyHints, wantsTopologyHints } from './topology-hints.js'
@@ -33,7 +28,7 @@ const hintsEnabled = 'Topology Aware Hints has been enabled'
 
 interface State {
   readonly services: Informer<Service>
-  readonly pods: Informer<Pod>
+  readonly pods: SelectedPods<Service>
   readonly nodes: Informer<Node>
   readonly slices: Informer<EndpointSlice>
   /** The last event about topology hints, by Service key and address type. */
@@ -47,7 +42,7 @@ export const endpointSliceController: Controller = {
     const services = kit.watch(servicesResource, {
       indexes: { namespace: byNamespace, topology: (service) => (wantsTopologyHints(service) ? ['auto'] : []) },
     })
-    const pods = kit.watch(podsResource, {
+    const pods = watchSelectedPods(kit, services, podsOfService, {
       indexes: { namespace: byNamespace, node: ({ spec }) => (spec?.nodeName ? [spec.nodeName] : []) },
       trim: trimToEndpoint,
     })
@@ -106,9 +101,10 @@ async function reconcile(kit: ControllerKit, state: State, key: string): Promise
   if (!service || !wantsTopologyHints(service)) forgetHints(kit, state, key, service)
   // The garbage collector deletes the slices of a deleted Service.
   if (!service) return void kit.writes.forget(key)
-  const { selector, type } = service.spec ?? {}
+  const selector = podsOfService(service)?.labels
   // As upstream, a Service keeps the slices that it had before it lost its selector or became an ExternalName.
-  if (!selector || Object.keys(selector).length === 0 || type === 'ExternalName') return undefined
+  if (!selector) return undefined
+  await state.pods.listedFor(service)
   const matches = matcherOfPairs(selector)
   const pods = state.pods.cache.byIndex('namespace', service.metadata.namespace ?? '').filter(({ metadata }) => matches(metadata.labels))
   const isKnown = !service.spec?.trafficDistribution?.startsWith('PreferSame') || isGateOn('PreferSameTrafficDistribution', kit.settings)

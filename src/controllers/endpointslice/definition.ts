@@ -1,5 +1,4 @@
-import { limits } from '../../base/limits.js'
-import { endpointSlices, pods, services } from '../../client/resources.js'
+import { endpointSlices, services } from '../../client/resources.js'
 import type { ControllerDefinition } from '../framework/definition.js'
 
 export const endpointSliceDefinition = {
@@ -7,6 +6,5 @@ export const endpointSliceDefinition = {
   triggers: [
     { resource: services, has: 'spec.selector' },
     { resource: endpointSlices, select: { labelSelector: 'endpointslice.kubernetes.io/managed-by=endpointslice-controller.k8s.io' } },
-    { resource: pods, moreThan: limits.cheapListMax, whenQuiet: true },
   ],
 } as const satisfies ControllerDefinition

@@ -12,7 +12,7 @@ import type { LabelSelector } from '../../api/types/meta-v1.js'
 import { messageOf } from '../../base/errors.js'
 import { because } from '../../client/causes.js'
 import type { Informer } from '../../client/informer.js'
-import { keyOf, pods as podsResource, type ResourceType } from '../../client/resources.js'
+import { keyOf, type ResourceType } from '../../client/resources.js'
 import { isNotFound } from '../../client/status-error.js'
 import { dueToAvailability } from './availability.js'
 import { type Controller, type ControllerKit, enqueueSelf, type ReconcileResult } from './controller.js'
@@ -22,6 +22,7 @@ import { pace } from './pace.js'
 import { createPods, deletePods } from './pod-control.js'
 import { availableInMs, isPodActive, podFromTemplate } from './pods.js'
 import { planReplicas, type ReplicaPlan, type Replicated, replicaSetStatus } from './replicas.js'
+import { type SelectedPods, watchClaimablePods } from './selected-pods.js'
 import { matcherOf } from './selector.js'
 
 export interface ReplicaKind<T extends Replicated> extends Pick<Controller, 'name' | 'component'> {
@@ -34,7 +35,7 @@ export interface ReplicaKind<T extends Replicated> extends Pick<Controller, 'nam
 interface Caches<T extends Replicated> {
   readonly kind: ReplicaKind<T>
   readonly replicaSets: Informer<T>
-  readonly pods: Informer<Pod>
+  readonly pods: SelectedPods<T>
 }
 
 export function replicaController<T extends Replicated>(kind: ReplicaKind<T>): Controller {
@@ -42,11 +43,11 @@ export function replicaController<T extends Replicated>(kind: ReplicaKind<T>): C
     name: kind.name,
     ...(kind.component === undefined ? {} : { component: kind.component }),
     start(kit) {
+      const replicaSets = kit.watch(kind.resource, { indexes: { ...namespaceIndexes, ...claimIndexes } })
       const caches: Caches<T> = {
         kind,
-        replicaSets: kit.watch(kind.resource, { indexes: { ...namespaceIndexes, ...claimIndexes } }),
-        pods: kit.watch(podsResource, {
-          indexes: claimIndexes,
+        replicaSets,
+        pods: watchClaimablePods(kit, replicaSets, kind.selectorOf, {
           // Of the containers, keep only the sidecars, whose restart counts affect the deletion order.
           trim: (pod) => {
             const { nodeName, initContainers = [] } = pod.spec ?? {}
@@ -73,6 +74,7 @@ async function reconcile<T extends Replicated>(kit: ControllerKit, caches: Cache
     kit.writes.forget(key)
     return undefined
   }
+  await caches.pods.listedFor(replicaSet)
   // Terminal pods are not replicas, and are neither adopted nor released.
   const candidates = claimable(caches.pods.cache, replicaSet).filter(
     (pod) => isPodActive(pod) || pod.metadata.deletionTimestamp !== undefined,

@@ -3,6 +3,7 @@
  * (staging/src/k8s.io/endpointslice util, pkg/api/v1/endpoints).
  */
 
+import type { InterestTerm } from '../../api/meta/interest.js'
 import { parseTime } from '../../api/meta/time.js'
 import { isPodTerminal } from '../../api/pods/phase.js'
 import type { Container, Pod, Service } from '../../api/types/core-v1.js'
@@ -36,6 +37,11 @@ export function isHeadless({ spec }: Service): boolean {
 export function endpointHostname(pod: Pod, service: Service): string | undefined {
   const { hostname, subdomain } = pod.spec ?? {}
   return hostname && subdomain === service.metadata.name && service.metadata.namespace === pod.metadata.namespace ? hostname : undefined
+}
+
+/** The pods that back a Service. Undefined if no controller maintains its endpoints. */
+export function podsOfService({ metadata, spec: { selector = {}, type } = {} }: Service): InterestTerm | undefined {
+  return Object.keys(selector).length === 0 || type === 'ExternalName' ? undefined : { namespace: metadata.namespace, labels: selector }
 }
 
 /** Reports whether a pod update affects endpoints. */

@@ -1,4 +1,4 @@
-/** Each controller caches its own copy of every pod, so one that reads little of a pod should keep little. */
+/** Each controller caches its own copy of a pod, so one that reads little of a pod should keep little. */
 import type { Pod } from '../../api/types/core-v1.js'
 
 /** Keeps the pod's identity, node and phase, and the named conditions. Write such a pod back only with a patch. */

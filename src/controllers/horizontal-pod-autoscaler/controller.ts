@@ -15,22 +15,15 @@ import type {
   HorizontalPodAutoscalerStatus,
   MetricStatus,
 } from '../../api/types/autoscaling-v2.js'
-import type { Pod } from '../../api/types/core-v1.js'
 import { messageOf } from '../../base/errors.js'
 import { withCause } from '../../client/causes.js'
 import type { Informer } from '../../client/informer.js'
-import {
-  type ApiObject,
-  horizontalPodAutoscalers,
-  keyOf,
-  pods as podsResource,
-  type ResourceType,
-  resourceType,
-} from '../../client/resources.js'
+import { type ApiObject, horizontalPodAutoscalers, keyOf, type ResourceType, resourceType } from '../../client/resources.js'
 import { isConflict, isNotFound } from '../../client/status-error.js'
 import { type Controller, type ControllerKit, enqueueSelf, type ReconcileResult } from '../framework/controller.js'
 import { namespaceIndexes } from '../framework/dependent-handler.js'
 import { resourceOfKind } from '../framework/scale-target.js'
+import { type SelectedPods, watchSelectedPods } from '../framework/selected-pods.js'
 import { type ConditionUpdate, normalizeReplicas, type ScaleHistory, withProposal, withScaleEvent } from './behavior.js'
 import { horizontalPodAutoscalerDefinition } from './definition.js'
 import { proposeFromAll } from './proposals.js'
@@ -46,7 +39,7 @@ const notScaledToZero: ConditionUpdate = {
 
 interface State {
   readonly autoscalers: Informer<HorizontalPodAutoscaler>
-  readonly pods: Informer<Pod>
+  readonly pods: SelectedPods<HorizontalPodAutoscaler>
   readonly histories: Map<string, ScaleHistory>
   /** The label selector of each autoscaler's target. */
   readonly selectors: Map<string, string>
@@ -56,9 +49,10 @@ export const horizontalPodAutoscalerController: Controller = {
   name: horizontalPodAutoscalerDefinition.name,
   component: 'horizontal-pod-autoscaler',
   start(kit) {
+    const autoscalers = kit.watch(horizontalPodAutoscalers)
     const state: State = {
-      autoscalers: kit.watch(horizontalPodAutoscalers),
-      pods: kit.watch(podsResource, {
+      autoscalers,
+      pods: watchSelectedPods(kit, autoscalers, ({ metadata }) => ({ namespace: metadata.namespace }), {
         indexes: namespaceIndexes,
         // Drop the large parts of the spec. Only resource requests are read.
         trim: ({ spec }) => {
@@ -142,6 +136,7 @@ async function scale(kit: ControllerKit, state: State, autoscaler: HorizontalPod
   else {
     state.selectors.set(key, target.status?.selector ?? '')
     const selectors = new Map([...state.selectors].filter(([other]) => other.startsWith(`${namespace}/`)))
+    await state.pods.listedFor(autoscaler)
     const result = await proposeFromAll({ kit, autoscaler, target, selectors, pods: state.pods.cache.byIndex('namespace', namespace) })
     currentMetrics = result.statuses
     putCondition('ScalingActive', result.active)

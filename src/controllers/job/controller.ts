@@ -13,10 +13,11 @@ import type { Informer } from '../../client/informer.js'
 import { jobs as jobsResource, keyOf, pods as podsResource } from '../../client/resources.js'
 import { isNamespaceTerminating, isNotFound } from '../../client/status-error.js'
 import { type Controller, type ControllerKit, enqueueSelf, type ReconcileResult } from '../framework/controller.js'
-import { claimable, claimIndexes, dependentHandler, namespaceIndexes } from '../framework/dependent-handler.js'
+import { claimable, dependentHandler, namespaceIndexes } from '../framework/dependent-handler.js'
 import { createDependent, deleteDependent, slowStart } from '../framework/dependents.js'
 import { claim, controllerOf } from '../framework/ownership.js'
 import { pace } from '../framework/pace.js'
+import { type SelectedPods, watchClaimablePods } from '../framework/selected-pods.js'
 import { matcherOf } from '../framework/selector.js'
 import { getUncached } from '../framework/uncached.js'
 import { jobDefinition } from './definition.js'
@@ -26,7 +27,7 @@ import { type FailureRecord, type JobPlan, planJob } from './reconcile.js'
 
 interface State {
   readonly jobs: Informer<Job>
-  readonly pods: Informer<Pod>
+  readonly pods: SelectedPods<Job>
   /** Backoff records, by Job UID. */
   readonly records: Map<string, FailureRecord>
 }
@@ -39,9 +40,10 @@ const ownManager = 'kubernetes.io/job-controller'
 export const jobController: Controller = {
   name: jobDefinition.name,
   start(kit) {
+    const jobs = kit.watch(jobsResource, { indexes: namespaceIndexes })
     const state: State = {
-      jobs: kit.watch(jobsResource, { indexes: namespaceIndexes }),
-      pods: kit.watch(podsResource, { indexes: claimIndexes }),
+      jobs,
+      pods: watchClaimablePods(kit, jobs, ({ spec }) => spec?.selector, { always: [{ finalizers: [trackingFinalizer] }] }),
       records: new Map(),
     }
     state.jobs.addHandler({
@@ -98,6 +100,7 @@ async function reconcile(kit: ControllerKit, state: State, key: string): Promise
     state.records.delete(job.metadata.uid ?? '')
     return undefined
   }
+  await state.pods.listedFor(job)
   const pods = await claim({
     client: kit.client,
     writes: kit.writes,

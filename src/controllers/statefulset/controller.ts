@@ -4,13 +4,7 @@
  */
 
 import type { ControllerRevision, StatefulSet, StatefulSetStatus } from '../../api/types/apps-v1.js'
-import {
-  controllerRevisions,
-  keyOf,
-  persistentVolumeClaims,
-  pods as podsResource,
-  statefulSets as statefulSetsResource,
-} from '../../client/resources.js'
+import { controllerRevisions, keyOf, persistentVolumeClaims, statefulSets as statefulSetsResource } from '../../client/resources.js'
 import { isNotFound } from '../../client/status-error.js'
 import { dueToAvailability } from '../framework/availability.js'
 import { type Controller, type ControllerKit, enqueueSelf, type ReconcileResult } from '../framework/controller.js'
@@ -20,6 +14,7 @@ import { claim } from '../framework/ownership.js'
 import { pace } from '../framework/pace.js'
 import { availabilityTime } from '../framework/pods.js'
 import { createRevision, isRevisionOf, renumberRevision, sortRevisions } from '../framework/revisions.js'
+import { watchClaimablePods } from '../framework/selected-pods.js'
 import { matcherOf } from '../framework/selector.js'
 import { revisionHash } from '../framework/template-hash.js'
 import { statefulSetDefinition } from './definition.js'
@@ -32,10 +27,10 @@ const hashLabel = 'controller.kubernetes.io/hash'
 export const statefulSetController: Controller = {
   name: statefulSetDefinition.name,
   start(kit) {
+    const sets = kit.watch(statefulSetsResource, { indexes: namespaceIndexes })
     const caches: Caches = {
-      sets: kit.watch(statefulSetsResource, { indexes: namespaceIndexes }),
-      pods: kit.watch(podsResource, {
-        indexes: claimIndexes,
+      sets,
+      pods: watchClaimablePods(kit, sets, ({ spec }) => spec?.selector, {
         // Of a pod's spec, only the claim volumes are read.
         trim: (pod) => {
           if (pod.spec) pod.spec = { containers: [], volumes: (pod.spec.volumes ?? []).filter((one) => one.persistentVolumeClaim) }
@@ -66,6 +61,7 @@ async function reconcile(kit: ControllerKit, caches: Caches, key: string): Promi
   }
   const matches = matcherOf(set.spec?.selector)
   const owned = { client: kit.client, writes: kit.writes, owner: set, ownerResource: statefulSetsResource, matches }
+  await caches.pods.listedFor(set)
   const history = await claim({
     ...owned,
     informer: caches.revisions,

@@ -1,8 +1,7 @@
-import { limits } from '../../base/limits.js'
-import { pods, statefulSets } from '../../client/resources.js'
+import { statefulSets } from '../../client/resources.js'
 import type { ControllerDefinition } from '../framework/definition.js'
 
 export const statefulSetDefinition = {
   name: 'statefulset-controller',
-  triggers: [{ resource: statefulSets }, { resource: pods, moreThan: limits.cheapListMax, whenQuiet: true }],
+  triggers: [{ resource: statefulSets }],
 } as const satisfies ControllerDefinition

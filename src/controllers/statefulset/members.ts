@@ -10,13 +10,14 @@ import { keyOf, persistentVolumeClaims, pods as podsResource } from '../../clien
 import { isAlreadyExists } from '../../client/status-error.js'
 import type { ControllerKit } from '../framework/controller.js'
 import { createDependent, deleteDependent, slowStart } from '../framework/dependents.js'
+import type { SelectedPods } from '../framework/selected-pods.js'
 import { claimsFor, identityPatch } from './identity.js'
 import type { Step } from './reconcile.js'
 import { hasOtherController, ownersToSet } from './retention.js'
 
 export interface Caches {
   readonly sets: Informer<StatefulSet>
-  readonly pods: Informer<Pod>
+  readonly pods: SelectedPods<StatefulSet>
   readonly revisions: Informer<ControllerRevision>
   readonly claims: Informer<PersistentVolumeClaim>
 }

@@ -55,7 +55,7 @@ class Demand implements TriggerTarget {
     this.#context = context
     this.name = name
     this.#isPrefilled = prefilled.includes(name)
-    this.#triggers = (triggers[name] ?? []).map((trigger) => evaluate(trigger, collections, this, context.clock))
+    this.#triggers = (triggers[name] ?? []).map((trigger) => evaluate(trigger, collections, this))
     // A kill or a fault activates a controller too.
     context.monitor(name, ({ type }) => {
       this.#check?.cancel()

@@ -1,10 +1,7 @@
 /** Evaluates a trigger as its objects change. */
-import type { Clock } from '../../../base/clock.js'
 import { type ApiObject, keyOf, type ResourceType } from '../../../client/resources.js'
 import type { Collections } from './collections.js'
 import { type CountTrigger, fingerprint, type Hint, type ObjectTrigger, readsOnlyMetadata, type Trigger } from './trigger.js'
-
-const quietMs = 1_000
 
 export interface TriggerTarget {
   fire(): void
@@ -15,8 +12,8 @@ export interface TriggerTarget {
 /** Whether the trigger keeps its controller active. Undefined until its objects have been listed. */
 export type Holds = () => boolean | undefined
 
-export function evaluate(trigger: Trigger, collections: Collections, target: TriggerTarget, clock: Clock): Holds {
-  if ('moreThan' in trigger) return evaluateCount(trigger, collections, target, clock)
+export function evaluate(trigger: Trigger, collections: Collections, target: TriggerTarget): Holds {
+  if ('moreThan' in trigger) return evaluateCount(trigger, collections, target)
   return evaluateObjects(trigger, collections, target)
 }
 
@@ -69,21 +66,10 @@ function evaluateObjects(trigger: ObjectTrigger, collections: Collections, targe
   return () => own.keys && holds()
 }
 
-function evaluateCount(trigger: CountTrigger, collections: Collections, target: TriggerTarget, clock: Clock): Holds {
-  const { moreThan, whenQuiet } = trigger
-  const holds: Holds = () => own.keys && own.keys.size > moreThan
-  let changedAt = 0
-  let isWaiting = false
-  const fireWhenQuiet = (): void => {
-    const leftMs = whenQuiet ? Math.ceil(changedAt + quietMs - clock.monotonic()) : 0
-    isWaiting = leftMs > 0
-    if (isWaiting) clock.after(leftMs, fireWhenQuiet)
-    else if (holds()) target.fire()
-  }
+function evaluateCount(trigger: CountTrigger, collections: Collections, target: TriggerTarget): Holds {
+  const holds: Holds = () => own.keys && own.keys.size > trigger.moreThan
   const changed = (): void => {
-    if (!holds()) return
-    changedAt = clock.monotonic()
-    if (!isWaiting) fireWhenQuiet()
+    if (holds()) target.fire()
   }
   const own = collections.observe(trigger, { listed: changed, changed })
   return holds

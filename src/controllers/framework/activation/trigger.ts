@@ -27,11 +27,9 @@ export interface ObjectTrigger extends Watched {
   readonly onChange?: string
 }
 
-/** Keeps the controller active while there are more than this many objects, for example so that its first job need not list them. */
+/** Keeps the controller active while there are more than this many objects. */
 export interface CountTrigger extends Watched {
   readonly moreThan: number
-  /** The activation waits until the objects stop changing. An active controller decodes every change, which slows their creation. */
-  readonly whenQuiet?: boolean
 }
 
 export type Trigger = ObjectTrigger | CountTrigger

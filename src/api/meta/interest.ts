@@ -1,0 +1,58 @@
+/**
+ * An interest names the part of a collection that an informer needs, such as the pods that any Service selects. Unlike a label selector,
+ * it can have alternatives. The informer applies it, and the API server applies it first to save sending the other objects.
+ */
+import { getOwn } from '../../base/records.js'
+import type { ObjectMeta } from '../types/meta-v1.js'
+
+/** Includes the objects that meet all of its fields. Without fields it includes every object. */
+export interface InterestTerm {
+  readonly namespace?: string | undefined
+  /** The kind of the object's controller, or '' for an object without one. */
+  readonly controller?: string | undefined
+  readonly labels?: Readonly<Record<string, string>> | undefined
+  readonly finalizers?: readonly string[] | undefined
+}
+
+/** Includes the objects that any of its terms includes. */
+export type Interest = readonly InterestTerm[]
+
+/** The length of an interest as JSON. It bounds both the request header and the work for each object. */
+const interestCharactersMax = 8_000
+
+/** The narrowest term that includes an object with this metadata. */
+export function termOf({ namespace, labels, ownerReferences, finalizers }: Partial<ObjectMeta>): InterestTerm {
+  return { namespace, controller: ownerReferences?.find(({ controller }) => controller)?.kind ?? '', labels, finalizers }
+}
+
+/** Whether one of the interest's terms includes every object that `term` does. */
+export function covers(interest: Interest, term: InterestTerm): boolean {
+  for (const wider of interest) if (implies(term, wider)) return true
+  return false
+}
+
+function implies(term: InterestTerm, { namespace, controller, labels, finalizers }: InterestTerm): boolean {
+  if (namespace !== undefined && namespace !== term.namespace) return false
+  if (controller !== undefined && controller !== term.controller) return false
+  for (const key in labels) if (getOwn(term.labels ?? {}, key) !== labels[key]) return false
+  return finalizers?.every((one) => term.finalizers?.includes(one)) ?? true
+}
+
+/** An interest that includes all of `terms`. If they are too many, it is widened to whole namespaces, and then to all namespaces. */
+export function interestIn(terms: readonly InterestTerm[]): Interest {
+  const inNamespaces = terms.map(({ labels: _, ...rest }) => rest)
+  const anywhere = inNamespaces.map(({ namespace: _, ...rest }) => rest)
+  return distinctIfFew(terms) ?? distinctIfFew(inNamespaces) ?? distinctIfFew(anywhere) ?? [{}]
+}
+
+function distinctIfFew(terms: readonly InterestTerm[]): Interest | undefined {
+  const distinct: InterestTerm[] = []
+  let characters = 1
+  for (const term of terms) {
+    if (covers(distinct, term)) continue
+    distinct.push(term)
+    characters += JSON.stringify(term).length + 1
+    if (characters > interestCharactersMax) return undefined
+  }
+  return distinct
+}

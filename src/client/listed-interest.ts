@@ -1,0 +1,42 @@
+/** The interest (api/meta/interest.ts) that a reflector has listed, and the callers that wait for it to cover more. */
+import { covers, type Interest, type InterestTerm, interestIn, termOf } from '../api/meta/interest.js'
+import type { ApiObject } from './resources.js'
+
+export class ListedInterest {
+  readonly #wanted: () => readonly InterestTerm[]
+  #current: Interest = []
+  #waiting: { readonly term: InterestTerm; readonly resolve: () => void }[] = []
+
+  /** `wanted` returns the terms that are needed now. */
+  constructor(wanted: () => readonly InterestTerm[]) {
+    this.#wanted = wanted
+  }
+
+  get current(): Interest {
+    return this.#current
+  }
+
+  get isAwaited(): boolean {
+    return this.#waiting.length > 0
+  }
+
+  readonly includes = ({ metadata }: Pick<ApiObject, 'metadata'>): boolean => covers(this.#current, termOf(metadata))
+
+  /** Resolves when an interest that covers the term has been listed. Returns undefined if the current one does. */
+  covering(term: InterestTerm): Promise<void> | undefined {
+    if (covers(this.#current, term)) return undefined
+    return new Promise((resolve) => this.#waiting.push({ term, resolve }))
+  }
+
+  /** The interest to list next. */
+  next(): Interest {
+    return interestIn([...this.#wanted(), ...this.#waiting.map(({ term }) => term)])
+  }
+
+  /** The caller must fill the cache before it awaits anything, because the waiting callers then read it. */
+  listed(interest: Interest): void {
+    this.#current = interest
+    for (const { term, resolve } of this.#waiting) if (covers(interest, term)) resolve()
+    this.#waiting = this.#waiting.filter(({ term }) => !covers(interest, term))
+  }
+}

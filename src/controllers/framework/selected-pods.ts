@@ -1,0 +1,58 @@
+/** Pod informers that hold only the pods that a controller's own objects can concern, so that other workloads cost it nothing. */
+import type { InterestTerm } from '../../api/meta/interest.js'
+import type { Pod } from '../../api/types/core-v1.js'
+import type { LabelSelector } from '../../api/types/meta-v1.js'
+import type { Informer, InformerOptions } from '../../client/informer.js'
+import { type ApiObject, pods } from '../../client/resources.js'
+import type { ControllerKit } from './controller.js'
+import { claimIndexes } from './dependent-handler.js'
+
+export interface SelectedPods<O extends ApiObject> extends Informer<Pod> {
+  /** Await it before reading the pods of `owner`. For a new owner, it lists them. */
+  listedFor(owner: O): Promise<void> | undefined
+}
+
+interface Options extends Pick<InformerOptions<Pod>, 'indexes' | 'trim'> {
+  /** Pods that are needed whichever owners exist. */
+  readonly always?: readonly InterestTerm[]
+}
+
+/** Watches the pods that `termOf` names for any of the owners. It returns undefined for an owner that needs none. */
+export function watchSelectedPods<O extends ApiObject>(
+  kit: ControllerKit,
+  owners: Informer<O>,
+  termOf: (owner: O) => InterestTerm | undefined,
+  { always = [], ...options }: Options,
+): SelectedPods<O> {
+  const interest = (): InterestTerm[] => [...always, ...owners.cache.list().flatMap((owner) => termOf(owner) ?? [])]
+  const informer = kit.watch(pods, { ...options, interest })
+  return {
+    ...informer,
+    listedFor(owner) {
+      const term = termOf(owner)
+      return term && informer.cover(term)
+    },
+  }
+}
+
+/**
+ * Watches the pods that have a controller of the owners' kind, whatever their labels, and the orphans that an owner may adopt. A selector's
+ * matchExpressions are left to the caller. The informer has claimIndexes.
+ */
+export function watchClaimablePods<O extends ApiObject>(
+  kit: ControllerKit,
+  owners: Informer<O>,
+  selectorOf: (owner: O) => LabelSelector | undefined,
+  { always = [], ...options }: Omit<Options, 'indexes'> = {},
+): SelectedPods<O> {
+  const orphansOf = (owner: O): InterestTerm => ({
+    namespace: owner.metadata.namespace,
+    controller: '',
+    labels: selectorOf(owner)?.matchLabels,
+  })
+  return watchSelectedPods(kit, owners, orphansOf, {
+    ...options,
+    indexes: claimIndexes,
+    always: [{ controller: owners.resource.kind }, ...always],
+  })
+}
