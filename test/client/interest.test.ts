@@ -56,7 +56,7 @@ const unfiltered = (client) => ({
   watch: (resource, options) => client.watch(resource, { ...options, [interestOption]: undefined }),
 })
 /** Delays lists, so that writes fall between the watch's position and the list. */
-const slow = (client, clock) => ({ ...client, list: (...args) => sleep(clock, 20).then(() => client.list(...args)) })
+const slow = (client, clock) => ({ ...client, list: (...args) => sleep(clock, 200).then(() => client.list(...args)) })
 
 const changeEverything =
   (clientOf) =>
@@ -73,9 +73,10 @@ const changeEverything =
     }
     informer.addHandler({ add: see, update: (_old, object) => see(object) })
     const names = new Set()
-    const write = async () => {
-      const name = `c${random.below(6)}`
-      const metadata = { name, labels: { app: random.pick(apps) } }
+    let writes = 0
+    const write = async (likelyApp) => {
+      const name = `c${random.below(4)}`
+      const metadata = { name, labels: { app: random.pick([likelyApp, random.pick(apps)]), write: `${writes++}` } }
       if (!names.has(name)) await create(configMaps, { metadata }).then(() => names.add(name))
       else if (random.below(5) === 0) await remove(configMaps, name).then(() => names.delete(name))
       else await client.patch(configMaps, name, 'merge', { metadata }, { namespace })
@@ -86,7 +87,7 @@ const changeEverything =
       wanted.delete(random.pick(apps))
       wanted.add(app)
       const covered = informer.cover(termFor(app))
-      for (let i = random.below(6); i > 0; i--) await write()
+      for (let i = random.below(6); i > 0; i--) await write(app)
       await covered
       await sleep(hand.context.clock, 500)
       const { items } = await client.list(configMaps, { namespace })
