@@ -8,7 +8,7 @@
  */
 
 import { isGateOn } from '../api/gates/history.js'
-import { groupKeyOf, isTerminating, type PodInfo } from '../api/scheduling/pod-info.js'
+import { groupKeyOf, type PodInfo } from '../api/scheduling/pod-info.js'
 import { InvariantError } from '../base/assert.js'
 import { asHeartbeat, sleep } from '../base/clock.js'
 import { CodedError, messageOf } from '../base/errors.js'
@@ -310,7 +310,7 @@ class SchedulerLoop {
   /** Reports whether the pod is being deleted, and if so drops it from the queue. */
   #dropIfDeleting(entry: QueuedPod): boolean {
     const { pod } = entry
-    if (!isTerminating(pod)) return false
+    if (!pod.terminating) return false
     this.#recordEvent(pod, failedScheduling(`skip schedule deleting pod: ${pod.key}`))
     this.#queue.done(entry)
     return true
@@ -364,8 +364,7 @@ class SchedulerLoop {
     this.#metrics.attempted(entry, isError ? 'error' : 'unschedulable')
     const { rejectors, pending, nominatedNode } = isError ? noRejectors : failure
     const newest = this.#sources.pod(entry.pod.key)
-    if (!newest || newest.uid !== entry.pod.uid || newest.pod.spec?.nodeName || isTerminating(newest))
-      return this.#queue.delete(entry.pod.uid)
+    if (!newest || newest.uid !== entry.pod.uid || newest.pod.spec?.nodeName || newest.terminating) return this.#queue.delete(entry.pod.uid)
     entry.pod = newest
     this.explanations.record(newest.uid, entry.attempts, this.#context.clock.now(), failure)
     if (nominatedNode !== undefined) this.#nominator.nominate(newest, nominatedNode)

@@ -23,6 +23,8 @@ export interface PodInfo {
   readonly name: string
   readonly namespace: string
   readonly labels: Labels
+  /** Whether the pod has a deletion timestamp. Scoring reads this for every node, and is slowed by going through `pod`. */
+  readonly terminating: boolean
   /** Equal for pods that selectors and pod affinity terms cannot tell apart, such as the replicas of a ReplicaSet. */
   readonly signature: string
   /** namespace/name of the PersistentVolumeClaims of its volumes. */
@@ -58,6 +60,7 @@ export function podInfoOf(pod: Pod): PodInfo {
     name: pod.metadata.name,
     namespace: pod.metadata.namespace ?? '',
     labels: pod.metadata.labels ?? {},
+    terminating: pod.metadata.deletionTimestamp !== undefined,
     signature: JSON.stringify([pod.metadata.namespace, pod.metadata.labels, !pod.metadata.deletionTimestamp, podAffinity, podAntiAffinity]),
     claims: claimNames(pod).map(({ name }) => `${pod.metadata.namespace}/${name}`),
     priority: pod.spec?.priority ?? 0,
@@ -74,10 +77,6 @@ export function podInfoOf(pod: Pod): PodInfo {
 /** Returns status.startTime in milliseconds since the epoch, or undefined if the kubelet has not set it. */
 export function podStartTime({ pod }: PodInfo): number | undefined {
   return parseTime(pod.status?.startTime ?? '')
-}
-
-export function isTerminating({ pod }: PodInfo): boolean {
-  return pod.metadata.deletionTimestamp !== undefined
 }
 
 /** Reports whether the pod is in the namespace and matches the selector. Topology spreading and disruption budgets use it. */

@@ -3,7 +3,7 @@ import { type LabelQuery, matchesLabels, requirement } from '../meta/labels.js'
 import { matchesRequiredNodeAffinity } from '../meta/node-selector.js'
 import type { Node, TopologySpreadConstraint } from '../types/core-v1.js'
 import type { NodeView } from './node-info.js'
-import { isTerminating, type PodInfo, podMatches, queryOf } from './pod-info.js'
+import { type PodInfo, podMatches, queryOf } from './pod-info.js'
 import { untoleratedTaint } from './taints.js'
 
 export interface Constraint {
@@ -76,7 +76,7 @@ export function matching({ equivalentPods }: NodeView, { namespace }: PodInfo, {
   // As upstream, an empty selector counts no pods.
   if (query.length === 0) return 0
   let total = 0
-  for (const { pod, count } of equivalentPods.values()) if (!isTerminating(pod) && podMatches(pod, namespace, query)) total += count
+  for (const { pod, count } of equivalentPods.values()) if (!pod.terminating && podMatches(pod, namespace, query)) total += count
   return total
 }
 

@@ -5,7 +5,7 @@
  */
 
 import type { NodeInfo } from '../../api/scheduling/node-info.js'
-import { groupKeyOf, isTerminating, type PodInfo, podStartTime } from '../../api/scheduling/pod-info.js'
+import { groupKeyOf, type PodInfo, podStartTime } from '../../api/scheduling/pod-info.js'
 import type { Pod } from '../../api/types/core-v1.js'
 import { keyOf } from '../../client/resources.js'
 import { type Candidate, candidateReview } from '../framework/candidates.js'
@@ -24,7 +24,7 @@ export const defaultPreemption: PluginFactory = (handle) => {
   const pendingVictims = new Map<string, readonly PodInfo[]>()
   const isStillTerminating = ({ key, uid }: PodInfo): boolean => {
     const now = handle.pod(key)
-    return now?.uid === uid && isTerminating(now)
+    return now?.uid === uid && now.terminating
   }
   const plugin: Plugin = {
     name: 'DefaultPreemption',
@@ -93,7 +93,7 @@ function notEligible(handle: Handle, pod: PodInfo, statuses: NodeStatuses): stri
   const nominated = pod.pod.status?.nominatedNodeName
   if (!nominated || statuses.get(nominated).code === 'UnschedulableAndUnresolvable') return undefined
   for (const other of handle.snapshot().get(nominated)?.pods.values() ?? [])
-    if (other.priority < pod.priority && isTerminating(other) && isDisrupted(other.pod))
+    if (other.priority < pod.priority && other.terminating && isDisrupted(other.pod))
       return 'not eligible due to a terminating pod on the nominated node.'
   return undefined
 }

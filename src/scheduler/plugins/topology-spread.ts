@@ -6,7 +6,7 @@
  */
 import { type LabelQuery, labelsQuery, matchesLabels } from '../../api/meta/labels.js'
 import type { NodeView } from '../../api/scheduling/node-info.js'
-import { isTerminating, type PodInfo, queryOf } from '../../api/scheduling/pod-info.js'
+import { type PodInfo, queryOf } from '../../api/scheduling/pod-info.js'
 import {
   bump,
   type Constraint,
@@ -170,7 +170,7 @@ function selectorOf(set: { readonly spec?: { readonly selector?: Parameters<type
 }
 
 function shift(spreads: readonly Spread[] | undefined, pod: PodInfo, other: PodInfo, node: NodeView, by: number): void {
-  if (!spreads || isTerminating(other) || other.namespace !== pod.namespace) return
+  if (!spreads || other.terminating || other.namespace !== pod.namespace) return
   if (
     !hasKeys(
       node.labels,

@@ -4,7 +4,7 @@
  */
 
 import { formatTime } from '../../api/meta/time.js'
-import { isTerminating, type PodInfo } from '../../api/scheduling/pod-info.js'
+import type { PodInfo } from '../../api/scheduling/pod-info.js'
 import { messageOf } from '../../base/errors.js'
 import { versionOf, withCause } from '../../client/causes.js'
 import { type ApiObject, pods } from '../../client/resources.js'
@@ -46,12 +46,12 @@ export function createPreemptionExecutor(handle: Handle): PreemptionExecutor {
       const last = preempting.get(uid)
       if (!last) return true
       const now = handle.pod(last.key)
-      return now !== undefined && now.uid === last.uid && !isTerminating(now)
+      return now !== undefined && now.uid === last.uid && !now.terminating
     },
     start(preemptor, victims, nodeName) {
       const { uid, key, priority } = preemptor
       victimCount.observe(victims.length)
-      const remaining = victims.filter((victim) => !isTerminating(victim))
+      const remaining = victims.filter((victim) => !victim.terminating)
       const last = remaining.at(-1)
       if (!last) return
       preempting.set(uid, undefined)

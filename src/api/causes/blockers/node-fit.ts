@@ -3,7 +3,7 @@ import { matchesRequiredNodeAffinity } from '../../meta/node-selector.js'
 import { Quantity } from '../../meta/quantity.js'
 import { portsCollide } from '../../scheduling/host-ports.js'
 import type { NodeView } from '../../scheduling/node-info.js'
-import { isTerminating, type PodInfo } from '../../scheduling/pod-info.js'
+import type { PodInfo } from '../../scheduling/pod-info.js'
 import { unschedulableTaint, untoleratedTaint } from '../../scheduling/taints.js'
 import type { Node, NodeSelector, Pod, Taint } from '../../types/core-v1.js'
 import { taintField, taintText } from '../members.js'
@@ -78,7 +78,7 @@ function shortage(pod: PodInfo, node: NodeView, resource: string): Obstacle[] {
     const message = `has ${total} ${resource} allocatable, and the pod requests ${wanted}`
     return [{ finding: { object: named(core('Node'), node.node), reason: 'TooSmall', message }, closed: [node] }]
   }
-  const rank = (other: PodInfo): number => (isTerminating(other) ? 2 : Number(workloadKey(other) === workloadKey(pod)))
+  const rank = (other: PodInfo): number => (other.terminating ? 2 : Number(workloadKey(other) === workloadKey(pod)))
   const found: Obstacle[] = []
   for (const other of [...node.pods.values()].filter(share).sort((a, b) => rank(b) - rank(a) || share(b) - share(a))) {
     if (lack <= 0) break
