@@ -6,9 +6,12 @@ import { reserveStdioListeners } from '../../nodejs/stdio-listeners.js'
 
 const sharedWorkerEntry = new URL('./shared-worker-entry.cjs', import.meta.url)
 
-/** Under load V8 grows every thread's young generation to 48 MiB. Only the busiest threads gain from that. */
+/**
+ * Without a limit, V8 grows the young generation of a loaded thread to 48 MiB on Node 20 and to 192 MiB on Node 24. Only busy threads get
+ * faster above 12 MiB, and only up to 48.
+ */
 function limitsOf(heapMiB: number): ResourceLimits {
-  return { maxOldGenerationSizeMb: heapMiB, ...(heapMiB >= limits.heapMiBBusy ? {} : { maxYoungGenerationSizeMb: 12 }) }
+  return { maxOldGenerationSizeMb: heapMiB, maxYoungGenerationSizeMb: heapMiB >= limits.heapMiBBusy ? 48 : 12 }
 }
 
 export function startWorker(entry: URL, heapMiB: number, options: WorkerOptions): Worker {
