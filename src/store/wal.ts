@@ -110,9 +110,11 @@ async function createWal(
   { replica, segmentBytesMax }: { readonly replica: number; readonly segmentBytesMax: number },
   found: { segments: Segment[]; chain: number; next: number; state: WalState },
 ): Promise<Wal> {
-  const { segments, state } = found
+  const { segments } = found
+  // The closures below must not refer to `found.state`, or they would keep the recovered entries in memory for as long as the log is open.
+  const { starts, identity } = found.state
   let { chain } = found
-  let { hardState, snapshot } = state
+  let { hardState, snapshot } = found.state
   let current: Segment
   let file: DiskFile
   /** The preallocated size of the current file. */
@@ -163,8 +165,8 @@ async function createWal(
     segments.push(current)
     const marker: WalRecord[] = snapshot ? [{ type: 'snapshotTaken', ...snapshot }] : []
     const header = encodeSegmentHeader({ sequence, replica, chain })
-    const identity: WalRecord = { type: 'identity', ...state.identity }
-    await write([{ type: 'start', count: state.starts }, identity, { type: 'hardState', hardState }, ...marker], [header])
+    const owner: WalRecord = { type: 'identity', ...identity }
+    await write([{ type: 'start', count: starts }, owner, { type: 'hardState', hardState }, ...marker], [header])
   }
 
   await startSegment(found.next)

@@ -69,6 +69,7 @@ async function timed<T>(what: string, run: () => Promise<T>): Promise<T> {
 try {
   await timed('fill', fill)
   await using cluster = await timed('restart', () => createCluster(options))
+  record('resident memory after the restart', 'MiB', process.memoryUsage.rss() / 2 ** 20)
   const api = apiOf(cluster.kubeconfig)
   await timed('list', () => readAll(api, ''))
   await timed('watch', () => readAll(api, '?watch=1'))

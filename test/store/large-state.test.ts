@@ -2,6 +2,9 @@
 import { mkdtemp, readFile, rm, writeFile } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
+import { setImmediate as nextTurn } from 'node:timers/promises'
+import { setFlagsFromString } from 'node:v8'
+import { runInNewContext } from 'node:vm'
 import t from 'tap'
 import { joinBytes } from '../../src/base/bytes.js'
 import { sleep } from '../../src/base/clock.js'
@@ -11,6 +14,7 @@ import { bounds } from '../../src/store/bounds.js'
 import { createStoreClient } from '../../src/store/client.js'
 import { openDisk } from '../../src/store/drivers/disk.js'
 import { createFaultyDisk } from '../../src/store/faults/faulty-disk.js'
+import type { History } from '../../src/store/mvcc/history.js'
 import { Keyspace } from '../../src/store/mvcc/keyspace.js'
 import { takeSnapshot } from '../../src/store/mvcc/snapshot.js'
 import { createSnapshotReceiver, loadSnapshotFile, snapshotFrames, snapshotName, writeSnapshotFile } from '../../src/store/snapshot-file.js'
@@ -89,6 +93,33 @@ t.test('entries survive the reuse of the buffer that their WAL segment was read 
   await wal.close()
   t.same((await openWal(disk, options)).state.entries, entries)
   t.equal(buffers.size, 1)
+})
+
+t.test('a value recovered from the WAL is freed once it has been deleted, compacted and snapshotted', async (t) => {
+  setFlagsFromString('--expose-gc')
+  const collectGarbage = runInNewContext('gc')
+  const value = 'x'.repeat(100_000)
+  let history: History
+  const probe = { opened() {}, watched: false, observe() {}, applied: (latest) => void (history = latest) }
+  const options = { seed: 'freed', replicas: 1, settings: { catchUpEntries: 0 }, probe }
+  await withStore(options, async ({ client, context, clock, names: [name], powerCut }) => {
+    const { revision } = await client.txn(put('k', value))
+    await powerCut()
+    await client.readRevision()
+    const recovered = new WeakRef(history.at(revision)[0].event.item.value.buffer)
+    const isFreed = async () => {
+      // A WeakRef keeps its target until the end of the turn in which it was used.
+      await nextTurn()
+      collectGarbage()
+      return recovered.deref() === undefined
+    }
+    t.notOk(await isFreed(), 'it is kept while it is current')
+    await client.txn({ compare: [], success: [{ type: 'delete', key: 'k' }], failure: [] })
+    await client.compact((await client.txn(put('other', 'small'))).revision)
+    await context.actor(name).call('defragment', {})
+    await sleep(clock, 1_000)
+    t.ok(await isFreed())
+  })
 })
 
 t.test('with skipCount, a page has the same items and stops at the first key after it', async (t) => {
