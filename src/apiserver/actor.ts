@@ -13,6 +13,7 @@ import { builtinRegistry, type ServedApis } from '../api/registry.js'
 import { messageOf } from '../base/errors.js'
 import type { CreateHeaderCompression, Listener } from '../http/listener.js'
 import type { Behaviour, Instance } from '../kernel/behaviour.js'
+import type { Context } from '../kernel/context.js'
 import { createStoreClient, type StoreClient } from '../store/client.js'
 import { actorPodsAdmission } from './actor-pods/admission.js'
 import { chaosAuthorization } from './admission/chaos-authorization.js'
@@ -47,7 +48,7 @@ import type { ApiServerProtocol } from './protocol.js'
 import { withResetFence } from './resource/reset-fence.js'
 import type { AccessCheck } from './resource/resources.js'
 import { createResources, type ResourceSettings, type Resources } from './resource/resources.js'
-import { warmUp } from './resource/warm-up.js'
+import { type WarmUpOptions, warmUp } from './warm-up/warm-up.js'
 
 export interface ApiServerPorts extends OptionalPorts, Pick<ResourceSettings, 'readTemplates'> {
   readonly createCrypto: CreateCrypto
@@ -135,12 +136,7 @@ export const apiServerActor: Behaviour<ApiServerProtocol, ApiServerConfig, ApiSe
     const audit = config.audit && (await createAudit(context, config.audit, registry, ports))
     let isLeaving = false
     const synced = resources.start()
-    synced
-      .then(
-        () => ports.spareTime?.runWhileIdle(warmUp(registry), context.signal),
-        (error: unknown) => context.crash(error),
-      )
-      .catch((error: unknown) => context.log.error('Cannot warm up', { error: messageOf(error) }))
+    synced.catch((error: unknown) => context.crash(error))
     pipeline = createHandlerChain({
       context,
       registry,
@@ -175,6 +171,7 @@ export const apiServerActor: Behaviour<ApiServerProtocol, ApiServerConfig, ApiSe
       serverAddress: () => `${config.advertiseAddress ?? address.host}:${address.port}`,
     })
     onBuilt(pipeline)
+    startWarmUp(context, ports, resources, { registry, crypto, countRequests: pipeline.countRequests })
     const terminate = async (): Promise<void> => {
       await listening?.close(drainMs)
       await audit?.close()
@@ -184,6 +181,18 @@ export const apiServerActor: Behaviour<ApiServerProtocol, ApiServerConfig, ApiSe
     }
     return instance(pipeline, config, { resources, causes }, { terminate, inspect: () => ({ ...address }), casts: { leave } })
   },
+}
+
+function startWarmUp(
+  { signal, log }: Context,
+  { spareTime, compression }: ApiServerPorts,
+  { synced, lookup }: Resources,
+  parts: Pick<WarmUpOptions, 'registry' | 'crypto' | 'countRequests'>,
+): void {
+  if (!spareTime) return
+  synced
+    .then(() => warmUp({ ...parts, spareTime, compression, lookup, signal }))
+    .catch((error: unknown) => log.error('Cannot warm up', { error: messageOf(error) }))
 }
 
 function instance(

@@ -67,20 +67,25 @@ function compileTo(kind: 'bool' | 'string', text: string, environment: Environme
 }
 
 /** Validates an object. `old` is the previous object on update. Violations by unchanged values are ratcheted: they go to `warn`. */
-export type RuleValidator = (object: unknown, old: unknown, warn?: (text: string) => void) => FieldError[]
+export interface RuleValidator {
+  (object: unknown, old: unknown, warn?: (text: string) => void): FieldError[]
+  /** Compiles the rules ahead of their first use. Each step compiles those of one schema node. */
+  precompile(): Iterable<void>
+}
 
 /** Returns a validator for all rules in a schema, or undefined if it has none. The rules are compiled on first use. */
 export function ruleValidator(schema: Schema, release?: KubernetesVersion): RuleValidator | undefined {
   if (!hasRules(schema)) return undefined
   let node: RuleNode | undefined
-  return (object, old, warn = () => {}) => {
-    node ??= new RuleNode(schema, true, declare(schema, true))
+  const root = (): RuleNode => (node ??= new RuleNode(schema, true))
+  const validate = (object: unknown, old: unknown, warn: (text: string) => void = () => {}): FieldError[] => {
     const state: ValidationState = { errors: [], budget: budgetMax, warn, printsType: minorOf(release) < 35 }
     const correlation = old === undefined ? undefined : new Correlation(object, old, schema)
-    node.validate({ path: field(''), value: object, old, correlation, nearest: undefined }, state)
+    root().validate({ path: field(''), value: object, old, correlation, nearest: undefined }, state)
     // Upstream prints the root object's path as `<nil>`.
     return state.errors.map((error) => (error.field === '' ? { ...error, field: '<nil>' } : error))
   }
+  return Object.assign(validate, { precompile: () => root().precompile() })
 }
 
 const hasRules = (schema: Schema | undefined): boolean =>
@@ -114,23 +119,35 @@ type Step = string | number
 /** A schema node that has rules, or has a descendant with rules. */
 class RuleNode {
   readonly #schema: Schema
-  readonly #rules: readonly CompiledRule[]
+  readonly #compile: () => readonly CompiledRule[]
+  #compiled: readonly CompiledRule[] | undefined
   readonly #items: RuleNode | undefined
   readonly #additional: RuleNode | undefined
   readonly #properties: ReadonlyMap<string, RuleNode>
 
-  constructor(schema: Schema, isResource: boolean, declaration: Declaration | undefined) {
+  constructor(schema: Schema, isResource: boolean) {
     this.#schema = isResource ? withTypeAndMeta(schema) : schema
-    this.#rules = declaration ? compileRules(schema, declaration) : []
+    this.#compile = () => {
+      const declaration = schema['x-kubernetes-validations']?.length ? declare(schema, isResource) : undefined
+      return declaration ? compileRules(schema, declaration) : []
+    }
     const inner = (part: Schema | undefined): RuleNode | undefined => {
       if (!part || !hasRules(part)) return undefined
-      const isEmbedded = part['x-kubernetes-embedded-resource'] === true
-      return new RuleNode(part, isEmbedded, declare(part, isEmbedded))
+      return new RuleNode(part, part['x-kubernetes-embedded-resource'] === true)
     }
     this.#items = inner(itemsOf(schema)?.schema)
     this.#additional = inner(additionalOf(schema)?.schema)
     const properties = propertiesOf(schema).map(([name, property]) => [name, inner(property)] as const)
     this.#properties = new Map(properties.filter((pair): pair is readonly [string, RuleNode] => pair[1] !== undefined))
+  }
+
+  get #rules(): readonly CompiledRule[] {
+    return (this.#compiled ??= this.#compile())
+  }
+
+  *precompile(): Generator<void> {
+    if (this.#rules.length > 0) yield
+    for (const child of [this.#items, this.#additional, ...this.#properties.values()]) if (child) yield* child.precompile()
   }
 
   validate(target: ValueAtPath, state: ValidationState): void {

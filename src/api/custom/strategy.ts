@@ -25,6 +25,7 @@ export function strategyOf(version: CustomResourceDefinitionVersion, rules: Rule
   const hasStatus = version.subresources?.status !== undefined
   const constraints = { schema, scale: version.subresources?.scale, rules }
   return {
+    precompile: rules?.precompile,
     applyDefaults: (object) => fillDefaults(object, schema),
     prepareForCreate: (object) => {
       if (hasStatus) delete object.status

@@ -7,7 +7,7 @@ import type { SpareTime } from '../ports/spare-time.js'
 const quietMs = 50
 /** Between two steps, a much shorter pause shows whether requests have arrived. */
 const probeMs = 2
-/** A pause counts as idle if the thread worked for less than this, which is about the cost of one request. */
+/** A pause counts as idle if the thread worked for less than this and no request arrived. */
 const activeMsMax = 1
 
 async function staysIdle(ms: number): Promise<boolean> {
@@ -18,10 +18,14 @@ async function staysIdle(ms: number): Promise<boolean> {
 
 export const spareTime: SpareTime = {
   afterResponses: () => setImmediate(),
-  async runWhileIdle(steps, signal) {
+  async runWhileIdle(steps, signal, countRequests) {
     for (let isIdle = false; ; ) {
-      isIdle = await staysIdle(isIdle ? probeMs : quietMs)
-      if (signal.aborted || (isIdle && steps.next().done)) return
+      const requests = countRequests()
+      if (isIdle && (await steps.next()).done) return
+      // What the step has left to do must not count as the work of a request.
+      if (isIdle) await setImmediate()
+      isIdle = (await staysIdle(isIdle ? probeMs : quietMs)) && countRequests() === requests
+      if (signal.aborted) return
     }
   },
 }

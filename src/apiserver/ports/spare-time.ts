@@ -2,6 +2,9 @@
 export interface SpareTime {
   /** Resolves after the responses that are ready have been sent. */
   afterResponses(): Promise<void>
-  /** Advances `steps` while the thread has nothing else to do. Resolves after the last step, or when `signal` is aborted. */
-  runWhileIdle(steps: Iterator<unknown>, signal: AbortSignal): Promise<void>
+  /**
+   * Advances `steps` while the thread has nothing else to do and `countRequests` stays the same. Resolves after the last step, or when
+   * `signal` is aborted.
+   */
+  runWhileIdle(steps: AsyncIterator<unknown>, signal: AbortSignal, countRequests: () => number): Promise<void>
 }

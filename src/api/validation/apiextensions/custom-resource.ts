@@ -15,7 +15,11 @@ import type { Schema } from './schema-parts.js'
 import { validateSchemaValue } from './schema-value.js'
 
 /** Evaluates x-kubernetes-validations. `old` is undefined for a create. `warn` receives the failures that ratcheting lets pass. */
-export type RuleValidator = (object: KubeObject, old: KubeObject | undefined, warn?: (text: string) => void) => FieldError[]
+export interface RuleValidator {
+  (object: KubeObject, old: KubeObject | undefined, warn?: (text: string) => void): FieldError[]
+  /** Compiles the rules in short steps, ahead of their first use. */
+  readonly precompile?: () => Iterable<void>
+}
 
 /** The validation inputs of one CRD version. */
 export interface CustomValidationOptions {
