@@ -7,6 +7,7 @@ import { fileURLToPath } from 'node:url'
 import { promisify } from 'node:util'
 import t from 'tap'
 import { internals } from '../../src/cluster/cluster.js'
+import { warnOfFutureObjects } from '../../src/cluster/handle/clock-check.js'
 import { clockKey, offsetInStore, raiseOffset } from '../../src/cluster/store/clock-record.js'
 import { startCluster } from '../support/cluster.js'
 import { configMap } from '../support/manifests.js'
@@ -92,6 +93,19 @@ for (const [name, objects] of [
     await cluster.stop()
     await (await expectToGoOn(t, dataDir, 30)).stop()
   })
+
+t.test('a time from the future is found at the end of a large object', async (t) => {
+  const warnings = []
+  const context = { clock: { now: () => Date.parse('2030-01-01T00:00:00Z') }, log: { warn: (message) => warnings.push(message) } }
+  const metadata = { name: 'tick', creationTimestamp: '2029-01-01T00:00:00Z', annotations: { large: 'x'.repeat(200_000) } }
+  const key = '/registry/cronjobs/default/tick'
+  for (const lastScheduleTime of ['2029-06-01T00:00:00Z', '2031-01-01T00:00:00Z']) {
+    const value = Buffer.from(JSON.stringify({ ...tick, metadata, status: { lastScheduleTime } }))
+    await warnOfFutureObjects({ context, time: { offsetMs: 0 }, settings: { replicas: 0 } }, new Map([[key, { key, value }]]))
+  }
+  t.equal(warnings.length, 1)
+  t.match(warnings[0], 'CronJob tick was written at 2031-01-01')
+})
 
 t.test('an advance works while the store is paused, and a late record does not take it back', async (t) => {
   const cluster = await startCluster(t, { ...options, nodes: 0 })

@@ -14,10 +14,8 @@ const minuteMs = 60_000
 const toleranceMs = minuteMs
 /** How many versions of a node's Lease to read back to reach the previous run's last renewal. This run has added only a few. */
 const renewalsMax = 20
-/** Finds candidates without decoding every object. */
-const stamps = /"(?:creationTimestamp|time|lastScheduleTime)":"(\d{4}-[^"]{15,30})"/g
-/** How much of an object is searched. Its metadata comes first, and a full store would take seconds to search. */
-const headBytes = 64 * 1024
+/** The JSON text that precedes each timestamp of interest. */
+const stampPrefixes = ['creationTimestamp', 'time', 'lastScheduleTime'].map((field) => Buffer.from(`"${field}":"`))
 
 interface Stamp {
   readonly object: string
@@ -40,8 +38,7 @@ export async function warnOfFutureObjects(cluster: Started, snapshot: Snapshot):
 function* objectsAfter(snapshot: Snapshot, limit: number): Iterable<Stamp> {
   const limitText = new Date(limit).toISOString()
   for (const item of snapshot.values()) {
-    const text = Buffer.from(item.value.buffer, item.value.byteOffset, item.value.length).toString('latin1', 0, headBytes)
-    const object = [...text.matchAll(stamps)].some(([, time = '']) => time > limitText) ? decodeIfValid(item) : undefined
+    const object = mayHaveStampAfter(item.value, limitText) ? decodeIfValid(item) : undefined
     if (!object) continue
     const { kind, metadata, status } = object
     const times = [metadata.creationTimestamp, ...(metadata.managedFields ?? []).map(({ time }) => time)]
@@ -49,6 +46,17 @@ function* objectsAfter(snapshot: Snapshot, limit: number): Iterable<Stamp> {
     const at = Math.max(...times.map((time) => parseTime(time ?? '') ?? 0))
     if (at > limit) yield { object: `${kind} ${[metadata.namespace, metadata.name].filter(Boolean).join('/')}`, at }
   }
+}
+
+/** Searches the bytes, because decoding every object of a full store would take seconds. */
+function mayHaveStampAfter(value: Uint8Array, limitText: string): boolean {
+  const bytes = Buffer.from(value.buffer, value.byteOffset, value.length)
+  for (const prefix of stampPrefixes)
+    for (let at = bytes.indexOf(prefix); at >= 0; at = bytes.indexOf(prefix, at + 1)) {
+      const start = at + prefix.length
+      if (bytes.toString('latin1', start, start + limitText.length) > limitText) return true
+    }
+  return false
 }
 
 /** A damaged value must not fail the start. */
