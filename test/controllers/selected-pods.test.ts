@@ -1,4 +1,4 @@
-/** Controllers cache only the pods that their own objects can concern, and still adopt, release and count the right ones. */
+/** Controllers cache only the pods that their objects own, select or may adopt. They still adopt, release and count the right ones. */
 import t from 'tap'
 import { sleep } from '../../src/base/clock.js'
 import * as api from '../../src/client/resources.js'
@@ -82,6 +82,20 @@ await playTests(t, 'selected pods', {
     t.same(await backends(), ['0234', '0234'])
     await relabel(client, 'bare-1', 'bare')
     t.same(await backends(), ['01234', '01234'])
+  },
+  'a Recreate rollout goes on when the pod that it waits for is relabelled': async (t, { hand, client, create }) => {
+    // The node does not exist, so nothing ends the terminating pod.
+    const podSpec = { nodeName: 'absent', terminationGracePeriodSeconds: 600 }
+    await create(api.deployments, workload('again', { strategy: { type: 'Recreate' } }, podSpec))
+    await quiet(hand)
+    await client.patch(api.deployments, 'again', 'merge', { spec: { template: { spec: { nodeName: null } } } }, { namespace })
+    await quiet(hand)
+    const [old, ...others] = await podsOf(client, 'again')
+    t.ok(old.metadata.deletionTimestamp)
+    t.same(others, [], 'the rollout waits')
+    await relabel(client, old.metadata.name, 'aside')
+    await quiet(hand)
+    t.equal((await podsOf(client, 'again')).length, 1)
   },
   'a tracking finalizer is removed from a pod that no Job selects': async (t, { hand, create, get }) => {
     await create(api.pods, labelled('tracked', 'nobody', { finalizers: ['batch.kubernetes.io/job-tracking'] }))

@@ -61,15 +61,16 @@ export const deploymentController: Controller = {
     const podEnded = (pod: Pod) => enqueueRecreateOwner(kit, caches, pod)
     caches.pods.addHandler({
       delete: podEnded,
-      update: (_old, pod) => {
-        if (isPodTerminal(pod)) podEnded(pod)
+      update: (old, pod) => {
+        // A relabelled pod leaves the cache after this update, so its deletion will not be seen.
+        if (isPodTerminal(pod) || caches.pods.excludes(pod)) podEnded(old)
       },
     })
     return (key, kit) => reconcile(kit, caches, key)
   },
 }
 
-/** Only the Recreate strategy reads pods. As upstream, it sees those that the Deployment selects. */
+/** Only the Recreate strategy reads pods. It needs those that match the selector's matchLabels. */
 function podsToAwait(deployment: Deployment): InterestTerm | undefined {
   const { metadata, spec } = deployment
   return isRollingUpdate(deployment) ? undefined : { namespace: metadata.namespace, labels: spec?.selector?.matchLabels }
