@@ -51,8 +51,9 @@ export interface Progress {
 export interface InformerOptions<T extends ApiObject> {
   readonly select?: Pick<ListOptions, 'namespace' | 'labelSelector' | 'fieldSelector' | 'metadataOnly'>
   /**
-   * Limits the cache to the objects that these terms include. It is called before each list, and cover() asks for a new term. When an
-   * object changes so that it is excluded, handlers get that update. `trim` must keep the metadata that the terms read.
+   * Limits the cache to the objects that these terms include. It is called before each list. Use cover() to add a term. An object that
+   * stops matching gets one last `update` and then leaves the cache. The objects of a dropped term may leave without any event.
+   * `trim` must keep the metadata that the terms read.
    */
   readonly interest?: () => readonly InterestTerm[]
   readonly indexes?: Readonly<Record<string, IndexFunction<T>>>

@@ -1,6 +1,6 @@
 /**
  * Watches that stay open while a reset starts their component again (component.ts). The new informers take them over with their objects,
- * which saves more than a hundred lists for each reset. Nothing but the API's objects passes from the old component to the new one.
+ * which saves more than a hundred lists for each reset. Only the API's objects and the watch's interest pass to the new component.
  */
 import { resourceKeyOf } from '../api/meta/object.js'
 import { onAbort } from '../base/abort.js'

@@ -94,7 +94,7 @@ class ListWatcher<T extends ApiObject> implements Reflector {
   readonly #backoff: Backoff
   readonly #stuck: StuckReport
   readonly #interest: ListedInterest | undefined
-  /** The objects that #extend() listed beyond the position, with the list's resourceVersion. Their events up to it are skipped. */
+  /** The resourceVersion at which #extend() listed each key. Events up to that version are skipped, because the sink already has them. */
   readonly #ahead = new Map<string, string>()
   #position = ''
   /** The sink has every event up to this revision. An event does not prove that of its own revision, which may have several. */
@@ -223,7 +223,7 @@ class ListWatcher<T extends ApiObject> implements Reflector {
 
   async #readPages(interest: Interest | undefined): Promise<{ items: T[]; resourceVersion: string }> {
     const { client, resource, select, signal } = this.#options
-    // The server reads only that namespace's keys.
+    // If all terms name the same namespace, list only that one, so that the server scans fewer keys.
     const namespace = interest?.every((term) => term.namespace === interest[0]?.namespace) && interest[0]?.namespace
     const options = { ...(namespace && { namespace }), ...select, [interestOption]: interest, limit: pageItems, signal }
     const items: T[] = []

@@ -31,7 +31,7 @@ function addBlock(before: number, length: number): number {
     const second = words.getInt32(i + 4, true)
     const third = words.getInt32(i + 8, true)
     const fourth = words.getInt32(i + 12, true)
-    // The first word comes last, because only it has to wait for the previous round.
+    // `first` is combined last. Only it depends on the previous CRC, so the CPU can start the other lookups early.
     crc =
       (table[2816 | (second & 255)] as number) ^
       (table[2560 | ((second >>> 8) & 255)] as number) ^

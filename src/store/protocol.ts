@@ -35,7 +35,7 @@ export interface RangeParams extends Range {
   readonly limit?: number
   readonly keysOnly?: boolean
   readonly countOnly?: boolean
-  /** For a read of one page: it does not scan the rest of the range, so `count` may be too low. */
+  /** Stops scanning once the page is full, so `count` may be too low. Has no effect on sorted, filtered or count-only reads. */
   readonly skipCount?: boolean
   /** Default: by key, ascending. `limit` applies after sorting. */
   readonly sort?: RangeSort | undefined

@@ -104,7 +104,7 @@ await playTests(
   'interest',
   {
     'the cache follows random writes and changes of interest': changeEverything((client) => client),
-    'it does so too if the server ignores the interest': changeEverything(unfiltered),
+    'the cache follows random writes even if the server ignores the interest': changeEverything(unfiltered),
     'the server sends only the objects that were or are included': async (t, { client, create }) => {
       const options = { [interestOption]: [termFor('in')] }
       for (const app of ['in', 'out']) await create(configMaps, { metadata: { name: app, labels: { app } } })

@@ -137,7 +137,10 @@ await playTests(
   t,
   'large',
   {
-    'many pods activate no workload controller, but one that has cached them all stays active': async (t, { hand, create, remove }) => {
+    'many pods activate no workload controller, but keep the disruption controller active, which caches them all': async (
+      t,
+      { hand, create, remove },
+    ) => {
       const names = ['deployment', 'replicaset', 'statefulset', 'daemonset', 'job', 'endpoints', 'endpointslice', 'cronjob', 'disruption']
       const activeAfter = async (ms) => {
         await sleep(hand.context.clock, ms)

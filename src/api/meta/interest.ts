@@ -17,7 +17,7 @@ export interface InterestTerm {
 /** Includes the objects that any of its terms includes. */
 export type Interest = readonly InterestTerm[]
 
-/** The length of an interest as JSON. It bounds both the request header and the work for each object. */
+/** The maximum length of an interest as JSON. It bounds both the request header and the work for each object. */
 const interestCharactersMax = 8_000
 
 /** The narrowest term that includes an object with this metadata. */

@@ -22,10 +22,10 @@ export const spareTime: SpareTime = {
     for (let isIdle = false; ; ) {
       const requests = countRequests()
       if (isIdle && (await steps.next()).done) return
-      // What the step has left to do must not count as the work of a request.
+      // Let the callbacks that the step has queued run first, so that they do not make the thread look busy.
       if (isIdle) await setImmediate()
       isIdle = (await staysIdle(isIdle ? probeMs : quietMs)) && countRequests() === requests
-      if (signal.aborted) return
+      if (signal.aborted) return void (await steps.return?.())
     }
   },
 }

@@ -25,7 +25,7 @@ export interface WarmUpOptions extends ScratchParts {
   readonly signal: AbortSignal
 }
 
-/** Warms up the built-in kinds, and then each new CRD. Resolves when `signal` is aborted. */
+/** Warms up the built-in kinds, and then the kinds of new CRDs, up to `customKindsMax`. Resolves when `signal` is aborted. */
 export async function warmUp(options: WarmUpOptions): Promise<void> {
   const { spareTime, lookup, signal, countRequests } = options
   const custom = new CustomKinds(options.registry)
@@ -66,7 +66,7 @@ function emptyObjectOf(kind: Kind): KubeObject {
   return { apiVersion: apiVersionOf(kind), kind: kind.kind, metadata: { name: 'sample', namespace: namespace.metadata.name } }
 }
 
-/** Prepares each custom kind of the real server once. */
+/** Prepares each of the real server's first `customKindsMax` custom kinds once. */
 class CustomKinds {
   readonly #registry: Registry
   readonly #prepared = new WeakSet<Kind>()

@@ -87,7 +87,7 @@ export class StoredItem implements Served, Evictable {
   get nodeName(): string {
     if (this.#nodeName !== undefined) return this.#nodeName
     this.#nodeName = detached((this.object as { spec?: { nodeName?: string } }).spec?.nodeName ?? '')
-    // The pod is decoded now, so this is cheap. Otherwise a controller's first list would wait while every pod's metadata is parsed.
+    // Cache the term while the pod is decoded, so that a controller's first list need not parse every pod's metadata.
     if (!this.#term) this.#readTerm()
     return this.#nodeName
   }

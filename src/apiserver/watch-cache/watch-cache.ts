@@ -30,7 +30,7 @@ const retryMs = 100
 /** The number of unclaimed events kept individually. Older ones are folded into #unclaimed. */
 const unclaimedEventsMax = 4_096
 
-/** A value from the store is a view of a whole message, which it would keep in memory. It is copied unless it nearly fills that. */
+/** A value from the store is a view that keeps its whole message in memory. Copies the value unless it is nearly all of the message. */
 const detach = (value: Uint8Array): Uint8Array => (value.length >= value.buffer.byteLength * 0.9 ? value : new Uint8Array(value))
 const detached = (item: KeyValue): KeyValue => ({ ...item, value: detach(item.value) })
 

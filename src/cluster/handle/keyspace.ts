@@ -76,7 +76,7 @@ export class Keyspace {
       return this.read(signal, at)
     }
     let snapshot: Snapshot = new Map(known.snapshot)
-    // A value is a view of a whole response. Those of the first read are all kept, by the first checkpoint. Later ones are copied.
+    // A value keeps its whole response in memory, so it is copied. The first read needs no copies, because reset() keeps all its values.
     for (const item of items) snapshot.set(item.key, known.revision === 0 ? item : { ...item, value: new Uint8Array(item.value) })
     if (snapshot.size !== count) {
       const present = await this.#range({ revision, keysOnly: true }, signal)

@@ -1,4 +1,4 @@
-/** Pod informers that hold only the pods that a controller's own objects can concern, so that other workloads cost it nothing. */
+/** Pod informers that hold only the pods that a controller's objects own, select or may adopt, so that other workloads cost it nothing. */
 import type { InterestTerm } from '../../api/meta/interest.js'
 import type { Pod } from '../../api/types/core-v1.js'
 import type { LabelSelector } from '../../api/types/meta-v1.js'
@@ -17,7 +17,7 @@ interface Options extends Pick<InformerOptions<Pod>, 'indexes' | 'trim'> {
   readonly always?: readonly InterestTerm[]
 }
 
-/** Watches the pods that `termOf` names for any of the owners. It returns undefined for an owner that needs none. */
+/** Watches the pods that `termOf` names for any of the owners. `termOf` returns undefined for an owner that needs no pods. */
 export function watchSelectedPods<O extends ApiObject>(
   kit: ControllerKit,
   owners: Informer<O>,
