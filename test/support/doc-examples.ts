@@ -38,7 +38,8 @@ function createProject() {
   const dir = mkdtempSync(join(tmpdir(), 'troupe-docs-'))
   const bin = join(dir, 'node_modules/.bin')
   mkdirSync(bin, { recursive: true })
-  symlinkSync(root, join(dir, 'node_modules/troupe'))
+  // A release sets this variable to its installed tarball.
+  symlinkSync(process.env['TROUPE_TEST_PACKAGE'] ?? root, join(dir, 'node_modules/troupe'))
   symlinkSync(process.execPath, join(bin, 'node'))
   if (kubectlPath()) symlinkSync(resolve(kubectlPath()), join(bin, 'kubectl'))
   writeFileSync(join(bin, 'troupe'), '#!/bin/sh\nexec node "$(dirname "$0")/../troupe/dist/src/cli/main.js" "$@"\n', { mode: 0o755 })
