@@ -1,4 +1,7 @@
-/** The system add-on. It keeps no state: the main thread knows the actors, and says when they have changed. */
+/**
+ * The actor of the system add-on, which shows Troupe's own actors as pods. It keeps no state: each reconcile reads the state of the actors
+ * from the main thread, which sends `changed` when that state changes.
+ */
 import { runComponent } from '../../client/component.js'
 import { type Controller, runController } from '../../controllers/framework/controller.js'
 import type { Behaviour } from '../../kernel/behaviour.js'

@@ -3,7 +3,7 @@ import { clusterRoleBindings } from '../../client/resources.js'
 import type { AddonDefinition } from '../framework/definition.js'
 import { adjustTriggers } from './dormancy.js'
 
-/** The main thread loads every definition, also where this add-on is off. */
+/** workloads.ts is imported lazily, because the main thread loads every add-on's definition, even if the add-on is disabled. */
 const workloads = () => import('./workloads.js')
 
 export const systemAddon: AddonDefinition = {

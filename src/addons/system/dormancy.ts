@@ -1,13 +1,16 @@
 /**
- * A workload's controllers stay active while it exists. The add-on's own workloads are in every cluster and seldom change, so for these the
- * controllers are woken by each change instead, and go dormant again. The same goes for the logs add-on, which any pod keeps active.
+ * Lets controllers go dormant (release their threads) although the system add-on's coredns and kube-proxy workloads exist.
+ *
+ * Normally a workload keeps its controllers active for as long as it exists. These two workloads are in every cluster and seldom change, so
+ * each change to them wakes the controllers instead. The logs add-on, which any pod would keep active, gets the same exception for the pods
+ * in kube-system.
  */
 import { actorNamespace as namespace } from '../../api/pods/actor-pods.js'
 import { controllerRevisions, daemonSets, deployments, nodes, pods, replicaSets } from '../../client/resources.js'
 import type { Trigger, Watched } from '../../controllers/framework/activation/trigger.js'
 import { actorOf, addonLabel } from '../framework/definition.js'
 
-/** On the Deployment, which copies it to its ReplicaSets, and on the DaemonSet. */
+/** Marks the add-on's Deployment and DaemonSet. The Deployment controller copies the annotation to the ReplicaSets. */
 export const ownAnnotation = [addonLabel, 'system'] as const
 
 const workloads: readonly string[] = [deployments, replicaSets, daemonSets].map(({ resource }) => resource)
@@ -15,7 +18,7 @@ const onAnyChange = (watched: Watched): Trigger => ({ select: { namespace }, ...
 const inOtherNamespaces = ({ resource }: Watched): Trigger => ({ resource, select: { fieldSelector: `metadata.namespace!=${namespace}` } })
 const theirPods = onAnyChange({ resource: pods, select: { namespace, labelSelector: 'tier!=control-plane' } })
 
-/** By controller, the further changes that must wake it, because the add-on's workloads do not keep it active. */
+/** For each controller, the extra triggers that it needs so that it does not miss a change to the add-on's workloads while dormant. */
 const inputs: Readonly<Record<string, readonly Trigger[]>> = {
   'deployment-controller': [onAnyChange({ resource: replicaSets }), theirPods],
   'replicaset-controller': [theirPods],

@@ -9,9 +9,9 @@ import { containerFor } from './workloads.js'
 interface Component {
   readonly name: string
   readonly port: number
-  /** One for each pod. */
+  /** The component has one pod for each subject. A subject is the name of the actor that the pod shows, or `allControllers`. */
   readonly subjects: readonly string[]
-  /** Scripts read the cluster's address ranges from these. */
+  /** Flags in the container's command. They are included because scripts read the cluster's address ranges from them. */
   readonly flags?: readonly string[]
 }
 
@@ -31,7 +31,7 @@ function componentsOf(actors: readonly ActorReport[], { serviceCidr, podCidr }: 
   ]
 }
 
-/** The control-plane nodes, or else the first node. `nodeOf` finds a Node object. */
+/** Returns the nodes that host the mirror pods: the control-plane nodes, or else the first node. `nodeOf` looks up a Node by name. */
 export function hostsOf(
   actors: readonly ActorReport[],
   { controlPlaneNodes }: SystemConfig,
@@ -42,7 +42,7 @@ export function hostsOf(
   return labelled.length > 0 ? labelled : local.slice(0, 1)
 }
 
-/** A component's pods go to the hosts in turn. A host's second one is named like etcd-2-NODE. */
+/** Assigns each component's pods to the hosts round-robin. A host's first etcd pod is named etcd-NODE, and its second etcd-2-NODE. */
 export function mirrorPods(actors: readonly ActorReport[], config: SystemConfig, hosts: readonly ApiObject[]): Pod[] {
   return componentsOf(actors, config).flatMap((component) =>
     component.subjects.flatMap((subject, i) => {
@@ -54,7 +54,7 @@ export function mirrorPods(actors: readonly ActorReport[], config: SystemConfig,
 
 function mirrorPod({ name, port, flags = [] }: Component, subject: string, host: ApiObject, turn: number, hostNetwork: boolean): Pod {
   const { name: nodeName, uid = '' } = host.metadata
-  // A port of the node can belong to only one pod.
+  // With the host network, a port can belong to only one pod of a node, so only the component's first pod there declares it.
   const ports = hostNetwork && turn > 0 ? [] : [{ name: 'probe-port', containerPort: port, protocol: 'TCP' as const }]
   return {
     apiVersion: 'v1',

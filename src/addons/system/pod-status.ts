@@ -6,7 +6,7 @@ import type { Container, ContainerState, ContainerStatus, Pod, PodCondition, Pod
 import type { ActorReport, EndedRun } from './protocol.js'
 
 export interface Observed {
-  /** Several for the controllers' pod, and none if the pod's actor does not exist. */
+  /** The actors that the pod shows: usually one, several for the kube-controller-manager pod, and none if the actor does not exist. */
   readonly actors: readonly ActorReport[]
   readonly hostIp: string | undefined
   readonly podIp: string | undefined
@@ -92,7 +92,7 @@ function stateOf(actors: readonly ActorReport[]): ContainerState {
   return { waiting: { reason, message: `${down.name} is ${down.state}` } }
 }
 
-/** A container that an edit or a webhook has added. */
+/** The status of an extra container, which a user or a webhook has added to the pod. Such a container is never run. */
 function notRun({ name, image = '' }: Container): ContainerStatus {
   const waiting = { reason: 'Unsupported', message: 'The pod stands for a Troupe actor, and cannot have other containers' }
   return { name, image, imageID: '', restartCount: 0, started: false, ready: false, state: { waiting }, lastState: {} }

@@ -6,7 +6,7 @@ import type { ChildState } from '../../kernel/supervision/supervisor.js'
 
 export const systemActorName = 'system-addon'
 
-/** Times are in milliseconds since 1970. */
+/** A run of an actor that has ended. Times are in milliseconds since the Unix epoch. */
 export interface EndedRun extends Pick<ExitReason, 'type' | 'message'> {
   readonly startedAt: number
   readonly finishedAt: number
@@ -15,14 +15,14 @@ export interface EndedRun extends Pick<ExitReason, 'type' | 'message'> {
 export interface ActorReport {
   readonly name: string
   readonly role: string
-  /** A dormant actor is 'running'. */
+  /** A dormant actor, which has no thread until it gets work, is reported as 'running'. */
   readonly state: ChildState
   readonly restarts: number
   readonly startedAt: number
   readonly last?: EndedRun | undefined
-  /** Why it cannot do its work, although it runs. */
+  /** Why the actor cannot do its work, although it is running. */
   readonly problem?: string | undefined
-  /** A kubelet's node. */
+  /** Set only for a kubelet: the node that it manages. */
   readonly node?: { readonly name: string; readonly ip: string | undefined; readonly isKwok: boolean } | undefined
 }
 
@@ -38,7 +38,7 @@ export interface ActorReportsProtocol extends Protocol {
 
 export interface SystemProtocol extends ControllerProtocol {
   casts: {
-    /** The reports have changed. */
+    /** Sent by the main thread when any ActorReport has changed. */
     changed: Record<string, never>
   }
 }

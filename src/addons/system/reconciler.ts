@@ -22,14 +22,14 @@ import { podStatusOf } from './pod-status.js'
 import type { ActorReport, ActorReportsProtocol } from './protocol.js'
 import { concurrency, labelNode, localNodeLabel } from './workloads.js'
 
-/** The work queue's only key. Where the pods belong depends on all nodes and actors. */
+/** The work queue's only key. All pods are reconciled together, because their placement depends on all nodes and actors. */
 export const everything = 'actors'
 
 type Write = () => Promise<unknown>
 
 const isMirror = (pod: Pod): boolean => subjectOfPod(pod) !== 'dns' && subjectOfPod(pod) !== eachProxy
 
-/** What an existing mirror pod must share with the wanted one. */
+/** The fields that an existing mirror pod must share with the desired pod. If any of them differs, the pod is replaced. */
 const identityOf = (pod: Pod): string =>
   JSON.stringify([
     pod.metadata.name,
@@ -59,7 +59,7 @@ export class SystemReconciler {
     enqueue()
   }
 
-  /** One failed write does not keep the others from being made. */
+  /** Reconciles all of the actors' pods. Every write is attempted, even if another write fails. */
   async reconcile(kit: ControllerKit): Promise<undefined> {
     // The pods are read first, so that the state of a new pod's actor is never older than the pod.
     const existing = this.#pods.cache.list().filter(isActorPod)
@@ -81,7 +81,7 @@ export class SystemReconciler {
       ...this.#report(kit, existing, actors),
     ]
     const limit = createLimiter(concurrency)
-    // After each of these errors, the watch delivers a newer version.
+    // These errors mean that the cache was stale. The watch will deliver the newer version, which triggers another reconcile.
     const isOutdated = (error: unknown): boolean => isConflict(error) || isNotFound(error) || isAlreadyExists(error)
     for (const result of await Promise.allSettled(writes.map(limit)))
       if (result.status === 'rejected' && !isOutdated(result.reason)) throw result.reason
@@ -120,7 +120,7 @@ export class SystemReconciler {
     )
     const nodeIps = new Map(actors.map(({ node }) => [node?.name, node?.ip]))
     const shown = existing.filter(({ metadata, spec }) => spec?.nodeName && !metadata.deletionTimestamp)
-    // All replicas of coredns stand for one actor. Only one has its address, so that it is scraped once.
+    // All replicas of coredns show the same DNS actor. Only one pod gets the actor's IP, so that its metrics are scraped only once.
     const isNameServer = (pod: Pod): boolean => subjectOfPod(pod) === 'dns'
     const addressed = existing.find((pod) => isNameServer(pod) && pod.status?.podIP) ?? shown.find(isNameServer)
     return shown.flatMap((pod) => {

@@ -16,11 +16,11 @@ import { isAlreadyExists, isNotFound } from '../../client/status-error.js'
 import { addonLabel, type SystemConfig } from '../framework/definition.js'
 import { ownAnnotation } from './dormancy.js'
 
-/** On the Nodes whose kubelet is an actor of this process. Any other kubelet would try to run the pods. */
+/** Labels the Nodes whose kubelet is an actor of this process. The workloads select it, as other kubelets would try to run their pods. */
 export const localNodeLabel = 'troupe.dev/local-node'
 export const concurrency = 16
 
-/** The actors use nothing of a node. Without explicit zeros, the scheduler would assume requests when it scores the nodes. */
+/** The container that shows an actor. It requests zero resources explicitly, or the scheduler would score nodes with default requests. */
 export const containerFor = (name: string, subject: string): Container => ({
   name,
   image: imageOfSubject(subject),
@@ -40,7 +40,7 @@ const coreDns: Workload = {
   resource: deployments,
   name: actorWorkloads.dns.name,
   app: 'kube-dns',
-  // There is one actor with one address, so the old pod goes before the new one comes.
+  // The DNS actor has a single IP, so a rollout deletes the old pod before it creates the new pod.
   spec: { replicas: 1, strategy: { type: 'RollingUpdate', rollingUpdate: { maxUnavailable: 1, maxSurge: 0 } } },
   pod: {
     priorityClassName: 'system-cluster-critical',
@@ -86,10 +86,10 @@ const unless = (isExpected: (error: unknown) => boolean) => (error: unknown) => 
 export const labelNode = (client: Client, name: string, value: 'true' | null): Promise<unknown> =>
   client.patch(nodes, name, 'merge', { metadata: { labels: { [localNodeLabel]: value } } }).catch(unless(isNotFound))
 
-/** Existing objects stay as they are, because the user may have edited or replaced them. */
+/** Creates the workloads that the cluster needs and removes the others. It never overwrites an object, which the user may have edited. */
 export async function installWorkloads(client: Client, { dnsIp, hasProxies, isPassive, firstNode }: SystemConfig): Promise<void> {
   if (isPassive) return
-  // The actor labels the other nodes. Until it has, the scheduler would report that no node fits the pod of coredns.
+  // The add-on's actor labels the nodes later. The first node is labelled now, or the scheduler would report coredns as unschedulable.
   if (dnsIp && firstNode) await labelNode(client, firstNode, 'true')
   await Promise.all([(dnsIp ? create : remove)(client, coreDns), (hasProxies ? create : remove)(client, kubeProxy)])
 }
@@ -99,7 +99,7 @@ async function create(client: Client, { resource, name, app, spec, pod }: Worklo
   const own = { [addonLabel]: 'system' }
   const account = { apiVersion: 'v1', kind: 'ServiceAccount', metadata: { name, namespace, labels: own } }
   await client.create(serviceAccounts, account).catch(unless(isAlreadyExists))
-  // Without a grace period, a deletion does not depend on the add-on, which may be off by then.
+  // With a grace period of 0, a pod can be deleted without the help of the add-on, which may have been disabled by then.
   const common = { serviceAccountName: name, terminationGracePeriodSeconds: 0, nodeSelector: { [localNodeLabel]: 'true' } }
   const workload = {
     apiVersion: 'apps/v1',
@@ -110,7 +110,10 @@ async function create(client: Client, { resource, name, app, spec, pod }: Worklo
   await client.create(resource, workload).catch(unless(isAlreadyExists))
 }
 
-/** Returns false if the workload stays, because it runs a real image. The garbage collector deletes what it owned. */
+/**
+ * Deletes the workload and its ServiceAccount, and leaves the pods to the garbage collector. If the user has changed the workload to run a
+ * real image, it deletes nothing and returns false.
+ */
 async function remove(client: Client, { resource, name }: Workload): Promise<boolean> {
   const workload = await client.get(resource, name, { namespace }).catch(unless(isNotFound))
   if (workload && subjectOfWorkload(workload) === undefined) return false
@@ -125,7 +128,7 @@ export async function removeEverything(client: Client): Promise<void> {
   await forEachLimited((await client.list(pods, { namespace })).items.filter(isActorPod), concurrency, async ({ metadata }) => {
     await client.delete(pods, metadata.name, { namespace, gracePeriodSeconds: 0 }).catch(unless(isNotFound))
   })
-  // A workload that stays may still select nodes by the label.
+  // A workload that was kept may still select nodes by `localNodeLabel`, so the nodes keep that label.
   if (areRemoved.includes(false)) return
   const { items } = await client.list(nodes, { labelSelector: localNodeLabel, metadataOnly: true })
   await forEachLimited(items, concurrency, async ({ metadata }) => {

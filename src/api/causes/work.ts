@@ -1,23 +1,26 @@
 /**
- * The work that a blocker awaits from Troupe's components. An API server knows whose turn it is, but only the supervisor's side knows
- * whether that component can work. chaos/why/ joins the two, and removes these fields from the answer.
+ * Describes the work that a blocker awaits from Troupe's components. The API server knows which component must act next, but only the
+ * supervisor's thread knows whether that component is healthy. chaos/why/ combines both facts, and removes these fields from the response.
  */
 import type { Blocker, Explanation } from './explanation.js'
 
 export interface Work {
   /** An actor's name, or a role for all of its actors. */
   readonly component: string
-  /** The kinds that it must watch or write, besides that of the blocker's object. */
+  /** The kinds that the component must watch or write to do the work, besides the kind of the blocker's object. */
   readonly kinds: readonly string[]
   /** Set if the work is due after an interval, or at a time of day. */
   readonly due?: 'interval' | 'time'
-  /** The API faults that have hit such requests of the component or of the activator, or the elector's requests for a `lease`. */
+  /**
+   * The injected API faults that have hit requests needed for this work. `actor` sent the request, and is the component or the activator.
+   * `lease` is set if the request was for the component's leader election Lease.
+   */
   readonly hits?: readonly { readonly actor: string; readonly id: string; readonly lease?: string }[]
 }
 
 export interface AwaitingBlocker extends Blocker {
   readonly awaits?: readonly Work[]
-  /** The work never ends, as with a heartbeat. The blocker is dropped unless its component is impaired. */
+  /** Set if the awaited work recurs forever, like a heartbeat. Such a blocker is dropped unless its component is impaired. */
   readonly isRoutine?: boolean
   readonly blockers: readonly AwaitingBlocker[]
 }

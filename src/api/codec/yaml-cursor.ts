@@ -33,7 +33,7 @@ export class Cursor {
     return this.at < this.text.length ? this.text.charAt(this.at) : ''
   }
 
-  /** From 0. At the end it is -1, which closes every indented block. */
+  /** The zero-based column. At the end of the text it is -1, which closes every indented block. */
   get column(): number {
     return this.at < this.text.length ? this.at - this.lineStart : -1
   }
@@ -43,7 +43,7 @@ export class Cursor {
     return this.next === character && blanks[this.#codeAt(this.at + 1)] === 1
   }
 
-  /** Moves over one token. Throws YamlError if that is one too many. */
+  /** Moves over one token, which ends at `end`. Throws YamlError if the token limit is exceeded. */
   skipToken(end = this.at + 1): void {
     this.at = end
     if (++this.#tokens > this.#tokensMax) throw new YamlError(tooManyTokens(this.#tokensMax))
@@ -120,7 +120,7 @@ export class Cursor {
     }
   }
 
-  /** Both characters of CRLF, and the end of the text, read as a line feed. */
+  /** The character code at an offset. A carriage return and the end of the text are both returned as a line feed. */
   #codeAt(at: number): number {
     const code = at < this.text.length ? this.text.charCodeAt(at) : lineFeed
     return code === carriageReturn ? lineFeed : code

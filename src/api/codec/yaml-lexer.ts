@@ -19,7 +19,7 @@ export interface LexerState {
   pushUntil(isEnd: (character: string) => boolean): Generator<string, number>
 }
 
-/** `isKubectl` decides where go-yaml and the specification give one text two meanings. */
+/** Patches a lexer in place. Where go-yaml and the YAML specification read the same text differently, `isKubectl` chooses go-yaml. */
 export function adaptLexer(original: object, isKubectl: boolean, isInValue: () => boolean): LexerState {
   const lexer = original as LexerState
   ignoreIndentationInFlow(lexer)
@@ -49,7 +49,7 @@ function ignoreIndentationInFlow(lexer: LexerState): void {
   }
 }
 
-/** A comment between a key and its value would let that value run on into the next key. */
+/** Keeps a comment's indentation from affecting the lexer. Otherwise a value that follows a comment could run on into the next key. */
 function ignoreIndentationOfComments(lexer: LexerState): void {
   const { parseLineStart } = lexer
   function* beforeComment(): Generator<string, string> {
@@ -75,10 +75,10 @@ function splitWordsAsGo(lexer: LexerState): void {
   lexer.parsePlainScalar = () => (lexer.flowLevel > 0 && lexer.buffer[lexer.pos] === '?' ? explicitKey() : parsePlainScalar.call(lexer))
 }
 
-/** Anything but a comment or a well-formed directive. */
+/** Matches a line that is not blank, a comment or a well-formed directive. */
 const contentLine = /^(?!%(YAML[ \t]+\d\.\d|TAG[ \t]+\S+[ \t]+[^\s#]+)[ \t]*(#|$))[ \t]*[^\s#]/m
 
-/** kubectl reads one document between two `---` lines. `...` or a directive ends it, and the rest is ignored. */
+/** kubectl reads only one document between two `---` lines. A `...` line or a directive ends that document, and the rest is ignored. */
 function endDocumentsEarly(lexer: LexerState, isKubectl: boolean, isInValue: () => boolean): void {
   const { parseLineStart } = lexer
   function* skip({ length }: string): Generator<string, string> {

@@ -1,7 +1,9 @@
 /**
- * Skims YAML or JSON, so that a text past a limit is refused before it is parsed, which can take minutes. A skim checks the limits of
- * yaml-limits.ts, and returns a few fields for the caller's own limits. It knows only the usual syntax: at anything else, such as `? key`,
- * it goes on with the next document. So it can count too little, and only the parser can accept a text.
+ * Skims YAML or JSON: a fast, approximate scan that rejects a text over a limit before the parser, which can take minutes, reads it. A skim
+ * checks the limits of yaml-limits.ts. For each document it also returns a sketch, which holds a few fields for the caller's own limits.
+ *
+ * Only common syntax is supported. At anything else, such as `? key`, the skim skips to the next document. It can therefore count too
+ * little, so a text that passes the skim may still be rejected by the parser.
  */
 import { getOwn, isRecord } from '../../base/records.js'
 import { jsonDepthMax } from './json-text.js'
@@ -10,7 +12,7 @@ import { depthMax, expansionBytesMax, nodeBytes, tokensMax, tooDeep, tooManyAlia
 import { resolvePlain } from './yaml-plain.js'
 import { startsAsJson, YamlError } from './yaml-syntax.js'
 
-/** The fields to keep, such as `{kind: {}, metadata: {name: {}}}`. Those of a list apply to each of its items. */
+/** The fields to keep, such as `{kind: {}, metadata: {name: {}}}`. The fields given for a list apply to each of its items. */
 export interface Fields {
   readonly [name: string]: Fields
 }
@@ -22,10 +24,10 @@ export interface Sketch {
   readonly isExact: boolean
 }
 
-/** A sketch keeps no more items of a list. Every limit on a count is lower. */
+/** The maximum number of items that a sketch keeps of one list. It is higher than any limit that callers put on a count. */
 const itemsMax = 6_000
 
-/** The parser refuses a shorter text soon enough. */
+/** Texts up to this length are not skimmed, because the parser rejects them fast enough. */
 const longText = 2 ** 16
 
 /** The sketches of a file's documents. Throws YamlError for a text past a limit, but not for a syntax error. */
@@ -40,7 +42,7 @@ export function checkFileLimits(text: string): void {
   if (text.length > longText) for (const _ of skim(text));
 }
 
-/** The same for a request body, of which only the first document is read. */
+/** Like checkFileLimits(), but for a request body, of which only the first document is read. */
 export function checkBodyLimits(text: string): void {
   if (text.length > longText) skimYaml(text, tokensMax.body).next()
 }
@@ -58,7 +60,7 @@ export function sketchesOf(text: string, fields: Fields): unknown[] {
 /** The list in a field of a sketched value, or else an empty one. */
 export const listAt = (value: unknown, field: string): unknown[] => (isRecord(value) && Array.isArray(value[field]) ? value[field] : [])
 
-/** CRLF stays, because replacing millions of line ends takes seconds. */
+/** Replaces each lone CR with LF. CRLF is left as it is, because replacing millions of line ends takes seconds. */
 const withoutLoneCr = (text: string): string => (text.includes('\r') ? text.replace(/\r(?!\n)/g, '\n') : text)
 
 function* skimYaml(given: string, tokens: number, fields?: Fields): Generator<Sketch, void> {
@@ -77,7 +79,7 @@ function* skimYaml(given: string, tokens: number, fields?: Fields): Generator<Sk
 
 type Mapping = Record<string, unknown>
 
-/** Undefined for a value that is only skipped. */
+/** The fields to keep of a value, or undefined if the value is skipped. */
 type Wanted = Fields | undefined
 
 const fieldsOf = (wanted: Wanted, key: unknown): Wanted => wanted && getOwn(wanted, String(key))
@@ -85,7 +87,7 @@ const fieldsOf = (wanted: Wanted, key: unknown): Wanted => wanted && getOwn(want
 /** Reads one document by recursive descent. `parent` is always the column of the enclosing key or dash. */
 class Skimmer {
   readonly #cursor: Cursor
-  /** What aliases have added, in all documents of the text. */
+  /** The bytes that aliases have added so far. All documents of the text share this counter. */
   readonly #expansion: { bytes: number }
   readonly #format: 'yaml' | 'json'
   readonly #anchors = new Map<string, { nodes: number }>()
@@ -120,7 +122,7 @@ class Skimmer {
     if (isList) return this.#blockList(column, wanted)
     if (next === '&' || next === '!') return this.#withProperties(wanted, () => this.#block(parent, wanted, isAfterKey))
     if (isText) {
-      // The header, and the text below it.
+      // A block scalar counts as two tokens: its header, and the text below the header.
       cursor.skipToken()
       cursor.skipToken(cursor.at)
       return this.#lines(parent, wanted)
@@ -152,7 +154,7 @@ class Skimmer {
     return list
   }
 
-  /** The cursor is at the colon after the first key. */
+  /** Reads a mapping in block style. The cursor must be at the colon after the first key. */
   #blockMapping(column: number, firstKey: unknown, wanted: Wanted): unknown {
     const cursor = this.#cursor
     // In `&a key: value`, the anchor belongs to the key.
@@ -216,7 +218,7 @@ class Skimmer {
     return list ?? mapping
   }
 
-  /** The cursor is at the colon after a key. */
+  /** Reads the value of a key between brackets. The cursor must be at the colon after the key. */
   #flowValue(wanted: Wanted): unknown {
     this.#cursor.skipToken()
     this.#cursor.skipBlank()
@@ -274,7 +276,7 @@ class Skimmer {
     this.#nodes++
     if (!mapping) return
     if (fieldsOf(wanted, key)) mapping[String(key)] = value
-    // A merge key, or a key that is unknown, can replace any earlier field.
+    // A merge key (`<<`), or a key that the skim could not read (''), might replace any earlier field, so those become unknown.
     if (key !== '<<' && key !== '') return
     this.#isExact = false
     for (const name of Object.keys(mapping)) mapping[name] = ''

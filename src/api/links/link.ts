@@ -1,4 +1,7 @@
-/** The description of a link between objects, and the result of resolving one. */
+/**
+ * Types for links. A link is a field that refers to something else, such as a pod's reference to a Secret. A `Link` is a row of the tables
+ * in table/ and requests/, and describes such a field. A `Resolution` is the result of following one occurrence of the field.
+ */
 import type { ObjectName } from '../causes/explanation.js'
 import type { LabelQuery } from '../meta/labels.js'
 import type { ApiObject } from '../meta/object.js'
@@ -7,14 +10,20 @@ import type { PodSpec } from '../types/core-v1.js'
 export type Type = Pick<ObjectName, 'group' | 'kind'>
 export type FieldPath = readonly (string | number)[]
 
-/** The objects that links can lead to. It returns only what its user may read, so a suggestion reveals nothing else. */
+/** Reads the objects that links can lead to. It returns only what the user may read, so suggestions cannot reveal other objects. */
 export interface LinkView {
   get<T extends ApiObject>(object: ObjectName): Promise<T | 'absent' | 'forbidden'>
-  /** Undefined if it is forbidden or unknown. The namespace '' stands for all. A list for a `hint` only improves a suggestion. */
+  /**
+   * Returns undefined if the list is forbidden or unknown. The namespace '' means all namespaces. The purpose 'hint' marks a list that is
+   * needed only to improve a suggestion.
+   */
   list<T extends ApiObject>(type: Type, namespace: string, purpose?: 'hint'): Promise<readonly T[] | undefined>
-  /** The kinds that exist. Without it, no reference is blamed for its kind. */
+  /** The kinds that exist in the cluster. If the view lacks this method, no reference is reported for naming an unknown kind. */
   types?(): readonly (Type & { readonly namespaced: boolean })[]
-  /** Set if the cluster may have more objects, as for manifests. Links in requests/ then block only on evidence of a mistake. */
+  /**
+   * Set if the cluster may have objects that the view lacks, as when only manifests are checked. A link in requests/ then has the effect
+   * `blocks` only if there is evidence of a mistake, and not merely because its target is absent.
+   */
   readonly isPartial?: boolean
 }
 
@@ -44,14 +53,14 @@ interface LinkBase {
   readonly from: readonly string[] | 'pods' | 'any'
   /** Such as 'spec.tls[].secretName'. `[]` is each element of a list, `*` each value of a map, and `{a,b}` each of these fields. */
   readonly path: string
-  /** The link exists only where this holds. An empty field is never a link. */
+  /** The field is a link only where this function returns true. An empty field is never a link. */
   readonly when?: (site: Site) => boolean
   readonly effect: PerSite<Effect>
-  /** What follows if it is broken. It continues 'so', as in 'its pods cannot start'. */
+  /** What happens if the link is broken. The text follows the word 'so' in a message, as in 'its pods cannot start'. */
   readonly consequence?: string
   /** The `reason` that `troupe why` reports for the source. Default: 'BrokenLink'. */
   readonly reason?: string
-  /** For a link from `pods`: the step of a pod's life that needs it. Without one, the pod needs it for as long as it runs. */
+  /** For a link from `pods`: the step of the pod's start that needs the target. If unset, the pod needs the target as long as it runs. */
   readonly neededFor?: 'admission' | 'scheduling' | 'volumes' | 'container'
 }
 
@@ -83,7 +92,7 @@ export interface PartLink extends LinkBase {
   readonly by: 'part'
   /** What the parts are called, such as 'volume'. */
   readonly noun: string
-  /** Continues 'which', for a part that is missing. Default: 'is not declared'. */
+  /** Describes a missing part. The text follows the word 'which' in a message. Default: 'is not declared'. */
   readonly lack?: string
   /** The parts that exist. Undefined if they cannot be known. */
   parts(site: Site, view: LinkView): readonly Member[] | undefined | Promise<readonly Member[] | undefined>
@@ -94,7 +103,7 @@ export interface PartLink extends LinkBase {
 /** The field selects objects by their labels. Pod templates count as pods. */
 interface SelectorLink extends ToObjects {
   readonly by: 'selector'
-  /** Alternatives, of which one must match. */
+  /** The label queries in the field. The link works if any of them matches an object. */
   queries(site: Site): readonly LabelQuery[]
 }
 
@@ -108,7 +117,7 @@ interface CustomLink extends LinkBase {
 
 export type Link = NameLink | MemberLink | PartLink | SelectorLink | CustomLink
 
-/** Something that a broken link could have meant. */
+/** An existing object that the author of a broken link may have meant. */
 export interface Candidate {
   readonly object: ObjectName
   /** What differs from the link. */
@@ -124,19 +133,19 @@ export interface Resolution {
   readonly value: string
   /** The object that the link asks for. The name is '' for a selector. */
   readonly wanted: ObjectName
-  /** `unknown`: the view cannot tell. */
+  /** 'unknown' means that the view lacks the data to decide. */
   readonly state: 'ok' | 'broken' | 'unknown'
   /** The objects that it leads to. An object that lacks the key or port is listed too. */
   readonly targets: readonly ObjectName[]
-  /** For a broken link, what continues a sentence that begins with the field, as in 'names ConfigMap app, which does not exist'. */
+  /** For a broken link, the text that follows the field's name in a message, as in 'names ConfigMap app, which does not exist'. */
   readonly problem?: string
-  /** For a broken link, the best first. */
+  /** For a broken link, the candidates that it may have meant, with the best candidate first. */
   readonly nearest?: readonly Candidate[]
-  /** Overrides the effect of the link's row. */
+  /** Overrides the `effect` of the Link. */
   readonly effect?: Effect
   /** The field of the target through which the link continues, such as one port of a Service. */
   readonly via?: FieldPath
-  /** Overrides the reason of the link's row. */
+  /** Overrides the `reason` of the Link. */
   readonly reason?: string
   /** The field to correct, if it is not the link's own: a NetworkPolicy's rule, say, or a ConfigMap's key. `problem` names it too. */
   readonly fault?: { readonly object: ObjectName; readonly path: FieldPath }

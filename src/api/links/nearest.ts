@@ -1,4 +1,4 @@
-/** Finds what a broken link could have meant. */
+/** Finds the existing objects, keys, ports or labels that the author of a broken link may have meant. */
 import { distance, isMisspelling, wordsOf } from '../../base/nearest.js'
 import { getOwn } from '../../base/records.js'
 import type { ObjectName } from '../causes/explanation.js'
@@ -7,10 +7,10 @@ import type { Candidate, LinkView, Member, Type } from './link.js'
 import { keyOfType, nameOf, typeOfKey } from './sites.js'
 
 const candidatesMax = 3
-/** Longer texts are not compared, because the time grows with the square of the length. */
+/** Longer names are not compared, because computing the edit distance takes quadratic time. */
 const comparedLengthMax = 320
 
-/** Kinds that are mistaken for each other. */
+/** Groups of kinds that users often confuse with each other. */
 const lookalikes: readonly (readonly string[])[] = [
   ['/ConfigMap', '/Secret'],
   ['apps/Deployment', 'apps/StatefulSet', 'apps/DaemonSet', 'apps/ReplicaSet', '/ReplicationController'],
@@ -19,19 +19,19 @@ const lookalikes: readonly (readonly string[])[] = [
   ['resource.k8s.io/ResourceClaim', 'resource.k8s.io/ResourceClaimTemplate'],
 ]
 
-/** 0 for a typing error, more for a looser likeness, and undefined for none. */
+/** Scores how much `name` differs from `wanted`: 0 for a typing error, more for a looser match, and undefined for unrelated names. */
 function unlikeness(wanted: string, name: string): number | undefined {
   if (Math.max(wanted.length, name.length) > comparedLengthMax) return undefined
   if (isMisspelling(wanted, name)) return 0
   const allowed = Math.max(wanted.length > 3 ? 2 : 1, Math.floor(wanted.length / 4))
   const edits = Math.abs(wanted.length - name.length) > allowed ? allowed + 1 : distance(wanted, name)
   if (edits <= allowed && edits < wanted.length) return edits
-  // A prefix or a suffix, such as a release's name, was added or left out.
+  // The names are also related if one only adds a prefix or a suffix, such as a Helm release's name, to the other.
   const [a, b] = [`-${wordsOf(wanted).join('-')}-`, `-${wordsOf(name).join('-')}-`]
   return a.includes(b) || b.includes(a) ? allowed + Math.abs(a.length - b.length) : undefined
 }
 
-/** The names that are like the wanted one, the best first. */
+/** Returns the names that resemble `wanted`, best first. `isClose` marks a difference that looks like a typing error. */
 export function nearestNames(wanted: string, names: readonly string[]): { readonly name: string; readonly isClose: boolean }[] {
   return [...new Set(names)]
     .flatMap((name) => {
@@ -43,7 +43,7 @@ export function nearestNames(wanted: string, names: readonly string[]): { readon
     .map(({ name, far }) => ({ name, isClose: far === 0 }))
 }
 
-/** For an object that does not exist: a similar name, or the same name of another kind or in another namespace. */
+/** Returns candidates for a missing object: objects with a similar name, or with the same name but another kind or namespace. */
 export async function nearestObjects(view: LinkView, wanted: ObjectName): Promise<Candidate[]> {
   const namesOf = async (type: Type, namespace: string): Promise<ObjectName[]> =>
     (await view.list(type, namespace, 'hint'))?.map((one) => nameOf(type, one)) ?? []
@@ -74,13 +74,13 @@ export async function nearestObjects(view: LinkView, wanted: ObjectName): Promis
 
 const clusterScoped: ReadonlySet<string> = new Set(['Namespace', 'Node', 'PersistentVolume', 'ClusterRole', 'CSIDriver', 'GatewayClass'])
 
-/** Without the view's list of kinds, it goes by the names of the built-in ones. */
+/** Whether the kind is cluster-scoped. If the view does not list the kind, the answer is guessed from the kind's name. */
 export function isClusterScoped(view: LinkView, { group, kind }: Type): boolean {
   const known = view.types?.().find((one) => one.group === group && one.kind === kind)
   return known ? !known.namespaced : clusterScoped.has(kind) || /^Cluster|Class$|AdmissionPolicy$|^PriorityLevel/.test(kind)
 }
 
-/** For a key, a port or a part that `object` does not have. Without a similar one, it lists what there is. */
+/** Returns a candidate for a key, port or part that `object` lacks: the most similar member, or else a list of the existing members. */
 export function nearestMembers(object: ObjectName, wanted: Member, members: readonly Member[]): Candidate[] {
   const names = [...new Set(members.filter((one) => typeof one === typeof wanted).map(String))]
   const [similar] = typeof wanted === 'string' ? nearestNames(wanted, names) : []
@@ -95,7 +95,10 @@ export interface Labelled {
   readonly labels: Labels | undefined
 }
 
-/** The objects that miss a selector by one label, with that label. One object stands for all that miss it in the same way. */
+/**
+ * Returns the objects that fail a selector because of a single label, and names that label. Only the likeliest misses are kept, and of
+ * several objects that fail in the same way, only the first.
+ */
 export function nearestLabels(queries: readonly LabelQuery[], objects: readonly Labelled[]): Candidate[] {
   const misses = queries.flatMap((query) => (query === 'nothing' ? [] : objects.flatMap((one) => missOf(query, one) ?? [])))
   const best = Math.min(...new Set(misses.map(({ rank }) => rank)))
@@ -121,7 +124,7 @@ function missOf(
   if (value !== undefined && !isWanted) return { rank: 2, object, has: `has ${key}=${value}, which ${wanted} excludes` }
   if (value !== undefined) {
     const [similar] = nearestNames(String(value), values.map(String))
-    // Every namespace and node has a label with its own name, so any of them would miss such a selector by one label.
+    // Every namespace and node has a label with its own name, so all of them miss a selector on that label. They are not candidates.
     if (!similar && value === object.name && object.namespace === '') return undefined
     return { rank: rankOf(similar, 3), object, has: `has ${key}=${value} instead of ${wanted}` }
   }

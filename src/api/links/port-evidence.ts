@@ -1,4 +1,6 @@
-/** Signs of the ports on which a container listens. Its list of ports is no proof, because Kubernetes does not enforce that. */
+/**
+ * Finds evidence of the ports on which a container listens. Its `ports` list is not proof, because Kubernetes does not enforce the list.
+ */
 import { stringsIn } from '../../base/records.js'
 import type { Container, Probe } from '../types/core-v1.js'
 
@@ -7,7 +9,7 @@ export const probesOf = ({ readinessProbe, livenessProbe, startupProbe }: Contai
 
 export const portOfProbe = ({ httpGet, tcpSocket, grpc }: Probe): string | number | undefined => (httpGet ?? tcpSocket ?? grpc)?.port
 
-/** A weak sign: a command, an argument or a variable has the number anywhere. */
+/** Weak evidence: whether the number appears anywhere in a command, an argument or an environment variable. */
 export function hasNumberInSettings(container: Container, number: number): boolean {
   const pattern = new RegExp(`(?<![\\w.-])${number}(?![\\w.])`)
   const { command, args, env } = container
@@ -15,13 +17,13 @@ export function hasNumberInSettings(container: Container, number: number): boole
   return texts.some((text) => pattern.test(text))
 }
 
-/** A strong sign: a setting such as `HTTP_PORT=8080` or `--listen=:8080`, whose value has no other host. */
+/** Strong evidence: whether there is a setting such as `HTTP_PORT=8080` or `--listen=:8080`, whose value names no remote host. */
 export function isToldToListen({ command, args, env = [] }: Container, number: number): boolean {
   const pattern = new RegExp(`^[\\w.-]*(port|listen|bind|addr)[\\w.-]*=(0\\.0\\.0\\.0)?:?${number}$`, 'i')
   return [...stringsIn([command, args]), ...env.map(({ name, value }) => `${name}=${value}`)].some((text) => pattern.test(text))
 }
 
-/** Whether nothing else suggests the probe's port, while another probe requests the same path on a declared port. */
+/** Whether a probe's port is probably wrong: nothing else uses the number, and another probe requests the same path on a declared port. */
 export function isProbeContradicted(container: Container, port: number, path: string): boolean {
   const probes = probesOf(container)
   if (hasNumberInSettings(container, port) || probes.filter((one) => portOfProbe(one) === port).length > 1) return false

@@ -22,7 +22,7 @@ export async function resolveSite(view: LinkView, link: Link, site: Site): Promi
 
 const isMember = (value: unknown): value is Member => typeof value === 'string' || typeof value === 'number'
 
-/** Such as 'Secret db', with the namespace if that is not the source's. */
+/** Formats an object's name as 'Secret db', or as 'Secret other/db' if its namespace is not `home`. */
 export const objectText = ({ kind, namespace, name }: ObjectName, home: string): string =>
   `${kind} ${namespace && namespace !== home ? `${namespace}/` : ''}${name}`
 
@@ -49,7 +49,10 @@ async function resolveName(view: LinkView, link: NameLink, site: Site, wanted: O
   }
 }
 
-/** An extension API server may serve a group that the view does not know. */
+/**
+ * Resolves a reference to a kind that the view lacks. If the whole API group is unknown and no similar object exists, the state is
+ * 'unknown', because an extension API server may serve that group.
+ */
 async function unknownKind(view: LinkView, wanted: ObjectName, text: string): Promise<Pick<Resolution, 'state' | 'problem' | 'nearest'>> {
   const types = view.types?.() ?? []
   const kinds = [
@@ -72,7 +75,7 @@ async function unknownKind(view: LinkView, wanted: ObjectName, text: string): Pr
 
 const groupText = ({ group }: Type): string => (group ? `the API group ${group}` : 'the core API group')
 
-/** The object that has the uid, wherever it is. A uid leaves no doubt about what was meant. */
+/** Returns the object with this uid, in any namespace, as the only candidate. It returns `otherwise` if there is no such object. */
 async function withUid(view: LinkView, wanted: ObjectName, uid: string, otherwise: readonly Candidate[]): Promise<readonly Candidate[]> {
   const all = (await view.list(wanted, '', 'hint')) ?? (await view.list(wanted, wanted.namespace, 'hint'))
   const found = all?.find(({ metadata }) => metadata.uid === uid)
@@ -108,7 +111,7 @@ async function resolveParts(view: LinkView, link: PartLink, site: Site): Promise
   })
 }
 
-/** `wanted` has the kind and the namespace to search. */
+/** Resolves a selector link. `wanted` gives the kind and the namespace to search. */
 async function resolveSelector(view: LinkView, wanted: ObjectName, queries: readonly LabelQuery[]): Promise<Resolution> {
   const value = queries.map(formatLabelQuery).join(' or ')
   const matching = (all: readonly Labelled[]): ObjectName[] =>
@@ -130,7 +133,7 @@ async function labelled(view: LinkView, type: Type, namespace: string, purpose?:
   return (await view.list(type, namespace, purpose))?.map((one) => ({ object: nameOf(type, one), labels: one.metadata.labels }))
 }
 
-/** The workloads, with the labels of their pods. One that another controls, such as an old ReplicaSet, is left out. */
+/** Returns the workloads, each with its template's labels. ReplicaSets of Deployments and Jobs of CronJobs are left out. */
 async function podTemplates(view: LinkView, namespace: string): Promise<Labelled[]> {
   const found: Labelled[] = []
   for (const [key, path] of templatePaths) {

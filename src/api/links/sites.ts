@@ -44,13 +44,13 @@ export function valueAt(root: unknown, path: FieldPath): unknown {
   return value
 }
 
-/** Empty if there is no list. */
+/** Returns the list at `path`, or an empty list if the value there is not a list. */
 export function listAt(root: unknown, ...path: FieldPath): unknown[] {
   const value = valueAt(root, path)
   return Array.isArray(value) ? value : []
 }
 
-/** One field of each item, where it is text. */
+/** Returns the value at `path` in each item, leaving out the values that are not strings. */
 export const textsOf = (items: readonly unknown[], ...path: FieldPath): string[] =>
   items.map((item) => valueAt(item, path)).filter((value) => typeof value === 'string')
 
@@ -104,5 +104,5 @@ export const referencedType =
     return kind ? { group, kind } : undefined
   }
 
-/** For a reference that has a field for the target's namespace. */
+/** Reads the target's namespace from the `namespace` field of the same reference. */
 export const namespaceBeside = (site: Site): string | undefined => textBeside(site, 'namespace') || undefined

@@ -1,4 +1,4 @@
-/** The rules for each kind. */
+/** The rules of `troupe why`, by 'group/Kind'. A rule examines one object and returns the reasons why that object is not ready. */
 import { gatewayKinds, routeKinds } from '../../links/requests/gateways.js'
 import { anyKind, workOf } from '../work.js'
 import { certificateRequestRule, clusterRoleRule, namespaceRule, podCertificateRule, quotaRule, secretRule } from './access.js'
@@ -45,8 +45,8 @@ export const rules: Rules = {
 }
 
 /**
- * These apply only to the object in question, because what they find does not hold up an object that waits for it. A
- * kind with an empty list skips the fallback rule, but its links are still checked.
+ * Rules that run only for the object that the user asked about, and not for its dependencies, because their findings do not block an object
+ * that waits for this one. A kind with an empty list skips the fallback rule, but its links are still checked.
  */
 export const ownRules: Rules = {
   '/Endpoints': [endpointsRule],
@@ -88,7 +88,9 @@ export const ownRules: Rules = {
   ],
 }
 
-/** What the rules of a kind examine, for an answer that finds nothing. The default is its status. */
+/**
+ * For each kind, what its rules examine. The text is shown when they find no problem. Other kinds report that their status was examined.
+ */
 export const subjects: Readonly<Record<string, string>> = {
   '/Namespace': 'its default ServiceAccount and root CA',
   '/Node': 'its conditions, taints and drain',

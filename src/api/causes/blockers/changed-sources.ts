@@ -14,18 +14,18 @@ import { historyKey, type WriteRecord } from '../history.js'
 import { isCut } from '../writes.js'
 import { core, type Finding, type Inquiry, isActive, listed, named, type Rule, selectedPods } from './inquiry.js'
 
-/** The oldest pods are the likeliest to have old values. */
+/** The maximum number of pods to examine. The oldest pods are taken, because they are the likeliest to have old values. */
 const podsMax = 20
 
 /** Data that a container read from a ConfigMap or Secret when it started, and that is not updated afterwards. */
 interface Copy {
   readonly container: string
-  /** Undefined for all keys. */
+  /** The key that the container read, or undefined if it read all keys. */
   readonly key: string | undefined
   readonly through: string
 }
 
-/** For a pod, or a workload with a label selector. */
+/** Notes each ConfigMap or Secret that changed after a container read it. The target is a pod, or any workload with a label selector. */
 export const changedSourcesRule: Rule<Pod | Deployment> = async (inquiry, target, object) => {
   const all = object.kind === 'Pod' ? [target as Pod] : await selectedPods(inquiry, object.namespace, (target as Deployment).spec?.selector)
   const pods = all.filter(isActive).sort((a, b) => (a.metadata.creationTimestamp ?? '').localeCompare(b.metadata.creationTimestamp ?? ''))
@@ -72,7 +72,10 @@ async function outdated(inquiry: Inquiry, pod: Pod, link: ResolvedLink, copy: Co
   return { object, reason: 'SourceChanged', message, note: true, blockers }
 }
 
-/** A start time has whole seconds. Within that second, the order of the writes decides. */
+/**
+ * Whether the running container started before `write`. A start time is truncated to seconds, so for a write within the same second, the
+ * revision of the status update that reported the start is compared with the revision of `write`.
+ */
 async function startedBefore(inquiry: Inquiry, pod: Pod, container: string, write: WriteRecord): Promise<boolean> {
   for (const list of ['initContainerStatuses', 'containerStatuses'] as const)
     for (const [i, { name, state }] of (pod.status?.[list] ?? []).entries()) {

@@ -19,15 +19,15 @@ import {
 
 type Fields = Readonly<Record<string, unknown>>
 type Condition = Readonly<Record<'type' | 'status' | 'reason' | 'message' | 'lastTransitionTime', string>> & {
-  /** Whether it is about an earlier generation of the object. */
+  /** Whether the condition describes an earlier generation of the object. */
   readonly isOutdated: boolean
 }
 
-/** Kubernetes leaves the polarity of a condition to its author, so these follow common usage. */
+/** Kubernetes does not define whether True is good or bad for a condition type, so these patterns follow common usage. */
 const troubles =
   /(Failed|Failure|Error|Degraded|Stalled|Dangling|Denied|Invalid|Conflicted|Un(available|healthy|reachable|ready|schedulable))$/
 const badIfFalse = /(Ready|Available|Healthy|Synced|Succeeded|Accepted|Established|Programmed|ResolvedRefs|Scheduled|Reconciled|Serving)$/
-/** With the status False, these say that nothing is going on. Running and Serving are states, not activities. */
+/** Condition types that name an activity, for which False is not a problem. Running and Serving are states, not activities. */
 const activities = /((?<!Runn|Serv)ing|InProgress|Paused|Suspended)$/
 const recentMs = 10 * 60_000
 const dependentTypes = [
@@ -36,7 +36,7 @@ const dependentTypes = [
   ...['Pod', 'PersistentVolumeClaim'].map(core),
 ]
 
-/** Degraded and NotReady are, but NoError is not. */
+/** Whether the status True means a problem for this condition type. It does for Degraded and NotReady, but not for NoError. */
 const isBadIfTrue = (type: string): boolean => (/^Not?[A-Z]/.test(type) ? badIfFalse.test(type) : troubles.test(type))
 
 const fieldsOf = (value: unknown): Fields => (typeof value === 'object' && value !== null ? (value as Fields) : {})
@@ -47,7 +47,7 @@ const statusOf = (target: ApiObject): Fields => fieldsOf(fieldsOf(target)['statu
 const isBehind = (observed: unknown, { metadata }: ApiObject): boolean =>
   typeof observed === 'number' && observed < (metadata.generation ?? 0)
 
-/** Includes those of the items of a list in the status, as in the Gateway API. */
+/** Returns `status.conditions`, and the conditions of list items in the status, such as `status.parents[]` in the Gateway API. */
 function conditionsOf(target: ApiObject): Condition[] {
   const status = statusOf(target)
   return [status, ...Object.values(status).flatMap(itemsOf)]
@@ -82,7 +82,7 @@ export const conditionsRule: Rule<ApiObject> = async (inquiry, target, object) =
   })
 }
 
-/** For a kind whose controller has finished when it has set a condition of one of these types. */
+/** Returns a rule that waits until the object has a condition of one of `types`, and then reports the object's bad conditions. */
 export const reportedBy =
   (awaits: readonly Work[], ...types: string[]): Rule<ApiObject> =>
   async (inquiry, target, object) => {
@@ -96,7 +96,7 @@ export const fallbackRule: Rule<ApiObject> = async (inquiry, target, object) => 
   return reportsRule(inquiry, target, object)
 }
 
-/** What an object's controller has reported, and what the objects that it controls wait for. */
+/** Reports the problems in an object's status, conditions and Warning events, and the blockers of the objects that it controls. */
 export const reportsRule: Rule<ApiObject> = async (inquiry, target, object) => {
   const found = [...(await statusRule(inquiry, target, object)), ...(await conditionsRule(inquiry, target, object))]
   const blockers: Finding[] = []
@@ -118,7 +118,7 @@ const statusRule: Rule<ApiObject> = async (inquiry, target, object) => {
   return [{ object, reason: 'NotObserved', message: 'has no status: no controller has reported on it' }]
 }
 
-/** The last recent Warning of each reason, unless the object has become ready since. */
+/** Returns the latest recent Warning event for each reason. Events from before the object became ready are left out. */
 export async function warningsOf(inquiry: Inquiry, target: ApiObject, object: ObjectName): Promise<Finding[]> {
   const sinceMs = Math.max(inquiry.nowMs - recentMs, Date.parse(readinessOf(target)?.lastTransitionTime ?? '') || 0)
   const warnings = (await eventsOf(inquiry, target)).filter((event) => event.type === 'Warning' && lastSeenMs(event) > sinceMs)

@@ -17,9 +17,9 @@ import {
   withDetail,
 } from './inquiry.js'
 
-/** A kubelet forgets a container's failures after it has run this long. */
+/** A kubelet resets a container's crash backoff after the container has run for this long. */
 const backoffResetMs = 10 * 60_000
-/** The restarted containers that are listed for one workload. */
+/** No more pods of a workload are examined once this many restarted containers have been found. */
 const restartsMax = 5
 
 export const statusesOf = ({ status }: Pod): ContainerStatus[] => [
@@ -43,7 +43,10 @@ export async function failingContainer(inquiry: Inquiry, pod: Pod, status: Conta
   return blockers ? [{ object, reason, message: withDetail(text, message), stuck: true, blockers }] : []
 }
 
-/** The ConfigMap or Secret that a kubelet's error says is missing. Undefined if it exists by now, so that the error is outdated. */
+/**
+ * Returns a finding for the ConfigMap or Secret that a kubelet's error reports as missing. The list is empty if the error names neither, or
+ * if the user may not read the object. The result is undefined if the object exists by now, which means that the error is outdated.
+ */
 export async function sourceInError(
   inquiry: Inquiry,
   error: string | undefined,
@@ -64,7 +67,7 @@ export function exitText({ state, lastState }: ContainerStatus): string {
 export const containerEvents = async (inquiry: Inquiry, pod: Pod, { name }: ContainerStatus): Promise<Event[]> =>
   (await eventsOf(inquiry, pod)).filter(({ involvedObject }) => involvedObject.fieldPath?.endsWith(`{${name}}`))
 
-/** The field of the probe that an Unhealthy event is about, and its request. The kubelet's message names neither. */
+/** Returns text that names the field, path and port of the probe behind an Unhealthy event. The kubelet's message lacks the field. */
 export function probeOf(pod: Pod, container: string, { message = '' }: Event): string {
   const type = (['startupProbe', 'livenessProbe', 'readinessProbe'] as const).find((one) =>
     message.toLowerCase().startsWith(one.replace('Probe', ' probe')),
@@ -81,7 +84,7 @@ export function probeOf(pod: Pod, container: string, { message = '' }: Event): s
   return ''
 }
 
-/** An exit code does not show that the kubelet killed the container, but the Events of its last run do. */
+/** Describes the container's last exit. An exit code does not show whether the kubelet killed the container, so Events are read too. */
 async function lastExit(inquiry: Inquiry, pod: Pod, status: ContainerStatus): Promise<string> {
   const exit = status.state?.terminated ?? status.lastState?.terminated
   const events = await containerEvents(inquiry, pod, status)
@@ -95,7 +98,7 @@ async function lastExit(inquiry: Inquiry, pod: Pod, status: ContainerStatus): Pr
   return `it ${exitText(status)}${exit?.exitCode === 0 ? ', and its restartPolicy restarts even a command that succeeds' : ''}`
 }
 
-/** Between two crashes, a pod can be ready. */
+/** Reports running containers that have restarted repeatedly and recently. A crashing pod can be ready between two crashes. */
 export const recentRestarts: Rule<Pod> = async (inquiry, pod, object) => {
   const found: Finding[] = []
   for (const status of statusesOf(pod))
@@ -106,7 +109,7 @@ export const recentRestarts: Rule<Pod> = async (inquiry, pod, object) => {
   return found
 }
 
-/** For a workload with a label selector. Its own status shows no trace of the crashes while its pods are ready. */
+/** Notes the recent restarts of a workload's ready pods, which its status does not show. It applies to any workload with a selector. */
 export const restartingPodsRule: Rule<Deployment> = async (inquiry, { spec }, object) => {
   const ready = (await selectedPods(inquiry, object.namespace, spec?.selector)).filter(isReady)
   const blockers: Finding[] = []

@@ -6,13 +6,13 @@ import { closure, unselected } from './node-fit.js'
 import { daemonSetStrategy } from './strategies.js'
 import { rollout } from './workloads.js'
 
-/** The controller gives each pod tolerations for these. */
+/** The DaemonSet controller adds tolerations for these taints to each pod. */
 const toleratedTaints = ['disk-pressure', 'memory-pressure', 'pid-pressure', 'unschedulable'].map((name) => `node.kubernetes.io/${name}`)
 
 export const daemonSetRule: Rule<DaemonSet> = async (inquiry, set, object) => {
   const { desiredNumberScheduled = 0, currentNumberScheduled: existing = 0 } = set.status ?? {}
   const { numberAvailable: available = 0, updatedNumberScheduled: updated = 0 } = set.status ?? {}
-  // The status lacks a node that the controller has not seen.
+  // The status does not count a new node until the controller has seen it, so the eligible nodes are also counted here.
   const wanted = Math.max(desiredNumberScheduled, (await exclusionsOf(inquiry, set)).filter(({ length }) => length === 0).length)
   const waits = await rollout(inquiry, set, object, { wanted, existing, available, updated, partition: 0 })
   return [...waits, ...daemonSetStrategy(set, await owned<Pod>(inquiry, core('Pod'), set), waits)]
@@ -27,7 +27,7 @@ export const excludedNodesRule: Rule<DaemonSet> = async (inquiry, set, object) =
   return [{ object, reason: 'NodesExcluded', message, stuck: blockers.length === exclusions.length, blockers }]
 }
 
-/** For each node, why it gets no pod. */
+/** Returns one list for each node. It holds the first reason why the node gets no pod, and is empty if the node should have a pod. */
 async function exclusionsOf(inquiry: Inquiry, { metadata, spec }: DaemonSet): Promise<Finding[][]> {
   const template = spec?.template.spec ?? { containers: [] }
   const keys = [...toleratedTaints, ...(template.hostNetwork ? ['node.kubernetes.io/network-unavailable'] : [])]

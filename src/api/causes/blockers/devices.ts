@@ -24,7 +24,7 @@ import { followLink } from './links.js'
 
 const nameOf = (kind: string, namespace: string, name: string): ObjectName => ({ group: 'resource.k8s.io', kind, namespace, name })
 
-/** Undefined until the claim has been made from its template. */
+/** The name of the ResourceClaim for an entry of `spec.resourceClaims`. It is undefined until the claim is created from its template. */
 const claimNameOf = ({ spec, status }: Pod, entry: string): string | undefined =>
   [...(spec?.resourceClaims ?? []), ...(status?.resourceClaimStatuses ?? [])].findLast(({ name }) => name === entry)?.resourceClaimName
 

@@ -19,7 +19,7 @@ import {
 
 const serviceLabel = 'kubernetes.io/service-name'
 
-/** Undefined if it is forbidden. */
+/** Returns the ready endpoints in the Service's EndpointSlices, or undefined if the user may not list the slices. */
 async function readyEndpointsOf(inquiry: Inquiry, service: ObjectName): Promise<EndpointSlice['endpoints'] | undefined> {
   return (await inquiry.list<EndpointSlice>({ group: 'discovery.k8s.io', kind: 'EndpointSlice' }, service.namespace))
     ?.filter(({ metadata }) => metadata.labels?.[serviceLabel] === service.name)
@@ -27,7 +27,7 @@ async function readyEndpointsOf(inquiry: Inquiry, service: ObjectName): Promise<
     .filter(({ conditions }) => conditions?.ready !== false)
 }
 
-/** The pods that are ready but not published, or the reverse. */
+/** Returns the names of the pods that are ready but not in `published`, or in `published` but not ready. */
 async function mispublished(inquiry: Inquiry, { metadata, spec }: Service, published: readonly string[]): Promise<string[]> {
   if (!(await inquiry.list(core('Pod'), metadata.namespace ?? ''))) return []
   const serves = (pod: Pod): boolean => isActive(pod) && Boolean(spec?.publishNotReadyAddresses ? pod.status?.podIP : isReady(pod))
@@ -46,7 +46,7 @@ function outdated(object: ObjectName, pods: readonly string[], controller: strin
     : []
 }
 
-/** For a Service with a selector. */
+/** Reports EndpointSlices that do not match the ready pods yet. The Service must have a selector. */
 export const slicesRule: Rule<Service> = async (inquiry, service, object) => {
   const published = (await readyEndpointsOf(inquiry, object))?.flatMap(({ targetRef }) => targetRef?.name ?? [])
   return published ? outdated(object, await mispublished(inquiry, service, published), 'endpointslice-controller') : []
@@ -71,7 +71,10 @@ async function outdatedEndpoints(inquiry: Inquiry, service: Service, object: Obj
   return outdated(object, await mispublished(inquiry, service, published), 'endpoints-controller')
 }
 
-/** Proxies read only the slices, so for a Service this is a note. */
+/**
+ * Checks the Service's legacy Endpoints object. Proxies read only EndpointSlices, so an outdated Endpoints object does not block the
+ * Service. The findings are routine, which means that they are shown only if the Endpoints controller is impaired.
+ */
 export const serviceEndpointsRule: Rule<Service> = async (inquiry, service, object) => {
   const found = await outdatedEndpoints(inquiry, service, { ...object, kind: 'Endpoints' })
   return found.map((one) => routine(one.object, one.message, one.awaits ?? []))

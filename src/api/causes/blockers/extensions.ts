@@ -17,7 +17,7 @@ const webhookTypes = ['Mutating', 'Validating'].map((type) => ({
   kind: `${type}WebhookConfiguration`,
 }))
 
-/** What the Services that the object names wait for. `webhook` narrows them to that of one webhook, by its index. */
+/** Returns the blockers of the Services that the object calls. With `webhook`, only the webhook at that index is considered. */
 async function backendsOf(inquiry: Inquiry, target: ApiObject, object: ObjectName, webhook?: number): Promise<Finding[]> {
   const found: Finding[] = []
   for (const link of await linksFrom(inquiry, object, target, backendLinks))
@@ -28,7 +28,7 @@ async function backendsOf(inquiry: Inquiry, target: ApiObject, object: ObjectNam
 const unreachable = (object: ObjectName, what: string, blockers: readonly Finding[]): Finding[] =>
   waitingFor({ object, reason: 'BackendUnavailable', message: `cannot reach ${what}` }, blockers)
 
-/** Also for a MutatingWebhookConfiguration. */
+/** Reports the webhooks whose Services are unavailable. It also applies to a MutatingWebhookConfiguration. */
 export const webhooksRule: Rule<ValidatingWebhookConfiguration> = async (inquiry, configuration, object) => {
   inquiry.skip('no webhook was called')
   const found: Finding[] = []
@@ -37,7 +37,7 @@ export const webhooksRule: Rule<ValidatingWebhookConfiguration> = async (inquiry
   return found
 }
 
-/** The configurations of the webhook that an error names, or 'outdated' if there is none any more. */
+/** Returns a finding for each configuration that has the webhook named in `error`, or 'outdated' if that webhook no longer exists. */
 export async function webhooksIn(inquiry: Inquiry, error: string): Promise<Finding[] | 'outdated'> {
   const [, name] = /webhook "([^"]+)"/.exec(error) ?? []
   if (!name) return []

@@ -128,7 +128,10 @@ function nextRunMs({ metadata, spec, status }: CronJob): number | undefined {
   return parseSchedule(schedule, timeZone || 'UTC').next(msOf(status?.lastScheduleTime ?? metadata.creationTimestamp))
 }
 
-/** It is not overdue by itself, because the controller does not catch up after a change of the schedule. */
+/**
+ * Explains why the run that was due at `dueMs` has not started. Lateness alone does not make the CronJob stuck, because the controller does
+ * not make up for earlier runs after the schedule has changed.
+ */
 async function missedRun(inquiry: Inquiry, cronJob: CronJob, dueMs: number): Promise<Finding> {
   const object = named({ ...jobType, kind: 'CronJob' }, cronJob)
   const event = await lastEvent(inquiry, cronJob, /^(Failed|Successful)Create$/)

@@ -10,7 +10,7 @@ import { beginsDeletion } from '../writes.js'
 import { type ClusterView, core, type Finding, type Inquiry, type Rule } from './inquiry.js'
 
 export const collector = 'garbage-collector-controller'
-/** Owner references can form a cycle. */
+/** The maximum depth to which owners are followed, because owner references can form a cycle. */
 const generationsMax = 10
 
 export const leftoverRule: Rule<ApiObject> = async (inquiry, target, object) => {
@@ -20,7 +20,10 @@ export const leftoverRule: Rule<ApiObject> = async (inquiry, target, object) => 
   return [{ object, reason: 'NotDeleted', message, awaits: workOf('namespace-controller', 'Namespace') }]
 }
 
-/** An owner that is deleted in the foreground counts as gone. If one owner is left, it may be an orphan itself. */
+/**
+ * Reports an object that the garbage collector should delete because all its owners are gone. An owner in foreground deletion counts as
+ * gone. If exactly one owner remains, that owner is checked in the same way.
+ */
 async function orphaned(inquiry: Inquiry, { metadata }: ApiObject, object: ObjectName, generation: number): Promise<Finding[]> {
   const { ownerReferences = [] } = metadata
   if (ownerReferences.length === 0 || generation > generationsMax) return []
@@ -43,7 +46,7 @@ async function orphaned(inquiry: Inquiry, { metadata }: ApiObject, object: Objec
 const awaitsDependents = ({ metadata }: ApiObject): boolean =>
   Boolean(metadata.deletionTimestamp && metadata.finalizers?.includes('foregroundDeletion'))
 
-/** Undefined if the garbage collector cannot resolve the reference either. */
+/** Resolves an owner reference. It returns undefined for a reference that the garbage collector cannot resolve either. */
 function ownerName(inquiry: Inquiry, { apiVersion, kind, name }: OwnerReference, { namespace }: ObjectName): ObjectName | undefined {
   const type = inquiry.types().find((one) => one.kind === kind && one.group === parseApiVersion(apiVersion)?.group)
   if (!type || (type.namespaced && !namespace)) return undefined
@@ -51,8 +54,8 @@ function ownerName(inquiry: Inquiry, { apiVersion, kind, name }: OwnerReference,
 }
 
 /**
- * For an object that the garbage collector has deleted: the owner that it probably meant, if that still exists. The history has the owner
- * only if an outside client created the object with it.
+ * For an object that the garbage collector has deleted, suggests the existing owner that its broken owner reference probably meant. The
+ * write history records the reference only if an outside client created the object with it.
  */
 export async function mistakenOwner(view: ClusterView, object: ObjectName): Promise<Finding[]> {
   const records = (await view.writes(object))?.records ?? []

@@ -27,7 +27,7 @@ function lackOf(link: ResolvedLink): Finding | undefined {
   return { object, reason, message: `has no ${link.link.by} ${value}`, stuck: true, cites: link }
 }
 
-/** A finding about the link's source. Unless it is stuck, it is a note. */
+/** Returns a finding about the object that has the broken link. If `stuck` is false, the finding is only a note. */
 export function brokenLink(link: ResolvedLink, stuck: boolean = link.effect === 'blocks'): Finding {
   const finding = { object: link.source, reason: reasonOf(link), ...(stuck ? { stuck } : { note: true as const }) }
   const lack = lackOf(link)
@@ -37,19 +37,20 @@ export function brokenLink(link: ResolvedLink, stuck: boolean = link.effect === 
   return { ...finding, message: `has a broken reference${consequenceOf(link)}`, blockers: [stuck ? lack : { ...lack, stuck, awaits: [] }] }
 }
 
-/** For a broken link, what is missing. For a working link by name, what its target waits for. */
+/** For a broken link, reports what is missing. For a working link by name, returns the blockers of the link's target. */
 export async function followLink(inquiry: Inquiry, link: ResolvedLink): Promise<Finding[]> {
   if (link.state === 'broken') return [lackOf(link) ?? brokenLink(link)]
   return link.state === 'ok' && link.link.by === 'name' ? followName(inquiry, link.wanted) : []
 }
 
-/** The rules for requests report these links, with the rest of the request's path. */
+/** Whether the object is a Service, an Ingress or of the Gateway API. requests.ts reports their links, as part of a request's path. */
 const routesRequests = ({ group, kind }: ObjectName): boolean =>
   group === 'gateway.networking.k8s.io' || ['/Service', 'networking.k8s.io/Ingress'].includes(`${group}/${kind}`)
 
 /**
- * `found` is what the other rules say about the object. An object that was not asked about gets no further findings unless it is a pod that
- * waits for something, because only then can its links hold up the object in question.
+ * Adds the object's broken links to `found`, which holds the findings of the other rules. `isAsked` is true for the object that the user
+ * asked about. For any other object, links are only attached to the existing findings. The exception is a pod that is already blocked: it
+ * gets new findings too, because its links can hold up the object that the user asked about.
  */
 export async function withLinks(
   inquiry: Inquiry,
@@ -93,10 +94,10 @@ function hasPassed(pod: Pod, { link, path }: ResolvedLink): boolean {
 const hasStarted = ({ state }: ReturnType<typeof statusesOf>[number]): boolean => Boolean(state?.running ?? state?.terminated)
 const holdsUp = (pod: Pod, link: ResolvedLink): boolean => !isReady(pod) && !isPodTerminal(pod) && !hasPassed(pod, link)
 
-/** Whether an unready pod is past the step that needs the link. Reporting it would suggest a wrong cause. */
+/** Whether the pod is unready, but already past the step that needs the link. Reporting the link would then suggest a wrong cause. */
 const isDecoy = (pod: Pod, link: ResolvedLink): boolean => link.effect === 'blocks' && !isReady(pod) && hasPassed(pod, link)
 
-/** Whether one correction would repair both, as for a pod's link and that of its template. */
+/** Whether one correction would repair both links, as with a pod's link and the same link in the pod's template. */
 function isSameFault(a: ResolvedLink, b: ResolvedLink): boolean {
   if (a.value !== b.value) return false
   if (lackOf(a) && lackOf(b)) return historyKey(a.wanted) === historyKey(b.wanted)
@@ -127,7 +128,7 @@ function withoutRepeats(findings: readonly Finding[]): Finding[] {
   return findings.filter(({ note, describes }) => !(note && describes && isNested(describes)))
 }
 
-/** Links that break their source in the same way share one line. */
+/** Merges findings that have the same reason, message and `stuck` flag into one finding with all their blockers. */
 function merged(findings: readonly Finding[]): Finding[] {
   const byText = new Map<string, Finding>()
   for (const one of findings) {
@@ -137,7 +138,7 @@ function merged(findings: readonly Finding[]): Finding[] {
   return [...byText.values()]
 }
 
-/** Such as 'its references to ConfigMap a, Secret b'. Empty if no link to another object could be resolved. */
+/** Lists the checked links, as in 'its references to ConfigMap a, Secret b'. It is empty if no link to another object was resolved. */
 function summaryOf(links: readonly ResolvedLink[]): string[] {
   const resolved = links.filter(({ state, link }) => state !== 'unknown' && link.by !== 'part')
   const names = [...new Set(resolved.map(({ wanted: { kind, name } }) => (name ? `${kind} ${name}` : `${kind}s by label`)))]

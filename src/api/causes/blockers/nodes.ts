@@ -19,7 +19,7 @@ import {
   withDetail,
 } from './inquiry.js'
 
-/** Admission gives each pod a toleration for these, and the node's own state explains them. */
+/** The taints of a node that is down. Admission adds tolerations for them to each pod, and the node's Ready condition explains them. */
 export const outageTaints = ['node.kubernetes.io/not-ready', 'node.kubernetes.io/unreachable']
 const pressures = ['MemoryPressure', 'DiskPressure', 'PIDPressure', 'NetworkUnavailable']
 
@@ -58,7 +58,7 @@ export const nodeUpkeepRule: Rule<Node> = async (_, { spec }, object) => [
   ...(spec?.podCIDR ? [] : [routine(object, 'has no pod CIDR', workOf('node-ipam-controller'))]),
 ]
 
-/** What is wrong with the pod's node. A node that is only Terminating still runs pods. */
+/** Reports that the pod's node is missing or not ready. A Terminating node is not reported, because it still runs pods. */
 export async function nodeOf(inquiry: Inquiry, { spec }: Pod): Promise<Finding[]> {
   const name = nodeNamed(spec?.nodeName ?? '')
   const node = await inquiry.get<Node>(name)
@@ -66,7 +66,7 @@ export async function nodeOf(inquiry: Inquiry, { spec }: Pod): Promise<Finding[]
   return node === 'forbidden' ? [] : readinessRule(inquiry, node, name)
 }
 
-/** A workload's pods count as ready until their node has missed its heartbeats. */
+/** Reports impaired kubelets of a workload's pods. Such pods still count as ready until their node has missed its heartbeats. */
 export const kubeletsRule: Rule<Deployment> = async (inquiry, { spec }, object) => {
   const pods = (await selectedPods(inquiry, object.namespace, spec?.selector)).filter(isActive)
   const awaits = [...new Set(pods.filter(({ spec }) => spec?.nodeName).map(reporterOf))].flatMap((one) => workOf(one))

@@ -7,7 +7,10 @@ import type { Work } from '../work.js'
 import { webhooksIn } from './extensions.js'
 import { core, type Finding, type Inquiry, ifMissing, lastEvent, owned, type StoredType, withDetail } from './inquiry.js'
 
-/** These kinds report a refused request only in an Event. Events are rate limited, so a success is recognized by a newer pod. */
+/**
+ * Reports the last refused creation or deletion of a pod, for an owner such as a Job, which records a refusal only in an Event. Events are
+ * rate limited, so the Event of a later success can be missing. A pod that is newer than the refusal therefore counts as a success.
+ */
 export async function lastRefusal(inquiry: Inquiry, owner: ApiObject, object: ObjectName, awaits: readonly Work[]): Promise<Finding[]> {
   const event = await lastEvent(inquiry, owner, /^(Failed|Successful)(Create|Delete)$/)
   if (event?.type !== 'Warning') return []
@@ -16,7 +19,10 @@ export async function lastRefusal(inquiry: Inquiry, owner: ApiObject, object: Ob
   return [await refused(inquiry, object, event.reason === 'FailedDelete' ? 'delete a pod' : 'create a pod', event.message, awaits)]
 }
 
-/** `awaits` is the controller's next attempt. It matters only if nothing else is known to be in the way. */
+/**
+ * Returns the finding that `action` was refused with `error`. `awaits` names the controller that will retry. It is kept in the finding only
+ * if no current cause of the refusal is found.
+ */
 export async function refused(
   inquiry: Inquiry,
   object: ObjectName,
@@ -28,15 +34,15 @@ export async function refused(
   if (blockers === 'outdated')
     return { object, reason: 'Refused', message: withDetail(`will try again to ${action}, now that the cause has changed`, error), awaits }
   const message = withDetail(`cannot ${action}`, error)
-  // A cause that a controller is about to remove is no error.
+  // The object is not stuck if a controller is about to remove one of the causes.
   const stuck = !blockers.some((one) => one.awaits?.length)
   return { object, reason: 'Refused', message, stuck, blockers, awaits: blockers.length > 0 ? [] : awaits }
 }
 
-/** `outdated`: the error's cause has changed since. */
+/** The causes of a refusal, or 'outdated' if the cause that the error names has changed since the error was recorded. */
 type Causes = Finding[] | 'outdated'
 
-/** The errors that name a missing object, and its type. */
+/** Patterns for the errors that name a missing object, each with the type of that object. */
 const absences: readonly (readonly [RegExp, StoredType])[] = [
   [/serviceaccount "([^"/]+)" not found/, { ...core('ServiceAccount'), namespaced: true }],
   [/no PriorityClass with name (\S+) was found/, { group: 'scheduling.k8s.io', kind: 'PriorityClass', namespaced: false }],
@@ -60,13 +66,13 @@ async function causesOf(inquiry: Inquiry, namespace: string, error: string): Pro
   return unverified(inquiry)
 }
 
-/** A controller can wait for minutes between attempts, so its last error can outlive the cause. */
+/** Records that the refusal could not be confirmed. A controller can wait minutes between attempts, so its last error may be outdated. */
 function unverified(inquiry: Inquiry, suspects: Finding[] = []): Causes {
   inquiry.skip('whether the request would still be refused')
   return suspects
 }
 
-/** Without the label, the API server's default applies. */
+/** Checks whether the namespace still enforces `level`. Without the label, the API server's default applies, which is unknown here. */
 async function podSecurityOf(inquiry: Inquiry, name: string, level: string): Promise<Causes> {
   const namespace = await inquiry.get({ ...core('Namespace'), namespace: '', name })
   const enforced = typeof namespace === 'object' && namespace.metadata.labels?.['pod-security.kubernetes.io/enforce']
@@ -88,7 +94,7 @@ async function quotaIn(inquiry: Inquiry, object: ObjectName, error: string): Pro
   return [{ object, reason: 'Quota', message, setIn: 'spec.hard' }]
 }
 
-/** `request` is as in pods=1. */
+/** Whether the quota now has room for `request`, which has the form 'pods=1'. */
 function hasRoom({ spec, status }: ResourceQuota, request: string): boolean {
   const [key = '', amount] = request.split('=')
   const [wanted, used, limit] = [amount, status?.used?.[key] ?? '0', spec?.hard?.[key]].map((text) => Quantity.tryParse(text))
@@ -105,7 +111,7 @@ export async function withRefusedWrites(inquiry: Inquiry, findings: readonly Fin
   return found
 }
 
-/** The awaited components' writes to the object that were refused, and have not succeeded since. */
+/** Reports each awaited component whose last write to the finding's object was refused and has not succeeded since. */
 async function refusedWrites(inquiry: Inquiry, { object, awaits = [] }: Finding): Promise<Finding[]> {
   const found: Finding[] = []
   for (const { component } of awaits) {

@@ -23,7 +23,7 @@ const sourcesMax = 300
 export const requestLinksOf = (inquiry: Inquiry, name: ObjectName, object: ApiObject): Promise<ResolvedLink[]> =>
   linksFrom(inquiry, name, object, requestLinks)
 
-/** A finding about the link's source, or about the NetworkPolicy that is in its way. Unless it is stuck, it is a note. */
+/** Returns a finding about the link's source, or about the NetworkPolicy that denies the request. If not `stuck`, it is only a note. */
 export function requestFinding(link: ResolvedLink, stuck: boolean = link.effect === 'blocks'): Finding {
   const { source, fault, reason = 'BrokenLink' } = link
   if (link.link.by !== 'custom') return brokenLink(link, stuck)
@@ -40,7 +40,7 @@ export function requestFinding(link: ResolvedLink, stuck: boolean = link.effect 
 const faultKey = ({ fault, source, path, reason, value }: ResolvedLink): string =>
   JSON.stringify([historyKey(fault?.object ?? source), fault?.path ?? path, reason, fault?.object.kind === 'NetworkPolicy' || value])
 
-/** The broken links, with one for each field to correct. One with the effect `blocks` is preferred. */
+/** Returns one broken link for each field that needs correction, preferring a link with the effect `blocks`. */
 function distinct(links: readonly ResolvedLink[]): ResolvedLink[] {
   const byFault = new Map<string, ResolvedLink>()
   for (const link of links.filter(isReportable).sort((a, b) => Number(b.effect === 'blocks') - Number(a.effect === 'blocks')))
@@ -50,10 +50,10 @@ function distinct(links: readonly ResolvedLink[]): ResolvedLink[] {
 
 const asNote = (finding: Finding): Finding => ({ ...finding, stuck: false, note: true, blockers: (finding.blockers ?? []).map(asNote) })
 
-/** Whether the problem depends on who sends the request. Each link to a Service is checked for such problems with its own client. */
+/** Whether the problem depends on which client sends the request. Such problems are checked on each client's own link to the Service. */
 const dependsOnClient = ({ reason }: ResolvedLink): boolean => reason === 'Isolated' || reason === 'NoLocalEndpoint'
 
-/** What is wrong with a Service that a link leads to, as far as it concerns the link's port. */
+/** Returns the problems of the Service that a link leads to, except those of ports that the link does not use. */
 async function behind(inquiry: Inquiry, { wanted, via }: ResolvedLink, service: Service): Promise<Finding[]> {
   const isOnPath = (path: FieldPath = []): boolean => !via || path[1] !== 'ports' || path[2] === via[2]
   const followed = (await inquiry.follow(wanted, service)).filter(({ describes }) => isOnPath(describes?.path))
@@ -67,7 +67,7 @@ const endpointReasons = ['NoMatchingPods', 'ScaledToZero', 'NoSelector', 'Unknow
 const furtherServiceLinks = async (inquiry: Inquiry, name: ObjectName, service: Service): Promise<ResolvedLink[]> =>
   (await requestLinksOf(inquiry, name, service)).filter((one) => isReportable(one) && !endpointReasons.includes(one.reason ?? ''))
 
-/** The Services that the links lead to, each once for each port that is used. */
+/** Returns each Service that the links lead to, with one of those links. A Service appears once for each of its ports that is used. */
 async function servicesOf(inquiry: Inquiry, links: readonly ResolvedLink[]): Promise<[ResolvedLink, Service][]> {
   const leading = links.filter(
     ({ link, wanted, targets, reason }) =>
@@ -81,7 +81,7 @@ async function servicesOf(inquiry: Inquiry, links: readonly ResolvedLink[]): Pro
   return found
 }
 
-/** For an Ingress, a route or a Gateway. An Ingress's class is left to the rule for its address. */
+/** Checks the request path of an Ingress, a route or a Gateway. An Ingress's class is checked by `addressRule` in traffic.ts instead. */
 export const routeRule: Rule<ApiObject> = async (inquiry, route, object) => {
   const links = await requestLinksOf(inquiry, object, route)
   const found = distinct(links.filter(({ wanted }) => wanted.kind !== 'IngressClass')).map((link) =>
@@ -96,14 +96,17 @@ export const routeRule: Rule<ApiObject> = async (inquiry, route, object) => {
   const parents = links.flatMap(({ link, targets }) => (link.by === 'custom' ? targets.filter(({ kind }) => kind === 'Gateway') : []))
   for (const name of new Map(parents.map((one) => [historyKey(one), one])).values()) {
     const gateway = await inquiry.get(name)
-    // A missing certificate may be that of a listener which the route does not use.
+    // A Gateway's missing certificate is only a note, because it may belong to a listener that this route does not use.
     for (const link of typeof gateway === 'object' ? distinct(await requestLinksOf(inquiry, name, gateway)) : [])
       found.push(requestFinding(link, link.wanted.kind === 'GatewayClass'))
   }
   return found
 }
 
-/** For a pod or a workload. A program may do without a server, so the server's own trouble is a note here. */
+/**
+ * Checks the Service addresses that a pod or workload is configured with. A problem of the Service itself is only a note, because the
+ * program may work without that Service.
+ */
 export const clientRule: Rule<ApiObject> = async (inquiry, client, object) => {
   if (object.kind === 'Pod' && isPodTerminal(client as Pod)) return []
   const links = await linksFrom(inquiry, object, client, clientLinks)
@@ -138,7 +141,10 @@ async function brokenRequests(inquiry: Inquiry, namespace: string): Promise<Reso
   return found.filter(isReportable)
 }
 
-/** For a Service: its own links, and those that lead to it or were meant to. A client's mistake does not make the Service stuck. */
+/**
+ * Reports a Service's own broken links, and the broken links of other objects that lead to it or were probably meant to. A mistake in a
+ * client's address is only a note, and does not make the Service stuck.
+ */
 export const serviceRequestsRule: Rule<Service> = async (inquiry, service, object) => {
   const own = await furtherServiceLinks(inquiry, object, service)
   const incoming = (await brokenRequests(inquiry, object.namespace)).filter(

@@ -29,7 +29,7 @@ export const unscheduledRule: Rule<Pod> = async (inquiry, pod, object) => {
   return [{ object, reason: 'NotScheduled', message, stuck, blockers: claims, awaits }, ...(await noNodeFits(inquiry, pod, object))]
 }
 
-/** For a pod that the scheduler has not tried yet. */
+/** Reports in advance that no node fits a pod that the scheduler has not tried to place yet. */
 const noNodeFits: Rule<Pod> = async (inquiry, pod, object) => {
   const { blockers, outlook } = await placementOf(inquiry, pod)
   return outlook === 'blocked' ? [{ object, reason: 'NoNodeFits', message: 'also fits no node at present', blockers }] : []
@@ -38,7 +38,7 @@ const noNodeFits: Rule<Pod> = async (inquiry, pod, object) => {
 async function unschedulable(inquiry: Inquiry, pod: Pod, claims: readonly Finding[], awaits: readonly Work[]): Promise<Finding> {
   const { message = '' } = findCondition(pod.status?.conditions, 'PodScheduled') ?? {}
   const { blockers, outlook } = await placementOf(inquiry, pod)
-  // A pod is also unschedulable while its volume is being provisioned, and while the pods in its way stop.
+  // The pod is not stuck yet if its volume may still be provisioning, or if the pods that occupy its place are terminating.
   const mayPass = outlook === 'clearing' || (outlook === 'unknown' && claimNames(pod).length > 0) || Boolean(pod.status?.nominatedNodeName)
   return {
     object: named(core('Pod'), pod),
@@ -53,7 +53,7 @@ async function unschedulable(inquiry: Inquiry, pod: Pod, claims: readonly Findin
 export async function claimsOf(inquiry: Inquiry, pod: Pod, { namespace }: ObjectName): Promise<Finding[]> {
   const found: Finding[] = []
   for (const name of new Set(claimNames(pod))) {
-    // The claim of an ephemeral volume is created after its pod.
+    // A claim that the pod does not name directly belongs to an ephemeral volume. It is created after the pod, so it may be missing.
     const isReferenced = pod.spec?.volumes?.some(({ persistentVolumeClaim }) => persistentVolumeClaim?.claimName === name)
     const ofClaim = await followName(inquiry, { ...core('PersistentVolumeClaim'), namespace, name })
     for (const one of ofClaim.filter(({ reason }) => reason !== 'WaitForFirstConsumer'))

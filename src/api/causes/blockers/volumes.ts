@@ -18,7 +18,7 @@ export const volumeNamed = (name: string): ObjectName => ({ ...core('PersistentV
 export const provisionerOf = ({ metadata, spec }: PersistentVolume): string =>
   spec?.csi?.driver ?? metadata.annotations?.['pv.kubernetes.io/provisioned-by'] ?? hostPath
 
-/** Empty for a driver that is not Troupe's. */
+/** The work awaited from the component that implements a volume driver. It is empty if Troupe does not provide the driver. */
 export const provisionerWork = (driver: string): Work[] =>
   driver === hostPath ? binderWork : driver === cloudDiskDriver ? workOf('cloud-addon', 'PersistentVolume') : []
 

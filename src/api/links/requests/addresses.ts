@@ -4,17 +4,17 @@
  */
 
 export interface Address {
-  /** In lower case. `*` stands for a variable whose value is not known. */
+  /** The host name in lower case. `*` replaces a variable whose value is unknown. */
   readonly host: string
   readonly port?: number | undefined
-  /** The port of the URL's scheme, if it has none of its own. */
+  /** The default port of the URL's scheme. It is set only if the URL has no explicit port. */
   readonly defaultPort?: number | undefined
   readonly protocol?: 'TCP' | 'UDP' | undefined
-  /** Whether the text is surely an address. Otherwise it only looks like one, as redis:7 does. */
+  /** Whether the text is certainly an address. If false, it only looks like an address, as the image name `redis:7` does. */
   readonly isSure: boolean
 }
 
-/** Longer texts are searched only this far. */
+/** Only this many characters of a value are searched. */
 const lengthMax = 100_000
 const wordLengthMax = 2_000
 
@@ -33,7 +33,7 @@ export const defaultPorts: ReadonlyMap<string, number> = new Map([
   ['nats', 4222],
   ['mqtt', 1883],
 ])
-/** Network schemes besides those in `defaultPorts`. With any other, such as s3 or file, a URL counts only if it has a port. */
+/** Network schemes besides those in `defaultPorts`. A URL with any other scheme, such as s3 or file, counts only if it has a port. */
 const networkScheme = /^(grpcs?|tcp|udp|dns|rediss|amqps|ldaps?|smtps?|bolt|neo4j|sqlserver|memcached?|clickhouse|kafka)$/
 
 const hostKey = /(host|hostname|addr|address|addresse|endpoint)s?$/
@@ -48,7 +48,7 @@ const plain = (key: string): string => key.toLowerCase().replace(/[^a-z\d]/g, ''
 
 export const isHostKey = (key: string): boolean => hostKey.test(plain(key)) || vagueKey.test(plain(key))
 
-/** `key` is the name of the variable or flag, or ''. */
+/** Returns the addresses in `value`. `key` is the name of the variable or flag that has the value, or '' if there is no name. */
 export function addressesIn(key: string, value: string): Address[] {
   const name = plain(key)
   if (ignoredKey.test(name) || credentialKey.test(name)) return []
@@ -60,7 +60,10 @@ export function addressesIn(key: string, value: string): Address[] {
 
 const withPortSure = (address: Address, isSure: boolean): Address => (isSure && address.port ? { ...address, isSure } : address)
 
-/** A URL, a connection string or a list of addresses. A name without a port counts only if `isBareName`, or if it has `.svc`. */
+/**
+ * Parses a word that is a URL, a connection string or a list of addresses. In a list, a name without a port counts only if `isBareName` is
+ * set or the name contains `.svc`.
+ */
 function inWord(word: string, isBareName: boolean): Address[] {
   if (word.length > wordLengthMax) return []
   if (word.includes('://')) return word.split(/[,;](?=(?:[\w.-]{1,100}=)?[a-z][\w+.:-]{0,40}:\/\/)/i).flatMap(inUrl)
@@ -78,7 +81,8 @@ function inWord(word: string, isBareName: boolean): Address[] {
 function inUrl(url: string): Address[] {
   const [, fullScheme = '', rest = ''] = /([a-z][\w+.-]{0,40}):\/\/(.*)/i.exec(url) ?? []
   const scheme = fullScheme.toLowerCase().replace(/\+(?!srv).*/, '')
-  // A password need not be escaped, so everything up to the last @ is left out. With a path before it, the host is unclear.
+  // A password may contain an unescaped @, so everything up to the last @ is dropped. If that part seems to contain a path, the host is
+  // ambiguous and the URL is ignored.
   const at = rest.lastIndexOf('@')
   if (/^[^:]*[/?#]|^[^:]*:\d+[/?#]/.test(rest.slice(0, Math.max(at, 0)))) return []
   const [authority = ''] = rest
@@ -93,14 +97,17 @@ function inUrl(url: string): Address[] {
     .filter(({ port }) => isKnown || port !== undefined)
 }
 
-/** Such as "host=db port=5432" and "Server=db,1433;Database=shop". */
+/** Parses a connection string such as "host=db port=5432" or "Server=db,1433;Database=shop". */
 function inConnectionString(text: string): Address[] {
   const [, host = '', ownPort] = /(?:^|[\s;"'])(?:host|server|data source)=(?:tcp:)?([\w.*-]+)(?:[,:](\d+))?(?=[\s;"']|$)/i.exec(text) ?? []
   const port = ownPort ?? /(?:^|[\s;])port=(\d+)/i.exec(text)?.[1]
   return parsed(port ? `${host}:${port}` : host, { isSure: true })
 }
 
-/** A script or a file. A program may ignore any part of it, so only a connection string of one line is sure. */
+/**
+ * Finds the addresses in a script or a file. A program may ignore any part of such a text, so they get `isSure: false`, unless the whole
+ * text is a one-line connection string.
+ */
 function inText(text: string): Address[] {
   const lines = text.split('\n').filter((line) => line.length <= wordLengthMax && !/^\s*(#|\/\/|;|--\s|<!--)/.test(line))
   if (lines.length === 1 && /^\s*\w+( \w+)?=/.test(text) && inConnectionString(text).length > 0) return inConnectionString(text)

@@ -17,7 +17,7 @@ import { admitsPort, denialOf } from './policies.js'
 import { faultOf } from './policy-faults.js'
 
 const eachContainer = '{initContainers,containers}[]'
-/** One field, such as a mounted ConfigMap, leads to at most so many addresses. */
+/** The maximum number of addresses that are checked for one field, such as a mounted ConfigMap. */
 const addressesMax = 200
 
 export const clientLinks: readonly Link[] = [
@@ -85,7 +85,7 @@ async function behindAlias(network: Network, service: Service): Promise<Service>
   return (type === 'ExternalName' && externalName.includes('.svc.') && (await lookUp(network, externalName, ''))?.found) || service
 }
 
-/** Why the client cannot resolve any name of the cluster. */
+/** Returns the reason why the client cannot resolve any in-cluster name, or undefined if no such reason is found. */
 async function withoutDns(network: Network, client: PodGroup): Promise<Problem | undefined> {
   const { object, pod } = client
   if (!wantsClusterDns(pod)) {
@@ -106,7 +106,7 @@ async function withoutDns(network: Network, client: PodGroup): Promise<Problem |
   const denial = await denialOf(network, 'Egress', request)
   if (!denial) return undefined
   const { text, fault, nearest, isDefaultOnly } = await faultOf(network, denial, object.namespace)
-  // The real cluster's DNS pods may have other labels, or listen on 5353 as in OpenShift.
+  // A rule that opens port 53 or 5353 may be right for the real cluster, whose DNS pods can have other labels or, in OpenShift, use 5353.
   const rules = denial.isolating.flatMap((policy) => rulesOf(policy, 'Egress')).filter(({ ports }) => ports.length > 0)
   const isForOtherDns = rules.some((rule) => [53, 5353].some((port) => admitsPort(rule, { ...request, port })))
   const isCertain = !network.isPartial || nearest.some(({ isClose }) => isClose) || !(isDefaultOnly || isForOtherDns)
@@ -122,7 +122,8 @@ async function problemAt(
 ): Promise<Problem | undefined> {
   if (service.spec?.type === 'ExternalName') return undefined
   const all = service.spec?.ports ?? []
-  // A program can add a port from another setting to a URL that has none.
+  // If a URL has no port, the program may add a port from another setting. So the scheme's default port is assumed only if no setting
+  // contains a port of the Service.
   const number = mention.port ?? (all.some(({ port }) => mention.hasNumber(port)) ? undefined : mention.defaultPort)
   const isDirect = isToPod || isHeadless(service)
   const listed = all.filter((one) => (number ?? one.port) === one.port && (mention.protocol ?? protocolOf(one)) === protocolOf(one))
@@ -131,7 +132,7 @@ async function problemAt(
   const wrongPort = isDirect
     ? await undeclaredPort(network, service, number)
     : await unlistedPort(network, service, mention, number, listed)
-  // A pod's settings often have its own address, to tell it to others. A pod can always reach itself.
+  // A pod's settings often contain its own address, which it advertises to others. A pod can always reach itself.
   const isOwn = selects(service, client)
   const { portSetting } = mention
   const atPort = portSetting && { fault: portSetting.origin ?? { object: client.object, path: portSetting.path } }
@@ -140,7 +141,7 @@ async function problemAt(
   return obstacle && (isOwn || (await isShared(network, client, mention))) ? { ...obstacle, effect: 'note' } : obstacle
 }
 
-/** One open port is enough if it is not known which the client uses. */
+/** Returns an obstacle only if all of `ports` are blocked. Several ports are passed if it is unknown which port the client uses. */
 async function obstacleAtAll(
   network: Network,
   client: PodGroup,
@@ -184,14 +185,17 @@ async function unlistedPort(
     }
   }
   if (number || mention.portSetting || listed.some(({ port }) => mention.hasNumber(port))) return undefined
-  // Without a port, a client of a database uses the usual one.
+  // If no port is configured, a client of a database uses the database's default port.
   const usual = [...defaultPorts.values()].filter((port) => port > 443 && !listed.some((one) => one.port === port))
   const backends = await network.backends(service)
   const hidden = usual.find((port) => backends.some(({ pod }) => listed.some((one) => targetPortOf(pod, one) === port)))
   return hidden ? { reason: 'UnknownPort', problem: `${problem}, not the usual ${hidden}`, effect: 'note' } : undefined
 }
 
-/** The name of a headless Service or of a pod resolves to the pods, so no port is translated. */
+/**
+ * Notes a port that the pods do not declare. The name of a headless Service or of a pod resolves directly to pod IPs, so the client must
+ * use a container port, and the Service's mapping to `targetPort` does not apply.
+ */
 async function undeclaredPort(network: Network, service: Service, number: number | undefined): Promise<Problem | undefined> {
   const backends = await network.backends(service)
   const ports = service.spec?.ports ?? []

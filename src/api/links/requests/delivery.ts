@@ -19,7 +19,7 @@ export const isHeadless = ({ spec }: Service): boolean => (spec?.clusterIP ?? sp
 export const declares = ({ pod }: PodGroup, port: ServicePort): boolean =>
   declaredPorts(pod).some((one) => one.containerPort === targetPortOf(pod, port) && protocolOf(one) === protocolOf(port))
 
-/** The pods that are meant to serve the port: those that declare it, if any does. */
+/** Returns the pods that are meant to serve the port: those that declare it or, if none does, all for which its targetPort resolves. */
 function serversOf(backends: readonly PodGroup[], port: ServicePort): PodGroup[] {
   const declaring = backends.filter((group) => declares(group, port))
   return declaring.length > 0 ? declaring : backends.filter(({ pod }) => targetPortOf(pod, port) !== undefined)
@@ -34,7 +34,10 @@ export const nodesServing = ({ spec }: Service, backends: readonly PodGroup[]): 
       .map((pod) => pod.spec?.nodeName),
   )
 
-/** What keeps the client from the pods behind a port. `problem` is a whole clause, with names relative to the namespace `home`. */
+/**
+ * Returns what keeps the client from reaching the pods behind a Service port, or undefined if nothing does. The result's `problem` is a
+ * complete clause, which omits the namespace of objects in the namespace `home`.
+ */
 export async function obstacleTo(
   network: Network,
   service: Service,
@@ -58,7 +61,7 @@ export async function obstacleTo(
     home,
     denials.map(({ crossing }) => crossing.server),
   )
-  // It is no failure that a policy closes a port which nothing is known to use.
+  // A denial is a failure only if the request was meant to pass. A policy may close a port on purpose if no known client uses it.
   const isWanted = client === 'anyone' ? isMistake : isMistake || !(network.isPartial && isDefaultOnly)
   const isCertain =
     isWanted &&
@@ -93,7 +96,7 @@ function withoutLocalEndpoint(service: Service, backends: readonly PodGroup[], c
   return { reason: 'NoLocalEndpoint', problem, effect: 'blocks', fault: { object, path: ['spec', 'internalTrafficPolicy'] } }
 }
 
-/** Such as '80 (http), 53/UDP'. */
+/** Lists a Service's ports, as in '80 (http), 53/UDP'. */
 export const portsText = ({ spec }: Service): string =>
   few(
     (spec?.ports ?? []).map(
@@ -101,7 +104,7 @@ export const portsText = ({ spec }: Service): string =>
     ),
   ) || 'no port'
 
-/** What a port that the Service lacks could have meant. The usual mistake is to give the pod's port. */
+/** Returns a candidate for a port that the Service lacks. The usual mistake is to give the pod's port instead of the Service's port. */
 export async function nearestPorts(network: Network, service: Service, wanted: string | number): Promise<Candidate[]> {
   const object = nameOf(serviceType, service)
   const ports = service.spec?.ports ?? []

@@ -1,4 +1,4 @@
-/** The links of the Gateway API between routes, Gateways and ReferenceGrants. Without their CRDs, no server has validated these objects. */
+/** The Gateway API's links between routes, Gateways and ReferenceGrants. The objects may be invalid, as their CRDs may not be installed. */
 import { isRecord } from '../../../base/records.js'
 import type { ObjectName } from '../../causes/explanation.js'
 import { matchesLabels } from '../../meta/labels.js'
@@ -78,7 +78,7 @@ export const gatewayLinks: readonly Link[] = [
   grantLink(gatewayKinds, `${certificates}.namespace`, secretType, () => true),
 ]
 
-/** A reference to another namespace needs a ReferenceGrant there. `path` leads to the reference's namespace. */
+/** Returns a link that requires a ReferenceGrant for a reference to another namespace. `path` is the reference's namespace field. */
 export function grantLink(from: readonly string[], path: string, fallback: Type, when: (site: Site) => boolean): Link {
   return {
     from,
@@ -121,7 +121,7 @@ async function resolveGrant(view: LinkView, source: ObjectName, target: ObjectNa
   ]
 }
 
-/** A missing Gateway is reported by the link to its name. */
+/** Checks that a listener of the parent Gateway accepts the route. A missing Gateway is reported by the `by: 'name'` link instead. */
 async function attach(site: Site, view: LinkView): Promise<Resolution[]> {
   const wanted = { ...gatewayType, namespace: namespaceBeside(site) ?? site.source.namespace, name: String(site.value) }
   const gateway = await view.get(wanted)
@@ -166,7 +166,7 @@ async function refusalBy(
 ): Promise<Refusal | undefined> {
   const { kind, namespace } = site.source
   const { protocol, hostname } = listener
-  // An implementation can have protocols of its own, whose names have a domain.
+  // A protocol with a domain prefix, such as example.com/custom, is specific to an implementation and is not checked.
   if (typeof protocol === 'string' && !protocol.includes('/') && !protocolsOf.get(kind)?.includes(protocol))
     return { path: ['protocol'], text: `is ${protocol}` }
   const kinds = recordsAt(listener, 'allowedRoutes', 'kinds')
@@ -182,7 +182,7 @@ async function refusalBy(
   return { path: ['hostname'], text: `is ${hostname}, and the route's spec.hostnames are ${few(hosts)}` }
 }
 
-/** A wildcard stands for one or more labels. */
+/** Whether two host names can match the same host. A leading `*` matches one or more DNS labels. */
 function intersect(a: string, b: string): boolean {
   const covers = (wide: string, narrow: string): boolean => wide.startsWith('*.') && narrow.endsWith(wide.slice(1))
   return a === b || covers(a, b) || covers(b, a)

@@ -1,4 +1,4 @@
-/** Finds the Service for which a host name stands in the cluster's DNS, or the one that it could have meant. */
+/** Finds the Service that a host name resolves to in the cluster's DNS, or the Service that an unknown name may have meant. */
 import { apiServerNames } from '../../../base/cluster-names.js'
 import { distance } from '../../../base/nearest.js'
 import type { ObjectName } from '../../causes/explanation.js'
@@ -13,14 +13,14 @@ import { type Mention, mentionsOf } from './mentions.js'
 import { blocksIf, isSame, type Network, type Problem, selects, serviceType } from './network.js'
 import type { PodGroup } from './pod-groups.js'
 
-/** One way to read a host name. */
+/** One interpretation of a host name. For example, `a.b` can be the pod a of the Service b, or the Service a in the namespace b. */
 export interface Reading {
   readonly service: ObjectName
-  /** The first label of POD.SERVICE. */
+  /** The pod's name, if the host name is read as POD.SERVICE. */
   readonly pod?: string | undefined
   /** Whether the name can only be an in-cluster name. */
   readonly isInternal: boolean
-  /** An ending that is a misspelling of svc.cluster.local. */
+  /** Set to the host name's suffix if that is a misspelling of svc.cluster.local. */
   readonly wrongEnding?: string
 }
 
@@ -37,7 +37,7 @@ export function readingsOf(host: string, home: string): Reading[] {
     const ending = labels.slice(count).join('.')
     const found = count === 2 ? reading(undefined, first, second) : reading(first, second, third)
     if (ending === 'svc' || ending === fullEnding) return found
-    // A cluster can have another domain, such as cluster2.local. The records below pod.cluster.local are no Service's.
+    // A similar suffix such as cluster2.local may be another cluster domain, and names under pod.cluster.local are not Services.
     const isMisspelled = ending === 'cluster.local' || (!/\d|-|^pod/.test(ending) && distance(ending, fullEnding) <= 2)
     if (isMisspelled && !labels.slice(0, count).some((one) => one === 'svc' || one === 'pod') && labels[count + 1] !== 'svc')
       return found.map((one) => ({ ...one, wrongEnding: ending }))
@@ -60,7 +60,7 @@ export async function lookUp(network: Network, host: string, home: string): Prom
   return undefined
 }
 
-/** For a host that `lookUp` does not find. Undefined if nothing suggests that it should be in the cluster. */
+/** Returns the wanted Service and the problem for a host that `lookUp` does not find, or undefined if the host may well be external. */
 export async function unknownHost(network: Network, client: PodGroup, mention: Mention): Promise<[ObjectName, Problem] | undefined> {
   const home = client.object.namespace
   if (apiServerNames.includes(mention.host) || mention.host.startsWith('kube-dns.kube-system')) return undefined
@@ -78,7 +78,8 @@ export async function unknownHost(network: Network, client: PodGroup, mention: M
       if (!service || (!isLocal && !candidate.isClose && !(hasPort && port !== 80 && port !== 443))) continue
       nearest.push(candidate)
       const fits = (port === undefined ? isSlip(wanted.name, service.metadata.name) : hasPort) && !selects(service, client)
-      // Manifests often leave their namespace to the command line, and still have it in a host name.
+      // Manifests often get their namespace from the command line but spell it out in host names. So in a partial view, a Service of that
+      // name in another namespace is no sign of a mistake.
       const isMoved = candidate.differs === 'namespace' && !network.isPartial && isInternal
       const isAlike = candidate.differs === 'name' && (!network.isPartial || isSlip(wanted.name, service.metadata.name))
       isMistake ||= (candidate.isClose && (port === undefined || hasPort)) || (fits && isMoved)
@@ -95,7 +96,7 @@ export async function unknownHost(network: Network, client: PodGroup, mention: M
 
 const isSlip = (wanted: string, name: string): boolean => wanted !== name && distance(wanted, name) <= 2
 
-/** Whether no workload in the Service's namespace has its host name in a setting. The Service's own pods do not count. */
+/** Whether no workload in the Service's namespace is configured with the Service's host name. The Service's own pods do not count. */
 async function isUnused(network: Network, service: Service): Promise<boolean> {
   const name = nameOf(serviceType, service)
   const used = await network.cached(`named ${name.namespace}`, async () => {
@@ -110,7 +111,10 @@ async function isUnused(network: Network, service: Service): Promise<boolean> {
   return !used.some((one) => isSame(one, name))
 }
 
-/** Why POD.SERVICE has no record. A pod has one while it is an endpoint of the Service that its subdomain names. */
+/**
+ * Returns why the name POD.SERVICE has no DNS record, if a reason is found. A pod has such a record while it is an endpoint of the Service
+ * that its `spec.subdomain` names.
+ */
 export async function unknownPod(network: Network, service: Service, pod: string, home: string): Promise<Problem | undefined> {
   const [name, backends] = [nameOf(serviceType, service), await network.backends(service)]
   const sets = backends.filter(({ object }) => object.kind === 'StatefulSet')

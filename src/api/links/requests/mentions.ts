@@ -8,22 +8,22 @@ import { type Address, addressesIn, isHostKey } from './addresses.js'
 import type { Network, Problem } from './network.js'
 import type { PodGroup } from './pod-groups.js'
 
-/** A text that a container is given. */
+/** A value that configures a container: an environment variable, an argument or a file from a ConfigMap. */
 export interface Setting {
   /** The name of the variable, flag or key. */
   readonly key: string
   readonly value: string
-  /** The workload's field that brings it in. */
+  /** The field of the workload that defines or imports the setting. */
   readonly path: FieldPath
-  /** The key of a ConfigMap that holds it. */
+  /** The ConfigMap and key that hold the value, if it comes from a ConfigMap. */
   readonly origin?: Problem['fault']
 }
 
 export interface Mention extends Address {
   readonly setting: Setting
-  /** The setting beside it that has the port, as DB_PORT has for DB_HOST. */
+  /** A separate setting that holds the port, as DB_PORT does for DB_HOST. */
   readonly portSetting?: Setting
-  /** Whether the workload's settings have this number anywhere. */
+  /** Whether the number appears anywhere in the workload's settings. */
   hasNumber(port: number): boolean
 }
 
@@ -60,7 +60,7 @@ const configMapReader =
     return entries.map(([key, value]) => ({ key, value: String(value), path, origin: { object, path: ['data', key] } }))
   }
 
-/** A later variable replaces an earlier one, also where its value is not known. */
+/** Returns a container's variables by name. A later definition replaces an earlier definition, even if the later value is unknown. */
 async function variablesOf(container: Container, at: FieldPath, read: ConfigMapReader, namespace: string): Promise<Map<string, Setting>> {
   const variables = new Map<string, Setting>()
   for (const [i, { configMapRef, prefix }] of (container.envFrom ?? []).entries())
@@ -81,7 +81,7 @@ async function variablesOf(container: Container, at: FieldPath, read: ConfigMapR
 const valuesOf = (variables: ReadonlyMap<string, Setting>): Map<string, string> =>
   new Map([...variables].map(([key, { value }]) => [key, value]))
 
-/** The key of an argument is its flag, from `--flag=value` or from the argument before it. */
+/** Returns the command and arguments as settings. The key of each is its flag, taken from `--flag=value` or the previous argument. */
 function argumentsOf(container: Container, at: FieldPath, variables: ReadonlyMap<string, Setting>): Setting[] {
   const values = valuesOf(variables)
   return (['command', 'args'] as const).flatMap((list) =>
@@ -112,7 +112,7 @@ async function filesOf(spec: PodSpec, root: FieldPath, read: ConfigMapReader): P
   return files
 }
 
-/** Pairs DB_HOST with DB_PORT, and --db-host with --db-port. */
+/** Finds the addresses in the settings, and takes a missing port from a related setting: DB_PORT for DB_HOST, --db-port for --db-host. */
 function withPorts(settings: readonly Setting[]): Omit<Mention, 'hasNumber'>[] {
   const byKey = Object.fromEntries(settings.map((one) => [one.key.toLowerCase(), one]))
   return settings.flatMap((setting) => {

@@ -1,4 +1,4 @@
-/** The pods, Services and NetworkPolicies of a view, read once for all links. */
+/** Caches the pods, Services and NetworkPolicies of a LinkView, so that they are read only once for all links. */
 import { getOwn } from '../../../base/records.js'
 import type { ObjectName } from '../../causes/explanation.js'
 import { type Labels, labelsQuery, matchesLabels } from '../../meta/labels.js'
@@ -12,7 +12,10 @@ export const serviceType: Type = { group: '', kind: 'Service' }
 export const policyType: Type = { group: 'networking.k8s.io', kind: 'NetworkPolicy' }
 export const namespaceNameLabel = 'kubernetes.io/metadata.name'
 
-/** What is wrong with a link. It `blocks` only if the request cannot work and something shows that it should. A guess is a `note`. */
+/**
+ * What is wrong with a link. The effect is `blocks` only if the request cannot succeed and there is evidence that it is meant to. Anything
+ * less certain is a `note`.
+ */
 export type Problem = Required<Pick<Resolution, 'problem' | 'effect' | 'reason'>> & Pick<Resolution, 'nearest' | 'fault'>
 
 export const blocksIf = (isCertain: boolean): Problem['effect'] => (isCertain ? 'blocks' : 'note')
@@ -41,7 +44,7 @@ export class Network {
   readonly isPartial: boolean
   readonly #cache = new Map<string, Promise<unknown>>()
 
-  /** Copies of a view share what has been read, so a view must not outlive the state that it shows. */
+  /** Returns the view's Network. Shallow copies of a view share it. Its cache never expires, so newer state needs a new view. */
   static of(view: LinkView): Network {
     const known = Network.#ofViews.get(view.list)
     const network = known?.view.get === view.get && known.view.isPartial === view.isPartial ? known : new Network(view)
@@ -59,7 +62,7 @@ export class Network {
     return this.#cache.get(key) as Promise<T>
   }
 
-  /** Undefined if the pods may not be listed. */
+  /** Returns the namespace's pods, grouped by workload, or undefined if the user may not list pods. */
   groups(namespace: string, purpose?: 'hint'): Promise<readonly PodGroup[] | undefined> {
     return this.cached(`groups ${namespace} ${purpose}`, () => podGroupsIn(this.view, namespace, purpose))
   }
@@ -76,7 +79,10 @@ export class Network {
     return (await this.services(namespace))?.find(({ metadata }) => metadata.name === name)
   }
 
-  /** The Service's pods. The templates of workloads without pods count only if it selects no pod. */
+  /**
+   * Returns the pod groups that the Service selects. In a live cluster, the templates of workloads without pods count only if the Service
+   * selects no existing pod.
+   */
   async backends(service: Service): Promise<PodGroup[]> {
     const groups = hasSelector(service) ? await this.groups(service.metadata.namespace ?? '') : []
     const selected = groups?.filter((group) => selects(service, group)) ?? []

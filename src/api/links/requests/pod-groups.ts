@@ -13,10 +13,10 @@ import { keyOfType, nameOf, templatePaths, typeOfKey, valueAt } from '../sites.j
 
 /** The pods of one workload that have the same labels. */
 export interface PodGroup {
-  /** The workload, or a pod that has none. */
+  /** The name of the workload, or of the pod if it belongs to no workload. */
   readonly object: ObjectName
   readonly workload: ApiObject
-  /** One of the pods, or else the template. */
+  /** A representative pod, which is built from the workload's template if there are no pods. */
   readonly pod: Pod
   readonly running: readonly Pod[]
 }
@@ -31,11 +31,11 @@ const workloadTypes = [
   'batch/CronJob',
   'batch/Job',
 ].map(typeOfKey)
-/** Only so many pods of a StatefulSet are predicted. */
+/** The maximum number of pods that are predicted for a StatefulSet. */
 const ordinalsMax = 200
 const namesMax = 5
 
-/** Undefined if the pods may not be listed. */
+/** Groups a namespace's pods, and adds predicted groups for workloads without pods. Returns undefined if the user may not list pods. */
 export async function podGroupsIn(view: LinkView, namespace: string, purpose?: 'hint'): Promise<PodGroup[] | undefined> {
   const pods = await view.list<Pod>(podType, namespace, purpose)
   if (!pods) return undefined
@@ -58,7 +58,7 @@ export async function podGroupsIn(view: LinkView, namespace: string, purpose?: '
   return [...present, ...idle.flatMap(({ object, workload }) => predictedGroups(object, workload))]
 }
 
-/** The pods that a workload would have, with those labels of its controller that can be known. */
+/** Predicts a workload's pods from its template. It adds the labels that the controller would add, where they are predictable. */
 export function predictedGroups(object: ObjectName, workload: ApiObject): PodGroup[] {
   const template = (valueAt(workload, templatePaths.get(keyOfType(object)) ?? []) ?? {}) as Pod
   const group = (name: string, added: Labels = {}): PodGroup => {
@@ -79,7 +79,7 @@ export const objectsOf = (groups: readonly PodGroup[]): ObjectName[] => [
   ...new Map(groups.map(({ object }) => [objectText(object, ''), object])).values(),
 ]
 
-/** The first few of some names, without repeats. */
+/** Joins the first few distinct names, as in 'a, b, c, d, e and 2 more'. */
 export function few(names: readonly (string | number)[]): string {
   const all = [...new Set(names)]
   return `${all.slice(0, namesMax).join(', ')}${all.length > namesMax ? ` and ${all.length - namesMax} more` : ''}`

@@ -10,10 +10,10 @@ import { type Network, namespaceNameLabel } from './network.js'
 import type { PodGroup } from './pod-groups.js'
 
 export interface Request {
-  /** `router`: an Ingress controller or a Gateway, whose pods are not known. */
+  /** The sender. 'router' is an Ingress controller or a Gateway, whose pods are unknown, and 'anyone' is an unspecified client. */
   readonly client: PodGroup | 'router' | 'anyone'
   readonly server: PodGroup
-  /** The pod's port, which is the one that policies see. */
+  /** The port on the server's pod. Policies match this port, and not the Service's port. */
   readonly port: number
   readonly protocol: string
   /** The port at which the request reached the Service. */
@@ -23,7 +23,7 @@ export interface Request {
 /** A request as the client's egress policies or the server's ingress policies see it. */
 export interface Crossing extends Request {
   readonly type: PolicyType
-  /** The pods that the policies select, and the other end. */
+  /** `subject` is the end whose policies apply: the server for Ingress and the client for Egress. `other` is the opposite end. */
   readonly subject: PodGroup
   readonly other: Request['client']
   readonly namespaces: ReadonlyMap<string, Labels>
@@ -36,17 +36,17 @@ export interface Denial {
   readonly isGuess: boolean
 }
 
-/** Where clusters take the addresses of pods from. */
+/** The private address ranges from which clusters usually allocate pod IPs. */
 const podRanges = ['10.0.0.0/8', '172.16.0.0/12', '192.168.0.0/16', '100.64.0.0/10', 'fc00::/7'].flatMap((one) => parseCidr(one) ?? [])
 const routerName = /ingress|gateway|traefik|nginx|envoy|haproxy|kong|contour|caddy/
 
 export const matchesPod = (selector: LabelSelector | undefined, { pod }: PodGroup): boolean =>
   matchesLabels(queryOf(selector ?? {}), pod.metadata.labels)
 
-/** Undefined if the request may pass, or if that cannot be known. */
+/** Returns the denial of the request by policies of one type, or undefined if the request may pass or the outcome is unknown. */
 export async function denialOf(network: Network, type: PolicyType, request: Request): Promise<Denial | undefined> {
   const [subject, other] = type === 'Ingress' ? [request.server, request.client] : [request.client, request.server]
-  // Policies do not apply to a pod in its node's network.
+  // NetworkPolicies do not apply to a pod with hostNetwork.
   if (typeof subject === 'string' || subject.pod.spec?.hostNetwork) return undefined
   const policies = (await network.policies(subject.object.namespace)) ?? []
   const isolating = policies.filter((policy) => restricts(policy, type) && matchesPod(policy.spec?.podSelector, subject))
@@ -75,7 +75,7 @@ export function coversPort(
   return port === undefined || port === null || (number >= port && number <= (endPort ?? port))
 }
 
-/** True also if it cannot be known. Network plugins differ in how they treat a peer in its node's network. */
+/** Whether the rule's peers may include the other end. It is true for an unknown client, and for hostNetwork, where plugins differ. */
 export function admitsPeer({ peers }: PolicyRule, crossing: Crossing): boolean {
   const { other } = crossing
   if (peers.length === 0 || typeof other === 'string' || other.pod.spec?.hostNetwork) return true
@@ -86,7 +86,7 @@ export function admitsPeer({ peers }: PolicyRule, crossing: Crossing): boolean {
   )
 }
 
-/** If the Namespace object is not known, only the selector's requirements on the namespace's name label are checked. */
+/** Whether the peer covers the group's namespace. If the Namespace object is unknown, only requirements on the name label are checked. */
 export function admitsNamespace(
   { namespaceSelector }: NetworkPolicyPeer,
   { subject, namespaces }: Crossing,
@@ -116,7 +116,7 @@ function mayContain({ cidr, except }: IPBlock, known: readonly string[]): boolea
 const isRouter = ({ object, pod }: PodGroup): boolean =>
   [object.name, ...(pod.spec?.containers ?? []).map(({ image }) => image ?? '')].some((name) => routerName.test(name))
 
-/** Whether a peer can be meant for a client that is not known. */
+/** Whether a rule's peer could plausibly select a client whose pods are unknown ('router' or 'anyone'). */
 async function isPlausible(network: Network, peer: NetworkPolicyPeer, { subject, other }: Crossing): Promise<boolean> {
   if (peer.ipBlock && other === 'router') {
     const routers = network.isPartial ? [] : ((await network.groups('', 'hint'))?.filter(isRouter) ?? [])
@@ -127,7 +127,7 @@ async function isPlausible(network: Network, peer: NetworkPolicyPeer, { subject,
   return groups.some((group) => other === 'anyone' || peer.namespaceSelector || (group !== subject && isRouter(group)))
 }
 
-/** The pods that a peer selects. Undefined if there can be others, such as those of namespaces that manifests do not describe. */
+/** Returns the pods that a peer selects, or undefined if it may select unknown pods, as in namespaces that the manifests omit. */
 export async function groupsOfPeer(network: Network, home: string, peer: NetworkPolicyPeer): Promise<PodGroup[] | undefined> {
   const { ipBlock, namespaceSelector, podSelector } = peer
   const namespaces = await network.namespaces()

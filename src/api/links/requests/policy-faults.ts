@@ -15,22 +15,27 @@ import { type Network, namespaceNameLabel, type Problem, policyType } from './ne
 import { few, groupsText, type PodGroup } from './pod-groups.js'
 import { admitsNamespace, admitsPeer, admitsPort, type Crossing, coversPort, type Denial, groupsOfPeer, matchesPod } from './policies.js'
 
-/** How much a field looks like a mistake. `stray`: it matches nothing at all. `other`: it is in use for something else. */
+/**
+ * Ranks the fields that deny a request, from the likeliest mistake to the least likely.
+ * - `mistaken`: the field seems meant to admit the request, as with a misspelled label.
+ * - `stray`: the field matches nothing at all.
+ * - `other`: the field matches something else, so it is probably intended.
+ */
 const ranks = { mistaken: 0, stray: 1, other: 2 } as const
 
 interface Suspect {
   readonly path: FieldPath
-  /** Continues a sentence that begins with the field. */
+  /** The text that follows the field's name in a message, as in 'is UDP, not TCP'. */
   readonly text: string
   readonly rank: (typeof ranks)[keyof typeof ranks]
 }
 
 export interface Fault extends Required<Pick<Problem, 'fault' | 'nearest'>> {
-  /** Such as 'NetworkPolicy deny admits no traffic to port 80/TCP of Deployment web'. */
+  /** Describes the denial, as in 'NetworkPolicy deny allows no ingress to port 80/TCP of Deployment web'. */
   readonly text: string
   /** Whether a rule seems meant to admit the request. */
   readonly isMistake: boolean
-  /** Whether the only policies are a default for the whole namespace, whose exceptions may be defined elsewhere. */
+  /** Whether the namespace has only default-deny policies, which allow at most DNS. Their exceptions may be defined in other manifests. */
   readonly isDefaultOnly: boolean
 }
 
@@ -88,7 +93,7 @@ async function suspectsIn(network: Network, policy: NetworkPolicy, crossing: Cro
   return found
 }
 
-/** Says how a selector misses the nearest of some objects. */
+/** Describes how a selector fails to match the closest of `objects`. `isStray` means that the selector matches nothing at all. */
 function missedLabel(path: FieldPath, selector: LabelSelector | undefined, objects: readonly Labelled[], isStray: boolean): Suspect {
   const [near] = nearestLabels([queryOf(selector ?? {})], objects)
   const text = `selects ${selectorText(selector) || 'the pods of its own namespace'}${near ? `, but ${near.text}` : ''}`
@@ -128,7 +133,7 @@ async function suspectPorts(network: Network, { ports }: PolicyRule, path: Field
     const isOfService = targets.some((target) => target.port === servicePort && (one.port === target.port || one.port === target.name))
     if (!isInUse && one.port !== undefined && isOfService)
       return { path: at, text: `is the Service's port ${one.port}, but a policy applies to the pod's port`, rank: ranks.mistaken }
-    // An egress rule also serves other destinations, whose ports this one need not have.
+    // An egress rule can list ports for other destinations, so it is no mistake that this server lacks one of its ports.
     if (isInUse || (crossing.type === 'Egress' && !isSlip)) return { path, text: `has only ${allowed}`, rank: ranks.other }
     return {
       path: at,

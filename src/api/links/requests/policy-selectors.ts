@@ -1,4 +1,7 @@
-/** The selectors of a NetworkPolicy. One that matches nothing may wait for later pods, so it is a note unless it blocks a known request. */
+/**
+ * Checks the selectors of a NetworkPolicy. A selector that matches nothing may be meant for future pods, so it is at most a note here. A
+ * policy that denies a known request is reported on that request's link.
+ */
 import { formatLabelQuery, matchesLabels } from '../../meta/labels.js'
 import { queryOf } from '../../scheduling/pod-info.js'
 import type { LabelSelector } from '../../types/meta-v1.js'

@@ -17,11 +17,11 @@ const backendType = referencedType(serviceType)
 const toBackend = { reason: 'BackendUnavailable', effect: 'blocks', consequence: 'those requests fail' } as const
 const toPort = { by: 'custom', to: [serviceType], effect: 'blocks' } as const
 
-/** The AWS load balancer controller reads such a backend from an annotation. */
+/** False for a backend with the port name 'use-annotation', which the AWS load balancer controller reads from an annotation. */
 const isService = (site: Site): boolean => site.beside('port.name') !== 'use-annotation'
 /** A backend with the weight 0 gets no requests. */
 const isWeighted = (site: Site): boolean => site.beside('weight') !== 0
-/** With such backends, the annotations can give one path several conditions. */
+/** False for a path with a 'use-annotation' backend. Such a path may be repeated, because annotations can add different conditions. */
 const isOwnBackend = (site: Site): boolean => site.beside('backend.service.port.name') !== 'use-annotation'
 const isRoutedToService = (site: Site): boolean => backendType(site)?.kind === 'Service' && backendType(site)?.group === ''
 const isIssued = ({ object }: Site): boolean =>
@@ -96,7 +96,7 @@ export const routeLinks: readonly Link[] = [
   },
 ]
 
-/** A missing Service is reported by the link to its name. */
+/** Checks a backend's port, and that requests can reach its pods. A missing Service is reported by the `by: 'name'` link instead. */
 async function resolveBackend(site: Site, view: LinkView, name: string | undefined, namespace: string): Promise<Resolution[]> {
   const { value, source } = site
   const wanted = { ...serviceType, namespace, name: name ?? '' }
@@ -123,12 +123,12 @@ async function unknownPort(
   source: ObjectName,
 ): Promise<Problem> {
   const problem = `routes to port ${port} of ${objectText(name, source.namespace)}, which has ${portsText(service)}`
-  // Some controllers use the number as it is for a Service that lists no ports.
+  // If a Service lists no ports, some controllers send requests directly to the given port number.
   const effect = blocksIf(typeof port === 'string' || Boolean(service.spec?.ports?.length))
   return { reason: 'UnknownPort', problem, effect, nearest: await nearestPorts(network, service, port) }
 }
 
-/** A rule's host that TLS leaves out, while a host of TLS has no rule, suggests that one of the two is misspelled. */
+/** Notes a rule's host that `spec.tls` omits while another host in `spec.tls` has no rule. One of the two is probably misspelled. */
 function uncoveredHost({ object, source, value }: Site): Resolution[] {
   const { tls, rules } = (object as Ingress).spec ?? {}
   const [host, secured] = [String(value), (tls ?? []).flatMap((one) => one.hosts ?? [])]
@@ -139,7 +139,7 @@ function uncoveredHost({ object, source, value }: Site): Resolution[] {
   return other ? [resolution(host, source, [], { reason: 'NoCertificate', problem, effect: 'note' })] : []
 }
 
-/** A second entry for the same host, path and type gets no requests. It was probably meant for another path. */
+/** Notes a second entry with the same host, path and pathType. It gets no requests, and was probably meant for another path. */
 function repeatedPath({ object, source, value, path, beside }: Site): Resolution[] {
   const rules = (object as Ingress).spec?.rules ?? []
   const [ownRule, ownPath] = [Number(path[2]), Number(path[5])]

@@ -42,7 +42,7 @@ async function problemsAtPods(network: Network, site: Site, port: ServicePort, b
 
 const atTarget = ({ source, path }: Site): NonNullable<Problem['fault']> => ({ object: source, path: [...path, 'targetPort'] })
 
-/** Whether some Service leads to this port of the pods. */
+/** Whether any Service targets this port number of the pods. */
 async function isReached(network: Network, group: PodGroup, number: number): Promise<boolean> {
   return (await network.servicesOf(group)).some(({ spec }) => spec?.ports?.some((one) => targetPortOf(group.pod, one) === number))
 }
@@ -55,11 +55,12 @@ async function unknownName(network: Network, site: Site, port: ServicePort, back
   const nearest: Candidate[] = similar
     ? [{ object, differs: 'member', text: `the nearest is ${similar.name}`, isClose: similar.isClose }]
     : []
-  // Charts often keep a Service port for a disabled feature. In that case, other Service ports already reach all ports of the pods.
+  // Charts often keep a Service port for a disabled feature, and then the other Service ports already reach all ports of the pods.
+  // `hasSpare` means that this explanation does not fit, for example because the pods have a port that no Service reaches.
   let hasSpare = (site.object as Service).spec?.ports?.length === 1 || names.includes(String(port.targetPort))
   for (const { group, containerPort } of declared) hasSpare ||= !(await isReached(network, group, containerPort))
   const isMistake = similar?.isClose === true || (hasSpare && !backends.some(asksForInjection))
-  // The name of a headless Service leads to its pods whatever its ports are.
+  // The name of a headless Service resolves directly to its pods, so a wrong targetPort does not stop requests.
   const isCertain = !network.isPartial || (isMistake && !isHeadless(site.object as Service))
   const has = few(declared.map((one) => `${one.name ?? one.containerPort}/${protocolOf(one)}`)) || 'no port'
   const pods = groupsText(backends, site.source.namespace)
@@ -73,7 +74,10 @@ const mentions = ({ pod }: PodGroup, number: number): boolean =>
     (container) => probesOf(container).some((one) => portOfProbe(one) === number) || hasNumberInSettings(container, number),
   )
 
-/** A container may listen on a port that it does not declare, so this is a guess unless the pods show which port was meant. */
+/**
+ * Reports a targetPort that no pod declares. A container may listen on an undeclared port, so the problem blocks only if the pods show
+ * which other port was meant.
+ */
 async function undeclared(network: Network, site: Site, port: ServicePort, backends: readonly PodGroup[]): Promise<Problem | undefined> {
   const target = Number(port.targetPort || port.port)
   const declared = backends.flatMap(({ pod }) => declaredPorts(pod)).map((one) => `${one.containerPort}/${protocolOf(one)}`)
@@ -94,7 +98,8 @@ async function undeclared(network: Network, site: Site, port: ServicePort, backe
 const probesIn = ({ pod }: PodGroup): Probe[] => (pod.spec?.containers ?? []).flatMap(probesOf)
 
 /**
- * Whether a probe or a setting shows that the pods listen on a port which no Service reaches, and which is not there only for the probe.
+ * Whether the pods show which port the targetPort should have been: a probe or a setting shows that they listen on a declared port that no
+ * Service reaches, and that port does not exist only for probes.
  */
 async function hasMeantPort(network: Network, group: PodGroup, port: ServicePort): Promise<boolean> {
   // A container that declares no port, such as a proxy, may be the one that listens on the targetPort.
@@ -112,7 +117,10 @@ async function hasMeantPort(network: Network, group: PodGroup, port: ServicePort
   return false
 }
 
-/** Pods that the selector catches by accident get their share of the requests, unless the targetPort is a name that they lack. */
+/**
+ * Reports foreign pods, which the selector matches by accident and which do not declare the port. They get a share of the requests. A named
+ * targetPort is safe, because a pod without that name does not become an endpoint.
+ */
 async function foreignPods(network: Network, site: Site, port: ServicePort, backends: readonly PodGroup[]): Promise<Problem | undefined> {
   if (port.targetPort && typeof port.targetPort === 'string') return undefined
   const target = Number(port.targetPort || port.port)
@@ -122,7 +130,7 @@ async function foreignPods(network: Network, site: Site, port: ServicePort, back
   const lasting = foreign.filter((group) => !isBatch(group) && !(network.isPartial && group.pod.spec?.restartPolicy === 'Never'))
   const shown = network.isPartial ? lasting : foreign
   if (shown.length === 0) return undefined
-  // The match is surely a mistake if those pods run other images, and another Service leads to a port that they declare.
+  // The match is certainly a mistake if the foreign pods run other images, and another Service targets a port that they declare.
   let isCertain = false
   for (const group of lasting.filter((one) => !imagesOf(one).some((image) => meant.flatMap(imagesOf).includes(image))))
     for (const other of await network.servicesOf(group))
@@ -146,7 +154,7 @@ interface GivenEndpoints {
   readonly ports: readonly { readonly name?: string | undefined }[]
 }
 
-/** The EndpointSlices and Endpoints of a Service without a selector. Undefined if they may not be read. */
+/** Returns the EndpointSlices and Endpoints of a Service without a selector, or undefined if the user may not list the slices. */
 export async function givenEndpoints({ view }: Network, { metadata }: Service): Promise<GivenEndpoints[] | undefined> {
   const namespace = metadata.namespace ?? ''
   const slices = await view.list<EndpointSlice>(sliceType, namespace)
@@ -161,7 +169,7 @@ export async function givenEndpoints({ view }: Network, { metadata }: Service): 
   )
 }
 
-/** A proxy pairs the ports of a Service and of its endpoints by their names. */
+/** Reports a Service port that has no endpoint port of the same name. A proxy matches the two by name. */
 async function withoutEndpointPort(network: Network, { object, source, path }: Site, port: ServicePort): Promise<Problem | undefined> {
   const given = (await givenEndpoints(network, object as Service))?.filter(({ ports }) => ports.length > 0) ?? []
   const names = given.flatMap(({ ports }) => ports.map(({ name }) => name ?? ''))

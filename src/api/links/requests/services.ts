@@ -1,4 +1,4 @@
-/** The links from a Service to its pods, or to the endpoints and the host name that stand in for them. */
+/** The links from a Service to its pods or, if it has no selector, to its endpoints or its external name. */
 import { getOwn } from '../../../base/records.js'
 import { formatLabelQuery, labelsQuery, matchesLabels } from '../../meta/labels.js'
 import { declaredPorts } from '../../meta/network-policy.js'
@@ -83,23 +83,23 @@ async function selectsNothing(network: Network, service: Service, groups: readon
 const stemOf = (name: string): string => name.replace(/-(service|svc|deployment|deploy|statefulset)$/, '')
 
 /**
- * Whether the Service was probably written for these pods: their workload has its name, or they declare its ports and no other Service
- * leads to those. A headless Service and an ordinary one may share pods, so neither rules out the other.
+ * Whether the Service was probably written for these pods: their workload has the Service's name, or they declare all its ports and no
+ * other Service targets those ports. A headless Service and an ordinary Service often share pods, so neither counts against the other.
  */
 async function isMeantFor(network: Network, service: Service, group: PodGroup): Promise<boolean> {
   const ports = service.spec?.ports ?? []
-  // An operator's Deployment can have the name of the Service for the pods that it makes, but then declares other ports.
+  // An operator's Deployment can have the same name as the Service for the pods that it manages, but then it declares other ports.
   const hasOtherPorts = ports.length > 0 && declaredPorts(group.pod).length > 0 && !ports.some((port) => declares(group, port))
   const isNamesake = stemOf(group.object.name) === stemOf(service.metadata.name) && !hasOtherPorts
   if (isBatch(group) || !(isNamesake || (ports.length > 0 && ports.every((port) => declares(group, port))))) return false
   const targets = ports.map((port) => targetPortOf(group.pod, port))
   const rivals = (await network.servicesOf(group)).filter((other) => isHeadless(other) === isHeadless(service))
-  // With one label, any pod misses the selector by one label.
+  // Every pod misses a one-label selector by just one label, so such a near miss is no evidence.
   if (!isNamesake && Object.keys(service.spec?.selector ?? {}).length === 1) return false
   return isNamesake || !rivals.some(({ spec }) => spec?.ports?.some((port) => targets.includes(targetPortOf(group.pod, port))))
 }
 
-/** Operators and the pods themselves set labels such as role=primary at run time. They do not set the ones that name an application. */
+/** Whether the selector's missing label may be set at run time, as operators do with role=primary. Labels such as `app` are not. */
 function mayGetLabel({ spec }: Service, { pod }: PodGroup): boolean {
   const [key = ''] = Object.entries(spec?.selector ?? {}).find(([key, value]) => getOwn(pod.metadata.labels, key) !== value) ?? []
   if (/role|leader|active|master|primary|status|state|hash|pod-name|pod-index/i.test(key)) return true
@@ -126,7 +126,10 @@ async function resolveWithoutSelector(site: Site, view: LinkView): Promise<Resol
   return [resolution(wanted.name, wanted, [], { reason: 'NoSelector', problem, effect: 'note', nearest })]
 }
 
-/** A Local policy is often chosen on purpose, so it blocks only a client that is known to run on a node without an endpoint. */
+/**
+ * Notes that a Local traffic policy drops requests on nodes without an endpoint. The policy is often intended, so it never blocks here.
+ * delivery.ts reports a client that is known to run on such a node.
+ */
 async function resolveTrafficPolicy(site: Site, view: LinkView): Promise<Resolution[]> {
   const [network, service] = [Network.of(view), site.object as Service]
   const backends = await network.backends(service)
@@ -146,7 +149,7 @@ async function resolveTrafficPolicy(site: Site, view: LinkView): Promise<Resolut
   return nodes ? [resolution('Local', podsBeside(site), [], { reason: 'NoLocalEndpoint', problem, effect: 'note' })] : []
 }
 
-/** An externalName is a CNAME record, to which no search domain is added. */
+/** Checks an externalName that points at another Service. It becomes a CNAME record without search domains, so it must be a full name. */
 async function resolveAlias({ value, source }: Site, view: LinkView): Promise<Resolution[]> {
   const network = Network.of(view)
   const host = String(value).replace(/\.$/, '')

@@ -7,7 +7,7 @@ const group = 'rbac.authorization.k8s.io'
 const bindings = [`${group}/RoleBinding`, `${group}/ClusterRoleBinding`]
 const account = typeOfKey('/ServiceAccount')
 
-/** The default bindings also name the accounts of controllers that do not run. */
+/** The default RBAC bindings are exempt, because they also name the service accounts of controllers that do not run. */
 const isBuiltIn = ({ object }: Site): boolean => valueAt(object, ['metadata', 'labels', 'kubernetes.io/bootstrapping']) === 'rbac-defaults'
 
 export const accessLinks: readonly Link[] = [

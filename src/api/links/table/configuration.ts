@@ -53,7 +53,7 @@ function linksToSource({ kind, field, nameInVolume }: (typeof sources)[number]):
 /** The links to ConfigMaps and Secrets, and to their keys. */
 export const sourceLinks: readonly Link[] = sources.flatMap(linksToSource)
 
-/** Undefined if the object cannot be read. */
+/** Returns the keys of the named ConfigMap or Secret, or undefined if it is missing or may not be read. */
 async function keysIn(view: LinkView, { source }: Site, kind: string, name: unknown): Promise<string[] | undefined> {
   const found = await view.get({ group: '', kind, namespace: source.namespace, name: String(name) })
   return typeof found === 'object' ? keysOf(found) : undefined
@@ -93,7 +93,7 @@ async function variablesAt(site: Site, view: LinkView): Promise<string[] | undef
   return names
 }
 
-/** The kubelet adds these for each Service. */
+/** Matches the variables that the kubelet adds for each Service. */
 const serviceVariable = /_SERVICE_(HOST|PORT)|_PORT_\d+_(TCP|UDP|SCTP)/
 
 /** The names in `$(NAME)` references. Only capitals count, because `$(date)` may be shell syntax. `$$` is an escaped dollar sign. */
@@ -103,7 +103,7 @@ const variablesIn = ({ value }: Site): string[] => [
   ),
 ]
 
-/** A password can contain `$(` by chance, and no part of it may be printed. */
+/** Whether the value may be a password that contains `$(` by chance. It is then not checked, because a message would quote part of it. */
 const mayBeLiteralPassword = (site: Site): boolean =>
   /pass|pwd|secret|token|key|credential|auth/i.test(String(site.beside('name'))) && !/^\$\(\w+\)$/.test(String(site.value))
 

@@ -10,7 +10,7 @@ const [node, pod] = [typeOfKey('/Node'), typeOfKey('/Pod')]
 const required = 'requiredDuringSchedulingIgnoredDuringExecution'
 const preferred = 'preferredDuringSchedulingIgnoredDuringExecution'
 
-/** For a field that is a LabelSelector. */
+/** Reads the query of a field that is a LabelSelector. */
 export const labelSelector = ({ value }: Site): LabelQuery[] => [queryOf(value as LabelSelector)]
 
 const labelMap = ({ value }: Site): LabelQuery[] => [labelsQuery(isRecord(value) ? (value as Labels) : {})]
@@ -25,7 +25,7 @@ const operators = new Map<unknown, LabelOperator>([
   ['Lt', 'lt'],
 ])
 
-/** Without its matchFields, so a term can match more nodes here than in the scheduler. */
+/** Converts a node selector term to a query. It ignores matchFields, so a term can match more nodes here than in the scheduler. */
 const termQuery = (term: unknown): LabelQuery =>
   listAt(term, 'matchExpressions').map((one) => ({
     key: String(valueAt(one, ['key'])),

@@ -13,10 +13,10 @@ function enclosing({ object, path }: Pick<Site, 'object' | 'path'>, lists: reado
   return at < 0 ? undefined : valueAt(object, path.slice(0, at + 2))
 }
 
-/** The container that has the field, if one does. */
+/** The container that encloses the site's field, if any. */
 export const containerAt = (site: Pick<Site, 'object' | 'path'>): unknown => enclosing(site, containerLists)
 
-/** The volume that has the field, if one does. */
+/** The volume that encloses the site's field, if any. */
 export const volumeAt = (site: Pick<Site, 'object' | 'path'>): unknown => enclosing(site, ['volumes'])
 
 export const claimTemplateNames = ({ object }: Site): string[] =>
@@ -24,9 +24,9 @@ export const claimTemplateNames = ({ object }: Site): string[] =>
 
 const isVolumeAmong = (site: Site, names: readonly string[]): boolean => names.some((name) => name === valueAt(volumeAt(site), ['name']))
 
-/** A StatefulSet's claim template replaces the volume of the same name. */
+/** Whether the site's volume reaches the pod. It does not if a StatefulSet's claim template of the same name replaces it. */
 export const isVolumeKept = (site: Site): boolean => !isVolumeAmong(site, claimTemplateNames(site))
 
-/** The kubelet sets up only the volumes that are mounted. */
+/** Whether a container mounts the site's volume. The kubelet sets up only mounted volumes. */
 export const isMounted = (site: Site): boolean =>
   containersOf(site).some((container) => isVolumeAmong(site, textsOf(listAt(container, 'volumeMounts'), 'name')))

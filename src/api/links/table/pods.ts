@@ -16,9 +16,9 @@ const scheduled = {
 const part = { from: 'pods', by: 'part', effect: 'blocks', consequence: 'a new pod cannot start', neededFor: 'container' } as const
 const secret = { from: 'pods', by: 'name', to: typeOfKey('/Secret') } as const
 
-/** Every namespace has the account `default`. */
+/** The service account `default` is not checked, because every namespace gets it. */
 const isOwnAccount = ({ value }: Site): boolean => value !== 'default'
-/** A StatefulSet's pod gets its subdomain from `spec.serviceName`, which has its own link. */
+/** False for a StatefulSet's pod. Its subdomain comes from the StatefulSet's `spec.serviceName`, which has its own link. */
 const hasOwnSubdomain = ({ object }: Site): boolean =>
   !textsOf(listAt(object, 'metadata', 'ownerReferences'), 'kind').includes('StatefulSet')
 const volumeNames = (site: Site): string[] => [...textsOf(listAt(site.pod, 'volumes'), 'name'), ...claimTemplateNames(site)]
@@ -27,7 +27,10 @@ const containerNames = (site: Site): string[] => textsOf(containersOf(site), 'na
 const portsOf = (containers: readonly unknown[], field: string): Member[] =>
   containers.flatMap((one) => listAt(one, 'ports')).flatMap((port) => (valueAt(port, [field]) as Member | undefined) ?? [])
 
-/** A name must be a port of the same container. A number may be any container's, and is not checked if this one declares no port. */
+/**
+ * Returns the ports that a probe or hook may use. A port name must be declared by the same container. A port number may be declared by any
+ * container of the pod, and is not checked (undefined) if the probed container declares no port.
+ */
 function probedPorts(site: Site): Member[] | undefined {
   if (typeof site.value === 'string') return portsOf([containerAt(site)], 'name')
   return portsOf([containerAt(site)], 'containerPort').length > 0 ? portsOf(containersOf(site), 'containerPort') : undefined

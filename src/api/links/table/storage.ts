@@ -10,9 +10,9 @@ const deviceClass = typeOfKey('resource.k8s.io/DeviceClass')
 
 const isUnbound = ({ object }: Site): boolean => valueAt(object, ['status', 'phase']) !== 'Bound'
 
-/** `spec` is the path of a claim's spec. */
+/** Returns the links of a claim spec, which is at the path `spec` in the kinds `from`. */
 const claimLinks = (from: Link['from'], spec: string): Link[] => [
-  // A claim can bind to a volume of a class that has no object.
+  // The class is optional, because a claim can bind to a volume with the same class name even if no such StorageClass exists.
   { from, path: `${spec}.storageClassName`, by: 'name', to: storageClass, effect: 'optional' },
   { from, path: `${spec}.volumeAttributesClassName`, by: 'name', to: attributesClass, effect: 'note' },
   { from, path: `${spec}.volumeName`, by: 'name', to: typeOfKey(volume), effect: 'blocks', consequence: 'the claim cannot be bound' },
@@ -54,7 +54,7 @@ export const storageLinks: readonly Link[] = [
   ...claimLinks([claim], 'spec'),
   ...claimLinks(['apps/StatefulSet'], 'spec.volumeClaimTemplates[].spec'),
   ...claimLinks('pods', 'volumes[].ephemeral.volumeClaimTemplate.spec'),
-  // A volume can be reserved for a claim that is made later, and outlives its claim.
+  // The claim is optional, because a volume can be reserved for a future claim, and can outlive its claim.
   { ...ofVolume, path: 'spec.claimRef.name', to: typeOfKey(claim), effect: 'optional' },
   { ...ofVolume, path: 'spec.storageClassName', to: storageClass, effect: 'optional' },
   { ...ofVolume, path: 'spec.volumeAttributesClassName', to: attributesClass, effect: 'optional' },
