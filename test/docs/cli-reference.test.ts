@@ -1,5 +1,9 @@
-/** The commands and options of docs/reference/cli.md are generated from the command tree. UPDATE=1 rewrites them. */
-import { readFileSync, writeFileSync } from 'node:fs'
+/**
+ * The commands and options of docs/reference/cli.md are generated from the command tree. UPDATE=1 rewrites them.
+ * Its exit codes and environment variables are written by hand, and checked against the source.
+ */
+import { readdirSync, readFileSync, writeFileSync } from 'node:fs'
+import { join, resolve } from 'node:path'
 import type { Command } from 'commander'
 import t from 'tap'
 import { exitCodes } from '../../src/cli/exit-codes.js'
@@ -64,4 +68,19 @@ t.test('the page lists every command, option and exit code', async (t) => {
   if (process.env['UPDATE']) writeFileSync(page, expected)
   t.equal(readFileSync(page, 'utf8'), expected, 'run with UPDATE=1 to regenerate the page')
   for (const code of Object.values(exitCodes)) t.match(introduction, `\n| ${code} | `)
+})
+
+/** The names in a text that start with `TROUPE_`, except the codes of process warnings, which have the same form. */
+function variablesIn(text: string): string[] {
+  const warningCodes = new Set([...text.matchAll(/'TroupeWarning',\s*'(TROUPE_\w+)'/g)].map(([, code]) => code))
+  return [...new Set(text.match(/\bTROUPE_[A-Z0-9_]+/g))].filter((name) => !warningCodes.has(name)).sort()
+}
+
+t.test('the environment table lists exactly the TROUPE_ variables of the source', async (t) => {
+  const source = readdirSync(resolve(import.meta.dirname, '../../../src'), { recursive: true, withFileTypes: true })
+    .filter((entry) => entry.isFile() && !entry.name.endsWith('.md'))
+    .map((entry) => readFileSync(join(entry.parentPath, entry.name), 'utf8'))
+  const [environment] = readFileSync(page, 'utf8').split('\n## Environment\n')[1].split('\n## ')
+  const firstCells = environment.match(/^\|[^|]*/gm) ?? []
+  t.strictSame(variablesIn(firstCells.join('\n')), variablesIn(source.join('\n')))
 })
