@@ -1,6 +1,6 @@
-/** Runs work side by side, and yields its results in the order of the items. */
+/** Runs work concurrently, and yields the results in the order of the items. */
 
-/** At most `aheadMax` items have started and not been yielded. Work that has started goes on if the caller stops early. */
+/** At most `aheadMax` items are started but not yet yielded at any time. Started work is not cancelled if the caller stops early. */
 export async function* inOrder<Item, Result>(
   items: Iterable<Item>,
   aheadMax: number,

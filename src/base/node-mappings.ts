@@ -1,4 +1,4 @@
-/** The ports and paths of this machine that stand for those of a node: the parsed options `publish` and `nodeMounts`. */
+/** The parsed options `publish` and `nodeMounts`, which map ports and paths of this machine to those of a node. */
 
 /** A port of this machine that leads to a port of the cluster. */
 export interface PublishedPort {
@@ -10,20 +10,20 @@ export interface PublishedPort {
   readonly hostPort: number
   /** The port in the cluster. */
   readonly port: number
-  /** The node that gets the traffic. Absent: the first that serves the port. */
+  /** The node that gets the traffic. Default: the first node that serves the port. */
   readonly node?: string
   /** The address of the load balancer that gets the traffic, if one was named. */
   readonly loadBalancer?: string
 }
 
 export interface NodeMount {
-  /** On this machine. */
+  /** The path on this machine. */
   readonly hostPath: string
   readonly nodePath: string
   readonly readOnly: boolean
-  /** Mounts that this machine makes below `hostPath` later must reach the node. */
+  /** Whether file systems that are later mounted below `hostPath` on this machine must also appear in the node. */
   readonly propagates?: boolean
-  /** Absent: every node. */
+  /** The node that gets the mount. Default: every node. */
   readonly node?: string
 }
 

@@ -15,7 +15,7 @@ export interface QueueMetrics {
 
 const secondsBuckets = exponentialBuckets(1e-8, 10, 10)
 
-/** A later queue with the same name continues the counters. */
+/** Creates the metrics of one queue. If an earlier queue had the same name, its counters continue instead of starting from 0. */
 export function createQueueMetrics(metrics: Metrics, clock: Pick<Clock, 'monotonic'>, name: string): QueueMetrics {
   const labels = { name }
   const counter = (suffix: string, help: string) => metrics.counter(`workqueue_${suffix}`, help).series(labels)

@@ -1,4 +1,4 @@
-/** searchChaos() and mergeChaosSearches(). They load their code on demand, so that a program that only starts a cluster does not. */
+/** searchChaos() and mergeChaosSearches(). They import their code lazily, so a program that only starts a cluster does not load it. */
 import type { ChaosSearchOptions, ChaosSearchReport, ChaosSearchResult } from './types.js'
 
 /**

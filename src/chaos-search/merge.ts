@@ -24,7 +24,7 @@ export function isSearchReport(value: unknown): value is ChaosSearchReport {
   )
 }
 
-/** It shows the run of the first shard that failed, or else of the first that did not pass. */
+/** Merges the shards' reports. The run that the result shows is from the first failed shard, or else the first inconclusive shard. */
 export function mergeSearches(given: readonly ChaosSearchReport[]): ChaosSearchReport {
   const reports = Array.isArray(given) && given.every(isSearchReport) ? given.toSorted((a, b) => byShard(a.search, b.search)) : []
   const having = (outcome: string): ChaosSearchReport | undefined => reports.find(({ search }) => search.outcome === outcome)
@@ -58,7 +58,10 @@ export function mergeSearches(given: readonly ChaosSearchReport[]): ChaosSearchR
   return { ...shown, verdict: { outcome, within: 'safe', reasons }, outcome, checked, notChecked, search }
 }
 
-/** The conditions for a pass that need all shards' results. Each shard has its own cluster, so their lists of plans can differ. */
+/**
+ * Returns the obligations (conditions for a pass) that can be checked only with all shards' results. Each shard generates plans from its
+ * own cluster, so a plan can be missing from the list of the shard to which it is assigned.
+ */
 function ofWhole(shards: readonly ChaosSearchShard[], tries: readonly Try[]): Obligation[] {
   const { allowPartial = false, namedFaults = [] } = shards[0] ?? {}
   const plans = shards.flatMap((shard) => shard.plans)

@@ -9,12 +9,12 @@ export interface PlanRunOptions {
   readonly mayIdle: boolean
   readonly workload?: false
   readonly onEvent: (event: ChaosEvent) => void
-  /** Cancels a run on a temporary cluster, when a try beside it has failed. */
+  /** Cancels a run on a temporary cluster. The search uses it when a parallel try has failed, or the machine is overloaded. */
   readonly signal?: AbortSignal | undefined
 }
 
 export interface PlanCluster {
-  /** Whether no run meets data or damage that an earlier one has left. */
+  /** Whether every run starts from a clean state, without data or damage from an earlier run. */
   readonly isFresh: boolean
   generate(base: Plan, namespace: string): Promise<GeneratedPlan>
   searchPlans(base: Plan, scope: SearchScope): Promise<SearchPlans>

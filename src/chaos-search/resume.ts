@@ -26,8 +26,8 @@ export const hashOf = (data: readonly unknown[]): string =>
 const cannotResume = (file: string, problem: string): CodedError => new CodedError('InvalidOption', `Cannot resume "${file}": ${problem}`)
 
 /**
- * Resolves with undefined if the file does not exist. Throws code 'InvalidOption' if it is unreadable or is not a saved search, so that it
- * is not overwritten.
+ * Resolves with undefined if the file does not exist. Throws code 'InvalidOption' if the file is unreadable or is not a saved search, so
+ * that an unrelated file is never overwritten.
  */
 export async function readSavedSearch(file: string): Promise<SavedSearch | undefined> {
   let saved: unknown
@@ -45,8 +45,8 @@ export async function readSavedSearch(file: string): Promise<SavedSearch | undef
 }
 
 /**
- * Checks that `saved` is the same search, and writes the file at once, so that an unwritable path fails before the first try. Resolves
- * with the function that saves later progress. `objects` are those of the manifests.
+ * Checks that `saved` belongs to the same search, and writes the file at once, so that an unwritable path fails before the first try.
+ * Resolves with a function that saves later progress. `objects` are the objects in the manifests.
  */
 export async function keepSearch(
   file: string,

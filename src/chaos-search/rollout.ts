@@ -1,4 +1,4 @@
-/** Waits for the applied workloads, pods and Jobs, and says what holds them up as soon as that shows. */
+/** Waits for the applied workloads, pods and Jobs to become ready, and reports what blocks them as soon as that is known. */
 import { setTimeout as sleep } from 'node:timers/promises'
 import type { Explanation } from '../api/causes/explanation.js'
 import type { KubeObject } from '../api/meta/object.js'
@@ -24,9 +24,9 @@ export interface RolloutOptions extends CallOptions {
 
 export const rolloutMsDefault = 300_000
 const pollMs = 250
-/** Enough for three restarts of a container that waits for another. */
+/** The least time without progress before the wait gives up. It allows three restarts of a container that waits for another service. */
 const blockedMsMin = 45_000
-/** A container that has run for this long may be past its error. */
+/** A restarted container counts as progress once it has run for this long, because it may then be past its error. */
 const runningMsMin = 5_000
 const podsShown = 3
 const answersMax = 20
@@ -36,7 +36,10 @@ const linesShown = 10
 export const currentOf = (cluster: Cluster, object: Unstructured, limits: CallOptions): Promise<Unstructured | undefined> =>
   cluster.client.get(object, limits).catch((error: unknown) => (codeOf(error) === 'NotFound' ? undefined : Promise.reject(error)))
 
-/** The timeout starts again whenever an object has become ready. Rejects with code 'StartFailed' or 'WaitTimeout'. */
+/**
+ * Waits until all `applied` objects are ready. The timeout restarts whenever one of them becomes ready. Rejects with code 'StartFailed' or
+ * 'WaitTimeout'.
+ */
 export async function awaitRollout(
   cluster: Cluster,
   recorder: DiagnosticsRecorder,
@@ -78,7 +81,7 @@ export async function awaitRollout(
     const final = unready.find(({ isFinal }) => isFinal)
     const names = unready.map(({ message }) => message).join('; ')
     if (final) throw new CodedError('StartFailed', await explain(`Cannot set up the application: ${final.message}`, blocked, refusals))
-    // A back-off doubles, so the next attempt can be as far away as the start is.
+    // A backoff doubles, so the next attempt can take as long as all the time so far. The limit therefore grows with the time spent.
     const isStuck = !isPatient && now - movedAt > Math.max(blockedMsMin, 2 * (movedAt - began))
     if (isStuck || now - readyAt > timeoutMs) {
       const title = `Cannot set up the application after ${formatDuration(Math.round(now - began))} (--start-timeout sets the limit): ${names}`
@@ -89,14 +92,14 @@ export async function awaitRollout(
       const answers = asked.flatMap((one) => (one.status === 'fulfilled' ? [one.value] : []))
       throw new CodedError('WaitTimeout', await explain(title, [...new Set([...blocked, ...open])], refusals, answers))
     }
-    // A pod often waits a moment for its claim.
+    // An unscheduled pod is reported only after a delay, because a pod often waits briefly for its PersistentVolumeClaim.
     const news = blocked.filter((pod) => (pod.spec?.nodeName || now - movedAt > runningMsMin) && isNews(pod.metadata))
     const refused = refusals.filter(({ involvedObject }) => isNews(involvedObject))
     if (news.length + refused.length > 0) onNotice?.(await explain('Still waiting, but:', news, refused))
   }
 }
 
-/** A Deployment creates its pods through ReplicaSets, which are named after it. */
+/** Whether the Event is about the applied object. For a Deployment, new Events of its ReplicaSets count too, and are matched by name. */
 function isAbout({ metadata, involvedObject: { uid, kind, name = '' } }: Event, { metadata: applied }: Unstructured): boolean {
   const isOfReplicaSet = kind === 'ReplicaSet' && metadata.namespace === applied.namespace && name.replace(/-\w+$/, '') === applied.name
   return uid === applied.uid || (isOfReplicaSet && Number(metadata.resourceVersion) > Number(applied.resourceVersion))
@@ -108,7 +111,10 @@ function belongsTo({ metadata: { uid, namespace, ownerReferences: [owner] = [] }
   return isOfReplicaSet || [uid, owner?.uid].includes(metadata.uid)
 }
 
-/** The function returns a title, the answers of `why`, the refusals, and the pods' problems and last lines. Secrets are masked in it. */
+/**
+ * Returns a function that builds a message from a title, the explanations of `why`, the Events of refused requests, and the problems and
+ * last log lines of pods. The values of Secrets are masked in the message.
+ */
 function explainer(cluster: Cluster, recorder: DiagnosticsRecorder, signal: AbortSignal) {
   async function linesOf(pod: Pod): Promise<string[]> {
     const all = containersOf(pod).filter(({ state }) => state?.terminated?.exitCode !== 0)

@@ -1,4 +1,7 @@
-/** Runs a search from start to end: it opens the clusters, tries plans within the budget, and reports its progress. */
+/**
+ * Runs a chaos search from start to end: it opens the clusters, runs plans within the time budget, and reports its progress. A try is one
+ * run of one generated plan. Side clusters are extra temporary clusters on which tries run in parallel with the main cluster.
+ */
 import { defined } from '../base/assert.js'
 import { isProven } from '../chaos/confirmation.js'
 import type { Plan } from '../chaos/plan/plan.js'
@@ -32,7 +35,7 @@ export interface SearchRequest<Settings> {
   readonly settings: Settings
   /** The seed, clients and probes of every try. */
   readonly base: Plan
-  /** The shortest duration of a try with faults of pods. */
+  /** The minimum duration of a try that injects faults into pods. */
   readonly podTryMsMin: number
   readonly signal: AbortSignal
   /** Connects to a running cluster. It is needed unless `settings.ephemeral` is set. */
@@ -40,20 +43,20 @@ export interface SearchRequest<Settings> {
   readonly onProgress: (progress: ChaosSearchProgress) => void
   /** Called when the application does not start. `isFirst` is true only for the first start of the main cluster, unless it was aborted. */
   readonly onFailedStart?: (error: unknown, isFirst: boolean) => Promise<void>
-  /** Called with each failed run that the result might not show, because the result holds only one. */
+  /** Called with each failed run that the result might not show, because the result holds only one run. */
   readonly onOtherFailure?: (run: ChaosResult) => Promise<void>
 }
 
 /** A search whose cluster is available. */
 export interface OpenSearch<Settings> {
-  /** With the defaults of a temporary cluster filled in. */
+  /** The request's settings, with the defaults for a temporary cluster filled in. */
   readonly settings: Settings
   readonly cluster: PlanCluster
   /** For work after the search, such as shrinking. The signal aborts at the budget's deadline too. */
   readonly limits: { readonly signal: AbortSignal; readonly isOutOfTime: () => boolean }
   /** The plans that run() would try. */
   plans(): Promise<SearchPlans>
-  /** `onFailure` gets the result so far when a try fails, and again when that is confirmed. */
+  /** Runs the search. `onFailure` is called with the result so far when a try fails, and again when the failure is confirmed. */
   run(
     onFailure?: (soFar: SearchResult) => Promise<void>,
   ): Promise<{ readonly run: ChaosResult; readonly summary: ChaosSearchReport['search']; readonly found: SearchResult }>
@@ -61,7 +64,7 @@ export interface OpenSearch<Settings> {
 
 type Report = (progress: Omit<ChaosSearchProgress, 'spentMs'>) => void
 
-/** Calls `use`, and stops the temporary clusters when it has ended. */
+/** Opens the search and passes it to `use`. The temporary clusters are stopped when `use` has settled. */
 export async function withSearch<Settings extends SearchSettings, T>(
   request: SearchRequest<Settings>,
   use: (search: OpenSearch<Settings>) => Promise<T>,
@@ -144,7 +147,7 @@ function withClusterDefaults<Settings extends SearchSettings>(given: Settings, o
   return { nodes: 3, replicas, apiServers, sharesThreads: replicas === 1, runtime, powerLoss, clientNode: manifests.length > 0, ...given }
 }
 
-/** The returned function turns a cluster into a job that reports its progress. Once there are several, each report names its try. */
+/** Returns a function that wraps a cluster as a job that reports its progress. Once there are several jobs, reports name their try. */
 function reportingJobs(
   scope: SearchScope,
   report: Report,
@@ -171,7 +174,8 @@ function reportingJobs(
         report({ type: 'try', message: title })
         const result = await cluster.run(plan, { mayIdle: false, onEvent, signal: ofTry?.signal })
         report({ type: 'verdict', message: [result.verdict.outcome, ...result.verdict.reasons.slice(0, 1)].join(': '), ...named() })
-        // The result holds one run. Another may replace this one if it still needs confirming, or if several tries run at once.
+        // The search's result holds only one run. This failed run may be replaced if it still needs confirming or if tries run in parallel,
+        // so it is passed on now.
         if (result.verdict.outcome === 'failed' && (!isProven(result) || (ofTry && jobs > 1))) await onOtherFailure?.(result)
         return result
       },

@@ -5,7 +5,9 @@ import { actorTypes } from '../chaos/search/fault-groups.js'
 import type { PlanCluster } from './plan-cluster.js'
 import type { SearchSettings } from './settings.js'
 
-/** A try with faults of pods lasts at least `podTryMsMin`, which leaves a slow failure time to show. */
+/**
+ * Wraps a cluster for a search. Plans with pod faults are extended to at least `podTryMsMin`, so that a slow failure has time to appear.
+ */
 export function searchable(target: PlanCluster, { faults = [], powerLoss }: SearchSettings, podTryMsMin: number): PlanCluster {
   const searchPlans = keepingFaults(target, faults)
   return {
@@ -23,8 +25,8 @@ export function searchable(target: PlanCluster, { faults = [], powerLoss }: Sear
 const actsOnActors = ({ steps }: Plan): boolean => steps.some(({ fault }) => actorTypes.includes(fault.type))
 
 /**
- * If no faults are named, later calls keep the group of faults that the first one chose. Otherwise a search whose workload has disappeared
- * would switch to faults of Troupe's own actors.
+ * Wraps `searchPlans`. If the user named no faults, later calls reuse the group of faults that the first call chose. Otherwise a search
+ * whose workload has disappeared would switch to faults of Troupe's own actors.
  */
 export function keepingFaults(cluster: Pick<PlanCluster, 'searchPlans'>, faults: readonly string[]): PlanCluster['searchPlans'] {
   let chosen = faults

@@ -9,16 +9,19 @@ export const shrinkRunsDefault = 20
 
 export const newSeed = (): string => String(randomInt(1e9))
 
-/** The plan to which steps are added if the user gives none. Its duration suits faults of pods. */
+/** The base plan if the user gives none. The search adds steps to it, and its duration is chosen for pod faults. */
 export const emptyPlan = (seed: string | number | undefined): Plan => parsePlan({ name: `random-${seed}`, seed, duration: 30_000 })
 
-/** The durations of a search's tries. Unless the user chose a duration, a try with faults of actors lasts only as long as those faults. */
+/**
+ * Sets the durations of a search's tries. Unless the user chose a duration (`isChosen`), a try with actor faults lasts only as long as its
+ * faults need.
+ */
 export const withTryDurations = (plan: Plan, isChosen: boolean): { base: Plan; podTryMsMin: number } => ({
   base: isChosen ? plan : { ...plan, durationMs: 1 },
   podTryMsMin: plan.durationMs,
 })
 
-/** Named as the flags of `troupe chaos run`. `budget` is in milliseconds, and a single run has none. */
+/** The fields are named after the flags of `troupe chaos run`. `budget` is in milliseconds, and is unset for a run that is no search. */
 export interface SearchSettings extends EphemeralOptions {
   readonly ephemeral?: boolean
   readonly budget?: number
@@ -35,8 +38,8 @@ export const runtimeOf = ({ runtime, budget, manifests = [] }: SearchSettings): 
   runtime ?? (budget && manifests.length > 0 ? 'oci' : 'sim')
 
 /**
- * Whether the search injects faults only into Troupe's actors, into those too, or into none of them, as far as the settings show. Throws
- * code 'InvalidPlan' for an unknown fault.
+ * Whether the settings make the search inject faults into Troupe's own actors: 'only' into them, 'also' into them besides pods, or 'no'
+ * actor faults. Throws code 'InvalidPlan' for an unknown fault.
  */
 export function searchesActors({ budget, ephemeral, manifests = [], faults = [] }: SearchSettings): 'only' | 'also' | 'no' {
   if (!budget) return 'no'
@@ -46,5 +49,5 @@ export function searchesActors({ budget, ephemeral, manifests = [], faults = [] 
   return isOfActors.includes(false) ? 'also' : 'only'
 }
 
-/** Whether tries may run at once. One try with faults of Troupe's actors already keeps the cores busy. */
+/** Whether tries may run in parallel. They may not with faults of Troupe's actors, because one such try already keeps the cores busy. */
 export const mayHaveJobs = (options: SearchSettings): boolean => options.ephemeral === true && searchesActors(options) === 'no'

@@ -1,4 +1,4 @@
-/** What a shard's result records for the merge. */
+/** Builds the part of a shard's result that merge.ts needs to combine the shards. */
 import type { Plan } from '../chaos/plan/plan.js'
 import type { SearchPlans } from '../chaos/search/candidate.js'
 import { namedFaults } from '../chaos/search/fault-groups.js'
@@ -13,7 +13,7 @@ import type { ChaosSearchShard } from './types.js'
 interface Searched {
   readonly base: Plan
   readonly settings: SearchSettings
-  /** Those of the manifests. */
+  /** The objects in the manifests. */
   readonly objects: readonly unknown[]
   /** The plans of the first round. Undefined if the search ended before it had them. */
   readonly offered: SearchPlans | undefined

@@ -1,4 +1,4 @@
-/** How many tries a search makes at once. */
+/** Decides how many tries a search runs in parallel. Each parallel job has its own cluster, and runs one try at a time. */
 import { freemem } from 'node:os'
 import { CodedError } from '../base/errors.js'
 import type { SideJobs } from '../chaos/search/job-pool.js'
@@ -6,15 +6,16 @@ import { JobCost, Load } from '../checks/search/load.js'
 import { readMachine } from '../hunt/drivers/machine.js'
 import { createSystemClock } from '../nodejs/system-clock.js'
 
-/** The probes and histories of all tries share one thread. */
+/** The default limit on jobs. It is low because the probes and histories of all tries share one thread. */
 const jobsMaxDefault = 8
 const jobBytesMin = 512 * 2 ** 20
-/** Of the cores' time. The rest is for bursts, such as the start of a cluster. */
+/** The share of all cores' time that the jobs may use. The rest is kept for bursts, such as the start of a cluster. */
 const busyShareMax = 0.9
 
 /**
- * Call it before the first cluster starts, so that the memory of a job can be measured. The function that it returns throws code
- * 'InvalidOption' if there is an obstacle to the jobs that the user asked for.
+ * Call this before the first cluster starts, so that the memory of a job can be measured. The returned function takes the reason, if any,
+ * why tries cannot run in parallel, and returns the settings for parallel jobs, or undefined for a single job. It throws code
+ * 'InvalidOption' if there is such a reason although the user asked for several jobs.
  */
 export function sideJobs(
   jobs: number | undefined,
@@ -28,7 +29,7 @@ export function sideJobs(
     onNotice(`Making ${jobsMax === 1 ? 'one try' : `at most ${jobsMax} tries`} at a time, because ${reason}`)
   function hasRoom(opened: number): boolean {
     const jobBytes = Math.max(jobBytesMin, (freeBefore - freemem()) / opened)
-    // The next job will cost as much as each of the others. The memory of one more stays free.
+    // Assume that the next job costs as much as the average job so far. Enough memory for one further job must stay free.
     const fitsOnAverage = (opened + 1) * cost.sample(opened) <= busyShareMax
     const fitsNow = load.takeRoom(1 - (busyShareMax * opened) / (opened + 1))
     return (opened + 2) * jobBytes <= machine.freeBytes && fitsOnAverage && fitsNow

@@ -1,13 +1,19 @@
-/** A start keeps the cores busy, and chooses ports before it listens on them. So temporary clusters start one after another. */
+/** Starts temporary clusters one at a time, because a start keeps the cores busy, and chooses its ports before it listens on them. */
 import { setTimeout } from 'node:timers/promises'
 
-/** Two starts and deployments in a row would overload the tries that run beside them. The pause is a multiple of the last start's time. */
+/**
+ * The pause between two starts: `factor` times the duration of the last start, up to `msMax`. Starts and deployments in quick succession
+ * would overload the tries that are running.
+ */
 const pause = { factor: 3, msMax: 15_000 }
 
 let queue: Promise<unknown> = Promise.resolve()
 let last = { isSide: false, pauseEndsAt: 0 }
 
-/** A search without side clusters never pauses. The signal only ends the pause. */
+/**
+ * Queues a start. It pauses first only if this start or the previous one is for a side cluster, which runs tries in parallel with the main
+ * cluster. `signal` ends the pause, but does not cancel the start.
+ */
 export function startInTurn<T>(isSide: boolean, signal: AbortSignal, start: () => Promise<T>): Promise<T> {
   const starting = queue.then(async () => {
     const pauseMs = isSide || last.isSide ? last.pauseEndsAt - performance.now() : 0

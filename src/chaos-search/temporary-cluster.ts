@@ -23,9 +23,11 @@ export interface EphemeralOptions extends DeployOptions {
   readonly runtime?: string
   readonly powerLoss?: boolean
   readonly clientNode?: boolean
-  /** Makes the start cheaper, for plans without faults of actors. */
+  /** Runs the controllers and the scheduler in shared threads, which makes the start cheaper. Use it only without faults of actors. */
   readonly sharesThreads?: boolean
-  /** Whether it runs beside a cluster with the same application, which has the machine's ports. */
+  /**
+   * Set for a side cluster, which runs the same application in parallel with the main cluster. The machine's ports belong to the latter.
+   */
   readonly isSide?: boolean
 }
 
@@ -57,7 +59,10 @@ function startCluster(options: EphemeralOptions, signal: AbortSignal): Promise<C
   })
 }
 
-/** The cluster is replaced after each run that may have changed it. `base` has the clients and probes of all plans that will run. */
+/**
+ * Returns a PlanCluster that starts a new cluster after each run that may have changed the old cluster. `base` is the plan that supplies
+ * the clients and probes of all runs.
+ */
 export function ephemeralCluster(
   options: EphemeralOptions,
   base: Plan,
@@ -95,7 +100,7 @@ export function ephemeralCluster(
     await cluster?.stop()
     cluster = undefined
   }
-  // The search may go on after a failed set-up, and must not find its remains.
+  // The search may continue after a failed set-up, so a partly set-up cluster is stopped instead of being reused.
   const start = async (): Promise<Cluster> => cluster ?? setUp().catch((error: unknown) => close().then(() => Promise.reject(error)))
   const runOn = async (running: Cluster, plan: Plan, more: PlanRunOptions): Promise<ChaosResult> => {
     const loopback = isSide && hasHostCommands(plan) ? await moveHostCommands(running, enterLoopback) : undefined

@@ -10,15 +10,15 @@ export const searchBudgetMsDefault = 120_000
 /** One line of a search's progress. */
 export interface ChaosSearchProgress {
   /**
-   * A `try` begins, has `event`s and gets a `verdict`. A `finding` is a failure that fails the search. A `notice` is anything else, such as
-   * a warning.
+   * The kind of line. 'try' begins a try, which is one run of a generated plan. 'event' reports a step of it, and 'verdict' its outcome.
+   * 'finding' is a failure that fails the search. 'notice' is anything else, such as a warning.
    */
   readonly type: 'try' | 'event' | 'verdict' | 'finding' | 'notice'
   /** The text of the line. */
   readonly message: string
   /** Milliseconds since the search began. */
   readonly spentMs: number
-  /** The number of the try. It is set where the order does not show it, such as when several run at once. */
+  /** The number of the try. It is set only if the order of the lines does not identify the try, as when tries run in parallel. */
   readonly try?: number
   /** For the type `event`: an injected fault or the start of a phase. */
   readonly event?: ChaosEvent
@@ -30,15 +30,15 @@ export interface ChaosSearchOptions {
   readonly manifests?: readonly string[] | undefined
   /** A plan without steps, which supplies the probes and clients of every try. */
   readonly plan?: PlanInput | undefined
-  /** No try starts after this time, and running ones are stopped 10 s later. Default 120,000. */
+  /** The time budget in milliseconds. No try starts after it, and running tries are stopped 10 s later. Default 120,000. */
   readonly budgetMs?: number | undefined
-  /** Default: a new one. */
+  /** The seed from which the plans are generated. Default: a random seed. */
   readonly seed?: string | undefined
   /** Fault types or groups, as for `troupe chaos search --faults`. */
   readonly faults?: readonly string[] | undefined
-  /** Default 'oci' with manifests, and otherwise 'sim'. */
+  /** The container runtime. Default 'oci' with manifests, and otherwise 'sim'. */
   readonly runtime?: 'oci' | 'process' | 'sim' | undefined
-  /** Default 3. */
+  /** The number of nodes in each temporary cluster. Default 3. */
   readonly nodes?: number | undefined
   /** Whether the search may pass although its budget ended before it had tried the faults that are most likely to find a bug. */
   readonly allowPartial?: boolean | undefined
@@ -54,7 +54,7 @@ export interface ChaosSearchOptions {
 export interface ChaosSearchShard extends ShardRecord {
   /** Digests of the seed, the plan, the manifests and the other options. */
   readonly digests: Readonly<Record<string, string>>
-  /** The plans of the first round, in all shards. A search does not pass without those that are `required`. */
+  /** The first round's plans for all shards. `isOwn` marks this shard's plans, and a search must try the `required` plans to pass. */
   readonly plans: readonly { readonly title: string; readonly required: boolean; readonly isOwn: boolean }[]
   /** The faults that `--faults` names. */
   readonly namedFaults: readonly string[]
@@ -64,13 +64,13 @@ export interface ChaosSearchShard extends ShardRecord {
 
 /** What `troupe chaos search --json` prints: the run that the reports show, without its histories, and the whole search. */
 export interface ChaosSearchReport extends ChaosResult {
-  /** The verdict and the tries. Only a search with `--shard` has `shard`, and versions up to 0.4.0 left it out. */
+  /** The verdict and the tries. `shard` is present only for a search with `--shard`, and never in reports of versions up to 0.4.0. */
   readonly search: Omit<SearchResult, 'run'> & { readonly searchMs: number; readonly shard?: ChaosSearchShard }
   /** After a failure, the smallest plan that has the same symptom. */
   readonly shrunk?: Shrunk
 }
 
-/** The result of searchChaos(). A failure is an `outcome`, and not a rejection. */
+/** The result of searchChaos(). A failure that the search finds is reported in `outcome`, and does not reject the call. */
 export interface ChaosSearchResult extends SearchResult {
   /** After a failure, the smallest plan that has the same symptom. */
   readonly shrunk?: Shrunk

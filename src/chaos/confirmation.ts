@@ -1,13 +1,16 @@
-/** What one run shows about the failure of another. */
+/** Helps to confirm a run's failure: by repeating the run, and by comparing it with a control run, which has no faults. */
 import type { ChaosResult } from './result.js'
 
-/** The symptoms of a run's failures. A cluster that runs a version before 0.3.0 reports none, so there the whole reason must repeat. */
+/**
+ * Returns the symptoms of a run's failures, by which two runs are compared. A cluster with a version before 0.3.0 reports no symptoms, so
+ * the full reasons are used instead.
+ */
 export function symptomsOf({ verdict, statements }: ChaosResult): readonly string[] {
   if (verdict.outcome !== 'failed') return []
   return statements?.flatMap(({ symptom }) => symptom ?? []) ?? verdict.reasons
 }
 
-/** An anomaly in a history is proof by itself. Other failures can come from the machine's timing, and must repeat. */
+/** Whether the failure needs no confirmation, as with an anomaly in a client's history. Other failures can be caused by timing. */
 export const isProven = ({ clients = [], contention }: ChaosResult): boolean =>
   clients.some(({ anomaly }) => anomaly) || Boolean(contention?.violations.length)
 
@@ -15,18 +18,21 @@ export const hasStarted = ({ events }: ChaosResult): boolean => events.some((eve
 
 export interface ControlProblem {
   readonly message: string
-  /** False if the run could not tell, as on an overloaded machine. Such a run confirms nothing. */
+  /** Whether the workload is really damaged. It is false if the run was inconclusive, as on an overloaded machine. */
   readonly isDamage: boolean
 }
 
-/** What a run without faults found. A workload that is already broken does not fail a run, so it is compared with the start of `first`. */
+/**
+ * Returns the problem that a control run found, if any. A run passes even if the workload was broken before it began, so the problems at
+ * the control run's start are also compared with those at the start of the run `first`.
+ */
 export function problemOf(control: ChaosResult, first: ChaosResult): ControlProblem | undefined {
   const { verdict, probes = [], preexisting = [] } = control
   const known = first.preexisting ?? []
   if (verdict.outcome === 'passed' && preexisting.length <= known.length) return undefined
   if (verdict.outcome === 'passed')
     return { message: `broken at its start: ${preexisting.find((one) => !known.includes(one))}`, isDamage: true }
-  // A probe that fails before the plan aborts the run, but so does a cancellation.
+  // A run is aborted if a probe fails before the plan, but also if it is cancelled. Only the probe's failure shows damage.
   const isUnhealthy = probes.some(
     ({ phase, looks, failures, inconclusive = 0 }) => phase === 'before' && failures > 0 && failures + inconclusive === looks,
   )

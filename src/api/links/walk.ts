@@ -1,4 +1,4 @@
-/** Walks the table of links, from an object or back to it. */
+/** Finds and resolves the links that start at an object, or that lead to it. */
 import type { ObjectName } from '../causes/explanation.js'
 import type { ApiObject } from '../meta/object.js'
 import type { Link, LinkView, ResolvedLink, Type } from './link.js'
@@ -7,7 +7,7 @@ import { resolveSite } from './resolve.js'
 import { atSite, fieldText, groupOf, keyOfType, nameOf, sitesOf, templatePaths, typeOfKey } from './sites.js'
 import { links } from './table/catalog.js'
 
-/** Resolves the links of one object. `rows` narrows the table. */
+/** Resolves the links of one object. `rows` limits which rows of the link table are checked. */
 export async function linksFrom(view: LinkView, type: Type, object: ApiObject, rows: readonly Link[] = links): Promise<ResolvedLink[]> {
   const source = nameOf(type, object)
   const found: ResolvedLink[] = []
@@ -18,9 +18,7 @@ export async function linksFrom(view: LinkView, type: Type, object: ApiObject, r
   return found
 }
 
-/**
- * The links that lead to an object, or that name it although it is missing. Owner references are found only if the view lists its kinds.
- */
+/** Returns the links that lead to `target`, including broken links if it is missing. Owner references need a view with `types()`. */
 export async function linksTo(view: LinkView, target: ObjectName): Promise<ResolvedLink[]> {
   const isTarget = (one: ObjectName): boolean =>
     keyOfType(one) === keyOfType(target) && one.namespace === target.namespace && one.name === target.name
@@ -46,7 +44,7 @@ function canLeadTo(link: Link, target: Type): boolean {
   return kinds.includes(keyOfType(target)) || (link.by === 'selector' && kinds.includes('/Pod') && templatePaths.has(keyOfType(target)))
 }
 
-/** Whether a link is broken in a way that its author would want to know. */
+/** Whether a link is broken and worth reporting. An optional link is reported only if its value looks like a typing error. */
 export const isReportable = ({ state, effect, nearest = [] }: ResolvedLink): boolean =>
   state === 'broken' && (effect !== 'optional' || nearest.some(({ isClose }) => isClose))
 
@@ -56,13 +54,19 @@ export function describeLink(link: ResolvedLink): string {
   return `${field} ${problem}${consequenceOf(link)}${nearest.length > 0 ? ` (${nearest.map(({ text }) => text).join('; ')})` : ''}`
 }
 
-/** Such as ', so its pods cannot start'. Empty unless this occurrence blocks, or has the fixed effect of its row in the table. */
+/**
+ * Returns the consequence as a clause, such as ', so its pods cannot start'. It is empty unless this occurrence blocks, or has the constant
+ * effect that its row in the link table declares.
+ */
 export const consequenceOf = ({ link, effect }: ResolvedLink): string =>
   link.consequence && (effect === 'blocks' || link.effect === effect) ? `, so ${link.consequence}` : ''
 
 export const typeOf = ({ apiVersion, kind }: Pick<ApiObject, 'apiVersion' | 'kind'>): Type => ({ group: groupOf(apiVersion), kind })
 
-/** A view of a fixed set of objects. Of two with the same name, the later counts. Where `isKnown` is false, links are `unknown`. */
+/**
+ * Returns a view of a fixed set of objects, in which a later object replaces an earlier object of the same name. For a kind that `isKnown`
+ * rejects, a link to a missing object has the state 'unknown' instead of 'broken'.
+ */
 export function viewOf(objects: Iterable<ApiObject>, isKnown: (type: Type) => boolean = () => true): LinkView {
   const byType = new Map<string, Map<string, ApiObject>>()
   for (const object of objects) {

@@ -15,14 +15,17 @@ interface CertificateUser {
   readonly extra: Record<string, string[]>
 }
 
-/** Adds the group system:authenticated, unless the user is system:anonymous, or already has it or system:unauthenticated. */
+/** Adds the group system:authenticated, unless the user is system:anonymous or is already in that group or in system:unauthenticated. */
 export function authenticated<User extends { readonly name: string; readonly groups: readonly string[] }>(user: User): User {
   const { name, groups } = user
   if (name === anonymousName || groups.includes(authenticatedGroup) || groups.includes(unauthenticatedGroup)) return user
   return { ...user, groups: [...groups, authenticatedGroup] }
 }
 
-/** The user of a trusted client certificate. Undefined if it has no common name, or if its uid is read and is empty or repeated. */
+/**
+ * Returns the user of a trusted client certificate. It returns undefined if the certificate has no common name or, with `readsUid`, if it
+ * has an empty uid or several uids.
+ */
 export function userOfSubject(
   certificate: SubjectIdentity & { readonly fingerprint: string },
   readsUid: boolean,

@@ -1,11 +1,11 @@
 /**
- * An interest names the part of a collection that an informer needs, such as the pods that any Service selects. Unlike a label selector,
- * it can have alternatives. The informer applies it, and the API server applies it first to save sending the other objects.
+ * An interest describes the part of a collection that an informer needs, such as the pods that any Service selects. Unlike a label
+ * selector, it can have alternatives. The informer filters by it, and the API server does so too, to avoid sending the other objects.
  */
 import { getOwn } from '../../base/records.js'
 import type { ObjectMeta } from '../types/meta-v1.js'
 
-/** Includes the objects that meet all of its fields. Without fields it includes every object. */
+/** One alternative of an interest. It includes the objects that match all of its fields, so an empty term includes every object. */
 export interface InterestTerm {
   readonly namespace?: string | undefined
   /** The kind of the object's controller, or '' for an object without one. */
@@ -38,7 +38,10 @@ function implies(term: InterestTerm, { namespace, controller, labels, finalizers
   return finalizers?.every((one) => term.finalizers?.includes(one)) ?? true
 }
 
-/** An interest that includes all of `terms`. If they are too many, it is widened to whole namespaces, and then to all namespaces. */
+/**
+ * Returns an interest that includes all of `terms`. If it would exceed the length limit, it is widened: first the labels are dropped, then
+ * the namespaces, and finally all fields.
+ */
 export function interestIn(terms: readonly InterestTerm[]): Interest {
   const inNamespaces = terms.map(({ labels: _, ...rest }) => rest)
   const anywhere = inNamespaces.map(({ namespace: _, ...rest }) => rest)

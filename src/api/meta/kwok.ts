@@ -7,5 +7,5 @@ interface Annotated {
   readonly metadata: { readonly annotations?: Readonly<Record<string, string>> | undefined }
 }
 
-/** The same selector as in kwok's own manifests. */
+/** Whether the node asks to be simulated. This is the same test as the selector in kwok's own manifests. */
 export const isKwokNode = (node: Annotated | undefined): boolean => node?.metadata.annotations?.[kwokAnnotation] === 'fake'

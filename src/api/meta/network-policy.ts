@@ -1,10 +1,10 @@
-/** Reads a NetworkPolicy in the same way for the proxy, which enforces it, and for the links that explain it. */
+/** Reads NetworkPolicies. The proxy, which enforces them, and `troupe why`, which explains them, share this code so that they agree. */
 import type { ContainerPort, Pod } from '../types/core-v1.js'
 import type { NetworkPolicy, NetworkPolicyPeer, NetworkPolicyPort } from '../types/networking-v1.js'
 
 export type PolicyType = 'Ingress' | 'Egress'
 
-/** An empty list matches everything. */
+/** An ingress or egress rule. An empty list of peers or ports matches everything. */
 export interface PolicyRule {
   readonly peers: readonly NetworkPolicyPeer[]
   readonly ports: readonly NetworkPolicyPort[]
@@ -22,6 +22,6 @@ export const rulesOf = ({ spec }: NetworkPolicy, type: PolicyType): PolicyRule[]
 export const declaredPorts = ({ spec }: Pod): ContainerPort[] =>
   [...(spec?.containers ?? []), ...(spec?.initContainers ?? [])].flatMap(({ ports }) => ports ?? [])
 
-/** The numbers for which a policy's named port stands in a destination pod. */
+/** Resolves a policy's named port to the port numbers that it has in a destination pod. */
 export const numbersOfPort = (pod: Pod, name: string, protocol: string): number[] =>
   declaredPorts(pod).flatMap((port) => (port.name === name && (port.protocol ?? 'TCP') === protocol ? port.containerPort : []))

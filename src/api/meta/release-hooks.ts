@@ -2,7 +2,7 @@
 
 export const hookAnnotations: readonly string[] = ['helm.sh/hook', 'argocd.argoproj.io/hook']
 
-/** Reports whether the object is a hook of Helm or Argo CD. An empty annotation names no event, and does not count. */
+/** Reports whether the object is a hook of Helm or Argo CD. An empty annotation does not count, because it names no hook event. */
 export const isHook = ({
   metadata,
 }: {

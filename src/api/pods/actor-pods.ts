@@ -1,8 +1,9 @@
 /**
- * The pods in kube-system that stand for Troupe's own actors. The system add-on reports their status, and no kubelet runs them.
+ * Recognizes the pods in kube-system that represent Troupe's own actors. The system add-on reports their status, and no kubelet runs them.
  *
- * They are known by their image, so a workload that is given a real image becomes an ordinary one. Labels and annotations play no part.
- * apiserver/actor-pods/admission.ts refuses any other pod with such an image, and any change to that image.
+ * Such a pod has the image troupe.local/actors/SUBJECT, where the subject names the actor or actors that it represents. Only the image
+ * counts, so a workload that is given a real image becomes an ordinary workload. apiserver/actor-pods/admission.ts refuses any other pod
+ * with such an image, and any change to that image.
  */
 import type { KubeObject } from '../meta/object.js'
 import type { PodSpec } from '../types/core-v1.js'
@@ -36,16 +37,16 @@ function subjectIn({ metadata }: Namespaced, spec: PodSpec | undefined): string 
   return spec?.containers?.find(({ image }) => isActorImage(image))?.image?.slice(imagePrefix.length)
 }
 
-/** Undefined for an ordinary pod. */
+/** Returns the subject in the pod's image, or undefined for an ordinary pod. */
 export const subjectOfPod = (pod: Namespaced): string | undefined => subjectIn(pod, pod.spec as PodSpec | undefined)
 
-/** Undefined for an ordinary workload. */
+/** Returns the subject in the image of the workload's template, or undefined for an ordinary workload. */
 export const subjectOfWorkload = (workload: Namespaced): string | undefined =>
   subjectIn(workload, (workload.spec as { template?: { spec?: PodSpec } } | undefined)?.template?.spec)
 
 export const isActorPod = (pod: Namespaced): boolean => subjectOfPod(pod) !== undefined
 
-/** Whether the object is such a pod, or a workload that makes them. */
+/** Whether the object is a pod that represents an actor, or a workload that creates such pods. */
 export const standsForActor = (object: Namespaced): boolean => (subjectOfPod(object) ?? subjectOfWorkload(object)) !== undefined
 
 /** The subject of the add-on's own Deployment or DaemonSet. Undefined for a copy under another name. */

@@ -7,7 +7,7 @@ export function wantsClusterDns({ spec }: Pod): boolean {
   return policy === 'ClusterFirstWithHostNet' || (policy === 'ClusterFirst' && !spec?.hostNetwork)
 }
 
-/** The cluster's DNS is an actor, but policies select it by the labels and port names that CoreDNS has elsewhere. */
+/** Returns a pod that represents the DNS actor, with the labels and port names of CoreDNS, so that NetworkPolicies can select it. */
 export function dnsPod(podIP: string): Pod {
   const ports = [
     { name: 'dns', protocol: 'UDP', containerPort: 53 },

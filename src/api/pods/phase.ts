@@ -4,7 +4,7 @@ type TerminalPhase = 'Succeeded' | 'Failed'
 
 export const isTerminalPhase = (phase: unknown): phase is TerminalPhase => phase === 'Succeeded' || phase === 'Failed'
 
-/** A typed pod, or one read without its type. */
+/** Accepts both a Pod and an untyped API object. */
 interface PodLike {
   readonly metadata: object
   readonly status?: { readonly phase?: string | undefined } | undefined

@@ -21,12 +21,12 @@ interface TotalOptions<T> {
   readonly list: 'requests' | 'limits'
   readonly arithmetic: Arithmetic<T>
   /**
-   * Counts a resize as the largest of the desired, allocated and actual amounts, unless the desired one is infeasible. 'running' covers
-   * the containers and sidecars that report their actual resources. 'all' covers every container and the pod-level resources.
-   * Default: only the spec counts.
+   * How a resize in progress is counted: as the largest of the desired, allocated and actual amounts, leaving out the desired amount if it
+   * is infeasible. 'running' applies this to the containers and sidecars that report their actual resources, and 'all' to every container
+   * and to the pod-level resources. Default: only the spec counts.
    */
   readonly resizes?: { readonly of: 'running' | 'all'; readonly status: PodStatus | undefined }
-  /** The amounts that count where a container has none. */
+  /** Returns default amounts for the resources that a container does not specify. */
   readonly defaultsOf?: ((container: Container) => ResourceList | undefined) | undefined
 }
 

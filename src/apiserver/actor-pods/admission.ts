@@ -1,4 +1,4 @@
-/** ActorPods refuses look-alikes of the pods that stand for actors, so that every other component can trust their image. */
+/** The admission plugin ActorPods refuses forged pods with an actor's image (api/pods/actor-pods.ts), so that components can trust it. */
 import type { KubeObject } from '../../api/meta/object.js'
 import { controllerOf } from '../../api/meta/owner-references.js'
 import { actorNamespace, eachProxy, imageOfSubject, subjectOfOwnWorkload, subjectOfPod } from '../../api/pods/actor-pods.js'
@@ -14,7 +14,7 @@ export const actorPodsAdmission: AdmissionPlugin = {
   resources: ['pods'],
   validate(attributes, { lookup }) {
     const { kind, namespace, subresource, object, old } = attributes
-    // The object of a binding or an eviction is of another kind.
+    // Skip bindings and evictions, which are requests to `pods` whose object is not a Pod.
     if (namespace !== actorNamespace || kind.group !== '' || object?.kind !== 'Pod') return
     const subject = subjectOfPod(object)
     if (old && subjectOfPod(old) !== subject)

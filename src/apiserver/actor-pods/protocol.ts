@@ -4,12 +4,12 @@ import type { KubeletApiProtocol } from '../../kubelet-api/protocol.js'
 
 export interface ActorPodsProtocol extends Protocol {
   calls: {
-    /** Kills the actors of this subject. Their pods are not Ready from the response until the actors run again. */
+    /** Kills the actors that `subject` names, so that they restart. Their pods are not Ready from the response until they run again. */
     restart: { params: { readonly subject: string }; result: Record<string, never> }
   }
   casts: Record<never, never>
   streams: {
-    /** As a kubelet's, with the pod's actor as `container`. */
+    /** Streams an actor's log. It has the form of the kubelet's `logs` stream, with the actor's name as `container`. */
     logs: KubeletApiProtocol['streams']['logs']
   }
 }

@@ -1,8 +1,8 @@
 /**
  * Restarts an actor when an administrator deletes or evicts its pod, or changes its workload's template.
  *
- * Only the API server knows who asked, so the decision is made here, once the write is in the store. What controllers do as a result
- * restarts nothing: they would otherwise lend an administrator's power to anyone who can edit a workload or taint a node.
+ * The decision is made here, after the write is stored, because only the API server knows who sent the request. A write by a controller
+ * never restarts an actor. Otherwise anyone who can edit a workload or taint a node could restart actors through the controllers.
  */
 import type { KubeObject } from '../../api/meta/object.js'
 import { actorNamespace, actorOfPod, subjectOfOwnWorkload } from '../../api/pods/actor-pods.js'
@@ -26,7 +26,7 @@ interface Parts {
 }
 
 interface Effect {
-  /** The subject whose actors the write asks to restart. */
+  /** The subject (see api/pods/actor-pods.ts) whose actors should be restarted because of the write. */
   readonly restarts?: string | undefined
   readonly warning?: string | undefined
 }
@@ -47,7 +47,10 @@ export function withActorRestarts(next: Committer, parts: Parts): Committer {
   }
 }
 
-/** Whether a user sent the request directly. A chaos run uses an administrator's credentials, even for the plan of a user with fewer rights. */
+/**
+ * Whether a user sent the request directly. Requests of chaos runs do not count, because a run uses an administrator's credentials even if
+ * its plan came from a user with fewer rights.
+ */
 const isUsersOwn = (call: ApiCall): boolean =>
   !isInternal(call) && (!call.sender || actsForUser(call.sender)) && call.headers['user-agent'] !== chaosUserAgent
 
@@ -57,7 +60,7 @@ const beginsDeletion = (old: KubeObject, object: KubeObject | undefined): boolea
 function effectOf({ kind, object }: Change, old: KubeObject, lookup: Lookup): Effect {
   if (kind.group === 'apps') return effectOnWorkload(kind.kind, old, object)
   if (kind.group !== '' || kind.kind !== 'Pod' || !beginsDeletion(old, object)) return {}
-  // Clearing away the pods of a deleted node is no request for a restart.
+  // If the pod's node no longer exists, the deletion is only a clean-up and restarts nothing.
   const hasNode = lookup.get({ group: '', resource: 'nodes' }, '', (old as Pod).spec?.nodeName ?? '') !== undefined
   return hasNode ? { restarts: actorOfPod(old) } : {}
 }
@@ -83,7 +86,7 @@ function effectOnWorkload(kind: string, old: KubeObject, object: KubeObject | un
   }
 }
 
-/** The write has succeeded, so a failure can only be a warning. */
+/** Restarts the actors if the user is an administrator. The write has already succeeded, so any failure is reported as a warning. */
 async function restart({ context, authorize }: Parts, { user, warnings }: ApiCall, subject: string): Promise<void> {
   try {
     const isAdministrator = await retryWhenResolved(() => authorize({ user, verb: '*', group: '*', resource: '*' }))

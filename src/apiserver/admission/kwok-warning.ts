@@ -1,4 +1,4 @@
-/** For clusters that do not run the Nodes with kwok's annotation. They are accepted, because kwok itself may run them. */
+/** Warns about a Node with kwok's annotation in a cluster that cannot simulate it. The Node is accepted, as kwok itself may run it. */
 import { isKwokNode, kwokAnnotation } from '../../api/meta/kwok.js'
 import type { AdmissionPlugin } from './plugin.js'
 

@@ -1,4 +1,7 @@
-/** The requests of Troupe's components that were refused, or hit by an API fault. Most leave no trace in any object. */
+/**
+ * Records the setbacks of Troupe's components for `troupe why`: requests that were refused, or that an injected API fault has hit. Most of
+ * them leave no trace in any object.
+ */
 
 import type { Refusal } from '../../api/causes/blockers/inquiry.js'
 import type { ObjectName } from '../../api/causes/explanation.js'
@@ -19,7 +22,7 @@ interface Hit extends ObjectName {
 }
 
 const entriesMax = 1000
-/** A conflict, a missing object and an overloaded server are part of normal work. */
+/** The status codes that are recorded as refusals. Others, such as 404, 409 and 429, are part of a controller's normal work. */
 const lastingCodes = [400, 403, 422, 500]
 
 export class Setbacks {
@@ -55,7 +58,10 @@ export class Setbacks {
     return this.#refusals.get(keyOf(actor, object))
   }
 
-  /** The faults may have been healed since. For a role such as `proxy`, these are the hits on all of its actors. */
+  /**
+   * Returns the fault hits on requests that `work` needs for `object`, including hits of faults that have been healed since. If the work's
+   * component is a role such as `proxy`, the hits on all actors of that role are returned.
+   */
   hitsOn({ component, kinds }: Work, object: ObjectName): NonNullable<Work['hits']> {
     const concerns = ({ kind, namespace, name }: Hit): boolean =>
       (!namespace || !object.namespace || namespace === object.namespace) &&

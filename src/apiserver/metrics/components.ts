@@ -1,7 +1,7 @@
 /**
  * Serves the metrics and health checks of the scheduler, the controllers, the proxies, DNS and the store, which have no listeners of their
- * own. A request comes from a metrics port of the pod network (node/network/drivers/), or through a proxy subresource. One from
- * a port never reaches the API, and does not count in the API server's own metrics.
+ * own. A request arrives at a metrics port of the pod network (node/network/drivers/), or through a proxy subresource. A request to a
+ * metrics port never reaches the Kubernetes API, and is not counted in the API server's own metrics.
  */
 import { serviceUnavailable } from '../../api/meta/status.js'
 import { messageOf } from '../../base/errors.js'
@@ -92,7 +92,10 @@ export class Components {
     return whole(404, 'text/plain; charset=utf-8', '404 page not found\n')
   }
 
-  /** The scheduler's own series and the controllers' queues, for the API server's /metrics. Those that do not respond are left out. */
+  /**
+   * Returns the scheduler's metrics and the controllers' work queue metrics, which the API server adds to its own /metrics. A component
+   * that does not respond is left out.
+   */
   async schedulerAndQueues(): Promise<MetricsSnapshot> {
     const series = (component: Component, prefix: string): Promise<MetricsSnapshot> =>
       this.#metrics(componentTarget(component, '')).then(
@@ -130,7 +133,7 @@ export class Components {
     if (leader === 0) throw new Error('RAFT NO LEADER')
   }
 
-  /** In etcd's format. */
+  /** Serves a store replica's /health in etcd's format. */
   #storeHealth({ actor }: ComponentTarget): Promise<HttpResponse> {
     return this.#checkLeader(actor).then(
       () => whole(200, 'application/json', JSON.stringify({ health: 'true', reason: '' })),

@@ -27,9 +27,9 @@ export const healthPaths = /^\/(healthz|livez|readyz)(\/|$)/
 
 /** An Attempt, with the parts that only the pipeline uses. */
 interface HandlingAttempt extends Attempt {
-  /** The time that the earlier attempt has taken from the request's deadline. */
+  /** The time that the first attempt took, which is subtracted from the request's deadline. It is 0 in the first attempt. */
   readonly spentMs: number
-  /** The attempt has returned a refusal instead of throwing it. */
+  /** Set if the attempt's response is a refusal that was returned instead of thrown, such as a plain 404 or a denied access review. */
   isRefused: boolean
   /** Kept for the next attempt, because a body can be read only once. */
   body: Uint8Array | undefined
@@ -47,7 +47,7 @@ export async function handle(options: PipelineOptions, request: RequestContext):
   const next = (): HandlingAttempt => ({ ...first, spentMs: context.clock.monotonic() - started })
   const isOutdated = async (refusal?: ApiError): Promise<boolean> => {
     if (first.isFinal) return false
-    // The kind was resolved before the handler caught up, and its CRD may have changed since.
+    // The cache caught up during the attempt, but after the kind was resolved. So retry only if the kind's CRD has changed since.
     if (first.isCaughtUp) return kindNow() !== kind
     return withDeadline(options, request, next(), () => mayBeOutdated(lookup, decidedAt, refusal))
   }
@@ -87,7 +87,7 @@ async function attemptRequest(options: PipelineOptions, request: RequestContext,
     return finish(pageNotFound, jsonEncoding(options), request, noWarnings)
   }
   if (target.type === 'path') {
-    // Of the paths, only discovery depends on the cache, and it catches up first.
+    // A non-resource path is never retried. Only discovery depends on the watch cache, and it waits for the cache to catch up first.
     attempt.isFinal = true
     const work = async () => {
       await catchUpForDiscovery(options, path)

@@ -1,4 +1,4 @@
-/** What the authorizer gets to know of a request. */
+/** Builds the attributes of a request that the authorizer checks. */
 import type { Attributes } from '../authz/authorizer.js'
 import type { User } from './request.js'
 import type { RequestInfo } from './router.js'

@@ -23,11 +23,11 @@ interface Request {
 }
 
 const groupsMax = 100
-/** More than a report shows, so that the values of Secrets can be masked before the text is cut. */
+/** This is longer than what a report shows, so that the values of Secrets can be masked before the report cuts the text. */
 const textLengthMax = 8_000
 /** A missing object, a conflict, an expired version and throttling are part of a client's normal work. */
 const refusalCodes = [400, 401, 403, 405, 406, 413, 415, 422]
-/** An error can quote the request's body. */
+/** Error messages about these resources are withheld, because an error can quote the request's body. */
 const confidentialResources = ['secrets', 'tokenreviews']
 const withheld = '(the message is not shown, because it could quote a secret)'
 
@@ -75,7 +75,10 @@ export class RecentFailures {
   }
 }
 
-/** Troupe's components are refused in normal work, as in a terminating namespace. They record an Event if it matters. */
+/**
+ * Whether the error is part of normal work, and so is not recorded. That includes most refusals of Troupe's own components, as in a
+ * terminating namespace, because a component records an Event if a refusal matters. A denial by a webhook or a policy is never routine.
+ */
 function isRoutine(error: ApiError, sender: Sender | undefined): boolean {
   if (error instanceof Denial || error instanceof PolicyDenial) return false
   const isComponent = sender !== undefined && !actsForUser(sender)
@@ -85,7 +88,7 @@ function isRoutine(error: ApiError, sender: Sender | undefined): boolean {
 const resourceOf = ({ type, path, group, resource, subresource }: RequestInfo): string =>
   type === 'path' ? path : `${resource}${group && `.${group}`}${subresource && `/${subresource}`}`
 
-/** What refused the request, without any of the request's values. */
+/** Names the cause of a refusal without quoting any value from the request. */
 function causeOf(error: ApiError): string {
   if (error instanceof ForbiddenRequest) return 'not authorized'
   if (error instanceof Denial) return `denied by webhook "${error.webhook}"`

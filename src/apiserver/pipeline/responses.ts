@@ -115,6 +115,6 @@ export function logBug({ log }: Context, { method, url }: HttpRequest, error: un
   log.error('a request failed', { method, url, error: messageOf(error), stack, ...bugFieldOf(error) })
 }
 
-/** An unauthenticated client gets one request per HTTP/2 connection. */
+/** Whether a 401 response closes the connection, which limits an unauthenticated client to one request per HTTP/2 connection. */
 export const closesConnection = ({ gates }: Registry, { isHttp2 }: HttpRequest): boolean =>
   isHttp2 === true && isGateOn('UnauthenticatedHTTP2DOSMitigation', gates)

@@ -14,7 +14,7 @@ import { retryWhenResolved } from '../authz/pending-decision.js'
 import type { Lookup } from '../watch-cache/lookup.js'
 import type { HandlerResult } from './request.js'
 
-/** These errors report the server's condition or an expired version. They are no decision about the request. */
+/** These codes report an expired version or an unavailable server. They are not refusals, so they never cause a second attempt. */
 const undecidedCodes: readonly number[] = [410, 503, 504]
 
 export const isRefusal = (error: unknown): error is ApiError =>
@@ -29,7 +29,10 @@ export function isDenial(review: HandlerResult): boolean {
 
 const inGroup = (group: string, ...resources: string[]): GroupResource[] => resources.map((resource) => ({ group, resource }))
 
-/** A webhook's denial or a 500 is retried only if one of these has changed. They configure webhooks, or hold Service IPs and node ports. */
+/**
+ * A webhook's denial or a 500 is retried only if one of these resources has changed. They configure webhooks, or hold Service IPs and node
+ * ports.
+ */
 const behindCostlyRefusals: readonly GroupResource[] = [
   ...inGroup('admissionregistration.k8s.io', 'mutatingwebhookconfigurations', 'validatingwebhookconfigurations'),
   ...inGroup('apiextensions.k8s.io', 'customresourcedefinitions'),
@@ -39,8 +42,8 @@ const behindCostlyRefusals: readonly GroupResource[] = [
 ]
 
 /**
- * Catches up, and returns whether a refusal that was decided at revision `decidedAt` may be outdated. Throws 503 or 504 if the cache cannot
- * catch up, because a client retries those and gives up on the refusal.
+ * Waits for the cache to catch up, and returns whether a refusal that was decided at revision `decidedAt` may be outdated. Throws 503 or
+ * 504 if the cache cannot catch up, because a client retries after those codes but would take the refusal as final.
  */
 export async function mayBeOutdated(lookup: Lookup, decidedAt: number, refusal?: ApiError): Promise<boolean> {
   await lookup.refresh().catch((error: unknown) => {
@@ -54,7 +57,10 @@ export async function mayBeOutdated(lookup: Lookup, decidedAt: number, refusal?:
   return lookup.revision !== decidedAt
 }
 
-/** Runs a step that begins with an authorization, and again if a stale cache may have denied it. It stays synchronous if it can. */
+/**
+ * Runs a step that begins with an authorization check, and runs it again if a stale cache may have caused a denial. It returns a promise
+ * only if it has to wait.
+ */
 export function withCurrentPolicy<T>(lookup: Lookup, step: () => T): T | Promise<Awaited<T>> {
   const decidedAt = lookup.revision
   const again = async (error: unknown): Promise<Awaited<T>> => {
@@ -72,7 +78,10 @@ export function withCurrentPolicy<T>(lookup: Lookup, step: () => T): T | Promise
 /** Discovery must work while the store is down, so it waits at most this long for the watch cache. */
 const discoveryWaitMs = 5_000
 
-/** A client refuses a kind that discovery lacks, so the documents that list CRDs and APIServices wait for the cache like any read. */
+/**
+ * Waits for the cache before serving a discovery or OpenAPI document that lists CRDs or APIServices. A stale document would make a client
+ * refuse a kind that has just been created.
+ */
 export function catchUpForDiscovery(
   { lookup, registry, context }: { readonly lookup: Lookup; readonly registry: Registry; readonly context: Context },
   path: string,

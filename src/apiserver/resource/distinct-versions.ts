@@ -1,8 +1,10 @@
 /**
- * A client resumes a watch from the resourceVersion of its last event, so two objects of one resource must never share one. All of the
- * API server's writes pass through this client, which gives each key of a transaction its own revision. The transaction stays atomic.
+ * A client resumes a watch from the resourceVersion of its last event, so two objects of one resource must never share a resourceVersion.
+ * All of the API server's writes pass through this store client, which gives each key of a transaction its own revision. The transaction
+ * stays atomic.
  *
- * An external etcd cannot do that, and neither do old data or writes through the etcd API. watch.ts handles the revisions that they share.
+ * Revisions can still be shared with an external etcd, in data from older versions, and after writes through the etcd API. watch.ts handles
+ * those cases.
  */
 import type { StoreClient } from '../../store/client.js'
 import type { Operation } from '../../store/protocol.js'

@@ -23,7 +23,10 @@ const statusOpening = ',"status":'
 const decoder = new TextDecoder()
 const encoder = new TextEncoder()
 
-/** Resolves with undefined for anything irregular, such as a conflict, which is left to the usual path. */
+/**
+ * Stores a status write by the shortcut. Resolves with undefined in any unusual case, such as a conflict, and the caller then uses the
+ * normal write path.
+ */
 export async function writeOwnStatus(scope: RequestScope, call: ApiCall, target: ResourceTarget): Promise<HandlerResult | undefined> {
   const { kind, namespace, name } = target
   if (kind.versions || !plurals.includes(kind.plural)) return undefined
@@ -48,11 +51,11 @@ function requestedStatus(call: ApiCall, { kind, verb }: ResourceTarget, old: Kub
   const { metadata, status } = parseExact(decoder.decode(call.body)) as Partial<KubeObject>
   if (!metadata || metadata.uid !== old.metadata.uid) return undefined
   if (isKubeletPatch) return (applyStrategicMerge({ status: old.status }, { status }, kind.schema) as KubeObject).status
-  // A Deployment's status update can also set its revision annotation.
+  // An update that changes annotations is left to the normal path. A Deployment's status update can set its revision annotation.
   const isCurrent = metadata.resourceVersion === old.metadata.resourceVersion
   return isCurrent && equalJson(metadata.annotations, old.metadata.annotations) ? status : undefined
 }
 
-/** In these kinds the status is the last field, and contains no other object of that name. */
+/** Replaces the status in an object's JSON text. This relies on `status` being the last field, with no nested object named `status`. */
 const withStatus = (text: string, status: unknown): string =>
   `${text.slice(0, text.lastIndexOf(`${statusOpening}{`))}${statusOpening}${exactJson(status)}}`

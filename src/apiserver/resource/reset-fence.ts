@@ -1,8 +1,10 @@
 /**
- * Keeps a write whose sender has given up or crashed from being applied after a reset. Such a write can still be on its way to the
- * store's log, where the reset cannot see it. So a reset first writes the fence key, and each transaction of an API server requires
- * that key to be unchanged. A sender that still waits learns the key's new revision, and sends the transaction again. The reset waits
- * for those senders (write-gate.ts).
+ * Keeps a write whose sender has given up or crashed from being applied after a cluster reset. Such a write can still be on its way to the
+ * store's log, where the reset cannot see it.
+ *
+ * A reset therefore first writes the fence key, and each transaction of an API server requires that key to be unchanged. If that comparison
+ * fails and the sender is still waiting, the sender reads the key's new revision and sends the transaction again. The reset waits for those
+ * senders (write-gate.ts).
  */
 import { resetFenceKey } from '../../kernel/resets.js'
 import type { StoreClient } from '../../store/client.js'

@@ -11,7 +11,7 @@ export const protobuf = 'application/vnd.kubernetes.protobuf'
 const encoder = new TextEncoder()
 const decoder = new TextDecoder()
 
-/** Its methods throw if a request fails. */
+/** Sends the requests for one sample. Except for tryCreate(), its methods reject if the response is an error. */
 export class SampleClient {
   readonly #server: ScratchServer
   readonly #kind: Kind

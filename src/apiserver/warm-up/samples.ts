@@ -31,7 +31,7 @@ const openAPIV3Schema = objectOf({
   status: objectOf({ conditions: { type: 'array', items: condition } }),
 })
 
-/** The samples need these three objects. */
+/** The warm-up creates this namespace, and the ServiceAccount and CRD below, before the samples that need them. */
 export const namespace: KubeObject = { apiVersion: 'v1', kind: 'Namespace', metadata: { name: metadata.namespace } }
 export const serviceAccount: KubeObject = { apiVersion: 'v1', kind: 'ServiceAccount', metadata: { ...metadata, name: 'default' } }
 export const definition: KubeObject = {

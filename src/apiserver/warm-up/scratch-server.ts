@@ -41,7 +41,7 @@ function unavailable(): never {
   throw new Error('The scratch server cannot reach anything outside itself')
 }
 
-/** Yields between the stages of the start. The server stops when `signal` is aborted. */
+/** Starts the server. It yields between stages, so that the caller can pause for real requests. Aborting `signal` stops the server. */
 export async function* startScratchServer(parts: ScratchParts, signal: AbortSignal): AsyncGenerator<void, ScratchServer> {
   const { crypto, compression } = parts
   const failures: unknown[] = []
@@ -78,7 +78,8 @@ export async function* startScratchServer(parts: ScratchParts, signal: AbortSign
 function scratchContext(signal: AbortSignal, crash: (error: unknown) => void): Context {
   const ignore = (): void => {}
   const inert = () => ({ cancel: ignore })
-  // No timer fires, so the server works only on requests. The times look like real ones, because V8 specializes code by the type of number.
+  // No timer ever fires, so the server works only when it gets a request. The clock returns realistic values, because V8 optimizes code
+  // separately for small integers and for floating-point numbers.
   let elapsedMs = 0
   const clock: Clock = { now: () => 1.7e12 + Math.floor(elapsedMs), monotonic: () => (elapsedMs += 0.1), after: inert, every: inert }
   const random = createRandom('warm-up')

@@ -1,6 +1,6 @@
 /**
- * The part of the store that the scratch server uses: transactions that compare modRevisions, and one watch of all keys. The real store's
- * keyspace belongs to another actor, whose code the API server does not load.
+ * A minimal in-memory store for the scratch server. It supports transactions that compare modRevisions, and one watch of all keys. The real
+ * store's code is not reused, because it belongs to another actor and the API server does not load it.
  */
 import { assert } from '../../base/assert.js'
 import type { StoreClient } from '../../store/client.js'

@@ -1,6 +1,7 @@
 /**
- * Does the one-time work of first requests while the API server is idle: it builds schemas, compiles the rules of CRDs, and makes V8 compile
- * the request path. Nobody can observe it, because its requests go to a scratch server, and it only reads the real server's registry.
+ * Does the one-time work of first requests while the API server is idle: it builds schemas, compiles the rules of CRDs, and makes V8
+ * compile the request path. Clients cannot observe the warm-up, because its requests go to a private scratch server (scratch-server.ts),
+ * and it only reads the real server's registry.
  */
 import { decodeObject } from '../../api/codec/body.js'
 import type { Kind } from '../../api/kind.js'
@@ -14,7 +15,7 @@ import { type ScratchParts, startScratchServer } from './scratch-server.js'
 
 /** The encoding of each round. Repetition lets V8 optimize the busiest functions, but more rounds gain little for their CPU time. */
 const rounds = [json, protobuf, json]
-/** Compiled rules take memory, and a cluster with hundreds of CRDs uses few of them. */
+/** Only this many custom kinds are prepared, because compiled rules take memory and a cluster with hundreds of CRDs uses few of them. */
 const customKindsMax = 50
 const definitions = { group: 'apiextensions.k8s.io', resource: 'customresourcedefinitions' }
 
@@ -32,7 +33,7 @@ export async function warmUp(options: WarmUpOptions): Promise<void> {
   async function* steps(): AsyncGenerator<unknown> {
     for await (const step of scratchRequests(options)) {
       yield step
-      // A test is likely to use a new CRD next.
+      // New CRDs are prepared between the steps, because a test that has just created a CRD is likely to use it next.
       yield* custom.prepareNew()
     }
   }
@@ -83,7 +84,7 @@ class CustomKinds {
   async *prepareNew(): AsyncGenerator<unknown> {
     for (let kind = this.#next(); kind; kind = this.#next()) {
       this.#prepared.add(kind)
-      // The first decoding and the first defaulting each search the whole schema.
+      // The first decoding and the first defaulting of a kind each scan its whole schema, so both are done in advance.
       const { object } = decodeObject(emptyObjectOf(kind), { gvk: kind, schema: kind.schema }, this.#registry, 'Ignore')
       yield
       yield kind.strategy.applyDefaults?.(object)

@@ -1,4 +1,4 @@
-/** Contests for what the cluster hands out only once. */
+/** Contests (see contention.ts) for things that the cluster must allocate only once, such as a node port or a pod's binding. */
 
 import type { ApiInput } from '../../checks/invariants/models/api-operations.js'
 import type { Client } from '../../client/client.js'
@@ -15,7 +15,7 @@ const newPod = (name: string): ApiInput => ({ type: 'create', name, value: '', f
 
 const bindings: Contest = {
   name: 'pod bindings',
-  // A pod is collected when its node has been absent for 40 s.
+  // The pods are bound to nodes that do not exist, so the pod garbage collector deletes them after 40 s.
   kind: { ...podNode, mayBeCollected: true },
   rules: { hasOtherWriters: true },
   async begin(round) {
@@ -31,7 +31,7 @@ const evictions: Contest = {
   name: 'evictions',
   kind: podNode,
   rules: { hasOtherWriters: true, availableMin },
-  // A budget forgets an eviction whose timestamp is two minutes old.
+  // The disruption controller forgets an eviction whose timestamp is two minutes old, so a skewed clock could allow too many.
   needsClocks: true,
   alsoCreates: podDisruptionBudgets,
   async begin(round) {
@@ -50,7 +50,7 @@ const evictions: Contest = {
   },
 }
 
-/** Each object takes something when it is created, and frees it when it is deleted. */
+/** Draws a request that creates an object, which takes `value` or a share of a quota, or deletes an object, which frees it again. */
 function takeOrFree({ random }: Round, value: string): ApiInput {
   const name = random.pick(names)
   if (random.chance(0.1)) return list
@@ -81,7 +81,10 @@ const quotas: Contest = {
   },
 }
 
-/** The API server allocates a free value to a first Service. That Service is deleted, and all clients ask for its value. */
+/**
+ * A contest for one node port or cluster IP. To find a free value, it creates a Service and deletes it. All clients then request that
+ * value.
+ */
 const serviceContest = (name: string, kind: ContestedKind): Contest => ({
   name,
   kind,
@@ -100,7 +103,7 @@ const serviceContest = (name: string, kind: ContestedKind): Contest => ({
   },
 })
 
-/** Replays the changes of all Services since `first` was created, and looks for one outside the round that was given the same value. */
+/** Whether a Service outside the round may have held the contested value. It replays all Services' changes since `first` was created. */
 async function hadOtherHolder({ client, scope }: Round, kind: ContestedKind, first: ApiObject): Promise<boolean> {
   const { signal } = scope.options
   const now = Number((await client.list(kind.resource, { signal, limit: 1 })).resourceVersion)
@@ -150,7 +153,7 @@ const volumes: Contest = {
   },
 }
 
-/** A free Lease is acquired, and a held one is released. Candidates may have the same identity, as after a restart. */
+/** Clients acquire the Lease if it is free, and release it if it is held. Two clients may use the same identity, as after a restart. */
 const leases: Contest = {
   name: 'Leases',
   kind: leaseHolder,

@@ -1,4 +1,4 @@
-/** What the competing clients share in a run, and in one round. */
+/** The state that the competing clients (see contention.ts) share: an Arena for a whole run, and a RoundScope for one round. */
 import type { Clock } from '../../base/clock.js'
 import type { ObjectView } from '../../checks/invariants/models/api-operations.js'
 import type { Client } from '../../client/client.js'
@@ -11,9 +11,9 @@ export interface Arena {
   connect(): Client
   /** Connections that together reach every API server. The field may be omitted if there is only one server. */
   readonly routes?: readonly { connect(): Client }[]
-  /** The average pause between the bursts of one contest. */
+  /** The average pause between two bursts of concurrent requests in one contest. */
   readonly pauseMs: number
-  /** Whether a fault or a user's policy can respond with this error. Such a response shows only that the request had no effect. */
+  /** Whether an injected fault or a user's policy can cause this error. The model then assumes only that the request had no effect. */
   isExcused?(code: number, reason: string): boolean
   /** Whether nothing disturbs or delays the cluster now. Only the simulator can know that. */
   isUndisturbed?(): boolean
@@ -23,7 +23,7 @@ export interface Arena {
   onSeen?(scope: RoundScope, view: ObjectView): void
 }
 
-/** The objects of one round. The model's object "a" has the name `${id}-a`, and all have the id as a label. */
+/** The objects of one round. The object that the model calls "a" is named `${id}-a` in the cluster, and has `id` as a label value. */
 export interface RoundScope {
   readonly kind: ContestedKind
   /** Unique in the cluster. */

@@ -1,4 +1,4 @@
-/** Runs the competing clients during a chaos plan, and adds what they find to the run's findings. */
+/** Runs the competing clients (see contention.ts) during a chaos plan, and adds what they find to the run's findings. */
 import { messageOf } from '../../base/errors.js'
 import { matchesGlob } from '../../base/glob.js'
 import { outOfScope, type Problem } from '../../base/obligations.js'
@@ -14,17 +14,17 @@ import { type ContentionResult, failuresOf, obligationsOfContention } from './re
 import { type Contest, usualRefusals } from './round.js'
 import type { Route } from './routes.js'
 
-/** With all contests, this makes a few hundred requests a second. */
+/** The average pause between bursts of requests. With all contests running, it results in a few hundred requests a second. */
 const pauseMs = 150
-/** A simulated run draws this many contests, and leaves the others to other seeds. */
+/** A simulated run picks only this many contests at random. Runs with other seeds cover the rest. */
 const simulatedContests = 3
-/** The checks after the recovery get at least this long, and the removal of the namespace at most. */
+/** The minimum time for the checks after the recovery, and the maximum time for removing the clients' namespace. */
 const endingMs = 20_000
 const cancelledCleanUpMs = 3_000
-/** An API server gets most requests for this long after it has restarted. */
+/** For this long after an API server has restarted, most requests are sent to that server. */
 const recoveringMs = 1_500
 
-/** With one of these, the cluster may refuse requests by rules that the model does not know. */
+/** If any of these resources has objects, the cluster may refuse requests by rules that the model does not know. */
 const admissionResources = ['mutatingwebhookconfigurations', 'validatingwebhookconfigurations', 'validatingadmissionpolicybindings'].map(
   (resource) => resourceType('admissionregistration.k8s.io/v1', resource, '', false),
 )
@@ -81,7 +81,7 @@ export class ContentionRunner {
     }
   }
 
-  /** Resolves with what no longer works although the cluster has recovered. */
+  /** Ends the contests and records the findings. Resolves with the things that no longer work although the cluster has recovered. */
   async finish(leftMs: number, hasRecovered: boolean): Promise<Problem[]> {
     if (!this.#contention || this.result) return []
     const { findings, meter } = this.#context
@@ -103,7 +103,7 @@ export class ContentionRunner {
     if (warning) findings.warnings.push(warning)
   }
 
-  /** Finds the errors that need no justification in this run, and lists them as not checked. */
+  /** Returns a test for the errors that this run's faults or policies can cause, and records that those errors are not checked. */
   async #excuses(): Promise<(code: number, reason: string) => boolean> {
     const { cluster, findings } = this.#context
     const codes = injectedCodes(this.#plan)

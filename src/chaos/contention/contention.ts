@@ -2,7 +2,10 @@
  * Checks the Kubernetes API under contention, in the manner of etcd's robustness tests. It needs only connections to API servers, so it
  * works with any store and in the simulator. See docs/reference/contention.md.
  *
- * 1. Before the faults, each contest must have a winner, and each route must work. A contest without one is left out.
+ * A contest is a workload in which several clients compete for the same objects, such as one counter or one node port. It runs in short
+ * rounds (round.ts), and a round has a winner if a client's write succeeds. A route is one way to reach the API, such as one API server.
+ *
+ * 1. Before the faults, each route must work, and each contest must have a winner. A contest without a winner is left out.
  * 2. During the faults, the contests run round after round, while other clients watch.
  * 3. After the recovery, everything that worked in step 1 must work again.
  */
@@ -51,9 +54,9 @@ interface Tally {
   lastError?: string | undefined
 }
 
-/** One bug usually breaks many rounds. */
+/** Only this many violations are kept, because one bug usually breaks many rounds. */
 const violationsMax = 10
-/** The rounds in which a contest must have a winner before the faults. */
+/** Before the faults, a contest gets this many rounds to produce a winner. */
 const trialRoundsMax = 3
 /** The time limit of all checks before the faults. */
 const trialMs = 60_000
@@ -69,7 +72,7 @@ export class Contention {
   readonly #violations: Violation[] = []
   readonly #doubts = new Set<string>()
   readonly #watching: Promise<unknown>
-  /** The contests that had a winner before the faults, each with its rounds during them. */
+  /** The contests that had a winner before the faults. Each promise resolves when that contest's rounds during the faults have ended. */
   readonly #competing = new Map<Tally, Promise<void>>()
   #isEnding = false
   #rounds = 0
@@ -138,7 +141,7 @@ export class Contention {
     )
   }
 
-  /** Resolves with the reason if the clients give up. */
+  /** Runs the checks before the faults, and starts the contests. Resolves with the reason if the clients cannot start. */
   async #begin(): Promise<string | undefined> {
     const [problems, hasWon] = await Promise.all([
       checkRoutes(this.#arena, this.#options.routes, this.#watchers, requestTimeoutMs),
@@ -171,7 +174,9 @@ export class Contention {
     return stalls.flat()
   }
 
-  /** Plays new rounds, each only until it has a winner. Resolves with whether one had. */
+  /**
+   * Runs up to `roundsMax` rounds, and ends each as soon as it has a winner. Resolves with whether a round had a winner and a final read.
+   */
   async #playUntilWon(tally: Tally, roundsMax: number, isTrial = false): Promise<boolean> {
     const { signal } = this.#arena
     for (let round = 0; round < roundsMax && !signal.aborted; round++)

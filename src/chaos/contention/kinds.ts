@@ -1,4 +1,4 @@
-/** The kinds of objects for which clients compete, and the field of each that holds the model's value. */
+/** The kinds of objects for which clients compete. The API model gives each object one string value, which each kind maps to a field. */
 import type { ReplicaSet } from '../../api/types/apps-v1.js'
 import type { ConfigMap, PersistentVolumeClaim, Pod, PodTemplate, Service } from '../../api/types/core-v1.js'
 import {
@@ -17,7 +17,7 @@ import { workloadLabel } from '../vocabulary.js'
 
 export interface ContestedKind<T extends ApiObject = ApiObject> {
   readonly resource: ResourceType<T>
-  /** The fields beside `metadata` of an object with this value. `round` is unique in the cluster. */
+  /** Returns the fields, apart from `metadata`, of an object with this value. `round` is the round's id, which is unique in the cluster. */
   fieldsOf(value: string, round: string): object
   readValue(object: T): string
   /** The JSON pointer at which a patch appends to the value. */
@@ -73,7 +73,7 @@ export const podNode = kind<Pod>({
   readValue: ({ spec }) => spec?.nodeName ?? '',
 })
 
-/** With an empty value, the API server allocates one. */
+/** The value is the Service's node port. If it is empty, the API server allocates a port. */
 export const nodePort = kind<Service>({
   resource: services,
   fieldsOf: (value) => ({ spec: { type: 'NodePort', ports: [{ port: 80, nodePort: Number(value) }] } }),
@@ -86,7 +86,7 @@ export const clusterAddress = kind<Service>({
   readValue: ({ spec }) => spec?.clusterIP ?? '',
 })
 
-/** Its pods are those of `podNode`, so they are never scheduled. */
+/** The value is `spec.replicas`. The template has the pod spec of `podNode`, so the pods are never scheduled. */
 export const replicaCount = kind<ReplicaSet>({
   resource: replicaSets,
   fieldsOf: (value, round) => {

@@ -13,7 +13,7 @@ const retryMs = 100
 
 /** Resolves with the namespace's name. If it rejects, it has tried to delete the namespace again. */
 export async function createNamespace(client: Client): Promise<string> {
-  // The pods never run, so a cluster's default Pod Security level need not refuse them.
+  // The pods never run, so the label exempts them from a stricter default Pod Security level.
   const labels = { 'pod-security.kubernetes.io/enforce': 'baseline' }
   const { metadata } = await client.create(namespaces, {
     apiVersion: 'v1',
@@ -50,7 +50,7 @@ async function tryToRemove(client: Client, namespace: string, options: { readonl
   for (const { metadata } of (await client.list(persistentVolumes, own)).items)
     if (metadata.name.startsWith(`${namespace}-`)) await client.delete(persistentVolumes, metadata.name, options).catch(ignoreNotFound)
   if (!found) return
-  // These kinds have the clients' finalizers, for which the namespace would wait.
+  // Objects of these kinds can have the clients' finalizers, which would block the namespace's deletion.
   for (const resource of [configMaps, pods]) await removeAll(client, resource, { ...own, namespace })
   throw new CodedError('Unavailable', 'it is still terminating')
 }

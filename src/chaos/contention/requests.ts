@@ -11,7 +11,7 @@ import type { Arena, RoundScope } from './arena.js'
 /** Longer than a failover of the store, because the responses that follow one are the most likely to be wrong. */
 export const requestTimeoutMs = 15_000
 
-/** The model does not see the finalizers of controllers, which lack this prefix. */
+/** The prefix of the clients' finalizers. Finalizers without it belong to controllers, and are hidden from the model. */
 const finalizerPrefix = 'contention.troupe.dev/'
 const qualified = (finalizers: readonly string[]): string[] => finalizers.map((name) => finalizerPrefix + name)
 
@@ -28,10 +28,10 @@ export function manifestOf(scope: RoundScope, resource: ResourceType, name: stri
   }
 }
 
-/** Rejects as the client does. */
+/** Sends one operation. If the request fails, it rejects with the API client's error. */
 export async function send(arena: Arena, scope: RoundScope, input: ApiInput): Promise<ApiOutput> {
   const { kind } = scope
-  // Its own signal, because Node warns about many listeners on one.
+  // Each request gets its own signal, because Node warns if one signal has many listeners.
   const options = { ...scope.options, signal: AbortSignal.any([scope.options.signal]) }
   const { resource } = kind
   const shown = (...objects: ApiObject[]): ApiOutput => ({ type: 'objects', objects: objects.map((object) => viewOf(scope, object)) })
@@ -71,7 +71,7 @@ export async function send(arena: Arena, scope: RoundScope, input: ApiInput): Pr
   }
 }
 
-/** Joins all pages of a list, under the resourceVersion of the first. It leaves time for writes between the pages. */
+/** Reads all pages of a list, and returns them with the first page's resourceVersion. It pauses between pages so that writes can occur. */
 export async function listPages(
   { clock, connect, pauseMs }: Arena,
   resource: ResourceType,

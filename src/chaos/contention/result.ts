@@ -1,4 +1,4 @@
-/** What the competing clients did and found, and what a pass needs from them. */
+/** The results of the competing clients (see contention.ts), and the obligations that those results must meet for a run to pass. */
 
 import { matchesGlob } from '../../base/glob.js'
 import { grouped } from '../../base/lists.js'
@@ -9,13 +9,13 @@ import { count } from '../../checks/report/parts.js'
 export interface ContestResult {
   /** What the clients competed for, such as 'counters' or 'node ports'. */
   readonly name: string
-  /** The number of rounds that a client won. */
+  /** The number of rounds in which a client got what the clients competed for. */
   readonly rounds: number
   /** The number of requests in the checked histories. */
   readonly operations: number
-  /** The number of those whose outcome the client did not learn. */
+  /** The number of those requests whose outcome the client did not learn. */
   readonly unknown: number
-  /** The last error, if no round had a winner. */
+  /** The last error, if no client succeeded in any round. */
   readonly lastError?: string
 }
 
@@ -24,11 +24,11 @@ export interface ContentionResult {
   readonly contests: readonly ContestResult[]
   /** The number of events that watches delivered after they had resumed. */
   readonly resumedEvents: number
-  /** The first ten histories and watches that the Kubernetes API does not allow. */
+  /** The first ten violations: request histories or watch events that the Kubernetes API does not allow. */
   readonly violations: readonly Violation[]
   /** The contests, writes and watches that worked before the faults, but not after the recovery. */
   readonly stalls: readonly Problem[]
-  /** What could not be checked to its end. */
+  /** Descriptions of the checks that could not be completed. */
   readonly doubts: readonly string[]
 }
 
@@ -44,12 +44,12 @@ export function failuresOf({ violations }: ContentionResult): Problem[] {
     }))
 }
 
-/** The whole of the first violation, for a report. */
+/** The full description of the first violation, as lines for a report. */
 export function violationLines(result: ContentionResult | undefined): string[] {
   return (result?.violations ?? []).slice(0, 1).flatMap((first) => describeViolation(first).split('\n'))
 }
 
-/** The obligations of one run, which may be too short for a watch to resume. */
+/** The obligations of one run. A resumed watch is optional here, because a single run may be too short for a watch to resume. */
 export function obligationsOfContention(result: ContentionResult, optional?: readonly string[]): Obligation[] {
   const doubts = result.doubts.map((doubt) => unmeasured(doubt))
   return [...doubts, summaryOf([result]), ...winnersOf([result], optional), { ...resumptionOf([result]), optional: true }]

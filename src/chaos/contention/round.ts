@@ -25,7 +25,7 @@ export interface Contest {
   readonly rules?: ApiRules
   /** Whether its guarantee holds only while the actors' clocks agree. */
   readonly needsClocks?: boolean
-  /** Another resource in which `begin` creates an object. */
+  /** A second resource in which the round creates objects, which must also be removed when the round ends. */
   readonly alsoCreates?: ResourceType
   /** Sets a round up, and resolves with the function that draws a client's next request. A rejection ends the round. */
   begin(round: Round): Promise<() => ApiInput>
@@ -34,9 +34,9 @@ export interface Contest {
 export interface RoundOptions {
   /** Whether the round should make its final read now. */
   isEnding(): boolean
-  /** Whether it also does so as soon as a client has won. */
+  /** If set, the round also ends as soon as it has a winner. */
   readonly endsWithWinner?: boolean
-  /** Whether the round only finds out if the cluster allows the contest, so that a policy's refusal is no violation. */
+  /** Set if the round only tests whether the cluster allows the contest. A refusal by a policy is then not a violation. */
   readonly isTrial?: boolean
   /** Called when the set-up has succeeded or failed. */
   readonly onSetUp?: () => void
@@ -44,7 +44,7 @@ export interface RoundOptions {
 
 export interface RoundResult {
   readonly operations: readonly Operation<ApiInput, ApiOutput>[]
-  /** Whether a client got what they competed for. */
+  /** Whether a client got what the clients competed for: a write succeeded, or the cluster assigned the contested value. */
   readonly hasWinner: boolean
   readonly hasFinalRead: boolean
   readonly violation?: Violation
@@ -91,17 +91,17 @@ export class Round {
     this.#recorder = createHistoryRecorder(() => arena.clock.monotonic())
   }
 
-  /** For requests outside the history. */
+  /** A client for requests that are not recorded in the history. */
   get client(): Client {
     return this.#arena.connect()
   }
 
-  /** For requests outside the history that each API server must get. */
+  /** One client for each route to the API, for unrecorded requests that must reach every API server. */
   get clientOfEachRoute(): Client[] {
     return this.#arena.routes?.map((route) => route.connect()) ?? [this.client]
   }
 
-  /** The newest version that a response has shown. The clients share it, so that their writes collide. */
+  /** The newest version of the object that any response has shown. All clients base their writes on it, so that the writes collide. */
   latest(name: string): ObjectView | undefined {
     return this.#latest.get(name)
   }
@@ -191,7 +191,10 @@ export class Round {
     }
   }
 
-  /** Returns the reason of an error that the model must justify. Any other error has a cause outside the model. */
+  /**
+   * Returns the error's reason if the model must be able to explain this refusal. It returns undefined for an error that can have a cause
+   * outside the model, such as an injected fault or an overloaded server.
+   */
   #reasonToJustify(input: ApiInput, error: unknown): string | undefined {
     if (!(error instanceof ApiError)) return undefined
     const { code = 500, details } = error.status
@@ -204,7 +207,7 @@ export class Round {
     return code === 429 && !details?.causes?.some((cause) => cause.reason === 'DisruptionBudget') ? undefined : reason
   }
 
-  /** A cancelled request says nothing about the cluster. */
+  /** Records the last error, unless the run was cancelled: the error of a cancelled request says nothing about the cluster. */
   #noteError(error: unknown): void {
     if (!this.#arena.signal.aborted) this.#lastError = messageOf(error)
   }

@@ -1,6 +1,6 @@
 /**
- * Checks that the API serves its clients: a write succeeds on every route, and every watcher then gets an event. A history cannot show
- * this, because errors and silence are always legal.
+ * Checks that the API is live: a write succeeds on every route, and every watcher then gets an event. Checking a history cannot show this,
+ * because the model always allows a request to fail and a watch to deliver nothing.
  */
 import { sleep } from '../../base/clock.js'
 import { messageOf } from '../../base/errors.js'
@@ -35,7 +35,7 @@ export async function checkRoutes(arena: Arena, routes: readonly Route[], watche
       if (failing.has(route)) failing.set(route, messageOf(error))
     }
   }
-  // The writes repeat, because a watcher that lists again gets no event for the earlier ones.
+  // The writes are repeated, because a watcher that has just listed again gets no events for earlier writes.
   do {
     await Promise.all(routes.map(write))
     await sleep(clock, pollMs)

@@ -1,6 +1,6 @@
 /**
- * Clients that list in pages and then watch. They resume from the last version that they saw. The events since one list are checked as one
- * watch, so a gap or a duplicate between two connections is found.
+ * Clients that list in pages and then watch. After a disconnect, they resume from the last version that they saw. All events since one list
+ * are checked as a single watch, so that a gap or a duplicate between two connections is found.
  */
 import { sleep } from '../../base/clock.js'
 import type { Random } from '../../base/random.js'
@@ -23,7 +23,7 @@ import { listPages, requestTimeoutMs } from './requests.js'
 interface Watcher {
   readonly name: string
   connect(): Client
-  /** Draws the pause before the next connection, and how long that lasts. Without `forMs`, it lasts until the server ends it. */
+  /** Chooses the pause before the next connection, and its duration. Without `forMs`, a connection lasts until the server ends it. */
   nextConnection(): Connection
 }
 
@@ -33,12 +33,14 @@ interface Connection {
   readonly timeoutSeconds?: number
 }
 
-/** A server sends a bookmark two seconds before a watch's timeout, so this connection ends soon after it has had one. */
+/** A connection that ends just after a bookmark, which the server sends two seconds before the watch's timeout. */
 const untilBookmark = { timeoutSeconds: 3, forMs: 1_300 }
 
 /** A watcher lists again after this many connections or events. */
 const perList = { connections: 8, events: 10_000 }
-/** The newest changes and watches that are kept. Older watches are checked first, so that a long run needs no more memory. */
+/**
+ * How many recent changes and finished watches are kept, which bounds the memory of a long run. A watch is checked before it is dropped.
+ */
 const keptMax = { changes: 20_000, watches: 8 }
 
 export class Watchers {
@@ -63,7 +65,7 @@ export class Watchers {
     return [...this.#lastEvents].filter(([, last]) => last < version).map(([name]) => name)
   }
 
-  /** Records a change that every watch which passes its version must deliver. */
+  /** Records a change. Every watch that advances past the change's resourceVersion must have delivered it. */
   changed(change: ObjectChange): void {
     if (this.#changes.push(change) > 2 * keptMax.changes) this.#changes.splice(0, keptMax.changes)
   }
@@ -87,7 +89,7 @@ export class Watchers {
     return this.#run({ name, connect, nextConnection })
   }
 
-  /** Runs a watcher that stays connected, as an informer does. Only such a one notices that a fault has silenced its connection. */
+  /** Runs a watcher that stays connected, as an informer does. Only this kind of watcher exposes a connection that has gone silent. */
   runSteadily(name: string, connect: () => Client): Promise<void> {
     return this.#run({ name, connect, nextConnection: () => ({ afterMs: this.#arena.pauseMs }) })
   }

@@ -1,4 +1,6 @@
-/** Contests about the rules of writes that hold for every kind. Names and values come from very small sets, so that they collide. */
+/**
+ * Contests (see contention.ts) for the write semantics that all kinds share. Names and values come from tiny sets, so that writes collide.
+ */
 import type { ApiInput } from '../../checks/invariants/models/api-operations.js'
 import { configMapData, templateArguments } from './kinds.js'
 import type { Contest } from './round.js'

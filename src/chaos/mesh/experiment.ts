@@ -9,7 +9,7 @@ import { type PodNames, parsePodNames } from '../pods/selector.js'
 import { actorFaultsOf, actorLabels } from './actor-faults.js'
 import { podFaultOf, unusedFields } from './pod-faults.js'
 
-/** Where in the plan a resource or template runs. */
+/** The place in the plan where a Chaos Mesh resource, or a template of a Workflow, runs. */
 export interface Slot {
   readonly name: string
   readonly namespace: string
@@ -20,9 +20,9 @@ export interface Slot {
   readonly openEndMs: number
   /** A template's own deadline, which replaces the duration. */
   readonly deadlineMs?: number | undefined
-  /** The resource's Workflow nodes so far, including those of nested Workflows. */
+  /** Counts the Workflow nodes that the resource has expanded to so far, including those of nested Workflows. */
   readonly expanded: { nodes: number }
-  /** Whether a name in `selector.pods` can never mean an actor. */
+  /** If set, the names in `selector.pods` always mean pods, and never Troupe's actors. */
   readonly namesArePods?: boolean
   /** Called with each step and the path of its experiment. */
   readonly onStep?: (step: Step, path: string) => void
@@ -36,12 +36,28 @@ export interface Timed {
 const oneTimeMs = 1_000
 const httpChaosFields: readonly string[] = [...Object.keys(faultCatalog['pod-http'].parameters), 'duration', 'tls']
 
+/**
+ * Translates an experiment into steps. An actor label is a label selector in `actorLabels`. A name in `selector.pods` can mean a pod or an
+ * actor, which is known only when the plan runs. In that case the steps act on actors, and `ifPods` says what to do if such a pod exists.
+ * Names are ignored in this decision if `slot.namesArePods` is set.
+ *
+ * | Actor label | Names | Valid for actors | Valid for pods | Result                                                      |
+ * |-------------|-------|------------------|----------------|-------------------------------------------------------------|
+ * | no          | no    | any              | must be        | steps on pods                                               |
+ * | yes         | no    | must be          | any            | steps on actors                                             |
+ * | yes         | yes   | must be          | any            | steps on actors, refused if a named pod exists              |
+ * | no          | yes   | no               | must be        | steps on pods                                               |
+ * | no          | yes   | yes              | no             | steps on actors, refused if a named pod exists              |
+ * | no          | yes   | yes              | yes            | steps on actors, replaced by a step on pods if a pod exists |
+ *
+ * Throws code 'InvalidPlan' if a "must be" does not hold.
+ */
 export function experimentSteps(kind: string, spec: PlanReader, slot: Slot): Timed {
   if (spec.has('remoteCluster')) refusePlan(spec.at('remoteCluster'), 'is not supported: Troupe injects faults only into its own cluster')
   const copy = () => new PlanReader(spec.fields(), spec.path)
   const onPods = () => podSteps(kind, copy(), slot)
   const onActors = () => actorSteps(kind, copy(), slot)
-  // Without a selector, HTTPChaos means the API server.
+  // An HTTPChaos without a selector targets the API server.
   if (kind === 'HTTPChaos' && !spec.has('selector')) {
     const unknown = spec.names().find((name) => !httpChaosFields.includes(name))
     if (unknown) refusePlan(spec.at(unknown), 'is an unknown field, and without "selector" the fault would act on the API server')
@@ -55,7 +71,8 @@ export function experimentSteps(kind: string, spec: PlanReader, slot: Slot): Tim
   const names = namesIn(selectors)
   if (slot.namesArePods || Object.keys(names).length === 0) return hasActorLabel ? onActors() : onPods()
   const actors = hasActorLabel ? onActors() : attempt(onActors)
-  // For pods, IOChaos needs a volumePath. Without one, the problem with actors is the one to report.
+  // The experiment is not valid for actors, so it is translated for pods. An IOChaos without a volumePath is not valid for pods either, so
+  // onActors() is called again to throw the error for actors, which is the more helpful of the two.
   if (typeof actors === 'string') return kind === 'IOChaos' && !spec.has('volumePath') ? onActors() : onPods()
   const pods = hasActorLabel ? 'a troupe.dev label selects actors; one resource cannot select both' : attempt(onPods)
   const instead = typeof pods === 'string' ? { refusal: pods } : { step: pods.steps[0] as Step }
@@ -73,7 +90,7 @@ function namesIn(selectors: readonly PlanReader[]): PodNames {
   return Object.fromEntries(all)
 }
 
-/** Returns the reason if the translation is refused. */
+/** Returns the translated steps or, if the translation refuses the experiment, the reason as a string. */
 function attempt(translate: () => Timed): Timed | string {
   try {
     return translate()
@@ -123,7 +140,10 @@ function timed(parts: readonly { readonly fault: Fault }[], spec: PlanReader, sl
   return { steps, lengthMs }
 }
 
-/** Repeats a step of one round. A plain `@every` on actors starts at once, like a step with `every`. */
+/**
+ * Makes a step of a Chaos Mesh Schedule repeat. A simple `@every` schedule with a fault on actors becomes a step with `everyMs`, which
+ * first fires at once. Any other step keeps the full schedule.
+ */
 export function repeated(step: Step, schedule: StepSchedule, { atMs, endMs }: Slot): Step {
   const everyMs = intervalOf(schedule.cron)
   const isPlain = everyMs !== undefined && !('selector' in step.fault) && atMs + step.atMs === 0 && !Number.isFinite(endMs)

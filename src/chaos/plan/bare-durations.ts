@@ -4,7 +4,7 @@ import { isRecord } from '../../base/records.js'
 const durationFields = ['duration', 'deadline', 'stableFor', 'observe', 'at', 'for', 'every', 'hold', 'timeout']
 const lists = ['steps', 'probes', 'clients']
 
-/** Returns a warning for each such field of a plan's input, and of its steps, probes and clients. */
+/** Returns a warning for each duration that is a bare number below 1000, in a plan's input and in its steps, probes and clients. */
 export function bareDurationWarnings(plan: unknown, path = ''): string[] {
   if (!isRecord(plan)) return []
   const own = durationFields.flatMap((name) => {

@@ -1,6 +1,6 @@
 /**
  * Combines faults into episodes, for the simulator's scenario `everything` and for the live search of actor faults. An episode is one or
- * two faults around one actor. The second is aimed at a moment that the first creates, such as that actor's recovery.
+ * two related faults. The second fault is timed relative to the first, for example to hit while the first fault's target is recovering.
  */
 import type { Random } from '../../base/random.js'
 import { matchesActor } from '../../kernel/faults.js'
@@ -22,7 +22,7 @@ export interface EpisodeOptions {
   readonly busy: readonly string[]
 }
 
-/** A step as a plan file has it. */
+/** A step in the form that a plan file uses. */
 export interface DrawnStep {
   readonly fault: DrawnFault
   readonly at: number
@@ -38,22 +38,22 @@ export interface Episode {
   readonly steps: readonly DrawnStep[]
 }
 
-/** How often each role is the target, among those that a fault can hit. Other roles have weight 1. */
+/** The relative probability that each role is chosen as the target, among the roles that a fault can hit. Other roles have weight 1. */
 const weights: Readonly<Record<string, number>> = { 'store-replica': 5, apiserver: 4, controller: 4 }
-/** These end the actor, so that it restarts. */
+/** The fault types that terminate the actor, so that it restarts. */
 const endingKinds: readonly FaultType[] = ['kill', 'hang', 'out-of-memory', 'restart-storm', 'disk-full', 'disk-torn-write']
-/** These can hit the store's leader, or all replicas at once, without naming them. */
+/** The fault types that can also target whichever replica is the store's leader, or all replicas at once. */
 const pickingKinds: readonly FaultType[] = ['kill', 'pause']
 
-/** The replica whose disk ignores fsync in these steps. */
+/** Returns the name of the replica whose disk ignores fsync (the fault `disk-lost-fsync`) in these steps, if there is such a replica. */
 export function lyingReplicaOf(steps: readonly { readonly fault: { readonly type: string } }[]): string | undefined {
   const { fault } = steps.find((step) => step.fault.type === 'disk-lost-fsync') ?? {}
   return fault && 'actors' in fault ? [fault.actors].flat().join() : undefined
 }
 
 /**
- * Whether a fault is still safe while the disk of the replica `liar` ignores fsync. After a restart, that replica must ask all the others
- * what it has lost. So they get no faults, and it gets no message faults.
+ * Whether a fault on this actor is still safe while the disk of the replica `liar` ignores fsync. After a restart, that replica must ask
+ * all other replicas for the data that it has lost. So the other replicas may get no faults, and `liar` may get no message faults.
  */
 export const isSafeBeside = (liar: string | undefined, type: FaultType, { name, role }: TargetActor): boolean =>
   liar === undefined || role !== 'store-replica' || (name === liar && faultCatalog[type].layer !== 'message')
@@ -102,7 +102,7 @@ class Episodes {
     return matchesActor(['store-*', 'apiserver', ...this.#options.busy], actor)
   }
 
-  /** An idle actor is a target only of the faults that end it, because no other would have an effect. */
+  /** Returns the possible targets of a fault type. An idle actor qualifies only for faults that terminate it, as others have no effect. */
   #targetsOf(type: FaultType): TargetActor[] {
     const { actors } = this.#options
     const possible = actors.filter((actor) => canAim(type, actor, actors) && isSafeBeside(this.#liar?.name, type, actor))
@@ -111,7 +111,7 @@ class Episodes {
 
   #pickTarget(type: FaultType, targets: readonly TargetActor[]): TargetActor {
     const random = this.#random
-    // A disk loses what it has not synced only when its replica ends.
+    // A disk that ignores fsync loses data only when its replica terminates, so terminating faults prefer that replica.
     if (this.#liar && targets.includes(this.#liar) && endingKinds.includes(type) && random.chance(0.8)) return this.#liar
     const busy = targets.filter((target) => this.#isBusy(target))
     const candidates = busy.length > 0 && random.chance(0.8) ? busy : targets
@@ -127,7 +127,10 @@ class Episodes {
     return random.pick([fault, fault, { ...fault, actors: replicas, pick: 'leader' }, { ...fault, actors: replicas }])
   }
 
-  /** A third of the faults end before an election, a third cause one, and a third also make clients give up on a replica. */
+  /**
+   * Draws a fault's duration from three equally likely ranges: too short to cause an election, long enough to cause an election, and long
+   * enough to make clients give up on a replica.
+   */
   #outageMs(): number {
     const [low, high] = this.#random.pick([
       [0.2, 1],
@@ -178,7 +181,7 @@ class Episodes {
   }
 }
 
-/** Whether faults of the two can interact: they are the same actor, one is an API server, or both belong to the store. */
+/** Whether faults on two actors can interact: they are the same actor, either is an API server, or both belong to the store. */
 function areRelated(one: TargetActor, other: TargetActor): boolean {
   const isStore = ({ role }: TargetActor): boolean => role.startsWith('store-')
   return one === other || one.role === 'apiserver' || other.role === 'apiserver' || (isStore(one) && isStore(other))

@@ -12,7 +12,7 @@ export interface DrawOptions {
   readonly target?: TargetActor
 }
 
-/** A fault as a plan file has it. */
+/** A fault in the form that a plan file uses. */
 export interface DrawnFault {
   readonly type: FaultType
   readonly [parameter: string]: unknown
@@ -29,7 +29,7 @@ interface Link {
   readonly to: readonly string[]
 }
 
-/** These act only on casts, which the replicas send to each other. */
+/** These fault types act only on casts (one-way messages), which the store's replicas send to each other. */
 export const castKinds: readonly FaultType[] = ['drop', 'duplicate', 'reorder']
 
 export const namesWithRole = (actors: readonly TargetActor[], ...roles: readonly string[]): string[] =>
@@ -40,7 +40,7 @@ const randomActor = ({ random, replicas, others, target }: Draw): string =>
 
 const randomReplica = ({ random, replicas, target }: Draw): string => target?.name ?? random.pick(replicas)
 
-/** The actors at the other end of the target's messages. A replica's are all of the other replicas, or only one. */
+/** Returns the actors with which the target exchanges messages. For a replica, it picks either all other replicas or one of them. */
 function peersOf({ random, replicas, actors }: Draw, { name, role }: TargetActor): readonly string[] {
   if (role === 'apiserver') return namesWithRole(actors, 'store-replica', 'store-proxy')
   const otherReplicas = role === 'store-replica' ? replicas.filter((other) => other !== name) : []
@@ -55,7 +55,10 @@ function randomPartition(draw: Draw): { a: readonly string[]; b: readonly string
   return { a: [alone], b: rest.length > 0 ? rest.sort() : ['apiserver'] }
 }
 
-/** Without a target: a link between replicas or, if there is only one, a link of the API server. */
+/**
+ * Draws a link between the target and its peers. Without a target, it draws a link between replicas or, if the store has only one replica,
+ * a link of the API server.
+ */
 function randomLink(draw: Draw): Link {
   const { random, replicas, roles, target } = draw
   const eitherWay = (one: readonly string[], other: readonly string[]): Link =>
@@ -72,7 +75,7 @@ function randomRequests({ random, roles, target }: Draw): object {
   return random.pick([{}, { verb: ['write'] }, { verb: ['read'] }, ...clients, { resource: ['pods'] }])
 }
 
-/** A fault of watches never matches a write, so any filter by verb becomes 'read'. */
+/** Draws the requests for a fault that affects watches. Such a fault never matches a write, so any filter by verb becomes 'read'. */
 function randomWatches(draw: Draw): object {
   const requests = randomRequests(draw)
   return 'verb' in requests ? { verb: ['read'] } : requests
@@ -80,7 +83,7 @@ function randomWatches(draw: Draw): object {
 
 const randomProbability = (random: Random): number => random.pick([0.05, 0.2, 0.5])
 
-/** A cluster on threads may have a user's CronJobs and expiry times, which a clock that is far off would trigger. */
+/** The maximum clock skew. It is small on threads, where a large skew would trigger a user's CronJobs and expiry times. */
 const clockErrorMsMax: Readonly<Record<ExecutionMode, number>> = { sim: 3_600_000, threads: 5_000 }
 
 const nodeOf = ({ target }: Draw): object => (target ? { nodes: [target.name.replace(/^kubelet-/, '')] } : { nodes: ['*'], mode: 'one' })
@@ -88,7 +91,7 @@ const nodeOf = ({ target }: Draw): object => (target ? { nodes: [target.name.rep
 const apiClients = ['apiserver', 'controller', 'scheduler', 'kubelet']
 
 interface Generator {
-  /** The roles at which it can be aimed. Default: all. */
+  /** The roles of the actors that the fault can target. Default: all roles. */
   readonly roles?: readonly string[]
   draw(draw: Draw): object
 }
@@ -131,7 +134,7 @@ const generators: Readonly<Partial<Record<FaultType, Generator>>> = {
   })),
   'api-response-lost': ofRequests((draw) => ({ requests: randomRequests(draw), probability: randomProbability(draw.random) })),
   'api-watch-cut': ofRequests((draw) => ({ requests: randomWatches(draw), afterMs: draw.random.between(50, 2_000) })),
-  // It targets the API server, to cover the competing clients' short watches. Other watches rarely get a bookmark during a fault.
+  // This targets the API server, so that it hits the competing clients' short watches. Other watches rarely get a bookmark in time.
   'api-bookmark-withheld': { roles: ['apiserver'], draw: (draw) => ({ requests: randomWatches(draw) }) },
   'view-lagging': ofRequests((draw) => ({ requests: randomWatches(draw), lagMs: draw.random.between(50, 2_000) })),
   'view-frozen': ofRequests((draw) => ({ requests: randomWatches(draw) })),

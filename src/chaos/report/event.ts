@@ -2,7 +2,7 @@
 import { describeFault } from '../plan/describe-fault.js'
 import type { ChaosEvent } from '../result.js'
 
-/** Undefined for an event that is not worth a line. */
+/** Returns the line, or undefined for an event that is not shown. */
 export function describeEvent(event: ChaosEvent): string | undefined {
   switch (event.type) {
     case 'injected':

@@ -1,4 +1,4 @@
-/** The result of a whole search, which the reports keep apart from the figures of one try. */
+/** Formats the result of a whole search, as HTML and as text. The reports show it separately from the figures of a single try. */
 import { anomalyLines } from '../../checks/report/history.js'
 import { listSection, reasonList } from '../../checks/report/page.js'
 import { formatSections, limited, table, text, without } from '../../checks/report/parts.js'
@@ -17,7 +17,7 @@ ${reasonList(reasons)}<details class="inline"><summary>All tries (${tries.length
 ${listSection('Not covered', without(notChecked, reasons), 'plain')}<hr>`
 }
 
-/** It fits on a screen. The HTML report and the JSON have the whole lists. */
+/** Returns a summary that fits on one screen. The HTML report and the JSON have the complete lists. */
 export function searchText({ seed, tries, outcome, reasons, checked, notChecked, run, shown = '' }: SearchResult, spent: string): string {
   const anomalies = (run?.clients ?? []).flatMap(({ anomaly }) => (anomaly ? anomalyLines(anomaly) : []))
   const failure = run &&

@@ -1,4 +1,7 @@
-/** The plans of a search of Troupe's own actors. Each has several episodes (plan/episodes.ts), with the competing clients at work. */
+/**
+ * Generates the plans for a search of Troupe's own actors. Each plan has several episodes, which are one or two related faults
+ * (plan/episodes.ts), and runs the competing clients (contention/contention.ts) to check the API meanwhile.
+ */
 import { CodedError } from '../../base/errors.js'
 import { createRandom, type Random } from '../../base/random.js'
 import type { FaultType } from '../catalog.js'
@@ -11,15 +14,15 @@ import { swarm } from '../plan/random-plan.js'
 import type { TargetActor } from '../vocabulary.js'
 import type { Candidate, SearchPlans } from './candidate.js'
 
-/** Lets the first rounds of the competing clients get under way. */
+/** The delay before the first fault, which lets the competing clients start their first rounds. */
 const leadMs = 500
 /** The time in which a plan's episodes start. */
 const episodesMs = 5_000
 /** The election timeout of the default Raft profile. */
 const electionMs = 500
-/** Enough for a restart and an election. */
+/** The gap between faults in the fixed first plan, and after any plan's last fault. It is enough for a restart and an election. */
 const gapMs = 1_500
-/** Troupe's actors can say when they have recovered, so an application's clients need only a short observation. */
+/** The default observation period. It can be short, because Troupe's actors report when they have recovered. */
 const observeMsDefault = 3_000
 const faultsPerPlan = 7
 const optionalPlans = 40
@@ -55,7 +58,7 @@ export function actorPlans(all: readonly TargetActor[], base: Plan, types: reado
     ...optional.map((episodes) => candidateOf(base, episodes, false)),
   ]
   return {
-    // A search knows a plan by its title.
+    // Plans with a duplicate title are dropped, because the search identifies a plan by its title.
     candidates: candidates.filter((one) => one.plan.steps.length > 0 && one === candidates.find(({ title }) => title === one.title)),
     skipped: [
       ...unusable,
@@ -66,7 +69,7 @@ export function actorPlans(all: readonly TargetActor[], base: Plan, types: reado
   }
 }
 
-/** Splits the types into as few plans as possible. `disk-lost-fsync` gets its own plan, because it rules out faults of other replicas. */
+/** Splits the types over as few plans as possible. `disk-lost-fsync` gets its own plan, because it rules out faults of other replicas. */
 function coveringSets(types: readonly FaultType[], random: Random): FaultType[][] {
   const others = random.shuffle(types.filter((type) => type !== 'disk-lost-fsync'))
   const count = Math.ceil(others.length / faultsPerPlan)
@@ -85,7 +88,7 @@ function failovers(actors: readonly TargetActor[], types: readonly FaultType[]):
   })
   const ofLeader = [
     episode("kill the store's leader", { at: 0, fault: { type: 'kill', ...leader } }),
-    // Longer than the 2.5 s after which a client leaves a silent replica.
+    // The pause is longer than the 2.5 s after which a client gives up on a replica that does not respond.
     episode("pause the store's leader", { at: gapMs, for: 3_000, fault: { type: 'pause', ...leader } }),
   ]
   return [

@@ -6,7 +6,7 @@ export interface Candidate {
   readonly title: string
   /** The plan, ready to run. */
   readonly plan: Plan
-  /** A search does not pass before it has tried this plan. */
+  /** If true, a search cannot pass until it has tried this plan. */
   readonly required: boolean
 }
 
@@ -22,11 +22,11 @@ export interface SearchPlans {
   readonly candidates: readonly Candidate[]
   /** The pods and faults that were left out, and why. */
   readonly skipped: readonly string[]
-  /** The faults that a pass needs, but that cannot run here. Versions up to 0.3.0 left it out. */
+  /** The faults that a search must try in order to pass, but that cannot run on this cluster. Versions up to 0.3.0 omit this field. */
   readonly missing?: readonly MissingFault[]
 }
 
 export interface OfferedPlans extends SearchPlans {
-  /** Why they may lack a strong fault that `missing` does not list. */
+  /** If set, the reason why the plans may lack a required fault that `missing` does not list. */
   readonly doubt?: string
 }

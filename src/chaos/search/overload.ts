@@ -1,13 +1,19 @@
-/** Tells whether the machine kept up with a try. Under overload, clients do less and failovers come late, so a pass would show less. */
+/**
+ * Detects whether the machine was overloaded during a try, which is one run of a search. Under overload, clients send fewer requests and
+ * failovers come late, so a pass would prove less. Overload is measured as lost time: the elapsed time minus LoadMeter's working time.
+ */
 import type { Clock } from '../../base/clock.js'
 import { LoadMeter, type Slowdown } from '../load.js'
 
 const sampleMs = 1_000
-/** Longer than the start of another cluster, and about as long as a fault. */
+/** The length of the sliding window. It is longer than the start of another cluster, and about as long as a fault. */
 const windowMs = 20_000
-/** The shares of the time that a try beside others may lose to the load. */
+/** A parallel try is overloaded if it loses more than these shares of any one window, or of its whole duration. */
 const lostShareMax = { window: 2 / 3, whole: 1 / 2 }
-/** A run that is alone cannot be given more room, and its application may fill the cores by itself. So it may lose more. */
+/**
+ * A run without parallel tries is overloaded only if it loses more than both of these limits. They are higher, because such a run cannot be
+ * given more room, and its application may fill the cores by itself.
+ */
 const lostAloneMax = { share: 3 / 4, ms: 15_000 }
 
 export interface MachineLoad {
@@ -21,8 +27,8 @@ interface Sample {
 }
 
 /**
- * Starts to measure. The function ends that, and returns whether the machine was overloaded. `onOverload` is called when that is
- * certain before the end.
+ * Starts measuring, and returns a function that stops measuring and returns whether the machine was overloaded. `onOverload` is called
+ * earlier, as soon as a parallel try has lost too much of one window.
  */
 export function watchOverload({ clock, slowdown }: MachineLoad, isParallel: () => boolean, onOverload: () => void): () => boolean {
   const meter = new LoadMeter(clock, slowdown)

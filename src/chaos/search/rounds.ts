@@ -1,4 +1,4 @@
-/** Hands out the plans of a search, each to one job. When all have had their turn, the next round draws them again. */
+/** Hands out the plans of a search, each to one job. When all plans have been handed out, a new round generates them with a new seed. */
 import { tally } from '../../base/lists.js'
 import { createRandom } from '../../base/random.js'
 import { isInShard } from '../../checks/search/shard.js'
@@ -6,13 +6,13 @@ import type { Plan } from '../plan/plan.js'
 import type { Candidate, OfferedPlans } from './candidate.js'
 import type { Job } from './job-pool.js'
 
-/** By title and not by position, because each shard has its own cluster, and its list of plans may differ. */
+/** Selects a shard's plans by a hash of the title. Positions would not work, because each shard's cluster can produce a different list. */
 export const inShard = (candidates: readonly Candidate[], shard: string | undefined): Candidate[] =>
   candidates.filter(({ title }) => shard === undefined || isInShard(createRandom(title).uint32(), shard))
 
 export class Rounds {
   readonly #base: Plan
-  /** By title, in this round. */
+  /** The titles of the plans that have been handed out in this round. */
   readonly #taken = new Set<string>()
   readonly #retried = new Set<string>()
   #round = 1
@@ -20,7 +20,7 @@ export class Rounds {
   #first: OfferedPlans | undefined
 
   readonly #shard: string | undefined
-  /** By title, how many more rounds skip a plan because an earlier search has tried it. */
+  /** For each title, the number of further rounds that skip the plan because the search tried it before it was resumed. */
   readonly #done: Map<string, number>
 
   /** `first` has the plans that are already generated. `done` has one title for each try that a resumed search need not repeat. */
@@ -63,7 +63,7 @@ export class Rounds {
     this.#taken.delete(title)
   }
 
-  /** Puts a plan back once in each round. */
+  /** Makes a plan available again, but at most once in each round. */
   retry(title: string): void {
     if (!this.#retried.has(title)) this.putBack(title)
     this.#retried.add(title)

@@ -1,15 +1,15 @@
-/** What tries on different clusters of one machine would have in common. */
+/** Finds resources of the machine that parallel tries would share although each has its own cluster, such as files and ports. */
 import type { KubeObject } from '../../api/meta/object.js'
 import { engineHostNames, hostName } from '../../base/cluster-names.js'
 import { describeObject } from '../../checks/invariants/cluster-state.js'
 import { ofKind } from '../../checks/invariants/kinds.js'
 import type { Plan } from '../plan/plan.js'
 
-/** Such commands share the machine's files. */
+/** Whether the plan's clients or probes run commands on the host. Such commands share the machine's files. */
 export const hasHostCommands = ({ clients = [], probes }: Plan): boolean =>
   clients.some(({ pod }) => !pod) || probes.some(({ check }) => check.type === 'command')
 
-/** Why tries could disturb each other. `objects` are the manifests and the pods that came of them. */
+/** Returns why parallel tries could disturb each other, or undefined if they cannot. `objects` are the manifests and the cluster's pods. */
 export function reasonForOneJob(base: Plan, runtime: string, objects: readonly KubeObject[]): string | undefined {
   const probe = base.probes.find(({ check }) => 'url' in check)
   if (probe) return `the probe "${probe.name}" has a "url" instead of a "service"`

@@ -1,4 +1,7 @@
-/** The obligations of a search, from which its verdict follows. */
+/**
+ * Decides a search's verdict from its obligations, which are the conditions for a pass (base/obligations.ts). A try is one run of a
+ * generated plan. A strong fault is one that the search must try in order to pass, and its plan is marked `required`.
+ */
 import { type Decision, decide, type HiddenCount, type Obligation, outOfScope, unmeasured } from '../../base/obligations.js'
 import { formatDuration } from '../../checks/duration.js'
 import { hiddenLine } from '../../checks/hidden.js'
@@ -10,11 +13,11 @@ import type { OfferedPlans } from './candidate.js'
 import { hasFault, namedFaults } from './fault-groups.js'
 
 export interface Try {
-  /** From 1, in the order in which the tries began. */
+  /** The try's number, counted from 1 in the order in which the tries began. */
   readonly number: number
-  /** Describes its faults. */
+  /** A short description of the try's faults. */
   readonly title: string
-  /** `unconfirmed` is a failure that did not repeat. */
+  /** The try's outcome. 'unconfirmed' is a failure that did not repeat, and 'no-effect' means that the faults had no effect. */
   readonly outcome: 'passed' | 'failed' | 'unconfirmed' | 'no-effect' | 'inconclusive'
   /** Why it did not pass. */
   readonly reasons: readonly string[]
@@ -28,7 +31,7 @@ export interface Try {
   readonly observedMs?: number
   /** For a failure: whether another run had the same symptom. */
   readonly repeated?: boolean
-  /** That symptom. */
+  /** For a failure: the symptom by which it is compared with other runs. */
   readonly symptom?: string
   /** For an inconclusive try: what had not recovered long after its faults were healed. */
   readonly unrecovered?: string
@@ -36,11 +39,11 @@ export interface Try {
 
 interface SearchFacts {
   readonly base: Plan
-  /** Those of the first round. */
+  /** The plans of the first round. */
   readonly plans: OfferedPlans
   readonly tries: readonly Try[]
   readonly contention: readonly ContentionResult[]
-  /** Why the search has not reached its end. */
+  /** Why the search stopped early, if it did. */
   readonly stopped: string | undefined
   readonly hidden: readonly HiddenCount[]
   readonly faults?: readonly string[]
@@ -64,7 +67,7 @@ export function assessSearch(facts: SearchFacts): Decision {
   const waivable = (one: Obligation): Obligation => ({ ...one, optional: one.optional || allowPartial })
   return decide(tries.filter(({ outcome }) => outcome === 'failed').map(describeFailure), [
     ...(stopped ? [unmeasured(stopped)] : []),
-    // This may be a hang, so only a later result of the same plan makes up for it.
+    // A try that had not recovered may have found a hang, so it prevents a pass unless a later try of the same plan has a result.
     ...tries
       .filter(
         (one) => one.unrecovered && !tries.some((other) => other.title === one.title && other.number > one.number && hasResult(other)),
@@ -73,7 +76,7 @@ export function assessSearch(facts: SearchFacts): Decision {
     ...ofFaults(facts),
     ...(plans.doubt ? [waivable(unmeasured(plans.doubt))] : []),
     { measured: tries.filter(isEffective).length, unmet: 'no try passed' },
-    // A watch or a final read that never completes may be a bug, so no other try makes up for it.
+    // A watch or a final read that never completes may be a bug, so it prevents a pass whatever the other tries show.
     ...contention.flatMap(({ doubts }) => doubts.map((doubt) => unmeasured(doubt))),
     // The totals come before the tries, because the summary shows only the start of each list.
     ...ofContention.map(waivable),
@@ -90,7 +93,10 @@ export function assessSearch(facts: SearchFacts): Decision {
 
 const isEffective = ({ outcome }: Try): boolean => outcome === 'passed' || outcome === 'failed'
 
-/** Pods that send each other nothing cannot be partitioned, and that is a result. A kill that missed its target is none. */
+/**
+ * Whether the try settles its plan, so that the plan need not run again. A network fault without effect is a result, because pods that
+ * exchange no traffic cannot be partitioned. A kill or file damage that missed its target is not a result.
+ */
 export function hasResult({ outcome, plan, idleSteps }: Try): boolean {
   if (outcome === 'no-effect') return plan.steps.every(({ fault }) => faultCatalog[fault.type].needs === 'pod-network')
   const hasMissed = plan.steps.some(({ name, fault }) => {
@@ -100,7 +106,7 @@ export function hasResult({ outcome, plan, idleSteps }: Try): boolean {
   return outcome === 'passed' ? !hasMissed : outcome !== 'inconclusive'
 }
 
-/** A strong fault must be able to run, and a named one must also have had an effect. */
+/** Returns the obligations that each strong fault can run, and that each fault named in --faults has also had an effect. */
 function ofFaults({ plans: { candidates, missing = [] }, tries, faults, allowPartial, inOtherShards }: SearchFacts): Obligation[] {
   const named = namedFaults(faults)
   const ofMissing = missing.map(({ fault, reason }) =>
@@ -111,7 +117,7 @@ function ofFaults({ plans: { candidates, missing = [] }, tries, faults, allowPar
   const acted = tries
     .filter(isEffective)
     .map(({ plan, idleSteps }) => ({ steps: plan.steps.filter(({ name }) => !idleSteps.includes(name)) }))
-  // A plan that has not had its turn is reported as a strong fault without a result.
+  // A fault whose required plan has no result yet is skipped here, because assessSearch() already reports that plan.
   const isWaiting = (name: string): boolean =>
     candidates.some(
       ({ title, plan, required }) => required && hasFault(plan, name) && !tries.some((one) => one.title === title && hasResult(one)),
@@ -119,7 +125,7 @@ function ofFaults({ plans: { candidates, missing = [] }, tries, faults, allowPar
   const idle = named.filter(
     (name) =>
       candidates.length > 0 &&
-      // The plan that has to try it may belong to another shard.
+      // In a sharded search, the fault is required here only if one of this shard's required plans contains it.
       (!inOtherShards || candidates.some(({ plan, required }) => required && hasFault(plan, name))) &&
       !missing.some(({ fault }) => fault === name) &&
       !isWaiting(name) &&

@@ -1,11 +1,11 @@
-/** The state of Troupe's components and the faults in force, for `troupe why`. Reading it sends no message, so a paused actor is no obstacle. */
+/** Reads the state of Troupe's components and the active faults, for `troupe why`. It sends no messages, so it works with paused actors. */
 import type { Clock } from '../../base/clock.js'
 import type { Election } from '../../client/leadership.js'
 import type { FaultSpec } from '../../kernel/faults.js'
 import type { FaultHost } from '../../kernel/host.js'
 import type { Supervisor, TreeNode } from '../../kernel/supervision/supervisor.js'
 
-/** A fault as its user knows it. */
+/** A fault with the id and type that the user sees. */
 export interface NamedFault {
   readonly id: string
   readonly type: string
@@ -17,7 +17,7 @@ export interface Component extends Pick<TreeNode, 'name' | 'state' | 'dormant' |
   readonly role: string
   readonly specs: readonly FaultSpec[]
   readonly hang: NamedFault | undefined
-  /** The name of the Lease that its host must hold for it to work. */
+  /** With leader election, the name of the Lease that must be held before the component can work. */
   readonly lease: string | undefined
 }
 
@@ -27,9 +27,9 @@ export interface ComponentStates {
 }
 
 export interface Components {
-  /** Returns the function to call when the fault is healed. */
+  /** Records an active fault, and returns the function to call when the fault is healed. */
   recordFault(fault: NamedFault): () => void
-  /** A hang is not healed. It ends after `forMs`, or with the actor's incarnation. */
+  /** Records a hang. A hang is never healed: it ends after `forMs`, or when the actor restarts. */
   recordHang(fault: NamedFault, forMs: number): void
   states(): ComponentStates
 }

@@ -1,4 +1,7 @@
-/** Completes an API server's explanation with the components that cannot do the work which it awaits, and the faults behind that. */
+/**
+ * Completes an API server's explanation for `troupe why`. Where a blocker awaits work from a component that is impaired, this adds that
+ * component and the fault behind it.
+ */
 
 import type { Blocker, Explanation } from '../../api/causes/explanation.js'
 import { blockerTree } from '../../api/causes/format.js'
@@ -8,13 +11,16 @@ import { CodedError, codeOf } from '../../base/errors.js'
 import type { ComponentStates, Components } from './components.js'
 import { asNote, impairment, impairmentsOf, outageOf } from './impairments.js'
 
-/** The default time limit during an outage, in which an answer is unlikely. */
+/** The default time limit while the API server or the store is down. It is short because a response is then unlikely. */
 const outageTimeoutMs = 3000
 const shownMax = 5
-/** The states of a pod that a fault inside it can cause. */
+/** The reasons of a pod's blockers that a fault injected into the pod can cause. */
 const podSymptoms = ['NotReady', 'Initializing', 'CrashLoopBackOff', 'CreateContainerError', 'Restarted']
 
-/** `ask` gets the time limit to use. If it fails while the API server or the store is impaired, the error says so. */
+/**
+ * Requests an explanation with `ask`, which receives the time limit, and completes it. If the request fails while the API server or the
+ * store is impaired, the error describes that outage.
+ */
 export async function explainWithComponents(
   components: Components,
   timeoutMs: number | undefined,
@@ -57,7 +63,7 @@ function resolve({ awaits = [], isRoutine, ...blocker }: AwaitingBlocker, states
     ? impaired.filter(({ stuck }) => stuck)
     : [...impaired, ...(awaits.length > 0 ? outageOf(states) : []), ...podFaults(blocker, states)]
   if (isRoutine && causes.length === 0) return []
-  // A routine blocker that is not stuck is only a note.
+  // A routine blocker awaits recurring work, such as a heartbeat. Unless the blocker itself is stuck, its causes are only notes.
   const shown = causes.slice(0, shownMax).map((one) => (isRoutine && !blocker.stuck ? asNote(one) : one))
   const blockers = [...shown, ...blocker.blockers.flatMap((one) => resolve(one, states, skipped))]
   const more = (blocker.more ?? 0) + causes.length - shown.length

@@ -1,4 +1,4 @@
-/** What keeps a component from its work: its own state, a fault on it or on its link to the API server, or another component that it needs. */
+/** Finds what keeps a component from working: its own state, a fault on it or on its link to the API server, or an impaired dependency. */
 import type { Blocker } from '../../api/causes/explanation.js'
 import { activatorName, type Work } from '../../api/causes/work.js'
 import type { ApiFault } from '../../apiserver/faults/protocol.js'
@@ -6,7 +6,7 @@ import { type FaultSpec, matchesActor } from '../../kernel/faults.js'
 import { stopsNode } from '../faults/nodes.js'
 import type { Component, ComponentStates, NamedFault } from './components.js'
 
-/** A shorter delay does not explain a wait that anyone would ask about. */
+/** Injected delays shorter than this are not reported, because they cannot explain a wait that a user would notice. */
 const noticeableMs = 100
 const passing = ['ComponentSlow', 'ComponentRestarting', 'ComponentAbsent']
 
@@ -49,25 +49,27 @@ function electorImpairments(states: ComponentStates, component: Component, work:
   // The request that creates a Lease has no name in its path.
   const hits = work.hits?.filter(({ lease }) => lease === component.lease || lease === '') ?? []
   const blockers = impairmentsOf(states, elector, { component: elector.name, kinds: [], hits })
-  // A paused elector grants no term, but it ends none either.
+  // A paused elector cannot make the component the leader, but it does not end an existing leadership either.
   if (!component.dormant && blockers.every(({ reason }) => reason === 'ComponentPaused'))
     return waiting(component, 'cannot become the leader, but works on if it already is', blockers.map(asNote))
   return waiting(component, "works only while its host holds the leader's Lease", blockers)
 }
 
-/** What keeps every request from being served. */
+/** Returns the impairments of the API server and the store, which affect every request. */
 export function outageOf(states: ComponentStates): Blocker[] {
   const server = apiServerOf(states)
   return server ? [...ownImpairments(states, server), ...storeOutage(states, server)] : []
 }
 
-/** Components use the first API server that runs. */
+/** Returns the API server that components use, which is the first running server. */
 function apiServerOf({ components }: ComponentStates): Component | undefined {
   const servers = components.filter(({ role }) => role === 'apiserver')
   return servers.find(({ state }) => state === 'running') ?? servers[0]
 }
 
-/** The store works if a healthy replica can exchange messages with a majority, and the API server with one of those. */
+/**
+ * Reports a store without quorum. The store works if a healthy replica can reach a majority, and the API server can reach a member of it.
+ */
 function storeOutage(states: ComponentStates, server: Component): Blocker[] {
   const replicas = states.components.filter(({ role }) => role.startsWith('store-'))
   const healthy = replicas.filter((one) => ownImpairments(states, one).length === 0)
@@ -84,7 +86,7 @@ function storeOutage(states: ComponentStates, server: Component): Blocker[] {
   return blockers.length > 0 ? [{ ...impairment('store', 'NoQuorum', text), stuck: blockers.some(({ stuck }) => stuck), blockers }] : []
 }
 
-/** A fault with several targets gives each an id below its own. */
+/** Finds the user's fault for a spec. A fault with several targets installs one spec for each, with an id of the form FAULT_ID/SUFFIX. */
 const faultBehind = ({ faults }: ComponentStates, spec: FaultSpec): Pick<NamedFault, 'id' | 'type'> =>
   faults.find(({ id }) => spec.id === id || spec.id.startsWith(`${id}/`)) ?? spec
 
@@ -121,7 +123,7 @@ function delayOf(spec: FaultSpec): number {
   return delayMs + jitterMs + perMessageMs + lagMs
 }
 
-/** Either direction stops a request. Only Raft's messages, between replicas, can be dropped. */
+/** Returns the message faults between two components, in either direction. `drop` applies only to Raft's messages between replicas. */
 function linkFaults(states: ComponentStates, one: Component, other: Component): Blocker[] {
   const sent = (from: Component, to: Component): FaultSpec[] =>
     from.specs.filter((spec) => spec.layer === 'message' && matchesActor(spec.peers, to))
@@ -153,7 +155,7 @@ const apiEffects: Partial<Record<ApiFault['type'], readonly [reason: string, tex
   past: ['ComponentSlow', 'has its view of the cluster set back'],
 }
 
-/** Only a fault that has hit a request for this work counts. One that lets some requests pass only delays the work. */
+/** Returns the API faults that have hit a request needed for this work. A fault that lets some requests pass counts only as a delay. */
 function apiFaults(states: ComponentStates, { name }: Component, server: Component, { hits = [] }: Work): Blocker[] {
   return server.specs.flatMap((spec) => {
     if (spec.layer !== 'api' || !hits.some(({ actor, id }) => actor === name && id === spec.id)) return []

@@ -1,13 +1,13 @@
 /** Validates the name of a time zone as Go's time.LoadLocation does. Intl knows the zones, but ignores case and has more names. */
 import { isUtcAlias } from '../../meta/cron.js'
 
-/** The tz database has removed these. */
+/** Names that ICU, which Intl uses, still accepts although the tz database has removed them. */
 const onlyInIcu = /^(SystemV\/.*|Canada\/East-Saskatchewan|US\/Pacific-New)$/i
 
-/** The zones with three letters. ICU also has Java's, such as PST. */
+/** The valid zone names with three letters. ICU also accepts Java's abbreviations, such as PST, which Go rejects. */
 const abbreviations: readonly string[] = 'CET EET EST GMT HST MET MST PRC ROC ROK UCT UTC WET'.split(' ')
 
-/** The words of the tz database that are not simply capitalized. */
+/** The words in zone names whose case differs from the usual form, which is one capital followed by lower-case letters. */
 const irregularWords: readonly string[] = [
   ...abbreviations,
   'ACT CDT CHAT CST EDT GB IN LHI MDT NSW NZ PDT PST SU US',
