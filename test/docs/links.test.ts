@@ -16,11 +16,12 @@ const readAnchors = (page) =>
   )
 const anchors = new Map()
 const anchorsOf = (page) => anchors.get(page) ?? anchors.set(page, readAnchors(page)).get(page)
-const links = [join(root, 'README.md'), ...pagesIn('docs'), ...pagesIn('src')].flatMap((page) =>
+const links = [join(root, 'README.md'), ...pagesIn('docs'), ...pagesIn('src'), ...pagesIn('test', 'README.md')].flatMap((page) =>
   [...readFileSync(page, 'utf8').matchAll(/\]\(([\w./-]*)(?:#([\w-]+))?\)/g)].map(([, path, anchor]) => ({
     page,
     target: path ? resolve(dirname(page), path) : page,
-    anchor,
+    // An anchor in a source file is a line number, which code-links.test.ts checks.
+    anchor: path.endsWith('.ts') ? undefined : anchor,
   })),
 )
 

@@ -4,7 +4,7 @@
  *
  *   MUTANTS=all node dist/test/sim/mutants.test.js           run every mutant that a seed can find
  *   MUTANTS=votes-twice node dist/test/sim/mutants.test.js   run one mutant
- *   UPDATE=1 node dist/test/sim/mutants.test.js              regenerate the table in docs/internals/mutants.md
+ *   UPDATE=1 node dist/test/sim/mutants.test.js              regenerate the table in src/sim/mutants/README.md
  */
 
 import { setMaxListeners } from 'node:events'
@@ -146,7 +146,7 @@ t.test('every mutant is in the table, and every checker has one', async (t) => {
 })
 
 t.test('the page shows the table', async (t) => {
-  const page = 'docs/internals/mutants.md'
+  const page = 'src/sim/mutants/README.md'
   const text = readFileSync(page, 'utf8')
   const next = text.replace(/(<!-- table -->\n)[\s\S]*(<!-- \/table -->)/, (_, begin: string, end: string) => `${begin}${table()}${end}`)
   if (process.env['UPDATE']) writeFileSync(page, next)
