@@ -16,6 +16,8 @@ export interface Delivery {
   readonly list: TriggerSource['list']
   /** See InformerOptions. */
   readonly isOutput?: boolean | undefined
+  /** The object was listed because a reconcile widened the informer's interest. That reconcile reads it, so it explains no later one. */
+  readonly isWidening?: boolean | undefined
   /** Replaces the object's resourceVersion, which is stale if a list revealed its deletion. */
   readonly at?: string | undefined
 }
@@ -65,10 +67,11 @@ export function currentTrigger(key: string): RankedTrigger | undefined {
   return { trigger: { type: list ? 'list' : 'event', source }, rank: rankOf(delivery, keyOf(object) === key) }
 }
 
-function rankOf({ change, object, old, isOutput }: Delivery, isOwn: boolean): number {
+function rankOf({ change, object, old, isOutput, isWidening }: Delivery, isOwn: boolean): number {
   const { metadata } = object
   const isDeletion = change === 'deleted' || (old && metadata.deletionTimestamp !== old.metadata.deletionTimestamp)
   if (isDeletion) return isOwn ? ranks.request : ranks.otherDeletion
+  if (isWidening && !old) return ranks.poll
   if (isOutput) return ranks.output
   if (old && isRelabelled(old, object)) return isOwn ? ranks.ownLabels : ranks.otherLabels
   if (!old || metadata.generation !== old.metadata.generation) return isOwn ? ranks.request : ranks.otherSpec

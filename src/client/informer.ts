@@ -48,6 +48,14 @@ export interface Progress {
   readonly listSeen: number
 }
 
+/** How an object reached the informer. */
+interface Arrival extends Partial<Pick<Delivery, 'list' | 'isWidening'>> {
+  /** The object comes from an earlier informer's cache, so `trim` has been applied. */
+  readonly isTrimmed?: boolean | undefined
+  /** The object came in a MODIFIED event. It may still be new to the cache, if the change brought it into the interest. */
+  readonly isModified?: boolean
+}
+
 export interface InformerOptions<T extends ApiObject> {
   readonly select?: Pick<ListOptions, 'namespace' | 'labelSelector' | 'fieldSelector' | 'metadataOnly'>
   /**
@@ -90,7 +98,7 @@ export function createInformer<T extends ApiObject>(
   let listsAsked = 0
   let listSeen = 0
 
-  function put(given: T, list?: Delivery['list'], isTrimmed = false, isModified = false): void {
+  function put(given: T, { list, isTrimmed, isModified, isWidening }: Arrival = {}): void {
     const object = options.trim && Object.isFrozen(given) ? trimmableCopy(given) : given
     delete object.metadata.managedFields
     if (!isTrimmed) options.trim?.(object)
@@ -100,7 +108,7 @@ export function createInformer<T extends ApiObject>(
     cache.set(object)
     const before = old?.metadata.uid === object.metadata.uid ? old : undefined
     deliver(
-      { resource, change: before || isModified ? 'modified' : 'added', object, old: before, list, isOutput: options.isOutput },
+      { resource, change: before || isModified ? 'modified' : 'added', object, old: before, list, isWidening, isOutput: options.isOutput },
       () => {
         for (const handler of handlers)
           if (before) handler.update?.(before, object)
@@ -121,16 +129,16 @@ export function createInformer<T extends ApiObject>(
     listSeen = listsAsked
     const kept = new Set(items.map(keyOf))
     for (const object of cache.list()) if (!kept.has(keyOf(object))) remove(keyOf(object), undefined, list)
-    putChanged(items, list, trimmed)
+    putChanged(items, { list }, trimmed)
     for (const resolve of waiting.splice(0)) resolve()
     options.onListed?.()
   }
-  function putChanged(items: readonly T[], list: Delivery['list'], trimmed?: ReadonlySet<T>): void {
+  function putChanged(items: readonly T[], arrival: Arrival, trimmed?: ReadonlySet<T>): void {
     for (const object of items) {
       const known = cache.get(keyOf(object))?.metadata
       // Compare the uid too, because a restored store reuses resourceVersions.
       if (known?.resourceVersion !== object.metadata.resourceVersion || known?.uid !== object.metadata.uid)
-        put(object, list, trimmed?.has(object))
+        put(object, { ...arrival, isTrimmed: trimmed?.has(object) })
     }
   }
   const reader: WatchReader<T> = {
@@ -150,7 +158,7 @@ export function createInformer<T extends ApiObject>(
         if (type === 'DELETED') {
           delete object.metadata.managedFields
           remove(keyOf(object), object)
-        } else put(object, undefined, false, type === 'MODIFIED')
+        } else put(object, { isModified: type === 'MODIFIED' })
       },
       leave(object, at) {
         resourceVersion = at
@@ -160,7 +168,7 @@ export function createInformer<T extends ApiObject>(
       },
       extend(items, includes) {
         for (const object of cache.list()) if (!includes(object)) cache.delete(keyOf(object))
-        putChanged(items, 'start')
+        putChanged(items, { list: 'start', isWidening: true })
       },
       bookmark(at) {
         resourceVersion = at
