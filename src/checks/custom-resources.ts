@@ -1,4 +1,4 @@
-/** Tells custom resources from built-in ones. A custom kind can have a built-in kind's name, such as Job or Lease. */
+/** Distinguishes custom resources from built-in ones by API group, because a custom kind can be named like a built-in one, such as Job. */
 import { order as builtInDiscovery } from '../api/generated/disabled.js'
 import type { KubeObject } from '../api/meta/object.js'
 

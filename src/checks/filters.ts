@@ -1,6 +1,9 @@
 /**
  * Everything that a bug finder leaves out or excuses by itself. The code that applies a filter counts it under its name, and each one has a
  * test with a nearby bug that it must not hide. docs/reference/filters.md is generated from this table.
+ *
+ * A hunt compares an operator's runs with a fault to its runs without. A point is one fault at one place in the workload, such as a crash
+ * after the second write. A change is a step of the workload that writes to the API. docs/glossary.md has the other terms.
  */
 import type { Filter } from './filter.js'
 import { manifestFilters } from './manifest-filters.js'

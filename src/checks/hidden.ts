@@ -10,7 +10,7 @@ const maskExamplesMax = 500
 export class Hidden {
   readonly #subjects = new Map<FilterName, Set<string>>()
 
-  /** A subject, such as an object, a field or a point, counts once however often it is hidden. */
+  /** Counts a subject, such as an object, a field or a fault, as hidden by the filter. Repeats of a subject count once. */
   add(filter: FilterName, subject: string): void {
     this.#subjects.set(filter, (this.#subjects.get(filter) ?? new Set<string>()).add(subject))
   }
@@ -36,12 +36,14 @@ export class Hidden {
   }
 }
 
-/** For several results, which may have hidden the same subjects: the highest count of each filter. */
+/**
+ * Combines the counts of several results. They may have hidden the same subjects, so each filter gets its highest count and not the sum.
+ */
 export function highestCounts(counts: readonly HiddenCount[]): HiddenCount[] {
   return [...new Map(counts.toSorted((a, b) => a.count - b.count).map((one) => [one.filter, one])).values()].reverse()
 }
 
-/** The line for `notChecked`. */
+/** Returns the line for a result's `notChecked` that lists what the filters hid. Empty if they hid nothing. */
 export function hiddenLine(counts: readonly HiddenCount[]): Obligation[] {
   const parts = counts.map(({ description, count }) => `${description} (${count})`)
   return parts.length > 0 ? [outOfScope(`what filters hid: ${parts.join(', ')}`)] : []

@@ -2,7 +2,7 @@
 import type { Filter } from './filter.js'
 
 export const manifestFilters = {
-  // Each of these makes a finding a note, or leaves it to another finding.
+  // Each of these filters downgrades a finding to a note, or omits it because another finding covers it.
   'before-upgrade': {
     hides: 'problems of the version before the upgrade',
     objects: 'The old manifests',

@@ -2,7 +2,7 @@
 import { getOwn, isRecord } from '../base/records.js'
 import { isSame } from './invariants/kubernetes/same.js'
 
-/** The JSON merge patch from one object to the other. It leaves alone what others have written into the object. */
+/** Returns the JSON merge patch that turns `from` into `to`. It has only the changed fields, so it preserves what others have written. */
 export function mergePatchOf(from: Record<string, unknown>, to: Record<string, unknown>): Record<string, unknown> {
   const changed = [...new Set([...Object.keys(from), ...Object.keys(to)])].filter((key) => !isSame(from[key], to[key]))
   return Object.fromEntries(

@@ -1,13 +1,16 @@
-/** Tells the API requests that do a controller's work from those that only accompany it. */
+/** Distinguishes the API requests that do a controller's work from incidental ones: Events, Leases and access reviews. */
 import type { FilterName } from './filters.js'
 
-/** Such as 'widgets.example.com' or 'pods'. */
+/** Returns a resource's name with its group, such as 'widgets.example.com', or just 'pods' in the core group. */
 export const qualifiedResource = ({ resource, group }: { readonly resource: string; readonly group: string }): string =>
   group ? `${resource}.${group}` : resource
 
 export const isWriteVerb = (verb: string): boolean => ['create', 'update', 'patch', 'delete', 'deletecollection'].includes(verb)
 
-/** The filter for the requests of this qualified resource, if they are no work. A custom resource can have any plural, so the group decides. */
+/**
+ * Returns the filter that hides the requests for this qualified resource, or undefined if they are real work. The group is compared too,
+ * because a custom resource can have any plural.
+ */
 export function filterOfResource(qualified: string): FilterName | undefined {
   if (qualified === 'events' || qualified === 'events.events.k8s.io') return 'event-request'
   if (qualified === 'leases.coordination.k8s.io') return 'lease-request'

@@ -19,26 +19,26 @@ export interface SecretEntry {
   readonly isBase64: boolean
 }
 
-/** At either limit, values are forgotten until a quarter of it is free: first those that no Secret has any more, and then the largest. */
+/** Above either limit, values are forgotten until a quarter of both is free: first those that no Secret has now, and then the largest. */
 const limits = { entries: 50_000, characters: 32 * 2 ** 20 }
 /** Larger values are masked as a whole and line by line, but are not searched for passwords. */
 const searchedLengthMax = 256 * 1024
 
-/** Other values are masked even inside a name. */
+/** Whether a value could be an ordinary part of an object's name, where it then stays readable. Other values are masked even in a name. */
 const mayBeInName = (value: string, isCredential: boolean): boolean =>
   /^[A-Za-z][a-z]{0,15}$/.test(value) || (!isCredential && /^[\w.-]+$/.test(value))
-/** A Service Binding names its product, as in "type: postgresql". A token's Secret has its namespace, or its public id. */
+/** Whether a value is not secret: the product in a Service Binding ("type: postgresql"), or the namespace or public id of a token. */
 const isPublic = (key: string, value: string): boolean =>
   (['type', 'provider'].includes(key) && /^[a-z]{1,16}$/.test(value)) ||
   (['namespace', 'token-id'].includes(key) && /^[a-z\d-]{1,63}$/.test(value))
-/** Such a line of a file, as in "metadata:" or "enabled: true", is in many other texts. */
+/** Whether a line of a file is too generic to mask, because it occurs in many other texts, such as "metadata:" or "enabled: true". */
 const isBareLine = (line: string): boolean => /^"?[\w.-]+"?(?::|: [[{|>]-?|\s*[:=]\s*(?:true|false|null),?)$/.test(line)
 
 export class SecretValues {
   readonly names = new PublicNames()
-  /** Each with the number of the last version that had it. */
+  /** All known values, each with the number of the last version of its Secret that had it. */
   readonly #entries = new Map<string, SecretEntry & { readonly version: number }>()
-  /** The version of each Secret that exists. */
+  /** The number of the current version of each Secret that exists. The numbers come from `#lastVersion`, and are not resourceVersions. */
   readonly #versions = new Map<string, number>()
   #lastVersion = 0
   #characters = 0
@@ -50,7 +50,7 @@ export class SecretValues {
     return this.#entries.size === 0
   }
 
-  /** Takes a version of any object, even of an invalid one. The values of earlier versions are still masked. */
+  /** Learns the names in any object and the values of a Secret, even an invalid one. The values of earlier versions are still masked. */
   learn(object: KubeObject): void {
     const { apiVersion, kind, metadata, data, stringData } = object
     this.names.learn(object)
@@ -62,7 +62,7 @@ export class SecretValues {
         this.add({ secret, key, value: typeof value === 'object' ? JSON.stringify(value) : String(value), isBase64: values === data })
   }
 
-  /** The Secret's values are still masked, but are the first to be forgotten at the limits. */
+  /** Records that the Secret NAMESPACE/NAME was deleted. Its values are still masked, but are the first to be forgotten at the limits. */
   noteDeletion(secret: string): void {
     this.#versions.delete(secret)
   }
@@ -77,12 +77,12 @@ export class SecretValues {
     if (this.#entries.size > limits.entries || this.#characters > limits.characters) this.#forgetSome()
   }
 
-  /** For another process that writes a report. */
+  /** Returns all known values, so that another process can mask the report that it writes. */
   entries(): SecretEntry[] {
     return [...this.#entries.values()]
   }
 
-  /** `isOnlyNames` says that the text holds nothing but names and keywords. */
+  /** Replaces the values of Secrets in a text with "<secret>". Set `isOnlyNames` if the text holds nothing but names and keywords. */
   mask(text: string, isOnlyNames = false): string {
     if (this.isEmpty) return text
     for (const entry of this.#unindexed.splice(0)) addTo(this.#index, entry)
@@ -106,7 +106,9 @@ export class SecretValues {
     return this.isEmpty ? data : (maskFields(data, this) as T)
   }
 
-  /** Masks all that a test runner prints of an error and its causes. It changes the error, which so keeps its class and its code. */
+  /**
+   * Masks the fields that a test runner prints of an error and its causes. The error is changed in place, so it keeps its class and code.
+   */
   maskError<T>(error: T): T {
     const errors = new Set<unknown>([error])
     for (const one of errors) {
@@ -145,13 +147,13 @@ function addTo(index: ValueIndex, { key, value, isBase64 }: SecretEntry): void {
   if (isBinary && text.length > searchedLengthMax) return
   const isCredential = isCredentialKey(key) || looksGenerated(text)
   add(text, isCredential)
-  // Output is often kept line by line.
+  // Each line of a value is indexed too, because logs are often masked line by line.
   for (const line of text.includes('\n') ? text.split('\n').map((one) => one.trim()) : []) if (!isBareLine(line)) add(line, isCredential)
   if (text.length > searchedLengthMax) return
   for (const credential of [...credentialsIn(text), ...inCredential(text).filter((one) => one !== text)]) add(credential, true)
 }
 
-/** A manifest can have a plain value where base64 belongs. */
+/** Decodes base64. Invalid base64 is returned as it is, because a manifest can have a plain value in `data` by mistake. */
 function textOf(base64: string): string {
   try {
     return textOfBase64(base64)

@@ -1,4 +1,4 @@
-/** Decides whether the objects that set up a test are ready, and whether they still can become so. */
+/** Decides whether the objects that set up a test are ready, and whether they can still become ready. */
 import { conditionIs, findCondition } from '../api/meta/conditions.js'
 import type { KubeObject } from '../api/meta/object.js'
 import type { Event, Pod } from '../api/types/core-v1.js'
@@ -9,19 +9,19 @@ import { containersOf, describeProblem, hasCompleted } from './invariants/pod-he
 
 export interface Unready {
   readonly message: string
-  /** It has failed for good. */
+  /** True if the object has failed permanently, so that waiting longer is useless. */
   readonly isFinal?: boolean
 }
 
 const waitAnnotation = 'troupe.dev/wait'
 
-/** Workloads, pods and Jobs are awaited, unless they are suspended or ask not to be. */
+/** Whether the set-up waits for an object: a workload, pod or Job, unless it is a suspended Job or has `troupe.dev/wait: "false"`. */
 export function isAwaited(object: KubeObject): boolean {
   if (object.metadata.annotations?.[waitAnnotation] === 'false' || ofKind('batch/Job', object)?.spec?.suspend) return false
   return object.apiVersion === 'apps/v1' || ['Pod', 'batch/Job'].includes(groupKindOf(object))
 }
 
-/** `current` is undefined if the applied object is gone. */
+/** Returns why an applied object is not ready, or undefined if it is ready. `current` is its latest version, or undefined if it is gone. */
 export function whyUnready(applied: KubeObject, current: KubeObject | undefined, events: readonly Event[]): Unready | undefined {
   const name = describeObject(applied)
   if (!current) {
@@ -56,7 +56,7 @@ export function obstacleOf(pod: Pod): string | undefined {
   return broken && [describeProblem(pod), broken.state?.waiting?.message ?? []].flat().join(': ')
 }
 
-/** The latest refusal of each controller that has created nothing since. `events` are in the order of their last change. */
+/** Returns the latest FailedCreate Event of each owner that has created nothing since. `events` must be ordered by their last change. */
 export function refusalsIn(events: readonly Event[]): Event[] {
   const creations = events.filter(({ reason }) => reason === 'FailedCreate' || reason === 'SuccessfulCreate')
   return [...new Map(creations.map((one) => [one.involvedObject.uid, one])).values()].filter(({ type }) => type === 'Warning')

@@ -1,9 +1,9 @@
-/** Tells whether a program has used a cluster's kubeconfig, which authenticates with a client certificate. */
+/** Detects whether a program has used a cluster's kubeconfig, which authenticates with a client certificate. */
 import type { Cluster } from '../index.js'
 
 /**
- * The number of requests that have had a client certificate. Undefined if that is unknown: the metrics cannot be read, or they are those
- * of only one of several API servers.
+ * Returns how many requests the API server has received with a client certificate. Returns undefined if the metrics cannot be read, or if
+ * there are several API servers, because the metrics then cover only one of them.
  */
 export async function countCertificateRequests(cluster: Cluster, apiServers = 1): Promise<number | undefined> {
   if (apiServers !== 1) return undefined

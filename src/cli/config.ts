@@ -11,7 +11,7 @@ import { topLevelOptionsOf, withListsOf } from './program/cluster-flags.js'
 export interface Config<Flags> {
   readonly file: ConfigFile
   readonly flags: Flags
-  /** A pipe can be read only once, so the background process gets this on its standard input. */
+  /** The file's text. A pipe can be read only once, so the background process of --detach gets this text on its standard input. */
   readonly text?: string
   /** The fields of a kind file that have no effect without the system add-on. */
   readonly metricsFields?: readonly string[]
@@ -26,18 +26,18 @@ function checkNodeCount(name: string, text: string): void {
         throw fileError(name, `it has more than ${limits.simulatedNodesMax} nodes, which no runtime allows`, field)
 }
 
-/** `name` is for messages. Throws 'FileUnusable'. */
+/** Reads the file, or standard input for "-". The returned `name` names the source in messages. Throws 'FileUnusable'. */
 export async function readConfigText(path: string): Promise<{ name: string; text: string }> {
   const name = path === '-' ? 'standard input' : path
   const isPiped = path === '-' || isBackgroundProcess()
   const text = isPiped ? await readTextStream(name, process.stdin, 16) : readTextFile(path, { role: '--config' })
-  // The command before the pipe has probably failed.
+  // Empty input usually means that the command before the pipe failed.
   if (path === '-' && text.trim() === '') throw fileError(name, 'it is empty')
   checkNodeCount(name, text)
   return { name, text }
 }
 
-/** Prints the file's warnings. Throws 'FileUnusable'. */
+/** Reads and parses the file, translates it if it is kind's, and prints its warnings. Throws 'FileUnusable'. */
 export async function readConfig<Flags extends object>(path: string, flags: Flags): Promise<Config<Flags>> {
   const { name, text } = await readConfigText(path)
   const fields = readDocument(name, text, 'text')

@@ -1,9 +1,9 @@
-/** Keeps the first and the last lines of a log. The first often tell how a program recovered, and the last how it ended. */
+/** Keeps the first and the last lines of a log. The first often show how a program recovered, and the last how it ended. */
 
 const headCharsMax = 16_000
 const tailCharsMax = 48_000
 const lineCharsMax = 2_000
-/** A line is kept longer than it is shown, so that a secret is still whole when it is masked. */
+/** Lines are stored up to this length, and cut to `lineCharsMax` only after masking, so that a cut does not hide a secret from the mask. */
 const keptCharsMax = 16_000
 
 export class LogExcerpt {
@@ -12,10 +12,10 @@ export class LogExcerpt {
   #headChars = 0
   #tailChars = 0
   #dropped = 0
-  /** The time of the last line, and how many lines have it. */
+  /** The timestamp of the last line, and how many lines have that timestamp. The next read() uses this to skip lines that it has seen. */
   #last = { time: '', lines: 0 }
 
-  /** Reads a log with timestamps. It may overlap with the one that was read before. */
+  /** Reads a log whose lines begin with timestamps. Lines that an earlier call has already read are skipped. */
   async read(chunks: AsyncIterable<Uint8Array>): Promise<void> {
     const known = { ...this.#last }
     const take = (line: string): void => {
@@ -47,6 +47,6 @@ export class LogExcerpt {
   }
 }
 
-/** Also replaces control characters, which a terminal would obey. */
+/** Truncates a long line, and replaces control characters, which a terminal would interpret, with spaces. */
 export const shortLine = (line: string): string =>
   (line.length > lineCharsMax ? `${line.slice(0, lineCharsMax)}...` : line).replace(/\p{Cc}/gu, ' ')

@@ -22,7 +22,7 @@ export interface RecorderOptions {
   readonly transport: Transport
   readonly clock: Clock
   readonly localLogs: LocalLogs
-  /** Whether the logs of other nodes are followed too. Without it, no API request is made until collect(). */
+  /** Whether to follow, through the API, the logs of nodes without a local kubelet. If false, no API request is made until collect(). */
   readonly followsThroughApi: boolean
   readonly secrets?: SecretValues | undefined
 }
@@ -35,21 +35,21 @@ interface ContainerRun extends Omit<ContainerLog, 'lines'> {
 
 interface KeptLog {
   run: ContainerRun
-  /** The latest version. */
+  /** The latest version of the pod. */
   pod: Pod
   readonly excerpt: LogExcerpt
-  /** Settles when the read that follows it has ended. */
+  /** Set while the log is being followed. Settles when that read has ended. */
   following?: Promise<void> | undefined
-  /** Why it has not been read to its end. */
+  /** Why the log has not been read to its end. Undefined once a read has completed. */
   problem: string | undefined
 }
 
 const podsMax = 200
 const eventsMax = 500
-/** Half of these are reserved for pods in trouble and preferred namespaces. */
+/** The most logs to keep. Half of the places are reserved for unhealthy or restarted pods, and for the preferred namespaces. */
 const logsMax = 64
 const earlierLinesMax = 5_000
-/** A kubelet polls a quiet log twice a second. */
+/** How long collect() waits for the last lines of ended containers. A kubelet polls a quiet log twice a second. */
 const drainMsMax = 1_000
 const collectMsMax = 5_000
 
@@ -61,7 +61,7 @@ export class DiagnosticsRecorder {
   /** The logs of these namespaces are preferred. */
   readonly namespaces = new Set<string | undefined>()
   readonly #options: RecorderOptions
-  /** These two are by uid, with the latest change last. */
+  /** The pods and the Events are keyed by uid, and ordered so that the one that changed last comes last. */
   readonly #pods = new Map<string | undefined, Pod>()
   readonly #events = new Map<string | undefined, Event>()
   readonly #logs = new Map<string, KeptLog>()
@@ -74,7 +74,7 @@ export class DiagnosticsRecorder {
     this.secrets = options.secrets ?? new SecretValues()
   }
 
-  /** Takes a version of any object. */
+  /** Records a version of an object of any kind, and starts following the logs of a pod's containers. */
   observe(object: KubeObject): void {
     this.secrets.learn(object)
     if (object.apiVersion === 'v1' && object.kind === 'Event') this.#keep(this.#events, object as KubeObject & Event, eventsMax, 'Events')
@@ -89,7 +89,7 @@ export class DiagnosticsRecorder {
     }
   }
 
-  /** Lists a resource through the API, which also shows what is encrypted in the store, and observes its objects. */
+  /** Lists a resource and observes its objects. It uses the API, which also returns the objects that are encrypted in the store. */
   async list<T extends ApiObject>(resource: ResourceType<T>, signal: AbortSignal): Promise<T[]> {
     const { items } = await createClient({ ...this.#options, userAgent: 'troupe-diagnostics' }).list(resource, { signal })
     const all = items.toSorted((a, b) => Number(a.metadata.resourceVersion) - Number(b.metadata.resourceVersion))
@@ -97,12 +97,12 @@ export class DiagnosticsRecorder {
     return all
   }
 
-  /** Stops following. */
+  /** Stops following the logs. */
   stop(): void {
     this.#following.abort(new Error('the run ended first'))
   }
 
-  /** Stops following, and reads what is still missing. Never rejects. */
+  /** Stops following the logs, reads what is still missing, and returns the masked diagnostics. Never rejects. */
   async collect(): Promise<Diagnostics> {
     await this.#drain()
     const limit = new AbortController()
@@ -145,6 +145,7 @@ export class DiagnosticsRecorder {
     this.#gaps.add(`Only the ${most} ${what} that changed last were kept`)
   }
 
+  /** Returns whether the log of this run can be kept. At the limit, an unhealthy or preferred pod evicts the oldest log. */
   #makeRoom(pod: Pod, run: ContainerRun): boolean {
     const isWanted = isInTrouble(pod) || this.namespaces.has(pod.metadata.namespace)
     if (this.#logs.size < (isWanted ? logsMax : logsMax / 2)) return true
@@ -155,7 +156,9 @@ export class DiagnosticsRecorder {
     return this.#logs.delete(oldest)
   }
 
-  /** A read that broke, for example because the kubelet crashed, starts again at the pod's next change. */
+  /**
+   * Follows a log, unless it is complete or already followed. A read that broke, as in a kubelet crash, restarts at the pod's next change.
+   */
   #follow(log: KeptLog): void {
     const { localLogs, followsThroughApi } = this.#options
     const { signal } = this.#following
@@ -178,7 +181,7 @@ export class DiagnosticsRecorder {
     const { namespace = '', name: pod, uid = '' } = log.pod.metadata
     const node = log.pod.spec?.nodeName ?? ''
     const request = { namespace, pod, uid, container: log.run.container, previous: log.run.isPrevious, follow, tailLines: earlierLinesMax }
-    // A signal of its own, because many reads listen at once.
+    // Each read gets its own signal, so that the shared signal does not collect too many listeners.
     const signal = AbortSignal.any([shared])
     try {
       signal.throwIfAborted()

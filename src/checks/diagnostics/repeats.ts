@@ -2,30 +2,30 @@
 import type { Blocker, Explanation, ObjectName } from '../../api/causes/explanation.js'
 import { blockerLines, printable } from '../../api/causes/format.js'
 
-/** Shortens a message that the report has stated already. */
+/** Returns the message with what the report has already stated replaced by "(see above)". `about` is the name of the message's object. */
 export type Once = (message: string, about?: string) => string
 
 const reference = '(see above)'
-/** A shorter message, such as "Completed", can be part of another by chance. */
+/** Shorter messages, such as "Completed", are never replaced, because they can be part of another message by coincidence. */
 const messageLengthMin = 16
-/** Uids, the addresses of connections, durations and the suffix of a pod's token volume. */
+/** Matches details that differ between occurrences of one problem: uids, IP addresses before a port, durations and token volume names. */
 const incidentals =
   /\b[\da-f]{8}(-[\da-f]{4}){3}-[\da-f]{12}\b|\b\d+(\.\d+){3}(?=:\d)|(?<= )(\d+[hm])*\d+(\.\d+)?m?s\b|kube-api-access-\w+/g
 
-/** What a controller adds to its own name for each pod. */
+/** The suffix that a controller appends to its own name to name a pod: five random characters, or an ordinal. */
 export const replicaSuffix = /-([bcdfghj-np-tv-z2-9]{5}|\d+)$/
 
-/** A message without what differs between the replicas that have one problem. `about` is the name of its object. */
+/** Normalizes a message, so that replicas with the same problem give the same text. `about` is the name of the message's object. */
 export function gistOf(message: string, about = ''): string {
   const text = message.trim().replace(/\s+/g, ' ').replace(incidentals, '*')
-  // Another name, such as `api`, can also be that of an image or a Secret, and then tells two causes apart.
+  // Only a replica's name is replaced. A name such as `api` can also be that of an image or a Secret, which distinguishes two causes.
   return replicaSuffix.test(about) ? text.replace(new RegExp(`(?<![a-z\\d])${about.replace(/\W/g, '\\$&')}(?![a-z\\d-])`, 'g'), '*') : text
 }
 
-/** The blockers and all that they wait for. */
+/** Returns the blockers and, recursively, their own blockers. */
 export const flatten = (blockers: readonly Blocker[]): Blocker[] => blockers.flatMap((one) => [one, ...flatten(one.blockers)])
 
-/** Remembers the messages of one report, starting with those of its answers. */
+/** Returns a function that shortens the repeated messages of one report. The messages in `answers`, from `why`, count as already stated. */
 export function statedOnce(answers: readonly Explanation[]): Once {
   const stated = flatten(answers.flatMap(({ blockers = [] }) => blockers)).map(({ message, object }) => gistOf(message, object.name))
   const quoted = new Set<string>()
@@ -43,13 +43,16 @@ export function statedOnce(answers: readonly Explanation[]): Once {
 
 const titleOf = ({ kind, namespace, name }: ObjectName): string => printable(`${kind} ${namespace ? `${namespace}/` : ''}${name}`)
 
-/** Equal for two root causes that are the same problem. */
+/** Returns a key that is equal for two root causes that are the same problem. */
 function causeOf({ object, reason, message }: Blocker): string {
   if (object.kind === 'Pod') return `${object.namespace} ${reason} ${gistOf(message, object.name)}`
   return `${titleOf(object)} ${reason} ${reason === 'NotFound' ? '' : message}`
 }
 
-/** The answers of `why` about several objects. An object whose causes have all been shown gets one line, which names where. */
+/**
+ * Formats the explanations that `why` gave for several objects. If all root causes of an object have been shown for an earlier object, it
+ * is only named in a line "The same cause as for ...".
+ */
 export function answerLines(answers: readonly Explanation[]): string[] {
   const firstWith = new Map<string, string>()
   const shown: string[] = []
@@ -69,7 +72,7 @@ export function answerLines(answers: readonly Explanation[]): string[] {
     }
     for (const cause of causes) if (!firstWith.has(cause)) firstWith.set(cause, title)
     const [first = '', ...rest] = blockerLines(answer).map(({ depth, text }) => `${'  '.repeat(depth)}${text}`)
-    // An answer names the objects of its own namespace without it.
+    // An explanation omits the namespace of objects in its own namespace, so the heading names it if there are several.
     const { namespace } = answer.object
     const next = spansNamespaces && namespace ? `${first.slice(0, -1)} in the namespace ${namespace}:` : first
     if (next !== heading) shown.push(next)

@@ -12,7 +12,7 @@ export interface ContainerLog {
   readonly finishedAt?: string | undefined
   /** Its exit code, if it has ended. */
   readonly exitCode?: number | undefined
-  /** Each starts with its time. Of a long log, the first and the last lines are kept. */
+  /** The log's lines, each starting with its timestamp. Of a long log, only the first and the last lines are kept. */
   readonly lines: readonly string[]
 }
 

@@ -1,4 +1,7 @@
-/** Checks each key of a history: first with the model's direct check (direct/), and then with the search if that leaves the key open. */
+/**
+ * Checks each key of a history for linearizability. The model's fast, direct check (direct/) runs first. If that does not decide the key,
+ * the general search for a valid order (invariants/linearizable.ts) runs too.
+ */
 import type { Obligation } from '../../base/obligations.js'
 import { type Linearizability, searchLinearizable } from '../invariants/linearizable.js'
 import { show } from '../report/parts.js'
@@ -35,12 +38,12 @@ const directChecks: Readonly<Record<CheckedModel, (part: Part) => KeyCheck>> = {
   queue: checkQueue,
 }
 
-/** The search is short where a direct check has already given a verdict. */
+/** The default step limits. The search is optional, and gets fewer steps, if a direct check has already given a verdict. */
 const stepsMaxDefault = { needed: 5_000_000, optional: 200_000 }
 const searchMiBMax = 512
 /** Keys that are not decided within this many steps wait until the others have been searched. */
 const firstRoundSteps = 100_000
-/** Each further round gives a key this many times the steps. */
+/** Each further round multiplies the steps per key by this factor. */
 const roundGrowth = 8
 const operationsPerPause = 10_000
 const cancelled = { undecided: 'the check was cancelled' }
@@ -52,10 +55,10 @@ export async function checkKeys(
   options: HistoryCheckOptions,
 ): Promise<Conclusion & { lost: Lost[]; obligations: Obligation[] }> {
   const keys = await checkDirectly(model, parts, options)
-  // A loss is the anomaly to lead with.
+  // Keys with lost writes come first, so that a loss is the anomaly that gets reported.
   keys.sort((a, b) => (b.lost?.count ?? 0) - (a.lost?.count ?? 0))
   const failed = keys.find((key) => key.anomaly)
-  // One anomaly decides the history. The search can then only explain it better.
+  // One anomaly decides the history. Only that key is then searched, because the search may explain the anomaly better.
   const open = (failed ? [failed] : keys).filter((key): key is OpenKey => key.search !== undefined)
   const undecided = keys.find((key) => key.undecided)?.undecided
   const searched = await searchKeys(open, options)

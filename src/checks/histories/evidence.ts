@@ -1,6 +1,9 @@
 /**
- * What a history must show besides linearizability: the client was active during the faults, recovered, and read its data back. It uses
- * only the history and its marks, so a saved history gets the verdict of its run.
+ * Checks what a history must show besides linearizability: the client was active during the faults, recovered, and read its data back. It
+ * uses only the history, so a saved history gets the same verdict as the run that recorded it.
+ *
+ * Line numbers serve as the clock. A mark is a line that the chaos run added to record a fault or a phase (parse-line.ts). A stream is a
+ * group of operations: all reads or all writes, or those of one key or one process (streams.ts).
  */
 import { bisect } from '../../base/lists.js'
 import { type Obligation, outOfScope, type Problem, problemWith, unmeasured } from '../../base/obligations.js'
@@ -11,13 +14,15 @@ import { exposedKeys, groupBy, isOk, lastFailures, type Stream, streamsOf, succe
 
 /** A stream is stuck after this many failures in a row. Fewer can be a coincidence, such as conflicts between transactions. */
 const failuresMin = 3
-/** A key or process counts as abandoned if the client last used it within this share of the lines after the faults. */
+/**
+ * A key or process counts as abandoned, and not as stuck, if its last operation ended in this first share of the lines after the faults.
+ */
 const abandonedShare = 0.75
 const never = Number.POSITIVE_INFINITY
 
 /** The line in which the run's last wait ended: the observation period, or else the wait for the cluster to recover. */
 const lastWaitLine = (history: HistoryReader): number | undefined => (history.marked('observed') ?? history.marked('settled'))?.line
-/** Names that moment in a message. */
+/** Names the run's last wait for a message, as in "after the last fault". */
 const lastWait = (history: HistoryReader): string => (history.marked('observed') ? 'the observation period' : 'the last fault')
 const timeoutAfter = ({ marks }: HistoryReader, line: number) => marks.find((mark) => mark.f === 'timeout' && mark.line > line)
 
@@ -30,7 +35,7 @@ export function evidenceOf(history: HistoryReader): { failures: Problem[]; oblig
   const stuck = stuckStreams(history, line)
   if (stuck.length === 0) return { failures: [], obligations: [...activity, ...recovery] }
 
-  // A stuck client fails only if the run waited the full time for it, and knows no other cause. Otherwise it is inconclusive.
+  // A stuck client is a failure only if the run waited the full time for it and knows no other cause. Otherwise the result is inconclusive.
   const problem = problemWith({ kind: 'client' }, 'did not recover', some(stuck.map(describeStuck), '; '))
   const timeout = timeoutAfter(history, line)
   const otherCause = timeout?.value
@@ -60,7 +65,7 @@ function stuckStreams(history: HistoryReader, line: number): Stream[] {
   return suspects.filter((stream) => keepsFailing(stream) && isInUse(stream))
 }
 
-/** Counts the failures after `line` that end a stream. Operations that fail together, as when the client stops, count as one. */
+/** Counts the consecutive failures at the end of a stream, after `line`. Overlapping failures, as when the client stops, count as one. */
 function failuresInARow(stream: Stream, line: number): number {
   let failures = 0
   let previousEnd = 0
@@ -85,7 +90,7 @@ function duringFaults(history: HistoryReader): Obligation[] {
   ]
 }
 
-/** Returns the names of the steps whose faults lasted for some time, but never from the call to the return of a successful operation. */
+/** Returns the names of the plan's steps that had lasting faults, but no successful operation that ran entirely during one of them. */
 function stepsWithoutSuccess({ operations, marks }: HistoryReader): (string | undefined)[] {
   const stopLines = new Map(marks.filter(({ f }) => f === 'stop').map(({ id, line }) => [id, line]))
   const faults = marks.filter(({ f, id }) => f === 'start' && stopLines.has(id))
@@ -98,7 +103,7 @@ function stepsWithoutSuccess({ operations, marks }: HistoryReader): (string | un
 /** Returns a function that tells, in logarithmic time, whether a successful operation ran entirely between two lines. */
 function indexSuccesses(operations: readonly ClientOperation[]): (from: number, to: number) => boolean {
   const successes = operations.filter(isOk)
-  // For each success, the earliest end among it and those that were called later.
+  // earliestEnds[i] is the earliest end among successes[i] and the successes that were called after it.
   const earliestEnds: number[] = []
   for (const { end = never } of successes.toReversed()) earliestEnds.push(Math.min(end, earliestEnds.at(-1) ?? never))
   earliestEnds.reverse()
@@ -108,7 +113,7 @@ function indexSuccesses(operations: readonly ClientOperation[]): (from: number, 
   }
 }
 
-/** Requires that every operation from before the end of the last wait has completed. */
+/** Requires that every operation that was called before the end of the last wait has completed. */
 function hungOperations(history: HistoryReader): Obligation[] {
   const settled = lastWaitLine(history) ?? 0
   const hung = history.operations.find(({ call, end }) => call < settled && end === undefined)
@@ -155,7 +160,7 @@ function writesAgain(history: HistoryReader, line: number): Obligation {
   return { measured, optional, met: `${count(measured, 'write')} succeeded after ${lastWait(history)}`, unmet }
 }
 
-/** A history that does not show when its faults were must at least end with a successful read. */
+/** For a history that does not show when its faults were: requires that the last completed read succeeded. */
 function withoutFaults({ model, operations, marks }: HistoryReader): Obligation[] {
   const last = operations.findLast(({ input, end }) => isRead(model, input) && end !== undefined)
   return [

@@ -1,8 +1,9 @@
 /**
- * Reads a client's history: one JSON object for each line, with Jepsen's fields `process`, `type`, `f`, `value` and `key`.
+ * Reads a client's history: one JSON object for each line, with Jepsen's fields `process`, `type`, `f`, `value` and `key`. A chaos run adds
+ * marks, which are lines that record its faults and phases.
  *
  * The line numbers are the history's clock. A client prints `invoke` before it sends a request and the completion afterwards, so two lines
- * of one stream are in the order of their events, however late they arrive. No timestamp can promise that.
+ * of its output are in the order of their events, however late they arrive. No timestamp can promise that.
  */
 import { messageOf } from '../../base/errors.js'
 import type { Operation } from '../history.js'
@@ -23,7 +24,7 @@ type PlacedMark = Mark & { readonly line: number }
 /** Turns the text given to write() into `operations` and `marks`. It stops at the first invalid line, and sets `problem`. */
 export class HistoryReader {
   readonly model: ModelName
-  /** In call order. One without a completion has an unknown outcome. */
+  /** The operations in call order. An operation without a completion has an unknown outcome. */
   readonly operations: MutableOperation[] = []
   /** The lines that were accepted. */
   readonly lines: string[] = []
@@ -42,18 +43,18 @@ export class HistoryReader {
   #partialLine = ''
   #lastTime = Number.NEGATIVE_INFINITY
 
-  /** `now` is given for a running client. */
+  /** Pass `now` when reading from a running client, to record when each line arrives. Omit it for a saved history. */
   constructor(model: ModelName, now?: () => number) {
     this.model = model
     this.#now = now
   }
 
-  /** When a line of a running client arrived. */
+  /** Returns the time at which a line of a running client arrived, or 0 for a saved history. */
   timeOf(line: number): number {
     return this.#arrivals[line - 1] ?? 0
   }
 
-  /** Adds a line of the run's own. */
+  /** Appends a mark to the history, as a line of the process "nemesis". */
   mark(mark: Mark): void {
     this.#takeMark(mark)
     this.#append(JSON.stringify({ process: 'nemesis', type: 'info', ...mark, troupe: true }))
@@ -106,7 +107,7 @@ export class HistoryReader {
     const problem = this.#size.add(text)
     if (problem) throw new Error(problem)
     if (parsed.kind === 'client') this.#takeEvent(parsed.event, line)
-    // In a history with marks, only those tell when the faults were.
+    // In a history with marks, only the marks determine when the faults were.
     if (parsed.kind === 'jepsen-fault' && this.marks.length === 0) this.lastFaultLine = line
   }
 

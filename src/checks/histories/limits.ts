@@ -1,11 +1,14 @@
-/** The limits on the size of a history. The marks of a run do not count, so that a history at a limit can be saved and read again. */
+/**
+ * The limits on the size of a history. The marks (lines that a chaos run adds) do not count, so that a history at a limit can be saved and
+ * read again.
+ */
 
 const mebibyte = 2 ** 20
 const linesMax = 400_000
 const lineMiBMax = 16
 export const historyMiBMax = 32
 
-/** Returns the problem with a line that is too long. Like the other problems, it continues "line 7". */
+/** Returns the problem if a line is too long. Like all problems in this file, the text is meant to follow a prefix such as "line 7". */
 export const checkLineLength = (line: string): string | undefined =>
   line.length > lineMiBMax * mebibyte ? `is longer than ${lineMiBMax} MiB` : undefined
 
@@ -30,7 +33,7 @@ export function checkLimits(text: string): string | undefined {
   for (let start = 0, number = 1; start < text.length; number++) {
     const newline = text.indexOf('\n', start)
     const line = text.slice(start, newline === -1 ? text.length : newline)
-    // If such a line is not a mark after all, the reader counts it.
+    // This test only guesses that a line is a mark. If it is wrong, HistoryReader counts the line when it parses the history.
     const looksLikeMark = line.includes('nemesis') && /"troupe"\s*:\s*true/.test(line)
     const problem = checkLineLength(line) ?? (looksLikeMark ? undefined : size.add(line))
     if (problem) return `line ${number} ${problem}`

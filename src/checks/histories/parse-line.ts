@@ -1,4 +1,4 @@
-/** Parses and validates one line of a history. The message of each error continues "line 7", as in `has no "value"`. */
+/** Parses and validates one line of a history. Each error message, such as `has no "value"`, is meant to follow a prefix like "line 7". */
 import { isRecord } from '../../base/records.js'
 import { show } from '../report/parts.js'
 import { isTransactional, type ModelName, signatures } from './signatures.js'
@@ -7,14 +7,14 @@ const markNames = ['start', 'stop', 'healed', 'settled', 'observed', 'timeout', 
 const eventTypes = ['invoke', 'ok', 'fail', 'info'] as const
 
 /**
- * A line that a chaos run adds to the history, to record a fault or a phase.
+ * A line that a chaos run adds to the history, to record a fault or a phase. `f` is one of:
  *
- * - start, stop: a fault of the step `value` began or ended. One that does not last has no `stop`.
+ * - start, stop: a fault of the plan's step `value` began or ended. An instantaneous fault has no `stop`.
  * - healed: the plan's duration is over.
- * - settled: the wait for the cluster is over.
+ * - settled: the wait for the cluster to recover is over.
  * - observed: the observation period is over.
- * - timeout: `settle` ran out in the wait for the client. `value` is a cause for which the application is not to blame.
- * - end: the client has ended. `value` is why its history is incomplete.
+ * - timeout: the plan's `settle` time ran out while waiting for the client. `value`, if set, is a cause outside the application.
+ * - end: the client has ended. `value`, if set, is why its history is incomplete.
  */
 export interface Mark {
   readonly f: (typeof markNames)[number]

@@ -17,12 +17,12 @@ export function withoutRedundantCas(all: readonly ClientOperation[]): ClientOper
   const firstSeen = firstSightings(all)
   const redundant = new Set<ClientOperation>()
   for (const attempts of grouped(all.filter(isCas), ({ input }) => JSON.stringify(input.value)).values()) {
-    // If none succeeded, the earliest attempt can stand for any other.
+    // If no attempt succeeded, the earliest one is kept, because it can take effect whenever a later one can.
     const winner = attempts.find(isOk) ?? (attempts[0] as ClientOperation)
     const [from, to] = [valueBefore(winner), valueAfter(winner)]
     const changesNothing = from === to
     const canHappenOnlyOnce = timesWritten.get(from) === 1
-    // Then another attempt may have taken effect too, and a counterexample should show both.
+    // If the new value was seen before the winner was called, another attempt may have taken effect, and a counterexample should show both.
     const wasSeenBeforeWinner = (firstSeen.get(to) ?? Number.POSITIVE_INFINITY) < winner.call
     for (const attempt of attempts.filter((one) => !isOk(one))) {
       const hasLost = attempt !== winner && canHappenOnlyOnce && !wasSeenBeforeWinner
@@ -34,7 +34,7 @@ export function withoutRedundantCas(all: readonly ClientOperation[]): ClientOper
   return all.filter((one) => !redundant.has(one))
 }
 
-/** Returns, for each value, the first line in which a read or a cas reported that it had found it. */
+/** Returns, for each value, the first line in which a successful read or cas showed that the register held the value. */
 function firstSightings(all: readonly ClientOperation[]): Map<unknown, number> {
   const lines = new Map<unknown, number>()
   for (const operation of all.filter(isOk)) {

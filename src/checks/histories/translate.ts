@@ -43,13 +43,13 @@ function toRegisterOperation(operation: ClientOperation): RegisterOperation {
   return translated(operation, { type: 'cas', from, to }, { type: 'swapped', swapped: true })
 }
 
-/** Looking for an unknown write scans all that was read. After this many characters, the remaining writes are kept without looking. */
+/** Checking whether a write with an unknown outcome was seen scans all read text. After this many characters, such writes are just kept. */
 const scannedCharactersMax = 1e9
 
 export function asKeyValue(all: readonly ClientOperation[]): Translation {
   const textRead = ({ output }: ClientOperation): string => String(output ?? '')
   const texts = [...new Set(all.map(textRead))].sort()
-  // A text that the next one begins with adds nothing.
+  // A text that is a prefix of the next one in sorted order contains nothing new, so it is left out.
   const everythingRead = texts.filter((text, index) => !texts[index + 1]?.startsWith(text)).join('\n')
   let scannedCharacters = 0
   function matters({ input, outcome }: ClientOperation): boolean {
@@ -65,7 +65,10 @@ export function asKeyValue(all: readonly ClientOperation[]): Translation {
   return { model: keyValueModel(texts), operations }
 }
 
-/** Leaves out every add with an unknown outcome. Instead, each read carries the sums of those that were called before it returned. */
+/**
+ * Leaves out every add with an unknown outcome. Instead, each read carries the sums of the unknown increments (`up`) and decrements
+ * (`down`) that were called before it returned.
+ */
 export function asCounter(all: readonly ClientOperation[]): Translation {
   const returnOrCall = (operation: ClientOperation): number => operation.return ?? operation.call
   const operations: Operation<CounterInput, number | null>[] = []

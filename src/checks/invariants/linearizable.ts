@@ -24,7 +24,7 @@ export interface LinearizableOptions {
 /** An operation that could not be linearized. */
 interface Unplaced<Input, Output> {
   readonly operation: Operation<Input, Output>
-  /** The model's response to it after the prefix. */
+  /** The response that the model gives to the operation after the counterexample's `prefix`. */
   readonly expected: Output
 }
 
@@ -77,7 +77,7 @@ export function* searchLinearizable<State, Input, Output>(
   const unfinished = new Set([...partitions].map(([partition, part]) => ({ partition, part, search: new OrderSearch(model, part) })))
   const order = new Map<string, readonly Operation<Input, Output>[]>()
   const budget = new Budget(stepsMax, bytesMax)
-  // The partitions take turns of doubling length, so that a hard one cannot hide an easy violation in another.
+  // The partitions take turns of doubling length, so that a hard partition cannot hide an easy violation in another.
   for (let slices = 1; unfinished.size > 0; slices *= 2) {
     for (const entry of unfinished) {
       const { partition, part, search } = entry

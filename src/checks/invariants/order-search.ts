@@ -79,7 +79,7 @@ export class OrderSearch<State, Input, Output> {
     return { prefix: operationsOf(this.#longest), state: this.#longest.state }
   }
 
-  /** Appends an operation to the order, if it is valid there and leads somewhere new. Returns whether it did. */
+  /** Appends an operation to the order, if it is valid there and the result has not been visited before. Returns whether it did. */
   #tryToAppend(call: TimelineEvent<Input, Output>): boolean {
     const model = this.#model
     const before = this.#current

@@ -9,9 +9,9 @@ export interface TimelineEvent<Input, Output> {
   readonly operation: Operation<Input, Output>
   readonly isReturn: boolean
   readonly instant: number
-  /** For the call of a successful operation, its return. */
+  /** For the call of a successful operation, the event of its return. */
   readonly response: TimelineEvent<Input, Output> | undefined
-  /** Its index in the full list. */
+  /** The event's index in the list before anything was removed. */
   position: number
   previous: TimelineEvent<Input, Output> | undefined
   next: TimelineEvent<Input, Output> | undefined

@@ -16,14 +16,17 @@ const referenceKey = /(?:name|file|path|ref|env|url|type)$/i
 /** Whether a key, such as DB_PASSWORD or apiKey, says that its value is a credential. */
 export const isCredentialKey = (key: string): boolean => credentialKey.test(key) && !referenceKey.test(key)
 
-/** The last @ ends the password, which is not always percent-encoded. Go's MySQL driver has addresses without a scheme. */
+/**
+ * Each pattern captures the password of a URL. A password may contain an unencoded @, so the first pattern reads up to the last @, and the
+ * second up to the first. The third is for Go's MySQL driver, whose addresses have no scheme.
+ */
 const urlPasswords = [/:\/\/[^\s:/]{0,256}:([^\s"]{1,512})@/g, /:\/\/[^\s:/]{0,256}:([^\s@]{1,512})@/g, /^[\w.-]+:(?!\/\/)(\S+)@[\w(/]/g]
 /** A key and what separates it from its value: in YAML, JSON, TOML, env, properties and XML files, queries and connection strings. */
 const assignment = /(?<![\w.-])([\w.-]{1,100})(["']?[ \t]*(?:=>|[:=>])[ \t]*|[ \t]+)/g
 const quoted = /^(?:"((?:[^"\\]|\\.)*)"|'((?:[^']|'')*)')/
 const valueLengthMax = 4_096
 
-/** The credentials in a value, in the form in which a program would use them. */
+/** Returns the credentials inside a value, unquoted and decoded as a program would use them. `layer` counts the enclosing encodings. */
 export function credentialsIn(text: string, layer = 0): string[] {
   if (layer === layersMax) return []
   const found = new Set([...inJson(text, layer), ...inLines(text)].map((one) => one.trim()))
@@ -31,7 +34,7 @@ export function credentialsIn(text: string, layer = 0): string[] {
   return [...found].flatMap((one) => [one, ...inCredential(one, layer)])
 }
 
-/** The token of an Authorization header, and the password in the base64 of USER:PASSWORD. */
+/** Returns a credential without a scheme such as "Bearer". If it is base64, also returns its text, and the password of USER:PASSWORD. */
 export function inCredential(credential: string, layer = 0): string[] {
   const token = /^(?:Bearer|Basic|Token) (\S+)$/i.exec(credential)?.[1] ?? credential
   const plain = /^(?:[\w+/-]{4}){2,}(?:[\w+/-]{2}(?:==)?|[\w+/-]{3}=?)?$/.test(token) ? textOfBase64(fromUrlAlphabet(token)).trim() : ''
@@ -52,7 +55,7 @@ function inJson(text: string, layer: number): string[] {
   try {
     return walk(JSON.parse(text), false, 0)
   } catch {
-    // inLines() still reads it.
+    // The text is not valid JSON. inLines() still searches it.
     return []
   }
 }
@@ -62,7 +65,7 @@ const inherits = (isInCredential: boolean, key: string): boolean =>
   isInCredential && !referenceKey.test(key) && !/^(?:user|email|host|port)$/i.test(key)
 
 function inLines(text: string): string[] {
-  /** The indentation of a credential's key whose value is on the next lines. */
+  /** While reading the lines nested under a credential's key, the indentation of that key. */
   let openAt: number | undefined
   let isNamedCredential = false
   return text.split(/\r?\n/).flatMap((whole) => {
@@ -93,7 +96,7 @@ function inLine(line: string): string[] {
   return [...assigned, ...inUrls.flatMap((one) => [one, withoutPercents(one)]), ...inPgpass, ...generated]
 }
 
-/** A value without quotes ends at a different character in each format, so every reading counts. */
+/** Returns every way to read the value at the start of `rest`, because an unquoted value ends at a different character in each format. */
 function readingsOf(rest: string): string[] {
   const afterYamlProperty = /^(?:&|!!)[\w-]+ +(.+)/.exec(rest)?.[1]
   if (afterYamlProperty) return [rest, ...readingsOf(afterYamlProperty)]
@@ -108,7 +111,7 @@ function readingsOf(rest: string): string[] {
   return [...readings].flatMap((one) => [one, withoutBackslashes(one), withoutPercents(one), withoutEntities(one)])
 }
 
-/** Such a word is a credential whatever its key is. */
+/** Whether a word looks randomly generated. Such a word counts as a credential whatever its key is. */
 export const looksGenerated = (word: string): boolean =>
   /^[\w+-]{8,}$/.test(word) && /\d/.test(word) && /[a-z]/.test(word) && (/[A-Z]/.test(word) || /^[a-z\d]{20,}$/.test(word))
 

@@ -6,7 +6,7 @@ import { bytesOfBase64, fromUrlAlphabet } from '../../base/bytes.js'
 import { bisect } from '../../base/lists.js'
 import { getOwn } from '../../base/records.js'
 
-/** A pattern, and the text that a match stands for. */
+/** A pattern, and a function that decodes one match of it. */
 type Decoding = readonly [pattern: RegExp, decode: (match: string) => string]
 
 /** A range of a text. The end is exclusive. */
@@ -17,7 +17,7 @@ export interface Span {
 
 export interface DecodedText {
   readonly text: string
-  /** The range of the original text from which this range was decoded. */
+  /** Maps a range of the decoded text to the range of the original text from which it was decoded. */
   sourceOf(span: Span): Span
 }
 
@@ -29,7 +29,7 @@ const entities: Readonly<Record<string, string>> = { amp: '&', lt: '<', gt: '>',
 
 const textOfHex = (text: string): string => utf8.decode(Uint8Array.from(text.match(/[\da-f]{2}/gi) ?? [], (pair) => Number(`0x${pair}`)))
 
-/** Most words that look like base64 or hex are neither, and decode to noise. Those are left as they are. */
+/** Returns the readable runs of `decoded`, or else `match`: most words that look like base64 or hex are neither, and decode to noise. */
 const readablePart = (decoded: string, match: string): string => decoded.match(/(?:[^\p{Cc}\ufffd]|[\t\r\n]){6,}/gu)?.join('\n') ?? match
 
 function decodeBase64(match: string): string {
@@ -60,7 +60,7 @@ const decodings: readonly Decoding[] = [
   htmlEntities,
   // A space in a URL's query.
   [/\+/g, () => ' '],
-  // A quote within quotes, in a shell, and in YAML and SQL.
+  // An escaped single quote: two forms of the shell, and the doubled quote of YAML and SQL.
   [/'\\''|'"'"'|''/g, () => "'"],
   [/[\w+/-]{8,}={0,2}/g, decodeBase64],
   [/[\da-f]{12,}/gi, (match) => readablePart(textOfHex(match), match)],
@@ -72,7 +72,7 @@ export const withoutBackslashes = (text: string): string => text.replace(...back
 export const withoutPercents = (text: string): string => text.replace(...percents)
 export const withoutEntities = (text: string): string => text.replace(...htmlEntities)
 
-/** The text itself, and each different text that some layers of decoding make of it. */
+/** Returns the text itself, and every distinct text that results from applying up to `layersMax` decodings in a row. */
 export function decodingsOf(text: string): DecodedText[] {
   const all = new Map<string, DecodedText>([[text, { text, sourceOf: (span) => span }]])
   for (let layer = 0, done = 0; layer < layersMax; layer++) {

@@ -3,7 +3,10 @@ import { isRecord, put } from '../../base/records.js'
 
 export const secretMark = '<secret>'
 
-/** Programs compare these fields. They hold names and keywords, which stay readable where a Secret has the same word. */
+/**
+ * The fields of a result that hold only names and keywords. Programs compare them, so a name stays readable in them even if a Secret has
+ * the same word as its value.
+ */
 const nameFields = new Set(
   (
     'actor actors actual apiVersion cause change check code command container deployed event examples expected fault field fields filter group harm kind ' +
@@ -11,7 +14,7 @@ const nameFields = new Set(
     'symptoms type user varying verb verdict within workload workloads writers zone'
   ).split(' '),
 )
-/** These identify something, or hold the user's own input, from which a run is repeated. A hunt masks each `timeline` itself. */
+/** The fields that are never masked: ids, and the user's own input, which is needed to repeat a run. A hunt masks `timeline` itself. */
 const keptFields = new Set(
   'id aliases partIds uid resourceVersion fingerprint seed seeds replay plan sampleChanges accepted location timeline troupeVersion'.split(
     ' ',
@@ -19,7 +22,7 @@ const keptFields = new Set(
 )
 const depthMax = 200
 
-/** The fields of a Kubernetes object that hold only keywords or names. There, the other fields of `nameFields` can hold user data. */
+/** Replaces `nameFields` inside a Kubernetes object, where other fields with those names can hold user data. */
 const objectKeywords = ['apiVersion', 'group', 'kind', 'namespace', 'phase', 'status', 'type']
 
 interface Masker {
@@ -32,7 +35,7 @@ function isOnlyNames(text: string, { names }: Masker, field: string, isInObject:
   return isInObject ? objectKeywords.includes(field) || (/name$/i.test(field) && names.has(text)) : nameFields.has(field)
 }
 
-/** Copies only the arrays and objects in which something changes. */
+/** Returns `value` with its strings masked. It copies only the arrays and objects in which something changes. */
 export function maskFields(value: unknown, masker: Masker, field = '', depth = 0, isInObject = false): unknown {
   if (typeof value === 'string') return masker.mask(value, isOnlyNames(value, masker, field, isInObject))
   if (depth > depthMax || !(Array.isArray(value) || isPlainData(value))) return value
@@ -49,10 +52,10 @@ export function maskFields(value: unknown, masker: Masker, field = '', depth = 0
   return copy ?? source
 }
 
-/** Also true for an object from another realm, such as Jest's sandbox. */
+/** Whether a value is a plain object, even one from another realm, such as Jest's sandbox. */
 const isPlainData = (value: unknown): boolean => isRecord(value) && Object.getPrototypeOf(Object.getPrototypeOf(value) ?? value) === null
 
-/** In a Secret itself, even the shortest value is masked. */
+/** If the object is a Secret, masks all values of its `data`, however short they are. */
 function withoutSecretData(object: Record<string, unknown>): Record<string, unknown> {
   const { apiVersion, kind, data } = object
   if (apiVersion !== 'v1' || kind !== 'Secret' || !isRecord(data)) return object

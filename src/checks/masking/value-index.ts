@@ -2,16 +2,19 @@
 import { shownCredentialsIn } from './credentials.js'
 import type { Span } from './decodings.js'
 
-/** Shorter values, such as "admin" or "5432", would garble unrelated text. */
+/** Shorter values, such as "admin" or "5432", are not indexed, because masking them would garble unrelated text. */
 const lengthMin = 6
-/** So would the words of Kubernetes' own messages. */
+/** The words of Kubernetes' own messages are not indexed either, for the same reason. */
 const commonWords = new Set(
   (
     'default secret secrets password kubernetes system cluster service container namespace status message reason running pending failed ' +
     'succeeded warning normal created started deleted enabled disabled localhost'
   ).split(' '),
 )
-/** A token is also found by its pieces, because base64 is often wrapped into lines. */
+/**
+ * Base64 is often wrapped into lines, so a piece of a long token is found too, if it has at least `lengthMin` characters. For that, the
+ * token gets an anchor every `step` characters within its first `withinFirst`.
+ */
 const piece = { lengthMin: 32, step: 16, withinFirst: 8_192 }
 
 interface Value {
@@ -25,12 +28,15 @@ export interface Match extends Span {
   readonly isWhole: boolean
 }
 
-/** The next hash of a window that slides over a text. Thirty bits hold the last `lengthMin` characters, at five bits each. */
+/** Advances a rolling hash by one character. Its thirty bits hold the last `lengthMin` characters, at five bits each. */
 const roll = (hash: number, code: number): number => ((hash << 5) | (code & 31)) & 0x3fffffff
 
 export class ValueIndex {
   readonly #values = new Map<string, Value>()
-  /** The first and the last characters of each value, and some in between, by their hash. */
+  /**
+   * An anchor is a substring of `lengthMin` characters at `offset` in a value: its start, its end and, for a token, some in between. The
+   * map is keyed by the anchor's hash. find() looks up each window of a text here, and extends a hit in both directions.
+   */
   readonly #anchors = new Map<number, { readonly value: Value; readonly offset: number }[]>()
   /** The short and the common credentials, which are found only where a text presents them as credentials. */
   readonly #weak = new Set<string>()
@@ -62,10 +68,10 @@ export class ValueIndex {
     }
   }
 
-  /** Matches can overlap. */
+  /** Returns the places where the text has a value or a truncated part of one. Matches can overlap. */
   find(text: string): Match[] {
     const matches: Match[] = []
-    /** How far each value has been compared. Without it, a text of one repeated character would take quadratic time. */
+    /** For each value, how far the text has been compared with it. This avoids quadratic time on a text of one repeated character. */
     const compared = new Map<Value, number>()
     for (let next = 1, hash = 0; next <= text.length; next++) {
       hash = roll(hash, text.charCodeAt(next - 1))
@@ -94,7 +100,7 @@ export class ValueIndex {
 
 const isToken = (text: string): boolean => text.length >= piece.lengthMin && /^[\w+/=.-]+$/.test(text)
 
-/** A PIN must not garble a time or a resourceVersion. */
+/** Whether a match is only part of a longer number. Such a match is ignored, so that a PIN does not garble a time or a resourceVersion. */
 const isInNumber = (text: string, { start, end }: Span): boolean =>
   /^\d+$/.test(text.slice(start, end)) && /\d/.test(text.charAt(start - 1) + text.charAt(end))
 

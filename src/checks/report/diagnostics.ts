@@ -7,7 +7,7 @@ import { text } from './parts.js'
 export const logTitle = ({ pod, container, startedAt, exitCode }: ContainerLog): string =>
   `Log of ${pod}, container ${container}${startedAt ? `, from ${startedAt}` : ''}${exitCode === undefined ? '' : `, exit code ${exitCode}`}`
 
-/** `prefix` keeps the anchors of several failures on one page apart. */
+/** Returns the HTML id of a log. `prefix` keeps the ids of several failures on one page distinct. */
 export const logAnchor = (index: number, prefix = ''): string => `${prefix}log-${index + 1}`
 
 function partsOf({ pods, events, logs }: Diagnostics, prefix: string): { id: string; title: string; lines: readonly string[] }[] {
@@ -18,14 +18,14 @@ function partsOf({ pods, events, logs }: Diagnostics, prefix: string): { id: str
   ].filter(({ lines }) => lines.length > 0)
 }
 
-/** Links for the end of a timeline. */
+/** Returns links to the pods, the Events and the first log, to be shown at the end of a timeline. */
 export function diagnosticsLinks(diagnostics: Diagnostics | undefined, prefix = ''): string {
   const parts = diagnostics ? partsOf({ ...diagnostics, logs: [] }, prefix) : []
   const links = [...parts, ...(diagnostics?.logs.length ? [{ id: logAnchor(0, prefix), title: 'Logs' }] : [])]
   return links.length > 0 ? `<p>${links.map(({ id, title }) => `<a href="#${id}">${title}</a>`).join(' · ')}</p>` : ''
 }
 
-/** The anchor is inside the folded part, so that a browser opens that when it follows a link. */
+/** Renders each part in a closed <details>. The id is on the content, so that a browser opens the element when it follows a link. */
 export function diagnosticsHtml(diagnostics: Diagnostics | undefined, prefix = ''): string {
   if (!diagnostics) return ''
   const parts = partsOf(diagnostics, prefix).map(
@@ -35,7 +35,7 @@ export function diagnosticsHtml(diagnostics: Diagnostics | undefined, prefix = '
   return [...parts, ...diagnostics.gaps.map((gap) => `<p class="meta">${text(gap)}.</p>`)].join('\n')
 }
 
-/** The report of an error that has `details.diagnostics`. Undefined for any other. */
+/** Returns the HTML report of a set-up error that has `details.diagnostics`, or undefined for any other error. */
 export function failedStartHtml(error: unknown): string | undefined {
   const { diagnostics }: { diagnostics?: Diagnostics } = Object(error instanceof CodedError && error.details)
   const title = 'The set-up did not finish'

@@ -1,4 +1,7 @@
-/** The time budget of a search. No try starts after it, and shortly afterwards a deadline ends those that are still running. */
+/**
+ * The time budget of a search. No new try (one run with a fault) starts once the budget is spent. After a grace period, `deadline` aborts
+ * the tries that are still running.
+ */
 import type { Clock, Timer } from '../../base/clock.js'
 import type { SearchLimits } from './loop.js'
 

@@ -1,4 +1,4 @@
-/** Tells whether the machine has room for one more run. */
+/** Measures the machine's CPU load, so that a search can decide whether to start one more run in parallel. */
 import type { Clock } from '../../base/clock.js'
 
 export interface Machine {
@@ -24,7 +24,10 @@ export class Load {
     this.#clock = clock
   }
 
-  /** True at most once in each window of time, so that the next answer includes the load of what the caller starts. */
+  /**
+   * Returns whether the machine is idle enough for another run. It is true at most once per window, so that the next measurement includes
+   * the run that the caller starts. A measurement that spans three windows or more is too old, and gives false.
+   */
   takeRoom(idleShareNeeded = idleShareMin): boolean {
     const now = this.#clock.monotonic()
     const ageMs = now - (this.#since ?? Number.NEGATIVE_INFINITY)
@@ -36,7 +39,10 @@ export class Load {
   }
 }
 
-/** What a job has cost so far, with the starts of its clusters. The present load can hide that, because a fault makes clients wait. */
+/**
+ * Measures the average CPU cost of a job (one of a search's parallel workers), including the starts of its clusters. The current load can
+ * understate that cost, because a fault makes clients wait.
+ */
 export class JobCost {
   readonly #machine: Machine
   readonly #clock: Clock
@@ -49,7 +55,7 @@ export class JobCost {
     this.#clock = clock
   }
 
-  /** Takes the number of jobs since the last call. Returns one job's average share of the cores since the first call. */
+  /** `jobs` is how many jobs ran since the last call. Returns one job's average share of the cores since the first call. */
   sample(jobs: number): number {
     const now = this.#clock.monotonic()
     const elapsedMs = now - (this.#sampledAt ?? now)

@@ -1,7 +1,8 @@
 /**
- * The loop of the searches that run in real time, chaos and hunt. It keeps three rules for both:
+ * The loop of the searches that run in real time: chaos search and hunt. A candidate is something to test, such as a fault plan, and a try
+ * is the test of one candidate. The loop keeps three rules:
  *
- * - No new try starts after the budget, and nothing starts after the deadline.
+ * - Once the time budget is spent, only an `owed` candidate is tried. Nothing starts after the deadline.
  * - A failure is recorded and saved when it is seen, before any time is spent on confirming it.
  * - Each finding is announced once, when it has been saved.
  */
@@ -10,7 +11,7 @@ export interface SearchLimits {
   readonly isOutOfTime: () => boolean
   /** Aborted when the tries that are still running must end. */
   readonly deadline?: AbortSignal
-  /** Called when the search has something to report, so that the deadline need not wait for that. */
+  /** Called after each finished try. Until the first call, the deadline may be postponed so that the search has something to report. */
   readonly onFirstResult?: () => void
 }
 
@@ -24,9 +25,9 @@ export interface SearchReporter {
 /** One cluster, which tries one candidate at a time. */
 export interface SearchWorker<Candidate, Result> {
   next(): Candidate | undefined
-  /** A candidate that comes first, and is tried even after the budget. */
+  /** Returns a candidate that takes priority over next(), and is tried even after the budget is spent. */
   owed(): Candidate | undefined
-  /** Tries a candidate. It passes a failure to `suspect` before it confirms it, and that result stands if the try never ends. */
+  /** Tries a candidate. It passes a failure to `suspect` before confirming it, so that the failure is kept even if the try never ends. */
   test(candidate: Candidate, suspect: (result: Result) => Promise<void>): Promise<Result>
   /** A later result of a candidate replaces an earlier one. */
   record(candidate: Candidate, result: Result, isFinal: boolean): void
@@ -52,7 +53,10 @@ export class SearchLoop {
     return this.#running.size
   }
 
-  /** Several workers can work at once. One without a candidate stays while others work, because their tries can return candidates. */
+  /**
+   * Runs one worker until it has nothing left to try. Several workers can run at once. An idle worker waits while other tries run, because
+   * those can put candidates back.
+   */
   async work<Candidate, Result>(worker: SearchWorker<Candidate, Result>): Promise<void> {
     const { deadline, isOutOfTime } = this.#limits
     do {
@@ -63,7 +67,7 @@ export class SearchLoop {
     } while (await worker.rest())
   }
 
-  /** Counts a try as running, also one that began outside the loop. */
+  /** Counts `work` as a running try until it settles. Callers also use this for a try that began outside the loop. */
   track(work: Promise<void>): Promise<void> {
     const running: Promise<void> = work.finally(() => this.#running.delete(running))
     this.#running.add(running)
@@ -84,7 +88,7 @@ export class SearchLoop {
     return this.#saved
   }
 
-  /** Waits for a save in progress and allows no other, so that a try which is still ending cannot overwrite the final result. */
+  /** Waits for a save in progress and prevents further saves, so that a try that is still ending cannot overwrite the final result. */
   async close(): Promise<void> {
     this.#isClosed = true
     await Promise.allSettled([this.#saved])

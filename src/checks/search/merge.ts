@@ -1,4 +1,7 @@
-/** What the merge of a hunt's shards and that of a chaos search's have in common: whether the results make up one whole search. */
+/**
+ * The common part of merging the shards of a hunt or of a chaos search. It checks that the results make up one whole search, and combines
+ * their lines. A shard is one of N parts of a search (shard.ts).
+ */
 import { grouped } from '../../base/lists.js'
 import { type Assessment, type Obligation, outOfScope, unmeasured } from '../../base/obligations.js'
 import { isRecord } from '../../base/records.js'
@@ -10,18 +13,18 @@ import { differingInputs, isShard } from './shard.js'
 export interface ShardRecord {
   /** Such as '2/4'. */
   readonly id: string
-  /** False if it was interrupted, or was still running. */
+  /** False if the shard was interrupted, or was still running when the result was saved. */
   readonly isFinished: boolean
-  /** The lines of `notChecked` that prevent its pass. */
+  /** The lines of the result's `notChecked` that prevent the shard from passing. */
   readonly gaps: readonly string[]
-  /** The lines of `notChecked` that only say that there are other shards. */
+  /** The lines of `notChecked` that only state that other shards cover the rest. A merge drops them. */
   readonly ofOthers: readonly string[]
 }
 
 export interface ShardResult extends Partial<Assessment> {
   /** Absent if the result is not that of a shard, or an earlier release saved it. */
   readonly shard?: ShardRecord | undefined
-  /** By name, such as 'manifests'. */
+  /** The digests of the search's inputs, by name, such as 'manifests'. All shards must have the same ones. */
   readonly digests?: object | undefined
 }
 
@@ -37,7 +40,7 @@ export const byShard = (a: ShardResult, b: ShardResult): number =>
 
 const nameOf = ({ shard }: ShardResult): string => (shard ? `shard ${shard.id}` : 'a result without a shard')
 
-/** Why the results are not those of one whole search. Empty if they are. */
+/** Returns the reasons why the results do not make up one whole search, such as a missing shard. Empty if they do. */
 export function problemsOfShards(results: readonly ShardResult[]): string[] {
   const shards = results.flatMap(({ shard }) => shard ?? [])
   const ids = shards.map(({ id }) => id.split('/').map(Number).join('/'))
@@ -65,7 +68,7 @@ export function problemsOfShards(results: readonly ShardResult[]): string[] {
   ].filter((problem) => problem !== false)
 }
 
-/** Removes duplicate lines. A line that only some shards have is prefixed with their names. */
+/** Merges the lines of all shards without duplicates. A line that only some shards have is prefixed with the names of those shards. */
 export function mergedLines<Result extends ShardResult>(
   results: readonly Result[],
   linesOf: (result: Result) => readonly string[] | undefined,
@@ -76,7 +79,7 @@ export function mergedLines<Result extends ShardResult>(
   )
 }
 
-/** What the shards measured and what they lack. A shard that neither passed nor failed prevents a pass, even if it gives no reason. */
+/** Returns the merged obligations of the shards. A shard that neither passed nor failed prevents a pass, even if it gives no reason. */
 export function obligationsOfShards(results: readonly ShardResult[]): Obligation[] {
   const gapsOf = ({ shard, outcome }: ShardResult): readonly string[] =>
     shard?.gaps.length || outcome === 'passed' || outcome === 'failed' ? (shard?.gaps ?? []) : ['the result is inconclusive']

@@ -32,7 +32,7 @@ export async function prepareReports({ junit, report, sarif }: ReportFlags, inpu
       if (existing?.isFile() && (await mayBeInput(path, taken))) throw new Error('it is a manifest or another input, and not a report')
       makeDirectory(dirname(file))
       await access(existing ? file : dirname(file), constants.W_OK)
-      // A link such as /dev/stdout can lead to a file that another program has open.
+      // A symbolic link such as /dev/stdout can lead to a file that another program has open, so that file is truncated and not deleted.
       if (existing?.isFile()) await ((await lstat(file)).isFile() ? rm(file).catch(() => truncate(file)) : truncate(file))
     } catch (cause) {
       problems.push(new CodedError('FileUnusable', `Cannot write "${file}": ${messageOf(cause)}`, { cause }))
@@ -53,7 +53,10 @@ export async function removeReportsAfterUsageError(args: string[]): Promise<void
 
 const realPathOf = (path: string): Promise<string> => realpath(path).catch(() => resolve(path))
 
-/** Whether the check could read this file: it is in one of the folders, or has Kubernetes objects, which a kustomization can refer to. */
+/**
+ * Whether a file may be an input of the check: a YAML, JSON or template file that is not a report, and that is in one of the folders or has
+ * Kubernetes objects, to which a kustomization could refer.
+ */
 async function mayBeInput(file: string, folders: readonly string[]): Promise<boolean> {
   if (!/\.(ya?ml|json|tpl)$/i.test(file)) return false
   const text = await readFile(file, 'utf8').catch(() => '')
@@ -76,7 +79,7 @@ export async function writeReports(
   const placed = { ...options, root: pathInRepository }
   if (process.env['GITHUB_ACTIONS'] === 'true') {
     const annotations = (await import('../../manifests/report/annotations.js')).manifestAnnotations(result, placed).trimEnd()
-    // The runner reads its commands from both streams, and stdout may have to be JSON.
+    // The Actions runner reads workflow commands from both streams. They go to stderr, because stdout may have to be JSON.
     if (annotations) process.stderr.write(`${annotations}\n`)
   }
   if (!junit && !report && !sarif) return

@@ -72,14 +72,14 @@ async function run(flags: ManifestFlags, loadRecorder: Caller['loadRecorder']): 
       secrets,
     )
     const result = await checking.finally(() => process.stderr.isTTY && showProgress(''))
-    // The reports have a command that repeats the flags.
+    // The reports contain a replay command that repeats these flags, so secrets in their values are masked.
     const [set, setString, upgradeSet] = [flags.set, flags.setString, flags.upgradeSet].map((pairs) =>
       pairs?.map((pair) => secrets.mask(pair)),
     )
     await writeResult({ ...flags, set, setString, upgradeSet }, result)
     return flags.command === 'check' && result.outcome === 'failed' ? exitCodes.violated : simExitCodes[result.outcome]
   } catch (error) {
-    // An error can quote a manifest or a chart.
+    // An error can quote a manifest or a chart, so its control characters are made printable.
     if (error instanceof CodedError) error.message = error.message.replaceAll('\t', '  ').split(/\r?\n/).map(printable).join('\n')
     if (!signal.aborted) throw error
     process.stderr.write('Interrupted before the check had a result\n')
@@ -110,7 +110,7 @@ async function readStandardInput({ signal, counter }: ReadOptions): Promise<Unpa
   const parse = await readText(text, '<stdin>', { origin }, counter)
   return () => {
     const manifests = parse()
-    // If the command before the pipe failed, the other inputs must not pass without it.
+    // Empty input usually means that the command before the pipe failed. The check must not pass on the other inputs alone.
     if (manifests.length === 0) throw invalidManifest(origin, 'it has no Kubernetes object. Pipe the manifests in')
     return manifests
   }
@@ -132,11 +132,14 @@ async function writeResult(flags: ManifestFlags, result: ManifestResult): Promis
   await writeReports(flags, result, options)
 }
 
-/** It leaves out the reports, so that a replay does not overwrite them, and --accepted, so that it shows any finding in full. */
+/**
+ * Returns the command that replays a finding. It omits the report flags, so that a replay does not overwrite the reports, and --accepted,
+ * so that the replay shows the finding in full.
+ */
 function replayCommand(flags: ManifestFlags, { replay, application }: ManifestFinding): string {
   const { word } = shellOf(process)
   const { manifests, exclude, chart, values, set, release, upgradeTo, namespace, kubernetesVersion } = flags
-  // A chart that is named by a reference still needs its flag.
+  // A local chart becomes a positional argument. A reference to a chart in a repository still needs --chart.
   const paths = flags.command === 'check' ? [...(manifests ?? []), ...chartsIn(chart ?? [])] : []
   const options = {
     manifests: flags.command === 'sim' ? manifests : undefined,

@@ -1,4 +1,4 @@
-/** `troupe merge`: reads the results of shards, and reports them as their own command reports one result. */
+/** `troupe merge`: combines the results of the shards of a hunt or a chaos search, and reports them like the result of one whole search. */
 import { readFile, realpath, stat } from 'node:fs/promises'
 import { join } from 'node:path'
 import { CodedError, messageOf } from '../../base/errors.js'
@@ -44,7 +44,10 @@ export async function merge(flags: MergeFlags, paths: readonly string[]): Promis
   return exitCodeByVerdict[result.verdict]
 }
 
-/** A shard that ended before it had a result leaves a folder without one, or an empty file. The merge then reports it as missing. */
+/**
+ * Reads a shard's result from a file or folder. A shard that ended early leaves no file or an empty one. That gives an empty list, and the
+ * merge then reports the shard as missing.
+ */
 async function readResult(path: string): Promise<{ readonly file: string; readonly result: unknown }[]> {
   const fail = (error: unknown): never => {
     throw unreadable(path, messageOf(error))

@@ -13,7 +13,10 @@ export async function nodeExec(options: Options, node: string, command: readonly
   return execOnNode(await registrationOf(await clusterOf(node, options)), { node, command })
 }
 
-/** The nodes of the `kind` command are named after their cluster, and so need no --name unless the default cluster has the same names. */
+/**
+ * Returns the name of the cluster in which to run the command. Without --name, a node of a cluster that the `kind` command created selects
+ * that cluster, unless the default cluster has a node of the same name.
+ */
 async function clusterOf(node: string, options: Options): Promise<string> {
   const ofKind = options.isNamed ? undefined : kindClusters().find(({ nodes }) => nodes.includes(node))
   if (!ofKind) return options.name

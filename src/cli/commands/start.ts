@@ -12,16 +12,19 @@ import { configOf, upWith } from './up.js'
 
 const withSystemPods = 'all,system'
 
-/** The defaults of options that are neither given nor remembered. A federation hub and a cluster of several hosts get none. */
+/** Returns the defaults for options that are neither given nor remembered. A federation hub and a cluster of several hosts get none. */
 function defaultsFor({ container, federation, advertiseAddress, dataDir, addons: current }: ConfigFile): ConfigFile {
   if (federation || advertiseAddress) return {}
-  // Only new clusters get the system add-on. It stays the default of one that has it, so that it is not printed as a remembered option.
+  // Only new clusters get the system add-on. For a cluster that already has it, it remains the default, so that the start does not print it
+  // as a remembered option.
   const isNew = dataDir === undefined || contentOf(dataDir) !== 'cluster'
   const addons = isNew || current === withSystemPods ? withSystemPods : 'all'
   return container ? { addons } : { runtime: 'oci,process,sim', addons }
 }
 
-/** Troupe rewrites a cluster's own kubeconfig at each start, so no other cluster may be merged into it. */
+/**
+ * Whether this is the kubeconfig in a cluster's data directory. Each start rewrites that file, so no other cluster may be merged into it.
+ */
 const isClustersOwn = (path: string): boolean => basename(path) === 'kubeconfig' && contentOf(dirname(path)) === 'cluster'
 
 export async function start(given: UpFlags): Promise<number> {

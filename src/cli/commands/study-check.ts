@@ -46,14 +46,14 @@ function checkFlags({ trace, budget, seed, schedule, strategy, depth, states, sh
     if (bound !== undefined && (!isExhaustive || bound === 0)) refuse(option, 'it requires --strategy exhaustive, and must be at least 1')
 }
 
-/** The replay of a folded run shows the steps that were left out. */
+/** Returns the flags that replay a counterexample. If its explanation left out steps, --all-steps makes the replay show them. */
 export function replayFlags({ seed, schedule, steps, explanation }: Counterexample): string {
   const { word, quote } = shellOf(process)
   const unfold = explanation?.steps.length === steps.length ? '' : ' --all-steps'
   return `--seed ${word(seed)} --schedule ${quote(explanation?.schedule ?? schedule)}${unfold}`
 }
 
-/** Without a terminal, progress takes a line each time. */
+/** Without a terminal, each progress report is a line of its own, so one is printed only after 5 s and then every 15 s. */
 const lineSeconds = { first: 5, every: 15 }
 
 function progressView(stream: NodeJS.WriteStream, isExhaustive: boolean): { show(progress: SearchProgress): void; clear(): void } {

@@ -58,7 +58,7 @@ async function gradeAll(request: Request, { trace, json = false }: GradeFlags): 
   return result.score === result.maxScore
 }
 
-/** Prints no score, which could be taken for that of the lab. */
+/** Runs one test of the lab. It prints no score, which could be mistaken for the score of the whole lab. */
 async function gradeOne(request: Request, name: string, { trace, json = false }: GradeFlags): Promise<boolean> {
   const { trace: recorded, ...result } = await gradeTest(request, await labOfSolution(request), name, progressLines(1))
   if (trace !== undefined && recorded) await saveTrace(trace, recorded)
@@ -87,7 +87,7 @@ async function gradeFolder(request: Request, json: boolean): Promise<boolean> {
   return graded.every(({ score }) => score === maxScore)
 }
 
-/** A student's text must neither control the terminal nor add a row to the table. */
+/** Sanitizes text from a student, which must neither control the terminal nor add a row to the table. */
 const oneLine = (text: string): string => text.replace(/[\p{Cc}\p{Cf}]+/gu, ' ').slice(0, 300)
 
 const notCheckedIn = (tests: readonly Checked[]): string[] =>
@@ -127,7 +127,7 @@ function describeGrade({ lab, score, maxScore, tests }: Grade): string {
     `${messages?.mean ?? '-'}`,
   ])
   const shown = tests[shownTest(tests)]
-  // A test that has no run to show may have another cause, such as a forbidden call or an endless loop.
+  // Also show the first test that did not pass and has no counterexample. It may have a different cause, such as an endless loop.
   const runless = tests.find((test) => test.outcome !== 'passed' && !test.counterexample)
   const details = shown ? [...new Set([runless ?? shown, shown])].map(describeTest) : notCheckedIn(tests)
   return [table(['TEST', 'RESULT', 'SCORE', 'MESSAGES PER RUN'], rows), ...details, `${lab}: ${score}/${maxScore}`].join('\n\n')

@@ -1,4 +1,4 @@
-/** Finds the clusters of the `kind` command, and what its commands need of them. */
+/** Looks up the clusters that the `kind` command created: whether they run, their nodes and their kubeconfigs. */
 import { readFile } from 'node:fs/promises'
 import { resolve } from 'node:path'
 import { kubectlFiles } from '../../cluster/pki/drivers/kubeconfig-file.js'
@@ -10,13 +10,13 @@ import { send } from '../commands/control.js'
 import { forPods } from '../commands/inspect.js'
 import { quoted } from './output.js'
 
-/** Undefined if the cluster is stopped, also when one in another directory runs under its name. */
+/** Returns the running cluster's registration. Undefined if it is stopped, even if a cluster in another directory runs under its name. */
 export async function runningOf({ name, dataDir }: KindCluster): Promise<Registration | undefined> {
   const running = await find(name)
   return running && realPathOf(running.dataDir) === realPathOf(dataDir) ? running : undefined
 }
 
-/** Throws `missing` if the `kind` command has no such cluster. */
+/** Returns the running cluster. Throws if it is stopped, or with the message `missing` if the `kind` command has no such cluster. */
 export async function requireRunning(kindName: string, missing: string): Promise<KindCluster & { running: Registration }> {
   const cluster = findKindCluster(kindName)
   if (!cluster) throw new Error(missing)
@@ -41,10 +41,10 @@ export async function kubeconfigOf(kindName: string, isInternal = false): Promis
   return { dataDir: running.dataDir, text: isInternal ? forPods(text, running.server) : text }
 }
 
-/** The files from which a cluster's entries are removed. */
+/** Returns the kubeconfig files from which a cluster's entries are removed. `flag` is the value of --kubeconfig. */
 export const kubeconfigPaths = (flag: string | undefined): string[] => (flag ? [resolve(flag)] : kubectlFiles())
 
-/** As in kind and kubectl, entries are added to the first file that exists, or else to the last. */
+/** Returns the kubeconfig to which a cluster's entries are added. As in kind and kubectl, it is the first that exists, or else the last. */
 export function pathForMerge(flag: string | undefined): string {
   const paths = kubeconfigPaths(flag)
   const path = paths.find((one) => isFile(one)) ?? paths.at(-1)

@@ -27,7 +27,7 @@ type Flags = { readonly [Name in FlagName]?: (typeof flagTable)[Name]['type'] ex
 interface Command {
   readonly summary: string
   readonly flags?: readonly FlagName[]
-  /** Its arguments, for the help. Without this, it takes none. */
+  /** The command's arguments, as shown in the help. A command without this field takes no arguments. */
   readonly takes?: string
 }
 
@@ -78,13 +78,13 @@ type FlagToken = Extract<ReturnType<typeof tokensOf>[number], { kind: 'option' }
 
 const isTrue = (text = 'true'): boolean => /^(1|t|T|true|TRUE|True)$/.test(text)
 
-/** It also works on a command line with errors, which --quiet hides too. */
+/** Whether --quiet is set. This does not validate the command line, because --quiet also hides the errors in it. */
 export function isQuiet(words: readonly string[]): boolean {
   const last = tokensOf(words).findLast((token) => token.kind === 'option' && token.name === 'quiet')
   return last?.kind === 'option' && isTrue(last.value)
 }
 
-/** Throws with Cobra's messages. */
+/** Parses the arguments of `kind`. Errors have the same messages as Cobra's. */
 export function parseCommandLine(words: readonly string[]): CommandLine {
   const tokens = tokensOf(words)
   const positionals = tokens.flatMap((token) => (token.kind === 'positional' ? [token.value] : []))

@@ -22,7 +22,8 @@ const defaultConfig = 'kind: Cluster\napiVersion: kind.x-k8s.io/v1alpha4\n'
 const containerVariables = ['DOCKER_NETWORK', 'PODMAN_NETWORK', 'CONTAINERD_SNAPSHOTTER'].map((name) => `KIND_EXPERIMENTAL_${name}`)
 
 /**
- * Scripts install their own ingress controller and metrics server, with which the other add-ons would collide. These are flags, because a
+ * The flags that make a cluster resemble kind's. Only the system add-on is enabled, because scripts install their own ingress controller
+ * and metrics server, with which the other add-ons would collide. They are passed as flags and not in the configuration file, because a
  * later `troupe start --config` replaces all options that came from a file.
  */
 const likeKind = ['--addons', 'system', '--default-provisioner', 'rancher.io/local-path']
@@ -81,7 +82,7 @@ async function checkNameIsFree(kindName: string): Promise<void> {
     )
 }
 
-/** Without Linux, the cluster runs in a container. */
+/** Returns the engine in whose container the cluster runs. Undefined on Linux, where no container is needed. */
 function containerEngine(): 'docker' | 'podman' | undefined {
   if (process.platform === 'linux') return undefined
   return process.env['KIND_EXPERIMENTAL_PROVIDER'] === 'podman' ? 'podman' : 'docker'
@@ -89,7 +90,7 @@ function containerEngine(): 'docker' | 'podman' | undefined {
 
 async function start({ name, dataDir }: KindCluster, options: ConfigFile, { flags }: CommandLine): Promise<void> {
   const engine = containerEngine()
-  // A build can take minutes, so its output belongs here and not in the log.
+  // Building the image can take minutes, so it is done here, where the user sees its output, and not in the background process.
   if (engine) await (await import('../../container/image.js')).ensureImage({ engine, quiet: flags.quiet })
   const step = `Starting Troupe with Kubernetes ${options.kubernetesVersion ?? defaultKubernetesVersion}`
   log(` • ${step}  ...`)

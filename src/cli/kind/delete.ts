@@ -17,7 +17,7 @@ export async function deleteCluster({ kindName, flags }: CommandLine): Promise<v
   await deleteByName(kindName, flags.kubeconfig)
 }
 
-/** Fails if a cluster could not be deleted. The real kind only logs that. */
+/** Tries to delete every cluster, and then fails if one could not be deleted. The real kind only logs such a failure. */
 export async function deleteClusters({ args, flags }: CommandLine): Promise<void> {
   if (!flags.all && args.length === 0) throw new Error('no cluster names provided')
   const deleted: string[] = []
@@ -47,7 +47,7 @@ async function deleteByName(kindName: string, kubeconfig: string | undefined): P
   log(`Deleted nodes: ${quoted(cluster.nodes)}`)
 }
 
-/** As in kind, containers are killed at once. */
+/** Stops a cluster, and deletes its data and its entries in `kubeconfigs`. As in kind, containers are killed without a grace period. */
 export async function removeKindCluster(cluster: KindCluster, kubeconfigs: readonly string[]): Promise<void> {
   const { name, dataDir } = cluster
   if ((await runningOf(cluster)) || findStarting(name)) await stopCluster(name, 0)

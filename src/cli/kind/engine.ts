@@ -1,6 +1,7 @@
 /**
- * The `docker`, `podman` and `nerdctl` scripts beside `kind`. kind's nodes are containers on a network named "kind", and scripts rely on
- * that. Commands about a node or that network work here, or fail with the cause. The script gives all others to the real engine.
+ * Implements the `docker`, `podman` and `nerdctl` wrapper scripts that `troupe kind` writes beside `kind`. The real kind's nodes are
+ * containers on a network named "kind", and users' scripts rely on that. A command about a node or that network is emulated here, or fails
+ * with an explanation. The wrapper passes all other commands to the real engine.
  */
 import { execFile } from 'node:child_process'
 import { closeSync, openSync } from 'node:fs'
@@ -34,7 +35,7 @@ const networkNote =
   'Troupe\'s nodes are not on the network "kind". Pulls reach a container\'s published port at localhost, and pods at host.docker.internal. ' +
   'Other programs reach the cluster through its kubeconfig and extraPortMappings'
 
-/** Undefined for a command that concerns no cluster of the `kind` command. */
+/** Returns the action that handles an engine's command, or undefined if the real engine should run the command. */
 export async function actionFor(engine: string, words: readonly string[]): Promise<Action | undefined> {
   const clusters = kindClusters()
   if (clusters.length === 0) return undefined
@@ -57,7 +58,10 @@ export async function actionFor(engine: string, words: readonly string[]): Promi
   return unlessContainer(engine, node, verb === 'cp' ? () => copy(node, args) : () => Promise.reject(new Error(refusal)))
 }
 
-/** The real kind gives its containers the same names. Such a container takes precedence over the node of a stopped cluster. */
+/**
+ * Returns `action`, unless the engine has a real container with the node's name, as the real kind creates. In that case the container wins
+ * if the node's cluster is stopped, and the command fails as ambiguous if the cluster runs.
+ */
 async function unlessContainer(engine: string, { name, cluster }: Node, action: Action): Promise<Action | undefined> {
   const found = await outputOf(engine, 'container', 'inspect', '-f', '{{.Name}}', name)
   if (found?.trim().replace(/^\//, '') !== name) return action
@@ -66,7 +70,7 @@ async function unlessContainer(engine: string, { name, cluster }: Node, action: 
   return () => Promise.reject(new Error(problem))
 }
 
-/** Runs the real engine. Undefined if it fails. */
+/** Runs the real engine and returns its standard output. Returns undefined if the engine is missing or fails. */
 async function outputOf(engine: string, ...words: string[]): Promise<string | undefined> {
   const program = await findProgram(engine)
   if (!program) return undefined
@@ -85,7 +89,7 @@ function alternativeTo(verb: string, { name, cluster }: Node): string {
   return `This machine cannot reach its address. "troupe status ${flag}" lists the URLs of the API server and of Services`
 }
 
-/** Scripts expect a node to be a disposable container, so this machine's files are mounted read-only. */
+/** Runs a command on a node. Scripts expect a node to be a disposable container, so this machine's files are mounted read-only. */
 async function run({ name, cluster }: Node, options: Omit<NodeCommand, 'node'>): Promise<number> {
   const { running } = await requireRunning(cluster.kindName, `unknown cluster ${quoted(cluster.kindName)}`)
   const code = await execOnNode(running, { ...options, node: name, protectsMachine: true })
@@ -112,7 +116,10 @@ function exec(node: Node, flags: string[], command: readonly string[]): Promise<
 
 const copyFlags = { 'follow-link': { type: 'boolean', short: 'L' }, quiet: { type: 'boolean', short: 'q' } } as const
 
-/** cp runs on the node, and reaches this machine's side through an open directory. Its rules for existing targets are those of Docker. */
+/**
+ * Emulates `docker cp` by running cp on the node. The local directory is passed to it as file descriptor 3. cp treats an existing target as
+ * Docker does.
+ */
 async function copy(node: Node, args: string[]): Promise<number> {
   const { values, positionals } = parseFlags('cp', () => parseArgs({ args, options: copyFlags, allowPositionals: true }))
   const isOnNode = (path: string): boolean => path.startsWith(`${node.name}:`)

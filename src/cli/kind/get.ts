@@ -7,7 +7,7 @@ import { log, printLines, quoted } from './output.js'
 
 const printOr = (lines: readonly string[], otherwise: string): void => (lines.length > 0 ? printLines(lines) : log(otherwise))
 
-/** As in kind, it lists stopped clusters too. A script then goes on to use one, so the cause of its failure is printed here. */
+/** Lists the clusters, including stopped ones, as kind does. A script may go on to use a stopped cluster, so each gets a warning. */
 export async function getClusters(): Promise<void> {
   const clusters = kindClusters()
   for (const cluster of clusters) if (!(await runningOf(cluster))) log(`Warning: ${notRunning(cluster)}`)
@@ -21,7 +21,7 @@ export async function getNodes({ kindName, flags }: CommandLine): Promise<void> 
   printOr(cluster ? await nodesOf(cluster) : [], `No kind nodes found for cluster ${quoted(kindName)}.`)
 }
 
-/** It has kind's layout, because scripts edit it with sed. */
+/** Prints the kubeconfig as YAML in kind's layout, because scripts edit the output with sed. */
 export async function getKubeconfig({ kindName, flags }: CommandLine): Promise<void> {
   const { text } = await kubeconfigOf(kindName, flags.internal)
   printLines([toYaml(JSON.parse(text))])

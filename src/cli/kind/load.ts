@@ -18,7 +18,7 @@ const providers = ['docker', 'nerdctl', 'podman', 'finch', 'nerdctl.lima']
 interface LocalImage {
   readonly name: string
   readonly id: string
-  /** The path of the program that has it. */
+  /** The path of the container engine, such as docker, that has the image. */
   readonly engine: string
 }
 
@@ -52,9 +52,9 @@ async function loadImage({ name, id, engine }: LocalImage, store: ImageCommands,
   await rm(archive)
 }
 
-/** The image that a pod gets for this name. */
+/** Returns the stored image that a pod would get for this image name, if there is one. */
 async function imageForPods(store: ImageCommands, name: string): Promise<Image | undefined> {
-  // An engine also takes an image's id.
+  // An engine also accepts an image's id in place of a name. An id is not a tag, so there is nothing to look up.
   if (/^(sha256:)?[0-9a-f]{64}$/.test(name)) return undefined
   const images = await store.list()
   const named = (full: string | undefined) => images.find(({ repoTags }) => repoTags.some((tag) => tag === full))
@@ -97,7 +97,10 @@ async function withStore(
   await work(store, nodes).finally(() => store.close())
 }
 
-/** kind loads from Docker whatever its provider is, so Docker is tried after the provider. */
+/**
+ * Returns the paths of the engines in which to look for an image. With KIND_EXPERIMENTAL_PROVIDER, Docker is tried after the provider,
+ * because the real kind always loads from Docker. Otherwise only the first engine that is installed is used.
+ */
 async function findEngines(): Promise<string[]> {
   const provider = process.env['KIND_EXPERIMENTAL_PROVIDER'] ?? ''
   const isKnown = providers.includes(provider)
@@ -110,7 +113,7 @@ async function findEngines(): Promise<string[]> {
 
 async function findImage(name: string, engines: readonly string[]): Promise<LocalImage> {
   const problems: string[] = []
-  // An engine would take it for a flag.
+  // A name that starts with "-" is not looked up, because an engine would parse it as a flag.
   for (const engine of name.startsWith('-') ? [] : engines) {
     const id = await runEngine(engine, ['image', 'inspect', '-f', '{{ .Id }}', name]).catch(
       (error: Error) => void problems.push(error.message),

@@ -39,7 +39,10 @@ async function runKind(words: readonly string[]): Promise<void> {
   }
 }
 
-/** An engine's script first asks `claims`, whose exit code is 0 for a command that it should pass to `engine`. */
+/**
+ * Serves the wrapper script of docker, podman or nerdctl. The script first calls with the mode `claims`, which exits with 0 if Troupe
+ * handles the command. In that case it calls again with the mode `engine`, which runs the command.
+ */
 async function runForEngine(mode: string, [engine = '', ...words]: readonly string[]): Promise<number> {
   const action = await (await import('./engine.js')).actionFor(engine, words)
   if (!action) return exitCodes.failed

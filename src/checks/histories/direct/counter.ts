@@ -79,7 +79,7 @@ class Total {
   }
 }
 
-/** The lower bounds of the increments and the decrements when a read was called. */
+/** The lower bounds on the sum of the increments (`up`) and on that of the decrements (`down`) when a read was called. */
 type Certain = Readonly<Record<'up' | 'down', number>>
 
 /**
@@ -119,8 +119,8 @@ function findOutOfBounds(all: readonly ClientOperation[]): Anomaly | undefined {
 }
 
 /**
- * Counts the fewest adds that the last read can lack. After adds of 3, 3 and 1, a read of 3 is short by 4, which takes two adds.
- * Returns undefined if the adds have both signs, because a lost increment then looks like a duplicated decrement.
+ * Returns the smallest number of lost adds that explains the last read. After adds of 3, 3 and 1, a read of 3 is short by 4, so at least
+ * two adds were lost. Returns undefined if the adds have both signs, because a lost increment then looks like a duplicated decrement.
  */
 function lostAdds(adds: readonly ClientOperation[], lastRead: ClientOperation): Lost | undefined {
   const signs = new Set(adds.map((add) => Math.sign(amountOf(add))))

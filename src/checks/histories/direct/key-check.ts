@@ -43,7 +43,9 @@ export const byReturn = (a: ClientOperation, b: ClientOperation): number => retu
 /** The value of a write. Null for a read. */
 export const written = ({ input }: ClientOperation): unknown => input.value
 
-/** Returns the writes whose values are not in `seen`, counting repeats. Of writes of 1, 1 and 2, seeing [1, 2] leaves the second. */
+/**
+ * Returns the writes whose values are not in `seen`, counting repeats. For writes of 1, 1 and 2 and `seen` [1, 2], that is the second 1.
+ */
 export function unaccounted(writes: readonly ClientOperation[], seen: readonly unknown[]): ClientOperation[] {
   const left = tally(seen)
   return writes.filter((write) => {

@@ -22,7 +22,7 @@ interface Read extends Split {
   readonly get: ClientOperation
 }
 
-/** The reads that begin with the same put, or with none, shortest first. */
+/** The reads whose texts begin with the value of the same put, or with no put, shortest first. */
 type Epoch = readonly Read[]
 
 /** The operations on one key, indexed for the checks. */
@@ -35,7 +35,7 @@ interface Key {
 
 const hasUnexpectedText = ({ rest }: Read): boolean => rest !== ''
 const textRead = ({ output }: ClientOperation): string => (output ?? '') as string
-/** Appends of one value share a label, because a read cannot tell them apart. */
+/** Returns an operation's label for findInversion(). Appends of one value share a label, because a read cannot distinguish them. */
 const labelOf = (operation: ClientOperation): unknown => (operation.input.f === 'append' ? written(operation) : operation)
 
 export function checkKeyValue(all: readonly ClientOperation[]): KeyCheck {
@@ -80,7 +80,7 @@ function indexKey(all: readonly ClientOperation[]): Key | undefined {
   return { operations, puts, appends, reads }
 }
 
-/** Finds the writes that a read lacks, although they ran entirely between its put and itself. */
+/** Finds the writes that a read lacks, although they began after the put that it saw had returned, and returned before the read began. */
 function findLoss({ operations, puts, appends }: Key, { get, base, appended }: Read): KeyCheck | undefined {
   const [put] = puts.get(base) ?? []
   const putReturn = put ? returnOf(put) : 0

@@ -71,8 +71,8 @@ function hasConcurrentDrain(all: readonly ClientOperation[]): boolean {
 }
 
 /**
- * Finds the values that were enqueued before the queue was last seen empty, and never came out. A dequeue with an unknown outcome excuses
- * one of them, and such a drain any number.
+ * Finds the values that were enqueued before the queue was last seen empty, and never came out. A dequeue with an unknown outcome may have
+ * taken one of them, and a drain with an unknown outcome any number.
  */
 function findLoss(queue: Queue): KeyCheck {
   const { enqueues, takes, empties, unknownTakes } = queue
@@ -122,7 +122,7 @@ function staysOf(queue: Queue): Stay[] {
     const take = takeOf.get(written(enqueue))
     if (take) return { enqueue, take, until: take.call }
     const unknownTake = queue.unknownTakes[unknownTakesUsed]
-    // A drain is never used up.
+    // A drain can have taken any number of values, so it stays available for the next one.
     if (unknownTake && !isDrain(unknownTake)) unknownTakesUsed++
     return { enqueue, take: undefined, until: unknownTake?.call ?? never }
   })

@@ -25,7 +25,7 @@ export function checkSet(all: readonly ClientOperation[]): KeyCheck {
   const reads = all.filter((one) => !isAdd(one))
   const elements = elementsOf(all.filter(isAdd))
   const adds = [...elements.values()].map(({ firstReturned }) => firstReturned).sort(byReturn)
-  // The last read comes first, because it shows what was lost for good.
+  // The last read is checked first, because it shows what was lost permanently.
   for (const read of reads.toReversed()) {
     const seen = new Set(valuesOf(read))
     const acknowledged = bisect(0, adds.length, (index) => !precedes(adds[index] as ClientOperation, read))

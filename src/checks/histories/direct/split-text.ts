@@ -16,7 +16,9 @@ export interface Split {
  */
 type Endings = (string | undefined)[]
 
-/** A scan gives up after this much work. Values that overlap, such as "a" and "aaab", could otherwise take quadratic time. */
+/**
+ * Limits the work of a scan, per character of its text. Overlapping values, such as "a" and "aaab", could otherwise take quadratic time.
+ */
 const comparisonsPerCharacterMax = 16
 
 /**
@@ -86,7 +88,7 @@ class Dictionary {
   matches(text: string, start: number): string[] {
     const valueAt = (index: number): string => this.#sorted[index] as string
     const found: string[] = []
-    // The values in [from, to) agree with the text in their first `length` characters. One that has no more characters sorts first.
+    // The values in [from, to) agree with the text in their first `length` characters. A value of exactly that length sorts first.
     let from = 0
     let to = this.#sorted.length
     for (let length = 0; from < to; length++) {

@@ -1,6 +1,6 @@
 /**
- * A controller creates no pod that its owner does not need. The invariants with a time limit miss such a pod, because the controller soon
- * deletes it again.
+ * The invariant that a controller creates no pod that the pod's owner does not need. Invariants that allow time to converge miss such a
+ * pod, because the controller soon deletes it again.
  */
 import type { KubeObject } from '../../../api/meta/object.js'
 import { controllerOf } from '../../../api/meta/owner-references.js'
@@ -17,7 +17,7 @@ interface Owner extends KubeObject {
   readonly status?: { readonly observedGeneration?: number }
 }
 
-/** By kind of owner: its controller, and the most active pods that one version of it allows. For a DaemonSet that is per node. */
+/** For each kind of owner: its controller, and the most active pods that an owner allows. For a DaemonSet the limit is per node. */
 const ownerKinds: Readonly<Record<string, { readonly controller: string; limitOf(owner: Owner): number }>> = {
   'apps/ReplicaSet': { controller: 'replicaset-controller', limitOf: ({ spec }) => spec?.replicas ?? 1 },
   ReplicationController: { controller: 'replicationcontroller-controller', limitOf: ({ spec }) => spec?.replicas ?? 1 },
@@ -25,7 +25,7 @@ const ownerKinds: Readonly<Record<string, { readonly controller: string; limitOf
   'apps/DaemonSet': { controller: 'daemonset-controller', limitOf: (owner) => podsPerNodeOf(owner as KubeObject as DaemonSet) },
 }
 
-/** A shorter fault does not make a request time out. */
+/** A fault of at least this length can make a request time out. */
 const longFaultMs = 10_000
 /** An API server abandons a request after this time. */
 const requestMsMax = 60_000
@@ -36,7 +36,7 @@ export const createsOnce: Invariant = {
     'A ReplicaSet, ReplicationController, Job or DaemonSet gets no new pod while it has enough, unless a crash or a timeout has left the outcome of a create unknown.',
   source: 'pkg/controller/controller_utils.go (ControllerExpectations); KEP-5647',
   begin() {
-    /** By owner, the limit of each generation that its controller may still act on. */
+    /** By the owner's uid and then by generation: the pod limit of each generation that the controller may still act on. */
     const limits = new Map<string, Map<number, number>>()
     return {
       observe({ type, object, isInitial }, cluster) {
@@ -58,6 +58,7 @@ export const createsOnce: Invariant = {
   },
 }
 
+/** Adds the limit of the owner's current generation, and drops the generations before its `observedGeneration`. */
 function limitsAfter(before: ReadonlyMap<number, number> = new Map(), owner: Owner): Map<number, number> {
   const current = [...before].filter(([generation]) => generation >= (owner.status?.observedGeneration ?? 0))
   return new Map([...current, [owner.metadata.generation ?? 0, ownerKinds[groupKindOf(owner)]?.limitOf(owner) ?? 0]])

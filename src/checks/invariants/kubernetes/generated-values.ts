@@ -9,7 +9,7 @@ export function maskGenerated(text: string): string {
   return text.replace(uid, '<uid>').replace(time, '<time>').replace(versionInJson, '$1<version>')
 }
 
-/** Replaces them with placeholders at any depth, so a missing value still differs from a present one. */
+/** Replaces uids, resource versions and times with placeholders at any depth. A missing value still differs from a present one. */
 export function withoutGenerated(value: unknown): unknown {
   if (typeof value === 'string') return maskGenerated(value)
   if (typeof value !== 'object' || value === null) return value
@@ -20,7 +20,7 @@ export function withoutGenerated(value: unknown): unknown {
     const isVersion = versionField.test(field) && typeof item !== 'object' && /^\d+$/.test(String(item))
     fields.set(key, [...(fields.get(key) ?? []), isVersion ? '<version>' : withoutGenerated(item)])
   }
-  // The keys of a map by uid all become one, and its values are compared in any order.
+  // Several keys can mask to the same text, as in a map keyed by uid. Their values become a sorted list, so that order does not matter.
   return Object.fromEntries(
     [...fields].map(([key, items]) => [key, items.length > 1 ? items.map((one) => JSON.stringify(one)).sort() : items[0]]),
   )

@@ -3,7 +3,7 @@
 /** The parts of an object that the model predicts. */
 export interface ObjectView {
   readonly name: string
-  /** In the model's state, these two are undefined until a response has shown them. */
+  /** In the model's state, `uid` and `version` are undefined until a response has shown them. */
   readonly uid: string | undefined
   readonly version: number | undefined
   readonly value: string

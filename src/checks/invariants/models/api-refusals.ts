@@ -1,7 +1,7 @@
 /**
- * Some refusals are right although no sequential server would give them, because an allocator, a quota or a disruption budget reserves
- * before the write and releases after it. This finds the requests that can have held such a reservation. Every other refusal must fit the
- * model (api.ts).
+ * Some refusals are correct although no sequential server would give them: an allocator, a quota or a disruption budget reserves before a
+ * write and releases after it. For example, a create can be refused a node port that a concurrent create has only reserved. This file finds
+ * the refusals that such a reservation can explain. Every other refusal must fit the model (api.ts).
  */
 import type { Operation } from '../../history.js'
 import type { ApiRules } from './api.js'
@@ -10,7 +10,7 @@ import type { ApiInput, ApiOutput } from './api-operations.js'
 type ApiOperation = Operation<ApiInput, ApiOutput>
 
 interface Circumstances {
-  /** An object outside the history may have had the contested value. */
+  /** An object outside the history may have held the unique value, such as a node port, that the requests compete for. */
   readonly hadOtherHolder: boolean
   /** The quota controller's cache may be far behind, and so count objects from before the history. */
   readonly mayLag: boolean
@@ -18,7 +18,7 @@ interface Circumstances {
 
 const reasonOf = ({ output }: ApiOperation): string | undefined => (output?.type === 'refused' ? output.reason : undefined)
 
-/** Returns the history with each such refusal marked as failed, so that the model checks only that it had no effect. */
+/** Returns the history with each explainable refusal marked as failed, so that the model checks only that it had no effect. */
 export function excuseRefusals(operations: readonly ApiOperation[], rules: ApiRules = {}, circumstances: Circumstances): ApiOperation[] {
   return operations.map((operation) => {
     const { output, ...rest } = operation

@@ -1,21 +1,21 @@
 /**
- * A sequential model of the Kubernetes API, for a few objects of one kind. Each object has one field of interest, its value. Values may
- * collide, because a write is known by the resourceVersion that it creates.
+ * A sequential model of the Kubernetes API, for a few objects of one kind. Each object has one field of interest, its value. Two writes may
+ * have the same value, because a write is identified by the resourceVersion that it creates.
  *
  * The server chooses uids and resourceVersions, so the model takes them from the responses, and checks only that each write has a higher
- * version than all before it. After a write without a response, it takes them from the next read. A precondition must therefore come
- * from a response in the same history.
+ * version than all before it. After a write without a response, it takes them from the next read. A precondition must therefore come from a
+ * response in the same history.
  */
 import type { Model, Step } from '../model.js'
 import { type ApiInput, type ApiOutput, describeInput, describeOutput, type ObjectView, type Refusal } from './api-operations.js'
 
-/** What limits the objects of one history, beyond the rules for all kinds. */
+/** The constraints on the objects of one history, in addition to the rules that hold for all kinds. */
 export interface ApiRules {
   /** Controllers write to the objects too, so their resourceVersions are not checked. */
   readonly hasOtherWriters?: boolean
   /** No two objects have the same value, as with the node ports of Services. */
   readonly hasUniqueValues?: boolean
-  /** A controller may fill in an empty value at any time, with one that no other object has, as with the volume of a claim. */
+  /** A controller may fill in an empty value at any time, with a value that no other object has, as when it binds a claim to a volume. */
   readonly isValueAssigned?: boolean
   /** The quota on the number of objects. */
   readonly countMax?: number
@@ -25,9 +25,9 @@ export interface ApiRules {
 
 /** An object in the model's state. */
 interface Stored extends ObjectView {
-  /** The highest resourceVersion before the object's last write. Its own must be higher. */
+  /** The highest resourceVersion before the object's last write. The object's own version must be higher. */
   readonly versionBefore: number
-  /** The managers that have applied its value. */
+  /** The field managers that own the value through server-side apply. */
   readonly managers: readonly string[]
 }
 
@@ -86,7 +86,7 @@ function replace({ objects, version }: State, name: string, object: Stored | und
   return { objects: next.sort((a, b) => (a.name < b.name ? -1 : 1)), version: Math.max(version, object?.version ?? 0) }
 }
 
-/** Applies a get of the named object, or a list without a name. `shown` has the objects in the real response. */
+/** Applies a get of the named object, or a list if `name` is undefined. `shown` has the objects in the real response. */
 function read(rules: ApiRules, before: State, shown: readonly ObjectView[], name?: string): Step<State, ApiOutput> {
   const state = shown.reduce((known, view) => learn(rules, known, view), before)
   if (name === undefined) return { state, output: { type: 'objects', objects: state.objects } }
@@ -94,7 +94,7 @@ function read(rules: ApiRules, before: State, shown: readonly ObjectView[], name
   return { state, output: object ? { type: 'objects', objects: [object] } : { type: 'refused', reason: 'NotFound' } }
 }
 
-/** Takes from a response what the cluster was free to choose, if the choice is legal. */
+/** Copies into the state what the cluster was free to choose (uid, version or assigned value), if the response shows a legal choice. */
 function learn(rules: ApiRules, state: State, view: ObjectView): State {
   const object = find(state, view.name)
   if (!object) return state
@@ -157,7 +157,7 @@ function effectOnExisting({ availableMin = 0 }: ApiRules, state: State, old: Sto
   }
 }
 
-/** Managers that apply the same value share it. Changing a value that another manager owns takes force. */
+/** Managers that apply the same value share its ownership. Changing a value that another manager owns requires `force`. */
 function effectOfApply(old: Stored, { value, manager, force }: Write & { readonly type: 'apply' }): Effect {
   if (value === old.value) return old.managers.includes(manager) ? 'nothing' : { managers: [...old.managers, manager].sort() }
   return force || old.managers.every((owner) => owner === manager) ? { value, managers: [manager] } : { refusal: 'Conflict' }

@@ -2,8 +2,8 @@
  * A model of one string that starts empty, under get, put and append.
  *
  * Appends make the string as long as the history, so a step must not compare or hash all of it. The model is given every text that a get
- * returned, and tracks which of those begin with the string. With the texts "ab", "abc" and "ba", the string "a" begins the first two.
- * The string "aa" begins none, so no get is valid until the next put. All such strings count as one state.
+ * returned, and tracks which of those texts have the string as a prefix. With the texts "ab", "abc" and "ba", the string "a" is a prefix of
+ * the first two. The string "aa" is a prefix of none, so no get is valid until the next put. All such strings count as one state.
  */
 import { bisect } from '../../../base/lists.js'
 import type { Model } from '../model.js'
