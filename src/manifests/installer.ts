@@ -31,7 +31,7 @@ export class Installer {
     this.#builtIn ??= this.#types.map((type) => ({ apiVersion: apiVersionOf(type), kind: type.kind }))
   }
 
-  /** The built-in kind, or one of the `defined` ones, that the object's kind is probably a mistake for. */
+  /** Returns the built-in or `defined` kind that the user probably meant, if the object's kind or group looks like a mistake. */
   intendedKindOf(object: KubeObject, defined: readonly KindRef[] = []): KindRef | undefined {
     return intendedKind(object, this.#builtIn ?? [], defined)
   }
@@ -62,7 +62,7 @@ export class Installer {
     return refusalIn(this.#client.apply(type, object, options))
   }
 
-  /** Repeats a write of Helm's, which takes over no field. `previous` is the object as Helm last wrote it. */
+  /** Repeats a write that Helm made. Unlike apply(), it does not force conflicts. `previous` is the object as Helm last wrote it. */
   async write({ type: verb, object: given }: HelmWrite, previous: KubeObject | undefined): Promise<Refusal | undefined> {
     const type = this.typeOf(given)
     const object = this.scoped(given)
@@ -108,7 +108,7 @@ export class Installer {
   }
 }
 
-/** Resolves with undefined if the request succeeded. */
+/** Resolves with the API server's refusal of the request, or with undefined if the request succeeded. */
 const refusalIn = (request: Promise<unknown>): Promise<Refusal | undefined> =>
   request.then(
     () => undefined,

@@ -1,4 +1,7 @@
-/** The record of one rehearsal: its phases, the actions in each, and the problems that the checks found. report() returns it as data. */
+/**
+ * The record of one rehearsal, which is one simulated run of the user's manifests: its phases, the actions in each, and the problems that
+ * the checks found. Each problem has a story, which is the list of events that led to it. report() returns the record as data.
+ */
 import type { Explanation } from '../api/causes/explanation.js'
 import type { KubeObject } from '../api/meta/object.js'
 import type { FilterName } from '../checks/filters.js'
@@ -23,7 +26,7 @@ export interface Problem extends Pick<Sighting, 'rule' | 'message' | 'field' | '
   readonly why?: Explanation | undefined
   /** The workloads whose pods appear in the story. Default: the object, if it is a workload. */
   readonly workloads?: readonly string[]
-  /** The story starts with the last action up to this time. Default: the start of the phase. */
+  /** The story starts with the last act() at or before this time. Default: the start of the phase. */
   readonly fromMs?: number | undefined
   /** The end of the story. Default: now. */
   readonly toMs?: number
@@ -31,7 +34,7 @@ export interface Problem extends Pick<Sighting, 'rule' | 'message' | 'field' | '
 
 export class Ledger {
   readonly assumed = new Assumptions()
-  /** What was left out, and why. The result lists these as not checked. */
+  /** Descriptions of what the run did not check, and why. The result lists them under "Not checked". */
   readonly skipped = new Set<string>()
   /** Counts the problems that a filter of src/checks/filters.ts dropped, or turned into notes. */
   readonly hidden = new Hidden()
@@ -41,7 +44,7 @@ export class Ledger {
   isOld = false
   /** The rules that fail the check even while `isOld` is set. */
   fatalWhenOld: readonly ManifestRule[] = []
-  /** Starts each message, such as 'In the rollback: '. */
+  /** A prefix for the message of each problem, such as 'In the rollback: '. */
   prefix = ''
   /** While it is set, every problem is a note, and is counted under this filter. */
   noteFilter: FilterName | undefined
@@ -73,7 +76,7 @@ export class Ledger {
     this.#actions.push({ atMs: this.now(), text, workload: workload && describeObject(workload) })
   }
 
-  /** Records a consequence, such as an autoscaler's change of size. It appears within a story. */
+  /** Records a consequence, such as an autoscaler's change of size. Unlike an act(), it is not chosen as the cause that starts a story. */
   observe(text: string, workload?: KubeObject): void {
     this.#actions.push({ atMs: this.now(), text, workload: workload && describeObject(workload), isEffect: true })
   }
@@ -92,7 +95,7 @@ export class Ledger {
     return this.#sightings.has(findingId({ rule, object: referenceOf(object) }))
   }
 
-  /** Records a problem with its story. Only the first for each rule and object is kept, except that a finding replaces a note. */
+  /** Records a problem with its story. Only the first problem for each rule and object is kept, except that a finding replaces a note. */
   add({ object, why, fromMs = 0, toMs = this.now(), ...problem }: Problem): void {
     const { isOld } = this
     const { rule } = problem

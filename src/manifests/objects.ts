@@ -91,7 +91,7 @@ export const defines = (definition: KubeObject, object: Pick<KubeObject, 'apiVer
   valueAt(definition, 'spec', 'group') === groupOf(object) &&
   valueAt(definition, 'spec', 'names', 'kind') === object.kind
 
-/** Whether `written` is the manifest of an object in the cluster. `namespace` is that of manifests that name none. */
+/** Whether `written` is the manifest of the given object in the cluster. `namespace` applies to a manifest without a namespace. */
 export function isManifestOf(written: KubeObject, { kind, metadata }: Pick<KubeObject, 'kind' | 'metadata'>, namespace: string): boolean {
   const { name, generateName = '' } = written.metadata
   const hasName = name ? name === metadata.name : Boolean(metadata.name?.startsWith(generateName))
@@ -109,7 +109,7 @@ export const extendsServer = ({ apiVersion }: KubeObject): boolean =>
 
 export type KindRef = Pick<KubeObject, 'apiVersion' | 'kind'>
 
-/** The kind of a CRD, in each version that it serves. Any other object has none. */
+/** Returns the kind that a CRD defines, once for each served version. Returns [] for an object that is not a CRD. */
 export function kindsDefinedBy(definition: KubeObject): KindRef[] {
   if (!isDefinition(definition)) return []
   const [group, kind] = [valueAt(definition, 'spec', 'group'), String(valueAt(definition, 'spec', 'names', 'kind'))]
@@ -117,7 +117,7 @@ export function kindsDefinedBy(definition: KubeObject): KindRef[] {
   return versions.filter(({ served }) => served).map(({ name }) => ({ apiVersion: `${group}/${name}`, kind }))
 }
 
-/** A CRD that accepts any content. `uses` have one group and kind. */
+/** Returns a CRD that accepts any content, and serves every version in `uses`. All `uses` must have the same group and kind. */
 export function assumedDefinition(uses: readonly KindRef[]): KubeObject {
   const first = uses[0] as KindRef
   const group = groupOf(first)

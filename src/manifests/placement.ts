@@ -21,10 +21,10 @@ interface PlacementParts {
   readonly broken: ReadonlySet<string>
 }
 
-/** The time that a real provisioner is assumed to take. Meanwhile, the scheduler puts all pods of the new volume on one node. */
+/** The time that a real provisioner is assumed to take. During that time, the scheduler puts all pods of the new volume on one node. */
 const provisioningMs = 500
 
-/** Pods with the same slot are interchangeable. All pods of a Deployment share one, and each pod of a StatefulSet has its own. */
+/** Returns a pod's slot, a key that interchangeable pods share. A Deployment has one slot, and a StatefulSet has one for each pod. */
 const slotOf = ({ owner, workload, pod }: TrackedPod): string =>
   owner.kind === 'StatefulSet' ? `${workload} ${pod.metadata.name}` : workload
 
@@ -43,9 +43,9 @@ function take(nodes: string[], node: string): boolean {
 
 export class Placement {
   readonly #run: PlacementParts
-  /** The nodes of each slot's pods. */
+  /** The nodes on which each slot's pods ran at the time of save(). */
   #saved: ReadonlyMap<string, readonly string[]> = new Map()
-  /** By replacementKeyOf(), the nodes that restore() has yet to fill. */
+  /** The saved nodes that still wait for a replacement pod during restore(), keyed by replacementKeyOf(). */
   readonly #vacancies = new Map<string, string[]>()
   /** When the first pod of each disk was created. */
   readonly #firstUseMs = new Map<string, number>()
@@ -67,7 +67,7 @@ export class Placement {
   async restore(replace: (moved: readonly TrackedPod[]) => Promise<void>): Promise<void> {
     const moved = [...this.#movable()].flatMap(([slot, pods]) => {
       const vacant = [...(this.#saved.get(slot) ?? [])]
-      // A pod that is still on a saved node takes it off the list, which leaves the nodes that have lost their pod.
+      // Each pod that is still on a saved node removes that node from `vacant`. The remaining nodes are those that have lost their pod.
       const misplaced = pods.filter((one) => !take(vacant, nodeOf(one)))
       const returning = misplaced.slice(0, vacant.length)
       for (const { pod } of returning) this.#vacancies.set(replacementKeyOf(pod), vacant)
@@ -97,7 +97,8 @@ export class Placement {
       if (!holder) continue
       const isBeingProvisioned = disk.waitsForPod && pods.createdMs(pod) < firstUseMs + provisioningMs
       if (isBeingProvisioned) return [holder]
-      // An assumed zone may have just one node where the real one has several, so zones count only with the user's own nodes.
+      // An assumed zone may have just one node where the real zone has several. So the pod is kept in the disk's zone only if the input has
+      // its own Nodes.
       const staysInZone = disk.isZonal && spec.hasOwnNodes
       const others = feasible.filter((node) => node !== holder && (!staysInZone || zoneOf(node) === zoneOf(holder)))
       return others.length > 0 ? others : [holder]

@@ -26,11 +26,14 @@ export interface Recording {
   readonly requests: readonly HelmRequest[]
   /** Why Helm exited with an error. */
   readonly failures: readonly HelmFailure[]
-  /** Whether the deployer always passes --wait, or never. Undefined if it may do either. */
+  /** True if the tool that deploys the chart always passes --wait, false if it never does, and undefined if it may do either. */
   readonly wait?: boolean | undefined
 }
 
-/** What can follow the installation of a chart, and its upgrade if the check has one. `upgrade` is to the same chart and values. */
+/**
+ * The later steps of a chart, which follow its installation and any upgrade that the user asked to check. The step 'upgrade' here is an
+ * upgrade to the same chart and values.
+ */
 export const laterSteps = ['upgrade', 'rollback', 'uninstall'] as const
 export type LaterStep = (typeof laterSteps)[number]
 
@@ -42,11 +45,11 @@ export interface ChartRecording {
   readonly upgrade?: Recording | undefined
   /** A step is absent if it was not selected, or if an earlier failure left it nothing to act on. */
   readonly later: Readonly<Partial<Record<LaterStep, Recording>>>
-  /** The kinds of custom resource that got a CRD without a schema, because the input has none. */
+  /** The kinds of custom resource for which the input has no CRD. The recording used a CRD that accepts any content for each. */
   readonly assumedKinds: readonly string[]
   /** The custom APIs that the templates test for, and that the cluster lacked. Undefined if the templates could not be read. */
   readonly absentApis: readonly string[] | undefined
-  /** The chart's workloads in a release with another name. Undefined if Helm could not render those. */
+  /** The chart's workloads, rendered under a different release name. Undefined if Helm could not render them. */
   readonly renamed: readonly KubeObject[] | undefined
 }
 

@@ -1,4 +1,7 @@
-/** Reads from the table of links which objects a manifest names, and which of them its pods cannot start without. */
+/**
+ * Finds the objects that a manifest refers to by name, and those without which its pods cannot start. The referring fields come from the
+ * table of links in src/api/links/table/.
+ */
 import type { Link, MemberLink, NameLink, Site, Type } from '../api/links/link.js'
 import { isClusterScoped } from '../api/links/nearest.js'
 import { atSite, keyOfType, nameOf, sitesOf, textBeside } from '../api/links/sites.js'
@@ -11,13 +14,13 @@ import type { FieldPath } from './types.js'
 export interface Need {
   /** A minimal object with the needed kind and name. It can be created as it is, except for a claim, which lacks its spec. */
   readonly object: KubeObject
-  /** The keys that pods read from it, if it is a Secret or a ConfigMap, each with the field that names it. */
+  /** For a Secret or a ConfigMap, maps each key that pods read to the field of the workload that names the key. */
   readonly keys: ReadonlyMap<string, FieldPath>
-  /** The workload's reference to it. */
+  /** The field of the workload that refers to the object. */
   readonly field: FieldPath
 }
 
-/** The kinds that a check can assume for a pod, each with the fields that such an object must have. */
+/** The kinds of object that a check can create if a pod needs one that is missing. Each function returns the kind's required fields. */
 const standIns: ReadonlyMap<string, (site: Site) => object> = new Map([
   ...['ServiceAccount', 'Secret', 'ConfigMap', 'PersistentVolumeClaim'].map((kind) => [`/${kind}`, (_: Site): object => ({})] as const),
   ['node.k8s.io/RuntimeClass', () => ({ handler: 'runc' })],
@@ -57,13 +60,13 @@ function referencesIn(object: KubeObject, rows: readonly Link[]): Reference[] {
 /** The objects that any field of this one names, as stubs. */
 export const namedBy = (object: KubeObject): KubeObject[] => referencesIn(object, links).map(({ target }) => target)
 
-/** Whether the row leads from a pod to an object that a check can assume. The simulated pod then shows whether such a link is broken. */
+/** Whether the link leads from a pod to a kind in `standIns`. If such a link is broken, the simulated pod shows it by failing to start. */
 export const isRehearsed = (link: Link): boolean =>
   link.from === 'pods' && (link.by === 'name' || link.by === 'key') && typeof link.to === 'object' && standIns.has(keyOfType(link.to))
 
 const rehearsed = links.filter(isRehearsed)
 
-/** The objects that a workload's pods need in order to start. Those without which the API server refuses a pod come first. */
+/** Returns the objects that a workload's pods need in order to start. Those that admission needs, such as a ServiceAccount, come first. */
 export function needsOf(workload: KubeObject): Need[] {
   const required = referencesIn(workload, rehearsed).filter(({ link, site }) => atSite(link.effect, site) === 'blocks')
   const keys = required.filter(({ link }) => link.by === 'key')

@@ -37,8 +37,8 @@ function parseFieldPath(text: string): FieldPath {
 }
 
 /**
- * The known kind that an unknown one is probably a mistake for. No cluster has a CRD for an Ingress in network.k8s.io, or a Deployment in
- * apps.k8s.io. But other projects reuse the names of kinds, as Knative does with Service, so the group must be similar too.
+ * Returns the known kind that the user probably meant by an unknown kind. An Ingress in network.k8s.io or a Deployment in apps.k8s.io is a
+ * mistake, and not a custom resource. But other projects reuse kind names, as Knative does with Service, so the group must be similar too.
  */
 export function intendedKind(given: KindRef, builtIn: readonly KindRef[], defined: readonly KindRef[]): KindRef | undefined {
   const group = groupOf(given)
@@ -53,7 +53,7 @@ export function intendedKind(given: KindRef, builtIn: readonly KindRef[], define
   return builtIn.find((one) => one.kind === given.kind && (isOfKubernetes || resembles(groupOf(one)))) ?? defined.find(resemblesDefined)
 }
 
-/** The fields that may change, for the kinds whose errors name only `spec`. They cannot be the cause of such an error. */
+/** The mutable fields of the kinds whose update errors name only `spec`. A change of these fields cannot be the cause of such an error. */
 const mutableFields: ReadonlyMap<string, RegExp> = new Map([
   ['StatefulSet', /^spec\.(replicas|ordinals|template|updateStrategy|revisionHistoryLimit|persistentVolumeClaimRet|minReadySeconds)/],
   ['PersistentVolumeClaim', /^spec\.(resources|volumeAttributesClassName)/],

@@ -1,4 +1,7 @@
-/** What one run of the manifests scenario is given, and what it returns. Both are plain data, so that it can run on any thread. */
+/**
+ * The input and the output of a rehearsal, which is one simulated run of the user's manifests. Both are plain data, so that a rehearsal can
+ * run on any thread.
+ */
 
 import type { KubeObject } from '../api/meta/object.js'
 import type { Taint } from '../api/types/core-v1.js'
@@ -18,20 +21,20 @@ export interface NodeModel {
 
 /** One step of an installation or an upgrade. */
 export type Action =
-  /** Applies the objects together, in an order that works. */
+  /** Applies the objects together. The rehearsal orders them by kind, so that a ConfigMap exists before a workload, for example. */
   | { readonly type: 'sync'; readonly objects: readonly KubeObject[] }
   | HelmWrite
   | { readonly type: 'delete'; readonly object: KubeObject }
-  /** Lasts until Jobs and hook Pods have succeeded, and other workloads are ready. */
+  /** Waits until Jobs and hook Pods have succeeded, and other workloads are ready. `isForRelease` marks the wait of Helm's --wait. */
   | { readonly type: 'wait'; readonly objects: readonly KubeObject[]; readonly description: string; readonly isForRelease?: true }
   | { readonly type: 'fail'; readonly failure: HelmFailure }
 
 /** One version of the user's application: its objects, and the actions that install it or upgrade to it. */
 export interface Release {
-  /** Set if the actions are a recording of this program, such as 'Helm 4.2.0'. */
+  /** The Helm version that the actions were recorded from, such as 'Helm 4.2.0'. Undefined for plain manifests. */
   readonly helm: string | undefined
   readonly actions: readonly Action[]
-  /** Whether Helm always gets --wait, or never. Undefined if the release must work both ways. */
+  /** True if Helm is always run with --wait, and false if it never is. Undefined if the release must work both ways. */
   readonly wait?: boolean | undefined
   /**
    * The objects that pods need and that the check does not supply, by identityOf(). Each value gives the reason, as a clause that follows
@@ -71,11 +74,11 @@ export interface RehearsalSpec {
   readonly upgrade?: Release & { readonly removed: readonly KubeObject[] }
   /** The objects that name no namespace, if the program that applies them has no default for it. Some may be cluster-scoped. */
   readonly withoutNamespace?: readonly KubeObject[]
-  /** The later steps of a chart. A run that has this field performs them in place of the other steps. */
+  /** A chart's upgrade to itself, rollback and uninstall. A run that has this field performs them in place of the other steps. */
   readonly later?: Readonly<Partial<Record<LaterStep, Release | undefined>>> | undefined
   /** The workloads whose `spec.replicas` was read from a running cluster. Applying them again cannot conflict with an autoscaler. */
   readonly liveReplicas: readonly string[]
-  /** The workloads that were exported without their Services, and are taken to have one. */
+  /** The workloads that were exported from a cluster without any Service. The check assumes that each is behind a Service. */
   readonly served: readonly string[]
   /** The longest delay that the manifests ask for, such as a probe's. */
   readonly longestWaitMs: number
@@ -83,7 +86,7 @@ export interface RehearsalSpec {
   readonly steps: readonly string[]
 }
 
-/** A finding or a note, as one run saw it. */
+/** A finding or a note, as one run saw it. The result of a check merges the sightings of all its runs. */
 export interface Sighting extends Pick<ManifestFinding, 'rule' | 'message' | 'object' | 'story' | 'why' | 'remedy' | 'workloads'> {
   /** The path of the field to change. */
   readonly field: FieldPath
@@ -91,7 +94,7 @@ export interface Sighting extends Pick<ManifestFinding, 'rule' | 'message' | 'ob
   readonly isNote: boolean
   /** The kind of step in which it was seen. */
   readonly step: string
-  /** It concerns the manifests from before the upgrade. */
+  /** Whether it concerns the manifests from before the upgrade. */
   readonly isOld: boolean
 }
 
@@ -100,19 +103,19 @@ export interface RehearsalReport {
   readonly sightings: readonly Sighting[]
   /** The states of its pods and nodes over time. */
   readonly timeline: PodTimeline
-  /** By step, the number of objects or pods that it acted on. */
+  /** The number of objects or pods that each step acted on, keyed by the step's name. */
   readonly hits: Readonly<Record<string, number>>
-  /** What the run could not know, and took to be so. */
+  /** The run's assumptions, as lines for the report. */
   readonly assumed: readonly string[]
-  /** The parts of those lines: each assumption's filter, its sentence, and the object that it is about. */
+  /** The same assumptions as data: the filter of src/checks/filters.ts that counts each, its sentence, and the object that it is about. */
   readonly assumptions?: readonly { readonly filter: string; readonly sentence: string; readonly subject?: string | undefined }[]
   /** The workloads that missed later steps because of a lasting problem. */
   readonly broken: readonly string[]
-  /** What was left out, and why. */
+  /** Descriptions of what the run did not check, and why. */
   readonly skipped: readonly string[]
-  /** What filters made a note, or left to another finding. */
+  /** For each filter of src/checks/filters.ts, the number of problems that it turned into notes or dropped. */
   readonly hidden?: readonly HiddenCount[]
-  /** What prevents a pass. */
+  /** The reasons why the run is inconclusive. */
   readonly doubts: readonly string[]
 }
 
@@ -125,6 +128,6 @@ export interface RehearsalRun {
 }
 
 export interface RehearsalResult extends RunResult {
-  /** What a rehearsal of manifests found. `ok` then only says that it reached its end. */
+  /** What the rehearsal found. If this is set, `ok` means only that the run reached its end, and not that it had no findings. */
   readonly rehearsal?: RehearsalReport
 }

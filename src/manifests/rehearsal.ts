@@ -44,7 +44,7 @@ export interface Watcher {
   onChurn?(pod: TrackedPod): void
 }
 
-/** Thrown to abort an operation, such as a rollout, that is still unfinished when the cluster comes to rest. */
+/** Thrown to abort an operation, such as a rollout, that is still unfinished when the cluster is at rest (nothing more will happen). */
 export class Stalled extends Error {}
 
 /** One period of the autoscaler, and a margin for its work. */
@@ -54,7 +54,7 @@ const keptRevisions = 2_000
 const nodeMonitorActor = 'node-lifecycle-controller'
 /** The reasons in an autoscaler's conditions that mean that it has postponed a change of size. */
 const delayedScaling = ['ScaleDownStabilized', 'ScaleUpStabilized', 'ScaleDownLimit', 'ScaleUpLimit']
-/** The key under which the changes of all workloads are counted together. */
+/** The key in `#changes` under which the changes of all workloads are counted together. */
 const anyWorkload = ''
 
 /** Whether a stabilization window or a rate limit holds back a change of size that will come later. */
@@ -79,7 +79,7 @@ export class Rehearsal {
   readonly applied = new Map<string, KubeObject>()
   /** The workloads with a lasting problem that has been reported, such as 'Deployment default/web'. Later steps leave them out. */
   readonly broken = new Set<string>()
-  /** By identityOf(), what Helm has written and not deleted. The cluster lacks those that do not affect pods. */
+  /** The objects that Helm has written and not deleted, keyed by identityOf(). Those that do not affect pods are not in the cluster. */
   readonly ofHelm = new Map<string, KubeObject>()
   /** The first action of the installation at which Helm would have stopped with an error. */
   failedAction: Action | undefined
@@ -119,7 +119,7 @@ export class Rehearsal {
         let compacted = 0
         const observe = (event: ObjectEvent): void => {
           this.#observe(event)
-          // A lean API server does not compact the store.
+          // The API server of a lean cluster (sim/lean.ts) does not compact the store, so this actor does.
           if (Number(event.object.metadata.resourceVersion) < compacted + 2 * keptRevisions) return
           compacted += keptRevisions
           context.spawn('compaction', async () => void (await store.compact(compacted)))
@@ -162,8 +162,9 @@ export class Rehearsal {
   }
 
   /**
-   * Calls `work` for one workload after another, and skips any that has lost pods during an earlier call. This can take virtual hours in
-   * which neither nodes nor load change, so the controllers that poll those are stopped meanwhile.
+   * Calls `work` for one workload after another, and skips any workload that has lost pods during an earlier call. This can take hours of
+   * virtual time in which neither nodes nor load change. So the node lifecycle controller and the autoscaler, which poll, are stopped
+   * meanwhile.
    */
   async inTurn(workloads: readonly KubeObject[], work: (workload: KubeObject) => Promise<void>): Promise<void> {
     const { supervisor } = this.sim
@@ -203,7 +204,8 @@ export class Rehearsal {
 
   /**
    * Runs an operation, such as a rollout or a drain, and resolves with whether it finished. The operation checks its progress after each
-   * change of `workload`. If the cluster comes to rest first, `onRest` is called to remove the obstacle. Without it, the operation ends.
+   * change of `workload`. If the cluster comes to rest first, `onRest` is called to remove the obstacle. Without `onRest`, the operation is
+   * aborted.
    */
   async operate(step: string, operation: Operation, workload?: string, onRest?: () => Promise<void>): Promise<boolean> {
     const {
@@ -239,8 +241,8 @@ export class Rehearsal {
   }
 
   /**
-   * Whether a disruption budget still lists an evicted pod. If its controller missed the deletion, it does not count a new pod of the same
-   * name as healthy for two minutes.
+   * Whether a disruption budget still lists an evicted pod in `disruptedPods`. If the disruption controller missed the pod's deletion, it
+   * does not count a new pod of the same name as healthy for two minutes.
    */
   #hasPendingEvictions(): boolean {
     const budgets = this.cluster.all<KubeObject & PodDisruptionBudget>('policy/PodDisruptionBudget')
@@ -253,7 +255,7 @@ export class Rehearsal {
     return this.pods.present().some((one) => !this.broken.has(one.workload) && isFailing(one))
   }
 
-  /** How long the autoscalers need to react to a change. It is infinite while one has postponed its reaction. */
+  /** Returns how long the autoscalers need to react to a change. The result is infinite while any autoscaler has postponed its scaling. */
   #autoscalingMs(): number {
     const autoscalers = this.#isAutoscaling ? this.autoscalers() : []
     if (autoscalers.length === 0) return 0

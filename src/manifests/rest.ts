@@ -1,5 +1,6 @@
 /**
- * Decides when a rehearsal's cluster is at rest, which means that nothing more will happen. Only then may a finding say "never".
+ * Decides when the simulated cluster of a manifest check is at rest, which means that nothing more will happen. Only then may a finding
+ * state that something never happens.
  *
  * Each poll collects the actors' unfinished work and pending timers. Retries and periodic checks set new timers for ever, so the wait for
  * them ends at a horizon: 11 minutes after the last progress, plus the longest delay in the manifests. The first row that applies decides:
@@ -23,7 +24,7 @@ const evictionActor = 'taint-eviction-controller'
 const tickMs = 1_000
 /** An actor that has not finished its work this long after the start of a poll counts as busy. */
 const patienceMs = 3 * tickMs
-/** Every retry and periodic check has run twice by this time. It also exceeds a Deployment's default progress deadline. */
+/** Every retry and periodic check has run twice within this time. It also exceeds a Deployment's default progress deadline. */
 const retriesMs = 11 * 60_000
 
 interface RestOptions {
@@ -83,7 +84,7 @@ export class Rest {
     return false
   }
 
-  /** Returns the time until the next poll, or undefined if the cluster is at rest. `timers` has the earliest first. */
+  /** Returns the time until the next poll, or undefined if the cluster is at rest. `timers` is sorted with the earliest first. */
   #timeToWait(timers: readonly PendingTimer[], isBusy: boolean): number | undefined {
     const { longestWaitMs, isConverged, reactionMs } = this.#options
     const quietMs = this.#now - this.#progressAt

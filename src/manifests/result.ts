@@ -25,7 +25,7 @@ interface Search {
   readonly steps: readonly string[]
   /** One run for each seed. */
   readonly trials: readonly Trial[]
-  /** The runs for the later steps of a chart. */
+  /** The runs for the later steps of a chart: the upgrade to the same chart, the rollback and the uninstall. */
   readonly laterTrials: readonly Trial[]
   /** For each finding or note, the run to show. */
   readonly witnesses: readonly Witness[]
@@ -56,7 +56,7 @@ export function resultOf(search: Search): ManifestResult {
   const { reasons: _, ...assessment } = decide(failures, [...obligationsOf(search), ...unmetNamedSteps(search), ...hiddenLine(hidden)])
   return {
     ...assessment,
-    // The text has the assumptions in lines of their own.
+    // The assumptions are added to `hidden` only here, after decide(), because the text report already lists them under "Assumed".
     hidden: [...hidden, ...assumed.counts(), ...(remarks.hidden ?? [])],
     findings,
     notes,
@@ -93,7 +93,7 @@ function findingOf({ trial, sighting }: Witness, search: Search, timelines: read
   }
 }
 
-/** Marks each accepted finding as found or not. One that was not found is stale only if the check was complete. */
+/** Gives each accepted finding a status. If it was not found, it is 'stale' after a complete check, and otherwise 'untested'. */
 function acceptedWithStatus(search: Search, found: readonly ManifestFinding[]): ManifestResult['accepted'] {
   const gap = gapOf(search)
   return search.accepted.map((entry) => {
@@ -102,7 +102,7 @@ function acceptedWithStatus(search: Search, found: readonly ManifestFinding[]): 
   })
 }
 
-/** Why the check could have missed an accepted finding. */
+/** Returns why the check could have missed an accepted finding, or undefined if the check was complete. */
 function gapOf(search: Search): string | undefined {
   const { prepared, steps, remarks, isDefaultSearch } = search
   const trials = [...search.trials, ...search.laterTrials]
@@ -126,7 +126,10 @@ const summaries: Readonly<Record<Exclude<StepKind, 'rollback' | 'uninstall'> | '
   validate: (_, hits) => `the validity of ${count(hits, 'other object')}`,
 }
 
-/** Returns one obligation for each kind of step that ran. A step that acted on nothing is listed as not checked. */
+/**
+ * Returns an obligation for each kind of step that ran. An obligation is a count that must be above zero as evidence that something was
+ * checked. A step that acted on nothing is listed as not checked, unless a finding explains why.
+ */
 function stepObligationsOf({ report }: Trial): Obligation[] {
   return Object.entries(summaries).flatMap(([kind, summary]): Obligation[] => {
     const hits = Object.entries(report.hits).filter(([step]) => kindOfStep(step) === kind)
@@ -150,7 +153,7 @@ const selectedLaterSteps = ({ prepared: { spec }, steps }: Search): LaterStep[] 
 const missedLaterSteps = (search: Search): LaterStep[] =>
   selectedLaterSteps(search).filter((step) => !search.laterTrials.some(({ report }) => report.hits[step]))
 
-/** A later step that the user named must have run. */
+/** Returns an obligation for each selected later step. A step that did not run makes the check inconclusive only if the user named it. */
 function laterObligationsOf(search: Search): Obligation[] {
   const missed = missedLaterSteps(search)
   return selectedLaterSteps(search).map((step) => ({
@@ -203,7 +206,7 @@ function unmetNamedSteps({ named, trials }: Search): Obligation[] {
   })
 }
 
-/** Whether a step acted on something, or ended in a finding, as a drain does that is blocked before its first eviction. */
+/** Whether a step acted on something or produced a finding. A drain can be blocked before its first eviction, and has still run. */
 function hasRun(name: string, { report: { hits, sightings } }: Trial): boolean {
   const hasFinding = sightings.some(({ step, isNote }) => step === kindOfStep(name) && !isNote)
   return Object.entries(hits).some(([step, affected]) => selects(name, step) && (affected > 0 || hasFinding))

@@ -33,7 +33,7 @@ export const manifestRules = [
   'single-replica',
 ] as const
 
-/** docs/reference/manifests.md describes each. */
+/** The name of a rule of the manifest check. docs/reference/manifests.md describes each rule. */
 export type ManifestRule = (typeof manifestRules)[number]
 
 export const byHarm = (a: { readonly rule: ManifestRule }, b: { readonly rule: ManifestRule }): number =>

@@ -29,10 +29,10 @@ import { Rehearsal } from './rehearsal.js'
 import type { NodeModel, RehearsalResult, RehearsalRun, RehearsalSpec } from './rehearsal-spec.js'
 import { probeFailureOf } from './slow-starts.js'
 
-/** A run that exceeds these is inconclusive. */
+/** A run that exceeds one of these limits is inconclusive. */
 const limits = { virtualMs: 96 * 3_600_000, events: 30_000_000 }
 
-/** Executes one rehearsal on the calling thread. */
+/** Executes one rehearsal, which is one simulated run of the manifests, on the calling thread. */
 export async function rehearse({ seed, rehearsal }: RehearsalRun, environment: RunEnvironment): Promise<RehearsalResult> {
   let run: Rehearsal | undefined
   const scenario = manifestsScenario(rehearsal, (started) => (run = started))
@@ -95,7 +95,8 @@ async function disrupt(run: Rehearsal): Promise<void> {
   const { supervisor } = run.sim
   run.placement.save()
   const concentratedAtFirst = { node: concentrated(run, 'node'), zone: concentrated(run, 'zone') }
-  // The activator costs time on every change of a pod. The only controller that it would still start is activated below.
+  // The activator starts dormant controllers, and costs time on every change of a pod. From here on it would start only the taint eviction
+  // controller, so it is stopped and that controller is activated directly below.
   await supervisor.stopChild('activator')
   const lockouts = new LockoutWatch(run)
   await lockouts.check(run.spec.upgrade ? 'upgrade' : 'install')

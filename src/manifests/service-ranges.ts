@@ -6,7 +6,7 @@ import { valueAt } from './objects.js'
 const addressFields = ['ipFamilies', 'ipFamilyPolicy', 'clusterIP', 'clusterIPs']
 const needsIpv6 = (value: unknown): boolean => /^(IPv6|RequireDualStack|[\da-f]*:[\da-f:]+)$/.test(String(value))
 
-/** A Service, or a patch of one, without the fields that only a cluster with IPv6 accepts. */
+/** Returns a copy of a Service, or of a patch for a Service, without the fields that only a cluster with IPv6 accepts. */
 export function withoutIpv6<T extends object>(service: T): T {
   const spec = valueAt(service, 'spec')
   if (!isRecord(spec)) return service
@@ -14,7 +14,7 @@ export function withoutIpv6<T extends object>(service: T): T {
   return { ...service, spec: Object.fromEntries(kept) }
 }
 
-/** A ServiceCIDR that contains the IPv4 address which the Service asks for. */
+/** Returns a ServiceCIDR that contains the Service's fixed IPv4 address, or undefined if the Service requests none. */
 export function rangeOf(service: object): KubeObject | undefined {
   const address = valueAt(service, 'spec', 'clusterIP') ?? valueAt(service, 'spec', 'clusterIPs', 0)
   const prefix = /^(\d+\.\d+)\.\d+\.\d+$/.exec(String(address))?.[1]

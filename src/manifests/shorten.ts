@@ -1,4 +1,4 @@
-/** Looks for fewer steps that show the same finding, so that its replay is faster and its story simpler. */
+/** Looks for fewer steps that show the same finding, so that the finding is faster to replay and has fewer events to read. */
 import { shrink } from '../base/shrink.js'
 import { findingId } from './finding-id.js'
 import type { RehearsalReport, Sighting } from './rehearsal-spec.js'
@@ -27,7 +27,7 @@ const isOptional = (step: string): boolean => step !== 'upgrade'
  * Returns the shortest run found that still has the finding. For a finding in a drain, for example:
  *
  * 1. It drops the steps after the drains. They cannot have caused the finding, so this needs no new run.
- * 2. If `attempt` is given, it tries the drains alone. That is enough for most findings, and all those of one phase share the run.
+ * 2. If `attempt` is given, it tries the drains alone. That reproduces most findings, and the findings of one phase share this run.
  * 3. If `isThorough`, it goes on removing steps until the finding needs all that remain.
  */
 export async function shorten({ trial, sighting }: Witness, attempt: Attempt | undefined, isThorough: boolean): Promise<Witness> {

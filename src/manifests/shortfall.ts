@@ -23,7 +23,7 @@ export function isCrashing({ pod: { status } }: TrackedPod): boolean {
 export function shortfallOf(workload: KubeObject, pods: readonly TrackedPod[], cluster: ClusterState): string | undefined {
   if (isBatch(workload)) return jobShortfallOf(workload, cluster)
   if (pods.some(isCrashing)) return 'has a container that keeps exiting'
-  // A Pod without a controller only has to have been ready once. If it fails later, the rehearsal has stopped its node.
+  // A Pod without a controller only has to have been ready once. It can fail later only because the check has stopped its node.
   const hasWorked = ({ pod, states }: TrackedPod): boolean =>
     pod.status?.phase === 'Succeeded' || states.some(({ state }) => state === 'ready')
   if (isKind(workload, 'Pod') && !pods.every(hasWorked)) return 'is not ready'

@@ -13,8 +13,9 @@ export interface SlowStart {
 }
 
 /**
- * Undefined if the container can start in time. Upstream's probe period is not aligned with the container's start, so the first attempt
- * comes up to one period after the initial delay (pkg/kubelet/prober/worker.go). A startup probe holds the liveness probe back.
+ * Describes the probe that kills the container, or returns undefined if the container can start in time. In upstream's kubelet, the probe
+ * period is not aligned with the container's start, so the first attempt comes up to one period after the initial delay
+ * (pkg/kubelet/prober/worker.go). If there is a startup probe, only that probe counts, because it delays the liveness probe.
  */
 function slowStartOf({ metadata }: Pod, container: Container): SlowStart | undefined {
   const probe = container.startupProbe ? 'startupProbe' : 'livenessProbe'

@@ -1,4 +1,7 @@
-/** Orders manifests by their Helm and Argo CD annotations. Without any, they are applied together. */
+/**
+ * Builds the plan (the ordered writes, deletions and waits) for plain manifests from their Helm and Argo CD annotations. Manifests without
+ * such annotations are applied together.
+ */
 import type { KubeObject } from '../../api/meta/object.js'
 import { grouped } from '../../base/lists.js'
 import { describeObject } from '../../checks/invariants/cluster-state.js'
@@ -9,7 +12,7 @@ import { affectsPods, type Entry, isExported, type ReleaseEvent } from './entrie
 import { existsAlready } from './gitops.js'
 import { hookWait, objectsOf, type Plan, releaseWait } from './plan.js'
 
-/** Argo CD's phases. Helm's pre and post hooks correspond to the first and the last. */
+/** Argo CD's sync phases. Helm's pre hooks correspond to PreSync, and its post hooks to PostSync. */
 type Phase = 'PreSync' | 'Sync' | 'PostSync'
 const phases: readonly Phase[] = ['PreSync', 'Sync', 'PostSync']
 
@@ -20,7 +23,10 @@ const hooksOf = (object: KubeObject): string[] => [...argo(object, 'hook'), ...h
 const waveOf = (object: KubeObject): number => Number(argo(object, 'sync-wave')[0] ?? helm(object, 'hook-weight')[0]) || 0
 const deletion = (object: KubeObject): Action => ({ type: 'delete', object })
 
-/** The phases in which the object is applied: none for a hook of another event. Argo CD's annotation takes precedence over Helm's. */
+/**
+ * Returns the phases in which the object is applied. The list is empty for a hook that runs at none of `events`. Argo CD's annotation takes
+ * precedence over Helm's.
+ */
 function phasesOf(object: KubeObject, events: readonly ReleaseEvent[]): Phase[] {
   if (hooksOf(object).length === 0) return ['Sync']
   if (argo(object, 'hook').length > 0) return phases.filter((phase) => argo(object, 'hook').includes(phase.toLowerCase()))
@@ -41,12 +47,13 @@ const isRecreated = (object: KubeObject): boolean =>
 const creation = (objects: readonly KubeObject[]): Action[] => [...objects.filter(isRecreated).map(deletion), { type: 'sync', objects }]
 const cleanUp = (objects: readonly KubeObject[]): Action[] => objects.filter((one) => hasPolicy(one, 'hooksucceeded')).map(deletion)
 
-/** `pruned` are the objects of the previous release that this one deletes. */
+/** Returns the plan of one installation or upgrade. `pruned` are the objects of the previous release that the plan must delete. */
 export function annotatedPlan(given: readonly Entry[], event: ReleaseEvent, pruned: readonly KubeObject[], assumed: Assumptions): Plan {
   const isArgo = given.some(({ object }) => ['hook', 'sync-wave'].some((key) => annotationOf(object, `argocd.argoproj.io/${key}`)))
   // Argo CD cannot tell an installation from an upgrade, so it runs Helm's hooks for both.
   const events: readonly ReleaseEvent[] = isArgo ? ['install', 'upgrade'] : [event]
-  // What was exported exists already, and a hook needs its namespace.
+  // Some objects are applied before any hook. Those exported from a cluster or owned by another application exist already, and a hook needs
+  // its Namespace.
   const isFirst = ({ object, manifest }: Entry): boolean =>
     isExported(manifest.object) || existsAlready(manifest) || isKind(object, 'Namespace')
   const runs = (entry: Entry): boolean => (isFirst(entry) && !isWorkload(entry.object)) || phasesOf(entry.object, events).length > 0
@@ -84,7 +91,10 @@ function helmActions(inPhase: InPhase, pruning: readonly Action[]): Action[] {
   return [...helmHooks(inPhase('PreSync')), ...creation(release), ...pruning, ...afterwards]
 }
 
-/** Helm runs hooks one after another, by weight, name and kind. It applies hook-succeeded when all have succeeded. */
+/**
+ * Returns the actions for Helm's hooks. Helm runs them one after another, ordered by weight, name and kind. It deletes the hooks with the
+ * policy hook-succeeded only after all have succeeded.
+ */
 function helmHooks(hooks: KubeObject[]): Action[] {
   const byName = ({ metadata: a }: KubeObject, { metadata: b }: KubeObject): number => Number(a.name > b.name) - Number(a.name < b.name)
   hooks.sort((a, b) => waveOf(a) - waveOf(b) || byName(a, b) || Number(isWorkload(a)) - Number(isWorkload(b)))

@@ -30,13 +30,13 @@ export const assumedLabel = 'troupe.dev/assumed'
 
 export interface Supply {
   readonly assumedObjects: readonly KubeObject[]
-  /** By identityOf(), why a missing object is not assumed. */
+  /** The reason why each remaining missing object is not assumed, keyed by identityOf(). */
   readonly absent: Readonly<Record<string, string>>
 }
 
 /**
- * Returns the objects to assume, and removes from the entries what depends on outside controllers. `contradictionOf` says why an object
- * cannot be made elsewhere.
+ * Returns the objects to assume. It also changes the entries in place, to remove fields that depend on controllers that do not run in a
+ * check. `contradictionOf` returns the reason why a missing object cannot be assumed, or undefined if it can.
  */
 export function assumeMissingObjects(
   entries: readonly Entry[],
@@ -47,7 +47,7 @@ export function assumeMissingObjects(
   const known = grouped(all, identityOf)
   const assumedObjects: KubeObject[] = []
   const absent: Record<string, string> = {}
-  /** Returns the input's own definitions of the object, or else an assumed one, or none if that is contradicted. */
+  /** Returns the input's definitions of the object. If the input has none, it assumes the object, or returns [] if that is contradicted. */
   const need = (wanted: KubeObject): readonly KubeObject[] => {
     const found = known.get(identityOf(wanted))
     if (found) return found
@@ -80,7 +80,7 @@ export function assumeMissingObjects(
 }
 
 function reportAssumed(object: KubeObject, assumed: Assumptions): void {
-  // Only the default StorageClass has annotations, and no manifest names it.
+  // Of the assumed objects, only the default StorageClass has annotations. It is not reported, because no manifest refers to it.
   if (object.metadata.annotations) return
   if (object.kind === 'PriorityClass')
     assumed.assume('made-elsewhere', 'These PriorityClasses are made elsewhere, and preempt nothing', object.metadata.name)
@@ -89,7 +89,7 @@ function reportAssumed(object: KubeObject, assumed: Assumptions): void {
 
 export const isAssumed = (object: KubeObject | undefined): boolean => object?.metadata.labels?.[assumedLabel] !== undefined
 
-/** The fields of a pod that wait for a controller which does not run here, each with what its removal assumes. */
+/** The pod fields that wait for a controller which does not run in a check. Each text is the assumption reported on removing the field. */
 const outsideFields = {
   readinessGates: 'The readiness gates of these workloads open at once',
   schedulingGates: 'The scheduling gates of these workloads are removed at once',
@@ -97,7 +97,10 @@ const outsideFields = {
   resourceClaims: 'Every node has the devices that these workloads claim',
 } as const
 
-/** Removes what would block the workload's pods for ever: those fields, finalizers, and affinity to pods that the input lacks. */
+/**
+ * Removes what would block the workload's pods for ever: the `outsideFields`, finalizers, and required affinity to pods that the input
+ * lacks.
+ */
 function dropOutsideNeeds(workload: KubeObject, workloads: readonly KubeObject[], assumed: Assumptions): void {
   const spec = podSpecOf(workload)
   for (const field of Object.keys(outsideFields) as (keyof typeof outsideFields)[]) {

@@ -1,4 +1,4 @@
-/** Collects what a check assumes. An assumption can hide a bug, so each is counted under its entry in the table of filters. */
+/** Collects what a manifest check assumes. An assumption can hide a bug, so each is counted under a filter of src/checks/filters.ts. */
 import type { HiddenCount } from '../../base/obligations.js'
 import type { FilterName } from '../../checks/filters.js'
 import { Hidden } from '../../checks/hidden.js'
@@ -15,7 +15,10 @@ export class Assumptions {
   readonly all: Assumption[] = []
   readonly #subjects = new Map<string, Set<string>>()
 
-  /** The subjects of one sentence share a line, as in "These are made elsewhere: Secret shop/db, Secret shop/tls." */
+  /**
+   * Records an assumption, and optionally the object that it is about. Subjects with the same sentence are reported on one line, as in
+   * "These are made elsewhere: Secret shop/db, Secret shop/tls."
+   */
   assume(filter: FilterName, sentence: string, subject?: string): void {
     const known = this.#subjects.get(sentence)
     if (known && (subject === undefined || known.has(subject))) return
@@ -31,7 +34,7 @@ export class Assumptions {
     })
   }
 
-  /** An assumption without subjects counts as one. */
+  /** Counts the subjects for each filter. An assumption without a subject counts as one. */
   counts(): HiddenCount[] {
     const hidden = new Hidden()
     for (const { filter, sentence, subject } of this.all) hidden.add(filter, subject ?? sentence)

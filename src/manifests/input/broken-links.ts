@@ -1,6 +1,8 @@
 /**
- * Walks the table of links over the manifests as they are written, and decides which broken links are findings and which are notes.
- * The input may be a part of a cluster, so a missing target is a finding only if the input shows that it is a mistake.
+ * Finds broken links in the manifests as the user wrote them. A link is a field that refers to something else, such as a Service's
+ * selector, and src/api/links/ lists those fields. Each broken link becomes a finding, which fails the check, or only a note.
+ *
+ * The input may be only a part of a cluster, so a missing target is a finding only if the input shows that it is a mistake.
  */
 import type { ObjectName } from '../../api/causes/explanation.js'
 import type { LinkView, ResolvedLink } from '../../api/links/link.js'
@@ -25,7 +27,7 @@ const listedMax = 5
 const selectingKinds = ['Service', 'policy/PodDisruptionBudget', 'autoscaling/HorizontalPodAutoscaler']
 
 export interface LinkedInput {
-  /** What exists after the installation, and what after the upgrade if there is one. */
+  /** The objects that exist after the installation (`before`) and after the upgrade (`after`). Without an upgrade they are the same. */
   readonly before: readonly Entry[]
   readonly after: readonly Entry[]
   readonly nodes: readonly NodeModel[]
@@ -48,7 +50,7 @@ export async function findBrokenLinks({ before, after, nodes }: LinkedInput): Pr
     try {
       for (const link of await linksFrom(view, typeOf(object), object)) found.push(...judge(link, evidence))
     } catch (error) {
-      // No API server has validated the objects yet.
+      // No API server has validated the objects yet, so a malformed field can make the walk throw.
       unread.push({ object: stubOf(nameIn(object)), problem: messageOf(error) })
     }
   }
@@ -58,7 +60,7 @@ export async function findBrokenLinks({ before, after, nodes }: LinkedInput): Pr
 const nameIn = (object: KubeObject): ObjectName => ({ ...referenceOf(object), ...typeOf(object) })
 const noObjects = viewOf([])
 
-/** Removes the default namespace that an entry also gives to cluster-scoped objects. */
+/** Returns the entry's object as it was written. Entries give every object a default namespace, so a cluster-scoped one loses it here. */
 function withOwnScope(entry: Entry): KubeObject {
   const object = asWritten(entry)
   if (!isClusterScoped(noObjects, typeOf(object)) && !extendsServer(object) && !isDefinition(object)) return object
@@ -73,7 +75,10 @@ const nodeObject = ({ name, labels, taints }: NodeModel): KubeObject => ({
   spec: { taints },
 })
 
-/** The keys of an empty Secret or ConfigMap are unknown, because another program fills it. */
+/**
+ * Returns a view of the objects that allows for a cluster with further objects. An empty Secret or ConfigMap is probably filled by another
+ * program. The view returns 'forbidden' for it, so that links to its keys count as unknown and not as broken.
+ */
 function partialView(objects: readonly KubeObject[]): LinkView {
   const view = viewOf(objects)
   return {
@@ -87,7 +92,10 @@ function partialView(objects: readonly KubeObject[]): LinkView {
   }
 }
 
-/** 'mistake' if the input shows that the link is wrong, and 'doubt' if it may be. Undefined if the target is probably made elsewhere. */
+/**
+ * Classifies a broken link. Returns 'mistake' if the input shows that the link is wrong, 'doubt' if it may be wrong, and undefined if the
+ * target is probably created outside the input.
+ */
 function verdictOn(link: ResolvedLink, evidence: Evidence): 'mistake' | 'doubt' | undefined {
   const { wanted, effect, nearest = [] } = link
   const hasCloseMatch = nearest.some(({ isClose }) => isClose)
@@ -109,7 +117,7 @@ function verdictOn(link: ResolvedLink, evidence: Evidence): 'mistake' | 'doubt' 
   }
 }
 
-/** Whether a nearest candidate could be the intended target. A similarly named Service must have the port that the link asks for. */
+/** Whether one of the similarly named objects could be the link's intended target. A Service must have the port that the link names. */
 function couldTakeItsPlace({ source, path, wanted, nearest = [] }: ResolvedLink, { objects }: Evidence): boolean {
   const find = (name: ObjectName): KubeObject | undefined => objects.find((one) => identityOf(one) === identityOf(stubOf(name)))
   const given = valueAt(find(source), ...path.slice(0, -1), 'port')
@@ -119,7 +127,10 @@ function couldTakeItsPlace({ source, path, wanted, nearest = [] }: ResolvedLink,
   return ports.some((one) => one.port === port || one.name === port)
 }
 
-/** An application brings its own Services and workloads, whereas classes, roles and Secrets often come with the cluster. */
+/**
+ * Whether an application's manifests usually include this kind of object. They include Services and workloads, whereas classes, roles and
+ * Secrets often come with the cluster.
+ */
 const isUsuallyInInput = ({ kind, namespace }: ObjectName): boolean =>
   namespace !== '' && !/^(Secret|ConfigMap|Role|Gateway|Resource)/.test(kind)
 
@@ -147,10 +158,13 @@ function judge(link: ResolvedLink, evidence: Evidence): BrokenLink[] {
   ]
 }
 
-/** An object has one finding for each rule. It has the place of the first link, and lists the others. */
+/**
+ * Merges the broken links of one object and rule into one entry. The entry points at the field of the first link, with findings ahead of
+ * notes, and its message lists the other links too.
+ */
 function merge(all: readonly BrokenLink[]): BrokenLink {
   const ordered = all.toSorted((a, b) => Number(a.isNote) - Number(b.isNote))
-  // Several requests can fail at one field, as at a NetworkPolicy's rule.
+  // Only the first message for each field is kept. Several links can fail at one field, such as a rule of a NetworkPolicy.
   const messages = [...grouped(ordered, ({ field }) => JSON.stringify(field)).values()].map(([first]) =>
     first?.isNote && !ordered[0]?.isNote ? `Less certain: ${first.message}` : first?.message,
   )

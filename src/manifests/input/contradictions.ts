@@ -1,4 +1,7 @@
-/** Decides whether the input contradicts the assumption that a missing object is made elsewhere. */
+/**
+ * A manifest check assumes that a missing object is created outside the input ("made elsewhere"). This file looks for evidence against that
+ * assumption, such as an object in the input with almost the same name.
+ */
 
 import { keysOf } from '../../api/links/table/configuration.js'
 import type { KubeObject } from '../../api/meta/object.js'
@@ -11,9 +14,9 @@ import { builtInNamespaces, containersIn, groupOf, identityOf, isKind, isWorkloa
 import { namedBy, needsOf } from '../references.js'
 
 export interface Evidence {
-  /** What the release writes or keeps. */
+  /** The objects that the release writes, or keeps from an earlier release. */
   readonly objects: readonly KubeObject[]
-  /** By identityOf(), the objects that the input has at another time, with a clause that says when. */
+  /** The objects that exist only before or after this release, keyed by identityOf(). A value is a clause: "which the upgrade deletes". */
   readonly atOtherTimes: ReadonlyMap<string, string>
   /** Whether the input was exported from a cluster. That cluster works, so a similar name is no sign of a mistake. */
   readonly isExport: boolean
@@ -22,8 +25,8 @@ export interface Evidence {
 }
 
 /**
- * Why the missing object is probably a mistake, or undefined if it may be made elsewhere. The result is a clause that follows the object's
- * name, such as "which the input lacks, although it has Secret shop/db-pasword".
+ * Returns why the missing object is probably a mistake, or undefined if it may be made elsewhere. The result is a clause that follows the
+ * object's name, such as "which the input lacks, although it has Secret shop/db-pasword".
  */
 export function contradictionOf(wanted: KubeObject, { objects, atOtherTimes, isExport, ownNames }: Evidence): string | undefined {
   const { name, namespace } = wanted.metadata
@@ -44,7 +47,7 @@ export function contradictionOf(wanted: KubeObject, { objects, atOtherTimes, isE
   // An operator names what it creates after its custom resource, or after itself.
   const hasOperator = (mayCreate && !isKind(wanted, 'ServiceAccount')) || objects.some((one) => isNamedAfter(name, one))
   if (hasOperator || isKind(wanted, 'Namespace')) return undefined
-  // A cluster has many classes and roles whose names share words.
+  // Shared words count only for namespaced objects, because a cluster has many classes and ClusterRoles whose names share words.
   const isSimilar = (other: string): boolean => differsBySlip(name, other) || (namespace !== undefined && differsByWords(name, other))
   const similar = [
     ...siblings.filter(({ metadata }) => isSimilar(metadata.name)),
@@ -58,7 +61,7 @@ export function contradictionOf(wanted: KubeObject, { objects, atOtherTimes, isE
   return namespace && ownNames.has(name) ? 'which is named after the release, but is not in the chart' : undefined
 }
 
-/** The name of another object of the same kind and namespace, which more workloads need than this one, and which this one misspells. */
+/** Returns a name that `wanted` probably misspells: that of an object of the same kind and namespace which more workloads refer to. */
 function commonerSpelling(wanted: KubeObject, objects: readonly KubeObject[]): string | undefined {
   const { name, namespace } = wanted.metadata
   const isSibling = (one: KubeObject): boolean => one.kind === wanted.kind && one.metadata.namespace === namespace
@@ -72,14 +75,19 @@ function commonerSpelling(wanted: KubeObject, objects: readonly KubeObject[]): s
   return [...users].find(([other, all]) => isMisspelling(name, other) && all.length > (users.get(name)?.length ?? 0))?.[0]
 }
 
-/** A similar name that every cluster has, or that several objects have while only one has this name. */
+/** Returns the namespace that `name` probably misspells. It is either built in, or holds several objects while `name` holds only one. */
 function namespaceMeantBy(name: string, objects: readonly KubeObject[]): string | undefined {
   const contents = grouped(objects, ({ metadata }) => String(metadata.namespace ?? ''))
   const common = [...contents].flatMap(([other, all]) => (all.length > 1 && contents.get(name)?.length === 1 ? other : []))
   return [...builtInNamespaces, ...common].find((other) => isMisspelling(name, other))
 }
 
-/** Whether the candidate was made for pods like those that need the object: it is a claim or an account, or a ConfigMap with their keys. */
+/**
+ * Whether `candidate`, which has the same kind and namespace as `wanted`, could replace it although the names are unrelated:
+ * - Any PersistentVolumeClaim could.
+ * - A ServiceAccount could, unless it is `default` or the input has a role that allows creating pods.
+ * - A ConfigMap could if it has all the keys that pods read from `wanted`.
+ */
 function wouldServe(candidate: KubeObject, wanted: KubeObject, objects: readonly KubeObject[]): boolean {
   if (isKind(wanted, 'PersistentVolumeClaim')) return true
   if (isKind(wanted, 'ServiceAccount'))
@@ -90,7 +98,7 @@ function wouldServe(candidate: KubeObject, wanted: KubeObject, objects: readonly
   return keys.length > 0 && keys.every((key) => keysOf(candidate).includes(key))
 }
 
-/** The hook Jobs that may create the object. There are none if something else in the input may. */
+/** Returns the hook Jobs that may create `wanted`. Returns [] if anything other than a hook Job may create it. */
 export function creatingHooksOf(wanted: KubeObject, objects: readonly KubeObject[]): KubeObject[] {
   const { name } = wanted.metadata
   const jobs = objects.filter((one) => isJobThatNames(one, name) && !isUsed(wanted, [one]))
@@ -103,17 +111,20 @@ const isCustom = (object: KubeObject): boolean => groupOf(object).includes('.') 
 /** Whether it is a custom resource for which an operator may create objects: a database, but not a ServiceMonitor. */
 const isOperated = (object: KubeObject): boolean => isCustom(object) && !/(Monitor|Rule|Policy|Route)$/.test(object.kind)
 
-/** Whether the name has all the words of an operated resource's name, in a row. */
+/** Whether `name` contains all words of the name of an operator's custom resource, in a row, as shop-db-credentials does for shop-db. */
 const isNamedAfter = (name: string, object: KubeObject): boolean =>
   isOperated(object) && `-${wordsOf(name).join('-')}-`.includes(`-${wordsOf(String(object.metadata.name)).join('-')}-`)
 
-/** Whether a controller makes the Secret or ConfigMap for this object, as for a Certificate, an ExternalSecret or an annotated Service. */
+/**
+ * Whether `object` makes a controller create the wanted Secret or ConfigMap, as a Certificate, an ExternalSecret or an annotated Service
+ * does.
+ */
 function asksFor(object: KubeObject, wanted: KubeObject): boolean {
   if (!isKind(wanted, 'Secret', 'ConfigMap')) return false
   const { name } = wanted.metadata
   const annotations = Object.entries(object.metadata.annotations ?? {})
   const hasAnnotation = (pattern: RegExp): boolean => annotations.some(([key]) => pattern.test(key))
-  // As with OpenShift's serving-cert-secret-name.
+  // An example is OpenShift's annotation serving-cert-secret-name.
   const isNamedByAnnotation = annotations.some(([key, value]) => value === name && /(cert|generate).*secret/.test(key))
   if (isNamedByAnnotation) return true
   // Reflector, kubernetes-replicator and kubed copy an object to other namespaces.
@@ -134,7 +145,10 @@ function allowsCreating(role: KubeObject, { kind, metadata }: KubeObject, group 
   )
 }
 
-/** A program with such a role can start pods that use an account which no manifest does. */
+/**
+ * Whether the role allows creating pods or workloads in the namespace of `beside`. A program with such a role can start pods with a
+ * ServiceAccount that no manifest uses.
+ */
 const allowsCreatingPods = (role: KubeObject, beside: KubeObject): boolean =>
   Object.entries({ Pod: '', Job: 'batch', Deployment: 'apps', StatefulSet: 'apps', DaemonSet: 'apps' }).some(([kind, group]) =>
     allowsCreating(role, { ...beside, kind }, group),
@@ -147,10 +161,10 @@ const isJobThatNames = (job: KubeObject, name: string): boolean =>
     stringsIn([command, args, itemsOf(env).map(({ value }) => value)]).some((text) => text.split(/[^\w.-]+/).includes(name)),
   )
 
-/** By identityOf(), the objects that name each object. It is computed once for each list. */
+/** A cache for isUsed(). For each list of objects, it maps an object's identityOf() to the objects that refer to it. */
 const usersIn = new WeakMap<readonly KubeObject[], ReadonlyMap<string, readonly { readonly user: KubeObject }[]>>()
 
-/** Whether one of `objects` uses the candidate: through a link, or as a custom resource that has its name. */
+/** Whether one of `objects` uses the candidate, through a reference field or as a custom resource whose spec contains its name. */
 function isUsed(candidate: KubeObject, objects: readonly KubeObject[]): boolean {
   if (isKind(candidate, 'Secret') && /docker|service-account/.test(String(candidate['type']))) return true
   const users =
@@ -160,13 +174,15 @@ function isUsed(candidate: KubeObject, objects: readonly KubeObject[]): boolean 
       ({ target }) => identityOf(target),
     )
   usersIn.set(objects, users)
-  // A role binding or a reserved volume only prepares an account or a claim for pods.
+  // A ServiceAccount or a claim counts as used only if a workload refers to it. A RoleBinding or a volume's claimRef is not enough.
   const isForPods = isKind(candidate, 'ServiceAccount', 'PersistentVolumeClaim')
   if (users.get(identityOf(candidate))?.some(({ user }) => !isForPods || isWorkload(user))) return true
   return objects.some((one) => isOperated(one) && stringsIn(one['spec']).includes(candidate.metadata.name))
 }
 
-/** Whether one name is the other with a further character, two characters exchanged, or another letter in a word of three or more. */
+/**
+ * Whether the names differ by a typo: one extra character, two swapped characters, or a wrong letter in a word of three or more letters.
+ */
 function differsBySlip(a: string, b: string): boolean {
   if (Math.abs(a.length - b.length) === 1) return distance(a, b) === 1
   const changed = wordsOf(a).find((word, i) => word !== wordsOf(b)[i]) ?? ''
@@ -174,7 +190,7 @@ function differsBySlip(a: string, b: string): boolean {
   return [...a].sort().join() === [...b].sort().join() && distance(a, b) === 2
 }
 
-/** Whether one name is the other with further words, as db and shop-db. */
+/** Whether the longer name has all the words of the shorter name, as shop-db has those of db. */
 function differsByWords(a: string, b: string): boolean {
   const [short = [], long = []] = [wordsOf(a), wordsOf(b)].sort((one, other) => one.length - other.length)
   return short.every((word) => long.includes(word))

@@ -13,14 +13,14 @@ import { type InputRemarks, listLines, type Skipped } from './remarks.js'
 import { hasVariable, isEncrypted, unknownFields, withKnownValues } from './unknown-values.js'
 
 export interface CheckInput {
-  /** The plain manifests. With a chart, they are what its cluster has already, such as Nodes and CRDs. */
+  /** The plain manifests. If a chart is checked, they are the objects that its cluster already has, such as Nodes and CRDs. */
   readonly manifests: readonly Manifest[]
   readonly upgradeTo?: readonly Manifest[] | undefined
-  /** Whether the upgrade deletes the plain manifests that it lacks, as Flux and Argo CD can. */
+  /** Whether the upgrade deletes the objects of `manifests` that `upgradeTo` lacks, as pruning does in Flux and Argo CD. */
   readonly prunes?: boolean | undefined
   /**
-   * Set if the Flux and Argo CD objects among the manifests are checked elsewhere. With 'resolved', Flux's variables have been replaced
-   * too.
+   * Set if the applications that Flux and Argo CD objects declare get checks of their own, so that they are not reported as skipped.
+   * 'resolved' also means that Flux's variables have already been replaced.
    */
   readonly deployers?: 'followed' | 'resolved' | undefined
   /** Whether a namespaced object must name its namespace, as it must for a Flux Kustomization. */
@@ -51,7 +51,10 @@ const deployers: Readonly<Record<string, string>> = {
   'helm.cattle.io/HelmChart': 'the Helm controller of K3s',
 }
 
-/** The input as its cluster would receive it. Throws 'InvalidManifest' if all of it was skipped. */
+/**
+ * Returns the input as a cluster would receive it: with the Secrets that operators create, and with placeholders for encrypted values.
+ * Objects that depend on unknown values are skipped. Throws 'InvalidManifest' if no object remains.
+ */
 export function asDelivered(
   input: CheckInput & ManifestCheckOptions,
 ): Pick<CheckInput, 'manifests' | 'upgradeTo'> & { readonly remarks: InputRemarks } {
@@ -94,10 +97,10 @@ export const decrypted = (manifests: readonly Manifest[]): Manifest[] =>
 
 export const deployerOf = (object: KubeObject): string | undefined => getOwn(deployers, groupKindOf(object))
 
-/** Whether the object declares an application. A Rollout is only a workload. */
+/** Whether the object declares an application to deploy. An Argo Rollout does not, because it is only a workload. */
 export const isDeployer = (object: KubeObject): boolean => deployerOf(object) !== undefined && object.kind !== 'Rollout'
 
-/** The objects of the input's last release. */
+/** Returns the manifests of the input's last release: the upgrade if there is one, and otherwise the installation. */
 export function deliveredBy({ manifests, upgradeTo, recording }: CheckInput): readonly Manifest[] {
   return recording ? [...(upgradeTo ?? []), ...manifests, ...(recording.upgrade ?? recording.install).rendered] : (upgradeTo ?? manifests)
 }
@@ -107,7 +110,7 @@ export const existsAlready = (manifest: Manifest): boolean => 'exists' in manife
 
 export const isFluxObject = (object: KubeObject): boolean => deployerOf(object) === 'Flux'
 
-/** Adds the Secrets that operators create. If a Secret has several writers, its keys count as unknown. */
+/** Adds the Secrets that operators create. If several objects produce the same Secret, it is added empty, as its keys are unknown. */
 function withSecrets(manifests: readonly Manifest[], ofChart: readonly Manifest[], { assumed, namespace }: Delivery): Manifest[] {
   const keyOf = ({ object: { kind, metadata } }: Manifest): string => `${kind} ${metadata.namespace || namespace}/${metadata.name}`
   const written = new Set([...manifests, ...ofChart].map(keyOf))
@@ -120,10 +123,10 @@ function withSecrets(manifests: readonly Manifest[], ofChart: readonly Manifest[
   return [...manifests, ...added]
 }
 
-/** The manifest without unknown values, or undefined if it cannot be checked without them. */
+/** Returns the manifest with placeholders for encrypted values and Flux's variables, or undefined if the check needs the real values. */
 function resolved(manifest: Manifest, { assumed, leftOut, usesFlux }: Delivery): Manifest | undefined {
   const { sops, ...rest } = manifest.object
-  // Without its `sops` field, nothing can decrypt an object.
+  // SOPS needs an object's `sops` field to decrypt it, so only an object with that field counts as encrypted.
   const hasSops = isRecord(sops)
   const given = hasSops ? (rest as KubeObject) : manifest.object
   const fluxSubstitutes = usesFlux && manifest.helm === undefined && given.kind !== 'CustomResourceDefinition'

@@ -11,7 +11,7 @@ interface Target {
   readonly keys: readonly string[]
 }
 
-/** A Secret appears in the same hook or sync wave as its source. */
+/** The annotations that a Secret inherits from its source object, so that both are applied in the same hook or sync wave. */
 const orderAnnotation = /^(helm\.sh\/hook(-weight)?|argocd\.argoproj\.io\/(hook|sync-wave))$/
 
 export function secretsMadeFrom(object: KubeObject): KubeObject[] {
@@ -44,7 +44,10 @@ function targetsOf(object: KubeObject): Target[] {
   return [{ name: metadata.name, keys: isPatch ? [] : keysOf(valueAt(spec, 'encryptedData'), valueAt(spec, 'template', 'data')) }]
 }
 
-/** An ExternalSecret fetches the keys of `spec.data`. The keys of a template replace them, unless its `mergePolicy` is Merge. */
+/**
+ * Returns the Secret that an ExternalSecret creates, if any. It has the keys that `spec.data` fetches. If the target has a template, the
+ * template's keys replace those, or are added to them if `mergePolicy` is Merge.
+ */
 function externalTarget({ spec, metadata }: KubeObject): Target[] {
   const target = valueAt(spec, 'target')
   const policy = valueAt(target, 'creationPolicy') ?? 'Owner'

@@ -1,11 +1,11 @@
-/** Finds the names that a chart builds from the name of its release. Nothing outside the chart is likely to create such an object. */
+/** Finds the object names that a chart builds from its release name. Nothing outside the chart is likely to create an object so named. */
 import type { KubeObject } from '../../api/meta/object.js'
 import { isWorkload } from '../objects.js'
 import { type ChartRecording, recordingsOf } from '../recording.js'
 import { needsOf } from '../references.js'
 import { objectsOf } from './plan.js'
 
-/** Charts shorten long names, but keep this much. */
+/** Charts truncate long names, so only this many leading characters of the release name are searched for. */
 const keptLength = 20
 
 const neededNames = (objects: readonly KubeObject[]): string[] =>
@@ -14,7 +14,10 @@ const neededNames = (objects: readonly KubeObject[]): string[] =>
     .flatMap(needsOf)
     .map(({ object }) => object.metadata.name)
 
-/** A name can contain the release's name by chance. The pods of a release with another name then need it too. */
+/**
+ * Returns the names that the chart's pods refer to and that depend on the release name. A fixed name can contain the release name by
+ * coincidence, so names that also appear when the chart is rendered under another release name are left out.
+ */
 export function ownNamesOf(recording: ChartRecording | undefined): ReadonlySet<string> {
   if (!recording?.renamed) return new Set()
   const fixed = new Set(neededNames(recording.renamed))

@@ -10,12 +10,12 @@ import type { Action } from '../rehearsal-spec.js'
 import type { Entry, ReleaseEvent } from './entries.js'
 
 export interface Plan {
-  /** What the actions write. A hook that runs twice can have two entries. */
+  /** The objects that the actions write. A hook that runs twice can have two entries. */
   readonly entries: readonly Entry[]
   readonly actions: readonly Action[]
   /** The hooks that do not run, such as a pre-upgrade hook at an installation. */
   readonly idleHooks: readonly KubeObject[]
-  /** Whether Helm always gets --wait, or never. */
+  /** True if Helm is always run with --wait, false if it never is, and undefined if that is unknown. */
   readonly wait?: boolean | undefined
 }
 
@@ -26,7 +26,7 @@ export function writtenBy(action: Action): readonly KubeObject[] {
   return action.type === 'wait' || action.type === 'fail' || action.type === 'delete' ? [] : [action.object]
 }
 
-/** By identityOf(), the objects that the actions delete and do not create again. */
+/** Returns the objects that the actions delete and do not create again, keyed by identityOf(). */
 export function deletedBy(actions: readonly Action[]): Map<string, KubeObject> {
   const deleted = new Map<string, KubeObject>()
   for (const action of actions) {
@@ -38,7 +38,7 @@ export function deletedBy(actions: readonly Action[]): Map<string, KubeObject> {
 
 export const hookWait = (hook: KubeObject): Action => ({ type: 'wait', objects: [hook], description: 'Helm waits for this hook' })
 
-/** The wait of Helm's --wait, which leaves out Jobs. */
+/** Returns the action that models Helm's --wait. It does not wait for Jobs, CronJobs or hooks. */
 export const releaseWait = (objects: readonly KubeObject[]): Action => ({
   type: 'wait',
   objects: objects.filter((object) => isWorkload(object) && !isBatch(object) && !isHook(object)),
@@ -46,6 +46,6 @@ export const releaseWait = (objects: readonly KubeObject[]): Action => ({
   isForRelease: true,
 })
 
-/** Why a deleted object is missing, as a clause that follows its name. */
+/** Returns why a deleted object is missing, as a clause that follows the object's name in a message. */
 export const deletionClause = (object: KubeObject, event: ReleaseEvent): string =>
   isHook(object) ? 'which is a hook that its deletion policy removes' : `which the ${event} deletes`

@@ -30,15 +30,15 @@ import { completeReleases, type Plans, planReleases } from './releases.js'
 import { checkSize, podCounter, podsIn } from './size.js'
 
 export interface Prepared {
-  /** The spec of a run that has every step, except that it cannot perform the later steps of a chart. */
+  /** The spec of a run with every step. Such a run cannot perform a chart's later steps: upgrade to the same chart, rollback, uninstall. */
   readonly spec: RehearsalSpec
-  /** The spec of a run for those. */
+  /** The spec of the separate runs that perform a chart's later steps. */
   readonly laterSpec: RehearsalSpec
-  /** What the input does not allow to be checked. */
+  /** Descriptions of what cannot be checked with this input. */
   readonly skipped: readonly string[]
-  /** What exists after the upgrade, or else after the installation, with the hooks that ran. */
+  /** The objects that exist after the upgrade, or after the installation if there is no upgrade. It includes the hooks that ran. */
   readonly after: readonly Entry[]
-  /** Finds the file and line of what a run reported. */
+  /** Returns the file and line for a finding or note that a run reported. */
   readonly locate: (sighting: Sighting) => SourceLocation
   /** The number of pods in the larger of the two releases. */
   readonly pods: number
@@ -49,11 +49,11 @@ const isNode = ({ object }: { readonly object: KubeObject }): boolean => isKind(
 
 const lacksNamespace = ({ manifest }: Entry): boolean => !existsAlready(manifest) && !manifest.object.metadata.namespace
 
-/** Rejects with 'InvalidManifest'. */
+/** Builds the specs for the runs of a check. Rejects with 'InvalidManifest' if the input is empty or too large. */
 export async function prepare(input: CheckInput, options: ManifestCheckOptions): Promise<Prepared> {
   const { manifests, upgradeTo, recording, prunes, deployers, requiresNamespaces } = input
   const { namespace = 'default', kubernetesVersion } = options
-  // An application can be empty.
+  // Only plain manifests must have an object. With a chart or a GitOps application, they can be empty.
   if (!recording && !deployers && manifests.length === 0) refuse('the input has no Kubernetes object')
   if (!recording && !deployers && upgradeTo?.length === 0) refuse('the upgrade has no Kubernetes object')
   checkSize('objects', manifests.length + (recording?.install.rendered.length ?? 0))
@@ -76,14 +76,15 @@ export async function prepare(input: CheckInput, options: ManifestCheckOptions):
   checkSize('pods', pods)
   const nodes = own.length > 0 ? own : assumedNodes(everything, podsOf, pods, assumed)
   checkSize('nodes', nodes.length)
-  // The hooks of the later steps get their nodes only in their own runs, so that selecting those steps does not change the others.
+  // The hooks of the later steps may need further assumed nodes. Only the runs of the later steps get those nodes, so that selecting a
+  // later step does not change the results of the other steps.
   const withLater = [...everything, ...objectsOf(Object.values(plans.later).flatMap(({ entries }) => entries)).filter(isHook)]
   const laterNodes = own.length > 0 || withLater.length === everything.length ? nodes : assumedNodes(withLater, podsOf, pods, assumed)
   for (const { manifest } of after.filter(({ manifest }) => namesAddress(manifest.object)))
     assumed.assume('free-address', 'The addresses and node ports of these Services are free', String(manifest.object.metadata.name))
   if (own.length > 0) assumed.assume('fixed-nodes', 'No node is added, and the nodes run no pods but those of the input')
   const exported = after.filter(({ manifest }) => isWorkload(manifest.object) && isExported(manifest.object))
-  // An export without any Service has probably left them out, as `kubectl get deploy -o yaml` does.
+  // An export without any Service has probably omitted the cluster's Services, as `kubectl get deploy -o yaml` does.
   const exportsServices = after.some(({ manifest }) => isKind(manifest.object, 'Service') && isExported(manifest.object))
   const served = exportsServices ? [] : exported
   if (served.length > 0) assumed.assume('exported-service', 'Each exported workload is behind a Service')
@@ -123,7 +124,7 @@ function namesAddress(object: KubeObject): boolean {
   return Boolean(address && address !== 'None') || ports.some(({ nodePort }) => nodePort)
 }
 
-/** Looks in the upgrade first, unless the sighting is about the first release. */
+/** Returns the source location of the reported field. It searches the upgrade's manifests first, unless `isOld` is set. */
 function locate(
   { object: { kind, ...metadata }, field, isOld, step }: Sighting,
   { recording, before, after, namespace }: Plans,
@@ -152,7 +153,10 @@ function appliesReplicas(exported: KubeObject): boolean {
 
 const longestWaitMsOf = (objects: readonly KubeObject[]): number => 1_000 * Math.max(0, ...objects.map(waitSecondsOf))
 
-/** The longest time for which a healthy workload or autoscaler can show no progress: the sum of its probe delays, sleeps and windows. */
+/**
+ * Returns the longest time in which a healthy object may show no progress. For a workload, that is the sum of its probe delays, sleeps and
+ * minReadySeconds. For an autoscaler, it is the stabilization window for scaling down.
+ */
 function waitSecondsOf(object: KubeObject): number {
   if (!isWorkload(object)) return numberAt(object, 'spec', 'behavior', 'scaleDown', 'stabilizationWindowSeconds') ?? 0
   const spec = podSpecOf(object)

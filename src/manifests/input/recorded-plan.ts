@@ -37,7 +37,7 @@ export function recordedPlan({ rendered, requests, failures, wait }: Recording, 
   const isIdle = (object: KubeObject): boolean => eventsOf(object).length > 0 && !eventsOf(object).some((one) => one.endsWith(hookEvent))
   const idleHooks = objectsOf(unwritten).filter(isIdle)
   if (event !== 'install' || failures.length === 0) return { entries, actions, idleHooks, wait }
-  // The objects that Helm did not get to are created anyway, so that the later steps can check them.
+  // The installation failed. The objects that Helm did not reach are created anyway, so that the remaining steps can check them.
   const isHookWorkload = (object: KubeObject): boolean => isWorkload(object) && eventsOf(object).length > 0
   const rest = unwritten.filter(({ object }) => !isIdle(object) && !isHookWorkload(object))
   const writes = objectsOf(rest)
@@ -51,7 +51,10 @@ export function recordedPlan({ rendered, requests, failures, wait }: Recording, 
   }
 }
 
-/** A copy of an object that Helm wrote. Helm 3's have a uid from the temporary cluster, which must not make them look exported. */
+/**
+ * Copies an object that Helm wrote. With Helm 3 it has a uid and a resourceVersion from the temporary cluster. They are removed, because
+ * the object would otherwise look as if the user had exported it from a cluster.
+ */
 function fromHelm(given: KubeObject, namespace: string): KubeObject {
   const { uid, resourceVersion: _, ...metadata } = given.metadata
   const object = copyOf({ ...given, metadata }, namespace, '')
@@ -61,18 +64,18 @@ function fromHelm(given: KubeObject, namespace: string): KubeObject {
 
 function entryOf(object: KubeObject, manifest: Manifest): Entry {
   const { spec } = object
-  // The server's default would count as a size that the chart asks for.
+  // If the chart does not set `replicas`, drop the API server's default, which would be mistaken for a number that the chart requests.
   if (isWorkload(object) && isRecord(spec) && numberAt(manifest.object, 'spec', 'replicas') === undefined) delete spec['replicas']
   return { object, manifest, isValidated: true }
 }
 
-/** The index of the first action for a hook such as post-install. With --wait, Helm would wait for the release there. */
+/** Returns the index of the first action for a post hook, such as post-install. With --wait, Helm waits for the release at that point. */
 function startOfPostHooks(actions: readonly Action[], event: ReleaseEvent): number | undefined {
   const written = new Set<string>()
   for (const [i, action] of actions.entries()) {
     if (action.type !== 'apply' && action.type !== 'create') continue
     const [events, identity] = [eventsOf(action.object), identityOf(action.object)]
-    // A hook for both events is written twice: before the release, and after it.
+    // An object that is both a pre hook and a post hook is written twice. Only its second write is the post hook.
     const runsAsPreHook = events.includes(`pre-${event}`) && !written.has(identity)
     if (events.includes(`post-${event}`) && !runsAsPreHook) {
       const previous = actions[i - 1]

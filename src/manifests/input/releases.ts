@@ -1,4 +1,7 @@
-/** Plans the installation, the upgrade and the later steps of a chart, and gives each its assumed objects. */
+/**
+ * Plans the installation, the upgrade and a chart's later steps (upgrade to the same chart, rollback and uninstall). It adds to each plan
+ * the assumed objects, which are the objects that pods need and the input lacks.
+ */
 
 import type { KubeObject } from '../../api/meta/object.js'
 import { isHook } from '../../api/meta/release-hooks.js'
@@ -31,7 +34,7 @@ export interface Plans extends Input {
   readonly later: Readonly<Partial<Record<LaterStep, Plan>>>
   /** The names that the chart builds from the name of its release. */
   readonly ownNames: ReadonlySet<string>
-  /** The objects of the installation, and those after the upgrade. Both include the hooks that ran. */
+  /** The objects of the installation (`before`), and the objects that exist after the upgrade (`after`). Both include hooks that ran. */
   readonly before: readonly Entry[]
   readonly after: readonly Entry[]
 }
@@ -58,7 +61,10 @@ export function planReleases(input: Input, assumed: Assumptions): Plans {
   return { ...common, install, upgrade, before, after }
 }
 
-/** The plan of one release. Plain manifests are applied before the chart, but after those of its Namespaces that they are in. */
+/**
+ * Returns the plan of one release. The order is: the chart's Namespaces that the plain manifests need, then the plain manifests, and then
+ * the rest of the chart.
+ */
 function planOf(
   { recording, namespace }: Input,
   event: ReleaseEvent,
@@ -92,7 +98,10 @@ const keepers = [
   ['argocd.argoproj.io/sync-options', 'prune=false'],
 ] as const
 
-/** The objects that the upgrade deletes: those that it no longer has, if Helm rendered both releases or the input says so. */
+/**
+ * Returns the objects of the first release that the upgrade deletes. An object that the upgrade lacks is deleted if `prunes` is set or Helm
+ * rendered both releases, unless it is a hook or has one of the `keepers` annotations.
+ */
 function pruned({ first, second = [], prunes }: Input, assumed: Assumptions): KubeObject[] {
   const present = identitiesOf(second)
   const isHelms = second.some(({ manifest }) => manifest.helm)
@@ -107,7 +116,7 @@ function pruned({ first, second = [], prunes }: Input, assumed: Assumptions): Ku
 /** Adds the assumed objects to the plans. Choose the nodes first, because this removes fields from the workloads. */
 export function completeReleases(plans: Plans, assumed: Assumptions): Pick<RehearsalSpec, 'release' | 'upgrade' | 'later'> {
   const { install, upgrade, later } = plans
-  // Helm refuses to take over an object that was made elsewhere.
+  // An object that Helm creates in the upgrade cannot be assumed to exist earlier, because Helm would refuse to take it over.
   const ofUpgrade = clauses(objectsOf(upgrade?.entries.filter(({ isValidated }) => isValidated) ?? []), 'which only the upgrade creates')
   const first = supply(plans, install.entries, [...ofUpgrade, ...idleClauses(install, 'install')], [], assumed)
   const installed: Stage = { plan: install, supply: first, history: [install], assumedObjects: first.assumedObjects }
@@ -130,14 +139,14 @@ export function completeReleases(plans: Plans, assumed: Assumptions): Pick<Rehea
 interface Stage {
   readonly plan: Plan
   readonly supply: Supply
-  /** The plans so far, and all that they have assumed. */
+  /** The plans up to and including this one, and the assumed objects of all those plans. */
   readonly history: readonly Plan[]
   readonly assumedObjects: readonly KubeObject[]
 }
 
 function stageAfter(plans: Plans, previous: Stage, plan: Plan, event: ReleaseEvent, assumed: Assumptions): Stage {
   const history = [...previous.history, plan]
-  // The hooks of an uninstall can use the objects that it then deletes.
+  // The hooks of an uninstall can still use the objects that the uninstall deletes, so only earlier deletions count there.
   const deleted = deletedBy((event === 'uninstall' ? previous.history : history).flatMap(({ actions }) => actions))
   const rewritten = identitiesOf(plan.entries)
   const kept = lastOfEach(previous.history.flatMap(({ entries }) => entries)).filter(
@@ -156,7 +165,7 @@ const idleClauses = ({ idleHooks }: Plan, event: ReleaseEvent): Clause[] =>
 type Clause = readonly [identity: string, text: string]
 const clauses = (objects: readonly KubeObject[], text: string): Clause[] => objects.map((object) => [identityOf(object), text])
 
-/** The assumed objects of one release. What the installation assumed is still there at the upgrade. */
+/** Returns the assumed objects of one release. An object that an earlier release assumed still exists, so it is never contradicted. */
 function supply(
   { ownNames }: Plans,
   entries: readonly Entry[],
@@ -191,7 +200,10 @@ function releaseOf(plans: Plans, plan: Plan, { assumedObjects, absent }: Supply)
   }
 }
 
-/** The plan's actions, with writes of the assumed objects. Each is written at the start, or after the first hook that may create it. */
+/**
+ * Returns the plan's actions with writes of the assumed objects added. An assumed object is written at the start. If it is named after the
+ * release and a hook Job may create it, it is written after the first such hook instead.
+ */
 function actionsWith(assumedObjects: readonly KubeObject[], plan: Plan, ownNames: ReadonlySet<string>): Action[] {
   const objects = objectsOf(lastOfEach(plan.entries))
   const identities = new Set(assumedObjects.map(identityOf))
@@ -221,7 +233,7 @@ function unvalidatedOf({ first, second = [] }: Plans, entries: readonly Entry[])
   )
   return entries.flatMap((entry) => {
     const { object, isValidated } = entry
-    // The custom resources beside a chart need its definitions.
+    // Helm's objects need no validation. A CRD of the chart is applied anyway if the plain manifests have custom resources of its kind.
     if (isValidated) return isDefinition(object) && plain.some((one) => defines(object, one.object)) ? object : []
     if (!affectsPods(object)) return object
     return rewritten.has(identityOf(object)) && !exported.has(identityOf(object)) ? asWritten(entry) : []

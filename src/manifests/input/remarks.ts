@@ -3,12 +3,12 @@ import { grouped } from '../../base/lists.js'
 import type { HiddenCount } from '../../base/obligations.js'
 
 export interface InputRemarks {
-  /** Lines for the result's fields of the same names. */
+  /** Lines to add to the fields `assumed` and `notChecked` of the check's result. */
   readonly assumed: readonly string[]
   readonly notChecked: readonly string[]
-  /** The filters of the `assumed` lines. */
+  /** The assumptions in `assumed`, counted for each filter of src/checks/filters.ts. */
   readonly hidden?: readonly HiddenCount[] | undefined
-  /** Whether the user excluded a path, which may have the object of an accepted finding. */
+  /** Whether the user excluded a path. An accepted finding that was not seen may then concern an object in that path. */
   readonly hasExclusions?: boolean
 }
 
@@ -17,7 +17,7 @@ export type Skipped = readonly [title: string, name: string]
 
 const namesPerLine = 8
 
-/** Names every item after its title, on as many lines as that takes. */
+/** Formats the items as lines such as 'title: a, b, c'. A title with many names is repeated on further lines. */
 export function listLines(items: readonly Skipped[]): string[] {
   return [...grouped(items, ([title]) => title)].flatMap(([title, all]) => {
     const names = [...new Set(all.map(([, name]) => name))].sort()

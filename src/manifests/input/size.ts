@@ -15,14 +15,17 @@ import { objectsOf } from './plan.js'
 /** The number of pods that a workload runs. */
 export type PodsOf = (workload: KubeObject) => number
 
-/** Throws 'InvalidManifest'. */
+/** Throws 'InvalidManifest' if `size` exceeds the limit for `what`. */
 export function checkSize(what: keyof typeof sizeLimits, size: number): void {
   if (size <= sizeLimits[what]) return
   const problem = `they have at least ${size} ${what}, and the limit is ${sizeLimits[what]}. Check a part of them at a time`
   throw new CodedError('InvalidManifest', `Cannot check the manifests: ${problem}`)
 }
 
-/** For the workloads among `objects`, in a cluster with this many nodes. An autoscaler raises a workload to its `minReplicas`. */
+/**
+ * Returns a function that counts the pods of a workload among `objects`, in a cluster with `nodes` nodes. A workload with an autoscaler has
+ * at least `minReplicas` pods.
+ */
 export function podCounter(objects: readonly KubeObject[], nodes: number): PodsOf {
   const autoscalers = grouped(objects, (one) => `${one.metadata.namespace}/${valueAt(one, 'spec', 'scaleTargetRef', 'name')}`)
   return (workload) => {
@@ -39,9 +42,12 @@ export const podsIn = (objects: readonly KubeObject[], podsOf: PodsOf): number =
 
 const jobSize = { completions: {}, parallelism: {} }
 
-/** Checks the size of one release before its manifests are parsed. It can count too little, so prepare() checks the size again. */
+/**
+ * Checks the size of one release from a quick scan, before its manifests are fully parsed. The scan can miss objects and pods, so prepare()
+ * checks the size again.
+ */
 export class ReleaseSize implements ObjectCounter {
-  /** All that decides whether entriesOf() keeps an object, and how many pods it has. */
+  /** The fields that the scan must read. They decide whether entriesOf() keeps an object, and how many pods the object has. */
   readonly fields = {
     metadata: {
       ...{ namespace: {}, uid: {}, resourceVersion: {}, deletionTimestamp: {} },
@@ -56,7 +62,7 @@ export class ReleaseSize implements ObjectCounter {
   readonly #objects: KubeObject[] = []
   #isExact = true
 
-  /** Throws 'InvalidManifest' for too many objects. */
+  /** Adds scanned objects. `isExact` is false if the scan may have missed objects or fields. Throws 'InvalidManifest' for too many. */
   add(objects: readonly KubeObject[], isExact: boolean): void {
     this.checkRoomFor(objects.length)
     this.#objects.push(...objects)
@@ -69,7 +75,8 @@ export class ReleaseSize implements ObjectCounter {
 
   /** Call it after the last add(), because a later object can replace or own an earlier one. Throws 'InvalidManifest'. */
   checkPodsAndNodes(namespace: string, event: ReleaseEvent): void {
-    // With Flux, any workload can have a variable for which the check leaves it out. So can one that SOPS has encrypted.
+    // The check may skip a workload that has a Flux variable or is encrypted with SOPS, and its pods must not count towards the limit. So
+    // nothing is counted if the input uses Flux, and encrypted objects are left out.
     if (!this.#isExact || this.#objects.some(isFluxObject)) return
     const manifests = this.#objects.filter((object) => !object['sops']).map((object) => ({ object, locate: () => ({ file: '' }) }))
     const entries = lastOfEach(entriesOf(manifests, namespace, event, new Assumptions()))

@@ -19,7 +19,10 @@ const storageClass = (metadata: KubeObject['metadata']): KubeObject => ({
   allowVolumeExpansion: true,
 })
 
-/** Yields the StorageClasses and claims that `objects` refer to, and adapts those among `objects` to the built-in provisioner. */
+/**
+ * Yields the StorageClasses and claims that `objects` refer to, for the caller to assume if they are missing. It also changes the
+ * StorageClasses and claims among `objects` in place, so that they use the built-in provisioner.
+ */
 export function* neededStorage(objects: readonly KubeObject[], assumed: Assumptions): Generator<KubeObject> {
   const volumes = objects.filter((object) => isKind(object, 'PersistentVolume'))
   const classes = objects.filter((object) => isKind(object, 'storage.k8s.io/StorageClass'))
@@ -45,7 +48,10 @@ export function* neededStorage(objects: readonly KubeObject[], assumed: Assumpti
 const classOf = (volume: KubeObject): unknown => valueAt(volume, 'spec', 'storageClassName') ?? ''
 const hasClass = (volumes: readonly KubeObject[], name: string): boolean => volumes.some((volume) => classOf(volume) === name)
 
-/** An annotation keeps the real provisioner, which decides whether a disk can be attached to several nodes. */
+/**
+ * Switches a StorageClass to the built-in provisioner. An annotation keeps the name of the real provisioner, because that decides whether a
+ * disk can be attached to several nodes.
+ */
 function adaptClass(object: KubeObject): void {
   const annotations = { [provisionerAnnotation]: String(object['provisioner']), ...object.metadata.annotations }
   object.metadata = { ...object.metadata, annotations }
@@ -53,7 +59,7 @@ function adaptClass(object: KubeObject): void {
   for (const field of ['mountOptions', 'allowedTopologies']) delete object[field]
 }
 
-/** Removes what would keep the claim from binding here. Returns the name of the StorageClass that it needs, or ''. */
+/** Removes the fields that would keep the claim from binding in a check. Returns the name of the StorageClass that it needs, or ''. */
 function adaptClaim(claim: Claim, volumes: readonly KubeObject[]): string {
   const spec: PersistentVolumeClaimSpec = isRecord(claim.spec) ? claim.spec : {}
   const legacyName = valueAt(claim, 'metadata', 'annotations', 'volume.beta.kubernetes.io/storage-class')
@@ -61,7 +67,7 @@ function adaptClaim(claim: Claim, volumes: readonly KubeObject[]): string {
   for (const field of ['dataSource', 'dataSourceRef', 'volumeAttributesClassName'] as const) delete spec[field]
   const namedVolume = volumes.find(({ metadata }) => metadata.name === spec.volumeName)
   if (namedVolume) {
-    // The assumed default class would not match the volume's, and the user's cluster may have no default.
+    // Give the claim its volume's class. The check's default class would not match the volume, and the real cluster may have no default.
     if (!className) spec.storageClassName ??= String(classOf(namedVolume))
     return ''
   }

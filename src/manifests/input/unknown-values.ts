@@ -16,7 +16,10 @@ const freeText = /(^|\.)(annotations\..*|env\.\d+\.value|(args|command)\.\d+|ima
 /** What replaces an unknown value in a Secret or ConfigMap. Every type of Secret accepts it, including those that need JSON. */
 export const placeholder = { text: '{}', base64: 'e30=' } as const
 
-/** A copy that the API server can validate, or undefined if an unknown value could change the result. */
+/**
+ * Returns a copy of the object with placeholders for the unknown values of a Secret or ConfigMap. Returns undefined if any other unknown
+ * value is outside the `freeText` fields, because it could change the result of the check.
+ */
 export function withKnownValues(object: KubeObject, isUnknown: IsUnknown): KubeObject | undefined {
   const copy = { ...object }
   if (isKind(object, 'Secret', 'ConfigMap'))

@@ -1,6 +1,6 @@
 /**
- * Performs the actions of an installation, or of a later change of the release, in order: writes, deletions, and waits for hooks and workloads. Where Helm or Argo CD
- * would wait for ever, it reports a finding and goes on with the next action.
+ * Performs the actions of an installation, an upgrade, a rollback or an uninstall, in order: writes, deletions, and waits for hooks and
+ * workloads. Where Helm or Argo CD would wait for ever, it reports a finding and goes on with the next action.
  */
 
 import type { KubeObject } from '../../api/meta/object.js'
@@ -54,11 +54,11 @@ async function perform(progress: Progress, action: Action): Promise<void> {
   return repeatWrite(progress, action)
 }
 
-/** Reports the error with which the recorded Helm exited. */
+/** Reports the error with which Helm exited when its requests were recorded. */
 function fail({ run, release, step }: Progress, failure: HelmFailure): void {
   const { ledger } = run
   const { noteFilter } = ledger
-  // No chart can make a claim smaller again.
+  // A rollback that shrinks a claim is refused whatever the chart does, so that failure is only a note.
   const shrinksClaim = step === 'rollback' && isKind(failure.object, 'PersistentVolumeClaim') && failure.field.includes('resources')
   if (shrinksClaim) ledger.noteFilter = 'grown-claim'
   reportRefusal(run, failure, release.helm)
@@ -76,7 +76,7 @@ async function wait(progress: Progress, objects: readonly KubeObject[], descript
   for (const object of objects) run.ledger.observe(description, object)
   run.rest.noteProgress()
   if (await run.rest.wait(() => unfinished().length === 0)) return
-  // A Pod that runs counts as converged, so the cluster can rest while its container is about to exit.
+  // A running Pod counts as converged, so the wait can end while a hook Pod's container is still about to exit. Give it more time.
   if (unfinished().some((one) => isKind(one, 'Pod'))) await run.sleep(run.spec.longestWaitMs + exitMarginMs)
   for (const workload of unfinished()) {
     const rule = progress.ruleOf(workload)
@@ -103,7 +103,7 @@ function reportEndlessHook({ run }: Progress, object: KubeObject): void {
   })
 }
 
-/** Deletes an object. If later actions depend on its being gone, this waits for that. */
+/** Deletes an object. It waits for the deletion to finish if the object is a hook or a Namespace, or if a later action writes it again. */
 async function remove(progress: Progress, object: KubeObject): Promise<void> {
   const { run } = progress
   if (!affectsPods(object)) return
@@ -119,7 +119,7 @@ async function remove(progress: Progress, object: KubeObject): Promise<void> {
 
 async function awaitDeletion(progress: Progress, object: KubeObject): Promise<void> {
   const { run } = progress
-  // The rehearsal's cluster lacks the controller that removes a volume's finalizer (see sim/lean.ts).
+  // The simulated cluster does not run the controller that removes a PersistentVolume's finalizer (see sim/lean.ts).
   if (isKind(object, 'PersistentVolume')) await run.installer.patch(object, { metadata: { finalizers: null } })
   run.rest.noteProgress()
   const isGone = (): boolean => !run.live(object)
@@ -150,12 +150,12 @@ async function replaceNewPodsThatNeed({ run }: Progress, deleted: KubeObject): P
 const isWrittenAgain = ({ remaining }: Progress, object: KubeObject): boolean =>
   remaining.flatMap(writtenBy).some((one) => identityOf(one) === identityOf(object))
 
-/** Reports the objects that the release still has, and that are deleted with their namespace. */
+/** Reports the objects that the release still needs but loses with the deleted namespace. Then waits for the namespace to go away. */
 async function emptyNamespace(progress: Progress, namespace: KubeObject): Promise<void> {
   const { run, step, written, remaining } = progress
   const contents = [...written.values()].filter(({ metadata }) => metadata.namespace === namespace.metadata.name)
   const pruned = new Set(remaining.flatMap((action) => (action.type === 'delete' ? identityOf(action.object) : [])))
-  // An uninstall is meant to remove everything else.
+  // An uninstall is meant to delete every object, except those annotated with helm.sh/resource-policy: keep.
   const isWanted = (one: KubeObject): boolean => step !== 'uninstall' || annotationList(one, 'helm.sh/resource-policy').includes('keep')
   const lost = contents.filter((one) => !isHook(one) && !pruned.has(identityOf(one)) && isWanted(one))
   for (const object of contents) run.applied.delete(identityOf(object))

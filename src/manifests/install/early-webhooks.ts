@@ -1,9 +1,10 @@
 /**
- * Finds requests of Helm's that a webhook of the same release must admit while it has no ready pod. A typical case is a chart with an
+ * Finds Helm requests that a webhook of the same release intercepts while that webhook has no ready pod. A typical case is a chart with an
  * operator, its webhook and one of its custom resources.
  *
- * The release runs without webhooks. observe() collects the requests that one might have intercepted, and report() tests each afterwards.
- * A simulated pod starts within milliseconds and a real one does not, so a webhook comes up only while Helm waits.
+ * The simulated release runs without webhooks. observe() collects the requests that a webhook might have intercepted, and report() tests
+ * each of them afterwards. A simulated pod starts within milliseconds, but a real pod does not. So a webhook counts as started only after
+ * an action in which Helm waits.
  */
 import type { KubeObject } from '../../api/meta/object.js'
 import type { MutatingWebhook, RuleWithOperations } from '../../api/types/admissionregistration-v1.js'
@@ -20,7 +21,13 @@ import type { Progress } from './progress.js'
 
 type Operation = 'CREATE' | 'UPDATE' | 'DELETE'
 
-/** Why a webhook may be unable to respond. `afterHook`: only a hook has given it time to start. */
+/**
+ * Why a webhook's Service may have no ready pod:
+ * - 'starting': the release creates the Service, and Helm has not waited for its pods.
+ * - 'withoutWait': the pods are ready if Helm runs with --wait, but the user may not pass that flag.
+ * - 'afterHook': a hook has run, which may have waited for the webhook or removed it. This is an assumption, and not a finding.
+ * - 'deleted': the release has deleted the Service.
+ */
 type Outage = 'starting' | 'withoutWait' | 'afterHook' | 'deleted'
 
 /** A request that was sent while a webhook for its API group was down. */
@@ -48,7 +55,7 @@ function rulesFor({ rules }: MutatingWebhook, operation: Operation, object: Kube
 export class EarlyWebhooks {
   readonly #run: Rehearsal
   readonly #progress: Progress
-  /** By keyOf(), the Services that these actions create or delete, and that may have no ready pod. */
+  /** The Services that the release creates or deletes, and that may have no ready pod now, keyed by keyOf(). */
   readonly #outages = new Map<string, Outage>()
   readonly #suspects: Suspect[] = []
   #hasRunHook = false
@@ -56,7 +63,7 @@ export class EarlyWebhooks {
   constructor(progress: Progress) {
     this.#run = progress.run
     this.#progress = progress
-    // A hook can configure a webhook before its Service exists.
+    // A hook can configure a webhook before its Service exists, so each Service that the release will create is down from the start.
     const written = progress.remaining.flatMap((action) => (action.type === 'sync' ? [] : writtenBy(action)))
     for (const service of written.filter((one) => isKind(one, 'Service') && hasSelector(one) && !this.#run.ofHelm.has(identityOf(one))))
       this.#outages.set(keyOf(service), 'starting')
@@ -84,7 +91,10 @@ export class EarlyWebhooks {
     else if (operation === 'CREATE') this.#outages.delete(keyOf(object))
   }
 
-  /** The API server calls a CRD's conversion webhook to store an object of another version. That needs no trial. */
+  /**
+   * Reports a custom resource whose conversion webhook is down. The API server always calls that webhook to store an object that is not in
+   * the storage version, so no dry run is needed to confirm the problem.
+   */
   #checkConversion(object: KubeObject): void {
     const spec = [...this.#run.ofHelm.values()].find((one) => defines(one, object))?.['spec']
     const target = valueAt(spec, 'conversion', 'webhook', 'clientConfig', 'service')
@@ -108,7 +118,7 @@ export class EarlyWebhooks {
     else ledger.add(problem)
   }
 
-  /** Must be called after each wait: that of --wait, or one for a hook. */
+  /** Must be called after each wait action. `isForRelease` is true for the wait of --wait, and false for a wait for a hook. */
   afterWait(isForRelease: boolean): void {
     this.#hasRunHook ||= !isForRelease
     for (const service of this.#ofRelease('Service').filter((one) => this.#outages.has(keyOf(one)))) {
@@ -131,12 +141,12 @@ export class EarlyWebhooks {
     return selected.filter(({ owner }) => !isBatch(owner))
   }
 
-  /** A broken workload has its own finding, so it counts as up. */
+  /** Whether the Service has a ready pod. A pod of a broken workload counts as ready, because that workload already has a finding. */
   #isUp(service: KubeObject): boolean {
     return this.#podsOf(service).some((pod) => isServing(pod) || this.#run.broken.has(pod.workload))
   }
 
-  /** Whether a new Service has a ready pod at once: one of an earlier revision, of a hook, or of the manifests beside the chart. */
+  /** Whether a new Service selects a pod that is already there: one of an earlier revision, of a hook, or of the plain manifests. */
   #hasOldPod(service: KubeObject): boolean {
     return this.#podsOf(service).some((pod) => isServing(pod) || !this.#run.ofHelm.has(identityOf(pod.owner)))
   }
@@ -155,7 +165,7 @@ export class EarlyWebhooks {
     for (const suspects of groups.values()) await this.#try(suspects)
   }
 
-  /** Creates the CRD of a custom resource. The installation has left it out, because it does not affect pods. */
+  /** Creates the CRD of a custom resource. The simulated installation skips CRDs, because they do not affect pods. */
   async #installDefinitionOf(object: KubeObject): Promise<void> {
     const { installer, spec } = this.#run
     if (installer.typeOf(object) || !installer.isCustom(object)) return
@@ -166,8 +176,9 @@ export class EarlyWebhooks {
   }
 
   /**
-   * Creates the objects as dry runs, with only their webhook installed, and its rules for their operation turned into rules for a creation.
-   * Every call of a webhook fails in the rehearsal's cluster, so an error shows that the rules and selectors match the object.
+   * Tests whether a webhook intercepts the suspects, which all have the same webhook and operation. It installs only that webhook, with the
+   * rules for that operation rewritten to match CREATE, and creates each object as a dry run. Every webhook call fails in the simulated
+   * cluster, so an error shows that the rules and selectors match the object.
    */
   async #try(suspects: readonly Suspect[]): Promise<void> {
     const { installer, ledger } = this.#run

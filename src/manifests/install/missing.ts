@@ -17,7 +17,7 @@ interface Lack extends Need {
   readonly remedy: string
 }
 
-/** Returns undefined if the need is met, or if the release does not explain why the object is missing. */
+/** Describes what is missing for a need. Returns undefined if the need is met, or if the release does not explain why it is not. */
 function lackOf({ run, step, release, remaining, neverCreated }: Progress, need: Need): Lack | undefined {
   const name = describeObject(need.object)
   const identity = identityOf(need.object)
@@ -53,8 +53,8 @@ function symptomOf(workload: KubeObject, rule: StuckRule): string {
 }
 
 /**
- * Reports the first object that a stuck workload lacks, and resolves with whether there is one. `waiting` is a sentence about the wait of
- * the release that the workload holds up.
+ * Reports the first object that a stuck workload lacks, and resolves with whether it lacks any. `waiting` is appended to the message. It
+ * names the wait that the workload blocks, such as 'Helm waits for this hook'.
  */
 export async function reportMissing(progress: Progress, workload: KubeObject, rule: StuckRule, waiting?: string): Promise<boolean> {
   const [lack] = lacksOf(progress, workload)

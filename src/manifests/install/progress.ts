@@ -1,4 +1,4 @@
-/** The state of an installation, or a later change of the release, while its actions run. */
+/** The state of an installation, an upgrade, a rollback or an uninstall while its actions run. */
 import type { KubeObject } from '../../api/meta/object.js'
 import type { ReleaseEvent } from '../input/entries.js'
 import type { Rehearsal } from '../rehearsal.js'
@@ -10,9 +10,9 @@ export interface Progress {
   readonly release: Release
   /** The actions that have not started. */
   readonly remaining: Action[]
-  /** By identityOf(), each object as it was last written. */
+  /** Each object as it was last written, keyed by identityOf(). */
   readonly written: Map<string, KubeObject>
-  /** In an uninstall after a failed installation: by identityOf(), the objects that Helm did not get to. */
+  /** Set for an uninstall after a failed installation. It has the identityOf() of each object that Helm had not yet created. */
   readonly neverCreated?: ReadonlySet<string>
   /** Returns the rule under which to report a workload that does not converge. */
   readonly ruleOf: (workload: KubeObject) => 'never-ready' | 'rollout-stuck'

@@ -56,8 +56,8 @@ export async function applyAll(progress: Progress, objects: readonly KubeObject[
 }
 
 /**
- * Repeats a write from the recording of Helm. An API server accepted it then, so an object that does not affect pods is only counted,
- * unless its namespace is missing here.
+ * Repeats a write that Helm made during the recording. An API server accepted the write then, so an object that does not affect pods is
+ * counted but not written. The exception is an object whose namespace is missing in the simulated cluster.
  */
 export async function repeatWrite(progress: Progress, write: HelmWrite): Promise<void> {
   const { run, step } = progress
@@ -104,13 +104,16 @@ async function writeOne(progress: Progress, object: KubeObject, write?: HelmWrit
 
   const keepsOldVersion = refusal && existing
   if (!isWorkload(object) || keepsOldVersion) return
-  // create() tolerates more, such as an unknown field, so the later steps can often still check a refused workload.
+  // create() accepts more than apply(), such as an unknown field. If it creates the refused workload, the later steps can still check it.
   if (refusal && !(await installer.create(object))) run.broken.add(describeObject(object))
   if (existing) await checkDroppedReplicas(run, object, existing)
   run.applied.set(identityOf(object), object)
 }
 
-/** Chooses again between create and patch, because an earlier finding can have removed the object or prevented its deletion. */
+/**
+ * Returns the verb for a recorded write. Create or patch is chosen by whether the object exists now, because an earlier problem in this run
+ * can have removed the object or prevented its deletion.
+ */
 function verbOf(recorded: HelmWrite, existing: KubeObject | undefined): HelmWrite['type'] {
   if (recorded.type === 'apply') return 'apply'
   return existing ? 'patch' : 'create'
@@ -138,7 +141,10 @@ export function reportRefusal({ ledger, installer }: Rehearsal, failure: HelmFai
   })
 }
 
-/** Notes an upgrade that removes spec.replicas in favour of an autoscaler. That resets the field to 1, unless the autoscaler owns it. */
+/**
+ * Adds a note if an upgrade removes spec.replicas in favour of an autoscaler and the workload drops to 1 replica. The removal resets the
+ * field to its default, unless the autoscaler already owns the field.
+ */
 async function checkDroppedReplicas(run: Rehearsal, manifest: KubeObject, before: KubeObject): Promise<void> {
   if (numberAt(manifest, 'spec', 'replicas') !== undefined || replicasOf(before) <= 1) return
   const isAutoscaled = run.spec.upgrade?.active.some((one) => scales(one, manifest)) || run.autoscalers(manifest).length > 0

@@ -19,7 +19,7 @@ import { restorePlacement } from './restore.js'
 
 /** The pause between two drains. */
 const pauseMs = 5_000
-/** The least time that a drain itself takes. */
+/** The minimum duration of a drain, without the pause. */
 const shortestDrainMs = 1_000
 const phase = { step: 'drain', occasion: 'when a node is drained' }
 
@@ -48,7 +48,7 @@ export async function drain(run: Rehearsal): Promise<void> {
   noteUnprotected(run, survivors)
 }
 
-/** The Services of one replicated workload without a budget, whose pods were all evicted. */
+/** Returns the Services that select several pods of a single workload, have no disruption budget, and had all those pods evicted. */
 function unprotected(groups: readonly Group[]): Group[] {
   const budgeted = groups.filter(({ object }) => isKind(object, budgetKind)).flatMap(({ members }) => members)
   return groups.filter(
@@ -60,7 +60,7 @@ function unprotected(groups: readonly Group[]): Group[] {
   )
 }
 
-/** How long a pod took to become ready. A StatefulSet also waits for minReadySeconds before it creates its next pod. */
+/** Returns how long a pod took to become ready. A StatefulSet's minReadySeconds is added, because it delays the next pod. */
 function startMsOf({ states, owner }: TrackedPod): number {
   const timeOf = (wanted: PodState): number => states.find(({ state }) => state === wanted)?.atMs ?? 0
   const minReadySeconds = owner.kind === 'StatefulSet' ? (numberAt(owner, 'spec', 'minReadySeconds') ?? 0) : 0
@@ -107,7 +107,7 @@ async function evictFrom(run: Rehearsal, node: string, workload: string): Promis
   await run.sleep(pauseMs)
 }
 
-/** Notes the Services that survived without a budget. Their real pods may start more slowly than the simulated ones. */
+/** Adds a note for each Service that stayed up without a budget. Its real pods may start more slowly than the simulated ones. */
 function noteUnprotected({ ledger }: Rehearsal, groups: readonly Group[]): void {
   for (const { object, members } of groups) {
     const { owner } = members[0] as TrackedPod
@@ -123,7 +123,7 @@ const leavingPods = (run: Rehearsal, node: string): TrackedPod[] =>
 /** Whether a pod has no controller, and so does not come back after an eviction. */
 const isBare = ({ owner }: TrackedPod): boolean => owner.kind === 'Pod'
 
-/** Puts the nodes with a bare pod first. That is the worse order, because the pod's budget then has less to spare in the later drains. */
+/** Puts the nodes with a bare pod first. That is the worse order: the pod never returns, so its budget allows fewer evictions later. */
 function bareFirst(run: Rehearsal, nodes: readonly string[]): string[] {
   const hasBarePod = (node: string): boolean => leavingPods(run, node).some(isBare)
   return [...nodes.filter(hasBarePod), ...nodes.filter((node) => !hasBarePod(node))]
@@ -162,7 +162,8 @@ async function drainNode(run: Rehearsal, node: string, watch: AvailabilityWatch)
   for (const pod of leaving.filter(isBare)) noteBarePod(run, pod)
   let changesAtLastRetry: number | undefined
   const onRest = async (): Promise<void> => {
-    // The last refusal may be older than the last change. So the drain is blocked only if one more retry has changed nothing.
+    // The last refused eviction may predate the last change of a workload. So the drain counts as blocked only if one more retry has
+    // changed nothing.
     const isBlocked = changesAtLastRetry === run.changesOf()
     const remaining = leaving.filter(({ state }) => state !== 'gone')
     if (isBlocked) await unblock(run, node, remaining, watch)

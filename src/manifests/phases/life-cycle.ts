@@ -1,6 +1,6 @@
 /**
- * The steps that follow the installation of a chart: an upgrade to the same chart, a rollback and an uninstall. They have runs of their
- * own, because the other steps change the release in ways that Helm has not seen.
+ * The steps that follow the installation of a chart: an upgrade to the same chart, a rollback and an uninstall. They run separately from
+ * the other steps, such as scaling, because those change the release in ways that the recording of Helm does not reflect.
  */
 import type { KubeObject } from '../../api/meta/object.js'
 import { isHook } from '../../api/meta/release-hooks.js'
@@ -47,7 +47,8 @@ async function redeploy(run: Rehearsal, step: LaterStep, release: Release): Prom
   const { ledger } = run
   const progress = progressOf(run, step, release)
   const sinceMs = ledger.now()
-  // After a real upgrade, a rollback brings back the faults of the first chart, which that upgrade may have been meant to repair.
+  // If the check has an upgrade to another chart, a rollback brings back the problems of the first chart. The upgrade may have been meant
+  // to repair those problems, so most of them are only notes.
   ledger.isOld = run.spec.upgrade !== undefined
   ledger.fatalWhenOld = ['refused', 'upgrade-refused', 'helm-failed', 'never-ready']
   await runPhase(run, { step, occasion: `during the ${step}`, ruleOf: progress.ruleOf }, async () => {
@@ -60,7 +61,10 @@ async function redeploy(run: Rehearsal, step: LaterStep, release: Release): Prom
   await removeTemporary(run)
 }
 
-/** Uninstalls the release. If its hooks could lack something after a failed installation, it then rehearses that too. */
+/**
+ * Uninstalls the release. If a failed installation could leave the delete hooks without an object that they need, it also simulates an
+ * uninstall after such a failure.
+ */
 async function uninstall(run: Rehearsal, release: Release): Promise<void> {
   const { ledger, spec, failedAction } = run
   const hasHelmFailed = failedAction?.type === 'fail'
@@ -68,11 +72,12 @@ async function uninstall(run: Rehearsal, release: Release): Promise<void> {
     ledger.beginPhase('uninstall')
     ledger.act(`${release.helm} starts the uninstall`)
     await performActions(progressOf(run, 'uninstall', release))
-    // This needs delete hooks. After an upgrade, only the new chart's were recorded, so a failed installation cannot be rehearsed.
+    // The second simulation applies only to a chart with delete hooks. It is also skipped after an upgrade, because only the delete hooks
+    // of the new chart were recorded.
     if (spec.upgrade || !release.actions.some(({ type }) => type === 'wait')) return
   }
   const { actions } = spec.release
-  // Any hook can fail in a real cluster, and the first one leaves the least behind.
+  // If nothing failed, suppose that the first hook fails. Any hook can fail in a real cluster, and the first leaves the fewest objects.
   const end = failedAction ?? actions.find((action) => action.type === 'wait' && !action.isForRelease)
   if (!end) return
   const at = actions.indexOf(end)
@@ -87,7 +92,7 @@ async function uninstall(run: Rehearsal, release: Release): Promise<void> {
   ledger.noteFilter = undefined
 }
 
-/** Reduces the release to what the `done` actions of the installation leave, and repeats the uninstall on that. */
+/** Resets the cluster to the objects that the installation's `done` actions created, and repeats the uninstall from that state. */
 async function uninstallPart(run: Rehearsal, release: Release, done: readonly Action[]): Promise<void> {
   const { ledger, installer } = run
   const left = new Map<string, KubeObject>()

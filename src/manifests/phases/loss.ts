@@ -1,8 +1,9 @@
 /**
- * The steps `stop-node` and `stop-zone`. A domain is one node or one zone, depending on the step.
+ * The steps `stop-node` and `stop-zone`. A domain is one node or one zone, depending on the step. A group is the set of pods of a Service,
+ * a disruption budget or a workload.
  *
- * Stopping every domain would take too long. The busiest one stops until its pods have been replaced. Any other stops only if it has all
- * the pods of a Service, budget or workload, and only until the API shows the outage.
+ * Stopping every domain would take too long. The domain with the most pods is stopped until its pods have been replaced. Another domain is
+ * stopped only if it has all the pods of a group, and only until the API shows the outage.
  */
 import { grouped } from '../../base/lists.js'
 import { inject } from '../../chaos/injection.js'
@@ -22,7 +23,7 @@ export type Scope = 'node' | 'zone'
 const tolerationMs = 300_000
 /** The node lifecycle controller taints one node in each such interval. */
 const taintIntervalMs = 10_000
-/** The length of a stop that only has to show in the API. */
+/** The length of a short stop, which lasts just long enough for the API to show that the node is down. */
 const shortStopMs = detectionMs + 5_000
 
 /** The time until the pods of this many stopped nodes have been evicted, with one interval to spare. */
@@ -32,7 +33,7 @@ const domainOf = (run: Rehearsal, scope: Scope, node: string): string => (scope 
 
 const bothSteps = ['stop-node', 'stop-zone']
 
-/** Whether the loss of a zone would only repeat that of a node. */
+/** Whether `stop-zone` can be skipped, because each zone has a single node and `stop-node` runs too. */
 function nodesAreZones(run: Rehearsal): boolean {
   const { nodes, steps, takesNoShortcuts } = run.spec
   const zones = new Set(nodes.flatMap(({ name }) => domainOf(run, 'zone', name) || []))
@@ -54,7 +55,7 @@ export function concentrated(run: Rehearsal, scope: Scope, vital: readonly strin
   return found
 }
 
-/** Returns the groups that are in one domain only through the scheduler's choice. Another seed may spread them. */
+/** Returns the groups whose pods are all in one domain although they could run in another. Another seed may spread them. */
 function togetherByAccident(run: Rehearsal, scope: Scope): string[] {
   const places = concentrated(run, scope)
   return groupsOf(run).flatMap(({ object, members }) => {
@@ -72,7 +73,7 @@ function busiestOf(run: Rehearsal, scope: Scope, domains: readonly string[]): st
 
 /**
  * Runs the step for nodes or for zones. `atFirst` is the result of concentrated() after the installation. `vital` names the Services of
- * webhooks, for which the loss of even a single pod is tried.
+ * webhooks. The domain of such a Service is stopped even if the Service has only one pod.
  */
 export async function lose(run: Rehearsal, scope: Scope, atFirst: ReadonlyMap<string, string>, vital: readonly string[]): Promise<void> {
   const { ledger, spec } = run
@@ -102,7 +103,7 @@ export async function lose(run: Rehearsal, scope: Scope, atFirst: ReadonlyMap<st
     const phase = { step: `stop-${scope}`, title: `stop ${domain}`, occasion: `when a ${scope} stops`, mayPreempt: () => true }
     await runPhase(run, phase, () => stop(run, scope, domain, domains.get(domain) ?? [], domain === busiest))
     await watch.finish(excuseOf)
-    // A short stop moves the pods that tolerate it for only a few seconds.
+    // Even a short stop evicts the pods whose tolerationSeconds is small, so they are moved back before the next stop.
     if (domain !== busiest) await restorePlacement(run, phase.step)
   }
 }
@@ -122,7 +123,7 @@ async function stop(run: Rehearsal, scope: Scope, domain: string, nodes: readonl
   for (const node of injection.actors) pods.setStopped(node, false)
 }
 
-/** Notes the workloads that have only some of their pods at the end of a long stop. Having none is reported as an outage. */
+/** Adds a note for each workload that has only some of its pods at the end of a long stop. Having no pod is reported as an outage. */
 function noteWaiting(run: Rehearsal, scope: Scope): void {
   for (const object of run.workloads().filter((one) => isKind(one, 'apps/Deployment', 'apps/StatefulSet'))) {
     const name = describeObject(object)

@@ -1,4 +1,4 @@
-/** What all phases of a rehearsal share. */
+/** The code that all phases share. A phase, such as the drains, is one part of a rehearsal, which is a simulated run of the manifests. */
 import type { KubeObject } from '../../api/meta/object.js'
 import type { WorkloadRef } from '../../chaos/faults/operations.js'
 import { describeObject } from '../../checks/invariants/cluster-state.js'
@@ -15,7 +15,7 @@ interface Phase {
   readonly title?: string
   /** The end of the message about a preemption in this phase, such as 'during its rollout'. */
   readonly occasion: string
-  /** Whether it is expected, and so only a note, that this pod preempts others. Default: false. */
+  /** Whether this pod is expected to preempt others. An expected preemption is a note, and not a finding. Default: false. */
   readonly mayPreempt?: (preemptor: TrackedPod) => boolean
   /** Returns the rule under which to report a workload that has not converged at the end. Default: 'no-recovery'. */
   readonly ruleOf?: (workload: KubeObject) => StuckRule

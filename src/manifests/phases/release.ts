@@ -21,7 +21,7 @@ import { runPhase } from './phase.js'
 export async function install(run: Rehearsal): Promise<void> {
   const { ledger, spec } = run
   ledger.isOld = spec.upgrade !== undefined
-  // Helm cannot upgrade a release that it has not installed.
+  // Helm cannot upgrade a release that failed to install, so these problems fail the check even if an upgrade follows.
   if (spec.release.helm) ledger.fatalWhenOld = ['refused', 'helm-failed', 'never-ready']
   const { release } = spec
   await deploy({ run, step: 'install', release, remaining: [...release.actions], written: new Map(), ruleOf: () => 'never-ready' })
@@ -62,8 +62,8 @@ async function checkLastRelease(run: Rehearsal): Promise<void> {
 }
 
 /**
- * Returns the objects that were refused or had to be deleted during the installation, and that the upgrade does not touch. Their problems
- * are only notes so far. Applying them again with the upgrade turns those into findings.
+ * Returns the objects that were refused or had to be deleted during the installation, and that the upgrade does not touch. So far their
+ * problems are only notes, because the upgrade might have repaired them. Applying the objects again turns those notes into findings.
  */
 function unresolvedObjects({ spec, ledger }: Rehearsal, touchedByUpgrade: readonly KubeObject[]): KubeObject[] {
   const touched = new Set(touchedByUpgrade.map(identityOf))
@@ -85,7 +85,9 @@ async function deploy(progress: Progress): Promise<void> {
   if (release.wait !== false) reportUnboundClaims(progress)
 }
 
-/** Reports the claims of a chart that stay Pending. One that a broken workload needs is covered by that workload's finding. */
+/**
+ * Reports the chart's claims that stay Pending. A claim that a broken workload needs is left out, as the workload already has a finding.
+ */
 function reportUnboundClaims({ run, release }: Progress): void {
   const needed = new Set(
     [...run.applied.values()]

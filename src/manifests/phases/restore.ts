@@ -3,7 +3,10 @@ import type { Rehearsal } from '../rehearsal.js'
 
 const schedulerActor = 'scheduler'
 
-/** Replaces the pods that earlier steps have moved. One that no longer fits on its old node goes where the scheduler puts it. */
+/**
+ * Deletes the pods that earlier steps have moved, so that their replacements start on the original nodes. A replacement that no longer fits
+ * there goes where the scheduler puts it.
+ */
 export function restorePlacement(run: Rehearsal, step: string): Promise<void> {
   const { supervisor } = run.sim
   return run.placement.restore(async (moved) => {

@@ -36,7 +36,7 @@ export async function validate(run: Rehearsal): Promise<void> {
   reportMissingNamespaces(run)
 }
 
-/** The scope of a custom resource is known only once its CRD has been applied. */
+/** Reports the objects that Flux would refuse for lack of a namespace. It runs last, since a custom resource's scope comes from its CRD. */
 function reportMissingNamespaces({ spec, installer, ledger }: Rehearsal): void {
   const namespaced = spec.withoutNamespace?.filter((object) => installer.typeOf(object)?.namespaced) ?? []
   if (namespaced.length > 0) ledger.beginPhase('validate')
@@ -91,7 +91,7 @@ async function removeRewritten({ sim, installer, cluster, applied, watchers }: R
   watchers.clear()
   applied.clear()
   for (const name of [...workloadControllers, 'persistentvolume-binder']) await sim.supervisor.stopChild(`${name}-controller`)
-  // The other Services have random ports and addresses, which could be those that a manifest asks for.
+  // All Services are deleted, because the random port or address of any of them could be the one that a manifest requests.
   const services = cluster.all('Service').filter(({ metadata }) => metadata.name !== 'kubernetes')
   const exists = (object: KubeObject): boolean => Boolean(cluster.get(groupKindOf(object), object.metadata.namespace, object.metadata.name))
   for (const object of [...services, ...objects].filter((one) => !isKind(one, 'Pod') && exists(one))) {
@@ -100,7 +100,7 @@ async function removeRewritten({ sim, installer, cluster, applied, watchers }: R
   }
 }
 
-/** Applies the original of a rewritten object, and reports only invalid fields. The installation has tested quotas and policies. */
+/** Applies the original of a rewritten object. Only invalid fields are reported, as the installation has tested quotas and policies. */
 async function validateAsWritten(run: Rehearsal, written: KubeObject, created: Map<string, KubeObject>): Promise<void> {
   const previous = created.get(identityOf(written))
   const range = isKind(written, 'Service') && rangeOf(written)
@@ -118,7 +118,7 @@ function adaptedForValidation(written: KubeObject, previous: KubeObject | undefi
   // The rewritten Pod still exists under the original name.
   if (isKind(written, 'Pod')) return { ...written, metadata: { ...written.metadata, name: 'as-written' } }
   if (!previous || !isKind(written, 'PersistentVolumeClaim')) return written
-  // Only a bound claim may change these fields, and nothing binds claims in this step.
+  // Only a bound claim may change these fields, and nothing binds claims in this step. So the fields keep their previous values.
   const [resources, volumeAttributesClassName] = ['resources', 'volumeAttributesClassName'].map((field) => valueAt(previous, 'spec', field))
   return { ...written, spec: { ...(written['spec'] as object), resources, volumeAttributesClassName } }
 }
@@ -132,7 +132,7 @@ function mayMutate(configuration: KubeObject, object: KubeObject): boolean {
   return groups.includes('*') || groups.includes(groupOf(object))
 }
 
-/** Whether no cluster with the input's CRDs would serve the custom resource: its kind is misspelled, or its CRD lacks its version. */
+/** Whether the API server would refuse the custom resource as unknown, because its kind is misspelled or its CRD lacks its version. */
 function isUnserved({ installer, spec }: Rehearsal, object: KubeObject): boolean {
   if (installer.typeOf(object)) return false
   const defined = [...spec.release.passive, ...(spec.upgrade?.passive ?? [])].flatMap(kindsDefinedBy)
@@ -156,7 +156,8 @@ async function validatePassive(run: Rehearsal, object: KubeObject, created: Map<
   if (!isRefused) assumeInert(run, object)
   if (installer.isCustom(object) && !isRefused && !canValidateCustom(run, object))
     return ledger.assumed.assume('custom-resource', 'These kinds of custom resource are valid', object.kind)
-  // A stored webhook would intercept the later writes. A hook is created again for each release, and so is never upgraded.
+  // Two sorts of object are applied as dry runs. A stored webhook configuration would intercept the later writes. A stored hook would be
+  // updated by the upgrade, whereas Helm creates a hook again for each release.
   const isDryRun = extendsServer(object) || (isHook(object) && !isDefinition(object))
   const refusal = await installer.apply(object, isDryRun)
   ledger.hit('validate')

@@ -1,11 +1,11 @@
-/** A check of manifests as workflow commands of GitHub Actions, which show each finding beside its line in a pull request. */
+/** Formats the result of a manifest check as GitHub Actions workflow commands, which show each finding at its line in a pull request. */
 import type { ManifestResult } from '../types.js'
 import { inconclusiveText, type PlacedFinding, placedFindings, type RepositoryReportOptions } from './placed.js'
 import { isOpen } from './text.js'
 
 type Properties = Readonly<Record<string, string | number | undefined>>
 
-/** Returns one line for each annotation, with its line feed. An accepted finding has none. */
+/** Returns one line for each annotation, each ending in a line feed. An accepted finding gets no annotation. */
 export function manifestAnnotations(result: ManifestResult, options: RepositoryReportOptions): string {
   const shown = placedFindings(result, options).filter(({ finding }) => finding.accepted === undefined)
   const verdict = result.outcome === 'inconclusive' ? [command('error', { title: 'Troupe: inconclusive' }, inconclusiveText(result))] : []

@@ -1,4 +1,7 @@
-/** Selects the part of a run that one chart shows: a window of time, and the nodes that matter most in it. */
+/**
+ * Selects the part of a run that one chart shows: a window of time, and the nodes that matter most in it. A finding's story is the list of
+ * events that led to the finding.
+ */
 import { count } from '../../checks/report/parts.js'
 import type { ManifestFinding, NodeState, PodState, PodTimeline } from '../types.js'
 
@@ -10,7 +13,7 @@ interface Period<State = PodState> {
   readonly toMs: number
 }
 
-/** The time that one pod spent on a node, or without one. */
+/** The states that one pod went through on a node, or while it had no node. */
 export interface Stay {
   readonly name: string
   readonly workload: string
@@ -42,9 +45,9 @@ export type Focus = Pick<ManifestFinding, 'workloads' | 'story'>
 type TimeWindow = Omit<Excerpt, 'nodes' | 'unscheduled'>
 
 const nodesShown = { overview: 60, finding: 12 }
-/** The number of cordoned or stopped nodes without pods that a chart shows ahead of healthy nodes with pods. */
+/** At most this many cordoned or stopped nodes without pods are shown ahead of healthy nodes with pods. */
 const emptyNodesPreferred = 2
-/** How much of the past a finding's chart shows, in changes of its pods and of nodes. */
+/** A finding's chart starts this many state changes of pods and nodes before the first event of the story. */
 const changesBeforeStory = 60
 
 /** Selects the pods and the time of one finding or, without a focus, the whole run. */
@@ -63,7 +66,7 @@ export function excerptOf(run: PodTimeline, focus?: Focus): Excerpt {
   return { ...window, nodes: shown.sort((a, b) => (sortKey(a) < sortKey(b) ? -1 : 1)), unscheduled, omitted }
 }
 
-/** Turns changes of state into the periods that overlap the window. Those in the state `except` are not drawn. */
+/** Turns a list of state changes into the periods that overlap the window. Periods in the state `except` are left out. */
 function periodsIn<State>(window: TimeWindow, states: readonly { atMs: number; state: State }[], except: State): Period<State>[] {
   return states
     .map(({ atMs, state }, i) => ({ state, fromMs: atMs, toMs: states[i + 1]?.atMs ?? Number.POSITIVE_INFINITY }))
@@ -88,12 +91,13 @@ function rowsOf(run: PodTimeline, pods: PodTimeline['pods'], window: TimeWindow)
   return { rows: [...rows.values()], unscheduled }
 }
 
-/** Puts node-2 before node-10. */
+/** A key that sorts by zone and then by name, with node-2 before node-10. */
 const sortKey = ({ zone, name }: NodeRow): string => `${zone}\n${name}`.replace(/\d+/g, (digits) => digits.padStart(12, '0'))
 
 /**
- * Chooses the time that a chart covers, which without a story is the whole run. Otherwise the window starts somewhat before the story, and
- * ends just before the first change after it. That change may be the rehearsal removing the obstacle, which would look like a recovery.
+ * Chooses the time that a chart covers. Without a story, that is the whole run. Otherwise the window starts somewhat before the story, and
+ * ends just before the first change after the story. That change may be the check itself removing an obstacle, such as a budget that blocks
+ * a drain, which would look like a recovery.
  */
 function windowOf({ phases, nodes }: PodTimeline, pods: PodTimeline['pods'], story: Focus['story']): TimeWindow {
   const changes = [...pods, ...nodes].flatMap(({ states }) => states.map(({ atMs }) => atMs)).sort((a, b) => a - b)
@@ -134,7 +138,8 @@ function byRelevance(rows: readonly NodeRow[], momentMs: number): NodeRow[] {
     const distanceMs = periods.reduce((least, { fromMs }) => Math.min(least, Math.abs(fromMs - momentMs)), Number.MAX_SAFE_INTEGER)
     return { row, isUnhealthy, rank: (row.stays.length > 0 ? 0 : 2) + (isUnhealthy ? 0 : 1), distanceMs }
   })
-  // An empty node that is out of service can be why a pod waits. A whole lost zone must not crowd out the pods, though.
+  // An empty node that is out of service can be why a pod waits, so a few get the top rank. The limit keeps the nodes of a lost zone from
+  // displacing the nodes with pods.
   for (const one of scored.filter(({ row, isUnhealthy }) => isUnhealthy && row.stays.length === 0).slice(0, emptyNodesPreferred))
     one.rank = 0
   return scored.sort((a, b) => a.rank - b.rank || a.distanceMs - b.distanceMs).map(({ row }) => row)

@@ -1,4 +1,4 @@
-/** The findings and notes of a check at lines of the user's repository, for SARIF and for GitHub's annotations. */
+/** Maps the findings and notes of a check to files and lines of the user's repository, for SARIF and for GitHub's annotations. */
 import { printable } from '../../api/causes/format.js'
 import type { ManifestFinding, ManifestResult, SourceLocation } from '../types.js'
 import { foldNotes, type ManifestReportOptions, nameOf } from './text.js'
@@ -14,16 +14,16 @@ interface Place {
 }
 
 export interface PlacedFinding {
-  /** For the notes that share an entry, the first of them. */
+  /** The finding or note. If several notes share this entry, it is the first of them that has a place, or else the first. */
   readonly finding: ManifestFinding
-  /** Unique in the result, and the same in every check. */
+  /** An identifier that is unique within the result, and does not change when the check is repeated. */
   readonly key: string
   readonly isNote: boolean
   readonly place: Place | undefined
   readonly text: string
 }
 
-/** The findings come first. The notes about workloads with one replica share an entry. */
+/** Returns the findings and then the notes, each with its place. The notes about workloads with one replica share one entry. */
 export function placedFindings({ findings, notes }: ManifestResult, options: RepositoryReportOptions): PlacedFinding[] {
   const placed = (finding: ManifestFinding, isNote: boolean): PlacedFinding => ({
     finding,
@@ -42,7 +42,10 @@ export function placedFindings({ findings, notes }: ManifestResult, options: Rep
   ]
 }
 
-/** A line of Helm's or kustomize's output is not a line of any file. */
+/**
+ * Returns the file and line in the repository, if any. For rendered manifests it uses `sourceLine`, because `line` counts the lines of
+ * Helm's or kustomize's output.
+ */
 function placeIn({ file, line, renderedBy, sourceFile, sourceLine }: SourceLocation, { root }: RepositoryReportOptions): Place | undefined {
   const path = root(sourceFile ?? file)
   return path === undefined ? undefined : { path, line: renderedBy || sourceFile ? sourceLine : line }

@@ -1,4 +1,4 @@
-/** Draws the pods of the chart's rows: a bar for each pod, or their number if there are too many. */
+/** Draws the pods in the rows of a timeline chart: a bar for each pod, or a graph of their number if there are too many. */
 import type { PodState } from '../types.js'
 import type { Stay } from './excerpt.js'
 import { box, label, letterWidth, plotWidth, rounded, shortened, withTooltip } from './svg.js'

@@ -1,4 +1,4 @@
-/** A check of manifests as SARIF 2.1.0, in the subset that GitHub code scanning reads. */
+/** Formats the result of a manifest check as SARIF 2.1.0, using the subset that GitHub code scanning reads. */
 import { tally } from '../../base/lists.js'
 import type { ManifestFinding, ManifestResult, ManifestRule } from '../types.js'
 import { inconclusiveText, type PlacedFinding, placedFindings, type RepositoryReportOptions } from './placed.js'
@@ -6,7 +6,7 @@ import { nameOf } from './text.js'
 
 const schema = 'https://docs.oasis-open.org/sarif/sarif/v2.1.0/errata01/os/schemas/sarif-schema-2.1.0.json'
 
-/** GitHub shows these as the titles of alerts. A rule without one is shown by its name. */
+/** GitHub shows these as the titles of alerts. A rule without a title is shown by its name. */
 const titles: Readonly<Partial<Record<ManifestRule, string>>> = {
   'helm-failed': 'Helm fails',
   refused: 'The API server refuses an object',
@@ -64,7 +64,7 @@ function descriptorOf(id: ManifestRule): object {
   return { id, shortDescription: { text }, fullDescription: { text: `${text}.` }, help: { text: help } }
 }
 
-/** An accepted finding is also a note, for readers that ignore suppressions. */
+/** Returns the SARIF level. An accepted finding gets the level 'note', because some SARIF viewers ignore suppressions. */
 function levelOf({ finding, isNote }: PlacedFinding): string {
   if (isNote || finding.accepted !== undefined) return 'note'
   return finding.isInBase ? 'warning' : 'error'
@@ -73,7 +73,7 @@ function levelOf({ finding, isNote }: PlacedFinding): string {
 const suppressionsOf = ({ accepted }: ManifestFinding): object[] =>
   accepted === undefined ? [] : [{ kind: 'external', status: 'accepted', justification: accepted.trim() }]
 
-/** In a message, SARIF reads square brackets as a link and braces as a placeholder. */
+/** Returns a SARIF message. It escapes square brackets, which SARIF reads as a link, and braces, which SARIF reads as a placeholder. */
 const messageOf = (text: string): object => ({ text: text.replace(/[\\[\]]/g, '\\$&').replace(/[{}]/g, '$&$&') })
 
 /** GitHub requires a physical location, so a finding without a file gets the root of the repository. */
@@ -88,8 +88,9 @@ function locationOf({ finding, place }: PlacedFinding): object {
 const ruleAndLineOf = ({ finding, place }: PlacedFinding): string => `${finding.rule} ${place?.line ?? 1} ${place?.path}`
 
 /**
- * GitHub identifies an alert by its rule, file and `primaryLocationLineHash`. Its upload action computes that hash, and warns if the
- * log has another. So the key replaces it only where there is no line, or where the line would merge several findings into one alert.
+ * GitHub identifies an alert by its rule, file and `primaryLocationLineHash`. Its upload action computes that hash, and warns if the log
+ * has a different value. So the finding's key is used as the hash in only two cases: the finding has no file, or it shares its rule and
+ * line with another finding, which GitHub would merge with it.
  */
 const fingerprintsOf = ({ key, place }: PlacedFinding, isAloneOnLine: boolean): object => ({
   'troupeFindingId/v1': key,

@@ -1,4 +1,4 @@
-/** What the report of manifests adds to the chaos report's CSS. Pods have the same colours in both schemes, under dark text. */
+/** The CSS that the manifest report adds to that of the chaos report. Pod bars keep their colours and dark text in light and dark mode. */
 export const manifestStyle = `
 main { overflow-wrap: anywhere }
 .finding { margin: 10px 0; padding: 10px 14px; border: 1px solid var(--line); border-left: 4px solid var(--soft); border-radius: 8px }

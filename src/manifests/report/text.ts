@@ -1,4 +1,4 @@
-/** The result of a check of manifests, for a terminal or an assertion message. */
+/** Formats the result of a manifest check as text, for a terminal or an assertion message. */
 import type { Explanation } from '../../api/causes/explanation.js'
 import { blockerLines, explanationLines, printable } from '../../api/causes/format.js'
 import { entryLine, unusedEntries } from '../../base/accepted.js'
@@ -8,13 +8,16 @@ import { count, some } from '../../checks/report/parts.js'
 import type { ManifestApplication, ManifestFinding, ManifestObject, ManifestResult, SourceLocation, StoryLine } from '../types.js'
 
 export interface ManifestReportOptions {
-  /** The command that repeats a finding. Default: its `replay` options. */
+  /** Returns the command that reproduces a finding. By default, the report shows the finding's `replay` options as JSON. */
   readonly replayOf?: (finding: ManifestFinding) => string
-  /** A remark below that command. */
+  /** A remark to print below the replay command. */
   readonly replayHint?: string | undefined
 }
 
-/** With these limits, a finding takes at most 26 lines. `scope` is for each list after the findings of several applications. */
+/**
+ * The maximum lines of each part of a finding, which then takes at most 26 lines. `scope` limits each list that follows the findings, such
+ * as the notes, and applies only if several applications were checked.
+ */
 const linesMax = { story: 10, blockers: 8, chain: 4, scope: 12 }
 const labelWidth = 'Remedy: '.length
 
@@ -51,7 +54,10 @@ export function findingLines(finding: ManifestFinding, { replayOf, replayHint }:
   ].map(oneLine)
 }
 
-/** Many workloads have one replica on purpose. Two or more such notes share a line, so that they do not hide the others. */
+/**
+ * Merges two or more 'single-replica' notes into one `shared` line, and returns the other notes as `separate`. Many workloads have one
+ * replica on purpose, and their notes would hide the others.
+ */
 export function foldNotes(notes: readonly ManifestFinding[]): { readonly separate: readonly ManifestFinding[]; readonly shared: string[] } {
   const names = [...new Set(notes.filter(({ rule }) => rule === 'single-replica').map(({ object }) => nameOf(object)))]
   if (names.length < 2) return { separate: notes, shared: [] }
@@ -66,7 +72,8 @@ export const nameOf = ({ kind, namespace, name }: ManifestObject): string => `${
 /** The lines after the findings: the notes, and what was assumed, checked and not checked. */
 export function scopeLines({ notes, assumed, checked, notChecked, applications = [] }: ManifestResult): string[] {
   const { separate, shared } = foldNotes(notes)
-  // Many applications have hundreds of such lines. The reason of each that was not checked is always shown.
+  // A check of many applications can have hundreds of lines here, so the lists are cut. The reason why an application was not checked is
+  // always shown.
   const reasons = applications.flatMap(({ name, reason }) => (reason === undefined ? [] : `${name}: ${reason}`))
   const listed = (label: string, lines: readonly string[]): string[] => {
     const hidden = applications.length > 1 ? lines.length - linesMax.scope : 0
@@ -100,7 +107,7 @@ export function summary({ findings, notes, workloads, nodes, zones, seeds, appli
   return `${found}; ${cluster}, ${count(seeds.length, 'seed')}`
 }
 
-/** Such as "48 of 50 applications checked, 2 left out". */
+/** Returns a text such as "48 of 50 applications checked, 2 left out". */
 function applicationCounts(applications: readonly ManifestApplication[]): string {
   const others = tally(applications.flatMap(({ status, checked }) => (checked ? [] : status.replace('-', ' '))))
   const checked = applications.filter((one) => one.checked).length
@@ -109,7 +116,10 @@ function applicationCounts(applications: readonly ManifestApplication[]): string
   )
 }
 
-/** Formats a location as `file:line`. A line of Helm's or another program's output is worded so that no editor takes it for a link. */
+/**
+ * Formats a location as `file:line`. A line number in the output of Helm or kustomize is written out in words, so that no editor turns it
+ * into a link to the wrong line.
+ */
 export function placeOf({ file, line, renderedBy, sourceFile, sourceLine }: SourceLocation): string {
   if (sourceLine !== undefined) return `${sourceFile ?? file}:${sourceLine}`
   if (line === undefined) return file

@@ -8,7 +8,7 @@ const ascending = (times: readonly number[]): number[] => [...new Set(times)].so
 /** The relative width of the gap between two changes. It is logarithmic: five minutes are about five times as wide as a millisecond. */
 const weightOf = (gapMs: number): number => 1 + Math.log10(1 + gapMs / 3)
 
-/** Builds an axis on which every gap between two `changes` is visible. `bounds` has the axis's ends and the starts of its phases. */
+/** Builds an axis on which every gap between two `changes` is visible. `bounds` has the axis's two ends and the start of each phase. */
 export function compressedAxis(bounds: readonly number[], changes: readonly number[], width: number): TimeAxis {
   const edges = ascending(bounds)
   const first = edges[0] ?? 0

@@ -1,6 +1,9 @@
-/** Reduces a Go template to the lines that it can write, and the jumps between them. It evaluates nothing. */
+/**
+ * Builds the outline of a Go template: a list of steps, each of which writes output or jumps to another step, as `if` and `range` do. The
+ * template is not evaluated. An action is Go's term for the text between `{{` and `}}`.
+ */
 
-/** Writes one line. Actions write the text between the pieces. */
+/** Writes one line. `pieces` are its literal parts, and actions fill the gaps: `name: {{ .x }}-db` has the pieces 'name:' and '-db'. */
 export interface TextStep {
   readonly kind: 'text'
   readonly line: number
@@ -13,11 +16,11 @@ export interface BlockStep {
   readonly kind: 'block'
   readonly line: number
   readonly indentMin: number
-  /** The action in lower case. It often names what it writes. */
+  /** The text of the action, in lower case. It often contains the name of the field that the action writes. */
   readonly action: string
 }
 
-/** A branch may jump, and an `else` does. Both continue at the index `to`. */
+/** A jump to the step with the index `to`. A 'branch' is conditional, and an 'else' always jumps. */
 interface JumpStep {
   readonly kind: 'branch' | 'else'
   to: number
@@ -25,7 +28,10 @@ interface JumpStep {
 
 export type Step = TextStep | BlockStep | JumpStep | { readonly kind: 'separator' }
 
-/** A line, with all lines that its actions span. Even parts are text, and odd parts are actions without their delimiters. */
+/**
+ * One line of the template, extended to the end of any action that spans several lines. The parts at even indexes are literal text, and
+ * those at odd indexes are actions without their delimiters.
+ */
 interface TemplateLine {
   readonly line: number
   readonly parts: string[]
@@ -74,7 +80,7 @@ function linesOf(template: string): TemplateLine[] {
   return lines
 }
 
-/** Returns text and actions in turn. Braces in a comment or a string do not end an action. */
+/** Splits a template into alternating literal text and actions. Braces in a comment or a string do not end an action. */
 function splitActions(template: string): string[] {
   const parts: string[] = []
   const token = /\/\*[\s\S]*?(?:\*\/|$)|"(?:[^"\\\n]|\\.)*"?|'(?:[^'\\\n]|\\.)*'?|`[^`]*`?|\}\}/g
@@ -90,7 +96,7 @@ function splitActions(template: string): string[] {
   return [...parts, template.slice(at)]
 }
 
-/** `first` is the index of the first part that writes anything. */
+/** Returns the steps that write the output of one template line. `first` is the index of the first part that writes anything. */
 function stepsOf(line: number, parts: readonly string[], first: number): Step[] {
   const written = parts.slice(first - (first % 2))
   const indent = Math.max(0, `${written[0]}.`.search(/\S/))

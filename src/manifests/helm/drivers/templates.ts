@@ -7,7 +7,10 @@ import { readText } from '../../../cluster/handle/drivers/manifests.js'
 import type { Manifest } from '../../types.js'
 import { sourceInChart } from './chart-sources.js'
 
-/** Helm starts a template's path with the chart's name, which need not be its folder. */
+/**
+ * Returns the file of a template that Helm's output names, or `template` unchanged if there is no such file. Helm starts the path with the
+ * chart's name, which can differ from the name of the chart's folder.
+ */
 export function templateFile(chart: string, template: string): string {
   const onDisk = join(chart, template.replace(/^[^/]+\/(?=(templates|charts|crds)\/)/, ''))
   return existsSync(onDisk) ? onDisk : template
@@ -17,7 +20,10 @@ export const outputOrigin = (chart: string): string => `the output of the chart 
 
 const parse = async (chart: string, text: string): Promise<Manifest[]> => (await readText(text, chart, { origin: outputOrigin(chart) }))()
 
-/** `text` is the part of the output that `manifest` was parsed from. */
+/**
+ * Returns a copy of the manifest whose locate() points into the chart's templates. `text` is the part of Helm's output that the manifest
+ * was parsed from, and `linesBefore` is the number of output lines before that part.
+ */
 function inChart(chart: string, manifest: Manifest, text: string, linesBefore = 0): Manifest {
   return {
     object: { ...manifest.object },
@@ -39,7 +45,10 @@ function mayHaveAlias(text: string): boolean {
   return [...marked].some((word) => word.startsWith('&') && marked.has(`*${word.slice(1)}`))
 }
 
-/** A readOutput() that parses each document once. Most are the same in `helm template`, in the stored release, and after an upgrade. */
+/**
+ * Returns a version of readOutput() that caches each parsed YAML document. Most documents are the same in the output of `helm template`, in
+ * the stored release, and after an upgrade.
+ */
 export function createOutputReader(): typeof readOutput {
   const parsed = new Map<string, Promise<Manifest[]>>()
   async function readParts(chart: string, output: string): Promise<Manifest[]> {
@@ -53,12 +62,13 @@ export function createOutputReader(): typeof readOutput {
     }
     return manifests
   }
-  // The limit on expanded aliases, and the place of an error, are those of the whole output.
+  // The limit on expanded YAML aliases applies to the whole output, and an error must give its line in the whole output. So the output is
+  // parsed in one piece if it may have an alias, or if a part fails to parse.
   return (chart, output) =>
     mayHaveAlias(output) ? readOutput(chart, output) : readParts(chart, output).catch(() => readOutput(chart, output))
 }
 
-/** The objects of `helm template`. Throws 'InvalidManifest'. */
+/** Runs `helm template`, and returns the objects that it prints. Throws 'InvalidManifest'. */
 export async function renderChart(release: HelmRelease): Promise<Manifest[]> {
   const output = await helmTemplate(release)
   release.checkSize?.(output)
@@ -70,7 +80,7 @@ export const emptyChart = (chart: string): CodedError =>
 
 const helmTimeoutMs = 120_000
 
-/** The settings that every release of a check has. */
+/** Returns the Helm settings that all releases in a manifest check share. */
 export const helmSettings = (kubernetesVersion: string): Pick<HelmRelease, 'kubeVersion' | 'timeoutMs' | 'wording'> => ({
   kubeVersion: `v${kubernetesVersion}.0`,
   timeoutMs: helmTimeoutMs,
