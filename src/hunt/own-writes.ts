@@ -15,7 +15,7 @@ const actor = 'troupe-hunt'
 export interface RunHistory {
   /** The run's events. After a start from a checkpoint, they begin with those that led to the checkpoint. */
   readonly events: readonly StoredEvent[]
-  /** The objects at its end. */
+  /** The objects at the end of the run. */
   readonly objects: readonly KubeObject[]
   /** What the API servers have recorded, in this run and in earlier ones. */
   recorded(object: ObjectName): Promise<readonly ObjectHistory[]>
@@ -28,11 +28,11 @@ const isNamed =
   ({ apiVersion, kind: itsKind, metadata }: KubeObject): boolean =>
     itsKind === kind && metadata.name === name && (metadata.namespace ?? '') === namespace && apiVersion.replace(/\/?[^/]*$/, '') === group
 
-/** The chain of causes, without blockers. Throws ApiError 400 or 404. */
+/** Explains an object as `troupe why` does, but returns only the chain of causes and no blockers. Throws ApiError 400 or 404. */
 export async function explainInRun(run: RunHistory, question: Question): Promise<Explanation> {
   const historiesOf = async (object: ObjectName): Promise<ObjectHistory[]> => completed(run, object, await run.recorded(object))
   const stored = run.objects.find(isNamed(question.object)) ?? 'absent'
-  // Hunt's writes change nothing, so the write of interest is the last one before them.
+  // Hunt's own writes change no content. If the question is about such a write, explain the last real write before it.
   const { records } = new ObjectWrites(question.object, question.resourceVersion ? await historiesOf(question.object) : [])
   const earlier = records.filter(({ revision }) => revision <= Number(question.resourceVersion))
   const last = earlier.at(-1)?.actor === actor && earlier.findLast((one) => one.actor !== actor || one.previous === 0)
@@ -56,7 +56,7 @@ function completed(run: RunHistory, name: ObjectName, histories: readonly Object
       const saved = events.findLast((event) => revisionOf(event.object) < revisionOf(object))?.object
       return recordOf(object, saved, 'restored from a checkpoint before this run')
     })
-  // An API server stores no write that changes nothing.
+  // An API server never stores a write that changes nothing, so such a write must come from a fault.
   const touched = events.flatMap(({ type, object, previous }) =>
     type === 'MODIFIED' && previous && !isKnown(revisionOf(object)) && isSame(withoutVersion(object), withoutVersion(previous))
       ? recordOf(object, previous, 'the fault gave it a new resourceVersion, and changed nothing else')

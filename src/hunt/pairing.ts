@@ -1,4 +1,4 @@
-/** Pairs the items of two runs that have no common names, by what they have in common. */
+/** Pairs the items of two runs by similarity, for items whose names differ between the runs. */
 import { grouped } from '../base/lists.js'
 
 /** Facts about an item, each with its weight. */
@@ -24,7 +24,8 @@ export function pairUp(
   const take = (i: number, j: number): void => {
     if (partners[i] === undefined && free.has(j) && mayPair(i, j) && free.delete(j)) partners[i] = j
   }
-  // Most items have exactly one partner that is equal but for its tie-breakers, which spares comparing each with all others.
+  // Fast path: most items have exactly one partner with the same features, ignoring tie-breakers. Pairing those first avoids comparing
+  // every item with every other.
   const textOf = (features: Features = new Map()): string =>
     [...features]
       .flatMap(([key, weight]) => (weight > tieBreak ? key : []))

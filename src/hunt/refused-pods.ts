@@ -1,4 +1,4 @@
-/** Finds out why the API server refused a pod. Nothing then happens, and a step that waits for the pod cannot tell why. */
+/** Finds out why the API server refused to create a pod. Otherwise a step that waits for the pod would fail without a reason. */
 import { refusalsIn } from '../checks/set-up.js'
 import type { Unstructured } from '../cluster/handle/kinds.js'
 import { apiCallOptions, apiServersOf } from './api-servers.js'
@@ -7,7 +7,7 @@ import type { Testbed } from './testbed.js'
 
 const refusalsMax = 3
 
-/** One line for each workload that lacks a pod because the API server refused it. Only an Event of the workload reports that. */
+/** Returns a line for each workload whose pod the API server refused. The reason is recorded only in an Event of the workload. */
 export function refusedPods({ observer }: Pick<Testbed, 'observer'>): string[] {
   const objects = observer.objects() as Unstructured[]
   const lines = refusalsIn(eventsIn(observer)).flatMap(({ involvedObject, message = '' }) => {
@@ -24,7 +24,7 @@ export function refusedPods({ observer }: Pick<Testbed, 'observer'>): string[] {
     : lines
 }
 
-/** The reasons, if the operator creates pods itself and one was refused in this run. */
+/** Returns the API servers' latest refusals, if the operator writes pods itself and such a request was forbidden in this run. */
 export async function refusedRequests({
   system,
   observer,

@@ -1,7 +1,7 @@
 /** Lists the strings, numbers and booleans within a JSON value. */
 
 export interface Scalar {
-  /** Dotted. */
+  /** A dotted path, such as 'spec.ports.0.name'. */
   readonly path: string
   readonly value: string | number | boolean
 }

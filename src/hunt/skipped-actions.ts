@@ -1,6 +1,8 @@
 /**
- * Finds the actions that every run without faults takes and that leave no trace in a compared field: replacing a pod, running a Job or pod
- * that is deleted afterwards, and renewing a generated value in a Secret. A run that skips one looks right in every other way.
+ * Finds actions that every run without faults takes, but that a run with a fault skipped. It covers the actions that leave no trace in a
+ * compared field: replacing a pod, running a Job or pod that is deleted afterwards, and renewing a generated value in a Secret.
+ *
+ * A change is one step of the workload, numbered from 1. Stage N is the state of a run after change N.
  */
 import type { KubeObject } from '../api/meta/object.js'
 import type { Pod } from '../api/types/core-v1.js'
@@ -16,20 +18,23 @@ import type { Recording, Write } from './recording.js'
 import type { Difference } from './types.js'
 
 export interface Actions {
-  /** The pods that exist, with the change in which each was created and what has changed since it started. */
+  /**
+   * The long-running pods that exist. `change` is the change in which the pod was created, and `outdated` names the ConfigMaps and Secrets
+   * that it reads and that have changed since it started.
+   */
   readonly pods: readonly { readonly id: string; readonly change: number; readonly outdated: readonly string[] }[]
-  /** The pods that were deleted, with what had changed by then. */
+  /** The pods that were deleted. `outdated` is as above, at the time of the deletion. */
   readonly deleted: readonly { readonly id: string; readonly outdated: readonly string[] }[]
-  /** The tasks that the operator ran, and the keys that it renewed. */
+  /** The Jobs and one-off pods that the operator created, and the keys of Secrets that it wrote. */
   readonly done: readonly { readonly id: string; readonly path: string; readonly change: number }[]
 }
 
 type Stage = { readonly actions?: Actions; readonly detour?: Detour }
 
-/** A skipped action is a difference in one of these fields, which no object has. */
+/** A skipped action is reported as a difference in one of these pseudo-fields. */
 export const actionPaths = { replaced: '<replaced>', ran: '<ran>', renewed: '<renewed>' } as const
 
-/** The same for all pods of a Deployment, whatever their template. */
+/** Names an object, with `*` for a generated suffix. All pods of a Deployment get the same id, even if their templates differ. */
 function idOf({ kind, metadata }: KubeObject): string {
   const prefix = metadata.generateName?.replace(`${metadata.labels?.['pod-template-hash']}-`, '')
   // The pods of a StatefulSet have a generateName too.
@@ -39,7 +44,7 @@ function idOf({ kind, metadata }: KubeObject): string {
 
 interface Input {
   readonly id: string
-  /** Default: all. */
+  /** The keys that the pod reads. Undefined means all keys. */
   readonly keys: readonly string[] | undefined
 }
 
@@ -110,7 +115,9 @@ function doneBy({ change, event: { type, object, previous } }: Write, read: Fiel
 
 const anyNameOf = (id: string): string => id.replace(/[^/]*$/, '*')
 
-/** `references` have the stages of each run without faults. */
+/**
+ * Returns a difference for each action that the given run has skipped by `stage`. `references` has the stages of each run without faults.
+ */
 export function skippedActions(
   references: readonly (readonly Stage[])[],
   stage: number,
@@ -153,14 +160,17 @@ export function skippedActions(
     const own = changesOf(actions)
     const isSkipped =
       own.every((one) => one < change) && usual.map(changesOf).every((all) => all.includes(change) && all.length > own.length)
-    // A task can be named after a generation or an attempt.
+    // A Job or pod may have run under a different name, because its name can include a generation or an attempt number.
     const hasOtherName = actions.done.some((one) => one.path === path && one.change >= change && keyOf(one.id) === anyNameOf(id))
     if (isSkipped && !hasOtherName && !isExcused(keyOf(id), change)) report(keyOf(id), path, `in change ${change}`, 'never')
   }
   return [...found.values()]
 }
 
-/** The change, up to `stage`, in which this run replaced all pods with this id that date from the change `created`. 0 if it did not. */
+/**
+ * Returns the change, up to `stage`, in which a run replaced all its pods with this id that were created in change `created`. Returns 0 if
+ * the run did not replace them.
+ */
 function replacementOf(stages: readonly Stage[], stage: number, id: string, created: number): number {
   const changesAt = (at: number): number[] => (stages[at]?.actions?.pods ?? []).filter((pod) => pod.id === id).map(({ change }) => change)
   for (let at = created + 1; at <= stage; at++) if (changesAt(at - 1).includes(created) && Math.min(...changesAt(at)) === at) return at

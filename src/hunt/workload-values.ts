@@ -1,4 +1,4 @@
-/** Finds the values that the workload wrote. Such a value is a setting, however much it looks like a generated one. */
+/** Finds the values that the workload wrote. These values count as settings, even if they look like generated ids. */
 import type { KubeObject } from '../api/meta/object.js'
 import { describeObject } from '../checks/invariants/cluster-state.js'
 import { isOfCheck } from './check-output.js'
@@ -17,7 +17,10 @@ const unwrittenKinds = ['CustomResourceDefinition', 'Event', 'Lease', 'Node', 'P
 const defaulted = /^spec\.(clusterIP|nodeName|volumeName|ports\.\d+\.nodePort)/
 const known = new WeakMap<KubeObject, Written[]>()
 
-/** What a user can write of the object. */
+/**
+ * Returns the scalar fields of an object that a user can set. It leaves out the status, a Secret's data, and fields that Kubernetes
+ * assigns.
+ */
 export function settingsOf(one: KubeObject): Written[] {
   const { status: _, metadata, ...rest } = one
   const [{ name, labels, annotations }, object] = [metadata, describeObject(one)]
@@ -50,7 +53,7 @@ function writtenIn({ objects, created = [], updates = [] }: State): Written[] {
     .filter((one) => !made.has(one.object) && !isOfCheck(one) && !edited.has(placeOf(one)))
 }
 
-/** What the workload wrote alike in all of these runs, at any stage. */
+/** Returns the values that the workload wrote identically in all the given runs, collected from all stages. */
 export function workloadValuesOf([first = [], ...others]: readonly (readonly State[])[]): Written[] {
   const all = first.flatMap((state, stage) => {
     const places = others.flatMap(({ [stage]: other }) => (other ? [new Set(writtenIn(other).map(placeOf))] : []))

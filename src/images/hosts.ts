@@ -21,7 +21,7 @@ import { canonicalRegistry } from './reference.js'
 
 export interface Address {
   readonly scheme: 'http' | 'https'
-  /** As written. A URL would drop the scheme's default port. */
+  /** The host and port as they were written. A URL would drop the scheme's default port. */
   readonly host: string
   /** The root of the API, such as `/v2`, without a slash at the end. */
   readonly path: string
@@ -38,7 +38,7 @@ export interface Transport {
 }
 
 export interface HostEntry extends Transport {
-  /** Absent: the registry's own. */
+  /** Absent if the entry uses the registry's own address. */
   readonly address?: Address | undefined
   /** containerd's capability `pull`: it may serve manifests and blobs by digest. */
   readonly canPull: boolean
@@ -52,7 +52,7 @@ export interface RegistryHosts {
   /** Tried in order, before `server`. */
   readonly hosts: readonly HostEntry[]
   readonly server?: HostEntry | undefined
-  /** They come from `_default` or `*`, and not from an entry for this registry. */
+  /** True if the entries come from `_default` or `*`, and not from an entry for this registry. */
   readonly isDefault: boolean
 }
 
@@ -61,7 +61,7 @@ export const allCapabilities = { canPull: true, canResolve: true } as const
 /** Docker Hub's images are named docker.io, but its API is elsewhere. */
 export const apiHostOf = (registry: string): string => (registry === 'docker.io' ? 'registry-1.docker.io' : registry)
 
-/** Undefined unless it is HOST[:PORT][/PATH], with or without http:// or https://. */
+/** Parses HOST[:PORT][/PATH], with or without http:// or https://. Returns undefined for any other text. */
 export function parseAddress(text: string, defaultScheme: Address['scheme'] = 'https'): Address | undefined {
   const [, scheme = defaultScheme, host = '', path = ''] =
     /^(?:(https?):\/\/)?([\w.-]+(?::\d+)?|\[[\da-f:]+\](?::\d+)?)(\/[^?#\s]*)?$/i.exec(text) ?? []
@@ -69,7 +69,7 @@ export function parseAddress(text: string, defaultScheme: Address['scheme'] = 'h
   return { scheme: scheme.toLowerCase() as Address['scheme'], host: apiHostOf(host.toLowerCase()), path: cleanPath(path) }
 }
 
-/** Without empty parts, `.` and `..`. The root is the empty string. */
+/** Resolves `.` and `..`, and drops empty segments. The root becomes the empty string. */
 function cleanPath(path: string): string {
   const parts: string[] = []
   for (const part of path.split('/')) {
@@ -153,7 +153,7 @@ function entryOf(url: string, fields: Output<typeof entrySchema>, field: Path): 
     address: { ...address, path: isRoot || address.path.endsWith('/v2') ? address.path : `${address.path}/v2` },
     canPull: can('pull'),
     canResolve: can('pull') && can('resolve'),
-    // As containerd does since 1.7, because TLS settings suggest that the scheme is a mistake.
+    // TLS settings suggest that `http` is a mistake, so try HTTPS first, as containerd does since 1.7.
     triesTlsFirst: address.scheme === 'http' && !address.host.endsWith(':80') && (skipVerify ?? ca ?? client) !== undefined,
   }
 }
@@ -165,7 +165,7 @@ export function endpointAddress(endpoint: string): Address | undefined {
   return address && (endpoint.replace('://', '').includes('/') ? address : { ...address, path: '/v2' })
 }
 
-/** The hosts that config.toml gives a registry, with the mirrors of `key`: the registry's name, or `*`. */
+/** Returns the hosts that config.toml gives a registry. `key` selects the entry of `mirrors`: either the registry's name or `*`. */
 export function configuredHosts(registry: string, key: string, { mirrors = [], tls = [] }: ContainerdRegistry): RegistryHosts | undefined {
   const transportFor = (host: string): Transport | undefined => {
     const found = tls.find((one) => apiHostOf(one.host.toLowerCase()) === host)

@@ -5,7 +5,7 @@ import type { ActorParts } from './actor-parts.js'
 export function respondToBarrier({ actor, activity, resets, peers, faults }: ActorParts, query: ActivityQuery): ActivityReport {
   const isCacheBehind = (): boolean => activity.tasks({ ...query, kinds: ['cache'] }, () => []).length > 0
   if (query.reset) resets.enter(query.reset, isCacheBehind)
-  // Otherwise a request that was sent before the reset could arrive after it.
+  // Send the messages that a fault is delaying now. Otherwise a request that was sent before the reset could arrive after it.
   if (query.reset?.phase === 'held') peers.skipDelays()
   if (!actor.instance) return startingReport
   const tasks = activity.tasks(query, () => [

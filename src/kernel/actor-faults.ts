@@ -1,4 +1,4 @@
-/** What the injected faults of the 'actor' layer do: they pause the message loop, slow it down, or break its thread. */
+/** Applies the injected faults of the 'actor' layer, which pause the message loop, slow it down, or break the actor's thread. */
 import { createFaultSet, type FaultSet, type FaultSpec } from './faults.js'
 import type { Platform } from './platform.js'
 
@@ -29,13 +29,16 @@ export class ActorFaults {
     return this.active.of('actor').reduce((sum, fault) => sum + (fault.type === 'slow' ? fault.perMessageMs : 0), 0)
   }
 
-  /** Counts a hit for each fault that will delay a message that has just arrived. */
+  /**
+   * Call it when a message arrives. It counts a hit, which is evidence that a fault took effect, for each fault that will delay the
+   * message.
+   */
   countArrival(): void {
     this.#hitAll('pause')
     this.#hitAll('slow')
   }
 
-  /** Keeps a callback that came due during a pause. */
+  /** Queues a callback that came due during a pause, until takePostponed() collects it. */
   postpone(run: () => void): void {
     this.#hitAll('pause')
     this.#postponed.push(run)

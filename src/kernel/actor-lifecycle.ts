@@ -19,7 +19,7 @@ export interface ActorStart<Config, Ports> {
   readonly config: Config
   readonly ports: Ports
   readonly platform: Platform
-  /** What the host learned from the crashes of earlier incarnations. */
+  /** The messages that crashed earlier incarnations and are now rejected, and whether to report each message before handling it. */
   readonly poison?: PoisonState
   /** Called before init. The actor can already accept links and directory events. */
   readonly started?: (actor: RunningActor) => void

@@ -1,4 +1,4 @@
-/** Creates the parts of one incarnation and connects them to its message loop. */
+/** Creates the parts of one incarnation of an actor, and connects them to its message loop. */
 import { createMetrics, type Metrics } from '../base/metrics.js'
 import { ActivityTracker } from './activity.js'
 import { Actor } from './actor.js'

@@ -1,4 +1,7 @@
-/** An actor's side of poison message detection (poison.ts): it recognizes parked messages, and names the message behind a crash. */
+/**
+ * The actor's side of poison message detection (poison.ts). It recognizes parked messages, which are rejected for a while because they
+ * crashed the actor repeatedly, and it identifies the message that caused a crash.
+ */
 import { formatAddress } from './address.js'
 import { digestOf } from './codec.js'
 import type { Platform } from './platform.js'
@@ -31,7 +34,10 @@ export class PoisonGuard {
     return until !== undefined && this.#platform.clock.monotonic() < until
   }
 
-  /** A thread that hangs cannot name its message afterwards. So after an unexplained crash, the host learns of each one in advance. */
+  /**
+   * Reports the message that is about to be handled to the host, because a thread that hangs cannot report it afterwards. The host turns
+   * this on (`watch`) only after a crash that no message was blamed for.
+   */
   beforeHandling(message: Message): void {
     if (this.#isWatched && isRequest(message.envelope)) this.#platform.currentMessage?.(culpritIn(message))
   }
@@ -41,7 +47,7 @@ export class PoisonGuard {
   }
 }
 
-/** Undefined for a message that starts no handler, such as a response. */
+/** Describes a message so that a crash can be blamed on it. Returns undefined for a message that starts no handler, such as a response. */
 export function culpritIn({ session, envelope }: Message): Culprit | undefined {
   return isRequest(envelope) ? culpritOf(envelope, formatAddress(session.peer)) : undefined
 }

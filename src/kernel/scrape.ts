@@ -33,7 +33,7 @@ export const scrapeSelf = ({ self, metrics }: Pick<Context, 'self' | 'metrics'>)
   metrics: metrics.snapshot(),
 })
 
-/** An actor's thread stands for the process that the component has upstream. */
+/** Adds Prometheus's standard process metrics. They describe the actor's thread, where upstream's describe the component's process. */
 export function collectUsage(metrics: Metrics, usage: () => OwnUsage): void {
   metrics.onCollect('process', () => {
     const { cpuSeconds, residentBytes, startedAt } = usage()

@@ -1,4 +1,4 @@
-/** The components' flags, from extraArgs, the kubelet's configuration, the subnets and the feature gates. */
+/** Translates a kind file's extraArgs, kubelet configuration, subnets and feature gates to the flags of Troupe's components. */
 import { dirname, join, posix } from 'node:path'
 import type { KubernetesVersion } from '../base/kubernetes-version.js'
 import { getOwn, isRecord } from '../base/records.js'
@@ -30,7 +30,10 @@ interface Argument {
 
 type Flags = Record<string, string>
 
-/** The values that kind and kubeadm give these flags anyway. Troupe has its own keys in place of those files. */
+/**
+ * The values that kind and kubeadm set by default. A flag that only repeats its default is dropped. Troupe uses its own keys instead of the
+ * files named here.
+ */
 const kindDefaults: Readonly<Record<string, string>> = {
   'client-ca-file': '/etc/kubernetes/pki/ca.crt',
   'cluster-signing-cert-file': '/etc/kubernetes/pki/ca.crt',
@@ -43,7 +46,10 @@ const kindDefaults: Readonly<Record<string, string>> = {
   'cgroup-driver': 'systemd',
 }
 
-/** In kind, these flags of the API server concern only its node's network. In Troupe, they would open it on this machine's. */
+/**
+ * The defaults of the API server's listener flags, which are never passed on. In kind they affect only the node's network, but in Troupe
+ * they would expose the API server on this machine's network.
+ */
 const listenerDefaults: Readonly<Record<string, string>> = { 'bind-address': '0.0.0.0', 'secure-port': '6443' }
 
 /** The KubeletConfiguration fields whose flags are not simply their names with dashes. */
@@ -54,7 +60,7 @@ const kubeletFlagNames: Readonly<Record<string, string>> = {
   staticPodPath: 'pod-manifest-path',
 }
 
-/** nodes.ts reads these. */
+/** The kubelet flags that nodes.ts translates, and that this file therefore skips. */
 const registrationFlags = ['node-labels', 'register-with-taints']
 
 const volumes = list(
@@ -93,6 +99,7 @@ export function componentOptions(translation: Translation, version: KubernetesVe
 const extraArgs = (document: Document, ...path: string[]): Argument[] =>
   document.keys(...path).map((name) => ({ field: document.fieldOf(...path, name), name, value: document.read(text, ...path, name) }))
 
+/** Whether the argument is one of `listenerDefaults`. It reports an error if the value is not the default. */
 function isListenerFlag({ field, name, value }: Argument, { report }: Translation): boolean {
   const usual = getOwn(listenerDefaults, name)
   if (usual && value !== usual) report.refuse(field, 'use networking.apiServerAddress and networking.apiServerPort instead')
@@ -106,7 +113,7 @@ function opensMetrics({ field, name, value }: Argument, { metricsFields }: Trans
   return opens
 }
 
-/** Checks each argument, and replaces its paths by this machine's. A later argument overrides an earlier one. */
+/** Checks each argument, and replaces its node paths with paths on this machine. A later argument overrides an earlier one. */
 function flagsOf(
   component: ComponentOption,
   given: readonly Argument[],
@@ -127,7 +134,10 @@ function flagsOf(
   return flags
 }
 
-/** kind users read an audit log from inside the node, so it gets a place on this machine. Throws for any other path. */
+/**
+ * Handles a node path that is in no mount. An audit log is redirected to a file on this machine, because kind users often leave it
+ * unmounted and read it inside the node. Any other path throws.
+ */
 function unmounted(path: string, { field, name }: Argument, { file, overrides, report }: Translation): string {
   if (name !== 'audit-log-path')
     throw new Error(`${path} is in none of the node's extraMounts, and nodes have no files of their own. Mount it`)
@@ -136,7 +146,7 @@ function unmounted(path: string, { field, name }: Argument, { file, overrides, r
   return log
 }
 
-/** A flag that all nodes share also applies to nodes that are added later. */
+/** Puts the flags that all nodes share in `kubelet`, where they also apply to nodes added later, and the rest in `nodeKubeletArgs`. */
 function kubeletOptions(translation: Translation, domain: Argument): Pick<ConfigFile, 'kubelet' | 'nodeKubeletArgs'> {
   const { nodes, first, kubelet, mounts, report } = translation
   const configured = [domain, ...kubeletArguments(kubelet)]
@@ -158,7 +168,7 @@ function kubeletOptions(translation: Translation, domain: Argument): Pick<Config
   }
 }
 
-/** The kubelet adds the gates of its flag to those of its file. */
+/** Merges the feature gates of the KubeletConfiguration into a --feature-gates flag, as the kubelet does. Other flags are unchanged. */
 function withGatesOf(configured: readonly Argument[], flag: Argument): Argument {
   const gates = flag.name === 'feature-gates' && configured.find(({ name }) => name === flag.name)?.value
   return gates ? { ...flag, value: `${gates},${flag.value ?? ''}` } : flag
@@ -179,7 +189,10 @@ function kubeletArguments(document: Document): Argument[] {
   })
 }
 
-/** The start checks the gates again, together, but stops at the first error. Throws for an invalid runtimeConfig. */
+/**
+ * Reports every invalid feature gate. The cluster's start checks the gates too, but stops at the first error. Throws if runtimeConfig is
+ * invalid.
+ */
 function checkGates(apiServer: Flags, { file, overrides, report }: Translation, version: KubernetesVersion | undefined): void {
   const values = readValues(flagCatalog.kubeApiServer, { ...apiServer, ...overrides.kubeApiServer }, [])
   const reader = new GateReader(version, servedApis(values['runtime-config'] ?? {}, version).apisOn)

@@ -1,4 +1,7 @@
-/** The registry settings of containerdConfigPatches. Pulls read the nodes' hosts.toml files, which are only checked here. */
+/**
+ * Translates the registry settings of containerdConfigPatches. The nodes' hosts.toml files are only checked here, and are read at each
+ * pull.
+ */
 import { readFileSync } from 'node:fs'
 import { posix, resolve } from 'node:path'
 import { mergePatch } from '../api/patch/merge-patch.js'
@@ -18,7 +21,7 @@ import type { Translation } from './translation.js'
 const criPlugin = 'io.containerd.grpc.v1.cri'
 const imagesPlugin = 'io.containerd.cri.v1.images'
 
-/** The parts of the node image's config.toml that patches repeat. */
+/** The parts of config.toml in kind's node image that users' patches often repeat. A patch may set these fields to the same values. */
 const template = {
   version: 2,
   plugins: {

@@ -7,7 +7,10 @@ import type { Report } from './report.js'
 
 type Path = readonly string[]
 
-/** For fields that are not supported: a pattern for their path, and the reason with the nearest alternative. The first match applies. */
+/**
+ * Error messages for unsupported fields. Each entry has a pattern for the field's path, and a message that gives the reason and the nearest
+ * alternative. The first match applies.
+ */
 export type Alternatives = readonly (readonly [RegExp, string])[]
 
 export class Document {
@@ -17,7 +20,7 @@ export class Document {
   readonly #report: Report
   readonly #read = new Set<string>()
 
-  /** A field that has the value in `template` only repeats kind's own setup, and need not be read. */
+  /** `template` is the document before any patch. A field that still has its value from `template` is never refused. */
   constructor(name: string, value: unknown, template: unknown, report: Report) {
     this.#name = name
     this.#value = value
@@ -29,7 +32,9 @@ export class Document {
     return [this.#name, ...path.map((key) => (/^[\w-]+$/.test(key) ? key : JSON.stringify(key)))].join('.')
   }
 
-  /** Undefined if the field is not set, or is invalid, which is reported. */
+  /**
+   * Returns a field's value and marks the field as read. Returns undefined if the field is unset or invalid, and reports an invalid value.
+   */
   read<T>(schema: Schema<T>, ...path: Path): T | undefined {
     this.#read.add(this.fieldOf(...path))
     const value = valueAt(this.#value, path) ?? ''
@@ -45,6 +50,7 @@ export class Document {
     return !isDeepStrictEqual(valueAt(this.#value, path), valueAt(this.#template, path))
   }
 
+  /** Reports an error for each patched field at or below `path` that read() was never called for. */
   refuseUnread(alternatives: Alternatives, ...path: Path): void {
     const field = this.fieldOf(...path)
     if (this.#read.has(field) || !this.isPatched(...path)) return

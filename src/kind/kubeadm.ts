@@ -11,7 +11,7 @@ export interface PatchedNode extends KindNode {
 
 export interface Kubeadm {
   readonly nodes: readonly PatchedNode[]
-  /** The other documents are this node's, and apply to all. */
+  /** The first control-plane node. `cluster`, `kubelet` and `proxy` are its documents, and they apply to all nodes. */
   readonly first: PatchedNode
   readonly cluster: Document
   readonly kubelet: Document
@@ -31,7 +31,7 @@ const alternatives: Alternatives = [
   [/^KubeletConfiguration/, 'no kubelet flag of Troupe sets it. Remove it, or try it in a file given as --kubelet-arg config=FILE'],
 ]
 
-/** One of `nodes` must be the first. */
+/** Applies the patches to each node's documents. One of `nodes` must have `isFirst` set. */
 export function kubeadmOf(file: KindCluster, nodes: readonly KindNode[], report: Report): Kubeadm {
   const documentOf = (node: KindNode, kind: string): Document =>
     new Document(kind, patchedDocuments(file, node, report)[kind], templateOf(file, node)[kind], report)

@@ -1,4 +1,4 @@
-/** Writes the folder that `troupe kind` prints. */
+/** Writes the folder of scripts whose path `troupe kind` prints. On the PATH, they replace `kind` and wrap the container engines. */
 import { fileURLToPath } from 'node:url'
 import { posixShell } from '../base/shell.js'
 import { Launchers } from '../machine/launchers.js'
@@ -10,8 +10,9 @@ const main = fileURLToPath(new URL('../cli/kind/main.js', import.meta.url))
 export const findProgram = (name: string): Promise<string | undefined> => launchers.findProgram(name)
 
 /**
- * The script in front of a container engine. Its `case` patterns avoid starting Node.js for commands that cannot concern a node or kind's
- * network. The real engine is found at each run, and takes over the process with all its open files.
+ * Returns the script that wraps a container engine such as docker. A command that concerns a Troupe node or kind's network goes to Troupe.
+ * The `case` patterns avoid starting Node.js for commands that cannot concern either. Any other command goes to the real engine, which the
+ * script looks up on the PATH each time and runs with `exec`, so that it inherits all open files.
  */
 function engineScript(engine: string): string {
   const run = (mode: string): string => `${[process.execPath, main, mode, engine].map(posixShell.quote).join(' ')} "$@"`
@@ -37,7 +38,7 @@ exit 127
 /** Returns the folder. Throws 'FileUnusable'. */
 export async function writeKindLaunchers(): Promise<string> {
   const scripts: Record<string, string> = { kind: launchers.script(process.execPath, main, 'kind') }
-  // Scripts choose their engine by what is on the PATH, so one that is not installed gets no script.
+  // Users' scripts choose their engine by what is on the PATH, so an engine that is not installed must not get a wrapper.
   for (const engine of ['docker', 'podman', 'nerdctl']) if (await findProgram(engine)) scripts[engine] = engineScript(engine)
   const directory = launchers.directoryFor(scripts)
   await launchers.write(directory, scripts, 'delete that file')

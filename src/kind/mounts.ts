@@ -7,7 +7,7 @@ import type { KindNode, Mount } from './schema.js'
 
 const propagations = { None: '', HostToContainer: ',rslave', Bidirectional: ',rshared' }
 
-/** A mount at one of these paths configures a program of kind's node image. */
+/** A mount at one of these paths configures a program in kind's node image, and would have no effect in Troupe. */
 const systemPaths: Alternatives = [
   [
     /^\/(var\/lib\/kubelet\/config\.json|root\/\.docker)\//,
@@ -48,7 +48,7 @@ export function mountHolding<T>(
 }
 
 export class Mounts {
-  /** The node paths of the mounts through which a setting was found. */
+  /** The node paths of the mounts that hostPathOf() has resolved a path through. They are allowed even if they match `systemPaths`. */
   readonly #used = new Set<string>()
 
   /** This machine's path for a path on the node, if a mount holds it. As in kind, a relative hostPath starts at the working directory. */
@@ -58,7 +58,7 @@ export class Mounts {
     return found && resolve(found.mount.hostPath, found.rest)
   }
 
-  /** The option `nodeMounts`. Call it after every hostPathOf(). */
+  /** Returns the value of the option `nodeMounts`. Call it after all calls of hostPathOf(). */
   toOption(nodes: readonly KindNode[], report: Report): string[] {
     return nodes.flatMap(({ name, field, extraMounts = [] }) =>
       extraMounts.map((mount, i) => this.#itemOf(mount, name, `${field}.extraMounts[${i}]`, report)),

@@ -17,7 +17,7 @@ const controlPlanePorts: Readonly<Record<number, string>> = {
 /** The metrics of the store, the controllers and the scheduler. */
 const metricsPorts = [2381, 10257, 10259]
 
-/** The components that are left out with each of kubeadm's phases. */
+/** For each phase that kubeadm's `skipPhases` may name, the components that skipping it disables. */
 const componentsByPhase: Readonly<Record<string, readonly string[]>> = {
   preflight: [],
   addon: ['proxy', 'dns'],
@@ -56,7 +56,10 @@ function refuseOtherNetworks({ file: { networking = {} }, report }: Translation)
   if (dnsSearch?.length) report.refuse('networking.dnsSearch', "nodes have no search domains. Use a pod's dnsConfig.searches instead")
 }
 
-/** Accepts the listeners that monitoring guides set. The proxy's is always open, and etcd's needs the system add-on. */
+/**
+ * Accepts the metrics addresses that monitoring guides tell users to set. The proxy's port is always open, and etcd's needs the system
+ * add-on.
+ */
 function checkMetricsAddresses({ cluster, proxy, metricsFields }: Translation): void {
   proxy.read(oneOf('0.0.0.0', '0.0.0.0:10249'), 'metricsBindAddress')
   const path = ['etcd', 'local', 'extraArgs', 'listen-metrics-urls']

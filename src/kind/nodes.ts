@@ -35,7 +35,7 @@ export function namedNodes(file: KindCluster, clusterName: string, names: readon
 
 export function nodeOptions(translation: Translation): ConfigFile {
   const { nodes } = translation
-  // There are no preflight checks that could fail.
+  // Accept and ignore this field, because Troupe has no preflight checks.
   for (const { kubeadm } of nodes) kubeadm.read(anything, 'nodeRegistration', 'ignorePreflightErrors')
   const ofEach = (itemsOf: typeof labelsOf): string[] =>
     nodes.flatMap((node) => itemsOf(node, translation).map((item) => `${node.name}:${item}`))
@@ -65,7 +65,8 @@ function taintsOf({ kubeadm, isControlPlane }: PatchedNode, { nodes, kubelet }: 
   const byKubeadm = kubeadm.read(taints, 'nodeRegistration', 'taints') ?? (isControlPlane ? [`${controlPlaneKey}:NoSchedule`] : [])
   const byFlag = kubeadm.read(commaList, 'nodeRegistration', 'kubeletExtraArgs', 'register-with-taints')
   const byFile = kubelet.read(taints, 'registerWithTaints') ?? []
-  // kubeadm taints a control-plane node through the API. It passes a worker's taints as that flag, which overrides the file.
+  // kubeadm taints a control-plane node through the API, in addition to the kubelet's own taints. It passes a worker's taints as
+  // --register-with-taints, which overrides the KubeletConfiguration.
   const all = isControlPlane ? [...byKubeadm, ...(byFlag ?? byFile)] : (byFlag ?? (byKubeadm.length > 0 ? byKubeadm : byFile))
   const distinct = [...new Set(all.map((taint) => taint.replace('=:', ':')))]
   return nodes.length > 1 ? distinct : distinct.filter((taint) => taint.split(/[=:]/)[0] !== controlPlaneKey)

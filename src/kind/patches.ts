@@ -8,7 +8,7 @@ import type { Fields } from '../flags/document.js'
 import type { Report } from './report.js'
 import type { KindCluster, KindNode, Patches } from './schema.js'
 
-/** This version has extraArgs as a list of names and values. The documents here always have maps. */
+/** In this version, extraArgs is a list of names and values. This file converts such lists, so that its documents always have maps. */
 const listVersion = 'kubeadm.k8s.io/v1beta4'
 const kubeadmVersions = ['kubeadm.k8s.io/v1beta3', listVersion]
 const apiVersions: Readonly<Record<string, readonly string[]>> = {
@@ -26,7 +26,7 @@ interface Patch {
   apply(document: unknown): unknown
 }
 
-/** Writes a map as a flag's value. */
+/** Formats a map as a flag's value, such as 'a=1,b=2'. */
 export const pairsOf = (map: Fields = {}, separator = '='): string =>
   Object.entries(map)
     .map((pair) => pair.join(separator))
@@ -101,7 +101,7 @@ function mergePatchOf(field: string, value: unknown): Patch {
   const { kind, apiVersion, metadata: _, ...fields } = value
   const apply = (document: unknown): unknown => {
     const merged = mergePatch(document, convertArgs(fields, argsAsMap))
-    // kind adds to this one list, where a merge patch would replace it.
+    // kind appends to certSANs, although a merge patch replaces every other list.
     const sans = ['apiServer', 'certSANs']
     const lists = [valueAt(document, sans), valueAt(fields, sans)]
     return lists.every(Array.isArray) ? withValue(merged, sans, lists.flat()) : merged

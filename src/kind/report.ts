@@ -1,4 +1,4 @@
-/** Collects all that is wrong with a kind file, so that one run reports it together. */
+/** Collects the errors and warnings about a kind file, so that they can all be reported at once. */
 import { CodedError } from '../base/errors.js'
 import { nearest } from '../base/nearest.js'
 import { formatPath, type Problem, parse, type Schema } from '../base/schema.js'
@@ -10,7 +10,7 @@ export class Report {
   readonly #errors = new Map<string, Set<string>>()
   readonly #warnings = new Set<string>()
 
-  /** `file` is empty if the `kind` command has none. */
+  /** `file` is the path of the kind file. It is empty if the `kind` command was run without one. */
   constructor(file: string) {
     this.#file = file
   }

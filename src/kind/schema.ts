@@ -95,7 +95,7 @@ export const kindCluster = struct({
     kubeProxyMode: oneOf('iptables', 'ipvs', 'nftables', 'none'),
     dnsSearch: list(string),
   }),
-  // That gate only lets kind's kubelet run without root, which Troupe's always can.
+  // Drop the gate KubeletInUserNamespace. It only lets kind's kubelet run without root, which Troupe's kubelet can always do.
   featureGates: convert(mapOf(boolean), ({ KubeletInUserNamespace: _, ...gates }) => gates),
   runtimeConfig: mapOf(text),
   ...patches,

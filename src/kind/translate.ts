@@ -49,7 +49,7 @@ export function translateKindFile(path: string, text: string, overrides: ConfigF
   }
   const kubernetesVersion = versionOf(translation)
   const options = {
-    // Without a name this is Troupe's default cluster, so that other commands need no --name, as in kind.
+    // If the file has no name, this becomes Troupe's default cluster, so that other commands need no --name, as in kind.
     name: file.name,
     contextName: `kind-${kindName}`,
     runtime: 'oci',

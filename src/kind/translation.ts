@@ -1,14 +1,14 @@
-/** What each part of the translation works with. */
+/** The state that all parts of the translation from a kind file to Troupe's options share. */
 import type { ConfigFile } from '../config/config-file.js'
 import type { Kubeadm } from './kubeadm.js'
 import type { Mounts } from './mounts.js'
 import type { Report } from './report.js'
 import type { KindCluster } from './schema.js'
 
-/** What `kind create cluster` adds to the file. */
+/** The flags and environment of `kind create cluster`. */
 export interface KindCommand {
   readonly name: string | undefined
-  /** It replaces the image of every node. */
+  /** The value of --image, which replaces the image of every node. */
   readonly image: string | undefined
   readonly env: Readonly<Record<string, string | undefined>>
 }

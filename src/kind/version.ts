@@ -4,7 +4,7 @@ import { requestedVersion } from '../config/kubernetes-version.js'
 import { text } from './schema.js'
 import type { Translation } from './translation.js'
 
-/** For the `kind` command: the version that runs in place of an image that Troupe does not serve. */
+/** For the `kind` command, this variable names the version to run if the node image has a version that Troupe does not serve. */
 const fallbackVariable = 'TROUPE_KIND_FALLBACK_VERSION'
 const [oldest, newest = oldest] = [kubernetesVersions[0], kubernetesVersions.at(-1)]
 
@@ -36,7 +36,10 @@ export function versionOf(translation: Translation): KubernetesVersion | undefin
   return found
 }
 
-/** `wanted` is undefined for an image whose version is unknown. */
+/**
+ * Handles a version that Troupe does not serve: returns the fallback version if the user has set one, and otherwise reports an error.
+ * `wanted` is undefined if the image's version is unknown.
+ */
 function inPlaceOf(wanted: string | undefined, field: string, { command, report }: Translation): KubernetesVersion | undefined {
   const problem = wanted
     ? `Troupe serves Kubernetes ${oldest} to ${newest}, not ${wanted}`

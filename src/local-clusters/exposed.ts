@@ -14,12 +14,15 @@ interface Entry {
   readonly note?: string | undefined
 }
 
-/** An entry as the cluster sees it. A cluster in a container does not know the ports of the host. */
+/**
+ * An entry with its address inside the cluster's machine or container. urlOf() applies the published ports, which a cluster in a container
+ * does not know.
+ */
 export interface Exposed extends Entry {
   readonly scheme: string
-  /** The number by which `--publish` names it. */
+  /** The port number that `--publish` takes for this entry. */
   readonly clusterPort: number
-  /** Where it listens on the cluster's own machine. */
+  /** The address on which the entry listens, on the machine or in the container that runs the cluster. */
   readonly listener?: { readonly address: string; readonly port: number } | undefined
   /** An Ingress's host and path. */
   readonly host?: string | undefined
@@ -57,7 +60,7 @@ const addressOf = ({ status }: Service | Ingress): string | undefined => {
 
 const excludedNote = 'loadBalancerSourceRanges excludes this machine, which is 127.0.0.1'
 
-/** Troupe's add-ons assign only loopback addresses. */
+/** Returns a warning for an address that is not on loopback. Troupe's add-ons assign only loopback addresses. */
 const noteOn = (address: string): string | undefined =>
   /^(127(\.\d+){3}|localhost)$/.test(address) ? undefined : 'another controller assigned the address, and this machine may not reach it'
 
@@ -135,7 +138,7 @@ export function urlOf({ scheme, clusterPort, listener, host, path = '', ...entry
   const { address, port } = published
     ? { address: published.address.replace(/^(0\.0\.0\.0|::)$/, '127.0.0.1'), port: published.hostPort }
     : listener
-  // Browsers and curl resolve such names to 127.0.0.1 by themselves.
+  // Browsers and curl resolve localhost and its subdomains to 127.0.0.1 by themselves, so such a host can go in the URL.
   const resolves = host !== undefined && /^([\w-]+\.)*localhost$/.test(host) && address === '127.0.0.1'
   const authority = resolves ? host : address.includes(':') ? `[${address}]` : address
   return { ...entry, url: `${scheme}://${authority}:${port}${path}`, ...(host && !resolves && { host }) }

@@ -1,6 +1,6 @@
 /**
- * Marks the clusters that the `kind` command has made, which are the only ones that it lists and deletes. The record is written before the
- * cluster starts, so that it also covers what a failed start leaves. It is therefore beside the data directory, with the start's log.
+ * Records which clusters the `kind` command has created, because it lists and deletes only those. A record is written before its cluster
+ * starts, so that the remains of a failed start can be deleted too. It is therefore kept beside the data directory, with the start's log.
  */
 import { createHash } from 'node:crypto'
 import { existsSync, readdirSync, rmSync, writeFileSync } from 'node:fs'
@@ -13,7 +13,7 @@ import { defaultDataDir, readRecord } from './registry.js'
 export interface KindRecord {
   /** The name for the `kind` command. */
   readonly kindName: string
-  /** The nodes that it was created with. */
+  /** The names of the nodes that the cluster was created with. */
   readonly nodes: readonly string[]
 }
 
@@ -25,7 +25,10 @@ export interface KindCluster extends KindRecord {
 
 const recordOf = (dataDir: string): string => join(`${dataDir}.log`, 'kind.json')
 
-/** kind also allows dots and longer names. These get a digest, so that "v1.35" and "v1-35" remain two clusters. */
+/**
+ * Converts a kind cluster's name to a valid Troupe name. kind also allows dots and longer names. Such a name gets a digest as a suffix, so
+ * that "v1.35" and "v1-35" remain two clusters.
+ */
 export function troupeNameOf(kindName: string): string {
   const { range } = clusterOptions.name
   if (range && matches(range, kindName)) return kindName
@@ -45,7 +48,7 @@ export function findKindCluster(kindName: string): KindCluster | undefined {
   return cluster?.kindName === kindName ? cluster : undefined
 }
 
-/** Running or not, sorted by their names. */
+/** Lists the clusters of the `kind` command, running or not, sorted by name. */
 export function kindClusters(): KindCluster[] {
   let entries: string[] = []
   try {

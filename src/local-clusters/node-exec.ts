@@ -9,18 +9,18 @@ import { send } from './socket/client.js'
 export interface NodeCommand {
   readonly node: string
   readonly command: readonly string[]
-  /** Default: the root. */
+  /** The working directory on the node. Default '/'. */
   readonly directory?: string | undefined
   readonly env?: Readonly<Record<string, string>>
-  /** Default true. */
+  /** Whether the command gets this process's standard input. Default true. */
   readonly readsInput?: boolean
-  /** Makes all files that the node shares with this machine read-only, and not only the system's. */
+  /** Makes all files that the node shares with this machine read-only. Otherwise only the system's files are read-only. */
   readonly protectsMachine?: boolean
   /** A file descriptor that the command gets as number 3. */
   readonly descriptor?: number
 }
 
-/** The words that may be absolute paths, also inside a script for `sh -c`. The command can create these on the node. */
+/** Finds what may be absolute paths in the arguments, including inside a script for `sh -c`. The command may create these on the node. */
 const pathsIn = (words: readonly string[]): string[] =>
   words.flatMap((word) => [...(word.startsWith('/') ? [word] : []), ...(word.match(/(?<![\w./])\/[^\s"'`;|&<>()$*?]+/g) ?? [])])
 
@@ -40,7 +40,7 @@ export async function execOnNode(cluster: Registration, options: NodeCommand): P
     HOSTNAME: node,
     ...(process.env['TERM'] && { TERM: process.env['TERM'] }),
   }
-  // The given variables must not affect the programs that enter the node.
+  // Pass the caller's variables through `env`, so that they affect only the command, and not the programs that enter the node.
   const given = Object.entries(options.env ?? {}).map((pair) => pair.join('='))
   const words = [...prefix, directory, ...(given.length > 0 ? ['env', '--', ...given] : []), ...command]
   const hasTerminal = readsInput && process.stdin.isTTY && process.stdout.isTTY
@@ -49,7 +49,7 @@ export async function execOnNode(cluster: Registration, options: NodeCommand): P
     env: container ? process.env : env,
     stdio: [readsInput ? 'inherit' : 'ignore', 'inherit', 'inherit', ...(descriptor === undefined ? [] : [descriptor])],
   })
-  // The terminal sends Ctrl-C to the command too, and an interactive shell goes on after it.
+  // Ignore Ctrl-C here. The terminal also sends it to the command, and an interactive shell keeps running after it.
   const ignore = (): void => {}
   if (hasTerminal) process.on('SIGINT', ignore)
   const [code, signal] = (await once(child, 'exit').finally(() => process.off('SIGINT', ignore))) as [number | null, NodeJS.Signals]

@@ -47,7 +47,9 @@ export interface RestoreOptions {
   readonly dataDir: string
   readonly replicas: number
   readonly revision?: number
-  /** A start follows. Until one succeeds, the same restore may be repeated, and does nothing. */
+  /**
+   * Set if the cluster is started right after the restore. Until a start succeeds, repeating the same restore is allowed and does nothing.
+   */
   readonly startsNext?: boolean
 }
 

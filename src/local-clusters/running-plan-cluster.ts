@@ -9,7 +9,7 @@ import { call, requireControlApi } from './socket/call.js'
 import type { ChaosLine } from './socket/chaos.js'
 import { send } from './socket/client.js'
 
-/** With `renewal`, its manifests are deleted and applied again before each run. */
+/** Connects to the running cluster `name`. If `renewal` has manifests, their objects are deleted and applied again before each run. */
 export async function runningCluster(name: string, interrupt: AbortSignal, renewal?: DeployOptions): Promise<PlanCluster> {
   const { socket } = await registrationOf(name, 'use --ephemeral to start a temporary cluster')
   const limits = { timeoutMs: 0, signal: interrupt }
@@ -37,7 +37,8 @@ export async function runningCluster(name: string, interrupt: AbortSignal, renew
       isUsed = true
       let run: string | undefined
       const disconnect = new AbortController()
-      // A cancelled run still sends its result. Until its id is known, only disconnecting can end it.
+      // Prefer to cancel the run by its id, because it then still sends its result. Before the id arrives, only disconnecting can end the
+      // run.
       const cancel = (): void => {
         if (run)
           send(socket, `POST /chaos/cancel/${run}`)

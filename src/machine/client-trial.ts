@@ -1,6 +1,7 @@
 /**
- * Finds out whether a kubectl or helm uses the kubeconfig that it is given. It may be a launcher, such as a mise shim or MicroK8s's, that
- * chooses a cluster itself. The only evidence is a request at a listener of our own.
+ * Tests whether a kubectl or helm program uses the kubeconfig that it is given. The program may be a launcher that chooses a cluster
+ * itself, such as a mise shim or MicroK8s's kubectl. A trial gives it a kubeconfig for a temporary listener on loopback, and passes only if
+ * the program's request arrives there.
  */
 import { randomUUID } from 'node:crypto'
 import { once } from 'node:events'
@@ -24,14 +25,19 @@ export interface Client {
 }
 
 export interface ClientTrial extends TrialResult {
+  /** Whether the program's request reached the listener. */
   readonly hasArrived: boolean
+  /** Whether the program's process could be started. */
   readonly hasStarted: boolean
 }
 
 /** A launcher may wait for a cluster that is out of reach. */
 const timeoutMs = 30_000
 
-/** Each read names `id`, and replaces the credentials, so that one that strays cannot log in to the user's cluster. */
+/**
+ * The arguments of the trial's read. The request contains `id`, so that the listener can recognize it. The read also overrides the
+ * credentials, so that a request that goes to the user's own cluster cannot log in there.
+ */
 const reads: Readonly<Record<ClientName, (id: string) => string[]>> = {
   kubectl: (id) => ['get', `--raw=/${id}`, `--user=${id}`, '--request-timeout=10s'],
   helm: (id) => ['history', id, `--kube-token=${id}`],
@@ -42,13 +48,13 @@ const versions: Readonly<Record<ClientName, readonly string[]>> = { kubectl: ['v
 export const clientNameOf = (program: string): ClientName | undefined =>
   /^(?:microk8s\.)?(kubectl|helm)\d?(?:\.(?:exe|cmd|bat))?$/.exec(basename(program))?.[1] as ClientName | undefined
 
-/** Runs a read with KUBECONFIG set. `flagsFor` names the kubeconfig by flags too. */
+/** Runs a trial with KUBECONFIG set. `flagsFor` can return flags that also select the trial's kubeconfig. */
 export async function tryClient(client: Client, flagsFor: (kubeconfig: string) => readonly string[] = () => []): Promise<ClientTrial> {
   const id = `troupe-${randomUUID()}`
   let hasArrived = false
   const server = createServer(({ url = '' }, response) => {
     hasArrived ||= url.includes(id)
-    // Helm goes on to its read only if /version answers.
+    // Helm sends its read only after a request for /version has succeeded.
     response.writeHead(url.includes(id) ? 403 : 200, { 'content-type': 'application/json' }).end('{}')
   })
   const directory = await mkdtemp(join(tmpdir(), 'troupe-trial-'))
@@ -65,7 +71,10 @@ export async function tryClient(client: Client, flagsFor: (kubeconfig: string) =
   }
 }
 
-/** Whether the client works, but its read does not arrive. One that cannot run at all, such as a shim without a version, does no harm. */
+/**
+ * Whether the client runs, but its read does not reach the listener. Returns false for a client that cannot run at all, such as a shim with
+ * no version selected, because that client cannot change any cluster.
+ */
 export async function strays(client: Client): Promise<boolean> {
   const { hasArrived, hasStarted, isTimeout } = await tryClient(client)
   if (hasArrived || !hasStarted) return false

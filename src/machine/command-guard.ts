@@ -1,17 +1,18 @@
 /**
- * Keeps a user's command that is meant for Troupe away from their own cluster. A command that is kubectl or helm runs only after a trial.
- * What any other command will do cannot be proved, so it gets a warning if the kubectl or helm that it would find fails that trial.
+ * Stops a user's command that is meant for Troupe from changing the user's own cluster. A kubectl or helm command runs only after a trial
+ * (client-trial.ts) has shown that the program uses the kubeconfig that it is given. Other commands cannot be tested, so they only get a
+ * warning if the kubectl or helm on their PATH fails that trial.
  */
 import { CodedError } from '../base/errors.js'
 import { type Client, type ClientName, clientNameOf, strays, tryClient } from './client-trial.js'
 
-/** The words to run for a given kubeconfig. */
+/** Returns the program and arguments to run for a given kubeconfig. */
 export type GuardedCommand = (kubeconfig: string) => readonly string[]
 
 export interface GuardOptions {
   /** The commands' environment. */
   readonly env: NodeJS.ProcessEnv
-  /** The code of a refusal. */
+  /** The error code with which a command is refused. */
   readonly code: string
   warn(message: string): void
 }
@@ -37,7 +38,7 @@ const writingCommands: Readonly<Record<ClientName, readonly string[]>> = {
 export const launcherAdvice = (name: string): string =>
   `It may be a launcher that chooses a cluster itself, such as a mise shim or MicroK8s's. Put the folder of the real ${name} first on the PATH`
 
-/** Without the variables that client libraries and Helm prefer to KUBECONFIG, and that so lead to the user's cluster or releases. */
+/** Removes the variables that client libraries and Helm prefer to KUBECONFIG, because they would lead to the user's cluster or releases. */
 export function withoutOtherClusters(env: NodeJS.ProcessEnv): NodeJS.ProcessEnv {
   const names = [
     ...['KUBERNETES_SERVICE_HOST', 'KUBERNETES_SERVICE_PORT', 'KUBERNETES_MASTER', 'HELM_KUBECONTEXT'],
@@ -49,13 +50,13 @@ export function withoutOtherClusters(env: NodeJS.ProcessEnv): NodeJS.ProcessEnv 
 
 const emitted = new Set<string>()
 
-/** A process warning, once for each message. It appears at once, while a result's warnings come after the command has run. */
+/** Emits a process warning, once per message. The user sees it before the command runs, unlike the warnings in a result. */
 export function warnOfOtherCluster(message: string): void {
   if (!emitted.has(message)) process.emitWarning(message, 'TroupeWarning', 'TROUPE_OTHER_CLUSTER')
   emitted.add(message)
 }
 
-/** Tries each program once. */
+/** Checks commands before they run. It caches the result of each program's trial. */
 export class CommandGuard {
   readonly #options: GuardOptions
   /** Whether each program needs all the flags that name a cluster. */
@@ -66,7 +67,7 @@ export class CommandGuard {
     this.#options = options
   }
 
-  /** Rejects if the command is a kubectl or helm that does not reach Troupe, even by flags. */
+  /** Returns the command with the flags that direct it to Troupe. Rejects if it is a kubectl or helm that no flags can direct there. */
   async check(command: readonly string[]): Promise<GuardedCommand> {
     const [program = ''] = command
     const name = clientNameOf(program)
@@ -81,6 +82,7 @@ export class CommandGuard {
     return (kubeconfig) => withFlags(command, isWrite ? [`--kubeconfig=${kubeconfig}`] : [])
   }
 
+  /** Returns false if KUBECONFIG is enough for the client, and true if the client needs all the flags. Throws if neither works. */
   async #prove(client: Client): Promise<boolean> {
     const plain = await tryClient(client)
     // The caller reports a program that cannot be started.
@@ -115,7 +117,10 @@ const allFlags = (name: ClientName, kubeconfig: string, except: readonly string[
 /** The words that may be the subcommand. If flags come first, it can be any word, because some of those flags take a value. */
 const subcommandsOf = ([, ...args]: readonly string[]): readonly string[] => (args[0]?.startsWith('-') ? args : args.slice(0, 1))
 
-/** The flags that have another meaning in this kubectl command. In `create rolebinding`, --user adds a subject. */
+/**
+ * The flags that must not be added, because this kubectl command gives them another meaning. In `create rolebinding`, --user adds a
+ * subject.
+ */
 function ownFlagsOf(command: readonly string[]): readonly string[] {
   if (subcommandsOf(command).includes('config')) return overrides.kubectl
   return command.some((word) => ['rolebinding', 'clusterrolebinding', 'subject'].includes(word)) ? ['--user'] : []

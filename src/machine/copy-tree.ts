@@ -12,7 +12,7 @@ async function succeeded(child: ChildProcess): Promise<void> {
   if (code !== 0) throw new Error(errors.split('\n')[0] || `cp ended with ${signal ?? code}`)
 }
 
-/** Both paths are absolute, and `target` must not exist. It appears only when the copy is complete. */
+/** Copies `source` to `target`, which appears only when the copy is complete. Both paths must be absolute, and `target` must not exist. */
 export async function copyTree(source: string, target: string): Promise<void> {
   const draft = `${target}.new`
   const args = ['-a', `${source}/.`, draft]

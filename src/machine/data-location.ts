@@ -10,7 +10,10 @@ export const locationFile = 'location.json'
 export interface DataLocation {
   /** The real path at the last start. */
   readonly directory: string
-  /** Every path under which the directory has run, also through symbolic links, and those of the directories that it was made from. */
+  /**
+   * Every path at which this data directory has been started, including symbolic links, and the paths of the directories that it was copied
+   * or moved from.
+   */
   readonly paths: readonly string[]
   /** The user's folder that holds new volumes, if a node mount names one. */
   readonly volumeFolder?: string | undefined
@@ -40,7 +43,7 @@ export const isDataDirectory = (path: string): boolean => ['version', 'state.jso
 
 export const isSameDirectory = (a: string, b: string): boolean => existsSync(a) && existsSync(b) && realpathSync(a) === realpathSync(b)
 
-/** Whether these are two data directories of which one is a copy of the other. No other clusters have the same service account key. */
+/** Whether one of two distinct data directories is a copy of the other. Only copies have the same service account key. */
 export function areCopies(a: string, b: string): boolean {
   const [ours, theirs] = [a, b].map((directory) => readText(join(directory, 'pki', 'sa.key')))
   return ours !== undefined && ours === theirs && !isSameDirectory(a, b)

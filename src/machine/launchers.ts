@@ -1,4 +1,4 @@
-/** Writes the folders of shell scripts through which Troupe stands in for other programs. */
+/** Writes folders of launchers, which are shell scripts that have the name of another program and run Troupe instead. */
 import { createHash } from 'node:crypto'
 import { existsSync, lstatSync } from 'node:fs'
 import { open } from 'node:fs/promises'
@@ -25,7 +25,9 @@ export class Launchers {
     return `${this.header}exec ${words.map(posixShell.quote).join(' ')} "$@"\n`
   }
 
-  /** Without `dir`, each content has its own directory in the cache, so runs with different options do not disturb each other. */
+  /**
+   * Returns `dir`, or else a cache directory that is named by a digest of `content`, so that runs with different options do not collide.
+   */
   directoryFor(content: unknown, dir?: string): string {
     const digest = createHash('sha256').update(JSON.stringify(content)).digest('hex').slice(0, 12)
     return resolve(dir ?? join(cacheDirectory(this.#command), digest))
@@ -38,7 +40,7 @@ export class Launchers {
         if (isBrokenLink(join(path, name)) || (await this.#isForeign(join(path, name))))
           throw new Error(`its "${name}" was not written by Troupe; ${remedy}`)
       makeDirectory(path, 0o700)
-      // Another run may be executing the file.
+      // Replace each file atomically, because another run may be executing it.
       for (const [name, text] of Object.entries(files)) await writeAtomically(join(path, name), text, { mode: 0o755 })
     } catch (cause) {
       const message = `Cannot write ${this.#command} launchers to "${path}": ${messageOf(cause)}`

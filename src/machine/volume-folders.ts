@@ -1,8 +1,10 @@
 /**
- * The folders of the built-in provisioner's volumes. A PersistentVolume keeps the path that it was created with, but its files are in the
- * folder of that name in the data directory, wherever that is now.
+ * Locates the folders of the built-in provisioner's volumes. A PersistentVolume keeps the path that it was created with, even if the data
+ * directory has moved since. Its files are in the folder with the same base name in the current data directory, which the functions here
+ * take as `directory`.
  *
- * A volume that a pod has mounted has an empty file in `used-volumes/`. That tells a volume whose files have gone from one that is new.
+ * Once a pod has mounted a volume, the volume has an empty marker file in `used-volumes/`. The marker distinguishes a volume that has lost
+ * its files from a new volume.
  */
 import { existsSync } from 'node:fs'
 import { chmod, mkdir, rm, writeFile } from 'node:fs/promises'
@@ -29,7 +31,7 @@ export function locateVolume(directory: string, stored: string): string {
   return found ?? (stored === inFolder && !existsSync(stored) ? stored : inside)
 }
 
-/** The parent keeps the machine's other users out, whatever `mode` is. */
+/** Creates a volume's folder with `mode`. New parent folders get mode 0750, which keeps other users out whatever `mode` is. */
 export async function createVolume(path: string, mode: number): Promise<void> {
   if ((await mkdir(path, { recursive: true, mode: 0o750 })) !== undefined) await chmod(path, mode)
 }
@@ -42,5 +44,5 @@ export async function markUsed(directory: string, name: string): Promise<void> {
   await writeFile(markOf(directory, name), '')
 }
 
-/** For a volume that has been deleted on purpose. If a reset brings it back, it starts empty. */
+/** Removes the marker of a volume that was deleted on purpose. If a reset brings the volume back, it starts empty. */
 export const markUnused = (directory: string, name: string): Promise<void> => rm(markOf(directory, name), { force: true })

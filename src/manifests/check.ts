@@ -1,6 +1,6 @@
 /**
  * Checks manifests. It runs the scenario once for each seed, merges the findings of these runs, and looks for the fewest steps that
- * reproduce each finding. README.md in this folder defines the terms.
+ * reproduce each finding. A rehearsal is one run of the scenario in the simulator. README.md in this folder defines the other terms.
  */
 
 import type { KubeObject } from '../api/meta/object.js'
@@ -30,7 +30,7 @@ export interface ManifestCheck extends ManifestCheckOptions, CheckInput {
   readonly accepted?: readonly AcceptedManifestFinding[] | undefined
   /** Lets an input pass although no pod ran, if it has no workload that should have pods. */
   readonly mayHaveNoPods?: boolean | undefined
-  /** A name in `steps` may select nothing, or a step that has nothing to act on. */
+  /** If true, it is not an error when a name in `steps` selects no step, or selects a step that has nothing to act on. */
   readonly skipsAbsentSteps?: boolean | undefined
   /** Calls rehearse() on some thread. A rejection ends the check. */
   readonly execute: (run: RehearsalRun) => Promise<RehearsalResult>
@@ -41,7 +41,10 @@ export interface ManifestCheck extends ManifestCheckOptions, CheckInput {
 
 /** Above this many pods a run is slow, so by default the check uses two seeds and does not shorten its findings. */
 const smallPodsMax = 100
-/** Up to this many pods, a new thread spends much of its run on compiling, which keeps a second core busy. */
+/**
+ * With this many pods or fewer, a new thread spends much of its run compiling code, which keeps a second core busy. Fewer runs are then
+ * started at once.
+ */
 const tinyPodsMax = 5
 const seedsMax = 1_000
 
@@ -140,7 +143,8 @@ function cachedAttempts({ execute, concurrency, seeds = 2 }: ManifestCheck, { sp
     running.catch(() => void (rejected = running))
     const { ok, message, rehearsal = emptyReport(seed) } = await running
     const doubts = ok ? rehearsal.doubts : [`seed ${seed} did not finish: ${message}`, ...rehearsal.doubts]
-    // The other runs report the installation.
+    // A separate run for later steps repeats the installation. Keep only the problems of those steps, because the main runs report the
+    // rest.
     const sightings = rehearsal.sightings.filter(({ step }) => later.length === 0 || later.includes(step))
     return { seed, steps, report: { ...rehearsal, sightings, doubts } }
   }

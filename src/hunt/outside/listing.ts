@@ -1,4 +1,7 @@
-/** Finds the resources in the output of the `check` command: the items of lists, the entries of maps, and lines. */
+/**
+ * Finds the resources in the output of the `check` command, which lists what the operator has created outside the cluster. A resource is an
+ * item of a list, an entry of a map, or a line of text.
+ */
 import { isRecord } from '../../base/records.js'
 import { containerOf } from '../check-output.js'
 import type { Scalar } from '../scalars.js'
@@ -6,15 +9,15 @@ import type { Scalar } from '../scalars.js'
 type Value = Scalar['value']
 
 export interface Resource {
-  /** The path of its list, such as 'buckets' or 'Vpcs.Subnets'. Empty at the top of the output. */
+  /** The path of the list that holds the resource, such as 'buckets' or 'Vpcs.Subnets'. Empty at the top of the output. */
   readonly list: string
   /** By dotted path. A list of scalars is one field. */
   readonly fields: Map<string, Value | Value[]>
   /** The resources that are listed within it. */
   readonly children: Resource[]
-  /** Set if it is plain text. Its fields are then its columns. */
+  /** Set if the resource is a line of plain text. `fields` then holds the line's columns. */
   readonly line?: string
-  /** Set if it is only the key of a list: the path of that list. */
+  /** Set if the resource is a key whose value is a list, as in `{ photos: [...] }`. This is the path of that list. */
   readonly heads?: string
 }
 
@@ -30,16 +33,16 @@ export const columnPath = (index: number): string => `column ${index + 1}`
 
 const joined = (path: string, key: string): string => (path ? `${path}.${key}` : key)
 const isScalar = (value: unknown): value is Value => value !== null && value !== undefined && typeof value !== 'object'
-/** A name such as 's3', 'ec2' or 'route53' is a word. */
+/** Whether a key looks like a fixed word rather than a generated id. Names such as 's3', 'ec2' and 'route53' count as words. */
 const isWord = (key: string): boolean => !/\d/.test(key) || /^(s3|[a-z_]{2,}\d{1,2}|[a-z]{2,}\d[a-z_]{3,})$/i.test(key)
 
-/** The paths of the keys that lead through maps only. */
+/** The dotted paths of all keys in nested maps. It does not look inside lists. */
 function keyPathsOf(value: unknown, path = ''): string[] {
   if (!isRecord(value)) return []
   return Object.entries(value).flatMap(([key, item]) => [joined(path, key), ...keyPathsOf(item, joined(path, key))])
 }
 
-/** Tags are often a list of pairs in any order. Undefined for any other list. */
+/** Converts a list of tags such as `[{ Key, Value }]`, whose order does not matter, to pairs. Returns undefined for any other list. */
 function pairsOf(items: readonly unknown[]): [string, unknown][] | undefined {
   const pairs = items.flatMap((item): [string, unknown][] => {
     const entries = isRecord(item) ? Object.entries(item) : []
@@ -50,7 +53,10 @@ function pairsOf(items: readonly unknown[]): [string, unknown][] | undefined {
 }
 
 export class ListingReader {
-  /** The keys that every output has, also the one from before the workload. They are its layout, and any other names a resource. */
+  /**
+   * The key paths that every output has, including the output from before the workload. They form the output's fixed layout. Any other key
+   * may name a resource.
+   */
   readonly #layout: ReadonlySet<string>
 
   /** `outputs` are those of all stages of the runs without faults. */
@@ -59,7 +65,10 @@ export class ListingReader {
     this.#layout = new Set([...first].filter((path) => others.every((paths) => paths.has(path))))
   }
 
-  /** `isCompared` says whether --ignore leaves a path such as 'output.buckets.0.name' in. */
+  /**
+   * Splits an output into resources and other values. `isCompared` is false for a path that --ignore excludes, such as
+   * 'output.buckets.0.name'.
+   */
   read(output: unknown, isCompared: (path: string) => boolean): Listing {
     const listing: Listing = { resources: [], rest: new Map() }
     const visit = (value: unknown, list: string, source: string): void => {
@@ -80,6 +89,7 @@ export class ListingReader {
     return listing
   }
 
+  /** Whether a key belongs to the structure of the output, as opposed to naming a resource. */
   #isLayout(key: string, path: string, value: unknown): boolean {
     if (!isWord(key)) return false
     if (!isRecord(value)) return this.#layout.has(path)
@@ -98,7 +108,7 @@ function itemsOf(items: readonly unknown[], list: string, source: string, isComp
     const item = (typeof given === 'string' && containerOf(given)) || given
     if (item === null || !isCompared(from)) return []
     if (isScalar(item)) return lineOf(String(item), list)
-    // A row of a table has its columns, and any other list within a list only groups its items.
+    // A list of scalars is a row of a table. Any other nested list only groups its items.
     if (Array.isArray(item)) return item.every(isScalar) ? lineOf(item.join(' '), list) : itemsOf(item, list, from, isCompared)
     const resource: Resource = { list, fields: new Map(), children: [] }
     addFields(resource, item, '', from, isCompared)

@@ -3,11 +3,11 @@ import { grouped } from '../../base/lists.js'
 import { orderKey } from '../fields.js'
 import type { Difference } from '../types.js'
 
-/** One list of one state. */
+/** The order of the items in one list of the output. */
 export interface Sequence {
   /** Such as 'firewalls.rules'. Empty at the top of the output. */
   readonly list: string
-  /** The slot of the resource that holds the list. Empty if there is none. */
+  /** The name of the slot (see resources.ts) of the resource that holds the list. Empty if no resource holds it. */
   readonly owner: string
   /** An item has the same `key` in every run. `label` is for the report. */
   readonly items: readonly { readonly key: string; readonly label: string }[]
@@ -21,7 +21,7 @@ export function isNamedAsOrdered(list: string): boolean {
 
 export const orderPathOf = (list: string): string => (list ? `${list}.${orderKey}` : orderKey)
 
-/** One field for each path, with the order of all lists at that path. */
+/** Encodes the orders as fields that can be compared. Each list path gets one field, which covers all lists at that path. */
 export function orderFields(sequences: readonly Sequence[]): [string, string][] {
   return [...grouped(sequences, ({ list }) => list)].map(([list, all]) => {
     const orders = all.map(({ owner, items }) => JSON.stringify([owner, ...items.map(({ key }) => key)]))
@@ -29,7 +29,7 @@ export function orderFields(sequences: readonly Sequence[]): [string, string][] 
   })
 }
 
-/** The labels of the items that `other` has too. An item that is missing or extra is reported by itself. */
+/** The keys and labels of the items that `other` has too, in order. Missing and extra items are reported separately. */
 function sharedLabels({ items }: Sequence, other: Sequence): { keys: string; labels: string[] } {
   const left = other.items.map(({ key }) => key)
   const shared = items.filter(({ key }) => left.includes(key) && left.splice(left.indexOf(key), 1))
@@ -38,7 +38,10 @@ function sharedLabels({ items }: Sequence, other: Sequence): { keys: string; lab
 
 const isSorted = (labels: readonly string[]): boolean => labels.every((label, i) => (labels[i - 1] ?? '') <= label)
 
-/** The first of `own` whose items have changed places, compared with `usual`. Both have the lists of one path. */
+/**
+ * Finds the first list in `own` whose items are ordered differently than in `usual`, which comes from a run without faults. Returns both
+ * orders as text. All the given lists must have the same path.
+ */
 export function reordering(usual: readonly Sequence[], own: readonly Sequence[]): Omit<Difference['fields'][number], 'path'> | undefined {
   for (const sequence of own) {
     const model = usual.find(({ owner }) => owner === sequence.owner)

@@ -5,6 +5,7 @@ import { grouped } from '../../base/lists.js'
 import { isRecord } from '../../base/records.js'
 import { isIdPath, mentions } from './identity.js'
 
+/** Maps the id of one resource to its placeholder. */
 export interface Alias {
   readonly id: string
   readonly list: string
@@ -18,12 +19,12 @@ export const anyId = '<id of a resource>'
 const placeholderStart = '<id of '
 export const placeholderOf = (name: string): string => `${placeholderStart}${name}>`
 
-/** Matches each placeholder. Its group is the name. */
+/** Matches each placeholder, and captures the name that was given to placeholderOf(). */
 export const placeholders = new RegExp(`${placeholderStart}([^>]*)>`, 'g')
 
 const isBase64 = (text: string): boolean => /^[A-Za-z\d+/]*={0,2}$/.test(text) && text.length % 4 === 0
 
-/** `text` is a name, a path or a value in JSON. The value of a Secret has its placeholders in base64. */
+/** Whether a name, a path or a JSON value contains a placeholder. It also looks inside base64, for the values of Secrets. */
 export function hasPlaceholder(text = ''): boolean {
   const inner = text.slice(1, -1)
   return [text, isBase64(inner) ? textOfBase64(inner) : ''].some((one) => one.includes(placeholderStart))
@@ -38,7 +39,7 @@ export class Renamer {
   readonly #lists: readonly string[]
   readonly #pattern: RegExp
 
-  /** Of several aliases for one id, the first has priority. */
+  /** If an id has several aliases, the first one takes priority. */
   constructor(aliases: readonly Alias[]) {
     this.#aliases = grouped(aliases, ({ id }) => id)
     this.#lists = [...new Set(aliases.map(({ list }) => list))]
@@ -46,7 +47,7 @@ export class Renamer {
     this.#pattern = new RegExp(ids.length > 0 ? `(?<![A-Za-z\\d])(?:${ids.map(escaped).join('|')})(?![A-Za-z\\d])` : '(?!)', 'g')
   }
 
-  /** Returns the same value if it has no id. */
+  /** Replaces the ids in a string or number that was found at `path`. Returns `value` itself if it contains no id. */
   scalar<T>(value: T, path: string): T | string {
     if (typeof value !== 'string' && typeof value !== 'number') return value
     const text = String(value)
@@ -62,7 +63,7 @@ export class Renamer {
     return renamed === text ? value : renamed
   }
 
-  /** Returns the same object if it has no id. */
+  /** Replaces the ids in an object's keys and values. Returns `object` itself if it contains no id. */
   object(object: KubeObject): KubeObject {
     if (this.#aliases.size === 0) return object
     const text = texts.get(object) ?? JSON.stringify(object)

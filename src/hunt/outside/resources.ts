@@ -1,6 +1,10 @@
 /**
- * Lets the oracle compare the resources in the output of the `check` command like objects. Each resource of the runs without faults has a
- * slot, such as 'buckets#1'. A state is aligned by putting its resources into the slots, and by replacing their ids with the slots' names.
+ * Prepares the resources in the output of the `check` command, so that the oracle (../oracle.ts) can compare them like Kubernetes objects.
+ * Their ids differ from run to run, so resources are matched by similarity.
+ *
+ * Each resource of the runs without faults defines a slot, which has a stable name such as 'buckets#1'. To align a state is to assign each
+ * of its resources to a slot, and to replace the resource's id everywhere with a placeholder that names the slot. A stage is the index of a
+ * state within its run.
  */
 import type { KubeObject } from '../../api/meta/object.js'
 import { grouped } from '../../base/lists.js'
@@ -22,12 +26,12 @@ interface Slot {
   readonly list: string
   readonly parent: Slot | undefined
   readonly features: Features
-  /** By the number of the run without faults. */
+  /** The resource that filled this slot in each run without faults, by the index of the run. */
   readonly versions: Map<number, Resource>
   identity?: Identity
 }
 
-/** Where the resources of one state went. */
+/** The assignment of one state's resources to slots. `extra` has the resources that fit no slot. */
 interface Placement {
   /** In the order of the output. */
   readonly filled: Map<Slot, Resource>
@@ -36,9 +40,12 @@ interface Placement {
 
 export interface Aligned {
   readonly state: State
-  /** The ids of its resources. */
+  /** The real ids of the state's resources. */
   readonly ids: readonly string[]
-  /** Turns the differences of `state` into those to report: it adds the extra resources, and puts real ids in the place of slots. */
+  /**
+   * Converts the oracle's differences for `state` into the differences to report. It adds the extra resources, and replaces placeholders
+   * with real ids.
+   */
   explain(differences: readonly Difference[]): Difference[]
 }
 
@@ -56,7 +63,7 @@ export class OutsideResources {
   /** By stage. */
   readonly #slots: Slot[][] = []
   readonly #ambiguousLists = new Set<string>()
-  /** By stage, those of the first run without faults. */
+  /** The placements of the first run without faults, by stage. */
   readonly #usualPlacements: readonly (Placement | undefined)[]
   #known: Known | undefined
 
@@ -105,7 +112,10 @@ export class OutsideResources {
     return this.#read(check)?.isIgnored?.(path) === false
   }
 
-  /** With `run`, the state is of a run without faults, and a resource without a slot gets a new one. Undefined if it has no output. */
+  /**
+   * Assigns a state's resources to slots. Returns undefined if the state has no output of the `check` command. `run` is given for a run
+   * without faults, in which case a resource that fits no slot gets a new slot.
+   */
   #place(stage: number, state: State, run?: number): Placement | undefined {
     const check = checkOf(state)
     if (!check) return undefined
@@ -143,6 +153,7 @@ export class OutsideResources {
     return placement
   }
 
+  /** Decides which fields hold each slot's id and name, and finds the lists whose ids are too short or too common to identify them. */
   #learnIdentities(written: readonly Written[]): void {
     const pathsIn = (values: readonly Written[]): ((text: string) => string[]) => {
       const byText = grouped(values, ({ text }) => text)
@@ -202,7 +213,7 @@ export class OutsideResources {
     return [...ofResources, ...ofValues].filter(({ items }) => items.length > 1)
   }
 
-  /** Shows a changed order by its items, and drops one that only follows from a missing or extra item. */
+  /** Rewrites each difference in order so that it lists the items. Drops it if a missing or extra item is its only cause. */
   #withOrdersShown(stage: number, placement: Placement, differences: readonly Difference[]): Difference[] {
     return differences.flatMap((difference) => {
       if (difference.object !== checkId || difference.type !== 'changed') return [difference]
@@ -217,6 +228,7 @@ export class OutsideResources {
     })
   }
 
+  /** Returns the state with its ids replaced, and with the check's output split into a summary and one object for each filled slot. */
   #aligned(state: State, placement: Placement | undefined, renamer: Renamer): State {
     const check = checkOf(state)
     if (!check || !placement) return state
@@ -240,7 +252,7 @@ export class OutsideResources {
   #explain(stage: number, state: State, placement: Placement, differences: readonly Difference[]): Difference[] {
     const exit = differences.find(({ object }) => object === checkId)?.fields.find(({ path }) => path === 'exit')
     if (exit) {
-      // What a failed command prints is a message, and no list of resources.
+      // A failed command prints an error message, not a list of resources.
       const output = { path: labelPaths.output, actual: JSON.stringify(checkOf(state)?.['output']) }
       return [...withoutOutside(differences), { object: checkId, type: 'changed', fields: [exit, output] }]
     }
@@ -268,7 +280,7 @@ export class OutsideResources {
         difference.type === 'missing' && (isOfEmptied || (slot.parent !== undefined && !placement.filled.has(slot.parent)))
       return isConsequence ? [] : differenceOfSlot(slot, placement.filled.get(slot), { ...difference, fields })
     })
-    // The items of a new list name what is wrong better than its key does.
+    // If a whole list is new, report its items instead of its key, because the items show better what is wrong.
     const hasItems = ({ heads }: Resource): boolean => placement.extra.some(({ resource }) => resource.list === heads)
     const extra = placement.extra.filter(({ resource }) => isSteady(resource.list) && !hasItems(resource))
     return [...extra.map(({ resource, parent }) => this.#extraDifference(resource, parent, placement)), ...reported]
@@ -289,7 +301,10 @@ export class OutsideResources {
   }
 }
 
-/** Without the output, as while a run still waits, neither the resources nor their ids in other objects can be compared. */
+/**
+ * Drops the differences that involve outside resources or their ids. They cannot be compared if the `check` command has failed or has not
+ * run yet.
+ */
 function withoutOutside(differences: readonly Difference[]): Difference[] {
   return differences.flatMap((difference) => {
     if (isOfCheck(difference) || hasPlaceholder(difference.object)) return []
@@ -307,12 +322,13 @@ function steadyFieldsOf({ versions, identity }: Slot): [string, string | undefin
     .map((path) => [path, textAt(first, path)])
 }
 
-/** A resource with another name is another resource. */
+/** Whether the resource may be assigned to the slot. It may not if its name differs from the name of the slot's resource. */
 function mayFill({ identity, versions }: Slot, resource: Resource): boolean {
   const name = textAt(resource, identity?.namePath)
   return name === undefined || name === textAt([...versions.values()][0], identity?.namePath)
 }
 
+/** Whether an extra resource looks like a second copy of the slot's resource. */
 function isDuplicate(slot: Slot, resource: Resource): boolean {
   const { identity } = slot
   const [usual] = slot.versions.values()
@@ -323,6 +339,7 @@ function isDuplicate(slot: Slot, resource: Resource): boolean {
   return shared.length > 0 && shared.every(([path, text]) => textAt(resource, path) === text)
 }
 
+/** Rewrites a difference of a slot so that it names the real resource. Returns an empty list if no real difference remains. */
 function differenceOfSlot(slot: Slot, resource: Resource | undefined, difference: Difference): Difference[] {
   const [usual] = slot.versions.values()
   if (!usual || !isOfResource(difference)) return [difference]
@@ -332,7 +349,7 @@ function differenceOfSlot(slot: Slot, resource: Resource | undefined, difference
     // Drop a field whose real value is unchanged, and that differs only because it was taken for an id.
     .filter(({ path, expected, actual }) => ![expected, actual].includes(`"${anyId}"`) || textAt(resource, path) !== textAt(usual, path))
   if (resource && fields.length === 0) return []
-  // The id that a missing resource had in another run would mislead.
+  // For a missing resource, prefer its name. The id that it had in another run would mislead the reader.
   const label = resource
     ? labelOf(resource, slot.identity)
     : (textAt(usual, usual.line ? undefined : slot.identity?.namePath) ?? labelOf(usual, slot.identity))

@@ -1,4 +1,16 @@
-/** The jobs of a hunt. The first few learn one baseline together, and more are opened while there are points for them. */
+/**
+ * Opens and closes the jobs of a hunt. A job is one cluster with its own operator, and tests one point (a fault at one position in the
+ * workload) at a time. The pool goes through these phases:
+ *
+ * 1. open() starts job 1, which stays open until the end.
+ * 2. learn() records the baseline, which is the set of runs without faults. It spreads those runs over several jobs, as a trial of whether
+ * the operator works that way. Alternatively, reuse() verifies a saved baseline on job 1. During either call, lend() and lendAll() can open
+ * more jobs, which start on points early.
+ * 3. each() gives work to all jobs, and opens more while enough points wait. It may be called several times.
+ * 4. close() stops all clusters.
+ *
+ * A job is isolated if its operator has a private loopback instead of the machine's network, so that the operators' ports cannot clash.
+ */
 
 import { assert } from '../../base/assert.js'
 import { sleep } from '../../base/clock.js'
@@ -22,7 +34,7 @@ export interface PoolOptions {
   createJob(testbed: Testbed, baseline: Baseline): Job
 }
 
-/** With fewer waiting points than this for each job, the open ones finish about as soon as another cluster has started. */
+/** Open another job only if this many points wait per open job. Fewer points would be done by the time that its cluster has started. */
 const pointsPerJobMin = 2
 const pollMs = 250
 
@@ -37,19 +49,24 @@ export async function closeTestbed({ cluster, operator, network, service }: Omit
 export class JobPool {
   readonly notes = new Set<string>()
   readonly #options: PoolOptions
+  /** Every testbed that is open or opening, including those that failed to open. Index 0 belongs to job 1. */
   readonly #opened: Promise<Testbed>[] = []
+  /** The jobs that each() gives work to, with job 1 first. Each has its testbed in `#opened`. */
   #jobs: Job[] = []
-  /** The jobs that were opened during the learning. Each joins the others when its work is done. */
+  /** The jobs that lend() and lendAll() opened. each() moves each of them to `#jobs` once its early work is done. */
   #lent: Promise<Job | undefined>[] = []
   /** Jobs beyond this number work only while cores are idle. */
   #jobsUsual = 1
+  /** No job is opened once `#opened` has this length. It drops to 1 if further jobs prove unusable, and to 0 on close(). */
   #jobsMax = 1
-  /** The jobs that wait for idle cores. */
+  /** The number of jobs that are waiting in untilRoom(). No new job is opened while any job waits. */
   #resting = 0
   #load: Load | undefined
+  /** Whether newly opened jobs are isolated. */
   #isIsolating = false
+  /** True while reuse() compares fresh runs with the saved runs. lendAll() opens jobs only during that time. */
   #isVerifying = false
-  /** What the learning has shown about several jobs. */
+  /** The result of the trial of several jobs, which is saved with the baseline. Undefined if there was no trial. */
   #together: Learning['jobs']
 
   constructor(options: PoolOptions) {
@@ -76,7 +93,10 @@ export class JobPool {
     this.#load = new Load(machine, testbed.clock)
   }
 
-  /** The runs are spread over the clusters, so what differs between clusters, such as certificates, is known to vary. */
+  /**
+   * Records the runs without faults. They are spread over several clusters if possible, so that values that differ between clusters, such
+   * as certificates, are recognized as varying.
+   */
   async learn(onRun: (done: number) => void): Promise<void> {
     const { testbed, baseline } = this.jobs[0].runner
     let begun = 0
@@ -94,15 +114,15 @@ export class JobPool {
     if (testbed.network?.isIsolated) this.notes.add("The operator's port was in use, so no job had the machine's network.")
   }
 
-  /** Call it when learn() has ended. */
+  /** Returns the baseline as plain data that can be saved. Call it after learn() has finished. */
   learning(): Learning {
     const { baseline, testbed } = this.jobs[0].runner
     return learningOf(baseline, testbed, this.#together)
   }
 
   /**
-   * Instead of learn(), takes over saved runs if fresh ones on job 1 agree with them. Meanwhile `onRoom` may lend the other jobs. After a
-   * mismatch those are closed, and learn() can begin.
+   * An alternative to learn(): adopts the saved runs if fresh runs on job 1 agree with them. `onRoom` is called when that comparison
+   * begins, and may call lendAll(). On a mismatch, it closes all jobs but job 1 and returns the reason. The caller can then call learn().
    */
   async reuse(saved: Learning, onRoom: () => void): Promise<Mismatch | undefined> {
     const mismatch = (await this.#arrangeJobs(saved)) ?? (await this.#verify(saved, onRoom))
@@ -114,7 +134,10 @@ export class JobPool {
     return mismatch
   }
 
-  /** Sets up the jobs as the saved runs had them, because this hunt skips the trial of several jobs. */
+  /**
+   * Configures the jobs (isolated, shared or only one) as they were for the saved runs, because reuse() skips the trial of several jobs.
+   * Returns a mismatch if that is not possible.
+   */
   async #arrangeJobs({ jobs }: Learning): Promise<Mismatch | undefined> {
     const { testbed } = this.jobs[0].runner
     const isChosen = this.#options.settings.jobs === undefined
@@ -156,8 +179,8 @@ export class JobPool {
   }
 
   /**
-   * Opens further jobs while `waiting()` counts enough work for them. Rejects at the first error, and the other jobs then go on until
-   * close().
+   * Runs `work` on every usable job, and opens further jobs while `waiting()` reports enough points for them. It rejects at the first
+   * error. The other jobs then keep working until close().
    */
   async each(work: (job: Job) => Promise<void>, waiting: () => number = () => 0): Promise<void> {
     const { clock, system } = this.jobs[0].runner.testbed
@@ -176,7 +199,7 @@ export class JobPool {
     ])
   }
 
-  /** Waits until one more point may run beside those that `running()` counts. */
+  /** Waits until the machine has capacity for one more point. `running()` returns the number of points that are being tested. */
   async untilRoom(running: () => number): Promise<void> {
     const { clock, system } = this.jobs[0].runner.testbed
     this.#resting++
@@ -188,15 +211,16 @@ export class JobPool {
     return busyJobs < this.#jobsUsual || this.#load?.takeRoom() === true
   }
 
-  /** During the learning, opens a job for `work` if cores are idle. Resolves when the work has begun, or will not. */
+  /** During learn(), opens one extra job for `work` if cores are idle. Resolves when the job has opened, or when none can be opened. */
   async lend(work: (job: Job) => Promise<void>): Promise<void> {
     if (this.#options.settings.jobs || !this.#isIsolating || this.#opened.length >= this.#jobsMax || !this.#load?.takeRoom()) return
     await this.#lend(work)
   }
 
   /**
-   * During reuse(), opens jobs for `work` while they are wanted. One starts at a time, so the first is ready soon. All results wait for
-   * job 1, so more jobs than learn() has are opened only while cores are idle.
+   * During reuse(), opens jobs for `work` while `isWanted()` is true. They start one at a time, so that the first is ready soon. No result
+   * counts until job 1 has verified the saved runs. To avoid slowing job 1, more jobs than learn() would use are opened only while cores
+   * are idle.
    */
   async lendAll(isWanted: () => boolean, work: (job: Job) => Promise<void>): Promise<void> {
     const { clock } = this.jobs[0].runner.testbed
@@ -210,7 +234,11 @@ export class JobPool {
     await opening
   }
 
-  /** False once its operator has missed the machine's loopback, which it may need only after a fault. Its last result is then void. */
+  /**
+   * Returns false for a job other than job 1 whose isolated operator had a connection to loopback refused. The operator then needs a port
+   * on the machine's loopback, which may show only after a fault. The caller must discard the job's last result, and no more jobs are
+   * opened.
+   */
   isUsable(job: Job): boolean {
     const { network } = job.runner.testbed
     const isRefused = network?.hasFailed('refused')
@@ -233,6 +261,7 @@ export class JobPool {
     await this.#closeFrom(0)
   }
 
+  /** Records runs without faults on several jobs at once. Returns the runs, or the reason why the hunt must use only one job. */
   async #learnTogether(onRun: () => void): Promise<Trial> {
     const { testbed } = this.jobs[0].runner
     const isChosen = this.#options.settings.jobs === undefined
@@ -247,7 +276,7 @@ export class JobPool {
     return trySharing(await this.#openLearners(), onRun)
   }
 
-  /** Resolves with the reason if the further jobs cannot have loopbacks of their own. */
+  /** Turns on isolation for the jobs that are opened from now on. If that is not possible, it returns the reason instead. */
   async #beginIsolating(): Promise<string | undefined> {
     const { testbed } = this.jobs[0].runner
     await testbed.observer.catchUp()
@@ -280,7 +309,7 @@ export class JobPool {
     return job
   }
 
-  /** A job that the user did not ask for must not end the hunt by failing to start. */
+  /** Opens a further job. If it fails to start, the hunt continues with the jobs that it has, unless the user set --jobs. */
   async #openJob(): Promise<Job | undefined> {
     const { settings, createJob } = this.#options
     try {
@@ -304,7 +333,10 @@ export class JobPool {
     return opening
   }
 
-  /** Returns to the machine's network, and forgets the checkpoints and watches of runs in which the operator may not have worked. */
+  /**
+   * Moves all jobs back to the machine's network. It also discards their checkpoints and the operator's recorded startup watches, because
+   * those come from runs in which the operator may not have worked.
+   */
   #startOver(): void {
     this.#isIsolating = false
     this.#jobs = this.#jobs.map(({ runner: { testbed, baseline } }) => {

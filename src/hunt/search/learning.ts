@@ -1,6 +1,6 @@
 /**
- * The runs without faults as plain data, for a later hunt to reuse. Digests cannot show every change to an operator, so that hunt first
- * compares them with fresh runs.
+ * Saves the runs without faults (the baseline) as plain data, for a later hunt to reuse. Digests of the inputs cannot detect every change
+ * to an operator, so the later hunt first compares the saved runs with fresh runs.
  */
 import { Hidden } from '../../checks/hidden.js'
 import { describeObject } from '../../checks/invariants/cluster-state.js'
@@ -16,9 +16,11 @@ export interface Learning {
   readonly runs: readonly Reference[]
   /** A report can quote the runs, so it must mask their Secrets too. */
   readonly secrets: readonly SecretEntry[]
+  /** Whether the operator tries to reach the machine's network from a job that lacks it, even without faults. */
   readonly missesNetwork: boolean
-  /** See Operator. */
+  /** The watches that the operator opens when it starts. */
   readonly startupWatches: readonly string[] | undefined
+  /** The labels of the writes that the operator makes without being the leader. */
   readonly standbyWrites: readonly string[]
   /** How the operator works in several jobs. Undefined if that was not tried. */
   readonly jobs: 'isolated' | 'shared' | { readonly reasonForOne: string } | undefined
@@ -29,11 +31,11 @@ export interface Learning {
 /** Why saved runs cannot be used. */
 export interface Mismatch {
   readonly reason: string
-  /** True if the objects differed. Unlike another order of requests, that cannot be due to timing. */
+  /** True if the objects differed. Timing can explain a different order of requests, but it cannot explain different objects. */
   readonly isOfState?: boolean
 }
 
-/** Only the fields of these types are saved, and not the live objects that a run has. */
+/** Extracts the data to save from a baseline. It leaves out the live objects that a run refers to, such as its testbed. */
 export function learningOf(baseline: Baseline, { operator, observer, settings }: Testbed, jobs: Learning['jobs']): Learning {
   const runs = baseline.references.map(
     (run): Reference => ({
@@ -64,7 +66,10 @@ export function teach({ operator }: Testbed, { startupWatches, standbyWrites }: 
   for (const label of standbyWrites) operator.standbyWrites.add(label)
 }
 
-/** `record` makes a fresh run without faults. A second one is needed only if the operator generates values. */
+/**
+ * Compares the saved runs with fresh ones, and returns the first mismatch. `record` makes a fresh run without faults. It is called a second
+ * time only if the operator generates values.
+ */
 export async function findMismatch({ runs }: Learning, read: FieldReader, record: () => Promise<Reference>): Promise<Mismatch | undefined> {
   const fresh = await record()
   const isOfOperator = belongsToOperator([...runs, fresh])
@@ -72,7 +77,7 @@ export async function findMismatch({ runs }: Learning, read: FieldReader, record
   if (state) return { reason: `a fresh run without faults differed from it (${state})`, isOfState: true }
   const problem = fresh.failures[0]?.check ?? fresh.checker.unfinished ?? requestMismatch(runs, fresh)
   if (problem) return { reason: `a fresh run without faults differed from it (${problem})` }
-  // A value that no longer varies would stay out of the comparison.
+  // The saved runs exclude varying values from all comparisons. If such a value has become constant, it would wrongly stay excluded.
   const varyingIn = (some: readonly Reference[]): Set<string> => oracleOf(some, read).varying
   const [first = [], ...others] = runs.flatMap((run, i) => runs.slice(0, i).map((other) => varyingIn([run, other])))
   const generated = [...first].filter((key) => isOfOperator(key) && !key.startsWith('Pod ') && others.every((keys) => keys.has(key)))
@@ -88,7 +93,10 @@ const oracleOf = (runs: readonly Reference[], read: FieldReader): Oracle =>
     read,
   )
 
-/** False for an object, or a field of one, that each cluster makes for itself, such as the ConfigMap with its certificate. */
+/**
+ * Returns a filter for keys that name an object or one of its fields. The filter rejects objects that each cluster creates for itself, such
+ * as the ConfigMap with its certificate.
+ */
 function belongsToOperator(runs: readonly Reference[]): (key: string) => boolean {
   const touched = new Set(runs.flatMap(({ events }) => events.map(({ object }) => describeObject(object))))
   const [first = [], ...others] = runs.map(({ states }) => (states[0]?.objects ?? []).filter((one) => one.metadata.uid).map(describeObject))
@@ -111,10 +119,13 @@ function stateMismatch(
   return symptomsOf(differences.filter(({ object }) => isOfOperator(object))).map(keyOf)[0]
 }
 
-/** A word with a digit may be a generated id. */
+/** A call's label, with `*` for each word that contains a digit, because such a word may be a generated id. */
 const shapeOf = ({ label }: Call): string => `service ${label.replace(/[\w-]*\d[\w-]*/g, '*')}`
 
-/** Points follow from requests. So wherever the saved runs agree on those, the fresh one must too. */
+/**
+ * Describes the first way in which the fresh run's requests differ, where all saved runs agree. Faults are placed at requests, so the saved
+ * runs would yield the wrong faults after such a change.
+ */
 function requestMismatch(runs: readonly Recording[], fresh: Recording): string | undefined {
   const differs = (measure: (run: Recording) => unknown): boolean => {
     const usual = new Set(runs.map(measure))

@@ -22,7 +22,7 @@ import { Findings, failsHunt, idOfSaved } from './findings.js'
 import type { AnyPlan } from './plans.js'
 import { isResult } from './resume.js'
 
-/** Of two results of one point, the earlier in this list counts. */
+/** If several shards have a result for the same point, the outcome that comes first in this list wins. */
 const outcomes: readonly PointResult['outcome'][] = ['failed', 'unconfirmed', 'passed', 'not-reached', 'skipped']
 
 export function isHuntResult(value: unknown): value is ReportedResult {
@@ -39,8 +39,9 @@ export function isHuntResult(value: unknown): value is ReportedResult {
 }
 
 /**
- * Merges the results of the shards of one hunt, as `troupe merge` does. A finding in any of them fails it. It passes only if each shard is
- * there once, has finished and has passed, and all tested the same. Throws 'InvalidOption' if the list is empty or holds anything else.
+ * Merges the results of the shards of one hunt, as `troupe merge` does. A finding in any shard fails the merged hunt. The hunt passes only
+ * if every shard is present exactly once, has finished and has passed, and all shards tested the same inputs. Throws 'InvalidOption' if the
+ * list is empty or contains something that is not the result of a hunt.
  */
 export function mergeHunts(shards: readonly ReportedResult[]): HuntResult {
   const [first, ...others] = Array.isArray(shards) && shards.every(isHuntResult) ? shards.toSorted(byShard) : []
@@ -84,7 +85,7 @@ export function mergeHunts(shards: readonly ReportedResult[]): HuntResult {
   }
 }
 
-/** A shard that ended before it had points may not have chosen the changes to its sample. */
+/** The inputs that must be equal in all shards. `sampleChanges` may be absent if a shard ended before it had derived its points. */
 const digestsOf = ({ digests, shard, sampleChanges }: ReportedResult): object => ({
   ...digests,
   'the changes to the sample': JSON.stringify(sampleChanges),
@@ -114,7 +115,10 @@ const byWeight = (a: Finding, b: Finding): number =>
   Number(failsHunt(b)) - Number(failsHunt(a)) || byHarm(a, b) || Number(b.isShrunk ?? false) - Number(a.isShrunk ?? false)
 const byHarm = (a: Finding, b: Finding): number => harms.indexOf(a.harm ?? harms[0]) - harms.indexOf(b.harm ?? harms[0])
 
-/** `numberOf` takes a shard's finding, and returns the number of the merged finding that covers it. */
+/**
+ * Merges equal findings, and drops each finding that is a part of a larger one. `numberOf` takes a shard's finding, and returns the number,
+ * from 1, of the merged finding that covers it.
+ */
 function mergeFindings(results: readonly ReportedResult[]): { findings: Finding[]; numberOf(finding: Finding): number } {
   const regrouped = groupedAsInOneHunt(results)
   const distinct = [
@@ -128,7 +132,8 @@ function mergeFindings(results: readonly ReportedResult[]): { findings: Finding[
     return { ...best, id, ...(aliases.length > 0 && { aliases }), ...(partIds.length > 0 && { partIds }) }
   })
   const findings: (Finding & { readonly id: string })[] = []
-  // An accepted part stays a finding of its own, as in one hunt. A part that fails the hunt joins only a finding that does too.
+  // As in an unsharded hunt, an accepted part stays a separate finding. A part that fails the hunt is absorbed only by a finding that also
+  // fails the hunt.
   const covers = (whole: Finding, part: Finding): boolean =>
     whole.partIds?.includes(idOfSaved(part)) === true &&
     !part.accepted &&
@@ -168,14 +173,17 @@ function mergePoints(results: readonly ReportedResult[], numberOf: (finding: Fin
   )
 }
 
-/** The points that a shard left to another, which does not list them. */
+/** The points that one shard derived and left to another shard, but that no shard has a result for. They are marked as skipped. */
 function missingPoints(results: readonly ReportedResult[], points: readonly PointResult[]): PointResult[] {
   const known = new Set([...points, ...results.flatMap(({ shard }) => shard?.idlePoints ?? [])].map(({ id }) => id))
   const left = results.flatMap(({ shard }) => shard?.otherPoints ?? []).filter(({ id }) => !known.has(id))
   return [...new Map(left.map((point): [string, PointResult] => [point.id, { ...point, outcome: 'skipped' }])).values()]
 }
 
-/** An entry is stale only if it is so in each shard, and no shard and no point that could show it is missing. */
+/**
+ * Merges the statuses of the --accepted entries. An entry is stale only if it is stale in every shard, no shard is missing, and no untested
+ * point could have produced its finding.
+ */
 function mergeAccepted(results: readonly ReportedResult[], isWhole: boolean, missing: readonly PointResult[]): AcceptedResult[] {
   const entries = results.flatMap(({ shard, accepted = [] }) => (shard?.accepted.length ? shard.accepted : accepted))
   return [...grouped(entries, ({ id }) => id).values()].flatMap((same): AcceptedResult[] => {

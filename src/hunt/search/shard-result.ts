@@ -18,7 +18,7 @@ interface Progress extends Pick<HuntShard, 'otherPoints' | 'failures'> {
   readonly facts: HuntFacts
 }
 
-/** Without `progress`, the points are not known yet. */
+/** Builds the `shard` field of a hunt's result. `progress` is absent if the shard has not derived its points yet. */
 export function shardResultOf(id: string, { settings, accepted, wholeFingerprint }: Hunt, progress?: Progress): HuntShard {
   const { failOn, allowPartial = false, random, explore } = settings
   const kinds = [...(random ? [] : namedFaults(settings)), ...(explore ? (['explore'] as const) : [])]

@@ -1,4 +1,4 @@
-/** Gives the service's address to the user's commands and manifests, and takes it out of what is compared. */
+/** Inserts the outside service's address into the user's commands and manifests, and removes it from the data that runs compare. */
 import type { KubeObject } from '../../api/meta/object.js'
 import { textOfBase64, toBase64 } from '../../base/bytes.js'
 import { isRecord } from '../../base/records.js'
@@ -6,11 +6,17 @@ import type { OutsideService } from './http.js'
 
 export const serviceVariable = 'SERVICE_URL'
 
-/** Replaces `{service}` in every string of plain data. After a dollar sign, it is a shell's variable. Without a service, it is text. */
+/**
+ * Replaces `{service}` with `url` in every string of plain data. It leaves `${service}` alone, because that is a shell variable. Without a
+ * `url`, the data is returned unchanged.
+ */
 export const withAddress = <T>(data: T, url: string | undefined): T =>
   data && url ? JSON.parse(JSON.stringify(data).replace(/(?<!\$)\{service\}/g, url)) : data
 
-/** Each job has another address, which the service may repeat in its responses, and the operator in a status. */
+/**
+ * Replaces the service's addresses with `<service>`. They differ between parallel jobs, and can appear in the service's responses and in a
+ * status that the operator writes.
+ */
 export function withoutAddress(text: string, { url, directUrl }: OutsideService): string {
   const hosts = [url, directUrl].map((one) => new URL(one).host)
   return text.replace(/\d+(\.\d+){3}:\d+/g, (host) => (hosts.includes(host) ? '<service>' : host))

@@ -3,7 +3,7 @@ import { withoutEntities } from '../../checks/masking/decodings.js'
 
 type Field = readonly [name: string, value: string]
 
-/** The JSON fields with a string, and the XML elements with text, at any depth. */
+/** Returns the JSON fields that have a string value, and the XML elements that contain text, at any depth. */
 export function fieldsIn(text: string): Field[] {
   const inJson = [...text.matchAll(/"([\w.-]{1,100})"\s*:\s*"((?:[^"\\]|\\.){1,8192})"/g)]
   const inXml = [...text.matchAll(/<(\w{1,100})>([^<]{1,8192})</g)]
@@ -25,8 +25,8 @@ function unescaped(json: string): string {
 export const idsIn = (text: string): string[] => text.match(/[\w-]{6,}/g)?.filter((word) => /\d|^[A-Z]{16}/.test(word)) ?? []
 
 /**
- * The ids that a write's response gives to the resource itself, and not to its owner or network. They are in the Location header, in the
- * first field named `id`, or in the first field that is named after the call, as `VpcId` is after `CreateVpc`.
+ * Returns the ids in a write's response that belong to the written resource itself, as opposed to its owner or network. They come from the
+ * Location header, the first field named `id`, and the first field that is named after the call, such as `VpcId` for `CreateVpc`.
  */
 export function ownIdsOf(label: string, location: string, body: string): string[] {
   const isOwn = ([name]: Field): boolean => {

@@ -16,7 +16,7 @@ export interface OpenCall {
   readonly key: string
   /** Aborts if the operator closes the connection. */
   readonly closed: AbortSignal
-  /** For a read: the id in it of the resource that the last write created. */
+  /** For a read: the id of the resource that the last write created, if the request mentions that id. */
   readonly newId: string | undefined
 }
 
@@ -33,23 +33,28 @@ export interface CallRun extends Pick<Recording, 'changes' | 'writes'> {
   record(kind: 'request', message: string, request: { readonly subject: string; readonly status: number }): void
 }
 
-/** Once a run has this many calls, it records no more repeated ones. Those get no points in any case. */
+/** Once a run has recorded this many calls, it stops recording repeated calls. No fault is injected at a repeated call anyway. */
 export const repeatsMax = 5_000
 
 export class CallLog {
-  /** Rises with each write whose label is new in the current change. Repeats do not count, because they can be heartbeats. */
+  /**
+   * Counts the writes whose label is new in the workload's current change. Repeated writes do not count, because they can be heartbeats.
+   */
   progress = 0
   readonly #run: CallRun
   readonly #service: OutsideService
   readonly #secrets: SecretValues
-  /** For each write of the current change, by its key: the number of reads and API writes before it. */
+  /** For each write of the current change, by its key: how many service reads and Kubernetes API writes the run had made before it. */
   readonly #written = new Map<string, number>()
   /** The labels of the reads since the last new write of the current change. */
   readonly #readLabels = new Set<string>()
   /** By key, a digest of the last response to each read. */
   readonly #responses = new Map<string, string>()
+  /** Every possible id that has appeared in a request or response of this run. */
   readonly #knownIds = new Set<string>()
+  /** The labels of the writes in the current change. */
   readonly #workLabels = new Set<string>()
+  /** The last successful write of the current change, with the ids that first appeared in its response. */
   #lastWrite: { readonly call: Call; readonly newIds: readonly string[] } | undefined
   #change = 0
   #reads = 0
@@ -76,7 +81,7 @@ export class CallLog {
     try {
       if (call.isWrite) await hooks.afterCall?.(open)
     } catch (error) {
-      // The check command can print a credential that only the dropped response had.
+      // Read the dropped response anyway, to learn its credentials. The check command may print them, and they must be masked.
       whole({ ...response, body }).catch(() => {})
       throw error
     }
@@ -104,7 +109,12 @@ export class CallLog {
     for (const collection of [this.#written, this.#readLabels, this.#workLabels]) collection.clear()
   }
 
-  /** A write is a repeat only if a read or an API write came after the equal one. Two equal writes in a row may create two resources. */
+  /**
+   * Whether a call repeats an earlier call of the current change.
+   * - A read is a repeat if a read with the same label was made since the last new write.
+   * - A write is a repeat if an equal write was made, and a service read or Kubernetes API write has happened since. Two equal writes in a
+   *   row are not repeats, because they may create two resources.
+   */
   #isRepeat(label: string, isWrite: boolean, key: string): boolean {
     if (!isWrite) {
       this.#reads++
@@ -143,7 +153,7 @@ export class CallLog {
   }
 }
 
-/** Streams a response's body, and calls `onEnd` with its beginning. */
+/** Passes a response's body through. When the body ends, it calls `onEnd` with the text of the first `searchedBytesMax` bytes. */
 async function* observed({ body }: HttpResponse, onEnd: (text: string) => void): AsyncGenerator<Uint8Array> {
   const kept: Uint8Array[] = []
   let size = 0

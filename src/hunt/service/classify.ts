@@ -16,7 +16,7 @@ const readVerbs = [
   ...['get', 'list', 'describe', 'head', 'read', 'lookup', 'search', 'find', 'filter', 'query', 'scan', 'select', 'count', 'exists'],
   ...['show', 'fetch', 'retrieve', 'check', 'test', 'validate', 'simulate', 'estimate', 'preview', 'watch'],
 ]
-/** AWS's names for reading several items, or as an administrator, begin with one of these words. */
+/** Words that can precede the verb in the name of an AWS operation, as in BatchGetItem and AdminGetUser. */
 const qualifiers = ['batch', 'transact', 'admin']
 /** Writes whose names begin with a read verb, such as GetOrCreate and Checkout. */
 const hiddenWrites = /(Or|And)(Create|Set|Update|Delete|Put)|^check(in|out)/i
@@ -70,9 +70,9 @@ export function classifyCall(request: HttpRequest): CallKind {
   const parameters = parametersOf(request)
   const operation = operationOf(request, path, parameters)
   if (operation) return { label: operation, isWrite: !isReadOperation(operation), object: objectOf(parameters) }
-  // A key without a value selects a part of the resource, as in S3.
+  // A query key without a value selects a subresource, as `?tagging` does in S3.
   const parts = query.split('&').flatMap((pair) => /^([A-Za-z-]{1,40})=?$/.exec(pair)?.[1] ?? [])
-  // Google's APIs put an action after a colon. Others end the path with it.
+  // Google's APIs put an action after a colon, as in `/logs:list`. Other APIs make it the last path segment, as in `/logs/_search`.
   const action = /(?::(\w+)|\/_?(search|query|lookup|list[A-Z]\w*|[gG]et[A-Z]\w*|[dD]escribe\w*))$/.exec(path)
   const isRead =
     readMethods.includes(String(headers['x-http-method-override'] ?? method)) ||

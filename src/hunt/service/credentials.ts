@@ -3,10 +3,13 @@ import { fieldsIn } from './body.js'
 import { parametersOf } from './classify.js'
 import type { HttpHeaders, HttpRequest } from './http.js'
 
-/** Narrower than the rule for Secrets, because a cloud's tags have a `Key`, and its resources' ids must stay readable. */
+/**
+ * The names of fields that hold credentials. A plain `Key` does not match, unlike in the masking of Secrets, because cloud tags have a
+ * `Key` and resource ids must stay readable.
+ */
 const credentialKey =
   /(pass(word|wd|phrase)|secret(string|binary)?|token|authorization|cookie|(secret.?access|secret|private|api).?key|key.?material)$/i
-/** These mark a page of a list, or make a call idempotent. */
+/** Tokens that are not credentials: pagination tokens and idempotency tokens. */
 const otherToken = /(client|request|idempotency|next|page|continuation|pagination)[-_]?token$/i
 /** Shorter values, such as the password "test", would mask ordinary words. */
 const lengthMin = 6

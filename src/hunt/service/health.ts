@@ -3,7 +3,7 @@ import { CodedError } from '../../base/errors.js'
 import type { Recording } from '../recording.js'
 import type { Testbed } from '../testbed.js'
 
-/** Throws 'CheckFailed' if the service has ended, because the run then says nothing about the operator. */
+/** Adds the service's problems to the notes. Throws 'CheckFailed' if its process has exited, because the run then proves nothing. */
 export function checkService({ service, notes, observer }: Testbed): void {
   for (const problem of service?.problems ?? []) notes.add(problem)
   const failure = service?.failure()
@@ -13,6 +13,6 @@ export function checkService({ service, notes, observer }: Testbed): void {
 const unused =
   'The operator made no call to the service. It must read $SERVICE_URL, or be given {service}, as in "-- env AWS_ENDPOINT_URL={service} ./operator". If it called another address, check what it did there.'
 
-/** What may explain a failed run without faults. */
+/** Returns hints about the service that may explain why a run without faults failed. */
 export const adviceOnService = ({ service }: Testbed, { calls }: Recording): string[] =>
   service ? [...(calls.length === 0 ? [unused] : []), ...service.problems] : []

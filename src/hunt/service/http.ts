@@ -26,9 +26,9 @@ export type CallHandler = (request: HttpRequest, closed: AbortSignal) => Promise
 export interface OutsideService {
   /** The service's own address. The check and reset commands use it, so that their calls get no faults. */
   readonly directUrl: string
-  /** The address in front of it, which the operator gets. */
+  /** The address of hunt's proxy in front of the service. The operator gets this address. */
   readonly url: string
-  /** What the address in front of it could not handle, as sentences for the report. */
+  /** The traffic that the proxy could not handle, as sentences for the report. */
   readonly problems: ReadonlySet<string>
   /**
    * Passes the calls to a run's handler until `ended` aborts. Calls between two runs wait for the next, because an operator in a pod
@@ -36,11 +36,11 @@ export interface OutsideService {
    */
   handle(handler: CallHandler, ended: AbortSignal): void
   forward(request: HttpRequest, signal: AbortSignal): Promise<HttpResponse>
-  /** Replaces it with a new one, unless nothing has used it yet. */
+  /** Replaces the service with a fresh instance, unless the current instance is still unused. */
   restart(signal: AbortSignal): Promise<void>
   /** Whether the operator is waiting for a response. A long poll does not count. */
   isAwaited(): boolean
-  /** Says how the service's process ended, if it did so by itself. */
+  /** Describes how the service's process ended, if it exited by itself. */
   failure(): string | undefined
   close(): Promise<void>
 }
@@ -49,6 +49,7 @@ export interface OutsideService {
 export const searchedBytesMax = 256 * 1024
 export const textOf = (body: Uint8Array): string => new TextDecoder().decode(body.subarray(0, searchedBytesMax))
 
+/** Reads a response's body to its end, and returns the response with the body in one chunk. */
 export async function whole({ body, ...head }: HttpResponse): Promise<WholeResponse> {
   const chunks: Uint8Array[] = []
   for await (const chunk of body) chunks.push(chunk)

@@ -1,4 +1,4 @@
-/** The servers to try for a registry: containerd's host entries, the mirrors of the settings, and the registry itself. */
+/** Lists the servers to try for a registry: containerd's host entries, the mirrors in Troupe's settings, and the registry itself. */
 import { CodedError } from '../../base/errors.js'
 import { type Address, allCapabilities, apiHostOf, type HostEntry, type RegistryHosts } from '../hosts.js'
 import { isLocalName } from '../local-names.js'
@@ -7,11 +7,14 @@ import type { Settings } from './settings.js'
 export interface Endpoint {
   /** The root of the API. */
   readonly url: URL
-  /** As written, which keeps a default port. */
+  /** The host as it was written. Unlike `url.host`, it keeps a default port. */
   readonly host: string
-  /** It does not stand for the registry, and so does not get a pod's credentials for the registry. */
+  /** True for a server other than the registry or its configured `server`. A mirror does not get a pod's credentials for the registry. */
   readonly isMirror: boolean
-  /** It has the registry's own address. No other gets this machine's login for the registry, because a node's files can name any server. */
+  /**
+   * True if this is the registry's own address. Only that address gets this machine's login for the registry, because a node's files can
+   * name any server.
+   */
   readonly isRegistry: boolean
   /** Absent for the mirrors of the settings, and for a registry that containerd's files do not mention. */
   readonly entry?: HostEntry | undefined
@@ -24,8 +27,9 @@ const isSameServer = ({ scheme, host }: Address, other: string): boolean =>
 const namesContainer = ({ address }: HostEntry): boolean => /^(?!localhost\b)[\w-]+:\d+$/.test(address?.host ?? '')
 
 /**
- * In order: the host entries, the registry's mirrors, the wildcard mirrors, then the registry itself unless a wildcard or `off` applies.
- * The settings' `*` leaves out local registries. Throws 'InvalidImageName' or 'InvalidOption'.
+ * Returns the endpoints in this order: the host entries, the registry's mirrors, the wildcard mirrors, and the registry itself. The
+ * registry is left out if a wildcard mirror or `off` applies. Wildcard mirrors (`*` in the settings) do not apply to local registries.
+ * Throws 'InvalidImageName' or 'InvalidOption'.
  */
 export function endpointsFor(registry: string, { mirrors, clusterNetwork, hostsOf }: Settings): Endpoint[] {
   const own: Address = { scheme: 'https', host: apiHostOf(registry), path: '/v2' }

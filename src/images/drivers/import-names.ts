@@ -8,7 +8,7 @@ import type { ArchivedImage } from './archive.js'
 
 export type Naming = Pick<ImportOptions, 'tag' | 'trustDigest'>
 
-/** Throws 'InvalidImageName' or 'InvalidOption'. It needs no archive, so a mistake is reported before one is read. */
+/** Checks the naming options, so that a mistake is reported before the archive is read. Throws 'InvalidImageName' or 'InvalidOption'. */
 export function checkNaming({ tag, trustDigest }: Naming): void {
   const digest = tag === undefined ? undefined : parseReference(tag).digest
   if (trustDigest && !digest) throw new CodedError('InvalidOption', '--trust-digest needs a --tag with a digest, such as app@sha256:...')
@@ -25,13 +25,16 @@ export function importedNames(image: ArchivedImage, all: readonly ArchivedImage[
       count > 1 ? `one of the archive's ${count} images has no name; save it alone, and` : 'the archive does not name its image;'
     throw new CodedError('InvalidOption', `${problem} give it a name with "troupe image import FILE --tag NAME"`)
   }
-  // An archive cannot claim a digest that its content does not have.
+  // Ignore the digests in the archive's own names, and use the digest of the content, so that an archive cannot claim a false digest.
   const tags = references.filter(({ digest }) => digest === undefined)
   const withDigests = references.map((reference) => ({ ...reference, digest: image.digests[0] }))
   return [...tags, ...withDigests].map((reference) => ({ name: formatReference(reference), imported: true }))
 }
 
-/** As in a pull, a tag beside the digest is not stored. */
+/**
+ * Returns the name for a --tag with a digest, which must match the archive unless `isTrusted`. As in a pull, only the digest of
+ * NAME:TAG@DIGEST is stored.
+ */
 function pinnedName(text: string, entries: readonly ArchivedImage[], isTrusted: boolean): ImageName {
   const reference = parseReference(text)
   const name = { name: formatReference(reference), imported: true }

@@ -23,7 +23,7 @@ const fileBytesMax = 1 << 20
 export const configPathOf = ({ configPath }: ContainerdRegistry): readonly string[] =>
   configPath ?? ['/etc/containerd/certs.d', '/etc/docker/certs.d']
 
-/** The library's message goes on to quote the text, which can have passwords. */
+/** Parses TOML. An error keeps only the first line of the parser's message, because the rest quotes the file, which can hold passwords. */
 export function readToml(text: string): unknown {
   try {
     return parseToml(text)
@@ -48,7 +48,10 @@ export function nodeHosts(config: ContainerdRegistry | undefined = {}, files: No
 export const hostFolders = (config: ContainerdRegistry, files: NodeFiles): string[] =>
   configPathOf(config).flatMap((directory) => namesIn(directory, files).map((name) => posix.join(directory, name)))
 
-/** Every registry and server that has an entry, for a cluster in a container, which must reach those on loopback. Throws 'InvalidOption'. */
+/**
+ * Lists every registry and server that has an entry. A cluster that runs in a container needs this list to reach the servers on the
+ * machine's loopback. Throws 'InvalidOption'.
+ */
 export function configuredAddresses(config: ContainerdRegistry | undefined = {}, files: NodeFiles): string[] {
   const folders = hostFolders(config, files)
   const entries = folders.map((folder) => readFolder(folder, files)).flatMap(({ hosts, server }) => [...hosts, server])
@@ -63,9 +66,9 @@ export function configuredAddresses(config: ContainerdRegistry | undefined = {},
   ]
 }
 
-/** containerd prefers HOST_PORT_ to HOST:PORT, because Windows allows no colon in a name. */
+/** Finds a registry's folder on the nodes. Like containerd, it prefers HOST_PORT_ to HOST:PORT, which is not a valid name on Windows. */
 function folderOf(registry: string, config: ContainerdRegistry, files: NodeFiles): string | undefined {
-  // An image's name has lost Docker Hub's other names by now.
+  // Image names are normalized to docker.io before they get here, but the folder may have one of Docker Hub's other names.
   const aliases = registry === 'docker.io' ? ['registry-1.docker.io', 'index.docker.io'] : []
   const names = [registry.replace(/:(\d+)$/, '_$1_'), registry, ...aliases, '_default']
   const folders = hostFolders(config, files)
@@ -74,7 +77,7 @@ function folderOf(registry: string, config: ContainerdRegistry, files: NodeFiles
     .find((folder) => folders.includes(folder))
 }
 
-/** `folder` is a path on a node. Throws 'InvalidOption'. */
+/** Reads the host entries in a registry's folder, which is given as a path on a node. Throws 'InvalidOption'. */
 export function readFolder(folder: string, files: NodeFiles): RegistryHosts {
   const path = posix.join(folder, 'hosts.toml')
   const [location] = locationsOf(path, files)
@@ -87,7 +90,7 @@ export function readFolder(folder: string, files: NodeFiles): RegistryHosts {
   }
 }
 
-/** Without hosts.toml, NAME.crt is a CA, and NAME.cert is a client certificate with its key in NAME.key or in itself. */
+/** Reads a folder without hosts.toml. NAME.crt is a CA. NAME.cert is a client certificate, whose key is in NAME.key or in the same file. */
 function dockerLayout(names: readonly string[]): HostEntry {
   const [cert, other] = names.filter((name) => name.endsWith('.cert'))
   if (other) throw new Error('only one client certificate is supported')
@@ -95,6 +98,7 @@ function dockerLayout(names: readonly string[]): HostEntry {
   return { ...allCapabilities, ca: names.filter((name) => name.endsWith('.crt')), client: cert ? { cert, key: key ?? cert } : undefined }
 }
 
+/** Replaces the node paths of CAs, certificates and keys with paths on this machine, and checks that each file holds PEM. */
 function withLocatedFiles({ hosts, server, isDefault }: RegistryHosts, folder: string, files: NodeFiles): RegistryHosts {
   const locate = (name: string, kind: string): string => {
     const path = posix.resolve(folder, name)
@@ -120,7 +124,7 @@ function readSmallFile(location: string): string {
   return readFileSync(location, 'utf8')
 }
 
-/** Where this machine has a node's path: in the mounts, the deepest first, and in the nodes' own files. */
+/** Returns the existing paths on this machine for a path on a node: first in the mounts, deepest first, then in the nodes' own files. */
 export function locationsOf(path: string, { mounts = [], roots }: NodeFiles): string[] {
   const holding = mounts.filter(({ nodePath }) => isAtOrBelow(path, nodePath)).sort((a, b) => b.nodePath.length - a.nodePath.length)
   const mounted = holding.map(({ hostPath, nodePath }) => join(hostPath, posix.relative(nodePath, path)))

@@ -7,12 +7,13 @@ import { Repository } from './repository.js'
 import type { Settings } from './settings.js'
 
 export class Sources {
-  /** Those that may resolve the reference, in order. */
+  /** The repositories that may resolve the reference, in the order in which to try them. */
   readonly resolvers: readonly Repository[]
   readonly #all: readonly Repository[]
   readonly #signal: AbortSignal
-  /** With the endpoint at which each occurred, in order. */
+  /** The errors so far, in order, each with the repository that caused it. */
   readonly #failures = new Map<CodedError, Repository>()
+  /** The error message to use if no endpoint could be tried at all. */
   readonly #withoutResolver: string
 
   constructor(reference: Reference, credentials: readonly RegistryCredential[], settings: Settings, signal: AbortSignal) {
@@ -44,13 +45,16 @@ export class Sources {
     throw failure
   }
 
-  /** Throws an error that another endpoint cannot help with. */
+  /**
+   * Records an endpoint's failure. It rethrows the error if the pull was aborted or the error is unexpected, because no other endpoint can
+   * help then.
+   */
   record(error: unknown, repository: Repository): void {
     if (!(error instanceof CodedError) || this.#signal.aborted) throw error
     if (!this.#failures.has(error)) this.#failures.set(error, repository)
   }
 
-  /** Lists every failure, and has the code of the last. */
+  /** Returns one error whose message lists every failure, and whose code is that of the last failure. */
   toError(): CodedError {
     const failures = [...this.#failures]
     const messages = new Set(failures.map(([{ message }, { endpoint }]) => (endpoint.isMirror ? `mirror: ${message}` : message)))

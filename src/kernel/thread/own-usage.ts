@@ -2,7 +2,7 @@
 import type { OwnUsage } from '../platform.js'
 import { ownThreadId, readThreadTime } from './thread-time.js'
 
-/** Call it when the actor starts. */
+/** Returns a function that reads the thread's current usage. Call this when the actor starts, because it records the start time. */
 export function measureOwnUsage(): () => OwnUsage {
   const startedAt = Date.now() / 1000
   return () => {

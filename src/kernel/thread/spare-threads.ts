@@ -1,4 +1,4 @@
-/** Threads that have loaded an entry's code and wait for an actor, so that an activation or a restart need not start one. */
+/** Keeps spare threads that have already loaded an entry (an actor's module), so that activating or restarting an actor is fast. */
 import type { Worker } from 'node:worker_threads'
 import type { StartSpec } from '../host.js'
 import type { ToSharedWorker } from './shared-worker.js'
@@ -11,7 +11,7 @@ interface Spare {
   isLoaded: boolean
 }
 
-/** Spares are replaced only this long after the last start, so that they do not slow down actors that are needed now. */
+/** Spares are replaced only after no actor has started for this long, so that they do not slow down actors that are starting. */
 const refillAfterMs = 1_000
 
 export class SpareThreads {
@@ -19,7 +19,7 @@ export class SpareThreads {
   wanted: Readonly<Record<string, number>> = {}
   readonly #entryOf: (entry: string) => URL
   readonly #heapMiBDefault: number
-  /** The heap limit with which each entry was first started. Its spares get the same. */
+  /** The heap limit with which each entry was first started. The entry's spares get the same limit. */
   readonly #heapLimits = new Map<string, number>()
   #spares: Spare[] = []
   #refillTimer: NodeJS.Timeout | undefined
@@ -35,7 +35,7 @@ export class SpareThreads {
     return this.#spares.filter(({ isLoaded }) => isLoaded).length
   }
 
-  /** Starts spares at once. No actor gets one before release(). */
+  /** Starts `count` spares immediately. take() hands out no spare until release() is called. */
   reserve(entry: string, count: number): void {
     this.#isReserved = true
     for (let i = 0; i < count; i++) this.#add(entry)

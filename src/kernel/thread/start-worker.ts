@@ -7,8 +7,8 @@ import { reserveStdioListeners } from '../../nodejs/stdio-listeners.js'
 const sharedWorkerEntry = new URL('./shared-worker-entry.cjs', import.meta.url)
 
 /**
- * Without a limit, V8 grows the young generation of a loaded thread to 48 MiB on Node 20 and to 192 MiB on Node 24. Only busy threads get
- * faster above 12 MiB, and only up to 48.
+ * Limits the young generation too. Without a limit, V8 grows it to 48 MiB on Node 20 and to 192 MiB on Node 24 under load. More than 12 MiB
+ * speeds up only busy threads, and more than 48 MiB speeds up none.
  */
 function limitsOf(heapMiB: number): ResourceLimits {
   return { maxOldGenerationSizeMb: heapMiB, maxYoungGenerationSizeMb: heapMiB >= limits.heapMiBBusy ? 48 : 12 }

@@ -28,7 +28,7 @@ async function checkAutoscaler(run: Rehearsal, autoscaler: Autoscaler): Promise<
   if (active?.status === 'False') noteMissingRequest(run, autoscaler, describeObject(target))
 }
 
-/** Reports autoscalers that select the same pods. Those of one workload share a finding. */
+/** Reports an autoscaler that selects the same pods as another autoscaler. The autoscalers of one workload share one finding. */
 async function reportConflict(run: Rehearsal, object: Autoscaler, target: KubeObject): Promise<void> {
   const { ledger } = run
   const isReported = (autoscaler: Autoscaler): boolean => ledger.has('autoscaler-conflict', autoscaler)

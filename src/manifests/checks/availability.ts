@@ -1,6 +1,7 @@
 /**
- * Counts the ready pods of each Service, disruption budget and workload during one phase, and records when one has too few. Create the
- * watch before the phase and call finish() after it. outage-problems.ts decides what is then reported.
+ * Counts the ready pods of each group during one phase of a simulated run, and records when a group has too few. A group is a Service, a
+ * disruption budget or a workload, together with its pods. Create the watch before the phase and call finish() after it. outage-problems.ts
+ * decides what is then reported.
  */
 import type { Explanation } from '../../api/causes/explanation.js'
 import type { KubeObject } from '../../api/meta/object.js'
@@ -16,7 +17,7 @@ import { budgetProblem, type Disruption, isInvoluntary, outageProblem } from './
 interface Dip {
   readonly fromMs: number
   toMs?: number
-  /** When the group last had all its pods before the dip. The story starts there. */
+  /** When the group last had all its pods before the dip. The events that the finding shows start at this time. */
   readonly wholeMs: number
   /** The lowest number of ready pods. */
   lowest: number
@@ -39,7 +40,7 @@ interface Watched extends Group {
 export const detectionMs = 60_000
 /** The time until the controllers have updated their status after a change of a pod. */
 const statusDelayMs = 20
-/** A story goes on for this long after the start of a dip, to show the first reactions. */
+/** A finding shows events until this long after the start of its dip, so that they include the cluster's first reactions. */
 const storyTailMs = 500
 
 /** The number of ready pods that a group needs: what a budget asks for, and otherwise one. */

@@ -27,7 +27,7 @@ export async function unblock(run: Rehearsal, node: string, held: readonly Track
     for (const one of budgets) blocking.add(one)
     const members = run.pods.present().filter((member) => budgets.some((one) => selectorOf(one)(member)))
     const workloads = workloadsOf(members)
-    // Without their budget these workloads may have an outage, which is then the rehearsal's doing.
+    // Once their budget is deleted, these workloads may have an outage. The check caused that outage, so it is not reported.
     watch.excuse(workloads)
     if (workloads.some((name) => run.broken.has(name))) continue
     const { message, ...problem } = await explain(run, budget, budgets[1], members)

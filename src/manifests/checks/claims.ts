@@ -1,6 +1,6 @@
 /**
- * The rule shared-claim: pods on two nodes use one ReadWriteOnce claim at the same time. The rehearsal allows that if the input does not
- * show the type of storage. Most real disks do not, so it gets a note.
+ * The rule shared-claim: pods on two nodes use one ReadWriteOnce claim at the same time. The simulated cluster allows this if the input
+ * does not show the type of storage. Most real disks do not allow it, so the rule adds a note.
  */
 import type { KubeObject } from '../../api/meta/object.js'
 import { podSpecPath, replicasOf } from '../objects.js'

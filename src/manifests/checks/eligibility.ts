@@ -22,7 +22,8 @@ export function eligibleNodes({ cluster }: Rehearsal, { pod, owner }: TrackedPod
 export function couldBeElsewhere(run: Rehearsal, pods: readonly TrackedPod[], isElsewhere: (node: string) => boolean): boolean {
   if (pods.some(isAttracted) || areHeldByVolumes(run, pods)) return false
   const isOther = ({ metadata }: Node): boolean => isElsewhere(metadata.name)
-  // Only pods that have to run on those other nodes take up room there. Any other pod could have swapped places with ours.
+  // Count only the pods that must run on those other nodes as taking up room there. Any other pod could have swapped places with one of
+  // `pods`.
   const confined = run.pods.present().filter((one) => one.state !== 'finished' && eligibleNodes(run, one).every(isOther))
   return pods.some((one) => eligibleNodes(run, one).some((node) => isOther(node) && fitsBeside(one, node, confined)))
 }

@@ -1,5 +1,6 @@
 /**
- * Describes the lockouts that lockouts.ts has found. A lockout is only a note if no ordinary disruption takes all the webhook's pods, or if
+ * Describes the lockouts that lockouts.ts has found. In a lockout, a webhook has no ready pod, and new pods cannot be created because the
+ * webhook itself must admit them. A lockout is a note instead of a finding if no ordinary disruption removes all the webhook's pods, or if
  * a label on a namespace that the input lacks could exempt them.
  */
 import type { MutatingWebhook } from '../../api/types/admissionregistration-v1.js'
