@@ -9,7 +9,7 @@ import { print } from './output.js'
 import { runtimeBanner } from './runtime-banner.js'
 import type { UpOptions } from './up-options.js'
 
-/** The first commands for a cluster that starts without nodes. */
+/** Returns the first commands to suggest for a cluster that starts without nodes. Undefined for any other cluster. */
 function setUpCommands({ cluster: { federation, advertiseAddress, runtime }, isCri }: UpOptions, nameFlag: string): string[] | undefined {
   if (federation) return [`troupe federation join MEMBER --cluster-kubeconfig FILE${nameFlag}`, 'kubectl get clusters']
   if (isCri || runtime === 'sim' || !advertiseAddress) return undefined

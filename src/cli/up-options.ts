@@ -19,7 +19,7 @@ export interface UpFlags {
   readonly verbose?: boolean
   /** Set by `troupe start`. */
   readonly start?: {
-    /** The options for a new start where neither the user nor the data directory has a value. */
+    /** Returns the defaults for the options that neither the user nor the data directory has set. */
     readonly defaultsFor: (options: ConfigFile) => ConfigFile
     /** Whether the cluster is merged into the first of kubectl's files, whose current context takes precedence. */
     readonly isFound: boolean
@@ -32,6 +32,6 @@ export interface UpOptions extends UpFlags {
   readonly isCri: boolean
   /** The remembered options, overridden by the configuration file and then by the flags. */
   readonly cluster: ClusterOptions
-  /** Present if a cluster with a data directory is to start. */
+  /** The options that the data directory remembers, with the given ones applied. Set only when a cluster with a data directory starts. */
   readonly recalled?: Recalled
 }

@@ -1,8 +1,11 @@
-/** Distinguishes the other YAML and JSON files of a repository from manifests. A file that may be a malformed manifest counts as one. */
+/**
+ * Distinguishes manifests from foreign files, which are the other YAML and JSON files of a repository, such as CI workflows. A file that
+ * may be a malformed manifest counts as a manifest.
+ */
 import { parseYamlDocuments, YamlError } from '../api/codec/yaml.js'
 import { isRecord } from '../base/records.js'
 
-/** Programs read these from a file, and no API server serves them. Each is matched against `APIVERSION KIND`. */
+/** Formats that look like Kubernetes objects, but that only tools read from files. Each pattern is matched against `APIVERSION KIND`. */
 const toolFormats: readonly RegExp[] = [
   /^(skaffold|k3d\.io|ctlptl\.dev|eksctl\.io|garden\.io|score\.dev|kpt\.dev|viaduct\.ai|kuttl\.dev|tanka\.dev)\//,
   /^(kind\.(x-|sigs\.)k8s\.io|(kubeadm|kops|audit|apiserver)\.k8s\.io|(cli|chainsaw)\.kyverno\.io|k0sctl\.k0sproject\.io)\//,
@@ -19,7 +22,7 @@ const bodyFields = ['spec', 'data', 'stringdata', 'items', 'rules', 'subjects', 
 export const isToolConfiguration = ({ apiVersion, kind }: Record<string, unknown>): boolean =>
   typeof apiVersion === 'string' && typeof kind === 'string' && toolFormats.some((format) => format.test(`${apiVersion} ${kind}`))
 
-/** For a file that could not be read as manifests. `name` has no folder. */
+/** Whether a file that could not be read as manifests is foreign, and not a malformed manifest. `name` is its name without the folder. */
 export function isForeignFile(name: string, text: string): boolean {
   let values: unknown[]
   try {
@@ -31,15 +34,17 @@ export function isForeignFile(name: string, text: string): boolean {
   return !values.some((value) => resemblesObject(value, name))
 }
 
-/** Other tools accept what kubectl cannot parse, such as templates and JSON with comments. */
+/**
+ * Whether a text that does not parse is foreign. Other tools accept what kubectl cannot parse, such as templates and JSON with comments.
+ */
 export function isForeignText(name: string, text: string): boolean {
   if (/\bapiVersion["']?\s*:|^(kind|metadata|spec)\b|"kind"\s*:\s*"[A-Z]/m.test(text)) return false
   return toolFileName.test(name) || name.endsWith('.json') || /\{[{%]|<%/.test(text)
 }
 
-/** One field is not enough: a values file can have `kind`, and Grafana's files have `apiVersion`. */
+/** Whether a document looks like a Kubernetes object. One field is not enough: values files can have `kind`, and Grafana's `apiVersion`. */
 function resemblesObject(value: unknown, name: string): boolean {
-  // Without a space after each colon, a manifest is one string.
+  // A manifest that lacks the space after each colon parses as one string.
   if (typeof value === 'string') return /\b(apiVersion|kind)\b/.test(value)
   if (!isRecord(value) || isToolConfiguration(value)) return false
   const fields = Object.keys(value).map((field) => field.toLowerCase())

@@ -1,4 +1,7 @@
-/** The interest (api/meta/interest.ts) that a reflector has listed, and the callers that wait for it to cover more. */
+/**
+ * An interest is the part of a collection that an informer needs, as a list of alternative terms (api/meta/interest.ts). This tracks the
+ * interest that a reflector has listed, and the callers that wait for a list that covers a further term.
+ */
 import { covers, type Interest, type InterestTerm, interestIn, termOf } from '../api/meta/interest.js'
 import type { ApiObject } from './resources.js'
 
@@ -22,7 +25,7 @@ export class ListedInterest {
 
   readonly includes = ({ metadata }: Pick<ApiObject, 'metadata'>): boolean => covers(this.#current, termOf(metadata))
 
-  /** Resolves when an interest that covers the term has been listed. Returns undefined if the current one does. */
+  /** Resolves when an interest that covers the term has been listed. Returns undefined if the current interest already covers it. */
   covering(term: InterestTerm): Promise<void> | undefined {
     if (covers(this.#current, term)) return undefined
     return new Promise((resolve) => this.#waiting.push({ term, resolve }))
@@ -33,7 +36,10 @@ export class ListedInterest {
     return interestIn([...this.#wanted(), ...this.#waiting.map(({ term }) => term)])
   }
 
-  /** The caller must fill the cache before it awaits anything, because the waiting callers then read it. */
+  /**
+   * Records that `interest` has been listed, and wakes the callers that it covers. They will read the cache, so the reflector must fill the
+   * cache before its next await.
+   */
   listed(interest: Interest): void {
     this.#current = interest
     for (const { term, resolve } of this.#waiting) if (covers(interest, term)) resolve()

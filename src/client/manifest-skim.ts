@@ -9,7 +9,7 @@ import { invalidManifest, objectsOf } from './manifest-objects.js'
 export interface ObjectCounter {
   /** The fields that add() needs, besides an object's type and name. */
   readonly fields: Fields
-  /** Throws to refuse the input. Unless `isExact`, objects and fields can be missing. */
+  /** Counts these objects, and throws to refuse the input. If `isExact` is false, the quick scan may have missed objects or fields. */
   add(objects: readonly KubeObject[], isExact: boolean): void
   /** Throws if this many further objects would be too many. */
   checkRoomFor(count: number): void
@@ -21,7 +21,7 @@ export function countObjects(check: (found: number) => void): ObjectCounter {
   return { fields: {}, add: ({ length }) => check((found += length)), checkRoomFor: (count) => check(found + count) }
 }
 
-/** Gives the text's objects to the counter. Throws 'InvalidManifest' if the text is past a limit of YAML or JSON. */
+/** Passes the text's objects to the counter, if there is one. Throws 'InvalidManifest' if the text exceeds a limit for YAML or JSON. */
 export function skimManifests(text: string, origin: string, counter: ObjectCounter | undefined): void {
   try {
     if (!counter) checkFileLimits(text)
@@ -31,7 +31,7 @@ export function skimManifests(text: string, origin: string, counter: ObjectCount
   }
 }
 
-/** Has the counter refuse the texts if they have too many objects, without adding these. Other limits do not apply. */
+/** Throws if the counter has no room for the objects in the texts. It does not count them, and it ignores the limits for YAML and JSON. */
 export function checkRoomForTexts(texts: readonly string[], counter: ObjectCounter): void {
   let count = 0
   try {
@@ -49,7 +49,7 @@ function* skimObjects(text: string, wanted: Fields): Generator<{ objects: KubeOb
   for (const { value, isExact } of skim(text.replace(/^\ufeff/, ''), fields)) yield { objects: objectsIn(value ?? []), isExact }
 }
 
-/** Leaves out what the reader will refuse, or may skip as the file of another tool. */
+/** Returns the objects in a document, without those that the full parse will refuse, or may skip as another tool's configuration. */
 function objectsIn(value: unknown): KubeObject[] {
   try {
     const objects = objectsOf(value, '').map(({ object }) => object)

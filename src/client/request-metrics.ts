@@ -1,4 +1,4 @@
-/** The series of client-go's REST client (component-base/metrics/prometheus/restclient). */
+/** Counts and times API requests under the metric names of client-go's REST client (component-base/metrics/prometheus/restclient). */
 import type { Counter, Histogram } from '../base/metrics.js'
 import type { Context } from '../kernel/context.js'
 import type { Transport } from './transport.js'
@@ -7,7 +7,7 @@ import type { Transport } from './transport.js'
 type ObserveRequest = (method: string, status: number | undefined, startedAt: number) => void
 
 const secondsBuckets = [0.005, 0.025, 0.1, 0.25, 0.5, 1, 2, 4, 8, 15, 30, 60]
-/** One code of each class starts at zero, so that a graph of errors shows 0 instead of no data. */
+/** One status code of each class is reported from the start with a count of zero, so that a graph of errors shows 0 instead of no data. */
 const initialCodes = ['200', '304', '404', '500']
 const host = 'apiserver'
 
@@ -30,7 +30,10 @@ function createRequestObserver({ metrics, steadyClock }: Context): ObserveReques
   }
 }
 
-/** A stream is counted when its headers arrive. The original promises are returned, so that counting reorders no events. */
+/**
+ * Wraps a transport so that it records metrics. A stream is counted when its headers arrive. The original promises are returned, so that
+ * recording does not change the order of events.
+ */
 export function withRequestMetrics(transport: Transport, context: Context): Transport {
   const observe = createRequestObserver(context)
   function observed<T extends { readonly status: number }>(method: string, send: () => Promise<T>): Promise<T> {

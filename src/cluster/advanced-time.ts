@@ -1,4 +1,7 @@
-/** Moves the actors' clocks ahead of the machine's, and keeps them there across restarts. store/clock-record.ts has the stored form. */
+/**
+ * Moves the actors' clocks ahead of the machine's, and keeps the offset across restarts. The offset is recorded twice: in the data
+ * directory and in the store (store/clock-record.ts).
+ */
 import { sleep } from '../base/clock.js'
 import { messageOf } from '../base/errors.js'
 import { controllerCatalog } from '../controllers/catalog.js'
@@ -9,15 +12,16 @@ import { createStoreReader } from './handle/store-reader.js'
 import { clockKey, offsetInState, offsetInStore, raiseOffset } from './store/clock-record.js'
 import { createStoreWriter, type StoreWriter } from './store/store-writer.js'
 
+/** How an advance affects an actor: with 'timers' its due timers fire, with 'wall' only now() moves, and with 'none' nothing changes. */
 const policy: AdvancePolicy = ({ name, role }) => {
-  // Raft must keep its leader.
+  // The store's clock is left alone, so that Raft keeps its leader.
   if (role.startsWith('store-') || name === 'activator') return 'none'
   const own = controllerCatalog.find((one) => one.name === name)?.clockAdvance
   if (own) return own
   return ['controller', 'scheduler', 'kubelet'].includes(role) ? 'timers' : 'wall'
 }
 
-/** An advance must also work while a fault keeps the store from writing. After this long, the write goes on in the background. */
+/** How long an advance waits to record its offset in the store, which a fault may block. The write then continues in the background. */
 const storePatienceMs = 1_000
 const refusedRetryMs = 5_000
 
@@ -45,13 +49,13 @@ export class AdvancedTime {
     return this.#offsetMs
   }
 
-  /** Call it before the actors start. */
+  /** Restores the offset that the data directory has recorded. Call it before the actors start. */
   async resumeFromDirectory(): Promise<void> {
     const recordedMs = offsetInState(await this.#parts.dataDir.readState())
     if (recordedMs > 0) await this.#move(recordedMs)
   }
 
-  /** Call it when the store serves. If the two records differ, both get the larger offset. */
+  /** Call it once the store is serving. If the store and the data directory have different offsets, both get the larger one. */
   async resumeFromStore(): Promise<void> {
     const { context, replicas } = this.#parts
     const { items } = await createStoreReader(context, replicas).range({ key: clockKey })
@@ -59,7 +63,9 @@ export class AdvancedTime {
     if (storedMs !== this.#offsetMs) await this.advance(Math.max(0, storedMs - this.#offsetMs))
   }
 
-  /** Records the new offset before any actor sees it, so that no kill leaves timestamps that are ahead of the record. */
+  /**
+   * Records the new offset before any actor sees it, so that a crash cannot leave stored timestamps that are ahead of the recorded offset.
+   */
   async advance(ms: number): Promise<void> {
     const { dataDir, context } = this.#parts
     const clockOffsetMs = this.#offsetMs + ms

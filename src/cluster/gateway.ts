@@ -7,15 +7,15 @@ export interface GatewayOptions {
   readonly namespace: string
   /** The user of exec, attach and port-forward connections, which go straight to the API server. */
   readonly user: { readonly name: string; readonly groups: readonly string[] }
-  /** Throwing breaks the connection. */
+  /** Handles a request, and yields the frames of its response. If it throws, the client's connection is broken. */
   serve(request: ApiRequest, signal: AbortSignal, client: GatewayClient): AsyncIterable<ApiFrame>
-  /** Serves pods on this port. Their own tokens are then accepted instead of the gateway's. */
+  /** If set, the gateway serves pods on this port, and accepts their own tokens instead of the gateway's token. */
   readonly pods?: { readonly port: number; authenticate(token: string): Promise<GatewayClient | undefined> }
 }
 
 export interface GatewayClient {
   readonly user: GatewayOptions['user']
-  /** The pod that its token is bound to. */
+  /** The pod that the client's token is bound to. */
   readonly pod?: string | undefined
 }
 
@@ -24,7 +24,7 @@ export interface ApiGateway {
   lastExec(): string | undefined
   readonly kubeconfigPath: string
   readonly access: { readonly host: string; readonly port: number; readonly token: string; readonly ca: string }
-  /** Breaks the connections of one pod, or all. */
+  /** Breaks the connections of the named pod, or all connections if no pod is given. */
   disconnect(pod?: string): void
   close(): void
 }

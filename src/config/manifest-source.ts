@@ -7,7 +7,7 @@
  */
 export type ManifestSource = string | URL | object | readonly ManifestSource[]
 
-/** The text of a string or URL. Not instanceof: a test environment can have its own URL class. */
+/** Returns the text of a string or URL, or else undefined. It avoids instanceof, because a test environment can have its own URL class. */
 export const sourceText = (part: unknown): string | undefined =>
   typeof part === 'string' || typeof (part as URL | null)?.href === 'string' ? String(part) : undefined
 

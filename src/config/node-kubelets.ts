@@ -1,4 +1,4 @@
-/** The options `nodeCapacity` and `nodeKubeletArgs`, as kubelet settings. */
+/** Converts the options `nodeCapacity` and `nodeKubeletArgs` to the settings of each node's kubelet. */
 import { kubelet } from '../flags/kubelet.js'
 import { readValues, refuse, splitArguments } from '../flags/parse.js'
 import type { ClusterOptions } from './cluster-options.js'
@@ -7,10 +7,10 @@ import { allNodes, itemsByNode } from './node-config.js'
 import { readCapacity } from './node-resources.js'
 import type { ClusterSettings, ComponentSettings } from './options.js'
 
-/** Other components depend on these flags, or the flags name files. */
+/** The kubelet flags that cannot be set for a single node, because other components depend on them or because they name files. */
 export const clusterWideFlags: readonly string[] = ['cluster-dns', 'cluster-domain', 'config', 'feature-gates', 'pod-manifest-path']
 
-/** Throws 'InvalidOption'. */
+/** Returns `components` with the kubelet settings of each node added. Throws 'InvalidOption'. */
 export function withNodeKubelets(components: ComponentSettings, options: ClusterOptions, cluster: ClusterSettings): ComponentSettings {
   const option = (['nodeCapacity', 'nodeKubeletArgs'] as const).find((name) => options[name]?.length)
   if (!option) return components

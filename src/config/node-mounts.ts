@@ -2,7 +2,9 @@
 import { CodedError } from '../base/errors.js'
 import { isAtOrBelow, type NodeMount } from '../base/node-mappings.js'
 
-/** HOST_PATH may contain colons, as on Windows. k3d's `@server:0` is read as a node's name, for the error. */
+/**
+ * HOST_PATH may contain colons, as on Windows. k3d's node filter, such as `@server:0`, is parsed as a node's name so an error can quote it.
+ */
 const pattern = /^(.+):(\/[^:]*?)(?::([a-z,]+))?(?:@([^/@:]+(?::[\d*]+)?))?$/is
 const kubeletPaths = ['/var/lib/kubelet', '/var/log/pods', '/var/log/containers']
 const seccompPath = '/var/lib/kubelet/seccomp'
@@ -31,7 +33,7 @@ export function parseNodeMount(text: string): NodeMount {
   return { hostPath, nodePath: `/${names.join('/')}`, readOnly, propagates: options.includes('rslave'), ...(node && { node }) }
 }
 
-/** The same item of the option, with its HOST_PATH changed. Throws 'InvalidOption'. */
+/** Returns an item of the option with `change` applied to its HOST_PATH. Throws 'InvalidOption'. */
 export function withHostPath(text: string, change: (hostPath: string) => string): string {
   const { hostPath } = parseNodeMount(text)
   return `${change(hostPath)}${text.slice(hostPath.length)}`
@@ -62,7 +64,7 @@ export function nodeMountsOf(texts: readonly string[], nodeNames: readonly strin
   return mounts
 }
 
-/** A node's own mount replaces one that all nodes have at the same path. */
+/** Returns the mounts that apply to a node. A mount for that node replaces a mount for all nodes at the same path. */
 export function mountsOfNode(mounts: readonly NodeMount[], name: string): NodeMount[] {
   const own = mounts.filter(({ node }) => node === name)
   return [...mounts.filter(({ node, nodePath }) => !node && own.every((mount) => mount.nodePath !== nodePath)), ...own]

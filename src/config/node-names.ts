@@ -1,7 +1,7 @@
 /** The names of the nodes that a cluster starts with: the option `nodeNames`, and node-N for the rest. */
 import { CodedError } from '../base/errors.js'
 
-/** A name becomes a label value, and part of actor names and paths. */
+/** A node's name must fit in a label value, and is also used in actor names and paths. */
 const namePattern = /^(?=.{1,63}$)[a-z0-9]([-a-z0-9]*[a-z0-9])?(\.[a-z0-9]([-a-z0-9]*[a-z0-9])?)*$/
 
 const invalid = (problem: string): CodedError =>
@@ -24,8 +24,8 @@ export function checkNodeNames(count: number, given: readonly string[] = []): vo
 }
 
 /**
- * The names to record in a data directory whose state is `state`. A node's number determines its addresses, and its Node, pods and volumes
- * are stored under its name, so a number keeps its name. Throws 'InvalidOption'.
+ * Returns the node names to record in a data directory whose state is `state`. A node cannot be renamed: its number determines its
+ * addresses, and its Node, pods and volumes are stored under its name. Throws 'InvalidOption' if `names` would rename one.
  */
 export function namesToRecord(names: readonly string[], state: Readonly<Record<string, unknown>>): readonly string[] {
   const hasRun = state['runtime'] !== undefined && !state['founding']
@@ -34,7 +34,7 @@ export function namesToRecord(names: readonly string[], state: Readonly<Record<s
   const recorded = (state['nodeNames'] as readonly string[] | undefined) ?? nodeNamesOf(names.length)
   const added = (state['addedNodes'] ?? []) as readonly { name: string; number: number }[]
   const earlier = names.map((name, i) => {
-    // A node with a default name may take the number of an added one.
+    // A node that was added at run time has a number too. Only an initial node with a default name may take that number over.
     const displaced = name === defaultName(i) ? undefined : added.find(({ number }) => number === i + 1)
     return displaced?.name ?? recorded[i] ?? name
   })

@@ -14,7 +14,7 @@ function isAmount(text: string): boolean {
   return /\d/.test(text) && amount >= 0 && amount < 2 ** 63
 }
 
-/** Parses items of the form RESOURCE=QUANTITY. The last one for a resource counts. */
+/** Parses items of the form RESOURCE=QUANTITY. If a resource occurs twice, the last item wins. */
 export function readCapacity(items: readonly string[]): ResourceList {
   const read = (item: string): [string, string] => {
     const invalid = (problem: string): never => refuse('nodeCapacity', `nodeCapacity has "${item}", ${problem}`)

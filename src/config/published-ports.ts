@@ -39,7 +39,7 @@ export function publishedPortsOf(texts: readonly string[], nodeNames: readonly s
 
 type HostSide = Pick<PublishedPort, 'protocol' | 'address' | 'hostPort'>
 
-/** Whether only one of the two can listen. */
+/** Whether two host ports conflict, so that only one of them can be bound. */
 export function overlap(a: HostSide, b: HostSide): boolean {
   const covers = (wide: string, narrow: string): boolean => wide === narrow || wide === (narrow.includes(':') ? '::' : '0.0.0.0')
   const isSamePort = a.protocol === b.protocol && a.hostPort === b.hostPort && a.hostPort !== 0
@@ -54,7 +54,10 @@ export const clusterSideOf = ({ loadBalancer, port, protocol, node }: PublishedP
 export const describePorts = (ports: readonly PublishedPort[]): string =>
   ports.map((port) => `${hostSideOf(port)} -> ${clusterSideOf(port)}`).join(', ')
 
-/** Flags add to a file's entries, but replace those for the same port of a named node. So a kind file's host port can be overridden. */
+/**
+ * Merges the --publish flags with a file's entries. Flags add to the entries, but a flag replaces an entry for the same port of a named
+ * node. That lets a user override a host port of a kind file.
+ */
 export function mergePublish(flags: readonly string[], fromFile: readonly string[] = []): string[] {
   const given = flags.map(parsePublish)
   const isReplaced = ({ protocol, port, node }: PublishedPort): boolean =>

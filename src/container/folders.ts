@@ -1,10 +1,10 @@
-/** Carries the option `nodeMounts` into the container: the engine mounts each source, and the cluster inside shows it to its nodes. */
+/** Implements `nodeMounts` for a cluster in a container. The engine mounts each source there, and the cluster mounts it on its nodes. */
 import type { NodeMount } from '../base/node-mappings.js'
 import { openMountSources } from '../cluster/drivers/mount-sources.js'
 import { isKernelPath, parseNodeMount, withHostPath } from '../config/node-mounts.js'
 import type { ClusterOptions } from '../index.js'
 
-/** `binds` are values of the engine's --mount, and `nodeMounts` has the container's paths. Throws 'InvalidOption'. */
+/** Returns the values for the engine's --mount flags, and `nodeMounts` rewritten to paths in the container. Throws 'InvalidOption'. */
 export function shareFolders({ nodeMounts = [], onLog }: ClusterOptions, dataDir: string): { binds: string[]; nodeMounts: string[] } {
   const warn = (message: string): void => onLog?.({ at: Date.now(), level: 'warn', actor: 'cluster', message })
   const mounts = openMountSources(nodeMounts.map(parseNodeMount), dataDir, warn)
@@ -18,7 +18,7 @@ export function shareFolders({ nodeMounts = [], onLog }: ClusterOptions, dataDir
   }
 }
 
-/** The value is a line of CSV. */
+/** Returns a value for --mount. The engine parses it as a line of CSV, so the source is quoted. */
 function bindOf(source: string, target: string, uses: readonly NodeMount[]): string {
   return [
     `type=bind,"src=${source.replaceAll('"', '""')}",dst=${target}`,

@@ -1,4 +1,4 @@
-/** The ports of the host that lead into the container. */
+/** Listens on the host's ports and forwards their connections into the container in which the cluster runs. */
 
 import { once } from 'node:events'
 import { type AddressInfo, createServer, isIPv6, type Server, type Socket } from 'node:net'
@@ -7,8 +7,9 @@ import type { PublishedPort } from '../base/node-mappings.js'
 import { clusterSideOf } from '../config/published-ports.js'
 
 /**
- * The option `publish` of the cluster inside. The agent finds most ports on the container's loopback, but not those of a named node. Once
- * the cluster publishes a port, it leaves that loopback, so the other entries for its number are needed too.
+ * Returns the option `publish` for the cluster inside the container. The agent, which is the container's main process, reaches most ports
+ * on the container's loopback. A port of a named node is not there, so the cluster must publish it. A published port number is no longer
+ * served on the loopback, so all other entries with that number must be published too.
  */
 export function publishedInside(ports: readonly PublishedPort[]): string[] {
   return ports.filter(({ port }) => ports.some((other) => other.node && other.port === port)).map((port) => `0:${clusterSideOf(port)}`)
@@ -22,7 +23,7 @@ export class HostPorts {
     this.#forward = forward
   }
 
-  /** Resolves with the port. Port 0 picks a free one, and the default target is the same port. Throws 'ListenFailed'. */
+  /** Listens on `wanted`, or on a free port for 0, and resolves with the port. `target` defaults to that port. Throws 'ListenFailed'. */
   async open(wanted: number, target?: string, host = '127.0.0.1'): Promise<number> {
     const server = createServer({ allowHalfOpen: true, noDelay: true })
     await once(server.listen({ port: wanted, host, ipv6Only: isIPv6(host) }), 'listening').catch((error: NodeJS.ErrnoException) => {
@@ -36,7 +37,7 @@ export class HostPorts {
     return port
   }
 
-  /** Resolves with the ports, and a free one in place of each 0. Throws 'ListenFailed'. */
+  /** Listens on each host port. Resolves with the ports, with each host port 0 replaced by the chosen one. Throws 'ListenFailed'. */
   async publish(ports: readonly PublishedPort[]): Promise<PublishedPort[]> {
     const opened: PublishedPort[] = []
     for (const port of ports) opened.push({ ...port, hostPort: await this.open(port.hostPort, clusterSideOf(port), port.address) })

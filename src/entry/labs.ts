@@ -22,13 +22,19 @@ export type {
   SystematicBounds,
 } from '../study/labs/types.js'
 
-/** Delivers copies of old messages in bursts. Give the test about 12 `duplicates`. */
+/** Delivers duplicates of old messages in bursts. Give the test about 12 `duplicates`. */
 export const runWithEchoes: Runner = echoes
 
-/** Holds a few messages and copies through timeouts and retries. Give the test about 20 each of `delays`, `reorders` and `duplicates`. */
+/**
+ * Delays a few messages and duplicates until after timeouts and retries. Give the test about 20 each of `delays`, `reorders` and
+ * `duplicates`.
+ */
 export const runWithStragglers: Runner = stragglers
 
-/** Delivers copies as late as `longestMs` allows. Give the test about 12 `duplicates`, and a scenario that waits that long in short sleeps. */
+/**
+ * Delivers duplicates as late as `longestMs` allows. Give the test about 12 `duplicates`, and a scenario that waits that long in short
+ * sleeps.
+ */
 export const runWithOldCopies: Runner = oldCopies
 
 /** Tries up to 20 crashes for each seed, in and after the rarest kinds of step. Give the test `crashes: 1` and a long scenario. */

@@ -9,7 +9,7 @@ export interface Settings {
   readonly controllers: boolean | readonly string[]
   readonly nodes: number
   readonly kubernetesVersion?: KubernetesVersion | undefined
-  /** For the setup-envtest stand-in: the value of --dir. */
+  /** The value of --dir, for the script that imitates setup-envtest. */
   readonly dir?: string | undefined
   /** Makes the launchers fail with this message. */
   readonly refusal?: string
@@ -18,14 +18,16 @@ export interface Settings {
 export const launchers = new Launchers('envtest')
 const main = fileURLToPath(new URL('../cli/envtest/main.js', import.meta.url))
 
-/** By default V8 compiles on four threads, which on a small machine take the cores from the first requests. */
+/**
+ * Sizes V8's thread pool by the number of cores. By default V8 compiles on four threads, which slows the first requests on a small machine.
+ */
 const poolSizeByCores = '--v8-pool-size=0'
 
 /** A script that runs main.ts as the named program. */
 export const launcher = (name: string, settings: Settings): string =>
   launchers.script(process.execPath, poolSizeByCores, main, name, JSON.stringify(settings))
 
-/** Returns the directory, for KUBEBUILDER_ASSETS. Throws 'FileUnusable'. */
+/** Writes the three scripts, and returns their directory, which is the value for KUBEBUILDER_ASSETS. Throws 'FileUnusable'. */
 export async function writeLaunchers(settings: Settings, dir: string | undefined): Promise<string> {
   const kubectl = await launchers.findProgram('kubectl')
   const scripts = {

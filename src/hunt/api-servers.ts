@@ -1,4 +1,4 @@
-/** Each API server remembers only its own writes and refusals, so hunt asks all of them. */
+/** Gives a hunt access to all API servers. Each remembers only its own writes and refusals, so all of them must be queried. */
 import type { ApiServerProtocol } from '../apiserver/protocol.js'
 import type { Started } from '../cluster/lifecycle.js'
 import type { ActorRef } from '../kernel/context.js'

@@ -1,4 +1,7 @@
-/** Decides which custom resources may have an old status, because a reconcile ended at a connection that nothing answers. */
+/**
+ * In a hunt, pods are often simulated, so the operator's connections to its application fail, and a reconcile can end before it writes a
+ * status. This decides which custom resources are cut off in that way, and so may have an outdated status.
+ */
 import type { KubeObject } from '../api/meta/object.js'
 import { isRecord } from '../base/records.js'
 import { isCustom } from '../checks/custom-resources.js'
@@ -7,7 +10,9 @@ import { isSame } from '../checks/invariants/kubernetes/same.js'
 import type { Unstructured } from '../cluster/handle/kinds.js'
 import type { StoredEvent } from './observer.js'
 
-/** A line of output or a name that was looked up, with the store's revision at that time. */
+/**
+ * Evidence of a failed connection: a line of the operator's output or a DNS name that it looked up, with the store's revision at the time.
+ */
 export interface Dated {
   readonly text: string
   readonly revision: number
@@ -38,7 +43,7 @@ function targetsIn(text: string, objects: readonly Unstructured[]): Target[] {
 
 const ipOf = ({ kind, spec, status }: Unstructured): string | undefined => (kind === 'Pod' ? status?.podIP : spec?.clusterIP)
 
-/** Whether a stand-in now answers where this connection failed. `addresses` are IP:PORT. */
+/** Whether a stand-in (a local server for a simulated pod) now listens where this connection failed. `addresses` are theirs, as IP:PORT. */
 export function isAnswered({ text }: Dated, objects: readonly KubeObject[], addresses: readonly string[]): boolean {
   const all = objects as readonly Unstructured[]
   return targetsIn(text, all).some(({ object, port }) => {
@@ -54,7 +59,7 @@ export function isAnswered({ text }: Dated, objects: readonly KubeObject[], addr
 const heldUp =
   /(?<!\bno )\b(errors?|fail(ed|ing|ure)|refused|unreachable|unable|cannot|no such host|pending|waiting|initiali[sz]ing|creating|starting|not ready)\b/i
 
-/** Whether a status reports an error or a wait. An operator that writes one after a failed connection has not got past that. */
+/** Whether a status reports an error or a wait. If the operator writes such a status after a failed connection, it is still blocked. */
 function isHeldUp(value: unknown, key = ''): boolean {
   if (typeof value === 'string')
     return /(message|reason|error|phase|state|status)s?$/i.test(key) && heldUp.test(value.replace(/(?<=[a-z])(?=[A-Z])/g, ' '))
@@ -63,7 +68,10 @@ function isHeldUp(value: unknown, key = ''): boolean {
   return (value['type'] === 'Ready' && value['status'] !== 'True') || Object.entries(value).some(([name, item]) => isHeldUp(item, name))
 }
 
-/** The custom resources for which a connection has failed since the operator last wrote a status without an error or a wait. */
+/**
+ * Returns the ids of the custom resources for which a connection has failed since the operator last wrote a status without an error or a
+ * wait. A failure counts for a resource unless its target belongs to another resource of the same kind.
+ */
 export function cutOffResources(failures: readonly Dated[], objects: readonly KubeObject[], events: readonly StoredEvent[]): string[] {
   const byUid = new Map(objects.map((one) => [one.metadata.uid, one]))
   const concerns = failures.map(({ text, revision }) => {

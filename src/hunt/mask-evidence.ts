@@ -27,7 +27,7 @@ export function maskEvidence(secrets: SecretValues, { differences, failures, cau
       ...(entry.subject && { subject: secrets.mask(entry.subject, true) }),
       message: secrets.mask(entry.message, entry.kind === 'request'),
     })),
-    // These were masked when they were collected.
+    // The diagnostics were masked when they were collected.
     ...(diagnostics && { diagnostics }),
     output: output.map((line) => secrets.mask(line)),
   }

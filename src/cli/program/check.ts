@@ -26,13 +26,15 @@ export function addCheck(program: Command, run: Run): void {
   check.action((paths: string[], options) => run(async () => (await import('../commands/check.js')).check(paths, options, loadRecorder)))
 }
 
-/** A check that ends with a usage error must not leave the passing report of an earlier one in place. */
+/**
+ * After a usage error of `troupe check`, deletes the report files that its flags name, so that no earlier passing report stays in place.
+ */
 export async function afterUsageError([command, ...args]: readonly string[]): Promise<void> {
   const isCheck = command === 'check' || (command === 'sim' && args.some((word) => /^--(manifests|chart)(=|$)/.test(word)))
   if (isCheck) await (await import('../commands/check-reports.js')).removeReportsAfterUsageError(args)
 }
 
-/** The flags that `troupe sim --manifests` takes too. */
+/** The flags that `troupe check` shares with `troupe sim --manifests`. */
 export const manifestFlags = (): Option[] => [
   new Option('--exclude <patterns...>', 'Leave out these files, folders and applications, such as tests or "*.dev.yaml"'),
   new Option('--applications <names>', 'Check only these Flux or Argo CD applications, separated by commas').argParser(commaSeparated),
@@ -63,7 +65,7 @@ export const manifestFlags = (): Option[] => [
 
 const commaSeparated = (text: string, earlier: string[] = []): string[] => [...earlier, ...text.split(',')]
 
-/** Commander would keep only the last value. */
+/** An argument parser that refuses a repeated flag, of which Commander would silently keep only the last value. */
 function once(text: string, earlier: string | undefined): string {
   if (earlier !== undefined) throw new InvalidArgumentError('The option can be given only once.')
   return text

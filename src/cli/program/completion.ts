@@ -64,7 +64,7 @@ async function printCandidates(program: Command, words: string[]): Promise<numbe
     for (const child of help.visibleCommands(command)) if (command.commands.includes(child)) register(child)
   }
   register(program)
-  // The library would always forbid file names. The shell should offer them when there is no other candidate.
+  // The library always tells the shell not to complete file names. This override allows them when there is no other candidate.
   Object.defineProperty(root, 'directive', {
     get: () =>
       root.completions.length > 0 ? ShellCompDirective.ShellCompDirectiveNoFileComp : ShellCompDirective.ShellCompDirectiveDefault,

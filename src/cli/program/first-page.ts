@@ -44,7 +44,7 @@ function firstPage(program: Command): string {
   return `${sections.map((lines) => lines.join('\n')).join('\n\n')}\n`
 }
 
-/** Call it after all other commands have been added, because they would inherit the layout. */
+/** Adds `troupe help`, and the short first page. Call it after adding all other commands, which would otherwise inherit that page. */
 export function addHelp(program: Command): void {
   let showsAll = false
   program.helpCommand(false)

@@ -1,4 +1,4 @@
-/** Hints for the commands of minikube, kind, k3d, kubectl and Helm. Commander would suggest a command that is only spelled alike. */
+/** Prints a hint when a user types a command of minikube, kind, k3d, kubectl or Helm. Commander would only suggest a similar spelling. */
 import type { Command } from 'commander'
 import { pathOf } from './command-path.js'
 
@@ -10,7 +10,7 @@ const printUrls = '"troupe status" lists the URL of each NodePort, LoadBalancer 
 const listClusters = 'List clusters with "troupe list".'
 const printKubeconfig = 'Print the kubeconfig with "troupe kubeconfig". "troupe start" merges it into yours.'
 
-/** The words after `troupe`, separated by commas, and their hint. The longest match wins. */
+/** Each key is a comma-separated list of commands, as typed after `troupe`. A match of two words wins over a match of one. */
 const hints: Readonly<Record<string, string>> = {
   'create, cluster, cluster create, cluster start, init, new, launch': startCluster,
   'cluster stop, pause, halt, shutdown': 'Stop a cluster with "troupe stop". "troupe start" brings it back with its data.',
@@ -38,7 +38,7 @@ const hints: Readonly<Record<string, string>> = {
 
 const hintByWords = new Map(Object.entries(hints).flatMap(([lines, hint]) => lines.split(', ').map((line) => [line, hint] as const)))
 
-/** For words that follow a command which takes no argument. */
+/** Hints for a word that follows one of Troupe's commands that takes no argument. */
 const extraWords: Readonly<Record<string, string>> = {
   'delete cluster': 'Delete a cluster with "troupe delete", and select it with --name.',
   'delete clusters': `${listClusters} Delete each with "troupe delete --name NAME".`,

@@ -1,6 +1,6 @@
 /**
- * Decides what the words on a command line are that belong to no flag. In `--manifests a.yaml b.yaml -- npm test`, which a shell glob
- * produces, b.yaml is another manifest and must never be run as the command.
+ * Interprets the words of a command line that belong to no flag. In `--manifests a.yaml b.yaml -- npm test`, which a shell glob produces,
+ * b.yaml is another manifest and must never be run as the command.
  */
 import { statSync } from 'node:fs'
 import type { Command } from 'commander'
@@ -14,7 +14,7 @@ function isDirectory(path: string): boolean {
   }
 }
 
-/** Repeats --manifests before each further path that follows it. */
+/** Rewrites `--manifests a.yaml b.yaml` to `--manifests a.yaml --manifests b.yaml`. */
 function withManifestFlags(words: readonly string[]): string[] {
   const result: string[] = []
   for (const word of words) {
@@ -25,8 +25,9 @@ function withManifestFlags(words: readonly string[]): string[] {
 }
 
 /**
- * For a command that runs another one. Published versions of Troupe accept that one without the leading `--`, even if it has a `--` of its
- * own, as in `troupe up npm test -- --watch`. So a word before `--` is refused only if it is not a program.
+ * Sets up the parsing of a subcommand that runs a program, as in `troupe up -- npm test`. Published versions of Troupe accept the program
+ * without the leading `--`, even if it has a `--` of its own, as in `troupe up npm test -- --watch`. So a stray word before `--` gets a
+ * warning if it is a program, and is refused otherwise.
  */
 export function takeTrailingCommand(command: Command): void {
   const parse = command.parseOptions.bind(command)
@@ -54,14 +55,14 @@ function commandStartIn(command: Command, args: readonly string[]): number {
       isAfterManifests = word.split('=')[0] === '--manifests'
       continue
     }
-    // Without a later --, a folder with the name of a program is that program.
+    // If a word names both a folder and a program, it is a path only if a later -- starts the command.
     const isPath = /\.(ya?ml|json)$/.test(word) || (isDirectory(word) && (args.includes('--', i) || !isRunnable(word)))
     if (!(isAfterManifests && isPath)) return i
   }
   return args.length
 }
 
-/** For a command whose one argument is a plan file. If the plan comes before --manifests, every word after that flag is a path. */
+/** Sets up a subcommand whose only argument is a plan file. If the plan comes first, --manifests takes all the paths that follow it. */
 export function takeSeveralManifests(command: Command): void {
   const parse = command.parseOptions.bind(command)
   command.parseOptions = (args) => {
@@ -70,7 +71,7 @@ export function takeSeveralManifests(command: Command): void {
   }
 }
 
-/** For `COMMAND [flags] ARGUMENT [flags] [--] PROGRAM ...`. As with `docker exec`, the flags after PROGRAM are its own. */
+/** Sets up the syntax `COMMAND [flags] ARGUMENT [flags] [--] PROGRAM ...`. As with `docker exec`, flags after PROGRAM belong to PROGRAM. */
 export function takeCommandAfterArgument(command: Command): void {
   const parse = command.parseOptions.bind(command)
   command.parseOptions = (args) => {

@@ -5,7 +5,7 @@ import type { ConnectionOptions } from 'node:tls'
 export function serverNameOptions(name: string | undefined): Pick<ConnectionOptions, 'servername' | 'checkServerIdentity'> {
   if (!name) return {}
   if (!isIP(name)) return { servername: name }
-  // An import would load TLS for clients that use only a Unix socket.
+  // A static import would load the TLS module even for clients that use only a Unix socket.
   const { checkServerIdentity } = process.getBuiltinModule('node:tls')
   return { servername: '', checkServerIdentity: (_, certificate) => checkServerIdentity(name, certificate) }
 }

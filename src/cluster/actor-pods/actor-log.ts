@@ -1,4 +1,7 @@
-/** `kubectl logs` of a pod that stands for actors: their log records and supervision events, from the journal. */
+/**
+ * Serves `kubectl logs` for a system pod that represents one or more actors. The lines are those actors' log records and supervision
+ * events, from the cluster's journal. An incarnation is the number of an actor's run, and corresponds to one run of a container.
+ */
 import { parseTime } from '../../api/meta/time.js'
 import { CodedError } from '../../base/errors.js'
 import type { Stream } from '../../kernel/stream.js'
@@ -8,7 +11,7 @@ import { type Journal, type JournalEntry, textOfEntry } from '../handle/journal.
 interface LoggedActor {
   readonly name: string
   readonly incarnation: number
-  /** Its last run that has ended. */
+  /** The actor's most recent run that has ended. */
   readonly last: { readonly incarnation: number; readonly finishedAt: number } | undefined
 }
 
@@ -18,7 +21,7 @@ interface Source {
   readonly now: number
 }
 
-/** By actor, the incarnation whose lines are wanted. Of several actors, the previous run is the one that ended last. */
+/** Returns, by actor name, the incarnation whose lines are wanted. With --previous and several actors, only the run that ended last. */
 function selectRuns(actors: readonly LoggedActor[], { pod, container, previous }: LogsParams): Map<string, number> {
   if (actors.length === 0)
     throw new CodedError('BadRequest', `pod "${pod}" stands for the actor ${container}, which this host does not run`)
@@ -31,11 +34,11 @@ function selectRuns(actors: readonly LoggedActor[], { pod, container, previous }
 const incarnationOf = ({ kind, fields }: JournalEntry): number | undefined =>
   kind === 'event' ? (fields?.['incarnation'] as number | undefined) : undefined
 
-/** A log record names no incarnation, so it belongs to that of the event before it. */
+/** Returns the entries of one incarnation of an actor. A log record names no incarnation, so it takes that of the event before it. */
 function linesOfRun(entries: readonly JournalEntry[], name: string, wanted: number): JournalEntry[] {
   const own = entries.filter(({ actor }) => actor === name)
   const first = own.find((entry) => incarnationOf(entry) !== undefined)
-  // The journal may have dropped the earlier events.
+  // The journal may have dropped earlier events, so the incarnation of the first records is inferred from the first event that remains.
   let current = first ? (incarnationOf(first) ?? 0) - Number(first.type === 'starting') : wanted
   return own.filter((entry) => {
     current = incarnationOf(entry) ?? current
@@ -72,7 +75,7 @@ export async function serveActorLog(
     const selected = new Set([...runs].flatMap(([name, incarnation]) => linesOfRun(past, name, incarnation)))
     const lines = past.filter((entry) => selected.has(entry)).flatMap(linesOf)
     await send(lines.slice(Math.max(0, lines.length - tailLines)))
-    // As with a container, following ends with the run. The log of all controllers goes on when one of them restarts.
+    // As with a container, --follow ends when the run ends. A pod of several actors, such as all controllers, outlasts their restarts.
     const [only] = actors.length === 1 ? actors : []
     const hasEnded = previous || (only && only.last?.incarnation === only.incarnation)
     if (follow && !hasEnded && bytesLeft > 0)

@@ -1,4 +1,7 @@
-/** The main thread's side of the system add-on: reports the actors' state to it, and restarts actors for the API servers. */
+/**
+ * The main thread's side of the system add-on, which shows actors as pods. It reports the actors' state to the add-on, serves their logs,
+ * and restarts an actor when an API server reports that its pod was deleted or replaced.
+ */
 import { type ActorReport, type EndedRun, type SystemProtocol, systemActorName } from '../../addons/system/protocol.js'
 import { allControllers, eachProxy } from '../../api/pods/actor-pods.js'
 import { sleep, type Timer } from '../../base/clock.js'
@@ -29,8 +32,8 @@ interface Run {
 
 const rolesWithPods: readonly string[] = ['store-replica', 'apiserver', 'scheduler', 'controller', 'proxy', 'dns']
 /**
- * Killing one of these at once would fail the request that asked for it, and kubectl's next ones. So they are killed once no restart has
- * been requested for `servingDelayMs`.
+ * The roles that serve API requests. Killing such an actor at once would fail the request that deleted its pod, and kubectl's next
+ * requests. So it is killed only when no restart has been requested for `servingDelayMs`.
  */
 const servingRoles: readonly string[] = ['store-replica', 'apiserver']
 const servingDelayMs = 1_000
@@ -71,7 +74,7 @@ export class ActorPods {
   }
 
   async report(stream: Stream<never, readonly ActorReport[]>): Promise<void> {
-    // A fault that has just been healed must not show until the next probe.
+    // Actors with a problem are probed again first, so that a fault that has just been healed is not reported until the next regular probe.
     await this.#probe(this.#workers().filter((worker) => this.#problems.has(nameOf(worker))))
     const reports = this.#parts.supervisor.workers().flatMap((worker) => this.#reportOf(worker) ?? [])
     for (let at = 0; at < reports.length; at += reportsPerPage) await stream.send(reports.slice(at, at + reportsPerPage))
@@ -129,7 +132,10 @@ export class ActorPods {
     this.#notify()
   }
 
-  /** An actor that is down starts again at once. If that fails, its pod's status shows it. */
+  /**
+   * Kills a running actor, which its supervisor then restarts. An actor that has crashed is restarted at once, and a failure of that
+   * restart shows in its pod's status.
+   */
   async #kill(worker: SupervisedWorker): Promise<void> {
     const { supervisor, signal, onKill } = this.#parts
     const name = nameOf(worker)
@@ -151,7 +157,7 @@ export class ActorPods {
   async #probe(workers: readonly SupervisedWorker[]): Promise<void> {
     const probeOne = async ({ spec: { start }, incarnation }: SupervisedWorker): Promise<void> => {
       const health = incarnation?.isReady ? await incarnation.health().catch(() => undefined) : undefined
-      // A controller's other problems concern single resources, such as an extension API that is down.
+      // A controller is unready only if it is paused. Its other problems concern single resources, such as an extension API that is down.
       const counts = health?.paused || start.role !== 'controller'
       const problem = counts ? health?.problems?.[0]?.slice(0, messageLengthMax) : undefined
       if (problem === this.#problems.get(start.name)) return
@@ -162,7 +168,9 @@ export class ActorPods {
     await Promise.all(workers.map(probeOne))
   }
 
-  /** An add-on that is down misses nothing, because it reads the reports when it starts. */
+  /**
+   * Notifies the add-on of changes, once per microtask. If the add-on is down it misses nothing, because it reads the reports at its start.
+   */
   #notify(): void {
     if (this.#isNotifying) return
     this.#isNotifying = true

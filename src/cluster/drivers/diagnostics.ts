@@ -1,4 +1,4 @@
-/** What the commands need of a local cluster to report a failure. */
+/** Gives the CLI's commands access to what a failure report needs of a cluster in this process: its Secrets' values, pods and logs. */
 import { assert } from '../../base/assert.js'
 import { DiagnosticsRecorder } from '../../checks/diagnostics/recorder.js'
 import type { SecretEntry } from '../../checks/secrets.js'

@@ -125,7 +125,7 @@ function tunnel({ server, environment: { pki } }: Started, { user }: GatewayClie
   copy(upstream, socket)
 }
 
-/** After `from` has closed normally, `to` gets time to read the rest, and what it sends is discarded. */
+/** Pipes `from` to `to`. After `from` has closed normally, the peer of `to` gets time to read the rest, and what it sends is discarded. */
 function copy(from: Duplex, to: Duplex): void {
   from.on('error', () => {}).pipe(to)
   from.once('close', () => {

@@ -7,7 +7,10 @@ import { cannotMount, holdsVolumes } from '../../config/node-mounts.js'
 
 type Warn = (message: string) => void
 
-/** Gives each mount its real path. A missing source becomes a folder, as with Docker. Throws 'InvalidOption'. */
+/**
+ * Returns the mounts with each host path resolved to its real path. As in Docker, a missing source is created as a folder. Throws
+ * 'InvalidOption'.
+ */
 export function openMountSources(mounts: readonly NodeMount[], dataDir: string, warn: Warn): NodeMount[] {
   const opened = mounts.map((mount) => ({ ...mount, hostPath: openSource(mount, dataDir, warn) }))
   const [used, ...unused] = new Set(opened.filter(holdsVolumes).map(({ hostPath }) => hostPath))
@@ -15,7 +18,7 @@ export function openMountSources(mounts: readonly NodeMount[], dataDir: string, 
   return opened
 }
 
-/** Its last parts need not exist. */
+/** Resolves the symbolic links in a path whose last parts may not exist. */
 const realPathOf = (path: string): string =>
   existsSync(path) || dirname(path) === path ? realpathSync(path) : join(realPathOf(dirname(path)), basename(path))
 

@@ -1,4 +1,4 @@
-/** Has the runtime server prepare a command on a node, for `troupe node exec`. */
+/** Asks the runtime server for the command line that enters a node, for `troupe node exec`. */
 import { assert } from '../../base/assert.js'
 import { CodedError, messageOf } from '../../base/errors.js'
 import { networkSocketOf } from '../../base/network-socket.js'
@@ -10,7 +10,7 @@ import type { Cluster } from '../types.js'
 
 export type NodeShellOptions = Pick<NodeShellRequest, 'paths' | 'protectsMachine'>
 
-/** Resolves with a command line, which takes the working directory and the command as further arguments. */
+/** Resolves with a command line. To run a command on the node, append the working directory and then the command. */
 export async function prepareNodeShell(cluster: Cluster, node: string, options: NodeShellOptions): Promise<string[]> {
   const system = internals.get(cluster)
   assert(system !== undefined, 'the cluster runs in this process')

@@ -6,7 +6,10 @@ import type { PublishedPort } from '../../base/node-mappings.js'
 import { clusterSideOf, hostSideOf, overlap } from '../../config/published-ports.js'
 import { probePort } from './port.js'
 
-/** Replaces each host port 0 with a free one. The cluster's own servers will listen on `reserved` of `host`. Throws 'ListenFailed'. */
+/**
+ * Checks that each host port is free, and returns the ports with each host port 0 replaced by a free one. `reserved` are the ports on
+ * `host` on which the cluster's own servers will listen. Throws 'ListenFailed'.
+ */
 export async function probePublished(ports: readonly PublishedPort[], host: string, reserved: readonly number[]): Promise<PublishedPort[]> {
   const probed: PublishedPort[] = []
   for (const port of ports) {

@@ -1,4 +1,4 @@
-/** Notices that a data directory has been moved or copied, and keeps its record in machine/data-location.ts up to date. */
+/** Detects that a data directory has been moved or copied, and updates its location.json (machine/data-location.ts). */
 
 import { createReadStream, existsSync, readdirSync, realpathSync } from 'node:fs'
 import { basename, dirname, join, resolve } from 'node:path'
@@ -15,7 +15,7 @@ const pathPattern = /"(\/(?!(?:registry|apis?)\/)(?:[^"\\\n]|\\["\\]){1,4096})"/
 export const isVolumePath = (path: string): boolean => /^pvc-[-0-9a-f]{36}$/.test(basename(path))
 const distinct = (paths: readonly string[]): string[] => [...new Set(paths)]
 
-/** Undefined if the directory is missing, or belongs to one of a container's users. */
+/** Lists a directory. Returns undefined if it is missing or unreadable, as when it belongs to a container's user. */
 function entriesOf(directory: string): string[] | undefined {
   try {
     return readdirSync(directory)
@@ -24,7 +24,7 @@ function entriesOf(directory: string): string[] | undefined {
   }
 }
 
-/** The absolute paths in JSON that is read as Latin-1, possibly between other bytes. */
+/** Returns the absolute paths in the JSON strings of `text`, which is a binary file's content decoded as Latin-1. */
 export function pathsIn(text: string): string[] {
   return [...text.matchAll(pathPattern)].map(([, path = '']) => Buffer.from(path.replace(/\\(.)/g, '$1'), 'latin1').toString())
 }
@@ -32,7 +32,7 @@ export function pathsIn(text: string): string[] {
 /** A path and its parents, without the root. */
 export const parentsOf = (path: string): string[] => (dirname(path) === path ? [] : [path, ...parentsOf(dirname(path))])
 
-/** The paths that the remembered options and the replicas' files mention. The store is not running yet, and need not be whole. */
+/** Returns the paths in the remembered options and the store's files. It scans raw bytes: the store is not running, and may be damaged. */
 async function storedPaths(directory: string): Promise<string[]> {
   const replicas = (entriesOf(directory) ?? []).filter((name) => /^store-\d+$/.test(name))
   const files = replicas.flatMap((replica) => (entriesOf(join(directory, replica)) ?? []).map((name) => join(replica, name)))
@@ -69,12 +69,12 @@ async function inferHistory(directory: string): Promise<History> {
   return { paths: distinct([...moved.map((path) => dirname(dirname(path))), ...copied]), volumes }
 }
 
-/** The paths under which a data directory has run. It needs no lock, and writes nothing. */
+/** Returns the paths at which a data directory has been used. It needs no lock, and writes nothing. */
 async function formerPathsOf(directory: string): Promise<readonly string[]> {
   return (readLocation(directory) ?? (await inferHistory(directory))).paths
 }
 
-/** For the options that a data directory remembers. The paths that were inside it follow it to where it is now. */
+/** Updates the options that a data directory remembers: a path inside a former location of the directory moves to its current location. */
 export async function withRelocatedPaths(given: ConfigFile, dataDir: string): Promise<ConfigFile> {
   const { withPaths } = await import('../../config/drivers/absolute-paths.js')
   const formerPaths = await formerPathsOf(resolve(dataDir))
@@ -86,13 +86,16 @@ const volumesIn = (folder: string): string[] => (entriesOf(folder) ?? []).map((n
 export const writeLocation = ({ path, syncs }: DataDir, location: DataLocation): Promise<void> =>
   writePrivateFile(join(path, locationFile), `${JSON.stringify(location)}\n`, { flush: syncs })
 
-/** Call it before the actors start. `volumeFolder` is the user's folder for new volumes. */
+/**
+ * Updates location.json with the directory's current path. Call it before the actors start. `volumeFolder` is the user's folder for new
+ * volumes.
+ */
 export async function recordLocation(dataDir: DataDir, volumeFolder: string | undefined): Promise<void> {
   const { path } = dataDir
   const directory = realpathSync(path)
   const last = readLocation(path)
   const history = last ? { paths: last.paths, volumes: last.volumeFolder ? volumesIn(last.volumeFolder) : [] } : await inferHistory(path)
-  // Releases without a record did not mark their volumes either.
+  // The releases that wrote no location.json did not mark volumes as used either, so each volume that has files is marked now.
   if (!last)
     for (const volume of [...volumesIn(volumesOf(path)), ...history.volumes])
       if (existsSync(volume) && entriesOf(volume)?.length !== 0) await markUsed(path, basename(volume))

@@ -1,4 +1,7 @@
-/** A cluster that runs beside another with the same application. Its NodePorts and hostPorts are on a loopback of its own. */
+/**
+ * Starts a cluster that can run the same application as another at the same time. Its NodePorts and hostPorts are on the loopback interface
+ * of its own network namespace, so they do not collide.
+ */
 import { assert } from '../../base/assert.js'
 import { networkSocketOf } from '../../base/network-socket.js'
 import type { ClusterOptions } from '../../config/options.js'
@@ -9,7 +12,10 @@ import type { Cluster } from '../types.js'
 export const createSideCluster = (options: ClusterOptions): Promise<Cluster> =>
   startOnBestRuntime(options, { hasOwnLoopback: true }, () => {})
 
-/** Moves the host commands of its chaos plans to that loopback. `enter` gets the namespace's path. Needs the oci runtime. */
+/**
+ * Makes the host commands of the cluster's chaos plans run in its network namespace. `enter` gets the namespace's path, and returns the
+ * command prefix that enters it. Needs the oci runtime.
+ */
 export async function moveHostCommands<Entered extends { readonly prefix: readonly string[] }>(
   cluster: Cluster,
   enter: (namespace: string) => Promise<Entered>,

@@ -10,7 +10,7 @@ import { decode, prefixes, type Snapshot } from './keyspace.js'
 import { createStoreReader } from './store-reader.js'
 
 const minuteMs = 60_000
-/** Smaller differences are usual between machines, and pass before they can delay a CronJob by more than one run. */
+/** Smaller differences are ignored. They are common between machines, and delay a CronJob by at most one run. */
 const toleranceMs = minuteMs
 /** How many versions of a node's Lease to read back to reach the previous run's last renewal. This run has added only a few. */
 const renewalsMax = 20
@@ -34,7 +34,7 @@ export async function warnOfFutureObjects(cluster: Started, snapshot: Snapshot):
   )
 }
 
-/** Only the timestamps that the cluster sets count. A user's own fields may name any time. */
+/** Yields the objects with a timestamp after `limit`. Only timestamps that the cluster sets count, as a user's fields may name any time. */
 function* objectsAfter(snapshot: Snapshot, limit: number): Iterable<Stamp> {
   const limitText = new Date(limit).toISOString()
   for (const item of snapshot.values()) {
@@ -48,7 +48,7 @@ function* objectsAfter(snapshot: Snapshot, limit: number): Iterable<Stamp> {
   }
 }
 
-/** Searches the bytes, because decoding every object of a full store would take seconds. */
+/** A quick prefilter that searches the raw bytes, because decoding every object of a full store would take seconds. */
 function mayHaveStampAfter(value: Uint8Array, limitText: string): boolean {
   const bytes = Buffer.from(value.buffer, value.byteOffset, value.length)
   for (const prefix of stampPrefixes)
@@ -59,7 +59,7 @@ function mayHaveStampAfter(value: Uint8Array, limitText: string): boolean {
   return false
 }
 
-/** A damaged value must not fail the start. */
+/** Returns undefined for a damaged value, which must not fail the start. */
 function decodeIfValid(item: Parameters<typeof decode>[0]): ReturnType<typeof decode> {
   try {
     return decode(item)
@@ -68,7 +68,10 @@ function decodeIfValid(item: Parameters<typeof decode>[0]): ReturnType<typeof de
   }
 }
 
-/** In an idle cluster only the heartbeats show the time. This start has overwritten them, so they are read from the store's history. */
+/**
+ * Finds a renewal of a node's Lease after `limit`. In an idle cluster, only these heartbeats show the last run's time. This start has
+ * overwritten them, so they are read from the store's history.
+ */
 async function renewalAfter({ context, settings }: Started, snapshot: Snapshot, limit: number): Promise<Stamp[]> {
   const store = createStoreReader(context, replicaNames(settings.replicas))
   let item = [...snapshot.values()].find(({ key }) => key.startsWith(prefixes.nodeLeases))

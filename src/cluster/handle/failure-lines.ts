@@ -3,10 +3,10 @@ import type { ApiServerProtocol, FailureGroup, FailureKind } from '../../apiserv
 import { messageOf } from '../../base/errors.js'
 import type { Connection } from './connection.js'
 
-/** Shorter than the time for a section of the report, so that one silent server does not hide what the others know. */
+/** Shorter than the time limit of a report's section, so that one unresponsive server does not hide the failures of the others. */
 const serverTimeoutMs = 2_000
 
-/** The latest last. */
+/** Returns one line for each distinct failure, the latest last, and then one for each server that could not be read. */
 export async function failureLines(
   connection: Connection,
   servers: readonly string[],

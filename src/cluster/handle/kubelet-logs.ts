@@ -1,4 +1,4 @@
-/** Reads containers' logs straight from the kubelets, through an actor on the main thread that joins at the first read. */
+/** Reads containers' logs directly from the kubelets, through an actor on the main thread that is created at the first read. */
 import { defined } from '../../base/assert.js'
 import type { LocalLogs, LogRequest } from '../../checks/diagnostics/log-source.js'
 import type { Context } from '../../kernel/context.js'

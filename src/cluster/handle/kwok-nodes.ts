@@ -23,7 +23,7 @@ export class KwokNodes {
   readonly #connection: Connection
   readonly #pool: NodePool
   readonly #informer: Informer<Node>
-  /** The UIDs of the Nodes that could not be started. They are tried again when another node ends. */
+  /** The UIDs of the Nodes whose kubelet could not be started. They are tried again when another kwok node is removed. */
   readonly #failed = new Set<string | undefined>()
   #events: EventRecorder | undefined
   #syncing: Promise<void> | undefined
@@ -72,7 +72,7 @@ export class KwokNodes {
     this.#syncing = undefined
   }
 
-  /** The names for which the pool and the cache disagree. */
+  /** Returns the names of the nodes whose kubelet must be started or removed, according to the informer's cache. */
   #outdated(): string[] {
     const { cache } = this.#informer
     const names = new Set([...this.#pool.list().map(({ name }) => name), ...cache.list().map(({ metadata }) => metadata.name)])
@@ -86,7 +86,10 @@ export class KwokNodes {
     return runningUid && runningUid !== uid ? 'remove' : undefined
   }
 
-  /** Returns false if only the cache was behind, as it can be after a reset. */
+  /**
+   * Reads the Node from the API, and starts or removes its kubelet. Returns false if there was nothing to do because the cache was behind,
+   * as it can be after a reset.
+   */
   async #sync(name: string): Promise<boolean> {
     const read = (signal: AbortSignal) => this.#connection.client.get(nodes, name, { signal }).catch(unlessMissing)
     const node = await this.#connection.call(`read node "${name}"`, { timeoutMs: readTimeoutMs }, read)

@@ -1,4 +1,4 @@
-/** Sends the errors of all methods of a Cluster, and the results of those that report on it, through the masking step. */
+/** Masks the values of Secrets in the errors of a Cluster's methods, and in the results of the methods that report on the cluster. */
 import type { KubeObject } from '../../api/meta/object.js'
 import { codeOf } from '../../base/errors.js'
 import { isRecord } from '../../base/records.js'
@@ -15,9 +15,9 @@ import { SecretWatch } from './secret-watch.js'
 
 type Method = (...args: unknown[]) => unknown
 
-/** After this time, a text is masked with the values that are known. */
+/** How long to wait for the latest Secrets. After that, a text is masked with the values that are already known. */
 const catchUpMs = 2_000
-/** These errors describe the call instead of the cluster, and are not worth a delay. */
+/** Errors with these codes describe the call and not the cluster, so they are masked without waiting for the latest Secrets. */
 const promptCodes = ['Aborted', 'NotRunning', 'InvalidOption', 'DeadlineExceeded', 'NotFound']
 /** stop() is left out: it cannot fail, and its callers share one promise. */
 const maskedMethods = [
@@ -49,13 +49,13 @@ export class ClusterMask {
     return this.#values.maskError(error)
   }
 
-  /** Changes the methods in place. diagnostics() masks its own text, before it shortens the lines. */
+  /** Replaces the cluster's methods with masking ones, in place. diagnostics() masks its own text, before it shortens the lines. */
   protect(cluster: Cluster): Cluster {
     const { why, status, actors, crashes, chaos } = cluster
     const { run, monitor } = chaos
     Object.assign(cluster, {
       why: async (...args) => this.#maskLatest(await why(...args)),
-      // These are polled, and must respond at once while the store is down.
+      // These methods do not wait for the latest Secrets, because they are polled, and must respond at once while the store is down.
       status: async (...args) => this.#values.maskData(await status(...args)),
       actors: async (...args) => this.#values.maskData(await actors(...args)),
       crashes: (...args) => this.#values.maskData(crashes(...args)),
@@ -90,7 +90,7 @@ export class ClusterMask {
     }
   }
 
-  /** The store never sees a Secret that is refused, nor the name of an object that is missing. */
+  /** Learns from a failed call's arguments what the store never saw: the values of a refused Secret, and the name of a missing object. */
   #learnArguments([subject, patch]: readonly unknown[]): void {
     if (typeof subject === 'string' && /^[\w.-]+\/[\w.-]+$/.test(subject)) this.#values.names.learnPath(subject)
     if (isRecord(subject)) this.#values.learn(subject as KubeObject)
@@ -115,7 +115,7 @@ export class ClusterMask {
     }
   }
 
-  /** The lines of a history must stay valid JSON, so only the strings in them are masked. */
+  /** Masks a chaos run's result. The lines of a client's history must stay valid JSON, so only the string values in them are masked. */
   async #maskResult(result: ChaosResult): Promise<ChaosResult> {
     const { clients } = result
     if (!clients) return this.#maskLatest(result)

@@ -1,4 +1,7 @@
-/** Ensures that the Nodes show the sizes and reservations of this start. Those of an earlier start are Ready, with their old status. */
+/**
+ * Ensures that the Nodes show the capacity and reservations of this start. Waiting for Ready is not enough, because a Node from an earlier
+ * start is already Ready, with its old status.
+ */
 import { CodedError } from '../../base/errors.js'
 import { getOwn } from '../../base/records.js'
 import { nodes } from '../../client/resources.js'
@@ -13,7 +16,10 @@ type ResourcesByNode = Record<string, readonly string[]>
 
 const sizeSettings: (keyof KubeletSettings)[] = ['capacity', 'systemReserved', 'kubeReserved', 'evictionHard', 'maxPods', 'podsPerCore']
 
-/** Also removes the resources that only an earlier start set. Throws 'InvalidOption' if an initial node reserves too much. */
+/**
+ * Waits for each kubelet's size report, and removes from its Node the resources that only an earlier start set. Throws 'InvalidOption' if
+ * one of the initial nodes reserves too much.
+ */
 export async function applyNodeSizes(cluster: Started, { client }: Connection, pool: NodePool, signal: AbortSignal): Promise<void> {
   const { settings, options, dataDir, context, supervisor, startTimeoutMs: timeoutMs } = cluster
   const earlier = options.dataDir ? ((await dataDir.readState())['nodeResources'] as ResourcesByNode | undefined) : undefined

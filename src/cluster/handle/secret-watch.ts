@@ -1,6 +1,6 @@
 /**
- * Learns every value that the cluster's Secrets have while it runs, so that a report can mask one that has since been replaced or deleted.
- * It watches the store, which works while the API server does not. Only encrypted Secrets are read through the API.
+ * Learns every value that the cluster's Secrets have while it runs, so that a report can mask a value that has since been replaced or
+ * deleted. It watches the store directly, which works even while the API server is down. Only encrypted Secrets are read through the API.
  */
 import type { KubeObject } from '../../api/meta/object.js'
 import { sleep } from '../../base/clock.js'
@@ -26,6 +26,7 @@ export class SecretWatch {
   readonly #replicas: readonly string[]
   readonly #store: StoreReader
   readonly #values: SecretValues
+  /** Selects the replica in use, modulo the number of replicas. It increases at each failover. */
   #turn = 0
   #attempt = new AbortController()
   /** All changes up to this revision are known. It is 0 until the Secrets have been listed. */
@@ -54,7 +55,7 @@ export class SecretWatch {
       signal.throwIfAborted()
       const turn = this.#turn
       try {
-        // The replica also reports its progress to the watch.
+        // This call also makes the replica report its progress to the watch, which advances #revision.
         const { revision } = await this.#replica().call('readRevision', {}, { signal, timeoutMs: failoverMs })
         goal = Math.min(goal, revision)
         if (this.#revision < goal) await sleep(clock, pollMs, signal)
@@ -71,6 +72,7 @@ export class SecretWatch {
     return this.#connection.context.actor<StoreProtocol>(this.#replicas[this.#turn % this.#replicas.length] ?? '')
   }
 
+  /** Fails over to the next replica and restarts the watch, unless another caller has already done so since `turn`. */
   #leave(turn: number): void {
     if (turn !== this.#turn) return
     this.#turn++
@@ -109,6 +111,7 @@ export class SecretWatch {
   }
 
   #learnStored({ value }: KeyValue): void {
+    // A stored value that is not JSON is encrypted.
     if (value[0] !== '{'.charCodeAt(0)) return void this.#watchApi()
     try {
       this.#learn(JSON.parse(Buffer.from(value).toString()))
@@ -134,7 +137,7 @@ export class SecretWatch {
       }
   }
 
-  /** A Secret often holds the name of its application, which must stay readable as the name of an object. */
+  /** Learns the names of new objects. A Secret often holds its application's name, which must stay readable where it names an object. */
   async #readNames(): Promise<void> {
     const query = { ...registry, keysOnly: true, minCreateRevision: this.#namesRevision + 1 }
     const { items, revision } = await this.#store.range(query)

@@ -1,4 +1,4 @@
-/** Chooses the objects that the report of a failed test asks `why` about. */
+/** Chooses the objects for which the report of a failed test includes an explanation from `why`. */
 import { conditionIs } from '../../api/meta/conditions.js'
 import { controllerOf } from '../../api/meta/owner-references.js'
 import type { Endpoint } from '../../api/types/discovery-v1.js'
@@ -8,9 +8,9 @@ import type { Unstructured } from './kinds.js'
 import { listAll } from './list-watch.js'
 
 export interface Suspects {
-  /** Objects that are not ready, complete or bound, or are being deleted. One whose controller is listed is left out. */
+  /** Objects that are not ready, complete or bound, or are being deleted. An object is left out if its controller is in the list. */
   readonly unfinished: readonly Unstructured[]
-  /** Their status shows nothing, but a link of theirs may be broken. The Services with a ready endpoint come last. */
+  /** Objects whose status shows no problem even if one of their references is broken. The Services with a ready endpoint come last. */
   readonly quiet: readonly Unstructured[]
 }
 
@@ -22,7 +22,7 @@ const lacksReplicas: Test = ({ spec, status }) => {
 }
 const never: Test = () => false
 
-/** By type, whether an object is unfinished. */
+/** For each resource type, the test of whether an object is unfinished. */
 const workTypes: Readonly<Record<string, Test>> = {
   'deployments.apps': lacksReplicas,
   'statefulsets.apps': lacksReplicas,
@@ -58,7 +58,7 @@ export async function findSuspects(connection: Connection, signal: AbortSignal):
       .map(({ metadata }) => `Service ${metadata.namespace}/${metadata.labels?.['kubernetes.io/service-name']}`),
   )
   const isServed = ({ kind, metadata }: Unstructured): number => Number(served.has(`${kind} ${metadata.namespace}/${metadata.name}`))
-  // The answer about an owner covers what it owns.
+  // The explanation of an owner covers its dependents, so those are left out.
   return {
     unfinished: work.flat().filter((one) => !uids.has(controllerOf(one)?.uid ?? '')),
     quiet: quiet.flat().sort((a, b) => isServed(a) - isServed(b)),

@@ -51,7 +51,7 @@ export async function waitForSelected(
     const resource = await connection.mapper.byName(given, signal)
     const selection = { namespace: resource.namespaced ? namespace || 'default' : '', labelSelector, signal }
     const known = new Map<string, Unstructured>()
-    // A list arrives as a series of events, and the states between them never existed.
+    // A list arrives as a series of events. The states between them never existed, so the condition is not checked until the list ends.
     let isListing = true
     for await (const event of listAndWatch(connection, resource, selection, () => (isListing = true))) {
       if (event === 'SYNCED') isListing = false

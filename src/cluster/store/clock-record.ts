@@ -17,7 +17,7 @@ export const offsetInState = (state: Record<string, unknown>): number => validOf
 
 const validOffset = (ms: unknown): number => (typeof ms === 'number' && Number.isSafeInteger(ms) && ms > 0 ? ms : 0)
 
-/** The transaction never lowers the stored offset, so it may be applied late. */
+/** Returns the transaction that stores an offset. It never lowers the stored offset, so it is safe even if it is applied late. */
 export function raiseOffset(offsetMs: number): TxnParams {
   const value = new TextEncoder().encode(String(offsetMs).padStart(digits, '0'))
   return { compare: [{ key: clockKey, target: 'value', is: '>', value }], success: [], failure: [{ type: 'put', key: clockKey, value }] }

@@ -2,7 +2,7 @@
 import type { Context } from '../../kernel/context.js'
 import type { StoreProtocol } from '../../store/protocol.js'
 
-/** Tries the replicas in order, because one may be down. */
+/** Sets a key to `text`, unless it has that value already. It tries the replicas in order, because one may be down. */
 export async function recordInStore(context: Context, replicas: readonly string[], key: string, text: string): Promise<void> {
   const put = { type: 'put', key, value: new TextEncoder().encode(text) } as const
   for (const name of replicas)

@@ -5,13 +5,13 @@ import type { Context } from '../../kernel/context.js'
 import { isOutcomeUnknown } from '../../kernel/protocol.js'
 import type { StoreProtocol, TxnParams, TxnResult } from '../../store/protocol.js'
 
-/** The shorter timeout applies while there is a replica that has not been tried. */
+/** The timeout of a call is `failoverMs` while there is still another replica to try, and `callTimeoutMs` after that. */
 const failoverMs = 2_500
 const callTimeoutMs = 10_000
 const retryMs = 25
 const retried = ['NoLeader', 'LeaderChanged', 'ActorNotRunning', 'Overloaded']
 
-/** Tries the replicas in turn until one responds, so the transaction must be safe to apply twice, and to apply late. */
+/** Runs a transaction. It tries the replicas in turn until one responds, so the transaction must be safe to apply twice, or late. */
 export type StoreWriter = (txn: TxnParams, signal: AbortSignal) => Promise<TxnResult>
 
 export function createStoreWriter(context: Context, replicas: readonly string[]): StoreWriter {

@@ -11,7 +11,7 @@ import { entriesOf, type Option, valueAt, withValue } from '../option-table.js'
 /** Changes the paths in one string. */
 type Resolver = (text: string) => string
 
-/** For 'PATH,PATH'. */
+/** Changes each path in a comma-separated list. */
 function mapPathList(list: string, change: Resolver): string {
   const paths = list.split(',').map((path) => change(path.trim()))
   return paths.join(',')

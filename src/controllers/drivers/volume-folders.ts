@@ -1,4 +1,4 @@
-/** The VolumeFolders port on the local file system. Its code is loaded on first use, because most controllers never need it. */
+/** Implements the controllers' VolumeFolders interface on the local file system. The code is loaded on first use, as few need it. */
 import { basename, dirname } from 'node:path'
 import type { VolumeFolders } from '../framework/controller.js'
 

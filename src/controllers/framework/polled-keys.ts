@@ -1,4 +1,7 @@
-/** The keys that wait for a change which their controller does not watch. settled() repeats their polls instead of leaving them to a timer. */
+/**
+ * Tracks the queue keys that poll for a change to a resource that their controller does not watch. cluster.settled() must not wait for
+ * their timers. Its barrier names the latest revision of each resource (`goals`), and a poll that may have missed one is repeated at once.
+ */
 import { resourceKeyOf } from '../../api/meta/object.js'
 import type { TaskKind } from '../../base/clock.js'
 import type { ResourceType } from '../../client/resources.js'
@@ -16,7 +19,9 @@ export class PolledKeys {
   /** The newest revision that the barrier has named. */
   #named = 0
 
-  /** Call it before a reconcile. Returns `seen` for its poll. */
+  /**
+   * Call it before reconciling a key. It removes the key's earlier poll, and returns the `seen` to pass to add() if the key polls again.
+   */
   begin(key: string): number {
     this.#polls.delete(key)
     return this.#named

@@ -8,7 +8,7 @@ import type { ControllerKit } from './controller.js'
 import { claimIndexes } from './dependent-handler.js'
 
 export interface SelectedPods<O extends ApiObject> extends Informer<Pod> {
-  /** Await it before reading the pods of `owner`. For a new owner, it lists them. */
+  /** Await this before reading the pods of `owner`. For a new owner, it resolves when they have been listed. Otherwise it is undefined. */
   listedFor(owner: O): Promise<void> | undefined
 }
 
@@ -36,8 +36,8 @@ export function watchSelectedPods<O extends ApiObject>(
 }
 
 /**
- * Watches the pods that have a controller of the owners' kind, whatever their labels, and the orphans that an owner may adopt. A selector's
- * matchExpressions are left to the caller. The informer has claimIndexes.
+ * Watches the pods that have a controller of the owners' kind, whatever their labels, and the orphans that an owner may adopt. Only a
+ * selector's matchLabels are applied here, so the caller must check its matchExpressions. The informer is indexed by `claimIndexes`.
  */
 export function watchClaimablePods<O extends ApiObject>(
   kit: ControllerKit,

@@ -1,6 +1,7 @@
 /**
- * Finds dependents by listing them. The graph comes from one watch per resource, so it can show that an owner is being deleted before it
- * shows all of that owner's dependents. A dependent that is not orphaned in time is deleted with its owner.
+ * Finds an owner's dependents by listing them from the API. The collector's graph is not enough for that: it is built from one watch per
+ * resource, so it can show that an owner is being deleted before it shows all dependents. When the deletion should orphan them, a dependent
+ * that was missed would be deleted with its owner.
  */
 import { apiVersionOf } from '../../api/meta/object.js'
 import type { Client } from '../../client/client.js'
@@ -16,8 +17,8 @@ export interface Scan {
 }
 
 /**
- * Returns a function that scans one namespace, or the whole cluster for ''. A scan always starts after the call, and the calls that wait
- * for the same start share it.
+ * Returns a function that scans one namespace, or the whole cluster for ''. A call never joins a scan that is already running, whose result
+ * could be stale. All calls that arrive during one scan share the next.
  */
 export function createScanner(client: Client, resources: () => readonly DiscoveredResource[]): (namespace: string) => Promise<Scan> {
   const running = new Map<string, Promise<Scan>>()

@@ -1,6 +1,7 @@
 /**
- * kind, k3s and minikube each install a provisioner, so manifests have StorageClasses for it. The built-in provisioner stands in for it,
- * unless the cluster has the real one. A volume is recorded as the built-in provisioner's, so a real one that comes later leaves it alone.
+ * kind, k3s and minikube each install a volume provisioner, so many manifests have StorageClasses that name one of those. Troupe's built-in
+ * provisioner serves such a class, unless the cluster runs the real provisioner. Its volumes are recorded as the built-in provisioner's, so
+ * a real provisioner that is installed later leaves them alone.
  */
 import { isPodTerminal } from '../../api/pods/phase.js'
 import type { Container, PersistentVolumeClaim, Pod, PodSpec } from '../../api/types/core-v1.js'
@@ -11,7 +12,7 @@ import { localPathProvisioner } from '../../api/volumes/provisioned.js'
 import { clusterRoleBindings, clusterRoles, deployments, keyOf, pods } from '../../client/resources.js'
 import type { Binder, RealProvisioner } from './binding.js'
 
-/** The programs, by the provisioner name that they have by default. */
+/** The name of each real provisioner's program, by the name that StorageClasses use for it by default. */
 const programs: ReadonlyMap<string, string> = new Map([
   [localPathProvisioner, 'local-path-provisioner'],
   ['k8s.io/minikube-hostpath', 'storage-provisioner'],
@@ -26,10 +27,10 @@ const startFailures = ['ErrImagePull', 'ImagePullBackOff', 'ErrImageNeverPull', 
 export const canStandIn = ({ provisioner, metadata }: StorageClass): boolean =>
   programs.has(provisioner) && metadata.annotations?.[externalAnnotation] !== 'true'
 
-/** A search lists every pod, so it is reused for this long, but only for claims that were last written before it. */
+/** A search for the real provisioner lists every pod, so its result is reused for this long, but only for claims written before it. */
 const searchReuseMs = 1_000
 
-/** Looks for the real provisioner. It reads past the caches, because the provisioner is often applied together with the claim. */
+/** Looks for a Pod or Deployment of the real provisioner. It bypasses the caches, because that is often applied together with the claim. */
 export async function findRealProvisioner(
   { kit, searches }: Binder,
   claim: PersistentVolumeClaim,
@@ -57,7 +58,10 @@ export async function findRealProvisioner(
   return found
 }
 
-/** The real provisioner needs this right. Without the check, anyone who may create a pod could hold up the claims of the whole cluster. */
+/**
+ * Whether the pod's service account may create PersistentVolumes, as a real provisioner's must. Without this check, anyone who may create a
+ * pod could pose as the provisioner, and block the claims of the whole cluster.
+ */
 async function mayCreateVolumes({ client }: Binder['kit'], namespace = '', spec: PodSpec | undefined): Promise<boolean> {
   const user = `system:serviceaccount:${namespace}:${spec?.serviceAccountName || 'default'}`
   const groups = ['system:authenticated', 'system:serviceaccounts', `system:serviceaccounts:${namespace}`]
@@ -74,12 +78,15 @@ async function mayCreateVolumes({ client }: Binder['kit'], namespace = '', spec:
 function isProvisioner({ name, image = '', command = [], args = [], env = [] }: Container, provisioner: string): boolean {
   const lastPart = (path = '') => path.split('/').at(-1)?.split(/[:@]/)[0]
   if (![name, lastPart(image), lastPart(command[0])].includes(programs.get(provisioner))) return false
-  // local-path-provisioner's Helm chart gives it another name.
+  // A deployment can register the program under another provisioner name, as local-path-provisioner's Helm chart does.
   const flag = /--?provisioner-name[= ]["']?([^\s"'$]+)/.exec([...command, ...args].join(' '))?.[1]
   return (flag ?? env.findLast((variable) => variable.name === 'PROVISIONER_NAME')?.value ?? provisioner) === provisioner
 }
 
-/** A program that has started and then crashes is not replaced: its claims must show that it is broken. */
+/**
+ * Returns the reason if the container's image or program is missing. A crash after the start does not count: the built-in provisioner must
+ * not take over then, so that the claims show that the real one is broken.
+ */
 function startFailure({ status }: Pod, container: Container): string | undefined {
   const { state, lastState } = status?.containerStatuses?.find(({ name }) => name === container.name) ?? {}
   if (state?.running) return undefined
@@ -90,9 +97,9 @@ function startFailure({ status }: Pod, container: Container): string | undefined
 /** How to provision a claim so that the volume matches what the class's own provisioner would create. */
 export interface VolumeTraits {
   readonly refusal?: string | undefined
-  /** Where the real provisioner would have done something else. */
+  /** Warnings about how the real provisioner would have behaved differently. */
   readonly warnings: readonly string[]
-  /** The parameters that these traits honour. */
+  /** The names of the StorageClass parameters that these traits honour. */
   readonly parameters: readonly string[]
   /** The node label that ties the volume to its first pod's node. */
   readonly affinityKey?: string | undefined

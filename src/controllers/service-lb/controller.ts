@@ -1,5 +1,5 @@
 /**
- * Runs in a cluster without the cloud add-on. It gives a LoadBalancer Service that gets no address an event that names the add-on.
+ * Runs in a cluster without the cloud add-on. If a LoadBalancer Service gets no address, it records an Event that suggests that add-on.
  * Upstream's controller of this name does nothing without a cloud provider.
  */
 import type { Service } from '../../api/types/core-v1.js'

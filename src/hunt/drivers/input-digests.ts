@@ -1,4 +1,4 @@
-/** Digests what a hunt tests, so that a later hunt or another shard can notice a change. */
+/** Computes digests of a hunt's inputs, so that a later hunt or another shard can detect that they differ. */
 import { createHash } from 'node:crypto'
 import { createReadStream, readdirSync, statSync } from 'node:fs'
 import { basename, join } from 'node:path'
@@ -7,17 +7,21 @@ import type { Settings } from '../options.js'
 import { searchOptionsOf } from '../search/resume.js'
 import type { InputDigests } from '../types.js'
 
-/** Their versions differ between the machines of one CI system, and they are not the operator. */
+/** Shells, interpreters and build tools count by name only. Their versions differ between CI machines, and they are not the operator. */
 const launchers = /^(env|(ba|da|z)?sh|make|go|cargo|python[\d.]*|uv|poetry|node|np[mx]|pnpm|yarn|bun|deno|java|dotnet|ruby)$/
 const scripts = /\.(py|[cm]?[jt]s|jar|dll|sh|rb|go|php|pl|wasm)$/
-/** Other files that a command names may be its state or its log, which change in every hunt. */
+/**
+ * These files of the operator's command count by content, as scripts do. Other files may be its state or log, which change in every hunt.
+ */
 const configurations = /\.(ya?ml|toml)$/
 const chartParts = ['Chart.yaml', 'values.yaml', 'values.schema.json', 'templates', 'crds', 'charts', 'files']
 
 export interface Identity {
-  /** For results. */
+  /** The digests that a result shows. */
   readonly digests: InputDigests
-  /** Key material for the learning file. It is derived from the same inputs, and cannot be computed from `digests`. */
+  /**
+   * Key material for the encrypted learning file (learning-file.ts). It comes from the same inputs, but cannot be computed from `digests`.
+   */
   readonly secret: string
 }
 
@@ -33,7 +37,7 @@ const sha256 = (value: unknown): string =>
     .update(JSON.stringify([value], (_, one) => (typeof one === 'bigint' ? String(one) : one)))
     .digest('hex')
 
-/** A file counts by its content and not by its path, which can differ between machines. */
+/** Returns the digests of the inputs. A file counts by its content and not by its path, which can differ between machines. */
 export async function identify(settings: Settings, contents: Contents): Promise<Identity> {
   const { command, chart, values = [], images = [], service, check, reset } = settings
   const located = ['command', 'chart', 'values', 'images', 'manifests', 'workload', 'sample', 'service', 'check', 'reset']
@@ -63,7 +67,10 @@ function ofOperator([program = '', ...words]: readonly string[]): Promise<unknow
   return ofCommand([path, ...words], (one) => isScript(one) || configurations.test(one))
 }
 
-/** A word can be a line for a shell, or `--flag=FILE`. */
+/**
+ * Splits a command into pieces, and replaces each file that `counts` accepts with its digest. Words are split further, because one can be a
+ * whole shell line, or `--flag=FILE`.
+ */
 function ofCommand(words: readonly string[], counts: (path: string) => boolean): Promise<unknown> {
   const pieces = words.flatMap((word) => (isFile(word) ? [word] : word.split(/([\s"'=;&|()<>]+)/)))
   return Promise.all(
@@ -74,7 +81,10 @@ function ofCommand(words: readonly string[], counts: (path: string) => boolean):
   )
 }
 
-/** Null for what cannot be read. The step that needs it reports that. */
+/**
+ * Returns the digest of a file, or those of a folder's entries. Returns null for an unreadable path, which the hunt reports when it uses
+ * it.
+ */
 async function ofPath(path: string): Promise<unknown> {
   try {
     const stat = statSync(path)

@@ -1,7 +1,9 @@
 /**
- * The file in which a hunt keeps its runs without faults. They hold Secrets, copies of those, and the output of commands, and masking them
- * would change what later runs are compared with. So the file is encrypted, with a key that follows from the hunt's inputs and from the
- * environment variables whose values are in it. Its first line is a header in JSON.
+ * The learning file, in which a hunt saves its runs without faults for reuse. Those runs hold Secrets, copies of their values, and the
+ * output of commands. Masking them would change what later runs are compared with, so the file is encrypted instead. The key is derived
+ * from the hunt's inputs, and from the environment variables whose values occur in the data.
+ *
+ * The file has a line with a JSON header, and then the nonce, the authentication tag and the encrypted data.
  */
 import { createCipheriv, createDecipheriv, createHash, randomBytes } from 'node:crypto'
 import { readFile, stat } from 'node:fs/promises'
@@ -16,9 +18,9 @@ import type { Learning } from '../search/learning.js'
 import type { Identity } from './input-digests.js'
 
 const bytesMax = 256 * 2 ** 20
-/** Shorter values are in the data by chance. */
+/** Environment variables with shorter values are not part of the key, because such values occur in the data by coincidence. */
 const variableLengthMin = 8
-/** These are no credentials, and differ between machines. A Lease, for example, has the host's name. */
+/** These variables are not part of the key: they are not secret, and differ between machines. A Lease, for example, has the host's name. */
 const publicVariables = /^(HOST|HOSTNAME|HOME|USER|LOGNAME|PWD|OLDPWD|TMPDIR|SHELL|_)$/
 const algorithm = 'aes-256-gcm'
 const [nonceBytes, tagBytes] = [12, 16]
@@ -59,7 +61,7 @@ export async function writeLearning(path: string, learning: Learning, identity: 
   }
 }
 
-/** Undefined if there is no such file. A string says why it cannot be used. */
+/** Returns the saved runs, a string that says why the file cannot be used, or undefined if there is no such file. */
 export async function readLearning(
   path: string,
   identity: Identity,

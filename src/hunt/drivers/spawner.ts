@@ -8,7 +8,10 @@ import { withoutOtherClusters } from '../../machine/command-guard.js'
 import type { ShortCommand, ShortCommandOptions } from '../ports.js'
 import { drainMs, exitOf, notRun, readLines } from './process.js'
 
-/** Each command has its own process group. The helper kills those when its channel closes, which happens however this process dies. */
+/**
+ * The helper's source. Each command has its own process group. The helper kills all groups when its IPC channel closes, which happens
+ * however this process dies.
+ */
 const script = `
 const groups = new Map()
 function kill(id) {
@@ -39,7 +42,7 @@ type Event = { readonly id: number } & (
 
 let helper: ChildProcess | undefined
 let lastId = 0
-/** By id, for each command that is running. */
+/** The listener of each running command, by the command's id. */
 const listeners = new Map<number, (event: Event) => void>()
 
 function startHelper(): ChildProcess {

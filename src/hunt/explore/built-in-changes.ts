@@ -1,4 +1,7 @@
-/** Chooses the changes to a sample of a built-in kind. Most fields of such a kind mean nothing to an operator, so no schema is searched. */
+/**
+ * Chooses the edits that a hunt makes to the user's sample object if it has a built-in kind. Most fields of such a kind mean nothing to an
+ * operator, so the edits come from a fixed table and not from the schema.
+ */
 import type { Unstructured } from '../../cluster/handle/kinds.js'
 import { type Edit, type Path, valueAt } from './edits.js'
 import { childOf, type Field } from './field.js'
@@ -8,7 +11,7 @@ import { usualValues } from './values.js'
 export interface BuiltInChanges {
   /** Candidates for the one change that is not undone, best first. */
   readonly lasting: readonly Edit[]
-  /** Each is a change and the one that undoes it. */
+  /** Pairs of an edit and the edit that undoes it. */
   readonly undone: readonly (readonly [Edit, Edit])[]
 }
 
@@ -31,16 +34,19 @@ const fieldsByKind: Readonly<Record<string, { readonly lasting: readonly Path[];
   HorizontalPodAutoscaler: { lasting: [['spec', 'maxReplicas']] },
 }
 
-/** Plans are not masked, so a Secret's new values must not derive from its old ones. Reports mask these texts wherever they occur. */
+/**
+ * Fixed texts for new values. A hunt's plans are not masked, so a Secret's new values must not be derived from its old ones. Reports mask
+ * these texts wherever they occur.
+ */
 const [changedValue, addedValue] = ['changed-by-hunt', 'added-by-hunt']
 const addedKey = 'explored'
-/** Keys that tools add, or that only describe the object. */
+/** Matches the label and annotation keys that tools add or that only describe the object, and so are unlikely to control an operator. */
 const plainKey =
   /^(app$|(app|kubectl|deployment|pod-security)\.kubernetes\.io\/|kubernetes\.io\/(metadata\.name|description|service-account\.\w+)$|(meta\.)?helm\.sh\/)/
 
 export const fieldAt = ({ root }: Pick<Subject, 'root'>, path: Path): Field => path.reduce(childOf, root)
 
-/** `canPull`: whether any image can be pulled. */
+/** Returns the edits for the sample. Images are changed only if `canPull` is set, which means that any image can be pulled. */
 export function builtInChanges(subject: Subject, canPull: boolean): BuiltInChanges {
   const { object } = subject
   const { lasting = [], count } = fieldsByKind[object.kind] ?? {}
@@ -57,7 +63,10 @@ function nextValue(subject: Subject, path: Path): Edit[] {
   return value === undefined ? [] : [{ path, value }]
 }
 
-/** An operator may parse a file or a certificate, so only a single word is replaced. Failing that, a key is added. */
+/**
+ * Returns the edits to a Secret or ConfigMap. Only a value that is a single word is replaced, because an operator may parse a longer one as
+ * a file or a certificate. If there is no such value, a key is added.
+ */
 function dataChanges({ object }: Subject): BuiltInChanges {
   const { kind, data, stringData, immutable, type = 'Opaque' } = object
   if (!['Secret', 'ConfigMap'].includes(kind) || immutable) return { lasting: [], undone: [] }
@@ -70,13 +79,16 @@ function dataChanges({ object }: Subject): BuiltInChanges {
   return { lasting: [set(key, replacement)], undone: [[set(addedKey, addedValue), { path: ['data', addedKey] }]] }
 }
 
-/** A number stays a number, and a boolean a boolean. */
+/** Returns a different word of the same type: a boolean is negated, and the last number in a word is incremented. */
 function nextWord(word: string): string {
   if (word === 'true' || word === 'false') return String(word === 'false')
   return /\d/.test(word) ? word.replace(/\d{1,9}(?=\D*$)/, (digits) => String(Number(digits) + 1)) : changedValue
 }
 
-/** An annotation or label usually tells the operator to act on the object. The first one is removed and put back. */
+/**
+ * Returns edits that remove the first meaningful annotation or label and put it back. It is often what makes the operator act on the
+ * object.
+ */
 function optOut({ metadata }: Unstructured): [Edit, Edit][] {
   const entries = (['annotations', 'labels'] as const).flatMap((map) =>
     Object.entries(metadata[map] ?? {}).flatMap(([key, value]) => (plainKey.test(key) ? [] : [{ path: ['metadata', map, key], value }])),

@@ -1,11 +1,14 @@
-/** Fields are read with their uids, times and counters masked. This takes the mask off those that come from the resource's spec. */
+/**
+ * A hunt masks uids, times and counters before it compares fields, because they differ between runs. This unmasks the ones that were copied
+ * from the custom resource's spec, because those are settings and must match.
+ */
 import type { KubeObject } from '../../api/meta/object.js'
 import { maskGenerated } from '../../checks/invariants/kubernetes/generated-values.js'
 import { type FieldReader, isCounter } from '../fields.js'
 import { shapedIn } from '../masks/template.js'
 import { scalarsOf } from '../scalars.js'
 
-/** `resources` are the versions of the sample's resource in the snapshots that are compared. */
+/** Wraps `read` so that it shows the spec's values. `resources` are the versions of the custom resource in the compared snapshots. */
 export function showingSpecValues(read: FieldReader, resources: readonly KubeObject[]): FieldReader {
   const settings = resources.flatMap(({ spec }) => scalarsOf(spec, 'spec'))
   const counters = settings.filter(({ path }) => isCounter(path)).map(({ value }) => String(value))

@@ -1,13 +1,16 @@
-/** Places in the operator's calls to its outside service: which ones all fault-free runs reach, and when a run has reached one. */
+/**
+ * Identifies the operator's calls to its outside service, so that a fault can be aimed at the same call in another run. A place is the Nth
+ * call (`occurrence`) with a given label (`request`) during one step of the workload (`change`).
+ */
 import type { Call, Recording } from '../recording.js'
 import type { RequestPosition } from '../types.js'
 import type { Learned } from './fault.js'
 import { describeTime } from './places.js'
 
-/** The separators are parts too. */
+/** Splits a label such as 'DELETE /buckets/b-17' into words and separators. */
 const partsOf = (label: string): string[] => label.split(/([ /?:&])/)
 
-/** `request` may have `*` for one part of a path. */
+/** Whether a call matches a place's change and label. A `*` in `request` matches one word, such as a generated id in a path. */
 export function selectsCall({ change, request }: Pick<RequestPosition, 'change' | 'request'>, call: Call): boolean {
   const [wanted, parts] = [partsOf(request), partsOf(call.label)]
   return change === call.change && wanted.length === parts.length && wanted.every((part, i) => part === '*' || part === parts[i])
@@ -16,7 +19,7 @@ export function selectsCall({ change, request }: Pick<RequestPosition, 'change' 
 const countedCalls = (place: Pick<RequestPosition, 'change' | 'request'>, { calls }: Pick<Recording, 'calls'>): Call[] =>
   calls.filter((call) => !call.isRepeat && selectsCall(place, call))
 
-/** Undefined if the run has not got there. */
+/** Returns the run's call at this place, or undefined if the run has not reached it. */
 export const callAt = (place: RequestPosition, run: Pick<Recording, 'calls'>): Call | undefined =>
   countedCalls(place, run)[place.occurrence - 1]
 
@@ -27,13 +30,15 @@ export const mayCreate = ({ label, isWrite }: Call): boolean => isWrite && creat
 
 export interface PlacedCall {
   readonly place: RequestPosition
-  /** One for each run. */
+  /** The call at this place in each fault-free run. */
   readonly calls: readonly [Call, ...Call[]]
   /** Such as 'the service call "CreateQueue" (change 1)'. */
   readonly text: string
 }
 
-/** Leaves out repeated calls, and those that only some runs made. A part of a path becomes `*` if it is generated or secret. */
+/**
+ * Returns the places that all fault-free runs reached, without repeated calls. A word of a label becomes `*` if it is generated or secret.
+ */
 export function commonCalls({ runs: [first, ...others], testbed: { hidden, observer } }: Pick<Learned, 'runs' | 'testbed'>): PlacedCall[] {
   const vocabularies = others.map(({ calls }) => new Set(calls.flatMap(({ label }) => partsOf(label))))
   const isSteady = (part: string): boolean => vocabularies.every((known) => known.has(part))

@@ -1,4 +1,6 @@
-/** Crashes, lost and slow responses, and errors at the operator's calls to its outside service. */
+/**
+ * Injects crashes, lost and slow responses, and errors at the operator's calls to its outside service. A point is one fault at one call.
+ */
 import { sleep } from '../../base/clock.js'
 import { CodedError } from '../../base/errors.js'
 import type { Call } from '../recording.js'
@@ -24,14 +26,19 @@ const atWrites =
       .filter(({ calls: [call] }) => call.isWrite)
       .map(({ place, text }) => ({ description: `${opening} ${text}`, point: { fault, ...place } }))
 
-/** A read gets an error too, because an operator may take a failed read for a missing resource. */
+/**
+ * Returns a point with an error for each call. Reads are included, because an operator may mistake a failed read for a missing resource.
+ */
 const errorPoints = (learned: Learned): Candidate<CallPoint>[] =>
   commonCalls(learned).map(({ place, text }) => ({
     description: `Error 500 on ${text}`,
     point: { fault: 'api-error', ...place, code: 500 },
   }))
 
-/** A PUT can create too, so the first write of a change counts whatever its name is. */
+/**
+ * Returns the crashes that follow a call which may create a resource, and last until the workload's deletion. A PUT can create too, so the
+ * first write of each change counts whatever its name is.
+ */
 function deletionPoints(learned: Learned): Candidate<CallPoint>[] {
   const isFirst = (call: Call): boolean => call === learned.runs[0].calls.find((one) => one.isWrite && one.change === call.change)
   return commonCalls(learned)
@@ -39,7 +46,7 @@ function deletionPoints(learned: Learned): Candidate<CallPoint>[] {
     .flatMap(({ place, text }) => untilDeletion(learned, `Crash after ${text}`, { fault: 'crash-after', ...place }))
 }
 
-/** The faults of the API that also apply to the service. A point with `service` is injected from here. */
+/** The faults of Kubernetes API requests that also apply to service calls. A point that has `service` set is injected from this table. */
 export const callFaults: Readonly<Partial<Record<HuntFault, CallFault>>> = {
   'crash-before': { points: atWrites('crash-before', 'Crash before'), inject: injectDrop },
   'crash-after': {
@@ -71,7 +78,7 @@ function injectDrop(point: CallPoint, run: RunControl): Injector {
   return { measure, afterCall: (open) => drop(open, "Broke the connection instead of sending the service's response") }
 }
 
-/** The response waits for the recovery time, or until the operator gives up on it. */
+/** Holds the response for the recovery time, or until the operator gives up on it. */
 function injectDelay(point: CallPoint, run: RunControl): Injector {
   let delayed = 0
   async function delay({ call, closed }: OpenCall): Promise<void> {
@@ -93,7 +100,10 @@ function injectDelay(point: CallPoint, run: RunControl): Injector {
   }
 }
 
-/** AWS's SDKs repeat a failed call by themselves, and number the attempts. The operator's code sees the error only after the last. */
+/**
+ * Whether the request shows that the client will retry it. AWS's SDKs retry by themselves and number their attempts in a header. The
+ * operator's code sees the error only after the last attempt.
+ */
 function announcesRetry({ headers }: HttpRequest): boolean {
   const header = String(headers['amz-sdk-request'])
   const [attempt, max = Number.POSITIVE_INFINITY] = [/attempt=(\d+)/, /max=(\d+)/].map((field) => field.exec(header)?.[1])
@@ -123,7 +133,7 @@ function injectErrors(point: CallPoint, run: RunControl): Injector {
         run.hold(last())
       }
       run.noteError(open.call)
-      // A load balancer's error has no body in the format of the API either.
+      // The error has no body in the service's format, which is realistic: a load balancer's error has none either.
       return { status, headers: { 'content-length': '0' }, body: [] }
     },
   }

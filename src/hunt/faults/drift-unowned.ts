@@ -1,6 +1,7 @@
 /**
- * An object without an owner reference may be one that the operator keeps in shape, such as a copy in another namespace. It may also be
- * one that it hands over to the user, such as a backup or a default configuration. A run without faults shows which it is.
+ * The `drift` fault edits or deletes an object that the operator created, and expects the operator to restore it. This decides whether to
+ * expect that of an object without an owner reference. The operator may maintain such an object, like a copy in another namespace, or hand
+ * it over to the user, like a backup or a default configuration. A run without faults shows which is the case.
  */
 import type { KubeObject } from '../../api/meta/object.js'
 import { isCustom } from '../../checks/custom-resources.js'
@@ -26,7 +27,7 @@ export function careOf(object: KubeObject, run: Recording): 'none' | 'existence'
   return creation.change === 0 || isSourceDeleted(run, creation.change) ? 'none' : 'existence'
 }
 
-/** Whether the workload later deletes an object that it changed in this change. */
+/** Whether the workload deletes, in this change or a later one, an object that it wrote in this change. */
 function isSourceDeleted(run: Recording, change: number): boolean {
   const sources = run.changes[change - 1]?.names ?? []
   return run.changes.some(({ names }, i) => i + 1 >= change && names.some((name) => sources.includes(name)) && deletesItsObject(run, i + 1))

@@ -1,4 +1,7 @@
-/** The garbage collector is slow. The dependents of a deleted object are still there when the operator, or the workload, goes on. */
+/**
+ * The fault `late-collection` pauses the garbage collector during one change (a step of the workload). The dependents of a deleted object
+ * are then still there when the operator, or the workload, continues.
+ */
 import { eventsOf, type Recording } from '../recording.js'
 import type { ChangePoint } from '../types.js'
 import { describeChange, type Fault, type Injector, isAtLeast, type RunControl, untilStaleWorkIsDone } from './fault.js'

@@ -1,6 +1,7 @@
 /**
- * After a write to the outside service, a read gets one stale response if it was also made before the write, or names the id that the
- * write returned. The fault ends with the next write or change. Hunt does not know the API, so the service itself makes each response.
+ * The fault `stale-read` imitates an eventually consistent outside service. After one write to the service, each distinct read gets one
+ * stale response, if the same read was made before the write or if it names the id that the write returned. The fault ends with the next
+ * write, or the workload's next change. Hunt does not know the service's API, so it gets each stale response from the service itself.
  */
 import { CodedError } from '../../base/errors.js'
 import type { OpenCall } from '../service/call-log.js'
@@ -21,7 +22,10 @@ export const staleRead: Fault<StaleReadPoint> = {
   inject,
 }
 
-/** After a lost response, an operator often repeats its read to find out whether the resource was created. */
+/**
+ * Returns up to two points at a write: one if a later read showed its effect, and one with a lost response if it is a create that follows a
+ * read. After a lost response, an operator often repeats that read to find out whether the resource was created.
+ */
 function pointsAt({ place, text, calls }: PlacedCall, { runs: [run] }: Learned): Candidate<StaleReadPoint>[] {
   const point = { fault: 'stale-read', ...place } as const
   const before = run.calls[run.calls.indexOf(calls[0]) - 1]
@@ -35,9 +39,9 @@ function pointsAt({ place, text, calls }: PlacedCall, { runs: [run] }: Learned):
 }
 
 function inject(point: StaleReadPoint, run: RunControl): Injector {
-  /** By key, the different reads before the write, the latest last. */
+  /** The distinct reads that were made before the write, by key, the latest last. */
   const reads = new Map<string, HttpRequest>()
-  /** By key, what those returned just before the write. */
+  /** The responses to those reads, by key, fetched again just before the write. */
   const earlier = new Map<string, WholeResponse | undefined>()
   const answered = new Set<string>()
   let phase: 'before' | 'stale' | 'over' = 'before'
@@ -81,12 +85,13 @@ async function read(request: HttpRequest, { testbed, signal }: RunControl): Prom
     .then(whole)
     .catch(() => undefined)
   timer.cancel()
-  // The service has refused hunt's copy of the request, for example because of its signature.
+  // A 401 or 403 means that the service refused hunt's copy of the request, for example because of its signature.
   return response && ![401, 403].includes(response.status) && response.status < 500 ? response : undefined
 }
 
 /**
- * Before the write, its new id named nothing. So this requests an id that differs in one character, and restores the id in the response.
+ * Returns the response that a read of the new id would have got before the write, when that id did not exist. It requests an id that
+ * differs in one character, and puts the real id back into the response.
  */
 async function readAsMissing(request: HttpRequest, id: string, run: RunControl): Promise<WholeResponse | undefined> {
   const other = id.replace(/[\dA-Z](?=[^\dA-Z]*$)/, (last) =>
@@ -95,7 +100,7 @@ async function readAsMissing(request: HttpRequest, id: string, run: RunControl):
   const replaced = (body: Uint8Array, from: string, to: string): Uint8Array =>
     textOf(body).includes(from) ? new TextEncoder().encode(new TextDecoder().decode(body).replaceAll(from, to)) : body
   const response = await read({ ...request, target: request.target.replaceAll(id, other), body: replaced(request.body, id, other) }, run)
-  // If ids count up, the other one can exist.
+  // If ids are sequential, the altered id may exist, and the response is then of no use.
   if (!response || (response.status < 400 && textOf(response.body[0]).includes(other))) return undefined
   return { ...response, body: [replaced(response.body[0], other, id)] }
 }

@@ -1,6 +1,7 @@
 /**
- * Recognises the points between a write to the outside service and the API write that records it, where an operator can lose track of a
- * resource. An error of the outside write counts too, because the operator may then record what did not happen.
+ * Recognises the points (faults at one place) between a write to the outside service and the API write that records it, where an operator
+ * can lose track of a resource. An error of the outside write counts too, because the operator may then record what did not happen. The
+ * hunt uses this to rank its points.
  */
 import type { Write } from '../recording.js'
 import type { HuntFault, Point } from '../types.js'
@@ -22,7 +23,10 @@ export function createUnrecordedTest(learned: Learned): (point: Point) => boolea
   }
 }
 
-/** The first API write after each write to the service. If only --check sees the outside, it is probably a change's first status write. */
+/**
+ * Returns the API writes that record an outside resource: the first after each write to the service. If hunt sees the outside only through
+ * --check, it assumes the first status write of each change.
+ */
 function recordingWrites({ runs: [{ calls, writes, changes }], testbed }: Learned): Write[] {
   if (testbed.service)
     return calls.flatMap(({ isWrite, change, writesBefore }) =>

@@ -1,10 +1,16 @@
-/** A crash that lasts until the user has deleted the resource. The next process must clean up outside what it may never have recorded. */
+/**
+ * A crash of the operator that lasts until the workload has deleted the custom resource. The restarted operator must then clean up outside
+ * resources that it may never have recorded.
+ */
 import { sleep } from '../../base/clock.js'
 import type { RequestPosition, WritePoint } from '../types.js'
 import { type Candidate, describeChange, type Learned, type RunControl } from './fault.js'
 import { canHurryAfter, deletesItsObject } from './timing.js'
 
-/** The crash as such a point. Empty unless the workload can go straight on to a deletion at which the operator writes to its service. */
+/**
+ * Returns a variant of the crash `point` that lasts through the workload's deletion. Returns none unless the workload can reach that
+ * deletion without waiting for the operator, and the operator writes to its service during the deletion.
+ */
 export function untilDeletion(
   { runs: [run], testbed }: Learned,
   description: string,
@@ -18,11 +24,11 @@ export function untilDeletion(
   return cleansUp ? [{ description: `${description}, until ${describeChange(run, through)}`, point: { ...point, through } }] : []
 }
 
-/** Makes the workload's changes up to the point's deletion, if it has one, while the caller holds the operator's request. */
+/** If the point has `through`, makes the workload's changes up to that one, while the caller holds the operator's request. */
 export async function makeChangesThrough({ change, through = 0 }: Pick<WritePoint, 'change' | 'through'>, run: RunControl): Promise<void> {
   if (through <= change) return
   run.acted(`Held the operator's request until change ${through} was made`)
-  // What the operator does without waiting for the response happens first.
+  // First let the operator finish whatever it does without waiting for the response.
   await sleep(run.testbed.clock, run.settleMs, run.signal)
   for (let made = change; made < through; made++) await run.hurry()
   // A run that has ended must not kill the operator of the next one.

@@ -1,6 +1,10 @@
 /**
- * Decides whether a uid, time or counter on which the runs without faults agree is a setting. They can agree by chance, because they run at
- * the same moment on clusters that count alike.
+ * Decides whether a uid, time or counter (a generation, revision or resource version) is a setting, which a run with a fault must
+ * reproduce, or a generated value, which may differ. It is not enough that the runs without faults agree on the value. They can agree by
+ * coincidence, because they run at the same moment on clusters that count alike.
+ *
+ * `expected` is the value in the runs without faults, and `actual` is the value in `state`, from the run with the fault. `stage` is the
+ * index of that state in a run's list of states.
  */
 import type { KubeObject } from '../../api/meta/object.js'
 import { describeObject } from '../../checks/invariants/cluster-state.js'
@@ -9,7 +13,7 @@ import { settingsOf, type Written } from '../workload-values.js'
 import { type Excuse, shapedIn, type Token } from './template.js'
 
 const hourMs = 3_600_000
-/** A time may be rounded to its day, in any time zone. */
+/** How far a time may deviate beyond the gap between two runs. A rounded time may have been rounded to its day, in any time zone. */
 const slackMs = { exact: hourMs, rounded: 25 * hourMs }
 const counterKey = /(generation|resource[-_]?version|revision)$/i
 
@@ -22,6 +26,7 @@ function spanOf(objects: readonly KubeObject[]): readonly [number, number] | und
   return times.length > 0 ? [times.reduce((a, b) => Math.min(a, b)), times.reduce((a, b) => Math.max(a, b))] : undefined
 }
 
+/** Whether `text` contains `value`, other than as part of a longer number. */
 const contains = (text: string, value: string): boolean =>
   text.includes(value) &&
   text.split(value).some((before, i, all) => i + 1 < all.length && !/\d$/.test(before) && !/^\d/.test(all[i + 1] ?? ''))
@@ -35,7 +40,7 @@ export class MaskEvidence {
     this.#written = written
   }
 
-  /** Returns the test of whether a uid, time or counter within a text of `state` may differ from the expected one. */
+  /** Returns a function that decides whether a uid, time or counter within a text of `state` may differ from the expected one. */
   excuseIn(stage: number, state: State): Excuse {
     return (shape, expected, actual) => {
       if (shape === 'counter') return !this.isWrongCounter(stage, state, expected, actual)
@@ -45,7 +50,10 @@ export class MaskEvidence {
     }
   }
 
-  /** Whether the workload wrote `expected`. A workload command may write the present time, so it must have done so in this run too. */
+  /**
+   * Whether a difference is wrong because the workload wrote `expected`. A workload command may write the current time, so the workload
+   * must have written `expected` in this run too, unless `actual` is also one of its values.
+   */
   isWrongSetting(state: State, expected: string, actual: string | undefined): boolean {
     const sources = this.#sourcesOf(expected)
     if (sources.length === 0) return false
@@ -56,7 +64,7 @@ export class MaskEvidence {
       .some(({ path, text }) => sources.some((source) => source.path === path) && contains(text, expected))
   }
 
-  /** Whether a changed generation or resource version is a wrong setting. Real counters may rightly change after a fault. */
+  /** Whether a changed counter is a wrong setting. A copy of an object's real generation or resource version may change after a fault. */
   isWrongCounter(stage: number, state: State, expected: string | undefined, actual: string | undefined): boolean {
     const value = expected ?? actual ?? ''
     if (!/\d/.test(value)) return this.#runs.length > 1
@@ -75,7 +83,7 @@ export class MaskEvidence {
     return isWritten(value) || (!isAssigned && [value, actual ?? value].every((text) => this.#written().some((one) => one.text === text)))
   }
 
-  /** Whether this value, which is equal in all runs, is compared and not masked. */
+  /** Whether a value that is equal in all runs without faults is a setting, which is compared and not masked. */
   isSetting(text: string, isCounter: boolean): boolean {
     if (isCounter) return !/\d/.test(text) || this.#isWrittenCounter(text)
     const shaped = shapedIn(text)
@@ -104,11 +112,11 @@ export class MaskEvidence {
     return (this.#runs[0] ?? []).flatMap(({ objects, deleted }) => [...objects, ...deleted])
   }
 
-  /** Whether the time between the runs can explain the difference, as it does for an expiry 90 days from now. */
+  /** Whether the time between the runs can explain a difference between two times, as it does for an expiry 90 days from now. */
   #followsClock(state: State, expected: string, actual: string): boolean {
     const [usual, own] = [spanOf(this.#objects()), spanOf(state.objects)]
     const times = [Date.parse(expected), Date.parse(actual)] as const
-    // Programs write the start of their calendar for an event that has not happened.
+    // A time at or before 1970 is accepted, because programs write their zero time for an event that has not happened.
     if (!usual || !own || !times.every((ms) => ms > 0)) return true
     const slack = times.every((ms) => ms % 60_000 === 0) ? slackMs.rounded : slackMs.exact
     const shift = times[1] - times[0]

@@ -1,4 +1,11 @@
-/** Compares what a mask would otherwise hide: the steady parts of varying values and keys, and settings that only look generated. */
+/**
+ * A hunt masks the values that vary between its runs without faults, and those that look generated. This compares what such a mask would
+ * otherwise hide:
+ *
+ * - The steady parts of a varying value or key, which are the same in all runs without faults. If those have "size=3,pw=x7" and
+ *   "size=3,pw=k2", then "size=4,pw=m9" is a difference.
+ * - Settings that only look generated, such as a time that the workload wrote.
+ */
 import { textOfBase64 } from '../../base/bytes.js'
 import { maskGenerated } from '../../checks/invariants/kubernetes/generated-values.js'
 import { type Fields, isAllocated, isCounter, literalOf, orderKey } from '../fields.js'
@@ -18,7 +25,7 @@ const fieldOf = (path: string, expected: string | undefined, actual: string | un
 const pathsOf = (all: readonly (ReadonlyMap<string, string> | undefined)[]): string[] => [
   ...new Set(all.flatMap((fields) => [...(fields?.keys() ?? [])])),
 ]
-/** Kubernetes fills these with the paths, addresses and ids of the machine. */
+/** Whether Kubernetes fills this field with the machine's paths, addresses or ids. `id` names the object, such as 'Pod default/web'. */
 const isOfMachine = (id: string, path: string): boolean =>
   /^(Node|Pod) /.test(id) ? path.startsWith('status.') : id.startsWith('PersistentVolume ')
 const textLengthMax = 256 * 1024
@@ -47,7 +54,7 @@ export class PartComparer {
     this.#excuse = evidence.excuseIn(subject.stage, subject.state)
   }
 
-  /** The fields that are equal after masking, but whose real uid, time or counter is wrong. */
+  /** Returns the fields that are equal after masking, but whose unmasked uid, time or counter is wrong. */
   maskedSettings(): Field[] {
     const { samples, found, stage, state } = this.#subject
     return pathsOf([...samples, found].map(({ literals }) => literals)).flatMap((path) => {
@@ -64,7 +71,7 @@ export class PartComparer {
     })
   }
 
-  /** The fields with a uid, time or counter that may have another value. */
+  /** Returns the paths of the fields whose uid, time or counter stays masked, and so may have any value. */
   maskedPaths(): string[] {
     const { samples, found } = this.#subject
     return [...(found.literals ?? [])].flatMap(([path, json]) => {
@@ -74,7 +81,10 @@ export class PartComparer {
     })
   }
 
-  /** The field, if it differs in a part on which the runs without faults agree. `paths` has its path in each of them. */
+  /**
+   * Returns the field as a difference if it differs in a part on which the runs without faults agree, or else nothing. If the field's key
+   * is generated, `paths` has its path in each of those runs, and `shownPath` is the path to report.
+   */
   steadyParts(path: string, shownPath = path, paths = this.#subject.samples.map(() => path)): Field[] {
     const { samples, found } = this.#subject
     const [values, actual] = [samples.flatMap((fields, i) => literalOf(fields, paths[i] ?? path) ?? []), literalOf(found, path)]
@@ -90,8 +100,8 @@ export class PartComparer {
   }
 
   /**
-   * Compares the fields whose keys are generated, by the steady parts of those keys. `paths` are the fields that this covers. Undefined
-   * unless all runs without faults have the same number of them.
+   * Compares the fields whose keys are generated, by pairing them on the steady parts of those keys. Returns the differences, and in
+   * `paths` all the fields that it has compared. Returns undefined unless all runs without faults have the same number of such fields.
    */
   generatedKeys(): { readonly paths: ReadonlySet<string>; readonly fields: Field[] } | undefined {
     const { samples, found } = this.#subject
@@ -123,7 +133,10 @@ export class PartComparer {
     return { paths: new Set([...loose.flat(), ...own]), fields: [...changed, ...added] }
   }
 
-  /** A symptom must be the same in every run. So this hides each word that is as long as one that varies, or looks like a uid or time. */
+  /**
+   * Replaces the generated words of an unexpected key with `*`, so that the reported path is the same in every run. A word counts as
+   * generated if it looks like a uid or a time, or has the length of a word that varies in `keys`.
+   */
   #withoutGenerated(path: string, keys: readonly (readonly string[])[]): string {
     const steady = new Set(keys.flatMap((versions) => wordsOf(this.#templateOf(versions).show('*'))))
     const lengths = new Set(keys.flat().flatMap((key) => wordsOf(key).flatMap((word) => (steady.has(word) ? [] : word.length))))

@@ -1,11 +1,15 @@
-/** Learns from several versions of a text which parts of it vary, and checks the other parts of another version. */
+/**
+ * Learns from several versions of a text which parts of it vary, and checks the fixed parts of another version. For example, the versions
+ * "size=3,pw=x7" and "size=3,pw=k2" give the template "size=3,pw=<varies>", which "size=3,pw=m9" matches and "size=4,pw=m9" does not. In a
+ * hunt, the versions come from the runs without faults.
+ */
 import { tally } from '../../base/lists.js'
 import { hasPlaceholder } from '../outside/renaming.js'
 
-/** Stands for a varying part, where a template is shown. */
+/** The placeholder for a varying part when a template is printed. */
 export const varyingMark = '<varies>'
 
-/** Values of these shapes can agree by chance in runs that were made together. */
+/** The shapes of generated values. Such a value can be equal in all versions by coincidence, because the runs were made together. */
 const shapes = {
   uid: /[0-9a-f]{8}(?:-[0-9a-f]{4}){3}-[0-9a-f]{12}/,
   time: /\d{4}-\d\d-\d\dT\d\d:\d\d:\d\d(?:\.\d+)?(?:Z|[+-]\d\d:\d\d)/,
@@ -27,9 +31,9 @@ const shapes = {
 }
 type Shape = keyof typeof shapes
 
-/** Encoded data is one token, as pieces of it can agree by chance. */
+/** Encoded data (PEM, a JWT or base64) is one token, because pieces of it can agree by coincidence. */
 const encoded = /-----BEGIN [^-]+-----[^-]+-----END [^-]+-----|eyJ[\w-]+(?:\.[\w-]+){2,4}|(?=[a-z\d+/]*[+])[a-z\d+/]{20,}=*/
-/** Such as a duration, whose whole seconds often agree. */
+/** A decimal number is one token, because the whole seconds of a duration such as 1.52s often agree. */
 const decimal = /\d+\.\d+[a-z]{0,2}(?![a-z\d.])/
 const shapeNames = Object.keys(shapes) as Shape[]
 const tokenPattern = RegExp(
@@ -51,7 +55,7 @@ const areEqual = (values: readonly unknown[]): boolean => values.every((value) =
 export const shapedIn = (text: string): Token[] => tokensOf(text).filter(({ shape }) => shape)
 export const wordsOf = (text: string): string[] => tokensOf(text).flatMap((token) => (isWord(token) ? token.text : []))
 
-/** The last line end is left out, and encoded data counts as one line. */
+/** Splits a text into lines, ignoring a final newline. Encoded data that spans several lines counts as one line. */
 function linesOf(text: string): string[] {
   const lines = ['']
   for (const token of tokensOf(text.replace(/\n$/, ''))) lines.push(...(token.text === '\n' ? [''] : [lines.pop() + token.text]))
@@ -65,12 +69,15 @@ function itemsOf(text: string): string[] {
   return items.filter(Boolean)
 }
 
-/** What each version has at one place. */
+/** One section of the text. It has the tokens of that section for each version, in the order of the versions. */
 type Part = readonly (readonly Token[])[]
 const isFixed = (part: Part): boolean => areEqual(part.map(textOf))
 const joinParts = (parts: readonly Part[]): Part => (parts[0] ?? []).map((_, i) => parts.flatMap((part) => part[i] ?? []))
 
-/** Cuts the versions into parts that are either the same in all, or as short as the evidence allows. */
+/**
+ * Cuts the versions into parts, each of which is either the same in all versions, or a varying part that is as short as possible. It
+ * removes the common head and tail, cuts the middle at tokens that all versions share, and recurses on the pieces.
+ */
 function align(versions: Part): Part[] {
   if (isFixed(versions)) return [versions]
   const shortest = Math.min(...versions.map(({ length }) => length))
@@ -93,7 +100,10 @@ function align(versions: Part): Part[] {
   ]
 }
 
-/** For each version, the indexes of tokens that all have in the same order: line ends, else punctuation, else words that occur once. */
+/**
+ * Returns, for each version, the indexes of the tokens at which to cut. It uses the first of these kinds of token that all versions have in
+ * the same order: newlines, punctuation, or words that occur once.
+ */
 function cutsOf(versions: Part): number[][] {
   const once = versions.map((tokens) => tally(tokens.map(({ text }) => text)))
   const tests: ((token: Token) => boolean)[] = [
@@ -108,7 +118,10 @@ function cutsOf(versions: Part): number[][] {
   return []
 }
 
-/** Makes fixed and varying parts alternate. Punctuation next to a varying part joins it, since it may belong to a random password. */
+/**
+ * Merges parts so that fixed and varying ones alternate. Punctuation next to a varying part joins it, as it may belong to a random
+ * password.
+ */
 function alternating(parts: readonly Part[]): Part[] {
   const merge = (all: readonly Part[]): Part[] => {
     const merged: { parts: Part[]; isFixed: boolean }[] = []
@@ -141,16 +154,20 @@ function alternating(parts: readonly Part[]): Part[] {
   return pending ? [...result, pending] : result
 }
 
-/** Whether a token that all versions share may have this other value. */
+/** Decides whether a token with a generated shape may be `actual`, although it is `expected` in all versions. */
 export type Excuse = (shape: Shape, expected: string, actual: string) => boolean
 
 const punctuationOf = (text: string): string => text.replace(/[\p{L}\p{N}_+/=.:-]/gu, '')
 const lineCountOf = (text: string): number => text.split('\n').length
 
-/** A varying part must not hide a setting that was added next to it. */
+/**
+ * Whether `text` can take the place of a varying part. If all versions of the part have the same punctuation, or else the same number of
+ * lines, `text` must have that too. Otherwise the part could hide a setting that was added next to it.
+ */
 function fitsVarying(part: Part, text: string): boolean {
   const texts = part.map(textOf)
-  // The length of encoded data decides its number of lines, and the placeholder of an outside id is unlike any id.
+  // Anything fits in place of PEM data, whose number of lines varies, or of a placeholder such as <id of ...>, which looks unlike a real
+  // id.
   if (texts.some((one) => one.includes('-----BEGIN') || hasPlaceholder(one))) return true
   const measure = [punctuationOf, lineCountOf].find((one) => areEqual(texts.map((version) => one(version))))
   return !measure || measure(text) === measure(texts[0] ?? '')
@@ -159,7 +176,7 @@ function fitsVarying(part: Part, text: string): boolean {
 export class Template {
   readonly #versions: readonly string[]
   readonly #parts: readonly Part[]
-  /** Set if the same words come in different orders, as from a Go map. It has the words that all versions share. */
+  /** Set if the versions have the same words in different orders, as from a Go map. It counts the words that all versions share. */
   readonly #words: ReadonlyMap<string, number> | undefined
 
   constructor(versions: readonly string[]) {
@@ -176,7 +193,7 @@ export class Template {
     this.#parts = alternating(parts)
   }
 
-  /** With `mark` for each varying part. */
+  /** Returns the template as text, with `mark` in place of each varying part. */
   show(mark = varyingMark): string {
     return this.#parts.map((part) => (isFixed(part) ? textOf(part[0] ?? []) : mark)).join('')
   }
@@ -196,7 +213,7 @@ export class Template {
   /** Whether the text has each item, such as 'size=3', that all versions have. */
   #hasSharedItems(text: string, excuse: Excuse): boolean {
     const [versions, items] = [this.#versions.map(itemsOf), itemsOf(text)]
-    // A random password can contain separators, so the number counts only if the versions differ in nothing but their order.
+    // A random password can contain separators, so the number of items is compared only if the versions differ in nothing but their order.
     if (this.#differOnlyInOrder() && items.length !== versions[0]?.length) return false
     const own = new Set(items)
     return [...sharedOf(versions).keys()]
@@ -204,12 +221,12 @@ export class Template {
       .every((item) => items.some((one) => new Template([item]).matches(one, excuse)))
   }
 
-  /** Whether the text has these lines in another order. A few runs can agree on the order of a Go map. */
+  /** Whether the text matches if its lines are reordered. The few versions can agree on the order of a Go map by coincidence. */
   matchesReordered(text: string, excuse: Excuse): boolean {
     const [versions, lines] = [this.#versions.map(linesOf), linesOf(text)]
     if (lines.length < 2 || this.#words || versions.some(({ length }) => length !== lines.length)) return false
     const byLine = lines.map((_, index) => versions.map((all) => all[index] ?? ''))
-    // A steady line chooses first, as a varying one may match it too.
+    // The lines that are the same in all versions are matched first, because the template of a varying line could take their match.
     return [...byLine.filter(areEqual), ...byLine.filter((line) => !areEqual(line))].every((line) => {
       const template = new Template(line)
       const same = lines.findIndex((one) => line.includes(one))

@@ -11,13 +11,13 @@ import type { Testbed } from '../testbed.js'
 const pollMs = 100
 const linesShown = 10
 
-/** In the order of their last change. */
+/** Returns the cluster's Events in the order of their last change. */
 export function eventsIn(observer: Observer): Event[] {
   const events = observer.objects().filter(({ kind, apiVersion }) => kind === 'Event' && apiVersion === 'v1') as (KubeObject & Event)[]
   return events.sort((a, b) => Number(a.metadata.resourceVersion) - Number(b.metadata.resourceVersion))
 }
 
-/** Rejects with code 'OperatorFailed'. */
+/** Waits until the applied Jobs have completed. Rejects with code 'OperatorFailed' if a Job fails or the deadline passes. */
 export async function awaitJobs(
   parts: Pick<Testbed, 'observer' | 'clock' | 'system' | 'settings'>,
   applied: readonly KubeObject[],
@@ -33,7 +33,7 @@ export async function awaitJobs(
       reported.add(description)
       settings.onProgress?.({ phase: 'installing', done: 0, of: 1, findings: 0, description })
     }
-    // One Job often waits for another, so a failed one comes first.
+    // One Job often waits for another, so a failed Job is reported in preference to one that has only timed out.
     const failed = open.find(({ isFinal }) => isFinal) ?? (clock.monotonic() >= deadline && open[0])
     if (!failed) continue
     const diagnostics = await observer.recorder.collect()
@@ -52,7 +52,7 @@ interface OpenJob {
   readonly pod: string | undefined
 }
 
-/** Undefined if the Job has completed. */
+/** Describes why a Job has not completed. Returns undefined if it has. */
 function stateOf(job: KubeObject, observer: Observer): OpenJob | undefined {
   const { uid, namespace } = job.metadata
   const objects = observer.objects()

@@ -1,4 +1,7 @@
-/** Describes a resource by its content, so that those of two runs can be paired whatever their order and their ids. */
+/**
+ * Describes an outside resource, such as a bucket that a hunt's --check command lists, as a set of weighted facts (features). With those,
+ * the resources of two runs can be paired whatever their order and their ids.
+ */
 import type { KubeObject } from '../../api/meta/object.js'
 import { grouped } from '../../base/lists.js'
 import { isCustom } from '../../checks/custom-resources.js'
@@ -10,11 +13,14 @@ import type { Written } from '../workload-values.js'
 import { idPathsOf, isIdPath, labelOf } from './identity.js'
 import { keyPath, type Resource, withDescendants } from './listing.js'
 
-/** Equal ids only break a tie, since a service that counts gives the same id to another resource after a fault. */
+/**
+ * The weight of each kind of feature. Equal ids only break a tie, because a service with sequential ids can give the same id to another
+ * resource after a fault.
+ */
 const weights = { name: 3, field: 1, nested: 0.5, mention: 0.1, id: tieBreak }
 const looksCounted = (text: string): boolean => /^(id=)?[a-z]*[-_]?\d+$/i.test(text)
 
-/** The values in which an operator may have recorded an id. */
+/** Returns the values in which an operator may have recorded an id: the status, data and annotations of custom resources and ConfigMaps. */
 export function recordsOf(objects: readonly KubeObject[]): Written[] {
   return objects
     .filter((object) => object.metadata.uid && (isCustom(object) || object.kind === 'ConfigMap'))
@@ -27,7 +33,10 @@ export function recordsOf(objects: readonly KubeObject[]): Written[] {
     )
 }
 
-/** Returns the features of a resource among the `resources` and `objects` of one state. */
+/**
+ * Returns a function that computes a resource's features. `resources` and `objects` are the outside resources and the Kubernetes objects of
+ * one state.
+ */
 export function createDescriber(resources: readonly Resource[], objects: readonly KubeObject[]): (resource: Resource) => Features {
   const owners = new Map(objects.map((object) => [object.metadata.uid, describeObject(object)]))
   const places = grouped(recordsOf(objects), ({ text }) => text)

@@ -1,4 +1,7 @@
-/** Finds which field of an outside resource is its name, and which is the id that the service gave it. */
+/**
+ * Finds which field of an outside resource, such as a bucket that a hunt's --check command lists, is its name, and which is the id that the
+ * service gave it. A path names a field of the resource, such as 'status.VpcId'.
+ */
 import { columnPath, keyPath, type Resource } from './listing.js'
 
 export const textAt = (resource: Resource | undefined, path: string | undefined): string | undefined => {
@@ -6,7 +9,7 @@ export const textAt = (resource: Resource | undefined, path: string | undefined)
   return value === undefined ? undefined : String(value)
 }
 
-/** Such as 'id', 'status.VpcId' or 'subnet_ids.0'. */
+/** Whether a path looks like that of an id, such as 'id', 'status.VpcId' or 'subnet_ids.0'. */
 export const isIdPath = (path: string): boolean => /((^|[._/-])(id|ID|Id)|[a-z\d](Id|ID))s?(\.\d+)?$/.test(path)
 
 /** Whether the path mentions what the list holds, as 'VpcId' does for 'Vpcs'. */
@@ -18,7 +21,7 @@ export function mentions(path: string, list: string): boolean {
 
 const numbered = /^([a-z]+[-_/])+\d+(\.[a-z]+)?$/i
 const timeLike = /\d:\d\d|\d{4}-\d\d-\d\d/
-/** A line that reads 'id=7' has the id 7. */
+/** Returns a field's value without a leading 'NAME=', so that a column that reads 'id=7' gives the id 7. */
 export const idAt = (resource: Resource | undefined, path: string | undefined): string | undefined =>
   textAt(resource, path)?.replace(/^\w+=(?=.)/, '')
 
@@ -49,14 +52,15 @@ export interface Identity {
   readonly namePath: string | undefined
 }
 
+/** What the hunt knows about a text from the Kubernetes objects. */
 export interface Known {
   /** The paths at which the workload wrote this text. */
   writtenAt(text: string): string[]
-  /** The paths at which an object records it, as a status does. */
+  /** The paths at which an object records this text, as a status does. */
   recordedAt(text: string): string[]
-  /** Whether the text has the name of one of the workload's objects in it. */
+  /** Whether the text contains the name of one of the workload's objects. */
   isDerived(text: string): boolean
-  /** Whether Kubernetes assigned it, as a uid. */
+  /** Whether Kubernetes assigned the text, as it does a uid. */
   isAssigned(text: string): boolean
 }
 
@@ -74,7 +78,7 @@ function isCounted(resource: Resource, path: string, known: Known): boolean {
   return records.length > 0 || (isFirst && name === path && resource.fields.size > 1)
 }
 
-/** `versions` are the same resource in each run without faults. */
+/** Returns the fields that hold a resource's id and name. `versions` has the same resource from each run without faults. */
 export function identityOf(versions: readonly Resource[], known: Known): Identity {
   const [first] = versions
   if (!first) return { idPath: undefined, namePath: undefined }
@@ -90,7 +94,7 @@ export function identityOf(versions: readonly Resource[], known: Known): Identit
   return { idPath, namePath: names.find((path) => path && path !== idPath && first.fields.has(path) && isSteady(path)) }
 }
 
-/** Its id and name, for a report. `like` is the identity of another resource of its list. */
+/** Returns a resource's id and name for a report, as in 'b-17 (logs)'. `like` is the identity of another resource of the same list. */
 export function labelOf(resource: Resource, like: Identity | undefined): string {
   if (resource.line !== undefined) return resource.line
   const paths = [

@@ -1,4 +1,7 @@
-/** Finds the entry of a kustomization that sets a field or generates an object. kustomize has validated the entries. */
+/**
+ * Finds the entry of a kustomization that sets a field or generates an object, so that a report can name its file and line. The entries are
+ * not validated here, because kustomize has already built them.
+ */
 import { dirname, join } from 'node:path'
 import { parseLocatedDocuments } from '../../../api/codec/yaml.js'
 import type { KubeObject } from '../../../api/meta/object.js'
@@ -6,7 +9,7 @@ import { readTextFile } from '../../../client/drivers/user-file.js'
 import type { FieldPath, Manifest, SourceLocation } from '../../../client/manifest-text.js'
 import { orNone } from './kustomize-tree.js'
 
-/** An object on its way through the kustomizations. */
+/** Identifies an object that kustomizations may rename while they build it. */
 export interface Subject {
   readonly kind: string
   /** Every name that it has had. */
@@ -43,7 +46,7 @@ export class KustomizationEdits {
     this.#document = documentsIn(() => readTextFile(file, { regularOnly: true }))[0]
   }
 
-  /** Stand-ins for the ConfigMaps and Secrets that it creates, without the hash in their names. */
+  /** Returns placeholders for the ConfigMaps and Secrets that the kustomization generates. Their names lack kustomize's hash suffix. */
   generated(): Manifest[] {
     return Object.entries({ configMapGenerator: 'ConfigMap', secretGenerator: 'Secret' }).flatMap(([key, kind]) =>
       this.#entries(key).flatMap(({ name = '', behavior = 'create' }, at): Manifest[] => {
@@ -94,7 +97,7 @@ export class KustomizationEdits {
     return this.#patches.flatMap(({ target, changes }) => changes.filter((change) => selects(target ?? ownTarget(change), subject)))
   }
 
-  /** A patch in the kustomization itself is located at its key, `inline`. */
+  /** Parses one patch entry. For a patch that is written in the kustomization itself, `inline` is the field whose line is reported. */
   #changesIn({ path, patch = '' }: Entry, inline: FieldPath): Change[] {
     const file = path && join(dirname(this.#file), path)
     return documentsIn(() => (file ? readTextFile(file, { regularOnly: true }) : patch)).flatMap(({ value, lineOf }): Change[] => {
@@ -111,13 +114,13 @@ const keysOf = (pointer: unknown): string[] =>
     .slice(1)
     .map((key) => key.replaceAll('~1', '/').replaceAll('~0', '~'))
 
-/** A JSON patch touches the parents and the children of its path. */
+/** Whether a change sets the field. An operation of a JSON patch also counts for the parents and the children of its path. */
 function touches({ value, pointer }: Change, field: FieldPath): boolean {
   if (!pointer) return valueAt(value, field) !== undefined
   return pointer.every((key, i) => i >= field.length || key === String(field[i]) || key === '-')
 }
 
-/** A target's name is a regular expression, of which only `.*` and `|` are understood here. Label selectors are ignored. */
+/** Whether a patch's target selects the object. Of a name's regular expression, only `.*` and `|` are understood. Selectors are ignored. */
 function selects({ kind, name }: Entry['target'] = {}, subject: Subject): boolean {
   const fits = (pattern: string, own: string): boolean => {
     const [start = '', ...rest] = pattern.split('.*')

@@ -1,4 +1,7 @@
-/** Decides which kustomizations of a folder to build. Siblings belong together, but the overlays of one base are alternatives. */
+/**
+ * Decides which kustomizations of a folder to build. Siblings, such as two applications, are all built. Variants, such as the dev and prod
+ * overlays of one base, build the same objects in different ways, so the user must name one.
+ */
 import { dirname, join, relative, resolve, sep } from 'node:path'
 import { isDeepStrictEqual } from 'node:util'
 import type { KubeObject } from '../../../api/meta/object.js'
@@ -19,8 +22,11 @@ interface Built extends KustomizeTree {
 }
 
 /**
- * The objects that each file contributes, by absolute path, for the kustomizations `files` in `path` and all that they use. With a filter,
- * a base is read through the kustomizations that use it. Without one, the user must choose between them. Throws 'InvalidManifest'.
+ * Builds the kustomizations `files` that were found in `path`. Returns the objects by absolute file path: a built kustomization has all of
+ * its objects, and each file that it uses has none, so that the caller does not read that file again.
+ *
+ * With a filter, a base is built only as part of the kustomizations that use it. Without a filter, a base and its overlay are an error, and
+ * the user must name one of them. Throws 'InvalidManifest'.
  */
 export async function readKustomizations(
   path: string,
@@ -41,7 +47,7 @@ export async function readKustomizations(
   const skipsComponents = filter !== undefined || trees.some((one) => one.isComponent && isUsed(one))
   const built: Built[] = []
   for (const tree of trees) {
-    // A cycle is built, so that kustomize reports it.
+    // A kustomization that another uses is not built by itself, unless it is in a cycle, which kustomize should report.
     if (isUsed(tree) && !tree.uses.has(resolve(tree.file))) continue
     if (tree.isComponent && skipsComponents && !isNamed(tree)) filter?.skip(dirname(tree.file), 'unused')
     else if (filter && hasCharts(tree)) filter.skip(dirname(tree.file), 'inflated')
@@ -60,7 +66,7 @@ async function readTree(tree: KustomizeTree, build: Build, filter: FileFilter | 
   const { file } = tree
   const folder = dirname(file)
   if (!filter) return locatedInSources(file, await build(tree, folder))
-  // A base outside the folder stays, because the overlay would be empty without it.
+  // Only resources inside the kustomization's folder can be excluded. An overlay would be empty without its base, which lies outside.
   const excluded = [...tree.resources].filter((resource) => {
     const names = relative(folder, resource).split(sep)
     return names[0] !== '..' && names.some((_, i) => filter.excludes(join(folder, ...names.slice(0, i + 1))))
@@ -83,7 +89,7 @@ const overlap = (a: ReadonlySet<string>, b: ReadonlySet<string>): boolean => [..
 const sharesBase = (a: KustomizeTree, b: KustomizeTree): boolean =>
   a.resources.has(resolve(b.file)) || b.resources.has(resolve(a.file)) || overlap(a.resources, b.resources)
 
-/** Whether they build one object in two ways. */
+/** Whether two kustomizations that share files build the same object with different content. */
 function buildsVariants(a: Built, b: Built): boolean {
   if (!overlap(a.uses, b.uses)) return false
   const base = new Set([...a.resources].filter((file) => b.resources.has(file)))
@@ -91,7 +97,13 @@ function buildsVariants(a: Built, b: Built): boolean {
   return b.manifests.some((one) => variantKeys(one, base).some((key) => ofA.has(key) && !isDeepStrictEqual(ofA.get(key), one.object)))
 }
 
-/** Siblings may label a shared Namespace differently, or each rename a shared ConfigMap. A renamed workload is still a variant. */
+/**
+ * Returns the keys by which an object is matched with those of another kustomization. `base` has the resource files that both use.
+ *
+ * - An object that runs pods is matched by name. If it is from `base`, also by its source line, so a renamed workload still matches.
+ * - Any other object from `base` is matched by name, so siblings may each rename a shared ConfigMap.
+ * - A Namespace, which siblings may label differently, and the remaining objects are never matched.
+ */
 function variantKeys({ object, locate }: Manifest, base: ReadonlySet<string>): string[] {
   const name = `${object.kind} ${object.metadata.namespace}/${object.metadata.name}`
   const source = base.size > 0 ? locate([]) : undefined

@@ -7,7 +7,7 @@ import { stringsIn } from '../../../base/records.js'
 import type { FileFilter } from './file-filter.js'
 import { fieldsIn, type KustomizeTree } from './kustomize-tree.js'
 
-/** Calls `build` with the folder to build. */
+/** Calls `build` with the kustomization's folder or, if it has KSOPS generators, with a temporary copy that lacks them. */
 export async function withoutKsops<T>(tree: KustomizeTree, filter: FileFilter, build: (folder: string) => Promise<T>): Promise<T> {
   const [folder, edited] = [dirname(tree.file), new Map<string, string>()]
   for (const [file, fields] of tree.kustomizations) {

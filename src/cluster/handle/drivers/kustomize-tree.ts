@@ -1,4 +1,4 @@
-/** Follows the local references of a kustomization. kustomize reports what is wrong with one, so nothing here fails. */
+/** Follows the local references of a kustomization. Nothing here fails on an invalid kustomization, because kustomize will report that. */
 import { existsSync, statSync } from 'node:fs'
 import { dirname, join, resolve } from 'node:path'
 import { parseYamlDocuments } from '../../../api/codec/yaml.js'
@@ -8,7 +8,7 @@ import { kustomizationNames } from './kustomize.js'
 
 type Fields = Readonly<Record<string, unknown>>
 
-/** All paths but `file` are absolute. */
+/** A kustomization and the files that it refers to, directly or not. All paths but `file` are absolute. */
 export interface KustomizeTree {
   readonly file: string
   readonly isComponent: boolean
@@ -16,7 +16,7 @@ export interface KustomizeTree {
   readonly kustomizations: ReadonlyMap<string, Fields>
   /** Every other file that it needs. */
   readonly uses: ReadonlySet<string>
-  /** Those that it has as resources, and not through a component. */
+  /** The files in `uses` that it includes as resources or bases, and not through a component. */
   readonly resources: ReadonlySet<string>
 }
 
@@ -52,7 +52,10 @@ export const remoteEntriesOf = ({ kustomizations }: KustomizeTree): string[] =>
     stringsIn([...folderFields, 'patches', 'crds', 'openapi'].map((field) => fields[field])).filter(isRemote),
   )
 
-/** The texts whose objects will all be in the output. There are none if a patch, an annotation or a transformer may drop an object. */
+/**
+ * Returns the texts of the resource files whose objects are certain to be in kustomize's output. Returns none if a patch, an annotation or
+ * a transformer may drop an object.
+ */
 export function keptResources({ file, uses, resources, kustomizations }: KustomizeTree, maxMiB: number): string[] {
   const files = orNone(() => [file, ...uses].map((path) => ({ path, text: readTextFile(path, { maxMiB, regularOnly: true }) })))
   const hasTransformers = [...kustomizations.values()].some((fields) => fields['transformers'])
@@ -68,7 +71,7 @@ export function fieldsIn(file: string): Fields {
   return isRecord(document?.value) ? document.value : {}
 }
 
-/** An entry of a kustomization can also be a URL, an inline patch or a JSON patch. */
+/** Returns an empty list if `read` throws. That is expected, because an entry can be a URL or a patch, and not a readable YAML file. */
 export function orNone<T>(read: () => T[]): T[] {
   try {
     return read()

@@ -12,7 +12,10 @@ export function isChartFile(file: string): boolean {
   return /^name:/m.test(text) && !/^kind:/m.test(text)
 }
 
-/** Recursive, in order of name. A kustomization stands for its whole folder. Links to folders are not followed. */
+/**
+ * Lists the manifest files recursively, sorted by name. A folder with a kustomization gives only that file. Links to folders are not
+ * followed.
+ */
 export async function manifestFilesIn(folder: string, filter: FileFilter | undefined): Promise<string[]> {
   const entries = await readdir(folder, { withFileTypes: true })
   const own = entries.filter((entry) => !entry.isDirectory()).map(({ name }) => join(folder, name))
@@ -33,7 +36,7 @@ export async function manifestFilesIn(folder: string, filter: FileFilter | undef
   return files.flat().sort()
 }
 
-/** The YAML files in a kustomization's folder that are not `used`. A subfolder stands for its files if none is used. */
+/** Returns the YAML files in a kustomization's folder that are not in `used`. A subfolder with no used file is listed as a whole. */
 export async function unusedIn(folder: string, used: readonly string[]): Promise<string[]> {
   const unused: string[] = []
   for (const entry of await readdir(folder, { withFileTypes: true })) {

@@ -1,4 +1,9 @@
-/** Moves the actors through the phases of a reset (kernel/resets.ts). It uses control calls, which no injected fault can block. */
+/**
+ * Moves the actors through the phases of a reset: 'held' (nobody writes), 'restored' (the nodes bring their pods back), 'restarted' (the
+ * controllers run again) and 'running'. See kernel/resets.ts. It uses control calls, which no injected fault can block.
+ *
+ * Here, a server is an API server, and a client is any other actor that takes part in the reset.
+ */
 import { type Clock, sleep } from '../../../base/clock.js'
 import { codeOf } from '../../../base/errors.js'
 import { participants } from '../../../client/barrier.js'
@@ -15,7 +20,7 @@ export class Phases {
   readonly #supervisor: Supervisor
   readonly #clock: Clock
   readonly #write: StoreWriter
-  /** The incarnations that know of the current reset. */
+  /** The incarnations (runs of actors) that have been sent the state of the current reset. */
   #informed = new WeakSet<Incarnation>()
 
   constructor(supervisor: Supervisor, clock: Clock, write: StoreWriter) {
@@ -38,11 +43,11 @@ export class Phases {
     return (await this.#announce(isServer)) ? this.#fenceStore(signal) : undefined
   }
 
-  /** Resolves when no write is on its way to the store, and none can follow. */
+  /** Enters the phase 'held'. Resolves when no write is on its way to the store, and no new write can start. */
   async hold(signal: AbortSignal): Promise<void> {
     this.state = { ...this.state, phase: 'held', resets: this.state.resets + 1 }
     this.#informed = new WeakSet()
-    // The clients come first, so that few of their writes are refused.
+    // The clients are held first, so that the API servers have to refuse few of their writes.
     await this.#announce(isClient)
     while (!(await this.#announce(isServer))) await sleep(this.#clock, 1, signal)
     await this.#fenceStore(signal)
@@ -62,16 +67,20 @@ export class Phases {
     }
   }
 
-  /** Lets the writers of this phase pass the API servers. The barrier that follows puts the other actors into it. */
+  /**
+   * Makes the API servers accept the writers that this phase allows. The other actors learn the phase from the caller's next barrier
+   * (client/barrier.ts).
+   */
   async open(phase: ResetPhase): Promise<void> {
-    // A controller that was activated meanwhile may have seen pods that were not Ready yet.
+    // A controller that was activated during the reset may have seen pods that were not Ready yet. It is sent the phase 'held' first, so
+    // that it discards what it has learned.
     const newcomers = this.#ready((role) => isClient(role) && role !== 'kubelet').filter((one) => !this.#informed.has(one))
     await this.#send(newcomers, { ...this.state, phase: 'held' })
     this.state = { ...this.state, phase }
     await this.#announce(isServer)
   }
 
-  /** The API servers come last, so that no outside client writes before the reset has ended. */
+  /** Ends the reset. The API servers are released last, so that no outside client writes before all actors have resumed. */
   async release(): Promise<void> {
     this.state = { ...this.state, phase: 'running' }
     await this.#announce(isClient)
@@ -87,8 +96,10 @@ export class Phases {
   }
 
   /**
-   * Returns whether all responded, with no write in flight. An actor that responds too late still gets the state, in order. One that
-   * starts later has none to forget.
+   * Sends the reset's state to these actors. Returns true if each of them responded, and is either paused or has no write in flight.
+   *
+   * An actor that responds too late still receives the states, in order. An actor that is not ready yet is not sent this state. It does not
+   * need it, because it has learned nothing from before the reset that it would have to discard.
    */
   async #send(ready: readonly Incarnation[], reset: ResetState): Promise<boolean> {
     const query = { kinds: ['cache'], goals: {}, reset } as const

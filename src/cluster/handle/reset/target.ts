@@ -9,7 +9,7 @@ export interface ResetNode {
   readonly running: boolean
 }
 
-/** `Node` describes a node well enough to start it again. */
+/** `Node` has the settings with which a node can be started again. */
 export interface ResetTarget<Node extends ResetNode> {
   readonly context: Context
   readonly supervisor: Supervisor
@@ -19,15 +19,15 @@ export interface ResetTarget<Node extends ResetNode> {
   readonly nodes: {
     list(): Node[]
     /**
-     * Stops the nodes that are not in `wanted`, differ from their entry, or are stopped there. Resolves with the names of the wanted nodes
-     * that must start again, and so have lost their containers.
+     * Stops the nodes that are not in `wanted`, that differ from their entry in it, or whose entry is not running. Resolves with the names
+     * of the wanted nodes that must start again, and so have lost their containers.
      */
     stopOthers(wanted: readonly Node[]): Promise<string[]>
     start(node: Node): Promise<unknown>
   }
   /** Whether containers end with their kubelet, as simulated ones do on threads. */
   readonly endsContainersWithKubelet: boolean
-  /** Whether it is a federation's hub, whose objects follow its members. */
+  /** Whether the cluster is a federation's hub, whose objects follow its member clusters. */
   readonly isHub: boolean
   /** An actor is at rest when it has no pending task of these kinds. */
   readonly restingKinds: readonly TaskKind[]

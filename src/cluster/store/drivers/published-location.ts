@@ -1,4 +1,4 @@
-/** Repeats the data directory's location in the store, because a restore and a joined node cannot read the directory's own record. */
+/** Copies the data directory's location into the store, because a restore and a joined node cannot read the directory's location.json. */
 import { type Client, createClient } from '../../../client/client.js'
 import { configMaps } from '../../../client/resources.js'
 import { isNotFound } from '../../../client/status-error.js'
@@ -8,7 +8,7 @@ import { readLocation } from '../../../machine/data-location.js'
 import type { ClusterProfile } from '../../join-objects.js'
 import { recordInStore } from '../own-keys.js'
 
-/** Its value is JSON, with the `directory` and `paths` of a DataLocation. */
+/** The key's value is JSON, with the `directory` and `paths` of a DataLocation. */
 export const locationKey = '/troupe/data-directory'
 
 interface Publisher {

@@ -1,6 +1,7 @@
 /**
- * Gives a restored cluster its own copy of the volumes. A snapshot has no files, so they come from the data directory that it was saved
- * from, as they are now. A volume that cannot be copied is marked as used, so that its pods wait instead of getting an empty one.
+ * Gives a restored cluster its own copy of the volumes. A snapshot has no files, so they are copied, in their current state, from the data
+ * directory that the snapshot was saved from. A volume that cannot be copied is marked as used (mounted before), so that its pods wait for
+ * the files instead of getting an empty folder.
  */
 import { existsSync, readdirSync, realpathSync } from 'node:fs'
 import { join } from 'node:path'
@@ -20,7 +21,7 @@ type Items = (prefix: string) => readonly { readonly key: string; readonly value
 
 const volumeKeys = '/registry/persistentvolumes/'
 
-/** Undefined for an encrypted value. */
+/** Parses a stored value. Returns undefined if it is missing or not JSON, as when it is encrypted. */
 function parse<T>(value: Uint8Array | undefined): T | undefined {
   try {
     return JSON.parse(new TextDecoder().decode(value)) as T
@@ -29,7 +30,10 @@ function parse<T>(value: Uint8Array | undefined): T | undefined {
   }
 }
 
-/** A snapshot of a temporary cluster, or of a release up to 0.4.0, names its directory only in the paths of its volumes. */
+/**
+ * Returns the data directory that the snapshot was saved from. A snapshot of a temporary cluster, or of a release up to 0.4.0, names that
+ * directory only in the paths of its volumes.
+ */
 function originOf(items: Items): Partial<Pick<DataLocation, 'directory' | 'paths'>> {
   const published = parse<DataLocation>(items(locationKey)[0]?.value)
   if (published) return published
@@ -47,7 +51,7 @@ function isEmpty(path: string): boolean {
   }
 }
 
-/** `report` gets a line for the user. Repeating an interrupted call copies the rest. */
+/** Copies the snapshot's volumes into `dataDir`. `report` gets each line for the user. Repeating an interrupted call copies the rest. */
 export async function restoreVolumes(dataDir: DataDir, items: Items, report: (line: string) => void): Promise<void> {
   const { path: target } = dataDir
   const { directory: origin, paths = [] } = originOf(items)
@@ -73,11 +77,11 @@ export async function restoreVolumes(dataDir: DataDir, items: Items, report: (li
     if (!stored) continue
     if (source) await copy(locateVolume(source, stored), inside)
     const path = locateVolume(target, stored)
-    // An empty folder may be that of a volume which no pod has mounted yet.
+    // An empty folder is not marked, because it may belong to a volume that no pod has mounted yet.
     if (!isEmpty(path)) await markUsed(target, name)
     if (!hasFiles || !volume || existsSync(path)) continue
     const wait = `pods wait until you put them in "${path}"`
-    // A volume on another machine has a node affinity. So has one of kind's provisioner, on any machine.
+    // A volume on another machine has a node affinity. A volume provisioned for kind's StorageClass has one too, wherever it is.
     if (!volume.spec?.nodeAffinity) report(`Warning: volume "${name}" has no files here. Its ${wait}`)
     else if (volume.metadata.annotations?.[provisionedForAnnotation])
       report(`Warning: volume "${name}" has no files here. Unless its node is on another machine, its ${wait}`)

@@ -1,6 +1,7 @@
 /**
- * The metrics of all controllers together, as one kube-controller-manager would report them. A controller's own counters end with its
- * thread, so the activator keeps the last values of every incarnation. The totals never decrease while the activator runs.
+ * Sums the metrics of all controllers, as one kube-controller-manager would report them. A controller's counters are lost when its thread
+ * ends, so the activator (the actor that starts controllers on demand) keeps the last values of each run, or incarnation. The totals never
+ * decrease while the activator runs.
  */
 import { createMetrics, type MetricsSnapshot, sumSnapshots } from '../../../base/metrics.js'
 import { createQueueMetrics } from '../../../base/queue-metrics.js'
@@ -31,7 +32,7 @@ export class ManagerMetrics {
     this.#latest.set(name, report)
   }
 
-  /** Reads the running controllers. One that does not respond counts with its last report. */
+  /** Scrapes the running controllers, and returns the totals. A controller that does not respond contributes its last report. */
   async total(): Promise<MetricsSnapshot> {
     const context = this.#context
     const running = () => context.running().filter(({ role, name }) => role === 'controller' && name !== context.self.name)
@@ -47,7 +48,9 @@ export class ManagerMetrics {
     return sumSnapshots([context.metrics.snapshot(), this.#emptyQueues(), this.#retired, ...latest])
   }
 
-  /** A dormant controller has an empty queue, even if it has never run. Add-ons are activated too, but are no part of the manager. */
+  /**
+   * Returns zero queue metrics for each controller, so that dormant ones appear too. On-demand add-ons are not controllers, and get none.
+   */
   #emptyQueues(): MetricsSnapshot {
     const metrics = createMetrics()
     for (const name of this.#onDemand) if (name.endsWith('-controller')) createQueueMetrics(metrics, this.#context.clock, queueNameOf(name))

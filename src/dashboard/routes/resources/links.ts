@@ -1,4 +1,4 @@
-/** The links from and to one object, from the table that `troupe why` and the check of manifests use too. */
+/** Lists the references (links) from and to one object. It uses the same table of links as `troupe why` and `troupe check`. */
 import type { ObjectName } from '../../../api/causes/explanation.js'
 import type { LinkView, ResolvedLink, Type } from '../../../api/links/link.js'
 import { keyOfType, nameOf } from '../../../api/links/sites.js'
@@ -34,7 +34,10 @@ export async function objectLinks(scope: Scope): Promise<ObjectLinks> {
 
 const keyOf = (object: ObjectName): string => `${keyOfType(object)} ${object.namespace}/${object.name}`
 
-/** Reads each list once. It adds to `unread` the kinds that the API server cannot list, so that one broken API does not hide the rest. */
+/**
+ * Returns a view of the cluster that reads each list once. A kind that cannot be listed is added to `unread`, so that one broken API does
+ * not hide the rest.
+ */
 function liveView({ connection, options: { signal } }: Scope, resources: Resources, unread: Set<string>): LinkView {
   const lists = new Map<string, Promise<readonly ApiObject[] | undefined>>()
   const read = async (resource: ResourceType, namespace: string): Promise<readonly ApiObject[] | undefined> => {
@@ -74,7 +77,10 @@ function stateOf(link: ResolvedLink): ObjectLink['state'] {
 
 const order: readonly ObjectLink['state'][] = ['broken', 'doubtful', 'ok', 'optional', 'unknown']
 
-/** The broken links come first. One that leads to no object, such as that from a mount to its volume, is listed only if it is wrong. */
+/**
+ * Builds the list for the page, broken links first. A link that leads to no object, such as from a volume mount to a volume of the same
+ * pod, is listed only if it is wrong.
+ */
 function listOf(resources: Resources, links: readonly ResolvedLink[], endsOf: (link: ResolvedLink) => readonly ObjectName[]): LinkList {
   const linked = (object: ObjectName): LinkedObject[] => {
     const resource = resources.get(keyOfType(object))

@@ -6,11 +6,14 @@ import { inside, isRoot, run, tool, untilEntered } from './namespace.js'
 
 export const nothing = ['/bin/sh', '-c', ':']
 
-/** A second user namespace gives the command the user's own ids back. */
+/** Returns a command prefix that opens a nested user namespace, in which the command has the user's own uid and gid again. */
 export const asUser = (): string[] =>
   isRoot() ? [] : [tool('unshare'), `--map-user=${process.getuid?.()}`, `--map-group=${process.getgid?.()}`, '--']
 
-/** Uses the namespace that a process has bound at /proc/PID/root/PATH. Without root, it belongs to that process's user namespace. */
+/**
+ * Enters the network namespace that a process has bound at `path`, which is /proc/PID/root/PATH. Without root, that process's user
+ * namespace is entered too, because it owns the network namespace.
+ */
 export async function enterLoopback(path: string): Promise<Loopback> {
   const user = isRoot() ? [] : [`--user=${path.replace(/\/root\/.*/s, '/ns/user')}`, '--preserve-credentials']
   const holder = spawn(tool('nsenter'), [`--net=${path}`, ...user, '/bin/sh', '-c', 'echo && read _'], { detached: true, env: {} })

@@ -1,4 +1,6 @@
-/** Runs the user's mock or emulator of an outside service. Each start has a new port and an empty folder. */
+/**
+ * Runs the user's mock or emulator of a service outside the cluster, such as a cloud API. Each start has a new port and an empty folder.
+ */
 import { mkdtempSync } from 'node:fs'
 import { rm } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
@@ -11,7 +13,7 @@ import { isRunnable } from '../process.js'
 
 const pollMs = 20
 const closeMsMax = 5_000
-/** The ports of all jobs' services. Until a service listens, the kernel could give its port to the next one. */
+/** The ports of the services of all parallel clusters. Until a service listens, the kernel could offer its port to another service. */
 const takenPorts = new Set<number>()
 
 async function takePort(): Promise<number> {
@@ -24,7 +26,7 @@ async function takePort(): Promise<number> {
 export class ServiceCommand {
   /** Undefined unless the service is running and has listened. */
   port: number | undefined
-  /** Set if it ended by itself. */
+  /** The error message, if the service exited by itself. */
   failure: string | undefined
   readonly #words: readonly string[]
   readonly #timeoutMs: number
@@ -66,7 +68,7 @@ export class ServiceCommand {
     return this.port !== undefined && pid !== undefined && isRunnable(String(pid))
   }
 
-  /** Rejects if a server outlives the command, because every run would then leave one behind. */
+  /** Kills the service. Rejects if a server still listens on its port, because every run would then leave one behind. */
   async stop(): Promise<void> {
     const started = this.#started
     this.#started = this.port = undefined

@@ -1,4 +1,4 @@
-/** Starts the outside service of one job, and puts its address into that job's settings. */
+/** Starts the mock of an outside service for one of a hunt's parallel clusters, and puts its address into that cluster's settings. */
 import { routerAddresses } from '../../../base/cluster-names.js'
 import { CodedError, messageOf } from '../../../base/errors.js'
 import { readManifests } from '../../../cluster/handle/drivers/manifests.js'
@@ -8,7 +8,7 @@ import { serviceVariable, withAddress } from '../../service/address.js'
 import { ServiceCommand } from './command.js'
 import { ServiceProxy } from './proxy.js'
 
-/** Throws 'StandInFailed'. The caller must close the result. */
+/** Starts the service and a proxy in front of it. The caller must close the proxy. Throws 'StandInFailed'. */
 export async function openService(words: readonly string[], settings: Settings): Promise<ServiceProxy> {
   const { resetTimeoutMs, signal = new AbortController().signal } = settings
   const proxy = new ServiceProxy(new ServiceCommand(words, resetTimeoutMs), runsInPods(settings) ? routerAddresses.host : '127.0.0.1')
@@ -28,7 +28,7 @@ export async function settingsWithService(settings: Settings, { url, port }: Ser
   return {
     ...settings,
     ...withAddress({ command, set, env: { ...env, [serviceVariable]: url } }, url),
-    // Otherwise the cluster reads the files itself, and its errors name them.
+    // The manifests are replaced only if they contain the address. Otherwise the cluster reads the files itself, and its errors name them.
     ...(JSON.stringify(filled) !== JSON.stringify(manifests) && { manifests: filled }),
     ...(runsInPods(settings) && { cluster: { ...cluster, hostLoopbackPorts: [...(cluster?.hostLoopbackPorts ?? []), port] } }),
   } as Settings

@@ -1,4 +1,7 @@
-/** The HTTP server in front of an outside service. Whatever host a request names, it goes only to that service. */
+/**
+ * The HTTP proxy between the operator and the mock of an outside service. It passes each call to the current run's handler, which can
+ * inject a fault. Whatever host a request names, it is forwarded only to that service.
+ */
 import { EventEmitter, once } from 'node:events'
 import { createServer, type IncomingMessage, type OutgoingHttpHeaders, type Server, type ServerResponse, request as send } from 'node:http'
 import type { AddressInfo } from 'node:net'
@@ -7,9 +10,9 @@ import type { CallHandler, HttpHeaders, HttpRequest, HttpResponse, OutsideServic
 import type { ServiceCommand } from './command.js'
 
 const bodyMiBMax = 64
-/** A call that an idle service has left unanswered for this long is taken for a long poll. */
+/** A call that has had no response for this long, while the service is idle, is assumed to be a long poll. */
 const responseMsMax = 2_000
-/** These describe one connection. The others are passed on, including Host, because a signature can cover them. */
+/** These hop-by-hop headers are dropped. All others are passed on, including Host, because a signature can cover them. */
 const connectionHeaders = ['connection', 'keep-alive', 'transfer-encoding', 'expect', 'upgrade', 'proxy-connection']
 
 const endToEnd = (headers: HttpHeaders): Record<string, string | string[] | undefined> =>
@@ -26,6 +29,7 @@ export class ServiceProxy implements OutsideService {
   #handler: CallHandler | undefined
   readonly #runs = new EventEmitter().setMaxListeners(0)
   #port = 0
+  /** True while the service has been started but not used, so that restart() can keep it. */
   #isFresh = false
 
   /** `host` is the address at which the operator reaches this machine's loopback. */
@@ -67,7 +71,7 @@ export class ServiceProxy implements OutsideService {
 
   async close(): Promise<void> {
     this.server.close().closeAllConnections()
-    // A server that cannot be stopped has been reported by restart(), and must not cost the hunt its result.
+    // If the server cannot be stopped, restart() has already reported that. The error must not make the hunt lose its result.
     await this.#command.stop().catch(() => {})
   }
 
@@ -109,7 +113,7 @@ export class ServiceProxy implements OutsideService {
   async #serve(incoming: IncomingMessage, response: ServerResponse): Promise<void> {
     const closed = new AbortController()
     response.once('close', () => closed.abort())
-    // The call of a killed process ends with its connection, and so never reaches the next run.
+    // Between runs, a call waits for the next run. If its process is killed, the connection closes and ends the wait.
     const [handler]: CallHandler[] = this.#handler ? [this.#handler] : await once(this.#runs, 'start', { signal: closed.signal })
     const request = await this.#read(incoming)
     if (typeof request === 'string') {

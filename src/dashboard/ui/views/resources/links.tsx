@@ -1,4 +1,4 @@
-/** What an object's fields lead to, and which fields of other objects lead to it. */
+/** The Links tab of an object: the objects that its fields refer to, and the fields of other objects that refer to it. */
 import type { LinkedObject, LinkList, ObjectLink } from '../../../protocol/resources.js'
 import { Badge, Empty, Loaded, Notice, type Tone } from '../../components/basics.js'
 import { count } from '../../lib/format.js'
