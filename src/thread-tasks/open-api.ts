@@ -3,7 +3,7 @@ import type { ServedApis } from '../api/registry.js'
 import { asJob } from './job.js'
 
 export const openApi = asJob(async ({ descriptions, ...apis }: ServedApis & { readonly descriptions: string }) => {
-  // A thread that only simulates does not load these.
+  // Imported on demand, so that a job thread that only runs simulations does not load these modules.
   const [{ compileOpenApi }, { builtinRegistry }] = await Promise.all([import('../api/openapi/compile.js'), import('../api/registry.js')])
   return compileOpenApi(builtinRegistry(apis), descriptions)
 })

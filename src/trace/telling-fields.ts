@@ -1,4 +1,4 @@
-/** Chooses the few fields of a message that a label has room for, by comparing it with the run's other messages of its kind. */
+/** Chooses the most informative fields of a message for its label, by comparing it with the run's other messages of the same kind. */
 import { isRecord } from '../base/records.js'
 import type { TraceRecord } from './event.js'
 import { formatValue, parseValue, shorten } from './value.js'
@@ -11,21 +11,21 @@ interface Field {
   readonly value: unknown
 }
 
-/** What the run shows of one field of one kind of message. */
+/** How one field of one kind of message is used over the whole run. */
 interface Usage {
   readonly first: string
   varies: boolean
-  /** It always names the sender or the receiver, which the arrow shows already. */
+  /** Whether the field always names the sender or the receiver, which the message's arrow already shows. */
   isAddress: boolean
 }
 
-/** A long object is taken apart, so that a payload in an envelope can be shown. */
+/** Flattens a value into fields. A long nested object is split into its own fields, so that a payload in an envelope can be shown. */
 function fieldsOf(value: unknown, path: readonly string[] = []): Field[] {
   const isLeaf = !isRecord(value) || path.length >= depthMax || (path.length > 0 && formatValue(value).length <= objectCharsMax)
   return isLeaf ? [{ path: path.join('.'), value }] : Object.entries(value).flatMap(([key, item]) => fieldsOf(item, [...path, key]))
 }
 
-/** A list that is too long becomes its length, and any other value is cut. */
+/** Formats a value briefly. A list longer than `charsMax` is replaced by its number of items, and any other long value is truncated. */
 export function briefValue(value: unknown, charsMax: number): string {
   const text = formatValue(value)
   if (text.length <= charsMax || !Array.isArray(value)) return shorten(text, charsMax)
@@ -52,14 +52,14 @@ export class TellingFields {
     this.#usages.set(key, usage)
   }
 
-  /** A field that varies says most. Next come a verdict (a boolean) and a payload (a list). */
+  /** Ranks a field for display. A field whose value varies ranks highest, then booleans and lists. An address ranks lowest. */
   #rank(record: TraceRecord, field: Field): number {
     const usage = this.#usages.get(keyOf(record, field))
     if (usage?.isAddress) return -1
     return (usage?.varies ? 2 : 0) + (typeof field.value === 'boolean' || Array.isArray(field.value) ? 1 : 0)
   }
 
-  /** At most `count` fields in the message's own order, and the number of others, as in `term: 2, entries: [3 items] +4`. */
+  /** Formats the `count` best fields in the message's own order, and counts the others, as in `term: 2, entries: [3 items] +4`. */
   format(record: TraceRecord, count: number, valueCharsMax: number): string {
     const fields = record.value ? fieldsOf(parseValue(record.value)) : []
     const best = [...fields].sort((a, b) => this.#rank(record, b) - this.#rank(record, a)).slice(0, count)

@@ -1,4 +1,4 @@
-/** The entry of the process that does one job for a submission. confinement.ts starts it. */
+/** The entry point of the child process that runs one grading job for a submission. confinement.ts starts the process. */
 import Module, { syncBuiltinESMExports } from 'node:module'
 import threads from 'node:worker_threads'
 import { CodedError, codeOf, messageOf, toWire } from '../../base/errors.js'
@@ -51,7 +51,10 @@ const crashed = (error: unknown): ConfinedResult => ({
   checked: { outcome: 'failed', summary: `The code ended its process: ${messageOf(error)}` },
 })
 
-/** The scenario is the teacher's code, so this is no failure of the submission. The parent ends this process at the first result. */
+/**
+ * Reports that the scenario was denied a file. The scenario is the teacher's code, so the denial does not count against the submission. The
+ * parent ends this process when it receives the first result.
+ */
 function reportDenial(error: unknown): void {
   const { code, permission, resource } = (error ?? {}) as Record<string, string | undefined>
   if (code === 'ERR_ACCESS_DENIED' && permission === 'FileSystemRead') send({ result: { deniedToScenario: resource } })

@@ -14,11 +14,11 @@ export interface Submission {
 }
 
 export interface Marks extends Pick<Grade, 'score' | 'tests'> {
-  /** Why it could not be graded. */
+  /** Why the submission could not be graded. */
   readonly error?: string
 }
 
-/** More modules than this are not one student's work. */
+/** The most modules and JSON files that a submission's folder may contain. */
 const filesMax = 100
 
 const isModule = (name: string): boolean => /\.[cm]?[jt]s$/.test(name)
@@ -27,7 +27,7 @@ export function isFolder(path: string): boolean {
   try {
     return statSync(path).isDirectory()
   } catch {
-    // Loading it as a file reports the cause.
+    // The caller then loads the path as a file, which reports why it cannot be read.
     return false
   }
 }
@@ -42,7 +42,10 @@ function namesIn(folder: string): string[] {
   }
 }
 
-/** A submission is a module, or a folder that should have LAB.mjs. Throws 'FileUnusable'. */
+/**
+ * Lists the submissions in a folder, and the names that are not submissions. A submission is a module, or a folder that should contain
+ * `<labName>.mjs`. Throws 'FileUnusable'.
+ */
 export function findSubmissions(folder: string, labName: string, labFile: string): { submissions: Submission[]; skipped: string[] } {
   const [submissions, skipped]: [Submission[], string[]] = [[], []]
   for (const name of namesIn(folder).sort()) {
@@ -65,8 +68,10 @@ const modulesIn = (folder: string): string[] =>
     })
 
 /**
- * The real paths of a submission's module, and then of its other files. A link in the class's folder is taken to be the teacher's, and may
- * lead elsewhere. A link in a submission's folder is the student's. Throws 'FileUnusable'.
+ * Returns the real path of a submission's main module, followed by those of its other files. Throws 'FileUnusable'.
+ *
+ * A symbolic link directly in the class's folder is assumed to be the teacher's, and may point outside that folder. A link inside a
+ * submission's folder is the student's, and may not point outside the submission.
  */
 function filesOf(folder: string, { name, file }: Submission): [string, ...string[]] {
   const unusable = (why: string) => new CodedError('FileUnusable', `Cannot load the solution "${file}": ${why}`)
@@ -80,7 +85,7 @@ function filesOf(folder: string, { name, file }: Submission): [string, ...string
   return [main, ...others]
 }
 
-/** The `node_modules` in a submission's folder, unless a symbolic link leads out of it. */
+/** Returns the submission's `node_modules` folder, or an empty list if it is missing or a symbolic link points out of it. */
 function packagesOf(submission: string): string[] {
   const folder = join(realpathSync(submission), 'node_modules')
   const staysInside = (path: string): boolean =>
@@ -92,7 +97,10 @@ function packagesOf(submission: string): string[] {
   return isFolder(folder) && realpathSync(folder) === folder && staysInside(folder) ? [folder] : []
 }
 
-/** `request.file` is the class's folder. `shared` has the paths that every submission may read. What a submission prints is discarded. */
+/**
+ * Grades one submission, and discards its output. `request.file` is the class's folder. `shared` lists the paths that every submission may
+ * read.
+ */
 export async function gradeSubmission(request: GradeRequest, submission: Submission, shared: readonly string[]): Promise<Marks> {
   try {
     const files = filesOf(request.file, submission)

@@ -11,10 +11,13 @@ export interface LabSummary extends Omit<Lab, 'tests'> {
 
 export const summaryOf = (lab: Lab): LabSummary => ({ ...lab, tests: lab.tests.map(({ name, points }) => ({ name, points })) })
 
-/** The lab that a skeleton or a solution is for, without running it. */
+/** Reads the lab's name from the `export const lab` line of a skeleton or solution, without running the code. */
 export const declaredLab = (code: string): string | undefined => /^\s*export\s+const\s+lab\s*=\s*['"`]([\w-]+)/m.exec(code)?.[1]
 
-/** Also builds each test's system, so that a mistake there is not blamed on every student. Throws 'InvalidScenario'. */
+/**
+ * Validates and returns the lab that a teacher's module exports. It also builds each test's system, so that a mistake in the lab is not
+ * blamed on every student. Throws 'InvalidScenario'.
+ */
 export function exportedLab(file: string, exports: Readonly<Record<string, unknown>>): Lab {
   const invalid = (why: string, cause?: unknown) => new CodedError('InvalidScenario', `Cannot use ${file} as a lab: ${why}`, { cause })
   const exported = exports['default'] as Lab | undefined

@@ -1,10 +1,16 @@
-/** What the tests with long faults share. They find designs that give up, forget or trust something after a timeout. */
+/** Helpers for tests with long-lasting faults. These tests find solutions that give up, forget or trust something after a timeout. */
 import type { System } from '../../user-actors/types.js'
 
-/** Outlasts two timeouts under withShortTimeouts(), and keeps a design with quick timers within the limit of steps. */
+/**
+ * The length of a long fault. It exceeds two of the longest timeouts that withShortTimeouts() allows, but is short enough that a solution
+ * with fast timers stays within the step limit.
+ */
 export const longMs = 11_000
 
-/** Waits until everything that is at most `ms` late has arrived. Time passes only from timer to timer, so a message ages only by short sleeps. */
+/**
+ * Waits until every message that is delayed by at most `ms` has arrived. It sleeps one second at a time, because virtual time jumps from
+ * timer to timer, and a delayed message ages only through such jumps.
+ */
 export async function outwait(system: System, ms: number): Promise<void> {
   for (let waited = 0; waited <= ms; waited += 1_000) await system.sleep(1_000)
 }

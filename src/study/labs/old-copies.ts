@@ -1,4 +1,4 @@
-/** A network that keeps copies for as long as it may. They reach actors that have had time to forget the originals. */
+/** A runner that duplicates messages and delivers each copy as late as possible, when the receiver may have forgotten the original. */
 import { createRandom } from '../../base/random.js'
 import { cached } from '../../user-actors/model/cached.js'
 import { type Choice, isBetweenActors } from '../../user-actors/model/choices.js'
@@ -8,10 +8,10 @@ import { canonical } from '../../user-actors/values.js'
 export async function runWithOldCopies(model: Model, start: Position, seed: string): Promise<Position> {
   const random = createRandom(`old copies/${seed}`)
   const chance = random.pick([0.15, 0.3])
-  // A later copy can repair the harm of an earlier one, so half of the runs copy only one message or broadcast.
+  // A later copy can undo the damage of an earlier copy, so half of the runs duplicate only one message or broadcast.
   let left = random.pick([1, Number.POSITIVE_INFINITY])
   const copiedContents = new Map<string, boolean>()
-  // Retries and heartbeats would use up the budget, so equal messages leave one copy.
+  // Equal messages are duplicated at most once, because retries and heartbeats would otherwise use up the budget of duplicates.
   const seen = new Set<string>()
 
   function duplicationOf({ flight }: Choice, { choices, world }: Position): Choice | undefined {
@@ -30,7 +30,7 @@ export async function runWithOldCopies(model: Model, start: Position, seed: stri
   return position
 }
 
-/** The earliest events other than copies, or else the copies that can wait no longer. */
+/** Returns the earliest events that are not copies. If only copies are left, it returns the copies with the earliest deadline. */
 function nextEvents({ choices }: Position): readonly Choice[] {
   const free = choices.filter(({ cost }) => !cost)
   const fresh = free.filter(({ flight }) => !flight?.isCopy)

@@ -1,6 +1,6 @@
 /**
- * Crashes an actor in each kind of step that it takes. A long run has hundreds of ordinary steps for each one that compacts a log
- * or takes a snapshot, so a random crash seldom meets that one.
+ * Crashes an actor in each kind of step that it takes. A long run has hundreds of ordinary steps for each step that compacts a log or takes
+ * a snapshot, so a crash at a random time seldom hits those rare steps.
  */
 import { createRandom } from '../../base/random.js'
 import type { Choice } from '../../user-actors/model/choices.js'
@@ -33,7 +33,7 @@ function stepsByKind({ limits }: Model, end: Position): Position[][] {
   return [...kinds.values()]
 }
 
-/** Names a step's handler, the order of its sends and stores, and which of the stores free space. */
+/** Classifies a step by its handler and its sequence of sends and stores. A store that shrinks the storage counts as 'free'. */
 function kindOf({ previous, choice, step }: Position): string {
   let size = previous?.world.slots.find(({ name }) => name === choice?.actor)?.stored?.length ?? 0
   const effects = visibleOf(step).map((effect) => {
@@ -45,7 +45,7 @@ function kindOf({ previous, choice, step }: Position): string {
   return `${choice?.flight?.message.method ?? choice?.type} ${effects}`
 }
 
-/** The crashes within a step and right after it, each with the position that offers it. */
+/** Returns the crashes within a step and right after it, each paired with the position from which it can be taken. */
 function crashesAt(model: Model, position: Position): (readonly [Position, Choice])[] {
   const after = position.choices.filter(({ type, actor }) => type === 'crash' && actor === position.choice?.actor)
   return [

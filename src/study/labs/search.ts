@@ -11,9 +11,9 @@ import type { LabTest, SystematicBounds } from './types.js'
 
 /** The messages that the actors sent each other in one run. */
 export interface MessageCounts {
-  /** In the default order, with no fault but the scenario's own. */
+  /** The count for a run in the default order, with no faults but the scenario's own. */
   readonly faultFree: number
-  /** Over that run and the random ones. */
+  /** `mean` and `max` cover the fault-free run and the random runs. */
   readonly mean: number
   readonly max: number
 }

@@ -1,4 +1,6 @@
-/** A run cannot wait for an hour, because retries and heartbeats would use up its steps. So the long timeouts are shortened instead. */
+/**
+ * Shortens a solution's long timeouts. A run cannot wait for a timeout of an hour, because retries and heartbeats would use up its steps.
+ */
 import { epochMs } from '../../sim/timeline.js'
 import type { Actor, ActorContext } from '../../user-actors/types.js'
 import type { LabTest } from './types.js'
@@ -6,7 +8,10 @@ import type { LabTest } from './types.js'
 const timeoutMsMax = 5_000
 const dayMs = 86_400_000
 
-/** The time until a deadline can be negative after the clock has jumped. The context still reports a delay that is no number. */
+/**
+ * Clamps a delay to between 0 and `timeoutMsMax`. A solution may compute a negative delay after `now()` has jumped. A value that is not a
+ * finite number is passed on, so that the context reports it.
+ */
 const shortened = (ms: number): number => (Number.isFinite(ms) ? Math.min(Math.max(ms, 0), timeoutMsMax) : ms)
 
 function withShortTimers(context: ActorContext): ActorContext {

@@ -21,7 +21,7 @@ interface Search {
   readonly skipped: Set<string>
   failed?: Position
   inconclusive?: Position
-  /** The model computes one step at a time. */
+  /** Whether a step is under way. The model can compute only one step at a time. */
   isStepping?: boolean
 }
 

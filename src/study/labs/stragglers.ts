@@ -12,9 +12,12 @@ import { endsOutage } from '../../user-actors/model/outages.js'
 import { paceOf } from '../../user-actors/model/pace.js'
 import { eventKey, flightKey, isChosenByScenario, isImmediate, isProgress } from './holding.js'
 
-/** A `patient` event usually waits for the prompt ones, a `slow` one for a few timers, and a `stuck` one for as long as it may. */
+/**
+ * The weights of pending events. A `patient` event usually waits for all `prompt` events, a `slow` event waits for a few timers, and a
+ * `stuck` event waits for as long as the fault budget allows.
+ */
 const weights = { prompt: 10_000, lagging: 1_500, patient: 10, timer: 1, slow: 0.3, stuck: 0.001 }
-/** Once held messages have cost a run this many times `longestMs`, it holds no more. A correct design then has time to finish. */
+/** A run stops holding messages once they have delayed it by this many times `longestMs`. A correct design then has time to finish. */
 const delaysMax = 2
 
 export async function runWithStragglers(model: Model, start: Position, seed: string): Promise<Position> {
@@ -27,12 +30,18 @@ export async function runWithStragglers(model: Model, start: Position, seed: str
 class Stragglers {
   readonly #model: Model
   readonly #random: Random
-  /** The chances that this run draws at its start. `ambush` is that of a held message to arrive right after its receiver got another. */
+  /**
+   * Probabilities that are drawn once for each run:
+   * - `hold`, `copy` and `drop`: a targeted message is held, duplicated or lost.
+   * - `freeze`: all messages in flight are held when the scenario acts.
+   * - `ambush`: a held message is delivered right after its receiver has handled another message.
+   * - `outage`: a crash or a partition happens in a step.
+   */
   readonly #chances: Readonly<Record<'hold' | 'freeze' | 'copy' | 'drop' | 'ambush' | 'outage', number>>
   readonly #firstHostileStep: number
-  /** Whether messages wait behind a held one on their link, instead of overtaking it. */
+  /** Whether later messages on a link wait behind a held message, instead of overtaking it. */
   readonly #keepsOrder: boolean
-  /** Only some kinds of message on some links are attacked. */
+  /** Whether messages with each label are attacked. Only some kinds of message on some links are. */
   readonly #targets = new Map<string, boolean>()
   readonly #weights = new Map<string, number>()
   readonly #held = new Set<string>()
@@ -121,7 +130,7 @@ class Stragglers {
     return open[shares.findIndex((share) => (left -= share) <= 0)] ?? (position.choices[0] as Choice)
   }
 
-  /** A message overtakes only held ones, which saves the budget. */
+  /** A message may overtake only held messages, so that the budget of reorders is not wasted. */
   #mayOvertake({ cost, flight }: Choice, { world }: Position): boolean {
     if (cost !== 'reorders') return true
     if (this.#keepsOrder) return false

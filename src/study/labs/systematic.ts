@@ -25,14 +25,17 @@ interface State {
 export interface Searched {
   /** The first run that did not pass, or else the default run. */
   readonly end: Position
-  /** Every schedule with this many deviations passed. */
+  /** Every schedule with up to this many deviations passed. */
   readonly deviations: number
 }
 
 const canHold = (choice: Choice): boolean =>
   endsOutage(choice) || isChosenByScenario(choice) || (choice.flight !== undefined && isBetweenActors(choice.flight.message))
 
-/** Faults that would have the same effect a step later, or a step earlier, are tried only once. Holding a message covers delays. */
+/**
+ * Whether a choice is a useful deviation from the `usual` choice. A message is dropped or duplicated only when it is about to be delivered,
+ * and an actor crashes only next to one of its own steps, because other timings have the same effect.
+ */
 function isWorthTrying(choice: Choice, usual: Choice, { choice: last }: Position): boolean {
   if (choice.type === 'drop' || choice.type === 'duplicate') return choice.flight === usual.flight
   if (choice.type === 'crash') return choice.actor === last?.actor || choice.actor === usual.actor
@@ -46,7 +49,7 @@ export class SystematicSearch {
   readonly #hashes: Fingerprinter
   readonly #seen = new Set<string>()
   readonly #preferences = new Map<string, number>()
-  /** Without properties of the actors' state, a run is decided when its scenario returns. */
+  /** Whether the system has properties that read the actors' state. If not, a run is decided as soon as its scenario returns. */
   readonly #hasProperties: boolean
   #steps = 0
 
@@ -77,7 +80,10 @@ export class SystematicSearch {
     return { end: first, deviations }
   }
 
-  /** Follows the default order, and lists the states on the way. Unless `isWhole`, it stops at a state that an earlier run went through. */
+  /**
+   * Runs on in the default order, and appends the states on the way to `visited`. Unless `isWhole`, it stops early once the run is decided,
+   * or at a state that an earlier run went through.
+   */
   async #finish(from: State, visited: State[], isWhole: boolean): Promise<Position> {
     checkSignal(this.#model.options.signal)
     this.#onSchedule()
@@ -94,7 +100,7 @@ export class SystematicSearch {
     return state.position
   }
 
-  /** The oldest message, then an option of the scenario's, then the next timer, and last what is held. */
+  /** The default order: first the oldest message, then an option of the scenario, then the next timer, and last the held events. */
   #defaultChoice({ position, held }: State): Choice {
     const open = position.choices.filter((choice) => isProgress(choice) && !held.includes(eventKey(choice)))
     const immediate = open.filter((choice) => isImmediate(choice, position))
@@ -106,7 +112,7 @@ export class SystematicSearch {
     )
   }
 
-  /** Answers the oldest `choose()`. The first seed takes its first option, and other seeds vary the workload. */
+  /** Answers the oldest `choose()`. Seed 1 takes the first option. Other seeds take a random option, which varies the workload. */
   #defaultOption(offered: readonly Choice[]): Choice | undefined {
     const [first] = offered
     if (!first || this.#model.options.seed === '1') return first
@@ -124,7 +130,7 @@ export class SystematicSearch {
     return states
   }
 
-  /** A copy is held from the start, so that one more deviation delivers it at any point. */
+  /** Takes one step. A new copy of a message starts out held, so that one more deviation can deliver it at any later point. */
   async #take({ position, held }: State, choice: Choice): Promise<State> {
     this.#steps++
     const next = await this.#model.take(position, choice)
@@ -132,7 +138,10 @@ export class SystematicSearch {
     return { position: next, held: copy ? [...held, flightKey(copy)] : held.filter((key) => key !== eventKey(choice)) }
   }
 
-  /** The default order also depends on the order of sending, which a fingerprint leaves out. */
+  /**
+   * Records a state, and returns whether it is new. The key adds the order of the messages in flight to the fingerprint, because the
+   * default schedule depends on that order and the fingerprint omits it.
+   */
   #isNew({ position: { world }, held }: State): boolean {
     this.#hashes.hash(world, false)
     const order = world.network.map((flight) => (held.includes(flightKey(flight)) ? 'held' : flight.message.link))

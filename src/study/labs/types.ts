@@ -5,13 +5,13 @@ import type { Actor, States, SystemOptions } from '../../user-actors/types.js'
 export interface Lab {
   /** Names the lab's files. A solution has the line `export const lab = 'NAME'`. Lower-case letters, digits and "-". */
   readonly name: string
-  /** The name in lists. */
+  /** The title that is shown in lists of labs. */
   readonly title: string
   /** The task, in one sentence. */
   readonly goal: string
   /** The actor functions that the student's module exports. */
   readonly exports: readonly string[]
-  /** Each earns all of its points or none. */
+  /** The tests. Each test earns all of its points or none. */
   readonly tests: readonly LabTest[]
   /** The task in full, as Markdown. A lab file needs it. */
   readonly page?: string
@@ -33,11 +33,11 @@ export interface SystematicBounds {
 }
 
 export interface LabTest {
-  /** Unique in the lab. */
+  /** The test's name, which is unique in the lab. */
   readonly name: string
-  /** What a pass earns. */
+  /** The points that a pass earns. */
   readonly points: number
-  /** The number of random runs, or of systematic searches. Each has other random numbers, and prefers other options of `choose()`. */
+  /** The number of random runs, or of systematic searches. Each seed gives different random numbers and options of `choose()`. */
   readonly seeds: number
   /** Chooses the steps of a random run: a `runWith...` function, or the result of `steer()`. Default: the model checker's random search. */
   readonly runner?: Runner | undefined
@@ -56,13 +56,13 @@ export interface MessageInFlight {
   readonly from: string
   /** The receiving actor, or 'scenario'. */
   readonly to: string
-  /** The name of the handler. A reply has that of its call. */
+  /** The name of the handler. For a reply, it is the handler that was called. */
   readonly method: string
   /** A copy of the content. */
   readonly value: unknown
-  /** Whether `duplicate()` made it. */
+  /** Whether `duplicate()` made this message. */
   readonly isCopy: boolean
-  /** Whether it is a copy, or time has passed while it was due. */
+  /** Whether the message is a copy, or time has passed while it was due. */
   readonly isLate: boolean
 }
 
@@ -73,7 +73,7 @@ export interface ActorStatus {
   readonly stored: States[string]
   /** 1 at the first start, and one more at each restart. */
   readonly incarnation: number
-  /** Whether it has yet to answer a call. */
+  /** Whether the actor has a call that it has not answered yet. */
   readonly isBusy: boolean
 }
 
@@ -88,27 +88,30 @@ export interface SteeredRun {
   readonly actors: readonly string[]
   /** Set once the run has ended. */
   readonly outcome: 'passed' | 'failed' | 'inconclusive' | undefined
-  /** The number of steps so far. A run of 10,000 is inconclusive. */
+  /** The number of steps so far. A run that reaches 10,000 steps is inconclusive. */
   readonly steps: number
-  /** The messages in flight, oldest first. Those of the scenario must be delivered too. */
+  /** The messages in flight, oldest first. They include the messages to and from the scenario, which must be delivered too. */
   readonly messages: readonly MessageInFlight[]
-  /** Only messages that are sent from now on have a higher id. */
+  /** The id of the last message that was sent. Every later message has a higher id. */
   readonly lastId: number
   /** The timers that can fire next, with their virtual time in milliseconds. */
   readonly timers: readonly { readonly actor: string; readonly at: number }[]
   /** The sends and stores of the last step, in order. */
   readonly effects: readonly ({ readonly type: 'send' } | { readonly type: 'store'; readonly key: string })[]
-  /** Equal in forks whose actors have had the same inputs since they started, with equal messages in flight. It ignores time and budgets. */
+  /**
+   * A key for the state. Two forks have the same key if their actors have had the same inputs since they started, and equal messages are in
+   * flight. Time and fault budgets are ignored.
+   */
   readonly fingerprint: string
   /** The state of one actor. */
   actor(name: string): ActorStatus
-  /** Delivers a message. Overtaking another on its link takes one of the `reorders`. */
+  /** Delivers a message. Overtaking another message on the same link counts against `faults.reorders`. */
   deliver(message: MessageInFlight): Promise<boolean>
   /** Loses a message between actors. */
   drop(message: MessageInFlight): Promise<boolean>
-  /** Adds a copy of a cast that is next on its link. */
+  /** Duplicates a cast, which must be the next message on its link. */
   duplicate(message: MessageInFlight): Promise<boolean>
-  /** Fires one of `timers`. Letting time pass while messages are due takes one of the `delays`. */
+  /** Fires the actor's timer from `timers`. Letting time pass while messages are due counts against `faults.delays`. */
   fireTimer(actor: string): Promise<boolean>
   /** Answers the scenario's `choose()`. */
   choose(option: string): Promise<boolean>
@@ -122,13 +125,17 @@ export interface SteeredRun {
   finish(): Promise<void>
   /** An independent run from this state. A failure in any fork fails the test. */
   fork(): SteeredRun
-  /** Reports a part of the plan that this solution made impossible. A pass then names it as not checked, instead of the test's `scope`. */
+  /**
+   * Reports a part of the plan that this solution made impossible. The summary of a pass then lists that part as not checked, instead of
+   * showing the test's `scope`.
+   */
   skip(what: string): void
 }
 
 /**
- * Steers the run of one seed. When it returns, the run goes on to its end in the default order. If it returns a fork, that fork does
- * instead. `notes` lasts for all seeds of a test, to remember what the adversary has learned about the solution.
+ * Steers the run of one seed. When the function returns, the run continues to its end in the default order. If the function returns a fork,
+ * that fork continues instead. `notes` is shared by all seeds of a test, so the adversary can remember what it has learned about the
+ * solution.
  */
 // biome-ignore lint/suspicious/noConfusingVoidType: `undefined` would refuse a function that is declared to return Promise<void>.
 export type Adversary = (run: SteeredRun, notes: Map<string, unknown>) => Promise<SteeredRun | void>

@@ -1,4 +1,4 @@
-/** Describes Raft elections in words, by comparing each member's state with the one before. Raft itself reports nothing. */
+/** Describes Raft elections in words, by comparing each member's state with its previous state. Raft itself reports no events. */
 import { type NodeId, noNode, type Role } from '../../raft/types.js'
 import type { Remark } from './remark.js'
 
@@ -10,7 +10,7 @@ interface MemberState {
 }
 
 interface Ballot {
-  /** Each member's candidate. */
+  /** Maps each member to the candidate that it voted for. */
   readonly votes: Map<NodeId, NodeId>
   isSplit: boolean
 }
@@ -25,12 +25,12 @@ export class Elections {
   readonly #report: (remark: Remark) => void
   readonly #running = new Map<NodeId, MemberState>()
   readonly #connects: Connects
-  /** By term. */
+  /** The votes of each term. */
   readonly #ballots = new Map<number, Ballot>()
   #lastLeaderTerm = 0
   #hasLostMajority = false
 
-  /** `names` are those of the members 1, 2 and so on. */
+  /** `names` lists the members' names in the order of their ids, which start at 1. */
   constructor(names: readonly string[], report: (remark: Remark) => void, connects: Connects = () => true) {
     this.#connects = connects
     this.#names = names
@@ -38,7 +38,7 @@ export class Elections {
     this.#report = report
   }
 
-  /** Takes the state of a running member. */
+  /** Records the current state of a running member, and reports what has changed. */
   observe({ id, role, term, vote }: MemberState): void {
     const [before, now] = [this.#running.get(id), { id, role, term, vote }]
     if (before?.role === role && before.term === term && before.vote === vote) return

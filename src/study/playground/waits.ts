@@ -1,4 +1,6 @@
-/** What an object waits for, as `troupe why` reports it. It reads the copy of the objects, so it cannot affect the run. */
+/**
+ * Finds what an object is waiting for, as `troupe why` does. It reads the playground's copy of the objects, so it cannot affect the run.
+ */
 import { findBlockers } from '../../api/causes/blockers/find.js'
 import type { ClusterView, Type } from '../../api/causes/blockers/inquiry.js'
 import type { ObjectName } from '../../api/causes/explanation.js'

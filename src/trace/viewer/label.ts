@@ -1,4 +1,6 @@
-/** An event's label: a message's telling fields, and what the event changed in its actor's state. The panel has the rest. */
+/**
+ * Draws an event's label: the most informative fields of its message, and the changes to its actor's state. The details panel has the rest.
+ */
 import { isMessage, summaryOf, type TraceRecord, userRole } from '../event.js'
 import { changesIn } from '../states.js'
 import { briefValue, withRest } from '../telling-fields.js'
@@ -12,13 +14,16 @@ interface Detail {
   readonly hasBefore: boolean
 }
 
-/** A label gets the first of these that fits. */
+/** The levels of detail, most detailed first. A label uses the first level that fits. */
 const details: readonly Detail[] = [
   { fields: 3, valueChars: 48, hasBefore: true },
   { fields: 3, valueChars: 48, hasBefore: false },
   ...[3, 2, 1].map((fields) => ({ fields, valueChars: 20, hasBefore: false })),
 ]
-/** A narrower column leaves it to the arrows to show the sender and the receiver. A cluster's actors have long names. */
+/**
+ * The least width at which a label names the sender and the receiver. Below it, only the arrow shows them. A cluster's trace needs more
+ * room than a trace of the user's own actors, because its names are longer.
+ */
 const routeWidthMin = { own: 400, cluster: 560 }
 const gap = 6
 
@@ -54,7 +59,7 @@ function partsOf(scene: Scene, record: TraceRecord, i: number, detail: Detail, h
   if (change.text && record.kind === 'crashed') return [{ text: `${record.actor} crashed`, colour: palette.of('bad'), weight: 600 }, change]
   if (!model.hasValues || !isMessage(record) || model.folds.has(i)) return [...rowText(scene, record, i, hasRoute), change]
   const content = record.value ? model.tellingFields.format(record, detail.fields, detail.valueChars) : summaryOf(record)
-  // A received value is also at the arrow's other end, so it makes room for the change.
+  // The label of the send already shows a received message's content, so the content is left out here if there is a change to show.
   return [...messageParts(scene, record, i, change.text && record.kind === 'received' ? '' : content, hasRoute), change]
 }
 

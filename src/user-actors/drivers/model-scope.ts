@@ -1,4 +1,7 @@
-/** A rejection scope that also shows the model checker when an actor's step has left no callback to wait for. */
+/**
+ * A rejection scope, which attributes unhandled rejections to the actor that caused them, with an addition for the model checker. It uses
+ * async hooks to detect that a step has queued no callback, so that the checker need not wait for a turn of the event loop.
+ */
 import { AsyncResource, createHook } from 'node:async_hooks'
 import { defer } from '../../nodejs/event-loop.js'
 import { isInRejectionScope, rejectionScope } from '../../nodejs/rejection-scope.js'
@@ -35,7 +38,7 @@ class Watch implements StepWatch {
   }
 }
 
-/** Bun and Deno accept hooks that they do not call. */
+/** Tests whether the async hook is really called. Bun and Deno accept hooks, but do not call them. */
 function hookWorks(): boolean {
   const idle = (): void => {}
   let settle = idle
@@ -65,5 +68,5 @@ export const modelScope: ModelScope = (signal, ...listeners) => {
   return Object.assign(<T>(run: () => T): T => resource.runInAsyncScope(run), { watch })
 }
 
-/** The hook would only slow down a system that does not run in the model checker. */
+/** Chooses the scope for a system. Only a system with `faults` runs in the model checker, and the hook would just slow down the others. */
 export const scopeOf = ({ faults }: SystemDefinition): ModelScope => (faults ? modelScope : rejectionScope)

@@ -1,7 +1,7 @@
 /** Most steps of a model finish at once. An `await` would cost more than such a step, because the checker watches every promise. */
 export type Awaitable<T> = T | Promise<T>
 
-/** Like then(), but it calls `use` at once if the value is there. */
+/** Like `Promise.then()`, but it calls `use` synchronously if `value` is not a promise. */
 export const andThen = <T, U>(value: Awaitable<T>, use: (value: T) => Awaitable<U>): Awaitable<U> =>
   value instanceof Promise ? value.then(use) : use(value)
 

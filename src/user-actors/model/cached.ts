@@ -3,7 +3,7 @@ interface Cache<K, V> {
   set(key: K, value: V): unknown
 }
 
-/** The value of `key`, which is created at its first use. */
+/** Returns the cached value of `key`. If there is none, it creates and caches one. */
 export function cached<K, V>(cache: Cache<K, V>, key: K, create: () => NoInfer<V>): V {
   let value = cache.get(key)
   if (value === undefined) cache.set(key, (value = create()))

@@ -27,7 +27,7 @@ export function splitValues(definition: SystemDefinition, values: Values): { rea
   return { shown: Object.fromEntries(entries.filter(([key]) => !isHiddenKey(definition, key))), hidden: Object.fromEntries(hidden) }
 }
 
-/** What the system says in place of the last step's changes of hidden values. */
+/** Returns the texts that the system's `hiddenValues` functions give for the hidden values that the last step changed. */
 export function hiddenChanges({ hiddenValues = {} }: SystemDefinition, { world, previous }: Position): { actor: string; text: string }[] {
   return world.slots.flatMap(({ name: actor, snapshot }, index) => {
     const earlier = previous?.world.slots[index]?.snapshot

@@ -29,7 +29,10 @@ export function strictExports(exports: Readonly<Record<string, unknown>>): Recor
 const isContext = (value: unknown): value is ActorContext =>
   isObject(value) && ['actor', 'after', 'every', 'sleep'].every((name) => isFunction(value[name]))
 
-/** Also throws from a timer, so that the test fails even if the student's code catches the error. */
+/**
+ * Creates the function that throws for a misuse. It also throws from a timer, so that the test fails even if the student's code catches the
+ * error.
+ */
 const refusalIn =
   (context: ActorContext): Refuse =>
   (problem) => {
@@ -61,7 +64,7 @@ function strictContext(context: ActorContext, refuse: Refuse): ActorContext {
   return strict(Object.setPrototypeOf(members, Object.getPrototypeOf(context)), contextShape, refuse)
 }
 
-/** Settings are data, and stay as they are. An object of functions among them is an interface, such as the controller lab's `api`. */
+/** Makes each object of functions in the config strict, such as the controller lab's `api`. Plain settings are left as they are. */
 function strictConfig(config: unknown, refuse: Refuse): unknown {
   const isInterface = (value: unknown): value is object =>
     isObject(value) && Object.keys(value).length > 0 && Object.values(value).every(isFunction)
@@ -71,7 +74,7 @@ function strictConfig(config: unknown, refuse: Refuse): unknown {
   )
 }
 
-/** `problemWith` gets the arguments, and returns what is wrong with them. */
+/** Wraps `call` in a check of its arguments. `problemWith` returns what is wrong with them, or false. */
 const checked =
   (call: (...args: never[]) => unknown, refuse: Refuse, problemWith: (...args: unknown[]) => string | false): Call =>
   (...args) => {

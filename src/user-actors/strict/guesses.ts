@@ -1,4 +1,4 @@
-/** What students write out of habit, and the call that does it here. */
+/** Method names that students guess from other libraries, and advice that names the right call for each. */
 import type { Shape } from './members.js'
 
 const cancel = 'Keep the timer that after() or every() returns, and call timer.cancel()'

@@ -1,10 +1,10 @@
-/** Objects that refuse a member which they do not have, and name the one to use. */
+/** Strict objects: reading a member that does not exist throws an error, which suggests the member to use instead. */
 import { nearest } from '../../base/nearest.js'
 
 export type Refuse = (problem: string) => never
 
 export interface Shape {
-  /** Begins the error, as in 'A timer'. */
+  /** The object's name at the start of the error message, such as 'A timer'. */
   readonly title: string
   /** Advice for the names that other libraries use. The first match counts. */
   readonly guesses?: readonly (readonly [names: RegExp, advice: string])[]
@@ -12,7 +12,7 @@ export interface Shape {
   readonly otherwise?: (name: string) => string
 }
 
-/** The language and common libraries look for these in any object, or in any timer. */
+/** Names that may be read although they are missing, because the language and common libraries look for them in any object or timer. */
 const probes = new Set(['then', 'toJSON', 'inspect', 'href', 'prototype', 'ref', 'unref'])
 
 function adviceFor(target: object, name: string, { guesses = [], otherwise }: Shape): string {

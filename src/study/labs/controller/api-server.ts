@@ -7,7 +7,7 @@ import { type Listing, Watches } from './watches.js'
 
 const convergeMs = 10_000
 const restMs = 2_000
-/** More requests than this at one instant are a loop that keeps virtual time from passing. */
+/** More requests than this at one virtual instant count as a busy loop, which would keep virtual time from passing. */
 const burstMax = 1_000
 
 function describe(object: ApiObject): string {
@@ -66,7 +66,7 @@ export class ApiServer {
   // The scenario's requests.
 
   createDatabase({ name, spec }: { readonly name: string; readonly spec: Spec }): void {
-    // The backup of a deleted Database with this name ends first.
+    // If an earlier Database with this name is still waiting for its backup, finish the backup so that the old object is removed.
     this.#store.editDatabase(name, ({ finalizers }) => ({ finalizers: finalizers.filter((one) => one !== backup) }))
     this.#store.createDatabase(name, spec)
   }
@@ -91,7 +91,10 @@ export class ApiServer {
     this.#watches.prolong(ms)
   }
 
-  /** Waits until no work is left, or for a number of writes. If the time runs out first, it returns the work that is left. */
+  /**
+   * Waits until the controller has no work left, or until `writes` more writes have happened. On a timeout, it returns a description of the
+   * remaining work.
+   */
   async progress(writes?: number): Promise<string | undefined> {
     const { after, now } = this.#context
     const [start, goal] = [now(), this.#store.revision + (writes ?? Number.POSITIVE_INFINITY)]
@@ -105,7 +108,7 @@ export class ApiServer {
     return undefined
   }
 
-  /** Whether the objects stay as they should be until some time after the cache has caught up. */
+  /** Waits until `restMs` after the last stall ends. Returns true if nothing was written meanwhile and the controller has no work left. */
   async rests(): Promise<boolean> {
     const { now, sleep } = this.#context
     const { revision } = this.#store

@@ -10,7 +10,7 @@ interface CacheEvent {
 
 type Controller = Actor<unknown, { changed?(event: CacheEvent): unknown }>
 
-/** A wrong use also crashes the controller, because its retry loop would hide the error. */
+/** Throws for a misuse of the API. The unhandled rejection also crashes the controller, whose retry loop would otherwise hide the error. */
 function refuse(problem: string): never {
   const error = new TypeError(problem)
   void Promise.reject(error)

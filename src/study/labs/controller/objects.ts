@@ -25,7 +25,7 @@ export interface Child extends Metadata {
   readonly kind: 'Volume' | 'Pod'
   /** The uid of its Database. */
   readonly owner: string
-  /** Only a Pod has one. */
+  /** Only a Pod has a version. */
   readonly version?: number
 }
 
@@ -38,7 +38,7 @@ export interface Objects {
   readonly Pod: readonly Child[]
 }
 
-/** Names an object. The other fields are preconditions. */
+/** Identifies an object by kind and name. `uid` and `resourceVersion`, if given, are preconditions. */
 export interface Target extends Partial<Metadata> {
   readonly kind: Kind
   readonly name: string

@@ -7,7 +7,7 @@ const wants = (database: string, spec: Spec, pod: Child): boolean =>
 const ownedBy = (uid: string, children: readonly Child[]): Child[] => children.filter(({ owner }) => owner === uid)
 const isSame = (one: Spec, other: Spec): boolean => one.replicas === other.replicas && one.version === other.version
 
-/** What the controller still has to do. */
+/** Describes one thing that the controller still has to do, or returns undefined if all objects match their specs. */
 export const workLeft = (objects: Objects): string | undefined => objects.Database.map((one) => workOn(one, objects)).find(Boolean)
 
 function workOn({ name, uid, spec, deleting, finalizers }: Database, objects: Objects): string | undefined {
@@ -52,7 +52,7 @@ export function checkDeletion(object: ApiObject, objects: Objects): string | und
  * so each write of a Pod is attributed to the oldest spec that explains it.
  */
 export class SpecHistory {
-  /** For each Database's uid, the specs from the last one that was acted on. */
+  /** Maps a Database's uid to its specs, oldest first. The list starts with the last spec that the controller acted on. */
   readonly #databases = new Map<string, { readonly name: string; readonly specs: Spec[] }>()
 
   record({ name, uid, spec, deleting }: Database): void {

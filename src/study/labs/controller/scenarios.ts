@@ -13,13 +13,13 @@ interface Plan {
   readonly deletes?: boolean
   readonly stalls?: boolean
   readonly kills?: boolean
-  /** The crashes at the end, when a controller that trusts an old cache has the most to destroy. */
+  /** How often the controller is killed at the end of the run, when a controller that trusts a stale cache can do the most damage. */
   readonly lastKills?: number
 }
 
 const stalls: readonly (readonly Kind[])[] = [['Database'], ['Pod'], ['Volume'], ['Volume', 'Pod'], kinds]
 
-/** One name starts with the other, as the names of their Pods do. */
+/** One name is a prefix of the other, which catches a controller that finds a Database's Pods by the prefix of their names. */
 const twoNames = ['shop', 'shop-eu']
 
 class User {
@@ -38,7 +38,7 @@ class User {
     this.#send('createDatabase', { name, spec })
   }
 
-  /** The search chooses the change and its time. */
+  /** Makes one change to a Database, or creates it if it does not exist. The search chooses the change and its time. */
   async change(name: string, mayDelete: boolean): Promise<void> {
     const { random } = this.#system
     const spec = this.#specs.get(name)
@@ -55,7 +55,10 @@ class User {
     if (this.#deleted.has(name) && random.chance(0.5)) await this.create(name, random.pick([spec.replicas, replicas]))
   }
 
-  /** A Pod is created and evicted while the cache stalls. Any later event could make up for the missing one. */
+  /**
+   * Has a Pod created and evicted while the Pod watch stalls, so that the controller may see neither event. Nothing else happens
+   * afterwards, because a later event would trigger a reconcile and hide the bug.
+   */
   async evictUnseen(name: string): Promise<void> {
     const replicas = this.#system.random.below(3)
     await this.create(name, replicas)
@@ -77,7 +80,7 @@ class User {
     return this.#chooseFrom(this.#deletions(name))
   }
 
-  /** Waits until the controller has done its work, or for a number of its writes. */
+  /** Waits until the controller has done its work, or has made `writes` writes. Throws a violation on a timeout. */
   async awaitProgress(writes?: number): Promise<void> {
     const left = await ask(this.#system, 'api', 'progress', writes)
     if (left) throw violation(`Convergence: after ten seconds, ${left}`, ['controller'])
@@ -115,7 +118,7 @@ class User {
   }
 }
 
-/** A change or a crash often comes a few writes after the last change, while the controller is half done. */
+/** A scenario of random changes. The next change or crash often comes after only a few writes, while the controller is half done. */
 export const changing =
   (plan: Plan): Scenario =>
   async (system) => {
@@ -143,7 +146,10 @@ export const changing =
     await user.awaitRest()
   }
 
-/** Two Databases have a history. The controller restarts in it several times and gets work, and its last cache stays old for long. */
+/**
+ * Changes two Databases several times, and then restarts the controller three times. After each restart, its cache may start at an old
+ * revision, and evictions give it work. After the last restart, the cache stays stale for `longMs`.
+ */
 async function longInThePast(system: System, user: User): Promise<void> {
   const { random } = system
   for (const name of [...twoNames, ...random.shuffle(twoNames), random.pick(twoNames)]) {
@@ -160,7 +166,7 @@ async function longInThePast(system: System, user: User): Promise<void> {
   }
 }
 
-/** Every request times out for a long time, from the middle of a change on. */
+/** In the middle of a change, every request of the controller starts to time out, for `longMs`. */
 async function longTimeouts(system: System, user: User): Promise<void> {
   for (let left = system.random.between(1, 3); left > 0; left--) {
     await user.awaitProgress()
@@ -176,7 +182,7 @@ export const longOutage: Scenario = async (system) => {
   await user.awaitRest()
 }
 
-/** Short enough for a systematic search. */
+/** Creates, changes, deletes and re-creates one Database. The scenario is short enough for a systematic search. */
 export const lifeCycle: Scenario = async (system) => {
   const user = new User(system)
   await user.create('shop', 2)

@@ -44,7 +44,7 @@ export class ObjectStore {
     this.#write(child)
   }
 
-  /** The methods from here on are the user's, whom the controller's rules do not bind. */
+  /** This method and the next two act for the user, so they skip the checks of the controller's requests. */
   createDatabase(name: string, spec: Spec): void {
     this.#putDatabase({ kind: 'Database', name, ...this.#newIdentity(), spec, status: {}, finalizers: [], deleting: false })
   }
@@ -85,7 +85,7 @@ export class ObjectStore {
     return stored
   }
 
-  /** Without a replacement, it removes the object. */
+  /** Appends a revision in which the object is replaced, or is removed if no replacement is given. */
   #write({ kind, name }: Target, ...replacement: ApiObject[]): void {
     this.history.push({ ...this.objects, [kind]: [...this.objects[kind].filter((one) => one.name !== name), ...replacement] })
     this.violation ??= checkObjects(this.objects)

@@ -6,7 +6,7 @@ import { type ApiObject, type Kind, kinds, type Objects } from './objects.js'
 
 export const requestTimeoutMs = 500
 
-/** The start of a cache. Updates of an earlier session do not apply to it. */
+/** The initial content of a cache. Each list request starts a new session, and the cache ignores updates from earlier sessions. */
 export interface Listing {
   readonly session: number
   readonly objects: Objects
@@ -44,7 +44,10 @@ export class Watches {
     return Math.max(...Object.values(this.#stalledUntil))
   }
 
-  /** One stall of a run can outlast the time that a controller has to converge, so that waiting is no cure for a stale cache. */
+  /**
+   * Pauses the watches of these kinds. At most one stall in a run lasts longer than the controller has to converge, so that a controller
+   * cannot cope with a stale cache just by waiting.
+   */
   stall(stalled: readonly Kind[]): void {
     const { random, now } = this.#context
     const isLong = !this.#hadLongStall && random.chance(0.04)
@@ -59,11 +62,11 @@ export class Watches {
     for (const kind of kinds) if (this.#stalledUntil[kind] > now) this.#stalledUntil[kind] = Math.max(now + ms, this.#stalledUntil[kind])
   }
 
-  /** Starts a session. If it `mayBeOld`, each kind starts at the present or at one of two earlier revisions. */
+  /** Starts a new session. With `mayBeOld`, each kind is listed at the latest revision or at one of two earlier revisions. */
   list(mayBeOld: boolean): Listing {
     const { random } = this.#context
     const latest = this.#history.length - 1
-    // Most are next to a change of a Database.
+    // Prefer a revision at which a Database changed, or the revision just before it.
     const past = random.pick([
       random.between(0, latest),
       ...this.#unseen({ kind: 'Database', revision: 0 }).map((one) => one - random.below(2)),
@@ -85,7 +88,7 @@ export class Watches {
     return (this.#history[revision] as Objects)[kind]
   }
 
-  /** The later revisions that changed the watch's kind. */
+  /** Returns the revisions after `revision` that changed an object of this kind. */
   #unseen({ kind, revision }: Pick<Watch, 'kind' | 'revision'>): number[] {
     return [...this.#history.keys()].filter((one) => one > revision && this.#at(one, kind) !== this.#at(one - 1, kind))
   }

@@ -1,4 +1,7 @@
-/** The moves of an adversary that knows Raft's outline: it has a chosen server elected, and lets a leader reach chosen followers. */
+/**
+ * The moves of an adversary that knows Raft's outline, but not the student's message format. It can get a chosen server elected, and let a
+ * leader reach only chosen followers.
+ */
 import type { Random } from '../../../base/random.js'
 import type { SteeredRun } from '../types.js'
 import { isServer, without } from './cluster.js'
@@ -13,13 +16,13 @@ export interface ElectionStyle {
   readonly isSticky: boolean
   /** Whether a reply waits for a timer. */
   readonly repliesByTimer: boolean
-  /** Whether nobody tells a replaced leader of the new term, so that it must restart to become a candidate. */
+  /** Whether servers ignore a deposed leader instead of sending it the new term. That leader must then restart to become a candidate. */
   readonly ignoresOldLeaders?: boolean
 }
 
-/** Ends an exchange that the two sides would go on with for ever. */
+/** Limits an exchange of messages between two servers that would otherwise never end. */
 const roundTripsMax = 16
-/** A leader may have a timer for each follower. */
+/** How often to time out one sender. Once is not enough, because a leader may have a separate timer for each follower. */
 const timeoutsMax = 6
 
 export class Adversary {
@@ -49,12 +52,15 @@ export class Adversary {
     return this.servers.filter((name) => this.#termLedBy(name) >= 0).sort((a, b) => this.#termLedBy(b) - this.#termLedBy(a))
   }
 
-  /** The other servers, in random order. */
+  /** Returns all servers except `names`, in random order. */
   others(...names: readonly (string | undefined)[]): string[] {
     return this.random.shuffle(without(this.servers, ...names))
   }
 
-  /** Asks the voters in order, and resolves with whether the candidate won. Its first messages as the leader are then still in flight. */
+  /**
+   * Times the candidate out and delivers its vote requests to the voters, in order. Resolves with whether it won. If so, its first messages
+   * as the leader are still in flight.
+   */
   async elect(candidate: string, voters: readonly string[]): Promise<boolean> {
     const before = this.#termLedBy(candidate)
     const hasWon = (): boolean => this.#termLedBy(candidate) > before
@@ -83,14 +89,17 @@ export class Adversary {
     for (let i = 0; i < timeoutsMax && receivers.some(isMissing); i++) await this.network.timeOut(sender)
   }
 
-  /** Lets a leader talk to some followers, by default until they have no more to say. */
+  /**
+   * Exchanges messages between a leader and some followers, until none are left, `roundTrips` is reached or `isDone()` is true. The
+   * leader's messages to the other servers are withheld.
+   */
   async replicate(leader: string, followers: readonly string[], roundTrips = roundTripsMax, isDone?: () => boolean): Promise<void> {
     await this.prompt(leader, followers)
     for (const follower of followers) await this.#exchange(leader, follower, roundTrips, isDone)
     await this.network.withhold(({ from, to }) => from === leader && this.servers.includes(to) && !followers.includes(to))
   }
 
-  /** Some designs send entries only with their heartbeats, so this allows for several. */
+  /** Calls replicate() until `isDone()`, a limited number of times. Some designs send entries only with their heartbeats. */
   async replicateUntil(leader: string, followers: readonly string[], isDone: () => boolean): Promise<void> {
     for (let i = 0; i < timeoutsMax && !isDone(); i++) await this.replicate(leader, followers, roundTripsMax, isDone)
   }
@@ -109,6 +118,7 @@ export class Adversary {
     return this.network.deliverAll(this.network.old(({ to }) => to === receiver))
   }
 
+  /** Returns the messages in flight from `sender` to `receiver` that are not kept back. */
   link(sender: string, receiver: string): ReturnType<Network['fresh']> {
     return this.network.fresh(({ from, to }) => from === sender && to === receiver)
   }
@@ -120,7 +130,9 @@ export class Adversary {
     }
   }
 
-  /** A leader does not time out, so it is restarted first. */
+  /**
+   * Makes a voter forget its leader by timing it out. A voter that is itself the leader has no election timer, so it is restarted first.
+   */
   async #forgetLeader(voter: string): Promise<void> {
     if (this.#followsItself(voter)) await this.network.crash(voter)
     await this.network.timeOut(voter)

@@ -5,17 +5,18 @@ import type { ActorContext } from '../../../user-actors/types.js'
 interface Waiting {
   readonly due: number
   readonly run: () => unknown
-  /** Set once the clock runs by itself. */
+  /** The context's timer that replaces this entry after start(). */
   real?: Timer
 }
 
 /** One step runs at most this many timers that send nothing. */
 const silentTimersMax = 100
-/** A restart moves the clock by more than a search does, so it never goes back. */
+/** Each restart sets an actor's clock this far ahead. That is more than a search advances it, so the clock never goes backwards. */
 const restartMs = 3_600_000
 
 type ClockFunctions = Pick<ActorContext, 'now' | 'after' | 'every' | 'sleep'>
 
+/** Returns clock functions that run `speed` times as fast as the context's. */
 export function clockAt(speed: number, { now, after, every, sleep }: ActorContext): ClockFunctions {
   const scaled = (ms: number): number => (ms > 0 ? Math.ceil(ms / speed) : ms)
   return {
@@ -35,8 +36,10 @@ export class StoppedClock {
   readonly #sent: () => number
   /** Earliest first. */
   #waiting: Waiting[] = []
+  /** How far this clock is ahead of the context's. */
   #aheadMs: number
   #isRunning = false
+  /** Whether the zero-delay timer, through which the search advances this clock, is pending. */
   #isOffered = false
 
   /** `sent` counts the actor's messages. */
@@ -60,7 +63,7 @@ export class StoppedClock {
   }
 
   #after(ms: number, run: () => unknown): Timer {
-    // The context reports an invalid delay.
+    // An invalid delay is passed on to the context, which reports it.
     if (this.#isRunning || !Number.isFinite(ms) || ms < 0) return this.#context.after(ms, run)
     const timer: Waiting = { due: this.#aheadMs + ms, run }
     this.#waiting.splice(this.#waiting.findLastIndex(({ due }) => due <= timer.due) + 1, 0, timer)
@@ -89,7 +92,7 @@ export class StoppedClock {
     this.#context.after(0, () => this.#advance())
   }
 
-  /** Runs timers until one sends a message, or leaves work to a promise. */
+  /** Fires the waiting timers in order, until one of them sends a message or returns a promise. */
   #advance(): unknown {
     const sent = this.#sent()
     let result: unknown

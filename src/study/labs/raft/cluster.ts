@@ -1,4 +1,4 @@
-/** What the scenarios of the Raft labs do with the student's servers. */
+/** The operations that the Raft labs' scenarios perform on the student's servers: partitions, crashes and status queries. */
 import type { Heal, System } from '../../../user-actors/types.js'
 import { violation } from '../violation.js'
 import type { Copies, Copy, Muting } from './copies.js'
@@ -10,14 +10,17 @@ export interface Status {
   readonly applied: readonly unknown[]
 }
 
-/** What a scenario puts in the way of Progress, and the rule by which a correct server overcomes it. */
+/**
+ * Text for a failure of the Progress rule: `what` the scenario did to hinder progress, the `rule` by which a correct server overcomes that,
+ * and `advice` for the student.
+ */
 export interface Obstacle {
   readonly what: string
   readonly rule: string
   readonly advice: string
 }
 
-/** The option of choose() with which an adversary gives up. */
+/** The option of choose() with which an adversary ends the phase of faults. */
 export const faultsEnd = 'the faults end'
 export const deadlineMs = 10_000
 const pollMs = 350
@@ -29,7 +32,7 @@ export const isServer = (name: string): boolean => /^s\d$/.test(name)
 export const without = (names: readonly string[], ...others: readonly (string | undefined)[]): string[] =>
   names.filter((name) => !others.includes(name))
 
-/** The leader that a whole group has announced last, if it is one of them. */
+/** Returns the first server's leader and term, if that leader is in the group and every server's last announcement has the same term. */
 export function commonLeader(group: readonly string[], statuses: readonly Status[]): Leadership | undefined {
   const first = statuses[0]?.announced
   return first && group.includes(first.leader) && statuses.every(({ announced }) => announced?.term === first.term) ? first : undefined
@@ -65,7 +68,7 @@ export class Cluster {
     await this.addLatency()
   }
 
-  /** Heartbeats would otherwise go on long after the verdict is known. */
+  /** Stops all actors. Their heartbeats would otherwise go on long after the verdict is known. */
   stop(): void {
     for (const name of this.actors) this.system.actor(name).cast('grader-stop')
   }
@@ -75,7 +78,7 @@ export class Cluster {
     return this.system.partition(group, without(this.servers, ...group))
   }
 
-  /** Runs `use` while the largest minority is cut off. The minority is random, but includes `victim`. */
+  /** Cuts off the largest possible minority, and calls `use` with the remaining majority. The minority is random, but includes `victim`. */
   async withMajority(use: (group: readonly string[]) => Promise<unknown>, victim?: string): Promise<void> {
     const group = this.system.random.shuffle(without(this.servers, victim)).slice(0, (this.servers.length + 1) / 2)
     const heal = await this.isolate(group.sort())
@@ -83,7 +86,7 @@ export class Cluster {
     await heal()
   }
 
-  /** Resolves when the servers run again. */
+  /** Crashes the servers, and resolves when they have restarted. */
   async crash(group: readonly string[]): Promise<void> {
     for (const name of group) await this.system.kill(name)
     await this.system.sleep(1)
@@ -99,7 +102,7 @@ export class Cluster {
     return counts.reduce((sum, count) => sum + count)
   }
 
-  /** Needs the setting `keepsCopies`, as repeat() and mute() do. */
+  /** Returns the messages that a server has last sent. Like repeat() and mute(), this needs the setting `keepsCopies`. */
   copiesOf(name: string): Promise<Copies> {
     return this.#inspect(name, 'grader-copies')
   }
@@ -117,7 +120,10 @@ export class Cluster {
     return this.#inspect(name, 'grader-mute', when)
   }
 
-  /** Polls a group until `check` has a result. `goal` completes "s1, s2 did not". */
+  /**
+   * Polls a group until `check` returns a truthy value, and returns that value. After the deadline, it throws a violation that reads "s1,
+   * s2 did not <goal>".
+   */
   async until<T>(
     group: readonly string[],
     goal: string,
@@ -149,7 +155,7 @@ export class Cluster {
     return this.leader()
   }
 
-  /** The error does not name the handler, which is not the student's. */
+  /** Calls one of the grader's handlers on a server. The error does not name the handler, because the student did not write it. */
   async #inspect<T>(name: string, method: string, message?: unknown): Promise<T> {
     try {
       return (await this.system.actor(name).call(method, message, { timeoutMs: 60_000 })) as T

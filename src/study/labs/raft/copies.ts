@@ -13,7 +13,7 @@ export interface Copies {
   readonly latest: readonly Copy[]
   /** `latest` as it was when the server last became the leader: its vote requests. */
   readonly beforeLeading: readonly Copy[]
-  /** When it last became the leader. */
+  /** The time at which the server last became the leader. */
   readonly ledAt: number | undefined
 }
 

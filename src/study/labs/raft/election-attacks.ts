@@ -26,7 +26,10 @@ async function duel(adversary: Adversary): Promise<void> {
   }
 }
 
-/** Each rival in turn asks some voters, while the other's requests wait. Old votes arrive, and the first may already act as the leader. */
+/**
+ * Two rival candidates take turns to reach some voters, while the other rival's requests wait. In the last round, delayed votes of earlier
+ * rounds arrive, and the first rival may already act as the leader.
+ */
 async function canvass(adversary: Adversary): Promise<void> {
   const { network, random, minority } = adversary
   const rivals = adversary.others().slice(0, 2)
@@ -48,7 +51,10 @@ async function canvass(adversary: Adversary): Promise<void> {
   }
 }
 
-/** The same voters get the requests of two candidates of one term. Before each request, something may make them forget or relent. */
+/**
+ * The same voters get the requests of two candidates in one term. Between the requests, a crash or another message may make a faulty voter
+ * forget its vote.
+ */
 async function secondVote(adversary: Adversary): Promise<void> {
   const { network, random, minority } = adversary
   const rivals = adversary.others().slice(0, 2)
@@ -60,7 +66,7 @@ async function secondVote(adversary: Adversary): Promise<void> {
   await network.withhold(({ to }) => !voters.includes(to))
   network.hold(network.fresh())
   for (const rival of rivals) {
-    // From the refusal, a voter learns of the term without voting in it.
+    // The voter contacts the rival and is refused. From the refusal, it learns of the term without voting in it.
     if (random.chance(0.4)) for (const voter of voters) await adversary.replicate(voter, [rival], 1)
     await network.deliverAll(network.old(({ from, to }) => from === rival && voters.includes(to)))
     await network.deliverAll(network.fresh(({ from, to }) => voters.includes(from) && to === rival))
@@ -69,7 +75,7 @@ async function secondVote(adversary: Adversary): Promise<void> {
   }
 }
 
-/** Cuts a server off until it stores something, as when it gives up its lead or starts an election. */
+/** Times a server out and withholds its messages until its storage changes, as when it steps down or starts an election. */
 async function leaveAlone({ network }: Adversary, name: string): Promise<void> {
   const stored = network.storageOf(name)
   for (let i = 0; i < 25 && network.storageOf(name) === stored; i++) {
@@ -78,7 +84,7 @@ async function leaveAlone({ network }: Adversary, name: string): Promise<void> {
   }
 }
 
-/** A server starts a new term, and the voters crash while they store it. */
+/** A server starts a new term, and each voter crashes partway through the step in which it stores that term. */
 async function tearNewTerm(adversary: Adversary, candidate: string, voters: readonly string[]): Promise<void> {
   const { network } = adversary
   await network.withhold()
@@ -87,13 +93,16 @@ async function tearNewTerm(adversary: Adversary, candidate: string, voters: read
   await network.withNoise({ ...noNoise, interrupt: 1 }, () => adversary.replicate(candidate, voters, 1))
 }
 
-/** A term has its leader, and a rival's requests are still in flight. They are tried after each event that may erase a vote, also the leader's own. */
+/**
+ * A term already has a leader, while a rival's vote requests are still in flight. After each event that might erase a vote, including the
+ * leader's vote for itself, the attack delivers those requests. It rolls the delivery back unless the run fails.
+ */
 async function lateRival(adversary: Adversary): Promise<void> {
   const { network, random, minority } = adversary
   const [rival = '', leader = '', ...others] = adversary.others()
   const majority = [leader, ...others.slice(0, minority)]
   network.noise = noNoise
-  // nominate() would take a design's very first store for a new term.
+  // Let both servers write to their storage once. Otherwise nominate() would mistake the first write for a new term.
   for (const name of [rival, leader]) await network.timeOut(name)
   await network.withhold()
   await adversary.nominate(rival, others)
@@ -118,7 +127,7 @@ async function lateRival(adversary: Adversary): Promise<void> {
   }
 }
 
-/** Leaders follow one another, and few servers hear of each. Then the old leaders speak again, and may be refused. */
+/** Several leaders are elected in a row, and few servers hear of each. Then every leader, oldest first, sends to one server again. */
 export async function succession(adversary: Adversary): Promise<void> {
   const { network, random, servers } = adversary
   const some = (names: readonly string[], chance: number): string[] => names.filter(() => random.chance(chance))
@@ -151,7 +160,7 @@ export async function lostCandidacy(adversary: Adversary): Promise<void> {
     await adversary.nominate(candidate, voters)
   }
   await network.withhold()
-  // It must now announce a leader again.
+  // After the restart, the candidate has to announce a leader again.
   await network.crash(candidate)
   await adversary.replicate(leader, voters)
 }

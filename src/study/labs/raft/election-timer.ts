@@ -12,7 +12,10 @@ const pollMs = 50
 /** The longest election timeout that the lab's instructions allow, plus a margin for solutions that poll their deadline. */
 const timeoutMsMax = 1_500
 
-/** A voter that wins sooner than this after its candidate did not restart its timer: the lab allows no timeout below 50 ms. */
+/**
+ * If a voter becomes the leader less than this long after the candidate that it voted for, its vote did not restart its election timer. The
+ * lab allows no timeout below 50 ms.
+ */
 const hastyMs = 60
 const rule = 'Election timer'
 
@@ -52,7 +55,10 @@ async function afterSplitVote(cluster: Cluster): Promise<void> {
   await electDespite(cluster, servers, copies, 'copies of the vote requests of a split vote kept arriving')
 }
 
-/** A leader is replaced, and its successor crashes. The first leader's messages are then of an old term for the two others. */
+/**
+ * A leader is replaced, and its successor crashes. The two other servers must then elect a leader, while copies of the first leader's
+ * messages keep arriving from an old term.
+ */
 async function afterTwoLeaders(cluster: Cluster, kind: 'vote requests' | 'heartbeats'): Promise<void> {
   const { leader, term } = await cluster.stableLeader()
   const { latest, beforeLeading } = await cluster.copiesOf(leader)
@@ -70,8 +76,8 @@ export const refusedRequests = (cluster: Cluster): Promise<void> =>
 export const oldHeartbeats = (cluster: Cluster): Promise<void> => afterTwoLeaders(cluster, 'heartbeats')
 
 /**
- * s3 lacks a committed command, and with `speedOfS3` above 1 it times out first in term after term. It may also depose each new
- * leader at once, so one election is enough.
+ * s3 lacks a committed command, and with `speedOfS3` above 1 it is the first to time out in every term. The other servers must still elect
+ * a leader. One election is enough to pass, because s3 may depose each new leader at once.
  */
 export async function outdatedCandidate(cluster: Cluster, commit: (group: readonly string[]) => Promise<void>): Promise<void> {
   const group = without(cluster.servers, 's3')

@@ -8,7 +8,7 @@ import { anyPathOf, crashAll, type Move, nothing, type Plan } from './runners.js
 export const operationTypes = ['get', 'append', 'put'] as const
 export type OperationType = (typeof operationTypes)[number]
 
-/** Any other write has a new value. */
+/** Starts a put that repeats the value of the first write. Every other write has a new value. */
 export const putAgain = 'put the first value again'
 type Start = OperationType | typeof putAgain
 
@@ -28,7 +28,7 @@ async function direct(adversary: Adversary, client: string, server: string): Pro
   await network.withhold(({ from }) => from === client)
 }
 
-/** Resolves with the client, unless all are busy. */
+/** Starts an operation at an idle client, and steers its request to `server`. Resolves with the client, or undefined if all are busy. */
 async function start(adversary: Adversary, type: Start, server: string): Promise<string | undefined> {
   const before = busyClients(adversary)
   await adversary.network.choose(startOption(type))
@@ -58,7 +58,12 @@ const firstWrite: Move = async (adversary) => {
   await perform(adversary, 'append', 's1', oldFollowers(adversary))
 }
 
-/** The operation reaches only the leader, or the acknowledgements are late, or the reply and copies of those are. */
+/**
+ * Three ways to leave an operation at s1 unfinished:
+ * - The request reaches only the leader.
+ * - The followers receive it, but their acknowledgements are kept back.
+ * - It completes, but the reply to the client is kept back, along with copies of the messages between the servers.
+ */
 const unfinished = (type: Start): Move[] => [
   (adversary) => start(adversary, type, 's1'),
   async (adversary) => {
@@ -85,7 +90,10 @@ const atNewLeader =
   (adversary) =>
     perform(adversary, type, 's2', newFollowers(adversary))
 
-/** The old leader gets a request and the unfinished ones, then late messages and its minority's replies, and last the new log. */
+/**
+ * The deposed leader s1 receives a new request, and the retries of all unfinished requests. It then receives the messages that were kept
+ * back, the replies of its remaining followers, and finally the new leader's log.
+ */
 const atOldLeader =
   (type: Start): Move =>
   async (adversary) => {

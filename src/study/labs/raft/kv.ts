@@ -65,7 +65,7 @@ class Operations {
   }
 }
 
-/** These look like no value, like a number, or like several fields. */
+/** Values that a solution might mistake for a missing value, a number or several fields. */
 const awkwardValues = ['', '0', ' a,b:c|d;"e"/É\n']
 const awkwardKeys = ['X', '0', 'x,x:x|x;x/x.x']
 
@@ -79,7 +79,7 @@ async function withAwkwardStrings(cluster: Cluster): Promise<void> {
 }
 
 async function withoutFaults(cluster: Cluster): Promise<void> {
-  // Equal operations must not be taken for repeated ones.
+  // The values repeat, because a solution must not mistake two equal operations for a retry.
   const operations = new Operations(cluster, 'aab')
   await cluster.leader()
   await operations.concurrently(6)
@@ -123,7 +123,7 @@ async function recovers(cluster: Cluster): Promise<void> {
     if (idle.length === 0) return
     const client = cluster.system.random.pick(idle)
     const done = source.perform(client, type).then(() => busy.delete(client))
-    // A failure is thrown below.
+    // The `await` below rethrows a failure. This handler only prevents an unhandled rejection until then.
     done.catch(() => {})
     busy.set(client, done)
   }
@@ -133,7 +133,7 @@ async function recovers(cluster: Cluster): Promise<void> {
   })
   await Promise.all(busy.values())
   await operations.perform('c1', 'get')
-  // The adversary relies on the announcements.
+  // Check that the servers announce their leader, because the adversary relies on the announcements.
   await cluster.leader()
 }
 

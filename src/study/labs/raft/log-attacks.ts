@@ -1,4 +1,4 @@
-/** Attempts to get two different commands applied at one place of the log. */
+/** Attempts to get two different commands applied at the same log index. */
 import type { Adversary } from './adversary.js'
 import { without } from './cluster.js'
 import { randomWalk } from './election-attacks.js'
@@ -11,7 +11,7 @@ async function submit({ network }: Adversary, server: string, count = 1): Promis
   for (let i = 0; i < count; i++) await network.choose(submitOption(server))
 }
 
-/** Only the leader gets these commands. */
+/** Submits commands to the leader, and withholds its messages so that no follower receives them. */
 async function submitUnheard(adversary: Adversary, leader: string, count: number): Promise<void> {
   for (let i = 0; i < count; i++) {
     await submit(adversary, leader)
@@ -32,7 +32,7 @@ function lacking(adversary: Adversary): string[] {
   return longest.length > 0 ? servers.filter((name) => !network.storageOf(name).includes(`${longest.at(-1)}`)) : []
 }
 
-/** Tries to have each of the candidates commit a command of its own. It takes that back unless the run fails. */
+/** Tries to get each candidate elected and to have it commit a new command. Each attempt is rolled back unless the run fails. */
 async function tryOverwriting(adversary: Adversary, candidates: readonly string[], voters: readonly string[]): Promise<void> {
   const { network } = adversary
   const before = network.save()
@@ -45,13 +45,13 @@ async function tryOverwriting(adversary: Adversary, candidates: readonly string[
   }
 }
 
-/** The next heartbeat would hide that a majority lacks an applied command, so this strikes at once. */
+/** If a majority lacks an applied command, this tries to overwrite the command at once, before the next heartbeat repairs their logs. */
 async function exploit(adversary: Adversary): Promise<void> {
   const group = lacking(adversary)
   if (group.length > adversary.minority) await tryOverwriting(adversary, group, group)
 }
 
-/** A server that lacks an applied command must not win an election, whomever it asks. */
+/** Tries to elect servers that lack an applied command. In a correct solution, they cannot win. */
 const electLaggards: Move = (adversary) =>
   tryOverwriting(adversary, adversary.random.shuffle(lacking(adversary)).slice(0, 2), adversary.servers)
 
@@ -103,7 +103,10 @@ async function divergingLogs(adversary: Adversary): Promise<void> {
   await electLaggards(adversary)
 }
 
-/** A leader loses its entries to a rival, and is elected again. What it knew of its followers, and their old replies, are then wrong. */
+/**
+ * A leader loses its entries to a rival, and is then elected again. What it remembers of its followers' logs is now out of date, and so are
+ * their delayed replies.
+ */
 export async function comeback(adversary: Adversary): Promise<void> {
   const { random, minority } = adversary
   const [leader = '', rival = '', ...rest] = adversary.others()
@@ -146,7 +149,10 @@ async function busyTerm(adversary: Adversary): Promise<void> {
   }
 }
 
-/** A follower's reply arrives when the leader has a further command, for which it needs just one more acknowledgement. */
+/**
+ * Delays a follower's reply until the leader has a newer command that needs just one more acknowledgement. A faulty leader counts the old
+ * reply for the new command.
+ */
 async function acknowledgeLate(adversary: Adversary, leader: string, follower: string): Promise<void> {
   await adversary.holdReplies(leader, [follower])
   await submit(adversary, leader)
@@ -155,7 +161,10 @@ async function acknowledgeLate(adversary: Adversary, leader: string, follower: s
   await exploit(adversary)
 }
 
-/** A replaced leader has entries that were never committed. Others are, and a later leader reaches it over a lossy link. */
+/**
+ * A deposed leader has uncommitted entries, and the next leader commits different ones. A later leader then repairs the deposed leader's
+ * log over a link that loses messages.
+ */
 async function staleTail(adversary: Adversary, backlog = 0): Promise<void> {
   const { network, random } = adversary
   const [old = '', leader = '', ...voters] = adversary.others()
@@ -192,7 +201,7 @@ async function unannouncedCommit(adversary: Adversary): Promise<void> {
   await exploit(adversary)
 }
 
-/** A candidate's log is good enough when it stands, but a command is committed before its requests arrive. */
+/** A candidate's log is up to date when it starts its election, but a command is committed before its vote requests arrive. */
 async function overtakenCandidate(adversary: Adversary): Promise<void> {
   const { network } = adversary
   const [leader = '', candidate = '', ...voters] = adversary.others()
@@ -220,20 +229,22 @@ export const logAttacks: readonly Move[] = [
   randomWalk(submitToLeader),
 ]
 
+/** What a new leader does during its term. `voter` is the follower that elected it. */
 type Work = (adversary: Adversary, leader: string, voter: string) => Promise<void>
 
+/** The leader accepts commands, but replicates none of them. */
 const keeps =
   (commands: number): Work =>
   (adversary, leader) =>
     submit(adversary, leader, commands)
 
-/** It ends when the leader first applies a command, which may be before the voter has its whole log. */
+/** The leader replicates to its voter until the leader applies a command, which may be before the voter has the whole log. */
 const repairsVoter: Work = (adversary, leader, voter) => {
   const { length } = adversary.history(leader).applied
   return adversary.replicateUntil(leader, [voter], () => adversary.history(leader).applied.length > length)
 }
 
-/** A new command arrives just before the voter acknowledges the old ones. */
+/** The leader replicates to its voter, and accepts a new command just before the voter's acknowledgement arrives. */
 const repairsVoterAndKeeps: Work = async (adversary, leader, voter) => {
   const { network } = adversary
   const stored = network.storageOf(voter)
@@ -247,7 +258,7 @@ const repairsVoterAndKeeps: Work = async (adversary, leader, voter) => {
 
 const commitsWithVoter: Work = (adversary, leader, voter) => commit(adversary, leader, [voter])
 
-/** The first messages are lost, so that the third server gets several entries at once. */
+/** The leader commits with the third server. Its first messages are lost, so that this server gets several entries at once. */
 const commitsWithThird: Work = async (adversary, leader, voter) => {
   await adversary.network.withhold()
   await commit(adversary, leader, without(adversary.servers, leader, voter))
@@ -258,7 +269,10 @@ const commitsAndInformsThird: Work = async (adversary, leader, voter) => {
   await adversary.replicate(leader, without(adversary.servers, leader, voter))
 }
 
-/** Each way in which a new leader, elected with the vote of one follower, can do one of the works. */
+/**
+ * Two stages of a plan. In the first, a leader of `pairs` is elected by its follower and does one of `works`. In the second, all servers
+ * crash.
+ */
 function terms(pairs: readonly (readonly [string, string])[], works: readonly Work[]): Plan {
   const term =
     (leader: string, follower: string, work: Work): Move =>
@@ -302,7 +316,10 @@ async function laggingFollower(adversary: Adversary): Promise<void> {
   for (let i = 0; i < 20; i++) await acknowledgeLate(adversary, leader, follower)
 }
 
-/** Logs that do not fit in one batch. The run is taken back unless it fails, because a correct design may be slow to repair them. */
+/**
+ * Attacks with logs that do not fit in one batch. The run is rolled back unless it fails, because a correct design may be slow to repair
+ * such logs.
+ */
 export async function longLogs(adversary: Adversary): Promise<void> {
   const { network, random } = adversary
   const before = network.save()

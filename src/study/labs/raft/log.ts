@@ -23,7 +23,10 @@ class Commands {
     for (let i = 0; i < count; i++) this.#cluster.system.actor(server).cast('submit', this.#next())
   }
 
-  /** Waits until a group has applied a new command. Each leader gets only one, so no later command can repair its loss. */
+  /**
+   * Waits until a group has applied a new command. Each term's leader accepts only one command, so that a later command cannot hide the
+   * loss of an earlier one.
+   */
   async commit(group: readonly string[] = this.#cluster.servers): Promise<void> {
     let accepted: { readonly term: number; readonly command: string } | undefined
     await this.#cluster.until(group, 'agree on a leader and apply a new command', async (statuses) => {

@@ -6,13 +6,13 @@ import { canonical } from '../../../user-actors/values.js'
 import type { MessageInFlight, SteeredRun } from '../types.js'
 import { faultsEnd, isServer } from './cluster.js'
 
-/** The chances of the faults that a plan does not ask for. */
+/** The probabilities of random faults that happen in addition to an attack's planned moves. */
 export interface Noise {
   /** A message that the plan withholds is kept for later, instead of lost. */
   readonly hold: number
-  /** A delivered message leaves a copy for later. */
+  /** A delivered message is duplicated, and the copy is kept for later. */
   readonly copy: number
-  /** A server crashes within a step that has a store after a send or after another store. */
+  /** A server crashes partway through a step, just before a write to its storage that follows a send or another write. */
   readonly interrupt: number
 }
 
@@ -26,11 +26,11 @@ export interface Checkpoint {
   readonly replies: readonly number[]
 }
 
-/** Each message in flight slows every step down. */
+/** The most messages that are kept for later. Each message in flight slows every step down. */
 const oldMax = 12
-/** Enough for a loop that polls every 20 ms to reach a timeout of one second. */
+/** The most timers that one timeOut() fires. It is enough for a loop that polls every 20 ms to reach a timeout of one second. */
 const timersMax = 60
-/** Leaves half of a run's steps for the time after the faults. */
+/** The most steps that the adversary takes. This leaves half of a run's steps for the time after the faults. */
 const stepsMax = 5_000
 
 const any: Filter = () => true
@@ -80,6 +80,7 @@ export class Network {
     return this.run.messages.filter((one) => usesNetwork(one) && filter(one) && !this.#isOld(one))
   }
 
+  /** The messages that are kept back, and the copies. */
   old(filter = any): MessageInFlight[] {
     return this.run.messages.filter((one) => this.#isOld(one) && filter(one))
   }
@@ -99,7 +100,7 @@ export class Network {
     this.#held = [...this.#held, ...messages.map(({ id }) => id)]
   }
 
-  /** Loses fresh messages, or keeps them back. */
+  /** Drops the matching fresh messages, or keeps each back with the probability `noise.hold`. */
   async withhold(filter = any): Promise<void> {
     const { random } = this.run
     for (const message of this.#isOver ? [] : this.fresh(filter)) {
@@ -115,12 +116,12 @@ export class Network {
     for (let i = 0; i < timersMax && this.run.lastId === lastId; i++) if (!(await this.#step(name, () => this.run.fireTimer(name)))) return
   }
 
-  /** Each server restarts at once. */
+  /** Crashes each server, and restarts it at once. */
   async crash(...names: readonly string[]): Promise<void> {
     for (const name of names) await this.#step(name, async () => (await this.run.crash(name)) && this.run.restart(name))
   }
 
-  /** Takes an option of the scenario. */
+  /** Answers the scenario's `choose()` with this option. */
   async choose(option: string): Promise<void> {
     await this.#step('scenario', () => this.run.choose(option))
   }
@@ -139,7 +140,7 @@ export class Network {
     return isCopy || this.#held.includes(id)
   }
 
-  /** Moves the receiver's clock until it replies. It takes that back if the receiver turns to other servers, as in an election. */
+  /** Advances the receiver's clock until it replies. This is rolled back if the receiver sends to other servers, as in an election. */
   async #awaitReply({ id, from, to }: MessageInFlight): Promise<void> {
     if (!isServer(from) || !isServer(to) || this.#replies.includes(id)) return
     const before = this.save()
@@ -149,7 +150,10 @@ export class Network {
     else this.restore(before)
   }
 
-  /** Takes a step of an actor, and then delivers what does not use the network. */
+  /**
+   * Takes a step of an actor, and then delivers the messages that bypass the network: those from an actor to itself, and those to or from
+   * the scenario. Resolves with false if the step was not possible.
+   */
   async #step(actor: string, take: () => Promise<boolean>): Promise<boolean> {
     if (this.#isOver || !(await take())) return false
     const { run } = this

@@ -2,11 +2,11 @@
 import type { Properties, StableStorage, States } from '../../../user-actors/types.js'
 import { violation } from '../violation.js'
 
-/** It is in the server's storage under the key `grader`, so that a crash hides nothing. */
+/** What a server has reported over all its incarnations. It is kept in the server's storage under `grader`, so it survives crashes. */
 export interface History {
-  /** By term. */
+  /** The announced leader of each term. */
   readonly leaders: Readonly<Record<string, string>>
-  /** The longest sequence of any incarnation. */
+  /** The longest sequence of commands that any incarnation has applied. */
   readonly applied: readonly unknown[]
   /** Set if the server has contradicted itself. */
   readonly mistake: string | null
@@ -23,7 +23,7 @@ export const historyOf = (state: States[string] | undefined): History => state?.
 
 const quoted = (value: unknown): string => JSON.stringify(value)
 
-/** A step's calls of announce() and apply(), in words that follow the server's name. */
+/** Describes a step's calls of announce() and apply(). The text follows the server's name, as in "s1 applies x01". */
 export function describeReports(before: History = empty, after: History = empty, server: string): string {
   const announced = Object.entries(after.leaders).filter(([term]) => !(term in before.leaders))
   const applied = after.applied.slice(before.applied.length)

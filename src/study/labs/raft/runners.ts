@@ -6,13 +6,13 @@ import { Adversary, type ElectionStyle } from './adversary.js'
 import { without } from './cluster.js'
 import type { Network } from './network.js'
 
-/** Resolves with false if it was impossible, as when a candidate cannot win. */
+/** One action of the adversary. It resolves with false if the action was impossible, as when a candidate cannot win. */
 export type Move = (adversary: Adversary) => Promise<unknown>
 
 /** The moves to choose from at each stage. */
 export type Plan = readonly (readonly Move[])[]
 
-/** The cheapest come first. */
+/** The election styles that styleOf() tries, cheapest first. */
 const styles: readonly ElectionStyle[] = [
   { attempts: 2, isSticky: false },
   { attempts: 3, isSticky: true },
@@ -20,7 +20,10 @@ const styles: readonly ElectionStyle[] = [
   { attempts: 8, isSticky: true },
 ].flatMap((style) => [false, true].map((repliesByTimer) => ({ ...style, repliesByTimer })))
 
-/** Whether the adversary can replace a leader that nobody has heard of, bring it back, and replace one that everybody follows. */
+/**
+ * Tests whether the adversary's style works for this solution. The adversary must be able to replace a leader that no server has heard
+ * from, to re-elect that leader, and to replace it again once every server follows it.
+ */
 async function rehearse(adversary: Adversary): Promise<boolean> {
   const voters = without(adversary.servers, 's1', 's2')
   for (const candidate of ['s1', 's2', 's1']) if (!(await adversary.elect(candidate, voters))) return false
@@ -48,7 +51,10 @@ const runnerOf = (search: Move): Runner =>
 
 type Search = Pick<LabTest, 'seeds' | 'runner' | 'scope'>
 
-/** Makes `tries` attacks for each seed. Only the last is followed by the scenario's checks, which take longer than the invariants. */
+/**
+ * Makes `tries` random attacks for each seed. The invariants are checked in all of them, but the scenario's final checks, which are slower,
+ * follow only the last attack.
+ */
 export function sampling(attacks: readonly Move[], seeds: number, tries = 1): Search {
   const runner = runnerOf(async (adversary) => {
     const { network, random } = adversary
@@ -69,7 +75,9 @@ export function anyPathOf(plan: Plan): Move {
   }
 }
 
-/** Equal if each actor has had the same inputs since it started, and the same messages are in flight. */
+/**
+ * Two states have the same key if each actor has had the same inputs since it started, and the same messages are in flight and kept back.
+ */
 function stateKey(network: Network): string {
   const old = network.old().map(({ from, to, method, value }) => canonical([from, to, method, value]))
   return `${network.run.fingerprint} | ${old.sort()}`

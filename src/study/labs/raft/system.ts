@@ -9,7 +9,7 @@ import { describeReports, Observer, safetyOf } from './observer.js'
 
 export interface Setting {
   readonly servers: 3 | 5
-  /** Whether an Adversary makes the runs. The clocks are then stopped until the scenario ends the faults. */
+  /** Whether an Adversary chooses the steps. If so, the actors' clocks are stopped until the adversary ends the faults. */
   readonly hasAdversary?: boolean
   /** Whether the scenario can repeat the servers' messages. */
   readonly keepsCopies?: boolean
@@ -18,7 +18,7 @@ export interface Setting {
   readonly scenario: (cluster: Cluster) => Promise<unknown>
 }
 
-/** More than a run can use. An adversary's plan sets the bounds. */
+/** A fault budget larger than any run can use. The adversary's plan limits the faults instead. */
 const plenty = 10_000
 const adversaryFaults: FaultBudget = {
   drops: plenty,

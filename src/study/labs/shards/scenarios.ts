@@ -1,4 +1,4 @@
-/** What happens in the tests of the shards lab. Most of it happens to the shard x, so that requests, moves and faults meet. */
+/** The scenarios of the shards lab. Most requests and moves concern the shard x, so that they overlap with each other and with faults. */
 import type { Heal, Names, System } from '../../../user-actors/types.js'
 import { longMs, outwait } from '../long-wait.js'
 import { clients, groups, ShardedStore } from './store.js'
@@ -15,9 +15,9 @@ export const losing =
 
 interface Plan {
   readonly rounds: number
-  /** Each round can start one of these, for a second. */
+  /** Faults of which each round may start one. The fault lasts for a second. */
   readonly troubles?: readonly Trouble[]
-  /** Whether some actors learn of a configuration late, and the next one can come before a move is complete. */
+  /** Whether some actors may learn of a configuration late, and a new configuration may come before the last move is complete. */
   readonly overlaps?: boolean
   /** The chance that a group crashes after a round, besides the crashes that the search chooses. */
   readonly killChance?: number
@@ -38,9 +38,12 @@ async function chosenMove(system: System, store: ShardedStore, late: readonly st
   store.move(moves[await system.choose(Object.keys(moves) as (keyof typeof moves)[], { withinMs: 300 })], late)
 }
 
-/** In a row of these, x goes the same way again while the messages of its earlier moves are still about. */
+/**
+ * Moves x to the other group. When this is repeated, x moves in the same direction again while messages of its earlier moves are still in
+ * flight.
+ */
 async function bounce(system: System, store: ShardedStore, { troubles }: Pick<Plan, 'troubles'>): Promise<void> {
-  // With the first try lost, an old reply has time to pass for the new one.
+  // Lose the first attempt of the move, so that a late reply to an earlier move can be mistaken for the reply to this move.
   if (!troubles && system.random.chance(0.3)) void system.sleep(50).then(await system.partition('g1', 'g2'))
   store.move(['x'], troubles ? system.random.pick([['c1'], ['c1'], ...latecomers]) : [])
   await store.request('c2', 'appends c to x')
@@ -54,7 +57,7 @@ async function mixedRound(system: System, store: ShardedStore, { overlaps }: Pla
   if (random.chance(0.5)) await system.sleep(10)
   await chosenMove(system, store, overlaps ? random.pick(latecomers) : [])
   if (!overlaps || random.chance(0.6)) {
-    // A group that still serves the shard would hide this append from c1.
+    // If the old owner wrongly still serves the shard, the next request of c1 will not see this append.
     await store.chosenRequest('c2', [`appends c to ${shard}`, 'appends d to x'])
     const next = store.chosenRequest('c1', [`reads ${shard}`, `appends a to ${shard}`])
     if (random.chance(0.5)) await next
@@ -73,7 +76,7 @@ export const inRounds =
     const store = new ShardedStore(system)
     const { random } = system
     const round = plan.overlaps && random.chance(plan.troubles ? 0.3 : 0.6) ? bounce : mixedRound
-    // A long run shows a group that keeps only a few configurations, or that compares their numbers as text.
+    // A few runs have 11 rounds, to catch a group that keeps only a few configurations, or that compares their numbers as text.
     const rounds = plan.overlaps && random.chance(0.05) ? 11 : plan.rounds
     for (let i = 0; i < rounds; i++) {
       if (plan.troubles && random.chance(0.6)) void system.sleep(1_000).then(await random.pick(plan.troubles)(system))
@@ -84,7 +87,7 @@ export const inRounds =
     await store.checkOwner(random.pick(['x', 'x', 'y', 'z']))
   }
 
-/** Both clients' replies are lost. Their retries then meet a move of which only some parts have arrived. */
+/** Both clients' replies are lost. Their retries then arrive while a move is only partly complete. */
 export const unanswered: Scenario = async (system) => {
   const store = new ShardedStore(system)
   for (let round = 0; round < 2; round++) {
@@ -101,13 +104,13 @@ export const unanswered: Scenario = async (system) => {
   await store.checkOwner('x')
 }
 
-/** The move cannot finish until both groups have served the shards that they keep. */
+/** A partition between the groups blocks a move of x. Meanwhile, both groups must serve the shards that are not moving. */
 export const stalledMove: Scenario = async (system) => {
   const store = new ShardedStore(system)
   await store.request('c1', 'appends a to x')
   const heal = await system.partition('g1', 'g2')
   for (let left = system.random.between(1, 3); left > 0; left--) store.move(['x'])
-  // The old owner can get far ahead of the new one.
+  // Add empty configurations, so that the old owner can get many configurations ahead of the new owner.
   for (let left = system.random.pick([0, 10]); left > 0; left--) store.move([])
   await store.idle()
   void store.chosenRequest('c1', ['appends b to x', 'reads x'])
@@ -120,7 +123,7 @@ export const stalledMove: Scenario = async (system) => {
 
 const longTroubles = [losing('g1', 'g2'), losing('g2', 'g1'), losing(groups, groups), losing(groups, 'c1')]
 
-/** After some moves, one more meets a link that is cut, or a configuration that is late, for a long time. */
+/** After a few moves, x moves again while a link is cut, or a configuration is delayed, for `longMs`. */
 export const longOutage: Scenario = async (system) => {
   const store = new ShardedStore(system)
   const { random } = system
@@ -145,7 +148,7 @@ export const manyAppends: Scenario = async (system) => {
   await readAll(store)
 }
 
-/** Short enough for a systematic search. */
+/** Moves x to g2 and back, with one request during each move. The scenario is short enough for a systematic search. */
 export const thereAndBack: Scenario = async (system) => {
   const store = new ShardedStore(system)
   for (const client of clients) {

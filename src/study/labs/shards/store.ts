@@ -14,7 +14,7 @@ interface Config {
 
 export const firstConfig: Config = { number: 1, owners: { x: 'g1', y: 'g1', z: 'g2' } }
 
-/** An action is like "reads x" or "appends a to x". */
+/** Parses an action such as "reads x" or "appends a to x". */
 function operationOf(action: string): { readonly shard: string; readonly append?: string } {
   const append = /appends (\w)/.exec(action)?.[1]
   return { shard: action.slice(-1), ...(append && { append }) }
@@ -70,7 +70,10 @@ export class ShardedStore {
     return Promise.all(this.#tails.values())
   }
 
-  /** Checks that a shard has really moved. The groups get the ten seconds of the rules only if they need them, which keeps runs short. */
+  /**
+   * Checks that a shard has really moved: its owner must serve it while the other group is cut off. The rules allow ten seconds for a move,
+   * but a quick attempt comes first, which keeps most runs short.
+   */
   async checkOwner(shard: string): Promise<void> {
     if (await this.#servesAlone(shard, 1_000)) return
     await this.idle()

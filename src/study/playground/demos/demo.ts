@@ -17,7 +17,7 @@ export interface DemoRun<View> {
   /** In whole virtual milliseconds. */
   readonly at: number
   readonly events: readonly DemoEvent[]
-  /** Counts the changes at which a step ends. */
+  /** Counts the visible changes so far. The player's step button runs until this number grows. */
   readonly changes: number
   /** The earliest time at which anything can change, or Infinity. */
   readonly nextAt: number

@@ -41,7 +41,7 @@ export class DemoSession<View> {
     return { ...this.#link, at: this.#run.at }
   }
 
-  /** Why the run cannot go on, if so. */
+  /** Returns why the run cannot continue, or undefined if it can. */
   ended(): string | undefined {
     return this.#run.at < this.#virtualMsMax ? undefined : `A run is limited to ${this.#virtualMsMax / 60_000} virtual minutes`
   }
@@ -71,7 +71,7 @@ export class DemoSession<View> {
     return true
   }
 
-  /** Performs the action now, in place of all later ones. Throws 'InvalidOption' if it is not possible, and then changes nothing. */
+  /** Performs the action now, and discards the link's later actions. An impossible action throws 'InvalidOption' and changes nothing. */
   async act(action: DemoAction): Promise<void> {
     if (this.#performed >= limits.actions)
       throw new CodedError('InvalidOption', `A run is limited to ${limits.actions} actions. Rewind, or start over`)

@@ -1,4 +1,4 @@
-/** The simulator's `turn` in a browser. */
+/** The simulator's `turn` function for a browser: it calls `run` after all pending promise callbacks have run. */
 
 // Each message is a task of its own, so all promise callbacks run before it. A timer would add milliseconds to every event.
 const { port1, port2 } = new MessageChannel()

@@ -11,7 +11,7 @@ import { declaredLab, type LabSummary, summaryOf } from '../../labs/lab-file.js'
 import { type Lesson, parseLesson } from '../../lesson-file.js'
 import type { Site, SiteLesson } from '../protocol.js'
 
-/** By name. */
+/** Returns the text of each bundled asset, by file name. */
 export async function readAssets(): Promise<Map<string, string>> {
   const folder = new URL('../assets/', import.meta.url)
   return new Map((await readAssetFolder(folder)).map(([name, bytes]) => [name, bytes.toString()]))
@@ -38,7 +38,10 @@ async function readLabFile(file: string, source: string): Promise<SiteLesson> {
   return withLab(parseLesson(lab.name, lab.skeleton ?? '', lab.page), lab, source)
 }
 
-/** Only a teacher's lab file is run here. Lessons and solutions run in the browser, so the kind of a file is read from its text. */
+/**
+ * Reads a lesson, a lab's solution or a teacher's lab file. Only a lab file is executed here. Lessons and solutions run in the browser, so
+ * the kind of a file is detected from its text.
+ */
 async function readPage(file: string): Promise<SiteLesson> {
   const lesson = readLesson(file)
   if (importsOf(lesson.code).includes('troupe/labs') && /\bdefineLab\b/.test(lesson.code)) return readLabFile(file, lesson.code)

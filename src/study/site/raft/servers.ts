@@ -7,22 +7,22 @@ import { type LogEntry, type Variables, variablesOf } from './variables.js'
 
 export interface LabServer extends Omit<Variables, 'log' | 'commitIndex'> {
   readonly name: string
-  /** The grader stops the servers at the end of a run. */
+  /** 'stopped' means that the grader stopped the server at the end of the run. */
   readonly status: 'running' | 'crashed' | 'stopped'
-  /** Partitions keep it from a majority. */
+  /** Whether partitions separate the server from a majority. */
   readonly isCutOff: boolean
-  /** Its announcement with the highest term, before or after a crash. */
+  /** The server's announcement with the highest term, including those from before a crash. */
   readonly announced: Leadership | undefined
   readonly log: readonly LogEntry[] | undefined
   readonly omitted: number
-  /** The number of entries that it believes are committed. */
+  /** The number of entries that the server believes are committed. */
   readonly commit: number
   readonly applied: readonly string[]
 }
 
 type Run = Pick<ModelRun, 'actors' | 'cuts' | 'trace'>
 
-/** The grader observes the servers of a Raft lab, and not its clients. Empty for any other system. */
+/** Returns the actors that have the grader's history, which are a Raft lab's servers but not its clients. Empty for other systems. */
 export const serverNamesOf = ({ actors }: Pick<ModelRun, 'actors'>): string[] =>
   actors.filter(({ hiddenState }) => historyOf(hiddenState) !== historyOf(undefined)).map(({ name }) => name)
 
@@ -43,7 +43,7 @@ function countsFromZero({ trace }: Run, servers: readonly string[]): boolean {
 const hasStopped = ({ trace }: Run, name: string): boolean =>
   trace.records.findLast(({ actor, kind }) => actor === name && (kind === 'stopped' || kind === 'crashed'))?.kind === 'stopped'
 
-/** The length of the log's prefix that has the applied commands. Entries without a command are not applied. */
+/** The length of the log's prefix that contains the applied commands. Entries without a command are skipped. */
 function appliedLength(log: readonly LogEntry[], applied: readonly string[]): number {
   let [length, count] = [0, 0]
   for (const [i, { value }] of log.entries()) {
@@ -76,7 +76,10 @@ export function serversOf(run: Run): LabServer[] {
     })
 }
 
-/** The variables that no server has at any of these steps. A server that is down exposes nothing, so one must be running. */
+/**
+ * Returns the Raft variables that no server exposes in any of these states. A server that is down exposes nothing, so the result is empty
+ * if no server is running.
+ */
 export function missingVariables(runs: readonly Pick<ModelRun, 'actors'>[], needsLog: boolean): (keyof Variables)[] {
   if (!runs.some((run) => run.actors.some(({ name, up }) => up && serverNamesOf(run).includes(name)))) return []
   const found = runs.flatMap((run) => run.actors.map(({ state }) => variablesOf(state, serverNamesOf(run))))

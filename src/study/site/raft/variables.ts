@@ -16,9 +16,9 @@ export interface LogEntry {
 export interface Variables {
   readonly term: number | undefined
   readonly role: Role | undefined
-  /** Null if it has not voted. */
+  /** Null if the server has not voted, and undefined if the variable was not found. */
   readonly votedFor: string | null | undefined
-  /** The servers that have voted for it. */
+  /** The servers that have voted for this server. */
   readonly votes: readonly string[] | undefined
   /** `omitted` counts the entries at the end that were too many to record. */
   readonly log: { readonly entries: readonly LogEntry[]; readonly omitted: number } | undefined
@@ -44,7 +44,10 @@ const isInteger = (value: unknown): value is number => Number.isSafeInteger(valu
 const ownFields = (record: object): Field[] =>
   Object.entries(record).map(([name, value]) => [name.toLowerCase().replaceAll('_', ''), value])
 
-/** Outer fields come first. It skips nested objects that describe a peer, a log entry or a message, whose term is not this server's. */
+/**
+ * Lists the fields of a state and of its nested objects, outer fields first. It skips nested objects that describe a peer, a log entry or a
+ * message, because their term is not this server's.
+ */
 function fieldsOf(state: object, servers: readonly string[]): Field[] {
   const describesSelf = ([name, value]: Field): boolean =>
     isRecord(value) && !servers.includes(name) && !/\d$|message|msg|request|reply|response|entry|snapshot/.test(name)
@@ -85,7 +88,7 @@ function roleIn(fields: readonly Field[]): Role | undefined {
   return isCandidate === undefined ? 'notLeader' : 'follower'
 }
 
-/** An operation on a key reads as "put x a". */
+/** Formats a command. An operation of the key-value lab becomes text such as "put x a". */
 function commandText(command: unknown): string {
   if (command === undefined || command === null) return ''
   if (typeof command === 'string') return command

@@ -7,7 +7,7 @@ import { pagesOf, type Site } from '../protocol.js'
 import { readDraft } from './drafts.js'
 import { Markdown, splitLead } from './markdown.js'
 
-/** Opens the student's edit, if there is one. */
+/** The link to a lesson. It opens the student's edited version, if there is one. */
 export const lessonHref = (name: string): string => href('lesson', { name, use: readDraft(name) === undefined ? undefined : 'edited' })
 
 export function LessonList({ site }: { site: Site }) {

@@ -1,4 +1,4 @@
-/** A step of a Raft lab's run, on the Raft page's ring and log grid. */
+/** Shows one step of a Raft lab's run, with the ring of servers and the log grid of the Raft demo page. */
 import { useMemo } from 'preact/hooks'
 import { isRecord } from '../../../base/records.js'
 import type { TraceRecord } from '../../../trace/event.js'
@@ -69,14 +69,17 @@ function Applied({ servers, marked }: ServersProps) {
   return <Logs title="Applied" legend="Includes those before a crash" rows={rows} columnsMin={4} marked={marked} conflict={conflict} />
 }
 
-/** Some solutions send everything to one handler, and name the kind in a field. */
+/** Returns a message's kind: its `type` or `kind` field, or else its method. Some solutions send all messages to one handler. */
 function kindOf({ method = '', value = '' }: { readonly method?: string; readonly value?: string }): string {
   const content = parseValue(value)
   const type = isRecord(content) && !('key' in content) ? (content['type'] ?? content['kind']) : undefined
   return shorten(typeof type === 'string' ? type : method, 24)
 }
 
-/** The colours of the kinds of message. They are given in the order of first use, so a request and its response usually share a colour. */
+/**
+ * The styles of the kinds of message, assigned in the order of first use. Each colour comes filled and then hollow, so a request and its
+ * response usually share a colour.
+ */
 const looks = ['warn', 'ok', 'accent', 'info'].flatMap((tone) => [false, true].map((isHollow) => ({ tone, isHollow })))
 const otherLook = { tone: 'neutral', isHollow: false }
 
@@ -134,7 +137,7 @@ function arrowsOf({ steps, actors, lastMessage, lost = [] }: ModelRun): RingArro
   return [...arrows, { ...lastMessage, isLost: step?.type === 'drop' || wasDown }]
 }
 
-/** Without variables of the student's, the server's last announcement gives its term and its colour. */
+/** Describes a server for the ring. If the solution exposes no term or role, they are taken from the server's last announcement. */
 function ringServer(server: LabServer, servers: readonly LabServer[], isMarked: boolean): RingServer {
   const { name, status, role, announced, term = announced?.term, votedFor, votes, isCutOff } = server
   const leader = announced?.term === term ? announced?.leader : undefined

@@ -1,4 +1,6 @@
-/** A failed run as the terminal prints it: folded, and with the values that changed. Each entry leads to its place in the run. */
+/**
+ * A failed run as the terminal prints it, with routine steps folded and the values that changed. A click on an entry jumps to that step.
+ */
 import { useLayoutEffect, useRef } from 'preact/hooks'
 import { foldText, remarksAfter } from '../../../user-actors/model/explain/lines.js'
 import type { Explanation } from '../../../user-actors/model/protocol.js'
@@ -14,7 +16,7 @@ interface Props {
 export function Summary({ explanation, count, onJump }: Props) {
   const { start, steps, values, valuesTitle } = explanation
   const list = useRef<HTMLOListElement>(null)
-  // The grader's steps have no entry, so this can be an earlier one.
+  // The entry of the current step. The grader's steps have no entry, so this may be the entry of an earlier step.
   const reached = steps.findLastIndex(({ first }) => first <= count)
   useLayoutEffect(
     () => void list.current?.querySelectorAll('button')[reached]?.scrollIntoView({ block: 'nearest' }),

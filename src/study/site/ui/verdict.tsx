@@ -49,7 +49,7 @@ export function Verdict({ run, session, isCompact = false }: { run: ModelRun; se
   )
 }
 
-/** For a history that is not linearizable, it names only one wrong result, because the timeline has the details. */
+/** The text of a verdict. For a history that is not linearizable, it names only one wrong result, because the timeline has the details. */
 function headline({ message, operations }: RunVerdict, isCompact: boolean): string {
   if (!operations) return isCompact ? message.replace(/\n\s*/g, ' · ') : message
   const [title] = message.split('\n')

@@ -1,7 +1,9 @@
 /**
- * Exhaustive search: visits the reachable states breadth first, so the first failure has the fewest steps. A state is expanded once.
- * Sleep sets skip transitions, and postponed faults and symmetry skip states. The properties still see every reachable combination of the
- * actors' values.
+ * Exhaustive search: visits the reachable states breadth first, so the first failure has the fewest steps. Three reductions save work, and
+ * the properties still see every reachable combination of the actors' values:
+ * - Sleep sets skip a delivery that another branch has already taken, while it commutes with the steps since. That delivery is "asleep".
+ * - Postponed faults skip states, by dropping or duplicating a message only when that can make a difference.
+ * - Symmetry skips states that differ only by a permutation of interchangeable actors. Such a renamed state is an "image".
  */
 
 import { checkSignal } from '../../definition.js'
@@ -40,43 +42,48 @@ export interface Explored extends Covered {
   readonly failed?: readonly string[]
   /** The verdict of the first run that was inconclusive. */
   readonly inconclusive?: Verdict
-  /** See RunOn. */
+  /** Whether some run was stopped while it still had timers, or was only sampled from there on. */
   readonly leftTimers: boolean
   /** The groups of actors that symmetry reduction exchanged. */
   readonly interchangeable: readonly (readonly string[])[]
 }
 
 const statesDefault = 200_000
-/** This many steps of Endings count as one state towards the limit. */
+/** Endings finishes runs outside the breadth-first search. This many of its steps count as one state towards the limit. */
 const endingStepsPerState = 5
 const progressStates = 2_000
 
-/** The choices that led to a state, as a linked list from the last one back. A number is a permutation of all that came before. */
+/**
+ * The ids of the choices that led to a state, as a linked list from the last choice back. An entry that is a number names a permutation,
+ * which renames the actors in all earlier choices.
+ */
 type Path = { readonly last: string | number; readonly before: Path } | undefined
 
-/** A state without its past, which would keep every visited state in memory. */
+/** A state to continue from. It has no link to earlier states, because that would keep every visited state in memory. */
 interface Source {
   readonly world: World
   readonly path: Path
-  /** Whether it also stands for its images. */
+  /** Whether the state also represents all its images. */
   readonly isSymmetric: boolean
   /** Deliveries that another branch has taken, and that commute with every step since. */
   readonly asleep: readonly Delivery[]
 }
 
-/** A state that is being expanded. `asleep` grows by the deliveries that it takes. */
+/** A state that is being expanded. Each delivery that is taken from it is added to `asleep`, for the choices that follow. */
 interface Branch extends Source {
   readonly asleep: Delivery[]
-  /** Set in an image of a state. The path and the ids of the choices are still those of that state. */
+  /** The permutation that made this image of a state, or 0. The path and the choices' ids still use the names of the original state. */
   readonly renaming: number
 }
 
 /** A state to expand. */
 interface Node extends Source {
-  /** Its number in Visited, and the permutation under which that knows it. */
+  /** The state's number in Visited, and the permutation that maps the state to the image that Visited recorded. */
   readonly state: number
   readonly permutation: number
-  /** On a second visit, the deliveries that were asleep in the first, as Visited knows them. */
+  /**
+   * On a repeated visit, the deliveries that were asleep in all earlier visits and must be taken now. They are renamed by `permutation`.
+   */
   readonly woken: readonly Part[] | undefined
   /** A postponed fault that is still to be applied. Only a step on its link follows, and the state in between is not recorded. */
   readonly fault: Choice | undefined
@@ -108,8 +115,9 @@ class Search {
   /** The positions at rest that still have timers. */
   readonly #ends: { readonly position: Position; readonly path: Path }[] = []
   #interchangeable: Explored['interchangeable']
+  /** Whether an actor did something that the model cannot control, such as starting a real timer. That ends the search. */
   #isRefused = false
-  /** Whether the current node has led to a state that is no deeper, as one in every cycle does. */
+  /** Whether the current node has a transition to a known state that is no deeper than itself. Every cycle has such a transition. */
   #hasLedBack = false
   #next: Node[] = []
   #failed: string[] | undefined
@@ -147,7 +155,7 @@ class Search {
         if (covered.states - reported < progressStates) continue
         reported = covered.states
         onProgress?.({ ...covered })
-        // Known steps need no turn, so without this one an abort might never arrive.
+        // Yield to the event loop. Cached steps never do, so an abort might otherwise never be noticed.
         await new Promise<void>(this.#model.options.turn)
         checkSignal(this.#model.options.signal)
       }
@@ -155,7 +163,7 @@ class Search {
     return this.#result()
   }
 
-  /** A symmetric state can bring a new local state for each of its images, and those take the most memory. */
+  /** Besides states, this limits the actors' local states, which take the most memory. A symmetric state can add one for each image. */
   #isAtLimit(): boolean {
     const { states = statesDefault } = this.#options
     const work = Math.max(this.#endings.steps / endingStepsPerState, this.#parts.localStates)
@@ -186,7 +194,7 @@ class Search {
     }
   }
 
-  /** Takes the deliveries first, so that they can sleep after the other choices. */
+  /** Takes every open choice of a state. Deliveries come first, so that they can be asleep after the other choices. */
   #expand(node: Node, world: World): Awaitable<void> {
     const { merge } = this.#model.options
     const { path, isSymmetric } = node
@@ -200,7 +208,8 @@ class Search {
         (choice.type === 'deliver' ? queue : timing && timing.of(choice) !== 'now' ? postponed : others).push(choice)
     for (const choice of others) queue.push(choice)
     const branch = { world, path, isSymmetric, asleep: node.asleep.slice(), renaming: 0 }
-    // Merged states can form a cycle, which sleep sets must not hide. A fault would be postponed for ever in it.
+    // With `merge`, equal states are merged, so the states can form a cycle. The default choice is then never asleep, so that the cycle is
+    // detected. A fault is not postponed at a node that leads back, because a cycle would postpone it for ever.
     const byDefault = merge && !node.woken && !node.fault ? all[0] : undefined
     const canSleep = !(merge && postponed.length > 0)
     this.#hasLedBack = false
@@ -223,7 +232,7 @@ class Search {
   #postpone(from: Branch, fault: Choice, isWithLink: boolean): void {
     const { world, isSymmetric } = from
     const { acted } = this.#model.evidence
-    // The search covers the run with this drop, even if it reaches its depth before it takes one.
+    // Count the drop as covered now, because the search may reach its depth limit before it takes the postponed drop.
     if (fault.type === 'drop' && !acted.has('drops') && world.slots.some(({ name, local }) => local && name === fault.actor))
       acted.add('drops')
     if (!isWithLink) return void this.#covered.skipped++
@@ -236,7 +245,7 @@ class Search {
     return andThen(this.#model.transition(node.world, fault), ({ world }) => this.#expand(node, world))
   }
 
-  /** Takes a choice, and adds its interruptions to the queue. */
+  /** Takes a choice unless it is asleep, and queues the crashes that can interrupt its step. */
   #take(node: Node, from: Branch, choice: Choice, queue: Choice[], isDefault: boolean, canSleep: boolean): Awaitable<void> {
     const delivery = this.#reductions.sleepSets ? this.#sleepSets.deliveryOf(choice, from.world) : undefined
     const isAsleep = canSleep && !isDefault && delivery !== undefined && node.asleep.includes(delivery)
@@ -262,7 +271,10 @@ class Search {
     return andThen(this.#model.transition(from.world, choice), (transition) => this.#arrive(from, choice, transition))
   }
 
-  /** Returns the number of the state that a transition reaches, or undefined if it ends the symmetry. */
+  /**
+   * Visits the state that a transition reaches, and returns its number. If the transition breaks the symmetry, this takes the choice in
+   * each image of the source state instead, and returns undefined.
+   */
   #arrive(from: Branch, choice: Choice, transition: Transition): Awaitable<number | undefined> {
     const survives = !from.isSymmetric || this.#symmetry.survives(transition, choice)
     if (survives instanceof Promise) return survives.then(() => this.#arrive(from, choice, transition))
@@ -284,7 +296,10 @@ class Search {
     })
   }
 
-  /** Returns the state's number, or undefined if it cannot be symmetric. */
+  /**
+   * Records a state and queues it for expansion if necessary. Returns its number, or undefined if it is marked as symmetric but contains a
+   * part whose images are unknown.
+   */
   #visit(reached: World, path: Path, isSymmetric: boolean, sleeping: Node['asleep']): number | undefined {
     const visited = this.#visited
     const hashes = this.#hashes
@@ -331,7 +346,7 @@ class Search {
   #idsOf(path: Path): string[] {
     const ids: string[] = []
     let permutation = 0
-    // Only a symmetric state is permuted, and none follows that, so a path has one permutation besides the identity.
+    // Only a symmetric state is permuted, and no symmetric state follows. So a path has at most one permutation besides the identity.
     for (let one = path; one; one = one.before)
       if (typeof one.last === 'number') permutation ||= one.last
       else ids.push(this.#symmetry.imageOfId(one.last, permutation))

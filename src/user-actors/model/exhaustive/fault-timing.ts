@@ -1,14 +1,22 @@
-/** Postpones drops and duplicates. That only reorders a run or shortens it, so the properties see the same values, within any depth. */
+/**
+ * Decides when the exhaustive search may postpone a drop or a duplicate. Postponing only reorders a run or shortens it, so the properties
+ * still see the same values within any depth limit.
+ */
 import { scenarioName } from '../../definition.js'
 import type { Choice } from '../choices.js'
 import type { Flight, World } from '../world.js'
 
-/** A choice is taken 'now', or only 'with-link', directly before another step on its link, or in a 'later' state. */
+/**
+ * When to take a choice:
+ * - 'now': in this state.
+ * - 'with-link': in this state, but only directly followed by another step on the same link.
+ * - 'later': not in this state, because a later state offers the same fault.
+ */
 export type Timing = 'now' | 'with-link' | 'later'
 
 /**
- * No actor sees a cast being dropped or duplicated. That commutes with every step except those on its link, the passing of time, the end of
- * the faults and the scenario's own faults. So it can wait until one of those is next.
+ * No actor notices when a cast is dropped or duplicated. So that fault commutes with every step except steps on the same link, the passing
+ * of time, the end of the faults and the scenario's own faults. The fault can wait until one of these comes next.
  */
 export class FaultTiming {
   readonly #world: World
@@ -34,7 +42,7 @@ export class FaultTiming {
     if (!flight.loose && network.find(isQueued) !== flight) return 'later'
     if (!this.#canWait || flight.due > now) return 'now'
     if (type === 'duplicate') return 'with-link'
-    // A late message also keeps the others from being delayed.
+    // Drop now if that can let time pass: the budget covers all blocking messages, or this late message prevents a delay of the others.
     if (this.#blocking <= budget.drops || (flight.late && budget.delays > 0)) return 'now'
     return flight.loose || network.findLast(isQueued) === flight ? 'later' : 'with-link'
   }

@@ -1,7 +1,7 @@
 /** Numbers 64-bit fingerprints from 0, in the order of their first use. A Map would need a string or a BigInt for each. */
 export class FingerprintTable {
   size = 0
-  /** A hash table with linear probing. Each entry has the two halves, and the number plus 1. */
+  /** A hash table with linear probing. Each entry is three words: the fingerprint's halves, and its number plus 1, or 0 if empty. */
   #entries = new Int32Array(3 * 1024)
 
   numberOf(high: number, low: number): number {

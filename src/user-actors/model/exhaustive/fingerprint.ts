@@ -1,6 +1,7 @@
 /**
- * Hashes a state to 64 bits, which are equal for states with the same future. The hash is a sum with a term for each part, so the order of
- * actors and links does not count, and one pass gives the hashes of all the state's permutations.
+ * Hashes a state to a 64-bit fingerprint, which is equal for states with the same future. The hash is a sum with one term for each part,
+ * such as an actor's state or a message (see parts.ts). So the order of actors and links does not matter, and one pass gives the hashes of
+ * the state under all permutations of interchangeable actors. The "image" of a part is what a permutation turns it into.
  */
 
 import { scenarioName } from '../../definition.js'
@@ -9,9 +10,9 @@ import type { Message } from '../message.js'
 import type { Flight, Slot, World } from '../world.js'
 import type { Part, Parts } from './parts.js'
 
-/** What a part is in a term. */
+/** Tags that are mixed into a term, so that the same part hashes differently in each role. */
 const roles = { slot: 1, serving: 2, flight: 3, fired: 4, cutOff: 5, rest: 6 }
-/** No time or count is negative. */
+/** Markers for a missing number and for a number that is not a 32-bit integer. They are safe because no time or count is negative. */
 const absent = -1
 const fraction = -2
 
@@ -45,7 +46,10 @@ export class Fingerprinter {
     this.lows = new Int32Array(permutations)
   }
 
-  /** Returns the permutation with the least fingerprint, or undefined if a symmetric state has a part without images. */
+  /**
+   * Hashes a state into `highs` and `lows`, and returns the permutation that gives the smallest fingerprint. Returns undefined if
+   * `isSymmetric` is set but the images of some part are unknown.
+   */
   hash(world: World, isSymmetric: boolean): number | undefined {
     const { highs, lows } = this
     this.#isSymmetric = isSymmetric
@@ -118,7 +122,7 @@ export class Fingerprinter {
     return this
   }
 
-  /** Adds a part, with the numbers since the last term. */
+  /** Adds one term to the sums. It combines the part with the numbers that were hashed since the previous term. */
   #term(role: number, part: Part): void {
     const { highs, lows } = this
     const high = this.#high + role

@@ -15,7 +15,10 @@ export class Invariants {
     this.#parts = parts
   }
 
-  /** The first of so many permutations under which the state breaks an invariant. A property need not be symmetric. */
+  /**
+   * Checks the state under the first `permutations` permutations of its actors, and returns the first under which an invariant breaks. Each
+   * permutation is checked, because a property may treat interchangeable actors differently.
+   */
   brokenImage({ slots }: World, permutations: number): number | undefined {
     if (this.#properties.isEmpty) return undefined
     const actors = slots.slice(0, -1).map((slot) => this.#parts.slot(slot))

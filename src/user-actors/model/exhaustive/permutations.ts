@@ -8,10 +8,13 @@ import type { World } from '../world.js'
 /** Maps an actor's name to that of the actor which takes its place. */
 export type Permutation = (name: string) => string
 
-/** Each new step of an actor runs once for each permutation. This allows four equal actors, or three and two. */
+/** Limits the permutations, because each new step of an actor runs once for each. It allows a group of four, or groups of three and two. */
 const permutationsMax = 24
 
-/** Groups of actors that start alike. The model treats those in a group alike, which Symmetry relies on. */
+/**
+ * Returns the groups of sibling actors that have the same code, settings and initial state, apart from names. The model must treat the
+ * actors of a group alike, because Symmetry relies on that.
+ */
 export function similarActors({ definition, limits }: Model, first: World): string[][] {
   const groups: string[][] = []
   let count = 1
@@ -36,7 +39,7 @@ function profileOf(name: string, { actor, config }: WorkerDefinition, { slots, n
     const anonymous = slots.reduce((text, slot) => text.replaceAll(`"${slot.name}"`, ''), canonical(config))
     return JSON.stringify([String(actor), anonymous, timers, methods('from'), methods('to')])
   } catch {
-    // A circular configuration has no text.
+    // A circular configuration cannot be serialized. Using the name as the profile puts the actor in no group.
     return name
   }
 }
@@ -44,14 +47,14 @@ function profileOf(name: string, { actor, config }: WorkerDefinition, { slots, n
 const ordersOf = (names: readonly string[]): string[][] =>
   names.length === 0 ? [[]] : names.flatMap((name, i) => ordersOf(names.toSpliced(i, 1)).map((rest) => [name, ...rest]))
 
-/** The first is the identity. */
+/** Lists every permutation that exchanges actors only within their groups. The first is the identity. */
 export function permutationsOf(groups: readonly (readonly string[])[]): Permutation[] {
   const names = groups.flat()
   const orders = groups.reduce<string[][]>((all, group) => all.flatMap((start) => ordersOf(group).map((end) => [...start, ...end])), [[]])
   return orders.map((order) => (name) => order[names.indexOf(name)] ?? name)
 }
 
-/** For two permutations, the index of the one that equals the first followed by the second. */
+/** Returns a table in which `[i][j]` is the index of the permutation that equals permutation i followed by permutation j. */
 export function productsOf(permutations: readonly Permutation[], names: readonly string[]): number[][] {
   const texts = permutations.map((one) => names.map(one).join())
   return permutations.map((first) => permutations.map((second) => texts.indexOf(names.map(first).map(second).join())))

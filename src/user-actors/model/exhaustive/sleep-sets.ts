@@ -1,6 +1,6 @@
 /**
- * Sleep sets (Godefroid, 1996). A delivery that one branch has taken sleeps in the later ones, for as long as their steps commute with it.
- * That skips transitions but no state.
+ * Sleep sets (Godefroid, 1996). Once the search has taken a delivery from a state, that delivery is "asleep" in the state's later branches:
+ * it is skipped for as long as their steps commute with it. This skips transitions, but every state is still reached.
  */
 import type { Choice } from '../choices.js'
 import type { LocalStep } from '../local.js'
@@ -10,10 +10,13 @@ import type { World } from '../world.js'
 import type { Part, Parts } from './parts.js'
 import { none } from './visited.js'
 
-/** The delivery of a link's first message. The message identifies it, which is not so for a loose one. */
+/**
+ * The delivery of the first message on a link, identified by that message. A `loose` message, which is outside its link's order, cannot be
+ * identified this way and is never asleep.
+ */
 export type Delivery = Part<Message>
 
-/** Whether a step leaves other actors, and the order of their steps, alone. */
+/** Whether a step affects only its own actor, apart from sending messages. */
 const isLocal = ({ effects }: LocalStep): boolean =>
   effects.every(({ type }) => type === 'send' || type === 'store' || type === 'timer' || type === 'cancel' || type === 'log')
 
@@ -22,7 +25,10 @@ export const forOthers = (deliveries: readonly Delivery[], actor: string | undef
 
 export class SleepSets {
   readonly #parts: Parts
-  /** The deliveries whose step has sent a call or a reply. What becomes of those depends on whether their receiver is up. */
+  /**
+   * The deliveries whose step has sent a call or a reply. The fate of such a message depends on whether its receiver is up, so these
+   * deliveries do not commute with crashes and restarts.
+   */
   readonly #calling = new Set<Delivery>()
 
   constructor(parts: Parts) {
@@ -41,7 +47,7 @@ export class SleepSets {
       for (const image of delivery.images ?? [delivery]) this.#calling.add(image)
   }
 
-  /** The deliveries that commute with a transition from `before`. */
+  /** Returns the deliveries of `taken` that stay asleep after a transition from `before`, because they commute with it. */
   after(taken: readonly Delivery[], before: World, { type, at, actor, cut }: Choice, { world, step }: Transition): readonly Delivery[] {
     if (taken.length === 0 || at !== before.now || (step && !isLocal(step))) return none
     if (!cut && (type === 'deliver' || type === 'timer')) return forOthers(taken, actor)

@@ -1,8 +1,11 @@
 /**
- * Symmetry reduction (Ip and Dill, 1996) without a promise from the user. A symmetric state stands for itself and its images under each
- * permutation of similar actors. Their code may still depend on their names, so each new step also runs on the images of its actor. If
- * those have matching effects, their new states and messages become the images of this step's, whatever values they hold. If not, the
- * search takes the step in each image of the state, and goes on from there without symmetry. So every image is really reachable.
+ * Symmetry reduction (Ip and Dill, 1996) that verifies the symmetry, so the user need not declare it. A permutation exchanges similar
+ * actors, and the "image" of a state, message or step is what the permutation turns it into. A symmetric state represents itself and all
+ * its images.
+ *
+ * The actors' code may still depend on their names, so each new step is also run on every image of its actor. If all these steps have
+ * matching effects, their resulting states and messages are recorded as each other's images, whatever values they hold. If not, the search
+ * takes the step in each image of the state, and continues from there without symmetry. So every image is really reachable.
  */
 import { type Awaitable, andThen, inSequence } from '../awaitable.js'
 import type { Choice, Limits } from '../choices.js'
@@ -16,7 +19,12 @@ import { Fingerprinter } from './fingerprint.js'
 import { imageOf, type Part, type Parts } from './parts.js'
 import { type Permutation, permutationsOf, productsOf } from './permutations.js'
 
-/** How a step's images match it. A broadcast sends to the same actors in each, so a crash in its middle is not symmetric. */
+/**
+ * How a step's effects match those of its images:
+ * - 'in-order': they match one by one, in the same order.
+ * - 'by-receiver': they match only in another order, as in a broadcast. A crash in the middle of such a step is not symmetric.
+ * - 'none': they do not match.
+ */
 type Match = 'in-order' | 'by-receiver' | 'none'
 
 export class Symmetry {
@@ -45,13 +53,13 @@ export class Symmetry {
     return hashes.hash(first, true) !== undefined && new Set(hashes.highs).size === 1 && new Set(hashes.lows).size === 1
   }
 
-  /** Whether the images of a symmetric state have matching transitions. */
+  /** Whether symmetry survives a transition from a symmetric state, because all images of that state have a matching transition. */
   survives({ step, world }: Transition, { cut }: Choice): Awaitable<boolean> {
     if (!canBeSymmetric(world)) return false
     return !step || andThen(this.#matches.get(step) ?? this.#match(step), (match) => (cut ? match === 'in-order' : match !== 'none'))
   }
 
-  /** The choice keeps its id, which only a failing run needs. */
+  /** Applies a permutation to a state and one of its choices. The choice keeps its id, which imageOfId() renames only for a failing run. */
   imageOf(world: World, choice: Choice, permutation: number): { readonly world: World; readonly choice: Choice } {
     if (permutation === 0) return { world, choice }
     const rename = this.#permutations[permutation] as Permutation
@@ -87,7 +95,7 @@ export class Symmetry {
     return id.replace(id.includes('>') ? /[\w-]+(?=>)|(?<=>)[\w-]+/g : /(?<=:)[\w-]+/, rename)
   }
 
-  /** A split into equal halves is listed under only one of them. */
+  /** Finds the partition that cuts off `names`. A split into equal halves is listed only once, so it may be listed by the other half. */
   #partitionOf(names: readonly string[]): Limits['partitions'][number] {
     const ofSize = this.#model.limits.partitions.filter(({ side }) => side.length === names.length)
     const find = (isListed: boolean) => ofSize.find(({ side }) => names.every((name) => side.includes(name) === isListed))
@@ -129,7 +137,10 @@ export class Symmetry {
     })
   }
 
-  /** Pairs each effect with the next one for the matching receiver in each image. */
+  /**
+   * Pairs each effect of a step with the next effect for the corresponding receiver in each image, and records the pairs as images. Returns
+   * false if the effects do not match.
+   */
   #relateSteps(step: LocalStep, images: readonly LocalStep[]): boolean {
     const parts = this.#parts
     const left = images.map(({ effects }) => withoutNotes(effects))
@@ -158,7 +169,10 @@ export class Symmetry {
     return image.type === 'send' && image.message.to === this.#permutations[permutation]?.(effect.message.to)
   }
 
-  /** Records a part's image under each permutation, and so also their images. False if that contradicts itself or an earlier step. */
+  /**
+   * `orbit[i]` is the image of `orbit[0]` under permutation i. This derives and records the images of every part in the orbit. It returns
+   * false, and records nothing, if they contradict each other or the images that are already known.
+   */
   #relate(orbit: readonly Part[]): boolean {
     const found = new Map<Part, readonly Part[]>()
     for (const [i, part] of orbit.entries()) {
@@ -171,13 +185,16 @@ export class Symmetry {
   }
 }
 
-/** Restarts of several actors follow the order of the tree, as does the rest of a run with timers. `eventually` may name any actor. */
+/**
+ * Whether nothing in a state depends on the order or the names of the actors. Restarts of several actors follow the order of the
+ * supervision tree, and so do timers after the faults have ended. An `eventually` property may name any actor.
+ */
 const canBeSymmetric = (world: World): boolean =>
   !world.convergence &&
   !abortOf(world) &&
   world.slots.every(({ restart, timers }) => !restart?.after && (world.calmAt === undefined || timers.length === 0))
 
-/** Whether the model does the same for both. Any effect that is not listed here ends the symmetry. */
+/** Whether the model handles two effects in the same way. An effect of a type that is not listed here ends the symmetry. */
 function isAlike(one: Effect, other: Effect): boolean {
   switch (one.type) {
     case 'send':
@@ -193,7 +210,7 @@ function isAlike(one: Effect, other: Effect): boolean {
   }
 }
 
-/** A failure gets no images, because the model also creates failures itself. */
+/** Failure messages never match, because the model also creates failures itself, and those have no images. */
 const hasAlikeHeader = (one: Message, other: Message): boolean =>
   one.type !== 'failure' &&
   one.type === other.type &&

@@ -8,12 +8,15 @@ export class Visited {
   readonly numbers = new FingerprintTable()
   /** The depth of each state's first visit. */
   readonly depths: number[] = []
-  /** The state that each state's default choice leads to. Only merged states can form a cycle. */
+  /** The state that each state's default choice leads to. These edges can form a cycle only if the search merges equal local states. */
   readonly defaults = new Map<number, number>()
-  /** The deliveries that have been asleep in every visit of each state. */
+  /** For each state, the deliveries that sleep sets have skipped in every visit so far. */
   readonly #asleep: (readonly Part[])[] = []
 
-  /** Returns undefined for a first visit, and else the deliveries that were asleep until this one. */
+  /**
+   * Records a visit in which the deliveries `asleep` are skipped. Returns undefined for a first visit. Otherwise it returns the deliveries
+   * that all earlier visits skipped but this visit does not, which the search must now take.
+   */
   record(state: number, depth: number, asleep: readonly Part[]): readonly Part[] | undefined {
     if (state === this.depths.length) {
       this.depths.push(depth)

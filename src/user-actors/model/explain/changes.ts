@@ -23,18 +23,18 @@ export const isShort = (value: unknown): boolean => fullText(value).length <= va
 
 export const valueText = (value: unknown): string => shorten(fullText(value), lineCharsMax)
 
-/** As in `log[2].term`. */
+/** Formats a path of keys, as in `log[2].term`. */
 export const keysText = (keys: readonly string[]): string =>
   keys
     .map((key, i) => (/^[a-z_$][\w$-]*$/i.test(key) ? `${i > 0 ? '.' : ''}${key}` : `[${/^\d+$/.test(key) ? key : JSON.stringify(key)}]`))
     .join('')
 
-/** Whether one of the two values contains the other. */
+/** Whether one path is a prefix of the other, so that one value contains the other. */
 export const overlaps = (one: Path, other: Path): boolean => one.every((key, i) => i >= other.length || key === other[i])
 
 export const keyOf = (key: unknown): string => (typeof key === 'string' ? key : canonical(key))
 
-/** Undefined for a value that has no parts. */
+/** Returns the entries of an object, array, Map or Set, or undefined for any other value. */
 function partsOf(value: unknown): Map<string, unknown> | undefined {
   if (typeof value !== 'object' || value === null) return undefined
   const type = typeOf(value)
@@ -65,7 +65,7 @@ export function listText(items: readonly string[], charsMax = lineCharsMax): str
   return `${items.slice(0, count).join(', ')}${count < items.length ? ` and ${items.length - count} more` : ''}`
 }
 
-/** As in `balance: 0 → 10`. The name of `actor` is left out. */
+/** Formats a change, as in `balance: 0 → 10`. If the value belongs to `actor`, the actor's name is left out. */
 export function changeText({ path, before, after }: ValueChange, actor?: string): string {
   const [old, now] = [before, after].map((value) => shorten(fullText(value), valueCharsMax))
   return `${keysText(path.slice(path[0] === actor ? 1 : 0))}: ${before === undefined ? '' : `${old} → `}${now}`

@@ -3,9 +3,9 @@ import { countsOf } from './focus.js'
 import type { Step } from './steps.js'
 
 export interface Cycle {
-  /** Its first turn. */
+  /** The steps of the cycle's first turn. A turn is one repetition. */
   readonly steps: readonly Step[]
-  /** Absent if the turns differ in order or length, as they do with random timers. */
+  /** The number of turns. Absent if the turns differ in order or length, as they do with random timers. */
   readonly turns?: number
 }
 
@@ -15,10 +15,13 @@ const fieldsOf = ({ news }: Step): string => [...new Set(news.map(({ path }) => 
 
 export const signatureOf = (step: Step): string => `${step.kind} ${fieldsOf(step)}`
 
-/** A turn reads best from the timer that sets it off. */
+/** Whether time passed in this step. A turn is easiest to read if it starts at the timer that triggers it. */
 const beginsRound = ({ before, after }: Step): boolean => after.now > before.now
 
-/** The period that explains the most steps. It must cover half of them, or it may be a detail of a longer cycle. */
+/**
+ * Finds the exactly repeating sequence that covers the most steps at the end of the run. It must cover more than half of the steps, because
+ * a shorter repetition may be just a part of a longer cycle.
+ */
 function exactCycle(steps: readonly Step[]): Cycle | undefined {
   const keys = steps.map((step) => `${step.choice.id} ${fieldsOf(step)}`)
   let best = { period: 0, start: keys.length / 2 }
@@ -32,7 +35,10 @@ function exactCycle(steps: readonly Step[]): Cycle | undefined {
   return { steps: steps.slice(first, first + best.period), turns: Math.floor((steps.length - first) / best.period) }
 }
 
-/** The first stretch that has each kind of step that keeps coming back, after the last step of any other kind. */
+/**
+ * Finds a cycle whose steps repeat in varying order. It skips the kinds of step that stop occurring, and then returns the first stretch
+ * that contains every recurring kind.
+ */
 function looseCycle(steps: readonly Step[]): Cycle | undefined {
   const signatures = steps.map(signatureOf)
   const late = new Set(signatures.slice(signatures.length / 2))

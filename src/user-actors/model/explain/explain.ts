@@ -1,4 +1,4 @@
-/** Explains a failed run: its telling steps with what they changed, its cycle, and the values that broke the property. */
+/** Explains a failed run: its most important steps with what they changed, any cycle, and the values that broke the property. */
 import type { States } from '../../types.js'
 import { hiddenChanges } from '../hidden.js'
 import { type Model, type Position, pathTo, statesOf } from '../model.js'
@@ -15,9 +15,9 @@ import { type Step, stepsOf, weigh } from './steps.js'
 import { findTurningPoint } from './turning-point.js'
 
 export interface ExplainOptions {
-  /** Folds nothing. */
+  /** Shows every step, instead of folding routine steps into summaries. */
   readonly allSteps?: boolean | undefined
-  /** Looks for the point of no return, which takes further runs. */
+  /** Looks for the step after which the run had to fail. This takes further runs. */
   readonly findsTurningPoint?: boolean | undefined
 }
 
@@ -25,7 +25,7 @@ export interface ExplainOptions {
 const wholeStepsMax = 24
 const actorsMax = 10
 const driftCharsMax = 60
-/** On the scale of weigh(). */
+/** Minimum weights for steps that must be shown, on the same scale as the results of weigh(). */
 const weights = { landmark: 1_000, newInCycle: 20, inShortCycle: 4 }
 const shortCycleStepsMax = 12
 
@@ -39,13 +39,13 @@ export async function explain(model: Model, failed: Position, { allSteps, findsT
   const { steps, focus } = stepsOf(model.definition, failed, reads)
   const cycle = liveness && !allSteps ? cycleOf(steps) : undefined
   const turningPoint = findsTurningPoint ? await findTurningPoint(model, failed) : undefined
-  // Remarks are attached to these steps.
+  // Remarks are printed after these steps, so they are shown even if they are hidden steps.
   const anchors = [turningPoint?.step, cycle?.steps.at(-1)?.number, (cycle?.steps[0]?.number ?? 0) - 1]
   const shown = steps.slice(0, cycle?.steps.at(-1)?.number).filter(({ isHidden, number }) => !isHidden || anchors.includes(number))
   const isWhole = allSteps || (!cycle && shown.length <= wholeStepsMax)
   const misfitSteps = stepsOfMisfits(steps, failed.verdict?.operations ?? [])
   const misfits = misfitSteps.map(({ number }) => number)
-  // A history is checked at the end of the run, but what follows the wrong result does not explain it.
+  // Linearizability is checked at the end of the run, but the steps after the wrong result do not help to explain it.
   const relevant = misfits.length > 0 ? steps.slice(0, Math.max(...misfits)) : steps
   const landmarks = [turningPoint?.step, cycle?.steps[0]?.number, relevant.length, ...misfits]
   const start = describeStart(model, failed)
@@ -116,7 +116,10 @@ function describeCycle({ steps: turn, turns }: Cycle, steps: readonly Step[], fo
 const everyValue = (states: States): Read[] =>
   Object.entries(states).flatMap(([actor, state]) => Object.entries(state).map(([key, value]): Read => ({ path: [actor, key], value })))
 
-/** One line for each actor. A property stops at the value that breaks it, so the last reads come first if not all fit. */
+/**
+ * Formats the values, with one line for each actor. A property stops reading at the value that breaks it, so the values that were read last
+ * take priority if not all fit.
+ */
 function valueLines(reads: readonly Read[]): string[] {
   const actors = [...new Set(reads.map(({ path }) => path[0]).reverse())]
   const lines = actors.slice(0, actorsMax).map((actor) => {

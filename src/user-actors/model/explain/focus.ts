@@ -1,10 +1,13 @@
-/** Tells the values that matter to a failure from the counters and timestamps that change in every round. */
+/**
+ * Separates the values that matter to a failure from "ticks". A tick is a change of a number that changes all the time and that the failed
+ * property did not read, such as a heartbeat counter or a timestamp.
+ */
 import type { SystemDefinition } from '../../types.js'
 import { isHiddenKey } from '../hidden.js'
 import { overlaps, type ValueChange } from './changes.js'
 import type { Read } from './reads.js'
 
-/** What changes this often is routine. */
+/** A value that changes at least this often in a run is routine. */
 export const routineChanges = 12
 
 export function countsOf(keys: readonly string[]): Map<string, number> {
@@ -32,7 +35,7 @@ export class Focus {
     this.#ticking = new Set(ticks.map((tick) => this.nameOf(tick)).filter((name) => !read.has(name)))
   }
 
-  /** How often that value changed in the run. */
+  /** How often the value at this path changed in the run. */
   countOf({ path }: ValueChange): number {
     return this.#counts.get(path.join()) ?? 1
   }
@@ -50,13 +53,13 @@ export class Focus {
     return values.filter(({ path }) => !isHiddenKey(this.#definition, path[1]))
   }
 
-  /** What the property read comes first, and ticks come last. */
+  /** Sorts the changes of values that the property read first, and ticks last. */
   sorted(changes: readonly ValueChange[]): ValueChange[] {
     const rankOf = (change: ValueChange): number => (this.isTick(change) ? 2 : this.isRead(change) ? 0 : 1)
     return changes.toSorted((a, b) => rankOf(a) - rankOf(b))
   }
 
-  /** As `beat` for `table.n1.beat`, and `heardAt` for `heardAt.n1`. */
+  /** Names a value by its last key that is not an actor's name or an index: `beat` for `table.n1.beat`, `heardAt` for `heardAt.n1`. */
   nameOf({ path }: Pick<ValueChange, 'path'>): string {
     return path.findLast((key, i) => i <= 1 || !(this.#actors.includes(key) || /^\d+$/.test(key))) as string
   }

@@ -1,4 +1,4 @@
-/** Fits a run on a screen. It shows the steps that weigh most, and sums up each stretch between them in one entry. */
+/** Fits a run on one screen. It shows the steps with the highest weights, and folds each stretch between them into one summary entry. */
 import type { ExplainedSteps } from '../protocol.js'
 import { changesBetween, changeText, keysText, listText, type ValueChange } from './changes.js'
 import { countsOf, type Focus } from './focus.js'
@@ -28,7 +28,7 @@ function summaryOf(steps: readonly Step[], focus: Focus): ExplainedSteps {
   return { first: first.number, last: last.number, text: `(${list}${faults > 0 ? `; ${faults} with a fault` : ''})${effect}`, changes }
 }
 
-/** Ticks are only named. */
+/** Describes the net effect of some steps. Ticks, such as heartbeat counters, are listed by name without their values. */
 function effectOf(steps: readonly Step[], focus: Focus): { readonly effect: string; readonly changes: string } {
   const net = netChanges(steps, focus)
   const ticks = [...new Set(net.filter((change) => focus.isTick(change)).map((change) => keysText([focus.nameOf(change)])))]
@@ -48,7 +48,7 @@ function entriesOf(steps: readonly Step[], shown: ReadonlySet<Step>, focus: Focu
   return stretches.map((stretch) => summaryOf(stretch, focus))
 }
 
-/** A step that weighs nothing is always folded. Of two that weigh the same, the later is shown first. */
+/** Shows as many steps as fit, by descending weight. A step of weight 0 is always folded. Among equal weights, later steps win. */
 export function fold(steps: readonly Step[], weightOf: (step: Step) => number, focus: Focus): ExplainedSteps[] {
   const ranked = steps.filter((step) => weightOf(step) > 0).sort((a, b) => weightOf(b) - weightOf(a) || b.number - a.number)
   for (let count = Math.min(ranked.length, linesMax); ; count--) {

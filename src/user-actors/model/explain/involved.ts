@@ -3,10 +3,10 @@ import type { Properties, States } from '../../types.js'
 import { actorsNamedBy } from '../named-actors.js'
 import type { Step } from './steps.js'
 
-/** Runs a broken property once more, for the error that it throws. */
+/** Runs a broken property once more, and returns the actors that its error names, if it throws one. */
 export function actorsBlamedBy(property: Properties[string], states: States): string[] | undefined {
   try {
-    // An async property has been refused already, and its promise must not reject unhandled.
+    // An async property has already been reported as an error. The catch only prevents an unhandled rejection.
     Promise.resolve(property(states)).catch(() => {})
     return undefined
   } catch (error) {
@@ -17,7 +17,7 @@ export function actorsBlamedBy(property: Properties[string], states: States): st
 export const actorsIn = (steps: readonly Step[]): string[] =>
   steps.flatMap(({ choice: { actor, flight } }) => [actor ?? [], flight?.message.from ?? []].flat())
 
-/** The first of the lists that names an actor, in the order of the system's actors. */
+/** Finds the first of `lists` that names any of the system's actors, and returns those actors in the system's order. */
 export function firstInvolved(states: States, lists: readonly (readonly string[] | undefined)[]): string[] {
   const known = lists.map((list) => Object.keys(states).filter((name) => list?.includes(name)))
   return known.find((list) => list.length > 0) ?? []

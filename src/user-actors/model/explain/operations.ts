@@ -2,11 +2,14 @@
 import type { OperationView } from '../protocol.js'
 import type { Step } from './steps.js'
 
-/** How many messages a wrong result is followed back: to the client, to the server that replied, and to what made it reply. */
+/** How many messages to follow back from a wrong result: to the client, to the server that replied, and to what made it reply. */
 const causesMax = 3
 const misfitsMax = 2
 
-/** The calls and returns of the operations that fit nowhere, what led to their results, and the return of the last operation that fits. */
+/**
+ * A "misfit" is an operation whose result fits no valid order of the history. This returns the steps in which the first misfits were called
+ * and returned, the steps that caused their results, and the step in which the last operation of the longest valid order returned.
+ */
 export function stepsOfMisfits(steps: readonly Step[], operations: readonly OperationView[]): Step[] {
   const stepAt = (instant = 0): Step[] => steps.filter(({ instants }) => instants.includes(instant))
   const misfits = operations.filter(({ expected }) => expected !== undefined).slice(0, misfitsMax)
@@ -20,7 +23,7 @@ export function stepsOfMisfits(steps: readonly Step[], operations: readonly Oper
   ]
 }
 
-/** The step, the one that sent its message, and so on for `count` messages. */
+/** Returns the step, then the step that sent its message, and so on for up to `count` messages. */
 function withCauses(steps: readonly Step[], step: Step, count: number): Step[] {
   const serial = step.choice.flight?.serial
   const cause = steps.find(({ events }) => events.some((event) => event.type === 'sent' && event.serial === serial))

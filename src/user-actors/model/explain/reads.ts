@@ -8,7 +8,7 @@ export interface Read {
   readonly value: unknown
 }
 
-/** In the order of reading. A value is left out if a part of it was read. */
+/** Returns the values that the property reads, in the order of reading. An object is left out if one of its fields is listed. */
 export function readsOf(property: Properties[string], states: States): Read[] {
   const reads = new Map<string, Read>()
   const opened = new Set<string>()
@@ -33,7 +33,7 @@ export function readsOf(property: Properties[string], states: States): Read[] {
     })
   }
   try {
-    // An async property has been refused already, and its promise must not reject unhandled.
+    // An async property has already been reported as an error. The catch only prevents an unhandled rejection.
     Promise.resolve(property(watched(states, []) as States)).catch(() => {})
   } catch {
     // A property may fail by throwing. The verdict has its message.

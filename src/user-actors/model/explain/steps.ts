@@ -1,4 +1,4 @@
-/** What each step of a run did, and how much that tells a reader. */
+/** Describes what each step of a run did, and weighs how useful the step is for understanding the failure. */
 import { hidesDelays, scenarioName } from '../../definition.js'
 import type { SystemDefinition } from '../../types.js'
 import { type Choice, faultsIn } from '../choices.js'
@@ -13,7 +13,7 @@ import { countsOf, Focus, routineChanges } from './focus.js'
 import type { Read } from './reads.js'
 
 export interface Step {
-  /** From 1. */
+  /** The step's position in the run, starting at 1. */
   readonly number: number
   readonly choice: Choice
   readonly text: string
@@ -21,25 +21,25 @@ export interface Step {
   readonly kind: string
   /** Whether a fault began or ended. */
   readonly isFault: boolean
-  /** Whether it belongs to the system's `hiddenMethods`, and neither changed a value nor began or ended a fault. */
+  /** Whether the step belongs to the system's `hiddenMethods`, and neither changed a value nor began or ended a fault. */
   readonly isHidden: boolean
-  /** Those of the values that the property read come first. */
+  /** The changes to show. Changes of the values that the property read come first. */
   readonly changes: readonly ValueChange[]
-  /** The changes without the ticks, but with those of hidden values. */
+  /** The changes that count for the step's weight. They include hidden values, but not ticks such as heartbeat counters. */
   readonly news: readonly ValueChange[]
   readonly events: readonly ModelEvent[]
-  /** The positions in the history of the recorded calls and returns. */
+  /** The positions in the linearizability history of the calls and returns that this step recorded. */
   readonly instants: readonly number[]
   readonly before: World
   readonly after: World
 }
 
-/** A hidden message can ask its receiver to stop, which is no fault. */
+/** Whether a hidden message made its receiver stop, as a lab's grader does at the end of a run. That is not a fault. */
 const isHiddenStop = (definition: SystemDefinition, choice: Choice, events: readonly ModelEvent[]): boolean =>
   isHiddenChoice(definition, choice) &&
   events.some((event) => event.type === 'ended' && event.actor === choice.actor && event.reason.type === 'shutdown')
 
-/** The faults that the step's choice does not name: those of the scenario, and crashes of the actors' own. */
+/** Describes the faults that the step's choice does not name: faults that the scenario began or ended, and actors that went down. */
 function sideEffects(definition: SystemDefinition, choice: Choice, events: readonly ModelEvent[], before: World, after: World): string[] {
   const isChosen = (actor: string): boolean =>
     actor === choice.actor && (choice.type === 'crash' || choice.cut !== undefined || isHiddenStop(definition, choice, events))
@@ -98,10 +98,10 @@ export function stepsOf(
 const weights = { fault: 100, lastWrite: 50, readChange: 10, lateMessage: 8, scenario: 3, change: 2, message: 0.2 }
 /** The share of a step's weight that goes to the step that sent its message. */
 const causeShare = 0.1
-/** A message that comes this often is routine, as a heartbeat is. */
+/** A message that is delivered at least this often is routine, like a heartbeat. */
 const routineMessages = 4
 
-/** The rarer a change or a message is, the more it weighs. Routine weighs nothing. */
+/** Returns a weight for each step. The rarer its changes or its message are, the more a step weighs. Routine steps weigh 0. */
 export function weigh(steps: readonly Step[], focus: Focus): number[] {
   const choices = countsOf(steps.map(({ choice }) => choice.id))
   const lastWrites = new Set(focus.reads.map((read) => steps.findLast(({ news }) => news.some(({ path }) => overlaps(read.path, path)))))

@@ -10,11 +10,11 @@ import { advance, complete } from '../runs.js'
 import { kindOf } from '../shrink.js'
 
 const noFaults = Object.fromEntries(faultKinds.map((kind) => [kind, 0])) as Budget
-/** The continuations of each position that the bisection visits, and of the one that it ends at. */
+/** How many continuations to try from each step that the bisection visits, and the range for confirming the step that it ends at. */
 const tries = { bisecting: 3, finalMin: 10, finalMax: 200 }
 const work = { finalShare: 1 / 6, max: 60_000 }
 
-/** Undefined if there is no such step before the last, or if it cannot be found within the limits. */
+/** Returns undefined if the run could still have passed until its last step, was bound to fail from the start, or the work ran out. */
 export async function findTurningPoint(model: Model, failed: Position): Promise<TurningPoint | undefined> {
   const path = pathTo(failed)
   const workMax = Math.min(work.max, (model.options.shrinkWorkMax ?? Number.POSITIVE_INFINITY) / 2)
@@ -30,7 +30,7 @@ export async function findTurningPoint(model: Model, failed: Position): Promise<
     return !isSpent()
   }
   const continuations = Math.max(tries.finalMin, Math.min(tries.finalMax, Math.floor((workMax * work.finalShare) / failed.steps)))
-  // A continuation of `open` did not fail.
+  // Bisect between `open`, a step from which some continuation did not fail, and `lost`, a step from which all that were tried failed.
   for (let open = -1; !isSpent(); ) {
     let lost = failed.steps
     while (lost - open > 1) {
@@ -45,7 +45,10 @@ export async function findTurningPoint(model: Model, failed: Position): Promise<
   return undefined
 }
 
-/** The random search favours long outages, which is the least likely way out. So every other run ends them at once. */
+/**
+ * Continues a run. Continuation 0 uses the default order, and odd numbers use the random search. That search favours long outages, from
+ * which a run is least likely to recover, so the remaining continuations end all outages at once.
+ */
 function continuation(model: Model, from: Position, number: number): Promise<Position> {
   const seed = `turning-point/${number}`
   if (number === 0) return complete(model, from)
@@ -57,7 +60,7 @@ function continuation(model: Model, from: Position, number: number): Promise<Pos
   })
 }
 
-/** A run that has passed may still fail at a late timer. */
+/** Continues a run through its timers up to the time `at`, because a run that has passed may still fail at a later timer. */
 const runUntil = (model: Model, from: Position, at: number): Promise<Position> =>
   advance(model, from, (last) => {
     const choice = last.beyond && last.beyond.at <= at ? last.beyond : last.choices[0]

@@ -9,7 +9,7 @@ function refuse(message: string): never {
   throw new CodedError('InvalidOption', message)
 }
 
-/** Returns what it did. Throws 'InvalidOption' before it changes anything. */
+/** Performs an action, and returns its description for the event list. An impossible action throws 'InvalidOption' and changes nothing. */
 export function perform(cluster: RaftCluster, { type, target }: DemoAction): string {
   if (type === 'split' && target === '') return forceSplitVote(cluster)
   if (type === 'drop') return drop(cluster, target)

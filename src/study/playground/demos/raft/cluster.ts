@@ -48,7 +48,7 @@ export class RaftCluster {
     }
   }
 
-  /** Call it after changing a server. */
+  /** Sends the servers' pending messages and reports changes of role. Call it after changing a server. */
   settle(): void {
     for (const { id, node } of this.servers) if (!node) this.#elections.stopped(id)
     for (const server of this.servers) this.#flush(server)
@@ -74,7 +74,7 @@ export class RaftCluster {
       this.report({ actor, tone: 'ok', text: `commits ${entriesText(commit + 1, server.commit)}, which a majority has stored` })
   }
 
-  /** A refusal by a server that has voted already needs no explanation. */
+  /** Reports a vote that was refused because the candidate's log is behind. Other refusals need no explanation. */
   #reportRefusal({ node, name: actor }: Server, request: Message): void {
     if (request.type !== 'vote' || node?.inspect().log.isUpToDate({ index: request.lastIndex, term: request.lastTerm })) return
     this.report({ actor, tone: 'neutral', text: `refuses to vote for ${nameOf(request.from)}, whose log is behind its own` })

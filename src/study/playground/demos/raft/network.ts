@@ -9,7 +9,7 @@ export interface Packet {
   readonly arrivesAt: number
 }
 
-/** The delays of one election: each voter gets the request of the candidate in `nearest` first. */
+/** Fixes the latencies of the election in `term`. `nearest` maps each voter to the candidate whose request reaches it first. */
 interface Race {
   readonly term: number
   readonly nearest: ReadonlyMap<NodeId, NodeId>
@@ -50,7 +50,7 @@ export class Network {
     return chosen
   }
 
-  /** Removes and returns the messages that arrive now. One that crosses the partition is lost halfway. */
+  /** Removes and returns the messages that arrive now. A message that crosses the partition is lost halfway through its flight. */
   arrivals(now: number): Message[] {
     this.remove(({ message, sentAt, arrivesAt }) => !this.connects(message.from, message.to) && now >= (sentAt + arrivesAt) / 2)
     return this.remove(({ arrivesAt }) => arrivesAt <= now).map(({ message }) => message)

@@ -1,4 +1,4 @@
-/** One server: the store's RaftNode, driven through its public interface, and a disk that outlives it. */
+/** One server: the store's RaftNode, driven through its public interface, and a disk that survives the node's restarts. */
 import type { Random } from '../../../../base/random.js'
 import type { RaftOptions } from '../../../../raft/config.js'
 import { createMemoryStorage, type MemoryStorage } from '../../../../raft/memory-storage.js'

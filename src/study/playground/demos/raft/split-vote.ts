@@ -15,13 +15,13 @@ function electorateOf({ servers, network }: RaftCluster): Server[] {
   return electorate
 }
 
-/** Returns what it did. */
+/** Forces a split vote, and returns a description of the action for the event list. */
 export function forceSplitVote(cluster: RaftCluster): string {
   const majority = majorityOf(cluster.servers.length)
   const electorate = electorateOf(cluster)
   const leader = electorate.find(({ isLeader }) => isLeader)
   leader?.stop()
-  // The next election must still be able to succeed.
+  // Restart the leader if the others are no majority without it, so that the next election can still succeed.
   if (electorate.length === majority) leader?.start()
   const voters = electorate.filter(({ node }) => node)
   const candidates = voters.slice(0, Math.ceil(voters.length / (majority - 1)))
@@ -30,7 +30,7 @@ export function forceSplitVote(cluster: RaftCluster): string {
     term: Math.max(...voters.map(({ term }) => term)) + 1,
     nearest: new Map(voters.map(({ id }, i) => [id, candidates[i % candidates.length]?.id ?? id])),
   }
-  // With check quorum, a voter would ignore the candidates until it misses its leader too.
+  // With check quorum, a voter ignores candidates until its own election timeout has passed, unless it forgets its leader.
   for (const { node } of voters) node?.forgetLeader()
   for (const candidate of candidates) candidate.timeOut()
   const first = leader ? `${leader.node ? 'restart' : 'stop'} ${leader.name}, ` : ''

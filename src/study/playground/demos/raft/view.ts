@@ -19,7 +19,7 @@ export interface ServerView {
   readonly commit: number
   /** A new leader's first entry has an empty value. */
   readonly log: readonly { readonly term: number; readonly value: string }[]
-  /** The index that the leader of the latest term will send it next. */
+  /** The index of the next entry that the leader of the latest term will send to this server. */
   readonly nextIndex: number | undefined
 }
 

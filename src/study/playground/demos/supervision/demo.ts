@@ -14,7 +14,7 @@ export interface NodeView extends Readonly<Pick<Lane, 'spec' | 'spans' | 'failur
   readonly name: string
   readonly state: ChildState
   readonly isBroken: boolean
-  /** The restarts that count towards a supervisor's limit now, including one that it refused. */
+  /** The restarts that currently count towards a supervisor's limit, including a restart that it refused. */
   readonly recentRestarts: number
   readonly children: readonly NodeView[]
 }
@@ -88,7 +88,7 @@ class SupervisionRun implements DemoRun<NodeView> {
     this.events.push({ at: this.at, actor: 'you', tone: 'accent', text: `${type} ${target}${effect}` })
     if (type === 'repair') return void this.#workers.broken.delete(target)
     if (type === 'break') this.#workers.broken.add(target)
-    // The simulator's clock stands at its last event, so the crash is an event too.
+    // The simulator's clock is still at its last event, so the crash is scheduled as an event at the demo's current time.
     if (isRunning) this.#timeline.after(originMs + this.at - this.#timeline.clock.monotonic(), type, () => this.#workers.crash(target))
     await this.advance(this.at)
   }

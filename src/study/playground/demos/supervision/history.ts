@@ -1,25 +1,25 @@
-/** Records what the supervisors did, from their events and from snapshots of their tree. It decides nothing. */
+/** Records what the supervisors did, from their events and from snapshots of their tree. It only observes them. */
 import { defined } from '../../../../base/assert.js'
 import { type ChildSpec, nameOf, type SupervisorSpec } from '../../../../kernel/supervision/child-spec.js'
 import type { ChildState, SupervisionEvent, TreeNode } from '../../../../kernel/supervision/supervisor.js'
 import type { Remark } from '../../remark.js'
 
-/** It lasts until the next one begins. */
+/** A period that a child spent in one state. It lasts until the next span begins. */
 interface Span {
   readonly from: number
   readonly state: ChildState
-  /** The delay that its supervisor announced. */
+  /** The restart or retry delay that the child's supervisor announced. */
   readonly delayMs?: number
 }
 
-/** The past of one worker or supervisor. */
+/** The history of one worker or supervisor. */
 export interface Lane {
   readonly spec: ChildSpec
   readonly parent: SupervisorSpec | undefined
   readonly spans: Span[]
-  /** When it crashed or escalated. */
+  /** The times at which the child crashed or escalated. */
   readonly failures: number[]
-  /** For a supervisor, when its present incarnation had a child to restart. */
+  /** For a supervisor, the times at which its current incarnation had to restart a child. */
   restarts: number[]
   incarnation: number
 }
@@ -54,7 +54,7 @@ export class History {
     for (const child of children) this.addSnapshot(child, at)
   }
 
-  /** Returns the event in words, unless it is of no interest. */
+  /** Records an event, and returns its description for the feed. Returns undefined for an event that the feed does not show. */
   addEvent(event: SupervisionEvent, at: number): Remark | undefined {
     const { type, name, reason, delayMs } = event
     const lane = this.laneOf(name)

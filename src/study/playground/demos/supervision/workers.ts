@@ -1,4 +1,4 @@
-/** Actors that do nothing but throw an error when the user wants one. */
+/** The demo's workers. They do nothing, except throw an error when the user crashes or breaks them. */
 import { sleep } from '../../../../base/clock.js'
 import type { Behaviour } from '../../../../kernel/behaviour.js'
 import type { Context } from '../../../../kernel/context.js'
@@ -9,7 +9,7 @@ const transitionMs = 120
 const brokenLifeMs = 400
 
 export class Workers {
-  /** These crash shortly after each start. */
+  /** The names of the workers that crash shortly after each start. */
   readonly broken = new Set<string>()
   readonly #contexts = new Map<string, Context>()
 

@@ -1,4 +1,4 @@
-/** What the demos' pages share: the controls, the settings, the feed, and the link in the address. */
+/** The parts that all demo pages share: the controls, the settings, the event feed, and the link in the address bar. */
 import type { ComponentChildren } from 'preact'
 import { useEffect, useLayoutEffect, useMemo, useRef } from 'preact/hooks'
 import { Card, Empty, Notice } from '../../../../dashboard/ui/components/basics.js'
@@ -15,7 +15,7 @@ interface Props<View> extends PageProps {
   player: DemoPlayer<View>
   name: string
   speeds: readonly number[]
-  /** What to do first. It is shown until something has happened. */
+  /** Tells the user what to do first. It is shown until the first event. */
   hint: string
   children(moment: Moment<View>): ComponentChildren
 }
@@ -59,7 +59,10 @@ export function DemoFrame<View>({ player, name, speeds, hint, children, ...addre
 
 const addressDelayMs = 350
 
-/** Opens a link that comes from outside, and writes the run's own link into the address. A visit to another page keeps the run. */
+/**
+ * Keeps the run and the address bar in sync. It opens a link that the user navigates to, and writes the run's own link into the address.
+ * The run is kept while the user visits another page.
+ */
 function useLink<View>(player: DemoPlayer<View>, { params, setParams }: PageProps): void {
   const { moment, isPlaying } = player.state.value
   const [given, own] = [sorted(params), moment && sorted(formatDemoLink(moment.link))]
@@ -69,7 +72,7 @@ function useLink<View>(player: DemoPlayer<View>, { params, setParams }: PageProp
     seen.current = given
     if (!moment || (given !== '' && given !== own)) player.open(given)
   }, [given])
-  // Browsers limit how often the address can change, so it follows neither the playing time nor each of many quick steps.
+  // Browsers limit how often the address can change. So the update is debounced, and during play only a new action triggers it.
   useLayoutEffect(() => {
     const { hash } = location
     const timer = setTimeout(() => {
@@ -143,7 +146,7 @@ interface ButtonProps {
   onClick(): void
 }
 
-/** It keeps the focus while it is disabled, because that changes as the run plays. */
+/** A button that uses `aria-disabled`, so that it keeps the keyboard focus when the playing run disables it. */
 export function ActionButton({ label, target, title, isDisabled = false, onClick }: ButtonProps) {
   return (
     <button

@@ -1,4 +1,4 @@
-/** Plays a demo in real time. A demo is small enough for the page's thread. */
+/** Plays a demo in real time. A demo is cheap enough to run on the page's main thread. */
 import { messageOf } from '../../../../base/errors.js'
 import { Store } from '../../../../dashboard/ui/lib/store.js'
 import type { Demo, DemoAction, DemoEvent } from '../../../playground/demos/demo.js'
@@ -7,6 +7,7 @@ import { type DemoSession, openDemo } from '../../../playground/demos/session.js
 import type { Control } from '../../cluster/controls.js'
 import { turn } from '../../cluster/turn.js'
 
+/** A snapshot of the demo's run at the current time, which the page renders. */
 export interface Moment<View> {
   readonly link: DemoLink
   readonly end: number
@@ -22,7 +23,7 @@ interface State<View> {
   readonly moment?: Moment<View> | undefined
 }
 
-/** A hidden tab gets no frames, and must not make up for them later. */
+/** The most real time that one frame plays. A hidden tab gets no frames, and the demo must not jump ahead when it is shown again. */
 const frameMsMax = 250
 
 export class DemoPlayer<View> {
@@ -30,14 +31,14 @@ export class DemoPlayer<View> {
   readonly state = new Store<State<View>>({ isPlaying: false })
   /** Virtual time per real time. */
   readonly speed: Store<number>
-  /** The time that has been played beyond the run's whole millisecond. It makes slow motion smooth. */
+  /** The played time that is left over after the run's whole milliseconds. Animations add it, so that slow motion is smooth. */
   fractionMs = 0
   #session: DemoSession<View> | undefined
   #queue = Promise.resolve()
   #error: string | undefined
   #isPlaying = false
   #awaitsFrame = false
-  /** Until the user pauses or steps, an action also starts playing. */
+  /** Set when the user pauses, steps or seeks. While it is false, an action also starts playback. */
   #wantsPause = false
 
   constructor(demo: Demo<View>, speed: number) {

@@ -1,4 +1,4 @@
-/** The servers' logs, aligned by index. The Raft page and the Raft labs draw it. */
+/** A grid of the servers' logs, aligned by index. The Raft page and the Raft labs both use it. */
 import { useLayoutEffect, useRef } from 'preact/hooks'
 import { Card } from '../../../../dashboard/ui/components/basics.js'
 import { shorten } from '../../../../trace/value.js'

@@ -15,7 +15,7 @@ interface Props {
 export function Messages({ packets, selected, onSelect, onDrop }: Props) {
   const list = useRef<HTMLUListElement>(null)
   const hadFocus = list.current?.contains(document.activeElement)
-  // A message that is gone takes its buttons along. The keyboard continues at the list.
+  // When the focused message is removed, its buttons go with it. Move the focus to the list, so that keyboard users keep their place.
   useLayoutEffect(() => {
     if (hadFocus && document.activeElement === document.body) list.current?.focus()
   })

@@ -1,4 +1,7 @@
-/** Raft servers in a circle, and the messages between them. The Raft page and the Raft labs draw it, and list the same facts as text. */
+/**
+ * Draws Raft servers in a circle, with the messages between them. The Raft page and the Raft labs both use it. They also list the same
+ * facts as text.
+ */
 import type { ComponentChildren } from 'preact'
 import { shorten } from '../../../../trace/value.js'
 import type { ServerView } from '../../../playground/demos/raft/view.js'
@@ -7,11 +10,11 @@ import './raft-ring.css'
 
 export interface RingServer extends Partial<Pick<ServerView, 'timer' | 'votes'>> {
   readonly name: string
-  /** Decides its colour. Undefined if it is not known. */
+  /** Determines the server's colour. Undefined if the role is not known. */
   readonly role: ServerView['role'] | undefined
   readonly term: number | undefined
   readonly isCutOff: boolean
-  /** The lines beside it. */
+  /** The lines of text beside the server. */
   readonly labels: readonly string[]
 }
 
@@ -36,7 +39,7 @@ export interface RingArrow extends Route {
 
 interface Props {
   servers: readonly RingServer[]
-  /** At most three. */
+  /** The names of the clients. At most three are drawn. */
   clients?: readonly string[]
   /** The servers and clients that are involved in a violation. */
   marked?: readonly string[]
@@ -49,7 +52,7 @@ interface Props {
   children: ComponentChildren
 }
 
-/** `margin` is the distance from its centre at which messages start and end. */
+/** The position of a server or client. `margin` is the distance from its centre at which messages start and end. */
 interface Place {
   readonly x: number
   readonly y: number
@@ -59,7 +62,7 @@ interface Place {
 const radius = 28
 const timerRadius = radius + 5
 const lineHeight = 14
-/** The corners that the circle leaves free. */
+/** The positions of the clients, in the space that the circle of servers leaves free. */
 const clientPlaces: readonly Place[] = [
   { x: -215, y: -124, margin: 24 },
   { x: 215, y: -124, margin: 24 },
@@ -169,7 +172,7 @@ function Server({ server, place: { x, y }, isMarked }: { server: RingServer; pla
   )
 }
 
-/** A transform after which the x axis runs from the sender's margin to the receiver's, and that distance. */
+/** Returns an SVG transform whose x axis runs from the sender's margin to the receiver's margin, and the distance between the two. */
 function laneOf(from: Place, to: Place): { transform: string; length: number } {
   const degrees = (Math.atan2(to.y - from.y, to.x - from.x) * 180) / Math.PI
   return {
@@ -178,7 +181,7 @@ function laneOf(from: Place, to: Place): { transform: string; length: number } {
   }
 }
 
-/** It keeps to the right of its link, so that messages in opposite directions pass each other. */
+/** A message in flight. It is drawn to the right of its link, so that messages in opposite directions do not overlap. */
 function Packet({ packet: { progress, title, isHollow }, from, to }: { packet: RingPacket; from: Place; to: Place }) {
   const { transform, length } = laneOf(from, to)
   return (

@@ -29,7 +29,7 @@ export function RaftPage(props: PageProps) {
 }
 
 function Panels({ view, at }: { view: RaftView; at: number }) {
-  // Another run uses the same ids for other messages.
+  // The selection is kept as a message object and not as an id, because another run uses the same ids for other messages.
   const [chosen, choose] = useState<PacketView>()
   const selected = view.packets.find(({ message }) => message === chosen?.message)?.id
   const select = (id: number): void => {
