@@ -25,7 +25,7 @@ t.test('the control plane is spread over its nodes, and no two pods claim one po
   t.ok(pods[3].spec.containers[0].command.includes('--cluster-cidr=10.244.0.0/16'))
 })
 
-t.test('without a control-plane node it is on the first real one', async (t) => {
+t.test("without a control-plane node, the control plane's pods are on the first existing node that is not a KWOK node", async (t) => {
   const kubelets = [kubelet('deleted'), kubelet('fake', true), kubelet('a'), kubelet('b')]
   t.strictSame(namesOf(podsOn(kubelets, { controlPlaneNodes: ['deleted'] })), [
     'etcd-a',
@@ -40,7 +40,7 @@ const pod = podsOn([kubelet('a')])[3]
 const statusOf = (actors, given = pod) => podStatusOf(given, { actors, now: 9_000 })
 const readyOf = ({ conditions }) => conditions.find(({ type }) => type === 'Ready')
 
-t.test("one failing controller shows in the controllers' pod", async (t) => {
+t.test('one failing controller makes the kube-controller-manager pod not Ready', async (t) => {
   const ended = (type, finishedAt) => ({ type, message: 'why', startedAt: 0, finishedAt })
   const status = statusOf([
     actor('a', 'controller', { restarts: 2, last: ended('crashed', 1_000) }),

@@ -38,7 +38,7 @@ await t.test('an idle cluster writes nothing, and its workload controllers go do
   t.match(other, { dormant: true, restarts: 0 }, 'a rollout does not wake a dormant proxy')
 })
 
-await t.test('the next start keeps the pods, with the new restart counts', async (t) => {
+await t.test('a restarted cluster keeps the same system pods, with restart counts of 0', async (t) => {
   const pods = await podsOf(await startCluster(t, options))
   t.strictSame(
     pods.map(({ metadata, status }) => [metadata.uid, status.containerStatuses[0].restartCount]),

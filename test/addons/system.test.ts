@@ -42,7 +42,7 @@ await t.test('the actors as pods', { skip, timeout: 600_000 }, async (t) => {
     t.match((await attempt('exec etcd-node-1 -- ls')).stderr, 'stands for a Troupe actor')
   })
 
-  await t.test('a Service with a selector gets their addresses', async (t) => {
+  await t.test("a Service that selects the kube-proxy pods gets their nodes' addresses as endpoints", async (t) => {
     const spec = { clusterIP: 'None', selector: { 'k8s-app': 'kube-proxy' }, ports: [{ port: 10249 }] }
     await cluster.apply({ apiVersion: 'v1', kind: 'Service', metadata: { name: 'proxies', namespace }, spec })
     await cluster.settled()
@@ -64,7 +64,7 @@ await t.test('the actors as pods', { skip, timeout: 600_000 }, async (t) => {
     t.strictSame(await restartedBy(() => cluster.kill('scheduler')), ['scheduler'])
     let followed = ''
     for await (const chunk of response) followed += chunk
-    t.match(followed, /starting incarnation=1\n.*killed by request.*\n$/s, 'following ends with the run')
+    t.match(followed, /starting incarnation=1\n.*killed by request.*\n$/s, 'a followed log ends when the actor is killed')
     const terminated = { exitCode: 137, message: /killed by request/ }
     t.match(await statusOf(pod), { restartCount: 1, ready: true, lastState: { terminated } })
     t.match(await kubectl(`logs ${pod} --previous`), 'killed by request')
@@ -98,7 +98,7 @@ await t.test('the actors as pods', { skip, timeout: 600_000 }, async (t) => {
     t.equal((await statusOf('kube-controller-manager-node-1')).restartCount, restarted.length)
   })
 
-  await t.test('nobody else restarts an actor, directly or through a controller', async (t) => {
+  await t.test('a user who is not an administrator cannot restart an actor, directly or through a controller', async (t) => {
     await kubectl('create clusterrole editor --verb * --resource pods,pods/eviction,nodes,deployments,replicasets,daemonsets')
     await kubectl('create clusterrolebinding editor --clusterrole editor --user mallory')
     const asUser = async (line) => {
@@ -123,7 +123,7 @@ await t.test('the actors as pods', { skip, timeout: 600_000 }, async (t) => {
     t.strictSame(await restartedBy(() => api.request('DELETE', path, undefined, { 'user-agent': 'troupe-chaos' })), [], 'a chaos run')
   })
 
-  await t.test('a look-alike is refused, or is an ordinary pod', async (t) => {
+  await t.test("a pod with an actor's reserved image is refused, and a pod that only has its labels is an ordinary pod", async (t) => {
     const { metadata, spec } = await one('k8s-app=kube-dns')
     const copy = { apiVersion: 'v1', kind: 'Pod', metadata: { name: 'copy', namespace, ownerReferences: metadata.ownerReferences }, spec }
     await t.rejects(client.create(copy), { code: 'Forbidden', message: /reserved/ })
@@ -140,7 +140,7 @@ await t.test('the actors as pods', { skip, timeout: 600_000 }, async (t) => {
     t.strictSame(await restartedBy(() => kubectl('delete pod etcd-9 --now')), [])
   })
 
-  await t.test('replicas of coredns share one address, and scaling to zero says that DNS goes on', async (t) => {
+  await t.test('replicas of coredns share one address, and scaling to zero warns that DNS keeps running', async (t) => {
     t.strictSame(await restartedBy(() => kubectl('scale deployment coredns --replicas 2')), [])
     t.strictSame((await list('k8s-app=kube-dns')).map(({ status }) => Boolean(status.podIP)).sort(), [false, true])
     t.match((await attempt('scale deployment coredns --replicas 0')).stderr, '--disable dns')
@@ -184,20 +184,20 @@ await t.test('the actors as pods', { skip, timeout: 600_000 }, async (t) => {
     t.strictSame(restarted, [])
   })
 
-  await t.test('the pods follow the nodes', async (t) => {
+  await t.test('the system pods follow nodes that are added, stopped and removed', async (t) => {
     await cluster.nodes.add()
     await cluster.nodes.stop('node-1')
-    // Its next run finds the node unreachable, and marks the node's pods as not ready.
+    // After its restart, the controller finds the node unreachable, and marks the node's pods as not ready.
     await cluster.kill('node-lifecycle-controller')
     await cluster.client.create({ apiVersion: 'v1', kind: 'Node', metadata: { name: 'elsewhere' } })
     await cluster.settled()
     const proxies = async () => (await list('k8s-app=kube-proxy')).map((pod) => `${pod.spec.nodeName} ${isReady(pod)}`).sort()
     t.strictSame(await proxies(), ['node-1 false', 'node-2 true', 'node-3 true'])
     const before = await list('tier=control-plane')
-    t.ok(before.every(isReady), 'the control plane runs on')
+    t.ok(before.every(isReady), 'the control plane stays Ready')
     await cluster.clock.advance('1m')
     await cluster.settled()
-    t.strictSame(await list('tier=control-plane'), before, 'the node lifecycle controller does not fight over them')
+    t.strictSame(await list('tier=control-plane'), before, 'the node lifecycle controller does not change them')
     const events = await client.list('events', { namespace, fieldSelector: 'reason=NodeNotReady' })
     t.strictSame(events, [])
     t.strictSame(await restartedBy(() => cluster.nodes.remove('node-1')), [])

@@ -5,7 +5,7 @@ import t from 'tap'
 import { startCluster, until } from '../support/cluster.js'
 import { identityAt, identityBinding, identityCases, identityFlags, identityTokens, twoUids } from '../support/identity-cases.js'
 
-t.test("each credential gives kube-apiserver's user", async (t) => {
+t.test('each credential authenticates as the same user as in kube-apiserver', async (t) => {
   const folder = t.testdir()
   function write(name: string, content: string): string {
     writeFileSync(join(folder, name), content)

@@ -1,4 +1,7 @@
-/** Two API servers share a store. The second learns of a write only when it catches up, and must not refuse anything because of that. */
+/**
+ * Two API servers share a store. The second server's cache sees a write only when that server catches up with the store, which it must do
+ * before it refuses a request. The tests write through the first server, and send requests to the second.
+ */
 import t from 'tap'
 import { CodedError } from '../../src/base/errors.js'
 import { definitionOf, definitionsPath } from '../support/definitions.js'
@@ -43,6 +46,7 @@ async function write(method, path, body) {
   return json
 }
 const catchUp = () => second.resources.lookup.refresh()
+/** Sends a request to the second server, and asserts its status code. */
 async function expect(t, code, ...request) {
   const { status, text, json } = await send(second, ...request)
   t.equal(status, code, `${request[0]} ${request[1]}`, { text })
@@ -107,7 +111,7 @@ t.test('a pod can name a new service account, priority class or runtime class', 
   await expect(t, 201, 'POST', core('pods'), pod('c', { runtimeClassName: 'fast' }))
 })
 
-t.test('a new right or token counts at once, also in a review', async (t) => {
+t.test('a new RBAC permission or bootstrap token takes effect at once, also in a SubjectAccessReview', async (t) => {
   const ann = { token: 'ann' }
   await expect(t, 403, 'GET', core('pods'), undefined, ann)
   await grant('pods', { resources: ['pods'], verbs: ['list'] })
@@ -152,7 +156,7 @@ t.test('a new or changed CRD is discovered and served', async (t) => {
   await expect(t, 200, 'PATCH', `${widgets}/a?fieldValidation=Strict`, { spec: { colour: 'x' } })
 })
 
-t.test('a webhook is called once for a true refusal, and a deleted one refuses nothing', async (t) => {
+t.test('a webhook that denies a request is called only once, and a deleted webhook denies nothing', async (t) => {
   let written = 0
   const deny = async () => {
     await write('POST', core('secrets'), named(`unrelated-${++written}`))
@@ -171,14 +175,14 @@ t.test('a webhook is called once for a true refusal, and a deleted one refuses n
   await expect(t, 201, 'POST', core('configmaps'), named('hooked'))
 })
 
-t.test('a read of any version finds a new object, and a dry run starts from the latest one', async (t) => {
+t.test('a read with resourceVersion=0 finds a new object, and a dry run starts from the latest version', async (t) => {
   await write('POST', core('configmaps'), named('new'))
   await expect(t, 200, 'GET', core('configmaps/new?resourceVersion=0'))
   await write('PATCH', core('configmaps/new'), { data: { a: '1' } })
   t.strictSame((await expect(t, 200, 'PATCH', core('configmaps/new?dryRun=All'), { data: { b: '2' } })).data, { a: '1', b: '2' })
 })
 
-t.test('a request that succeeds does not wait, and a 404 waits once', async (t) => {
+t.test('a successful request does not catch up with the store, and a 404 catches up once', async (t) => {
   const before = state.catchUps
   await expect(t, 201, 'POST', core('configmaps'), named('quick'))
   await expect(t, 200, 'GET', core('pods?resourceVersion=0'), undefined, { token: 'ann' })
@@ -188,7 +192,7 @@ t.test('a request that succeeds does not wait, and a 404 waits once', async (t) 
   t.equal(state.catchUps, before + 2)
 })
 
-t.test('a refusal that cannot be confirmed is a 503, and discovery is still served', async (t) => {
+t.test('while the store is down, a refusal from the cache becomes a 503, and discovery is still served', async (t) => {
   state.isStoreDown = true
   await expect(t, 503, 'GET', core('services'), undefined, { token: 'ann' })
   await expect(t, 200, 'GET', '/apis')

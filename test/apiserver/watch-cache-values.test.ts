@@ -31,6 +31,7 @@ for (const isClaimedLate of [false, true])
     await cache.run()
     const maps = cache.resource(kind)
     const items = [...listed, ...watched]
+    // Overwrite the messages. Only a cached value that still shares its message's memory changes.
     for (const { value } of items) value.fill(0x62)
     const shared = items.filter(({ key }) => maps.get(key).text.startsWith('b')).map(({ key }) => key)
     t.strictSame(shared, [keyOf('listed-large'), keyOf('watched-large')])

@@ -58,7 +58,7 @@ t.test('no write of the API server gives two objects one resourceVersion', async
   harness.stop()
 })
 
-t.test('a revision that others have shared between objects gets 410, and no list names it', async (t) => {
+t.test('a watch from a revision that changed several watched objects gets 410, and no list returns that revision', async (t) => {
   const store = createLocalStore()
   const harness = await createResourceHarness({ store })
   const apart = await putTogether(store, 'default/one', 'kube-public/one')
@@ -87,7 +87,7 @@ t.test('a revision that others have shared between objects gets 410, and no list
   restarted.stop()
 })
 
-t.test('a history that is trimmed in the middle of a shared revision still knows it', async (t) => {
+t.test('a watch from a revision with two events still gets 410 after the first event is trimmed from the history', async (t) => {
   const store = createLocalStore()
   const harness = await createResourceHarness({ store })
   const shared = await putTogether(store, 'default/a', 'default/b')
@@ -104,13 +104,13 @@ t.test('a history that is trimmed in the middle of a shared revision still knows
   harness.stop()
 })
 
-t.test('a version that the store does not have gets 410', async (t) => {
+t.test("a watch from a resourceVersion that is newer than the store's gets 410", async (t) => {
   const harness = await createResourceHarness()
   t.equal(await resumed(harness, configMaps, harness.store.revision + 1), 410)
   harness.stop()
 })
 
-t.test('a server that lags waits for the version of its client', async (t) => {
+t.test('a server whose cache lags waits until it has the resourceVersion that the client requested', async (t) => {
   const harness = await createResourceHarness()
   const release = harness.store.holdWatches()
   const ahead = versionOf(await harness.must(201, 'POST', configMaps, { metadata: { name: 'a' } }))

@@ -5,7 +5,7 @@ import t from 'tap'
 
 const read = (file: string): string => readFileSync(resolve(import.meta.dirname, '../../../src', file), 'utf8')
 
-/** What a file imports or exports from others. Anything but a list of names counts as `*`. */
+/** Lists the names that a file imports or re-exports from other files. An import that is not a list of names counts as `*`. */
 function importsOf(file: string, source = read(file)): { from: string; name: string }[] {
   return [...source.matchAll(/(?:\{([^{}]*)\} from |\bfrom |\bimport[ (])'(\.[^']*)\.js'/g)].flatMap(([, names = '*', path]) =>
     names
@@ -23,13 +23,13 @@ const exportsOf = (entry: string) =>
       .join('\n'),
   )
 
-/** entry/labs.ts exports every name that it imports. */
+/** The names that a teacher's lab can import. The imports of entry/labs.ts are used, because it exports every name that it imports. */
 const offered = [...importsOf('entry/labs.ts').filter(({ name }) => name !== '*'), ...exportsOf('entry/actors.ts')]
 /** Helpers for plain values, and types that the public ones contain. They give no access to a run. */
 const harmless = ['canonical', 'codeOf', 'Names', 'Random', 'Timer']
 const allowed = new Set([...offered.map(({ name }) => name), ...harmless])
 
-/** Any other file among the labs counts as a part of the lab that imports it, and is checked too. */
+/** A file in study/labs/ that the public entries do not use counts as part of the lab that imports it, and is checked too. */
 const isLabCode = (file: string): boolean => file.startsWith('study/labs/') && !offered.some(({ from }) => from === file)
 
 function violations(sourceOf: typeof read): string[] {

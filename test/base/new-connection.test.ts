@@ -1,4 +1,7 @@
-/** Each HTTP client that opens its own connections, paused until the server's first bytes have arrived, as on a busy machine. */
+/**
+ * Tests each HTTP client that opens its own connections. The client's thread is paused until the server's first bytes have arrived, as can
+ * happen on a busy machine, and the request must still succeed.
+ */
 import { once } from 'node:events'
 import { ClientRequest } from 'node:http'
 import { Worker } from 'node:worker_threads'
@@ -12,7 +15,10 @@ import { dialHost } from '../../src/node/network/drivers/dial.js'
 import { postToExtender } from '../../src/scheduler/drivers/extender-http.js'
 import { serve, temporaryStore } from '../support/image-store.js'
 
-/** They run in another thread, so that they respond while this one is paused. No registry among them has an image. */
+/**
+ * The source of the test servers. They run in a worker thread, so that they respond while the main thread is paused. Used as registries,
+ * they have no images. The `early` server sends its response before it has read a request.
+ */
 const servers = `
 const { parentPort, workerData: { cert, key, hasSent } } = require('node:worker_threads')
 const [net, http, https] = ['net', 'http', 'https'].map((name) => require('node:' + name))
@@ -43,14 +49,17 @@ async function start() {
 start()`
 
 const { serverCertificate: cert, serverKey: key } = createPki({ clusterName: 'x', dnsNames: [], ipAddresses: [] })
-/** Indexed by the client's port. */
+/** Flags that a server has sent bytes on a connection, indexed by the client's port. */
 const hasSent = new Int32Array(new SharedArrayBuffer(4 * 2 ** 16))
 const worker = new Worker(servers, { eval: true, execArgv: [], workerData: { cert, key, hasSent } })
 t.teardown(() => worker.terminate())
 const [ports] = await once(worker, 'message')
 const host = '127.0.0.1'
 
-/** Runs `work` with a pause wherever a server sends before it has a request: in a TLS handshake, or as `nc -l` does. */
+/**
+ * Defines a test in which the client is paused whenever a server sends before it has a request: in a TLS handshake, or as the `early`
+ * server does.
+ */
 function pausedTest(title, work) {
   t.test(title, async (t) => {
     const { onSocket } = ClientRequest.prototype

@@ -15,7 +15,10 @@ const edits = { 'raft/core': 'src/raft/log.ts', 'controllers/garbage': 'src/cont
 const dir = mkdtempSync(join(tmpdir(), 'edit-loop-'))
 const [usageLog, usageHook] = [join(dir, 'usage.log'), join(dir, 'usage.cjs')]
 
-/** Each Node process logs its CPU time in ms, and that of esbuild's process. Nothing waits for that one, so `time` would leave it out. */
+/**
+ * A script with which each Node process logs its CPU time in ms, and that of its esbuild child. No process waits for that child, so `time`
+ * would leave it out.
+ */
 const hook = `const fs = require('node:fs')
 process.on('exit', () => {
   const { user, system } = process.cpuUsage()

@@ -1,6 +1,7 @@
 /**
- * From applying a new cluster's first workload until its pod is Ready, for each kind. Each sample is a process that applies it as soon as
- * one simulated node has started. With `--baseline DIR`, it alternates with the build in that checkout.
+ * Measures the time from applying a new cluster's first workload until its pod is Ready, for each kind of workload. Each sample is a new
+ * process, which applies the workload as soon as one simulated node has started. With `--baseline DIR`, it alternates with the build in
+ * that checkout.
  */
 import { workloads } from '../support/workloads.js'
 import { alternate } from './child.js'

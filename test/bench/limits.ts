@@ -1,4 +1,4 @@
-/** The time in which a command refuses an input that is past a limit, with the start of its process. The goal is 2 s. */
+/** Measures how long a command takes to refuse an input that exceeds a limit, including the start of its process. The goal is 2 s. */
 import { spawnSync } from 'node:child_process'
 import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'

@@ -1,4 +1,4 @@
-/** The process of `one-test` on this Node and on each `--node FILE`, in turns. An empty cache folder stands for a new installation. */
+/** Runs the `one-test` benchmark alternately on this Node and on each `--node FILE`. An empty cache folder simulates a new installation. */
 import { execFileSync } from 'node:child_process'
 import { mkdtempSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'

@@ -1,4 +1,4 @@
-/** `troupe check --base` after a change to one of 50 Flux applications, beside a check of a repository that has only that application. */
+/** Times `troupe check --base` after a change to one of 50 Flux applications, against a repository that has only that application. */
 import { spawnSync } from 'node:child_process'
 import { resolve } from 'node:path'
 import { helmRelease, kustomization, repository, write } from '../sim/manifests/gitops-samples.js'

@@ -5,7 +5,10 @@ import { filesIn, isForBrowser } from './project.mjs'
 
 export const inputFolders = ['src', 'actors', 'test']
 
-/** Empty for a folder or a missing file. Renaming or restoring a file can keep its size and mtime, but always sets its ctime. */
+/**
+ * Returns a text that changes whenever the file does, or '' for a folder or a missing file. It includes the ctime, because renaming or
+ * restoring a file can keep its size and mtime.
+ */
 export function versionOf(file) {
   const stats = statSync(file, { throwIfNoEntry: false })
   return stats?.isFile() ? `${stats.size} ${stats.mtimeMs} ${stats.ctimeMs}` : ''

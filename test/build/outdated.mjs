@@ -10,7 +10,7 @@ import { areOutputsIntact, hasChanged, lastBuild } from './stamp.mjs'
 
 const remove = (path) => rmSync(path, { recursive: true, force: true })
 
-/** Keeps the given files and the compiled modules whose sources still exist. */
+/** Removes everything in `folders`, except `files` and the compiled modules whose sources still exist. */
 function removeAllBut(folders, files) {
   const kept = new Set([...files, ...sources.flatMap((source) => [outputOf(source), outputOf(source, '.js.map')])])
   const parents = new Set([...kept].flatMap((file) => [...file.matchAll(/\//g)].map(({ index }) => file.slice(0, index))))

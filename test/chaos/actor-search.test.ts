@@ -1,4 +1,4 @@
-/** The search for faults of Troupe's own actors: its plans, and the command as typed. */
+/** Tests the search that injects faults into Troupe's own actors: the plans that it generates, and `troupe chaos run --random`. */
 import t from 'tap'
 import { actorTypes } from '../../src/chaos/search/fault-groups.js'
 import { keepingFaults } from '../../src/chaos-search/searchable.js'
@@ -16,7 +16,7 @@ t.test('on a running cluster', { timeout }, async (t) => {
   const plans = (more?, scope?) => cluster.chaos.searchPlans({ ...base, ...more }, scope)
   const leftovers = async () => JSON.stringify([await cluster.client.list('namespaces'), await cluster.client.list('persistentvolumes')])
 
-  await t.test('actors are the default only where no workload is expected', async (t) => {
+  await t.test('a search defaults to actor faults only if the cluster has no workload and the scope expects none', async (t) => {
     const found = await plans()
     t.strictSame(typesOf(found), [...actorTypes].sort())
     t.ok(found.candidates.every(({ plan }) => plan.contention && plan.durationMs < 10_000))
@@ -29,7 +29,7 @@ t.test('on a running cluster', { timeout }, async (t) => {
       await t.rejects(plans({}, scope), /no running workload/)
   })
 
-  await t.test('wrong responses fail a run', { timeout }, async (t) => {
+  await t.test('a run with competing clients fails as not linearizable if the API applies requests twice', { timeout }, async (t) => {
     const steps = [{ fault: { type: 'api-applied-twice', requests: { resource: ['podtemplates', 'configmaps'] } } }]
     const { verdict } = await cluster.chaos.run({ ...base, duration: '4s', contention: true, steps }).result
     t.match(verdict, { outcome: 'failed', reasons: [/Linearizable/] })
@@ -44,7 +44,7 @@ t.test('on a running cluster', { timeout }, async (t) => {
     t.notMatch(await leftovers(), 'troupe-chaos')
   })
 
-  await t.test('a workload that is not running is no reason to search the actors instead', async (t) => {
+  await t.test('a search with a workload that is not running is refused, and does not fall back to actor faults', async (t) => {
     const labels = { app: 'web' }
     const template = { metadata: { labels }, spec: { nodeSelector: { absent: 'yes' }, containers: [{ name: 'web', image: 'nginx' }] } }
     await cluster.apply({
@@ -57,7 +57,7 @@ t.test('on a running cluster', { timeout }, async (t) => {
     await cluster.client.delete('deployment/web')
   })
 
-  await t.test('an application keeps its own faults, and the actors that carry its traffic', { timeout }, async (t) => {
+  await t.test('with an application, actor faults are opt-in, and spare the actors that carry its traffic', { timeout }, async (t) => {
     await cluster.apply({
       apiVersion: 'v1',
       kind: 'Pod',
@@ -84,7 +84,7 @@ t.test('on a running cluster', { timeout }, async (t) => {
     t.match(verdict.reasons.join(), 'needs-the-api')
   })
 
-  await t.test('a search does not turn to the actors when its workload disappears', async (t) => {
+  await t.test('a search does not switch to actor faults when its workload disappears', async (t) => {
     const ofSearch = keepingFaults(cluster.chaos, [])
     t.ok(typesOf(await ofSearch(base, {})).includes('container-kill'))
     await cluster.client.delete('pod/web')
@@ -94,7 +94,7 @@ t.test('on a running cluster', { timeout }, async (t) => {
   })
 })
 
-t.test('the command', { timeout }, async (t) => {
+t.test('troupe chaos run --random saves and resumes a search, and refuses conflicting flags', { timeout }, async (t) => {
   const { sh } = docExamples(t, 'README.md')
   const search = 'troupe chaos run --random --budget 1s'
   const partial = JSON.parse((await sh(`${search} --ephemeral --save-plan last.json --resume search.json --json`, 7)).stdout)

@@ -1,4 +1,7 @@
-/** A skim must find a text that is past a limit, and must agree with the parser about every text that the parser accepts. */
+/**
+ * The skimmer is a fast first pass over YAML. It must detect a text that exceeds a limit, and its rough value of a document (a "sketch")
+ * must agree with the parser for every text that the parser accepts.
+ */
 import { isDeepStrictEqual } from 'node:util'
 import fc from 'fast-check'
 import t from 'tap'
@@ -47,7 +50,7 @@ t.test('a text at a limit is accepted, whatever its strings and comments hold', 
   t.equal(parseYamlDocuments(`a: 1\n...\n${noise}`).length, 1)
 })
 
-t.test("a skim counts the parser's tokens", async (t) => {
+t.test('the skimmer counts tokens as the parser does', async (t) => {
   for (const [item, tokens] of [
     ['- a: b c # d\n', 9],
     ['- {"a": [1, b]}\n\n', 15],
@@ -64,7 +67,7 @@ t.test("a skim counts the parser's tokens", async (t) => {
   }
 })
 
-/** Whether a key can be asked for. Others, such as `1.10`, are renamed by the parser. */
+/** Whether a key is a plain word, which can be compared. The parser renames some other keys, such as `1.10`. */
 const isWord = (key: string) => /^[a-z][a-z ]*$/.test(key)
 const everyWord = new Proxy(
   {},
@@ -81,7 +84,7 @@ function comparable(value: unknown) {
   return Object.fromEntries(Object.entries(value).flatMap(([key, one]) => (isWord(key) ? [[key, comparable(one)]] : [])))
 }
 
-t.test('an exact sketch equals the parsed value', async (t) => {
+t.test("a sketch that the skimmer marks as exact equals the parser's value", async (t) => {
   const published = testSuite.flatMap(({ cases }) => cases.map(({ yaml }) => yaml))
   const mistyped = fc
     .tuple(fc.constantFrom(...published), fc.nat(), fc.constantFrom('', '', ...' \t\n\r#:-?,|>"&!'))

@@ -1,4 +1,4 @@
-/** Compares the table of links with Kubernetes' OpenAPI document. */
+/** Compares the table of links, which lists the fields by which one object refers to another, with Kubernetes' OpenAPI document. */
 import t from 'tap'
 import { groupOf, templatePaths } from '../../../src/api/links/sites.js'
 import { links } from '../../../src/api/links/table/catalog.js'
@@ -47,7 +47,7 @@ t.test('the rows match the reference fields of the schemas', { skip: noReference
   const kinds = fieldsByKind()
   const sources = new Set(links.flatMap(({ from }) => (typeof from === 'string' ? '/Pod' : from)))
   const builtIn = [...sources].filter((kind) => groupOf(kind) !== 'gateway.networking.k8s.io')
-  // A path with alternatives can also stand for a field that only some of them have.
+  // A path with alternatives, such as `{a,b}.name`, is valid if at least one of its expansions is a field.
   const unknown = builtIn.flatMap((kind) => pathsFrom(kind).filter((paths) => !paths.some((path) => kinds.get(kind)?.has(path))))
   t.strictSame(unknown, [], 'each row names a field')
   for (const [kind, path] of templatePaths) t.equal(kinds.get(kind)?.get([...path, 'spec'].join('.')), 'PodSpec', kind)

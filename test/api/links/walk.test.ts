@@ -1,4 +1,4 @@
-/** The walk over the table of links, on plain objects. */
+/** Tests the functions that follow references between objects (links) and report the broken ones, on plain objects without a cluster. */
 import t from 'tap'
 import { blockerLines } from '../../../src/api/causes/format.js'
 import { links as table } from '../../../src/api/links/table/catalog.js'
@@ -21,12 +21,13 @@ const deployment = (name: string, labels: Loose, container: Loose = {}) =>
 const reading = (name: string, more: Loose = {}) => ({ envFrom: [{ configMapRef: { name, ...more } }] })
 const budget = (matchLabels: Loose) => object('policy/v1', 'PodDisruptionBudget', 'b', { spec: { selector: { matchLabels } } })
 
+/** Describes each reportable link from `source` as "EFFECT: TEXT", where EFFECT is `blocks`, `optional` or `note`. */
 async function problems(source: Loose, ...others: Loose[]): Promise<string[]> {
   const links = await linksFrom(viewOf([source, ...others]), typeOf(source), source)
   return links.filter(isReportable).map((link) => `${link.effect}: ${describeLink(link)}`)
 }
 
-t.test('a missing object gets the nearest name, kind or namespace', async (t) => {
+t.test('a reference to a missing object suggests an object with a similar name, another kind or another namespace', async (t) => {
   const missing =
     'blocks: spec.containers[0].envFrom[0].configMapRef.name names ConfigMap settings, which does not exist, so a new pod cannot start'
   for (const [other, hint] of [
@@ -41,7 +42,7 @@ t.test('a missing object gets the nearest name, kind or namespace', async (t) =>
   t.strictSame(await problems(pod(reading('settings')), configMap('settings'), configMap('setitngs')), [])
 })
 
-t.test('an optional or unused source counts only if it looks misspelled', async (t) => {
+t.test('a missing ConfigMap that is optional or unmounted is reported only if its name looks misspelled', async (t) => {
   const unmounted = pod({}, { volumes: [{ name: 'v', configMap: { name: 'settings-1' } }] })
   for (const source of [pod(reading('settings-1', { optional: true })), unmounted]) {
     t.strictSame(await problems(source, configMap('settings-2')), [])
@@ -49,14 +50,14 @@ t.test('an optional or unused source counts only if it looks misspelled', async 
   }
 })
 
-t.test('a key is checked only in an object that exists', async (t) => {
+t.test('a missing key is reported only if its ConfigMap exists', async (t) => {
   const source = pod({ env: [{ name: 'A', valueFrom: { configMapKeyRef: { name: 'x', key: 'level' } } }] })
   t.match(await problems(source, configMap('x', { LEVEL: '' })), [/\.key names the key level, .* \(the nearest is LEVEL\)$/])
   t.strictSame(await problems(source, configMap('x', { level: '' })), [])
   t.equal((await problems(source)).length, 1)
 })
 
-t.test('every pod template is walked', async (t) => {
+t.test('references are checked in the pod templates of built-in kinds, but not of custom kinds', async (t) => {
   const template = { spec: podSpec({}, { serviceAccountName: 'bot' }) }
   for (const [source, prefix] of [
     [object('batch/v1', 'CronJob', 'x', { spec: { jobTemplate: { spec: { template } } } }), 'spec.jobTemplate.spec.template'],
@@ -67,7 +68,7 @@ t.test('every pod template is walked', async (t) => {
   t.strictSame(await problems(object('example.com/v1', 'DaemonSet', 'x', { spec: { template } })), [])
 })
 
-t.test('a selector names the label that is missed', async (t) => {
+t.test('a selector that matches nothing is reported with the label that nearly matches', async (t) => {
   const web = deployment('web', { app: 'web', tier: 'front' })
   const other = deployment('db', { app: 'db', tier: 'back' })
   t.match(await problems(budget({ app: 'web', tier: 'frnot' }), other, web), [/\(Deployment web has tier=front instead of tier=frnot\)$/])
@@ -83,7 +84,7 @@ t.test('a selector names the label that is missed', async (t) => {
   ])
 })
 
-t.test('a toleration counts only if it nearly matches a taint', async (t) => {
+t.test('a toleration is reported only if it nearly matches a taint', async (t) => {
   const tainted = node('n', {}, { taints: [{ key: 'dedicated' }] })
   t.match(await problems(pod({}, { tolerations: [{ key: 'dedicatd' }] }), tainted), ['the nearest is dedicated'])
   t.strictSame(await problems(pod({}, { tolerations: [{ key: 'gpu' }, { key: 'dedicated' }] }), tainted), [])
@@ -114,7 +115,7 @@ t.test("without a contradicting probe, a probe's port blocks only if it is an un
   for (const fine of [pod(probing('http', http)), pod(probing(80, [])), beside(probing(9000, http))]) t.strictSame(await problems(fine), [])
 })
 
-t.test('a variable must be defined before its use', async (t) => {
+t.test('a $(VARIABLE) that is used before its definition gets a note', async (t) => {
   const env = [
     { name: 'URL', value: '$(HOST):$(P_KEY) $$(ESCAPED) $(DB_SERVICE_HOST)' },
     { name: 'HOST', value: 'x' },
@@ -137,7 +138,7 @@ t.test("a subPath must be one of its volume's files", async (t) => {
     t.strictSame(await problems(fine, files), [])
 })
 
-t.test('an owner is known by its uid', async (t) => {
+t.test('an owner reference is broken unless the owner has its uid and is in the same namespace', async (t) => {
   const owned = configMap('child', {}, { ownerReferences: [{ apiVersion: 'v1', kind: 'ConfigMap', name: 'org', uid: '1' }] })
   const [namesake, elsewhere] = [configMap('org', {}, { uid: '2' }), configMap('org', {}, { uid: '1', namespace: 'b' })]
   t.match(await problems(owned, namesake), ['has another uid'])
@@ -145,7 +146,7 @@ t.test('an owner is known by its uid', async (t) => {
   t.strictSame(await problems(owned, configMap('org', {}, { uid: '1' })), [])
 })
 
-t.test('what the view does not know is neither broken nor suggested', async (t) => {
+t.test('a link to a kind that the view cannot list is unknown, and objects of that kind are not suggested', async (t) => {
   const source = pod({ envFrom: [{ secretRef: { name: 'x' } }, { configMapRef: { name: 'y' } }] })
   const view = viewOf([object('v1', 'Secret', 'y')], ({ kind }) => kind !== 'Secret')
   const links = await linksFrom(view, typeOf(source), source)
@@ -205,7 +206,7 @@ t.test('a field of the wrong type does not stop the walk', async (t) => {
   t.strictSame([...new Set(errors)], [])
 })
 
-t.test('a selector for a node by its name is not offered an unrelated node', async (t) => {
+t.test('a hostname selector that matches no node suggests only a node with a similar name', async (t) => {
   const named = (name: string) => node(name, { 'kubernetes.io/hostname': name })
   const pinned = pod({}, { nodeSelector: { 'kubernetes.io/hostname': 'storage-a' } })
   t.notMatch((await problems(pinned, named('canary')))[0], /canary/)

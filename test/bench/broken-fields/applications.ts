@@ -1,4 +1,4 @@
-/** Reads the applications, and has the few facts about their objects that the other files share. */
+/** Reads the benchmark's applications, and has the helpers for their manifests that the other files share. */
 import { existsSync, readdirSync, readFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { parseAllDocuments } from 'yaml'
@@ -9,7 +9,9 @@ export type Manifest = Record<string, any>
 export interface Application {
   readonly name: string
   readonly objects: readonly Manifest[]
-  /** What the application expects of its cluster, such as classes. It is never changed, and the check of manifests does not see it. */
+  /**
+   * Objects that the application expects in its cluster, such as classes. They are never changed, and the manifest check does not see them.
+   */
   readonly surroundings: readonly Manifest[]
 }
 

@@ -1,4 +1,7 @@
-/** Draws seeded changes to one field. Every leaf of the manifests is equally likely, and then every operator that applies to it. */
+/**
+ * Draws seeded changes, each to one field of an application. It picks a leaf value of the manifests at random, and then one of the mutation
+ * operators that apply to that leaf.
+ */
 import { createRandom, type Random } from '../../../src/base/random.js'
 import type { Application, Manifest } from './applications.js'
 

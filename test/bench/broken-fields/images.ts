@@ -1,6 +1,6 @@
 /**
- * Builds an image of the stand-in for each image that an application names. It has the commands, ports and probe paths of the unchanged
- * application, so a changed manifest meets the same program. Other image names cannot be pulled.
+ * Builds a replacement for each image that an application names. It contains the program of stand-in.go, which imitates the commands, ports
+ * and probe paths of the unchanged application. So a changed manifest runs the same program, and other image names cannot be pulled.
  */
 import { readFileSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'

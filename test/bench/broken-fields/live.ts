@@ -1,4 +1,7 @@
-/** Installs applications on a live cluster, one at a time, labels each installation and asks `why` about it. */
+/**
+ * Installs changed versions of an application on a live cluster, one at a time. It labels each installation as refused, harmless or a
+ * failure, and records what `troupe why` reports about it.
+ */
 import { parseReference } from '../../../src/images/reference.js'
 import { type Cluster, createCluster, type Explanation } from '../../../src/index.js'
 import { startRegistry } from '../../support/registry.js'
@@ -7,6 +10,7 @@ import { provideImages } from './images.js'
 import { findFailedRequest, ingressPorts, type Request, recordRequests } from './requests.js'
 import { findStall } from './stalls.js'
 
+/** The result of `troupe why` for the object `asked`. */
 export interface Answer {
   readonly asked: string
   readonly explanation?: Explanation
@@ -18,11 +22,14 @@ export interface Observation {
   readonly label: 'refused' | 'harmless' | 'failure'
   readonly symptom?: 'stall' | Request['type']
   readonly evidence?: string
-  /** For a failure, the one answer about what was seen to fail. Otherwise one for each workload, Service, Ingress and claim. */
+  /** For a failure, the answer about the object that was seen to fail. Otherwise, one for each workload, Service, Ingress and claim. */
   readonly answers: readonly Answer[]
 }
 
-/** As upstream, server-side apply refuses a wrong type or quantity without a reason, which is 'RequestFailed'. */
+/**
+ * The error codes for a refused manifest. As upstream, server-side apply refuses a wrong type or quantity with a Status that has no reason,
+ * which the client reports as 'RequestFailed'.
+ */
 const refusals = ['RequestFailed', 'Invalid', 'BadRequest', 'Forbidden', 'NotFound', 'UnknownResource', 'InvalidManifest']
 const control = { kind: 'Job', metadata: { name: 'control' }, spec: { template: { spec: { containers: [{ image: 'control:1' }] } } } }
 
@@ -54,7 +61,7 @@ async function observe(cluster: Cluster, original: readonly Manifest[], requests
   const failed = await findFailedRequest(cluster, requests, { objects, original })
   if (!failed) return { label: 'harmless', answers: await askAboutAll(cluster, objects) }
   const { type, origin, service } = failed.request
-  // A built-in name is in no manifest, so the user asks about the Service by the name in the client's error.
+  // A Service name that is built into the program appears in no manifest, so a user would look up the name from the client's error.
   const subject = (type === 'built-in' ? original[service] : objects[origin]) as Manifest
   return { label: 'failure', symptom: type, evidence: failed.evidence, answers: [await ask(cluster, subject)] }
 }

@@ -11,7 +11,7 @@ import { isPodOf, podsIn } from './stalls.js'
 
 export const ingressPorts = { httpPort: 18080, httpsPort: 18443 }
 
-/** Where a container has the address of a dependency. */
+/** The place in a container's settings (its arguments, environment and mounted files) that holds the address of a dependency. */
 interface Setting {
   readonly container: number
   readonly name: string
@@ -42,7 +42,7 @@ export interface FailedRequest {
 type Settings = Record<string, string>
 interface Client {
   readonly pod: Manifest
-  /** For each container, and then each init container. */
+  /** The settings of each container, followed by those of each init container. */
   readonly settings: readonly Settings[]
 }
 
@@ -66,7 +66,10 @@ async function clientsOf(cluster: Cluster, objects: readonly Manifest[], wanted:
   return clients
 }
 
-/** The port is that of the address, or of a variable such as DB_PORT beside DB_HOST, or the next word, as in `nc db 5432`. */
+/**
+ * Reads a dependency's HOST:PORT from the settings. If the address has no port, the port comes from a variable such as DB_PORT beside
+ * DB_HOST, or from the next word, as in `nc db 5432`, or else is `defaultPort`.
+ */
 function addressIn(settings: Settings, { name, position, word }: Setting, defaultPort?: number): string | undefined {
   const words = wordsOf(settings[name] ?? '').map(([one]) => one)
   const at = words[position] !== word && words.includes(word) ? words.indexOf(word) : Math.min(position, words.length - 1)
@@ -131,7 +134,10 @@ async function callFromOutside(address: { host: string; port: number }, { host, 
   return [...responses]
 }
 
-/** Clients keep the port that the original manifest gave them. For `external`, `request.port` is a position among the Service's ports. */
+/**
+ * Returns the address at which outside clients reach a Service. They keep using the port from the original manifest. For an `external`
+ * request, `request.port` is an index into the Service's TCP ports.
+ */
 async function externalAddress(cluster: Cluster, request: Request, { objects, original }: Installation) {
   const [was, object] = [original[request.service], objects[request.service]] as [Manifest, Manifest]
   const live: Manifest = await cluster.client.get(refOf(object), { namespace: namespaceOf(object) })
@@ -177,8 +183,9 @@ async function responsesTo(cluster: Cluster, requests: readonly Request[], insta
 }
 
 /**
- * Every Ingress path, exposed port and configured address must work. Any other port of a Service is called by name, from the first workload
- * that reaches it, because a program may have that name built in. Throws if the application does not work.
+ * Finds the requests that the unchanged application serves, and records who responds to each. Every Ingress path, exposed port and
+ * configured address must work, or this throws. Any other port of a Service is called by name, from the first workload that reaches it,
+ * because a program may have that name built in.
  */
 export async function recordRequests(cluster: Cluster, objects: readonly Manifest[]): Promise<Request[]> {
   const installation = { objects, original: objects }

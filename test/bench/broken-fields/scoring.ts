@@ -20,7 +20,7 @@ const flatten = (blockers: readonly Blocker[] = []): Blocker[] => blockers.flatM
 const lineOf = ({ object, message }: Blocker): string => `${object.kind} ${object.name} ${message}`
 const generatedKinds = ['Pod', 'ReplicaSet', 'Job', 'PersistentVolumeClaim']
 
-/** These keys are also ordinary words of a message, so they count only behind their parent, as in `service.name`. */
+/** These keys are also ordinary words in a message, so they count only when they follow their parent key, as in `service.name`. */
 const commonKeys = ['name', 'key', 'value', 'type', 'path', 'port', 'number', 'kind', 'app', 'image', 'host', 'namespace']
 
 function namesField(text: string, { path, from, to }: Change): boolean {
@@ -33,10 +33,14 @@ function namesField(text: string, { path, from, to }: Change): boolean {
 }
 
 /**
- * Only the lines of blockers count, so neither the chain of writes nor the list of what was checked does. Lines that the unchanged
- * application has too are left out. `object`: a line mentions the changed object with its kind, or is about it. A line about the object
- * that was asked about, or about one of its pods, must be a root cause for that. `field`: a line that concerns the object has the field's
- * name or its wrong value.
+ * Scores how precisely an answer of `why` points at the change:
+ * - 'field': a line that concerns the changed object has the field's name or its wrong value.
+ * - 'object': a line is about the changed object, or mentions it with its kind. If the user asked about that object, or the line is about
+ *   an object generated from it, such as a pod, the line must also be a root cause.
+ * - 'miss': neither.
+ *
+ * Only the lines of blockers count, not the chain of writes or the list of what was checked. Lines that the unchanged application also has
+ * are ignored.
  */
 export function scoreAnswer(answer: Answer, unchanged: readonly Answer[], { change, before, after }: Changed): 'field' | 'object' | 'miss' {
   const names = [before.metadata.name, after.metadata.name]
@@ -63,7 +67,7 @@ export interface Remark {
 }
 export type Checked = Pick<ManifestResult, 'outcome'> & { readonly findings: readonly Remark[]; readonly notes: readonly Remark[] }
 
-/** The findings and notes that the unchanged application lacks. One that only follows a renamed object is not new. */
+/** Returns the findings and notes that the unchanged application lacks. A remark that differs only by the object's new name is not new. */
 export function newRemarks(checked: Checked, unchanged: Checked, { before, after }: Changed): Pick<Checked, 'findings' | 'notes'> {
   const tailOf = ({ kind, metadata }: Manifest) => `/${metadata.namespace ?? 'default'}/${kind.toLowerCase()}/${metadata.name}`
   const oldId = (id: string) => (id.endsWith(tailOf(after)) ? id.slice(0, -tailOf(after).length) + tailOf(before) : id)

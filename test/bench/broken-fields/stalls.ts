@@ -27,7 +27,7 @@ function isUp({ kind, spec, status = {} }: Manifest): boolean {
 
 export const podsIn = (cluster: Cluster): Promise<Manifest[]> => cluster.client.list('pods', { allNamespaces: true })
 
-/** Returns the pods when the components have no work, and no container has changed its state between two looks. */
+/** Returns the pods once the components have no work, and no pod has changed between two polls. */
 async function podsAtRest(cluster: Cluster): Promise<Manifest[]> {
   let before = ''
   for (let looks = 0; looks < 200; looks++) {
@@ -50,7 +50,7 @@ async function runControlPod(cluster: Cluster): Promise<void> {
   await cluster.delete(pod)
 }
 
-/** One step of the clock is longer than every delay and period of the manifests. */
+/** How far to advance the clock in one step. A step is longer than every delay and period in the manifests. */
 function stepSecondsOf(objects: readonly Manifest[]): number {
   const probes = containersOf(objects).flatMap(probesOf)
   const delays = probes.flatMap(({ initialDelaySeconds = 0, periodSeconds = 10 }) => [initialDelaySeconds, periodSeconds])
@@ -64,8 +64,11 @@ function evidenceOf(pods: readonly Manifest[]): string {
 }
 
 /**
- * The application is up once all workloads have been available, without a restart, for as many steps as a failing liveness probe of the
- * original needs. A workload stalls if it is down after twice that many steps without progress, and again after a control pod has run.
+ * Advances the clock step by step. Returns undefined once the application is up, or else the workload that stalls.
+ * - The application is up when all workloads have been available, without a restart, for `needed` steps. That is long enough for a failing
+ *   liveness probe of the original to cause a restart.
+ * - A workload stalls if it is down or keeps restarting after `patience` steps without progress. Shortly before that, a control pod runs,
+ *   to show that the nodes are not just slow.
  */
 export async function findStall(cluster: Cluster, objects: readonly Manifest[], original: readonly Manifest[]): Promise<Stall | undefined> {
   const thresholds = containersOf(original).map(({ livenessProbe }) => (livenessProbe ? (livenessProbe.failureThreshold ?? 3) : 0))

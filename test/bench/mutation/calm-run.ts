@@ -32,12 +32,18 @@ async function readState({ client }, serviceUrl: string) {
   return { text: JSON.stringify({ objects: compared, cloud }), versions: objects.map(({ metadata }) => metadata.resourceVersion) }
 }
 
-/** Replaces each generated id by its position in `ids`, to which it adds new ones. So copies and renewals are still compared. */
+/**
+ * Replaces each generated id by its position in `ids`, and appends new ids to that list. Two runs can then be compared, while it still
+ * shows whether an id was reused or replaced.
+ */
 function numbered(text: string, ids: string[]): string {
   return text.replace(/\w+-[\da-f]{16}|[\da-f-]{36}/g, (id) => `#${ids.includes(id) ? ids.indexOf(id) : ids.push(id) - 1}`)
 }
 
-/** Returns the state after each step, and `problem` if one of them is not the `expected` one, or the operator does not come to rest. */
+/**
+ * Runs the operator in `file`, and returns the state after each step of the workload. It sets `problem` if a state differs from `expected`,
+ * or if the operator does not come to rest.
+ */
 export async function runCalmly(cluster, file: string, expected?: readonly string[]): Promise<{ states: string[]; problem?: string }> {
   await cluster.reset()
   const children = []
@@ -61,7 +67,7 @@ async function followSteps(cluster, operator, url: string, expected: readonly st
   operator.stderr.on('data', () => errors++)
   async function stateAtRest(wanted: string | undefined): Promise<string | undefined> {
     let last: string | undefined
-    // The reference has no state to wait for, so it waits longer between its reads.
+    // The run of the unchanged operator has no expected state to wait for, so it waits longer between its reads.
     for (const deadline = Date.now() + stepLimitMs; Date.now() < deadline && operator.exitCode === null; ) {
       await sleep(wanted ? quietMs : 4 * quietMs)
       const state = await readState(cluster, url)

@@ -1,4 +1,7 @@
-/** Builds copies of one commit: one with the generated mutants in its simulator, and others with one of them in their source. */
+/**
+ * Builds copies of one commit. One copy has all generated mutants as switches in its simulator. For a run on threads, a further copy has a
+ * single mutant written into its source.
+ */
 import { execFileSync } from 'node:child_process'
 import { copyFileSync, mkdirSync, readFileSync, symlinkSync, writeFileSync } from 'node:fs'
 import { join, resolve } from 'node:path'

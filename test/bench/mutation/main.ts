@@ -45,7 +45,7 @@ const recorded = await saved('reference', () => reference(copy))
 for (const { spec, ok, message } of [...recorded.calm, ...recorded.search])
   if (!ok) process.stderr.write(`Seed ${spec.seed} of ${spec.scenario} fails without a mutant, and is left out: ${message}\n`)
 
-/** By id, the label of each survivor that has been read. */
+/** Maps the id of each reviewed survivor to its label, such as 'harmless'. */
 const labels = new Map(
   readFileSync('test/bench/mutation/labels.tsv', 'utf8')
     .split('\n')
@@ -69,7 +69,7 @@ await Promise.all(Array.from({ length: jobs }, work))
 
 const sample = kept().slice(0, count)
 const missed = sample.filter(({ outcome }) => outcome !== 'found')
-// A failure with a harmless mutant is a false alarm, so it counts neither as harmful nor as found.
+// If the search fails on a harmless mutant, that is a false alarm. The mutant counts neither as harmful nor as found.
 const harmful = sample.filter(({ outcome, label }) => label !== 'harmless' && (outcome === 'found' || label))
 const score = {
   ...wanted,

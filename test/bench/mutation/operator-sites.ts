@@ -1,4 +1,6 @@
-/** The one-line changes to an operator: those of sites.ts, and others that concern the order and the errors of its calls. */
+/**
+ * Generates one-line mutants of a Kubernetes operator: the changes of sites.ts, and changes to the order and error handling of its calls.
+ */
 import { readFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { changesAt, shuffled, sitesIn, ts } from './sites.js'

@@ -2,7 +2,7 @@
 import { existsSync, mkdirSync, readFileSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 
-/** The function returns the saved result of a name, or computes and saves it. */
+/** Returns a function that gives the result saved under `name`, or else computes and saves it. */
 export function savedIn(folder) {
   mkdirSync(folder, { recursive: true })
   return async (name, compute) => {

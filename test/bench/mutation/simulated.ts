@@ -1,4 +1,4 @@
-/** Decides for each mutant whether a run without faults fails, and if none does, whether the simulator's search finds it in time. */
+/** Decides for each mutant whether it already fails without faults, and if not, whether the simulator's search finds it in time. */
 import { fork } from 'node:child_process'
 import { once } from 'node:events'
 import { existsSync } from 'node:fs'
@@ -9,7 +9,7 @@ const budgetSeconds = 60
 /** A process that finishes no run for this long is taken to be in an endless loop. */
 const silenceMsMax = 120_000
 
-/** Resolves with the finished runs, and with how the process ended if that was not by itself. */
+/** Runs simulations in a child process. Resolves with the finished runs, and with whether the process hung or crashed. */
 async function simulate(folder, mutant, runs, budget) {
   const child = fork(new URL('./trial.js', import.meta.url), {
     execArgv: ['--max-old-space-size=2048'],
@@ -47,8 +47,8 @@ export async function reference(folder) {
 }
 
 /**
- * A run that does not reach the site is the same with the mutant, so it is skipped, but its CPU time counts. The same goes for a run that
- * fails without the mutant, because its failure says nothing.
+ * Selects the recorded runs that reach a mutant's site. Other runs would be the same with the mutant, so they are skipped, as are runs that
+ * fail even without it. The CPU time of skipped runs still counts towards the budget, through `secondsBefore`.
  */
 function runsThatReach({ id }, recorded) {
   let secondsBefore = 0

@@ -8,7 +8,7 @@ import { build } from 'esbuild'
 export const ts = createRequire(import.meta.url)('typescript')
 const { SyntaxKind } = ts
 
-/** The code to change, by area. The store's excluded files only inject faults or observe. */
+/** The files to mutate, by area. The excluded files of the store only inject faults or observe it. */
 export const areas = {
   raft: /^src\/raft\//,
   store: /^src\/store\/(?!faults\/|raft-probe|raft-history|instruments|replica-status)/,
@@ -57,7 +57,7 @@ const oneLine = (text) => text.replace(/\s+/g, ' ')
 /** `changesOf` lists the mutations of one syntax node. */
 export function sitesIn(root, file, changesOf = changesAt) {
   const source = ts.createSourceFile(file, readFileSync(join(root, file), 'utf8'), ts.ScriptTarget.Latest, true)
-  /** Every node's position, by its text. A patch names one of several equal expressions by its number. */
+  /** The nodes with each text, in source order. A patch identifies one of several equal expressions by its position in this list. */
   const positions = new Map()
   const changes = []
   const visit = (node, isInertHere) => {
@@ -84,11 +84,11 @@ async function simulatedFiles(root) {
   return Object.keys(metafile.inputs).sort()
 }
 
-/** A site's rank depends only on it and the seed, not on other sites. */
+/** Sorts sites in a seeded order. A site's rank depends only on its id and the seed, so adding other sites does not reorder the rest. */
 export const shuffled = (sites, seed) =>
   sites.map((site) => ({ ...site, rank: digest(seed, site.id) })).sort((a, b) => (a.rank < b.rank ? -1 : 1))
 
-/** Draws `perArea` sites of each area, and lists the areas in turn. */
+/** Draws `perArea` sites from each area, and interleaves the areas. */
 export async function drawSites(root, seed, perArea) {
   const files = await simulatedFiles(root)
   const drawn = Object.entries(areas).map(([area, pattern]) => {

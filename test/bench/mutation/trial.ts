@@ -1,6 +1,7 @@
 /**
- * Runs simulations of a copy in a process of their own, because a mutant can loop or exhaust the memory. It gets one message from its
- * parent, sends one for each run, and stops after a failed run unless the mutant is the probe that only records reached sites.
+ * Runs simulations from a built copy of the source, in a separate process because a mutant can loop or exhaust the memory. The process gets
+ * one message from its parent, and sends one back for each run. It stops after a failed run, unless the mutant is `reachProbe`, which only
+ * records the sites that are reached.
  */
 import { setMaxListeners } from 'node:events'
 import { join } from 'node:path'
