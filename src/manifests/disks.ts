@@ -19,7 +19,7 @@ export interface Disk {
   readonly id: string
   /** The name of the claim, or else that of the pod's volume. */
   readonly name: string
-  /** Whether the input shows that only one node can attach it. If that is unknown, the rehearsal lets several nodes use it. */
+  /** Whether the input shows that only one node can attach the disk. If that is unknown, the simulation lets several nodes use it. */
   readonly isExclusive: boolean
   /** Whether a real cluster would tie it, and so its pods, to one zone. */
   readonly isZonal?: boolean
@@ -38,7 +38,7 @@ function diskWithoutClaim(volume: Volume): Disk | undefined {
   return id ? { id, name: volume.name, isExclusive: true } : undefined
 }
 
-/** How long a new pod lets a pod with precedence attach their common disk first. */
+/** How long a new pod waits, so that a pod with precedence can attach their shared disk first. See #yields(). */
 const yieldMs = 5_000
 
 interface DiskParts {
@@ -90,8 +90,8 @@ export class Disks {
   }
 
   /**
-   * Whether a pod must let another attach the disk first. Workloads that start together race for it, and the seed must not decide which one
-   * is reported as stuck. So a Job always loses, and of other workloads the one that was created first wins.
+   * Whether a pod must let another pod attach the disk first. Workloads that start together race for the disk, and the seed must not decide
+   * which of them is reported as stuck. So a Job always loses, and among other workloads the one that was created first wins.
    */
   #yields(pod: Pod, disk: Disk): boolean {
     const { pods } = this.#run

@@ -2,8 +2,9 @@
  * The rule webhook-lockout. A webhook that must admit its own pods cannot recover once it has none: the API server fails to call it, and so
  * refuses the replacements.
  *
- * The steps run without webhooks, because a pod's replacement races with the removal of its endpoint. This watch only notes which webhooks
- * lose all their pods in a step. It then tries each of those: it installs the webhook, deletes its pods, and sees whether they come back.
+ * The steps of the check run without webhooks, because a pod's replacement races with the removal of its endpoint. During a step, this
+ * watch only records which webhooks lose all their pods. Afterwards it gives each of those webhooks a trial: it installs the webhook,
+ * deletes the webhook's pods, and checks whether they come back.
  */
 import { matchesLabels } from '../../api/meta/labels.js'
 import type { KubeObject } from '../../api/meta/object.js'
@@ -66,9 +67,9 @@ export class LockoutWatch implements Watcher {
     for (const watched of this.#untried) if (watched.hasLostAll) await this.#try(watched, step)
   }
 
-  /** Tries the webhooks that always kept a pod, and then those that may refuse each other's pods. */
+  /** Tries each webhook that never lost all its pods, and then tries together the webhooks that may refuse each other's pods. */
   async finish(): Promise<void> {
-    // These trials count as part of the last rollout, drain or stop. A run without such a step leaves them out.
+    // These trials are reported under the run's last step that can cause a lockout. If there is no such step, they are skipped.
     const step = this.#run.spec.steps.map(kindOfStep).findLast((kind): kind is Step => kind !== 'upgrade' && kind in occasions)
     if (!step) return
     for (const watched of this.#untried) await this.#try(watched, step)
@@ -125,13 +126,14 @@ export class LockoutWatch implements Watcher {
       (one, other) => describeObject(one.service) !== describeObject(other.service) && this.#selects(one, other),
     )
     const locked = suspects.length > 0 ? await this.#loseAll(suspects, step) : []
-    // A webhook that got a pod back would have admitted the others, so they are tried again without it.
+    // A webhook that got a pod back would really have admitted the other webhooks' pods, so try the remaining webhooks without it.
     return locked.length === suspects.length ? locked : this.#lockedAmong(webhooksOf(locked), step)
   }
 
   /**
-   * Installs these webhooks and deletes their pods. Returns those whose pods come back only after the webhooks are removed again. The
-   * rehearsal's cluster has no EndpointSlices, so every call of a webhook fails, as a real one does while it has no ready pod.
+   * Installs these webhooks and deletes their pods. Returns the webhooks whose pods come back only after the webhooks are removed again.
+   * The simulated cluster has no EndpointSlices, so every call to a webhook fails, as it does in a real cluster while the webhook has no
+   * ready pod.
    */
   async #loseAll(all: readonly Watched[], step: Step): Promise<Locked[]> {
     const run = this.#run
@@ -166,7 +168,7 @@ export class LockoutWatch implements Watcher {
     const { installer, ledger } = this.#run
     for (const one of configurations) await installer.delete(one)
     await this.#run.sleep(1_000)
-    // Any change of its object ends a controller's back-off.
+    // Add an annotation, because any change to a workload ends its controller's back-off.
     for (const one of controllers) await installer.patch(one, { metadata: { annotations: { 'troupe.dev/retried-at': `${ledger.now()}` } } })
     await this.#run.settle()
   }

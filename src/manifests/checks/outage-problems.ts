@@ -119,7 +119,7 @@ function singlePodProblem({ ledger }: Rehearsal, { object, disruption, workload 
   }
 }
 
-/** Returns a sentence if nothing in the manifests suggests that these pods must stay available. */
+/** Returns the reason why the manifests do not promise that these pods stay available. Returns undefined if they do promise it. */
 function whyNotPromised({ spec }: Rehearsal, { object, members, workload }: Outage): string | undefined {
   const hasAssumedService = spec.served.includes(describeObject(object)) && workload.kind !== 'DaemonSet'
   if (object.kind !== 'Service' && !hasAssumedService) return 'No Service in the input selects them.'
@@ -127,7 +127,7 @@ function whyNotPromised({ spec }: Rehearsal, { object, members, workload }: Outa
   return isReplicated ? undefined : 'Each is the only replica of its workload.'
 }
 
-/** The duration in whole seconds. It is left out for a stopped node, since the rehearsal chooses how long that lasts. */
+/** The clause that gives the outage's duration in whole seconds. It is empty for a stopped node, since the check chooses that duration. */
 function durationClause({ durationMs, disruption }: Outage): string {
   if (durationMs === undefined || isInvoluntary(disruption)) return ''
   return `, for ${formatDuration(Math.ceil(durationMs / 1_000) * 1_000)}`

@@ -9,7 +9,7 @@ import { nodeOf, type TrackedPod, wasPreempted } from '../pod-tracker.js'
 import type { Rehearsal } from '../rehearsal.js'
 import { workloadsOf } from './groups.js'
 
-/** A story goes on for this long after the last preemption, to show what became of the replacements. */
+/** A finding shows events until this long after the last preemption, so that they include what became of the replacements. */
 const storyTailMs = 2_000
 
 const priorityOf = ({ pod }: TrackedPod): number => pod.spec?.priority ?? 0
@@ -68,7 +68,8 @@ export async function checkPreemptions(
       toMs: endOf(last) + storyTailMs,
       why: await run.ledger.why(first.pod),
     })
-    // The victims of an expected preemption must recover. For other victims, this report already explains their missing pods.
+    // Mark workloads that still lack pods as broken, because this report explains them. The victims of an expected preemption are not
+    // marked, because they must recover.
     if (isNote && !arePlaceholders) continue
     for (const { owner, workload } of cascade) if (run.shortfallOf(owner)) run.broken.add(workload)
   }

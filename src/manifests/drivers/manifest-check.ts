@@ -25,7 +25,10 @@ const acceptedEntry = object({
   reason: acceptedReason,
 })
 
-/** The result and the errors are masked. `secrets` learns the input's Secrets, for what the caller prints beside them. */
+/**
+ * Checks a source of manifests, and masks secrets in the result and in errors. The input's Secrets are added to `secrets`, so that the
+ * caller can mask its own output too.
+ */
 export async function checkManifestSource(
   source: ManifestSource,
   options: CheckManifestsOptions,
@@ -60,7 +63,7 @@ function checkApiVersions({ apiVersions }: CheckManifestsOptions, { nameOf }: Ca
   })
 }
 
-/** With one of these, the input is a single release. */
+/** If any of these options is set, the input is checked as a single release, and not as a repository of applications. */
 const releaseOptions = ['chart', 'upgradeTo', 'values', 'set', 'setString', 'version', 'release', 'upgradeValues', 'upgradeSet'] as const
 
 async function check(source: ManifestSource, options: CheckManifestsOptions, caller: CheckCaller, runner: Runner): Promise<ManifestResult> {
@@ -78,7 +81,7 @@ async function check(source: ManifestSource, options: CheckManifestsOptions, cal
   return checkRepository({ parts: partsOf(source), options, caller, runner, filter, entries, input })
 }
 
-/** Helm and kustomize would download these themselves. */
+/** Throws if the input has a remote chart or kustomize resource, because Helm and kustomize would download it despite `offline`. */
 function refuseDownloads({ chart, upgradeTo = [] }: CheckManifestsOptions, entries: readonly Entry[], { nameOf }: Caller): void {
   const charts = [...(chart === undefined ? [] : [chart]), ...chartsIn(upgradeTo)].filter((one) => !existsSync(one))
   const [remote] = [...charts, ...entries.flatMap(({ urls }) => urls)]
@@ -88,7 +91,10 @@ function refuseDownloads({ chart, upgradeTo = [] }: CheckManifestsOptions, entri
     })
 }
 
-/** A chart that fails to render has made no Secret yet, but its error can quote a password that was meant for one. */
+/**
+ * Registers the passwords in --set values for masking. A chart that fails to render produces no Secret to learn them from, but its error
+ * can quote them.
+ */
 function learnChartValues(secrets: SecretValues, pairs: readonly string[]): void {
   for (const value of pairs.flatMap((pair) => credentialsIn(pair))) secrets.add({ secret: '', key: 'password', value, isBase64: false })
 }

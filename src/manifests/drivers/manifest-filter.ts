@@ -29,7 +29,9 @@ export class ManifestFilter implements FileFilter {
     return matching.length > 0
   }
 
-  /** Whether a pattern passes the test, which matches it against something else than a path. */
+  /**
+   * Whether any pattern passes `test`, for matching things other than paths, such as application names. Matching patterns count as used.
+   */
   matchesName(test: (pattern: string) => boolean): boolean {
     const matching = this.#patterns.filter(test)
     for (const pattern of matching) this.#unmatched.delete(pattern)
@@ -48,7 +50,7 @@ export class ManifestFilter implements FileFilter {
     return [...this.#skipped.keys()].some((path) => relative(folder, path).split(sep)[0] !== '..')
   }
 
-  /** Call it after everything has been read. */
+  /** Returns the report's remarks about skipped paths and unused patterns. Call it after all input has been read. */
   remarks(): ManifestCheck['remarks'] {
     const titles: Record<SkipReason, string> = {
       excluded: `paths that match ${this.#nameOf('exclude')}`,

@@ -85,7 +85,7 @@ export async function readInput(
   // Helm cannot upgrade from manifests or to them, so a chart on one side is only rendered.
   if (upgrade) return { manifests: plain, upgradeTo: [...(next ?? []), ...(await render(upgrade))], remarks }
   if (!install) return { manifests: plain, upgradeTo: next, remarks }
-  // The manifests beside the chart are not part of its release, so the upgrade must not remove them.
+  // Remove the `helm` mark from the plain manifests. They are not part of the chart's release, so the upgrade must not delete them.
   return { manifests: [...plain.map(({ helm: _, ...one }) => one), ...(await render(install))], upgradeTo: next, remarks }
 }
 
@@ -136,7 +136,7 @@ function chartOf(part: unknown): string | undefined {
 function releaseOf(chart: string, options: ManifestInputOptions, others: readonly Manifest[], isUpgrade: boolean): HelmRelease {
   const { release: name = 'release-name', namespace = 'default', apiVersions, signal } = options
   const upgradeSet = (isUpgrade && options.upgradeSet) || []
-  // The version is that of the first chart. Another chart for the upgrade has its own.
+  // The `version` option applies only to the first chart. If the upgrade names another chart, it does not get this version.
   const isFirstChart = !isUpgrade || options.chart === undefined || options.upgradeTo === undefined
   return {
     ...{ chart, name, namespace, apiVersions, isUpgrade, signal },
@@ -159,7 +159,10 @@ function releaseOf(chart: string, options: ManifestInputOptions, others: readonl
   }
 }
 
-/** Helm lets --set-string override --set in any order, so a string that the upgrade changes must be left out. */
+/**
+ * Removes the pairs whose keys appear in `overrides`. Helm lets --set-string override --set regardless of their order, so a string that the
+ * upgrade sets with --set must be dropped from --set-string.
+ */
 function withoutKeysOf(overrides: readonly string[], pairs: readonly string[]): string[] {
   // One argument can have several pairs. A comma is literal after a backslash, and separates the items of a list in braces.
   const split = (all: readonly string[]): string[] => all.flatMap((text) => text.match(/(\\.|\{[^}]*\}|[^,])+/gs) ?? [])

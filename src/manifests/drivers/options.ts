@@ -5,7 +5,10 @@ import type { Caller, ManifestInputOptions } from './manifest-input.js'
 export interface CheckManifestsOptions extends ManifestInputOptions {
   /** Findings that do not fail the check: a YAML file, or a list of `{id, reason}`. */
   readonly accepted?: string | readonly AcceptedManifestFinding[] | undefined
-  /** A Git revision. Only what differs from it is checked, with the upgrade from it. Its own findings do not fail the check. */
+  /**
+   * A Git revision to compare with. Only what has changed since that revision is checked, including the upgrade from it. Findings that the
+   * revision already had do not fail the check.
+   */
   readonly base?: string | undefined
   /** The names of the Flux and Argo CD applications to check. Default: all. */
   readonly applications?: readonly string[] | undefined

@@ -1,4 +1,4 @@
-/** A check that has applications of Flux or Argo CD, or a base revision. */
+/** Runs a check whose input has Flux or Argo CD applications, or that compares the input with a base revision in Git. */
 import { existsSync } from 'node:fs'
 import { dirname, join, relative, resolve } from 'node:path'
 import { CodedError } from '../../base/errors.js'
@@ -32,11 +32,11 @@ export interface RepositoryCheck {
   readonly options: CheckManifestsOptions
   readonly caller: CheckCaller
   readonly runner: Runner
-  /** It has recorded what the search for `entries` excluded. */
+  /** The filter that was used to find `entries`. It has recorded the paths that it excluded. */
   readonly filter: ManifestFilter
-  /** The entries of the paths, if one of them has applications. */
+  /** The kustomizations, charts and files under the given paths. Set only if one of them has applications. */
   readonly entries?: readonly Entry[] | undefined
-  /** Otherwise the input, if it has been read. */
+  /** The input, if there are no `entries` and it has already been read. */
   readonly input?: CheckInput | undefined
 }
 
@@ -115,7 +115,7 @@ class RepositoryRun {
     return base && isWithin(base.root, path) ? join(base.folder, relative(base.root, path)) : path
   }
 
-  /** A pattern can match an application's name, the file that declares it, or the folder that it deploys. */
+  /** Whether an `exclude` pattern matches the application's name, the file that declares it, or a folder that it deploys. */
   #excludes(application: Application): boolean {
     const { exclude = [] } = this.#check.options
     if (exclude.length === 0) return false
@@ -126,7 +126,10 @@ class RepositoryRun {
     return files.some((file) => this.#excludesBelow(this.#root, file))
   }
 
-  /** A pattern can also match a file within the folder of an application. The application is built with it, and loses its objects. */
+  /**
+   * Whether an `exclude` pattern matches the file of an object within an application's folder. The file still takes part in the build, and
+   * its objects are dropped afterwards.
+   */
   #excludesObject({ folders }: Application, manifest: Manifest): boolean {
     if (!this.#check.options.exclude?.length) return false
     const file = this.#locations.own(manifest.locate([]))?.file
@@ -157,7 +160,7 @@ class RepositoryRun {
     return this.#checkAll(current, previous)
   }
 
-  /** The input is one application. It may declare others, as a chart can, or the text on standard input. */
+  /** Checks the input as one application, together with any applications that it declares, as a chart or standard input can. */
   async #checkInput(settings: DiscoverySettings): Promise<CheckedApplication[]> {
     const { options, runner } = this.#check
     const namespace = options.namespace ?? 'default'
@@ -195,7 +198,7 @@ class RepositoryRun {
     return plainChange({
       ...{ chart, values, exclude, paths: this.#paths, root: base.root, tools: this.#tools },
       inBase: (path) => this.#inBase(resolve(path)),
-      // Without a chart, only the manifests are wanted, and Helm's options would be refused.
+      // If plainChange() asks for the manifests without the chart, omit Helm's options, which readInput() would refuse.
       read: (paths, files) => readInput(paths, files.chart === undefined && chart !== undefined ? files : { ...options, ...files }, caller),
     })
   }

@@ -13,7 +13,10 @@ import { selects, stepKinds } from '../steps.js'
 import type { AcceptedManifestFinding, ManifestResult } from '../types.js'
 import type { CheckManifestsOptions } from './options.js'
 
-/** A thread that waits for the slowest seed is needed again to shorten stories, and a new one would have to load the simulator. */
+/**
+ * How long to keep an idle thread. A thread that waits for the slowest seed is needed again, to find the fewest steps that reproduce each
+ * finding. A new thread would have to load the simulator first.
+ */
 const idleMs = 60_000
 
 /** These steps count as done even if they changed no pod. */
@@ -46,7 +49,10 @@ export class Runner {
     })
   }
 
-  /** For one of several applications, which need not have pods, or the steps that the user named. Without pods, one seed is enough. */
+  /**
+   * Returns a function that checks one of several applications. The application need not have pods, or anything for the user's `steps` to
+   * act on. If it has no workloads, only one seed runs.
+   */
   checkIn(namespace: string, hasWorkloads: boolean): Check {
     const caches = new WeakMap<CheckInput, Map<string, Promise<RehearsalResult>>>()
     return (input, excused = []) => {
@@ -72,7 +78,10 @@ export class Runner {
     }
   }
 
-  /** Each step that the user named must have acted in some check from checkIn(). A change need not have pods, so there any kind passes. */
+  /**
+   * Returns an unmet obligation for each name in `steps` that acted on nothing in any check from checkIn(). With a base revision, a whole
+   * kind of step, such as `drain`, is exempt, because the changed applications may have no pods.
+   */
   namedSteps(): Obligation[] {
     const { steps: named = [], base } = this.#options
     const steps = named.filter((name) => base === undefined || !stepKinds.some((kind) => kind === name))
@@ -94,7 +103,10 @@ export class Runner {
   }
 }
 
-/** Each run of Helm generates other passwords, so both what it rendered and what it wrote count. */
+/**
+ * All objects of the input, so that their Secrets can be masked. Each run of Helm generates different passwords, so this includes both the
+ * objects that Helm rendered and those that it wrote.
+ */
 function objectsOf({ manifests, upgradeTo = [], recording }: CheckInput): KubeObject[] {
   const ofHelm = (recording ? recordingsOf(recording) : []).flatMap((one) => [...one.rendered, ...one.requests, ...one.failures])
   return [...manifests, ...upgradeTo, ...ofHelm].map(({ object }) => object)

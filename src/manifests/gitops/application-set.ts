@@ -8,7 +8,7 @@ import { getOwn, isRecord } from '../../base/records.js'
 import { valueAt } from '../objects.js'
 import { cannotFollow, type Fields, fieldsAt, listAt, mapStrings, textAt } from './fields.js'
 
-/** What the generators need from outside. Paths start at the root of a repository, and have forward slashes. */
+/** The data and services that the generators need. Paths are relative to the root of a repository, and have forward slashes. */
 export interface GeneratorSources {
   folders(url: string, revision: string | undefined, pattern: string): Promise<string[]>
   files(url: string, revision: string | undefined, pattern: string): Promise<{ readonly path: string; readonly text: string }[]>
@@ -25,7 +25,7 @@ interface Context {
 
 export const applicationsMax = 1_000
 
-/** Throws 'InvalidManifest' for a generator that needs more than the repository. */
+/** Returns the set's Applications. Throws 'InvalidManifest' for a generator that needs data from outside the repository. */
 export async function applicationsOf(set: KubeObject, sources: GeneratorSources): Promise<KubeObject[]> {
   const context = { sources, isGoTemplate: valueAt(set, 'spec', 'goTemplate') === true }
   const applications: KubeObject[] = []

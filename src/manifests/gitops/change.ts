@@ -1,4 +1,7 @@
-/** Checks one application. If it has an earlier revision, this also rehearses the upgrade from that, and marks the findings that it had. */
+/**
+ * Checks one application. If the application exists in the base revision, this also checks the upgrade from that revision, and marks the
+ * findings that the base revision already had.
+ */
 import { YamlError } from '../../api/codec/yaml.js'
 import { codeOf, messageOf } from '../../base/errors.js'
 import type { CheckInput } from '../input/gitops.js'
@@ -8,18 +11,24 @@ import { withRunsOf } from './combine.js'
 
 export interface Change {
   current(): Promise<CheckInput>
-  /** Absent for a new application, and in a check without a base revision. */
+  /**
+   * Loads the base revision by itself (`previous`), and with the upgrade to the current revision (`upgrade`). Absent for a new application,
+   * and in a check without a base revision.
+   */
   readonly base?: { previous(): Promise<CheckInput>; readonly upgrade: (() => Promise<CheckInput>) | undefined } | undefined
-  /** Whether the finding's object is created again if the upgrade cannot change it. */
+  /** Whether Flux or Argo CD deletes and recreates the finding's object if an update of it is refused. */
   isRecreated?(finding: ManifestFinding): boolean
-  /** Why the finding may be caused by a value that the check had to guess. */
+  /** Returns an explanation if the finding may be caused by a value that the check had to guess. */
   doubtOf?(finding: ManifestFinding): string | undefined
 }
 
-/** Checks an input, with further ids of findings that do not fail it. Runs are cached, so a second call for the same input is quick. */
+/**
+ * Checks an input. `excused` has the ids of further findings that must not fail the check. Runs are cached, so a second call for the same
+ * input is quick.
+ */
 export type Check = (input: CheckInput, excused?: readonly string[]) => Promise<ManifestResult>
 
-/** Whether an error is about the input, and not a fault of Troupe or the end of the check. */
+/** Whether an error was caused by the user's input, as opposed to a bug in Troupe or an aborted check. */
 export const isAboutInput = (error: unknown): boolean =>
   error instanceof YamlError || ['InvalidManifest', 'FileUnusable'].includes(codeOf(error) ?? '')
 
@@ -28,10 +37,13 @@ export function ignoreInput(error: unknown): undefined {
   return undefined
 }
 
-/** An id names only a rule and an object. A second invalid field of the same object is a new finding. */
+/** Compares the fields too, because an id names only a rule and an object. A second invalid field of an object is a new finding. */
 const isSame = (a: ManifestFinding, b: ManifestFinding): boolean => a.id === b.id && a.field === b.field
 
-/** In an inconclusive result, the first line of `notChecked` is the reason. Rejects if the current revision cannot be checked. */
+/**
+ * Checks the current revision and the upgrade to it. In an inconclusive result, the first line of `notChecked` is the reason. Rejects if
+ * the current revision cannot be checked.
+ */
 export async function checkChange({ current, base, doubtOf, isRecreated }: Change, check: Check): Promise<ManifestResult> {
   const checked = async (load: () => Promise<CheckInput>): Promise<Checked> => {
     const input = await load()
@@ -50,7 +62,7 @@ export async function checkChange({ current, base, doubtOf, isRecreated }: Chang
   const needsBase = base && [now, upgraded].some((one) => one?.result.outcome !== 'passed')
   const before = needsBase ? await optional(base.previous, 'the base revision') : undefined
   const wasThere = (finding: ManifestFinding): boolean => before?.result.findings.some((one) => isSame(one, finding)) === true
-  // An object that is invalid in itself is refused in the upgrade too.
+  // An invalid object is also refused in the upgrade. That is the same problem, so it is not reported a second time.
   const isInvalid = ({ id, field }: ManifestFinding): boolean =>
     now.result.findings.some((one) => `upgrade-${one.id}` === id && one.field === field)
   const isOfUpgrade = (finding: ManifestFinding): boolean =>
@@ -68,7 +80,7 @@ export async function checkChange({ current, base, doubtOf, isRecreated }: Chang
   const upgradeGaps = (await gapOf(upgraded)).map((gap) => `in the upgrade from the base revision: ${gap}`)
   const isUpgraded = upgraded !== undefined && upgradeGaps.length === 0
   const isFailed = findings.some(isOpen)
-  // A base revision that works must also be upgraded. One that is broken is no reason to refuse its repair.
+  // If the base revision passes, the upgrade from it must be checked. A broken base revision must not block the change that repairs it.
   const lacksUpgrade = base?.upgrade && !upgraded && before?.result.outcome === 'passed'
   const gaps = isFailed ? [] : [...doubts, ...(await gapsOf(now, upgraded, before)), ...(lacksUpgrade ? skipped : [])]
   return {
@@ -89,7 +101,7 @@ export async function allEnded<A, B>(a: A | Promise<A>, b: B | Promise<B>): Prom
 
 interface Checked {
   readonly result: ManifestResult
-  /** The result if none of its findings counted. It shows whether the runs had the evidence for a pass. */
+  /** The result with all findings excused. It shows whether the runs would otherwise have had enough evidence for a pass. */
   withoutFindings(): Promise<ManifestResult>
 }
 
@@ -99,8 +111,8 @@ async function gapOf(one: Checked | undefined): Promise<string[]> {
 }
 
 /**
- * What prevents a pass, apart from findings. A gap does not count if the base revision has it too because of its own findings. Nor does a
- * gap in the upgrade from a base revision that does not install.
+ * Returns the gaps, which are the reasons other than findings why the check cannot pass. It ignores a gap that a failing base revision has
+ * too, and a gap in the upgrade from a base revision that cannot be installed.
  */
 async function gapsOf(now: Checked, upgraded: Checked | undefined, before: Checked | undefined): Promise<string[]> {
   const known = before?.result.outcome === 'failed' ? await gapOf(before) : []

@@ -16,7 +16,7 @@ export interface Combination {
   /** Whether an application that was left out prevents a pass. */
   readonly needsAll: boolean
   readonly accepted: readonly AcceptedManifestFinding[]
-  /** What concerns the whole input. */
+  /** The assumptions that apply to the whole input, and not to one application. */
   readonly assumed: readonly string[]
   readonly obligations: readonly Obligation[]
   /** The revision of the `base` option. */
@@ -29,7 +29,7 @@ export function combine(all: Combination): ManifestResult {
   const merged = withRunsOf(results)
   const findings = distinct(merged.findings)
   const notes = distinct(merged.notes)
-  // A line that several applications have stands once, without their names.
+  // A line that several applications share is listed once, without their names. Other lines get their application's name as a prefix.
   const lines = (field: 'assumed' | 'checked' | 'notChecked'): string[] => {
     const owned = checked.flatMap(({ name, reason, result }) => result[field].flatMap((line) => (line === reason ? [] : { name, line })))
     const shared = [...grouped(owned, ({ line }) => line)].sort(([, a], [, b]) => Math.min(b.length, 2) - Math.min(a.length, 2))
@@ -59,7 +59,7 @@ export function combine(all: Combination): ManifestResult {
   }
 }
 
-/** The findings, notes and timelines of several results. Each finding's `timeline` becomes an index into the longer list. */
+/** Concatenates the findings, notes and timelines of several results, and adjusts each finding's `timeline` index to the combined list. */
 export function withRunsOf(results: readonly ManifestResult[]): Pick<ManifestResult, 'findings' | 'notes' | 'timelines'> {
   const list = (field: 'findings' | 'notes'): ManifestFinding[] =>
     results
@@ -71,7 +71,7 @@ export function withRunsOf(results: readonly ManifestResult[]): Pick<ManifestRes
   return { findings: list('findings'), notes: list('notes'), timelines: results.flatMap(({ timelines }) => timelines) }
 }
 
-/** Two applications report the same thing if they share its object, as two clusters do that use one base. */
+/** Removes duplicate findings. They arise when two applications share an object, as when two clusters use the same kustomize base. */
 function distinct(findings: readonly ManifestFinding[]): ManifestFinding[] {
   const copies = grouped(findings, ({ id, field, location }) => JSON.stringify([id, field, location.file, location.line]))
   return [...copies.values()].flatMap((same) => same.find(isOpen) ?? same.slice(0, 1))

@@ -25,14 +25,14 @@ export const permitsRequests = (object: KubeObject): boolean =>
 /** The built-in groups have no dot, or end in k8s.io. */
 const isCustom = (object: KubeObject): boolean => groupOf(object).includes('.') && !groupOf(object).endsWith('.k8s.io')
 
-/** Whether it only tells Flux or Argo CD what to deploy. */
+/** Whether the object only tells Flux or Argo CD what to deploy. */
 export const isDeclaration = (object: KubeObject): boolean => isDeployer(object) || /^source\.\w+\.fluxcd\.io$/.test(groupOf(object))
 
-/** Whether dependenciesOf() can ever choose it. */
+/** Whether the object is of a kind that dependenciesOf() can choose. */
 export const isShareable = (object: KubeObject): boolean =>
   isKind(object, ...clusterKinds, ...namespacedKinds) || permitsRequests(object) || (isCustom(object) && !isDeclaration(object))
 
-/** The manifest with the namespace that it gets if it names none. */
+/** Fills in `namespace` if the manifest names none. It removes the namespace from the cluster-scoped kinds in `clusterKinds`. */
 export function inNamespace(manifest: Manifest, namespace: string): Manifest {
   const { object } = manifest
   const own = isKind(object, ...clusterKinds) ? undefined : object.metadata.namespace || namespace
@@ -41,7 +41,10 @@ export function inNamespace(manifest: Manifest, namespace: string): Manifest {
   return { ...manifest, object: { ...object, metadata: { ...metadata, ...(own && { namespace: own }) } } }
 }
 
-/** Both arguments have their namespaces filled in. If `others` has an object twice, the first counts. */
+/**
+ * Returns the manifests among `others` that the `own` objects need. Both lists must have their namespaces filled in. If `others` has an
+ * object twice, the first one is used.
+ */
 export function dependenciesOf(own: readonly KubeObject[], others: readonly Manifest[]): Manifest[] {
   const workloads = own.filter(isWorkload)
   const needs = workloads.flatMap(needsOf).map(({ object }) => object)
@@ -69,7 +72,10 @@ export function dependenciesOf(own: readonly KubeObject[], others: readonly Mani
   return [...chosen, ...volumes].filter(({ object }) => seen.size < seen.add(identityOf(object)).size)
 }
 
-/** Whether an operator may create `name` for this resource: its spec has that name, or `name` contains the resource's name. */
+/**
+ * Whether an operator may create an object called `name` for this custom resource. That is assumed if the resource's spec mentions `name`,
+ * or if `name` contains the resource's name.
+ */
 const mayCreate = (resource: KubeObject, name: string): boolean =>
   !/(Monitor|Rule|Policy|Route)$/.test(resource.kind) &&
   (name.includes(resource.metadata.name) || stringsIn(resource['spec']).includes(name))
@@ -89,10 +95,10 @@ function isVolumeOf(volume: KubeObject, claim: KubeObject): boolean {
   return isReserved || textAt(claim, 'spec', 'volumeName') === volume.metadata.name
 }
 
-/** Whether a CRD may define its kind. The Gateway API and volume snapshots have CRDs in groups of Kubernetes. */
+/** Whether the object's kind may come from a CRD. The Gateway API and volume snapshots use CRDs although their groups end in k8s.io. */
 export const mayNeedDefinition = (object: KubeObject): boolean => isCustom(object) || /^(gateway|snapshot)\./.test(groupOf(object))
 
-/** Whether definitionsFor() looks at it. */
+/** Whether definitionsFor() needs this object, which is true of CRDs and mutating webhook configurations. */
 export const concernsDefinitions = (object: KubeObject): boolean =>
   isDefinition(object) || isKind(object, 'admissionregistration.k8s.io/MutatingWebhookConfiguration')
 
@@ -100,7 +106,10 @@ export const concernsDefinitions = (object: KubeObject): boolean =>
 export const definedKind = (definition: KubeObject): string =>
   `${textAt(definition, 'spec', 'group')}/${textAt(definition, 'spec', 'names', 'kind')}`
 
-/** The CRDs of the custom resources among `own`. A kind that a webhook may change gets none, because its objects may be incomplete. */
+/**
+ * Returns the CRDs in `others` for the custom resources in `own`. It leaves out groups that a mutating webhook matches, because their
+ * objects may be valid only after the webhook has changed them.
+ */
 export function definitionsFor(own: readonly KubeObject[], others: readonly Manifest[]): Manifest[] {
   const rules = others.flatMap(({ object }) => listAt(object, 'webhooks').flatMap((webhook) => listAt(webhook, 'rules')))
   const mutated = new Set(rules.flatMap((rule) => listAt(rule, 'apiGroups')))

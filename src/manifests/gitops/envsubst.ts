@@ -2,7 +2,7 @@
 import { matchesGlob } from '../../base/glob.js'
 import { cannotFollow } from './fields.js'
 
-/** `hasDefault` says whether the expression has a value of its own for an unset variable. */
+/** Returns a variable's value. `hasDefault` is true if the expression has a default, as `${NAME:=value}` does. */
 export type LookUp = (name: string, hasDefault: boolean) => string | undefined
 
 const nestingMax = 16

@@ -6,7 +6,7 @@ import type { FieldPath } from '../types.js'
 
 export type Fields = Record<string, unknown>
 
-/** Undefined also for an empty string. */
+/** Returns the string or number at `path` as text. Returns undefined for any other value, and for an empty string. */
 export function textAt(value: unknown, ...path: FieldPath): string | undefined {
   const found = valueAt(value, ...path)
   return (typeof found === 'string' && found !== '') || typeof found === 'number' ? String(found) : undefined

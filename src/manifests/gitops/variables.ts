@@ -19,7 +19,7 @@ export interface Variables {
   readonly mayHaveMore: boolean
 }
 
-/** By the guessed value, the name of what it stands for. */
+/** Maps each guessed value to the name of the variable or Helm value that it replaces. */
 export type Guesses = Map<string, string>
 
 /** Finds a ConfigMap or a Secret in the namespace of the object that refers to it. */
@@ -51,7 +51,7 @@ export function variablesOf(kustomization: KubeObject, find: FindData): Variable
   return { values: new Map(all.map(([name, value]) => [name, value?.replaceAll('\n', '')])), mayHaveMore: sources.includes(undefined) }
 }
 
-/** A value that the API server accepts in the fields where such a variable is usual. */
+/** Makes up a value for `name`, and records it in `guesses`. The name decides whether it is a CIDR, an IP address, a port or a word. */
 export function guess(name: string, guesses: Guesses): string {
   const words = name.toLowerCase().split(/[^a-z\d]+/)
   const has = (...some: string[]): boolean => some.some((word) => words.includes(word))
@@ -90,8 +90,8 @@ export function substitute(manifest: Manifest, { values, mayHaveMore }: Variable
 }
 
 /**
- * For a Flux object of a root. The check does not see what applies it, and that may replace its variables. Those in a Kustomization's
- * patches stay, because its own `postBuild` can define them.
+ * Replaces the variables in a root application's Flux object with guesses. Whatever applies the root is outside the repository, and may
+ * substitute them. Variables in a Kustomization's patches are kept, because its own `postBuild` can define them.
  */
 export function withGuessedVariables(declaration: Manifest, guesses: Guesses): Manifest {
   const replace = (text: string): string => text.replace(/(?<!\$)\$\{([A-Z][A-Z\d_]*)\}/g, (_, name: string) => guess(name, guesses))

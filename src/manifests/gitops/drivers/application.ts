@@ -15,7 +15,9 @@ export interface Chart {
   /** The chart's name. */
   readonly name: string
   release(): Promise<HelmRelease>
-  /** Set if Helm does not install the chart as it is. It turns the output of `helm template` into the objects to apply. */
+  /**
+   * Set if the chart is rendered and applied instead of installed by Helm. Converts the output of `helm template` to the objects to apply.
+   */
   readonly read?: ((output: string, chart: string) => Promise<Manifest[]>) | undefined
 }
 
@@ -25,32 +27,40 @@ export interface Content {
   readonly charts?: readonly Chart[]
   /** The namespace of objects that name none. */
   readonly namespace: string
-  /** Whether the deployer refuses a namespaced object that names none. The check then reports it, and goes on with `namespace`. */
+  /**
+   * Whether Flux or Argo CD refuses a namespaced object without a namespace. The check reports such an object, and then uses `namespace`.
+   */
   readonly requiresNamespaces?: boolean
   /** Whether a new revision deletes the objects that it lacks. */
   readonly prunes?: boolean
-  /** Whether Argo CD applies it. */
+  /** Whether Argo CD applies the objects. */
   readonly isSynced?: boolean
 }
 
 export interface Application {
   /** Such as `helmrelease/media/plex`. For a root, it is the root's path. */
   readonly name: string
-  /** The first application of its chain. That is a kustomization or a folder's files, which something outside the repository applies. */
+  /**
+   * The name of the root application from which this one descends. A root is a kustomization, or the files of a folder, that something
+   * outside the repository applies.
+   */
   readonly root: string
-  /** The object that declares it, and the application that has this object. A root has neither. */
+  /**
+   * The Flux or Argo CD object that declares this application. `parent` is the application that deploys that object. A root has neither.
+   */
   readonly declaration?: Manifest
   readonly parent?: Application
-  /** The folders of the repository that it names. */
+  /** The folders of the repository that the application refers to. */
   readonly folders: string[]
   /** The files of the repository that its build read. */
   readonly files: Set<string>
   readonly guesses: Guesses
-  /** The Secrets and ConfigMaps with values for its chart that the repository does not show. */
+  /** The Secrets and ConfigMaps that hold values for the chart, but that are encrypted or missing from the repository. */
   readonly unknownValues: string[]
   readonly assumed: Assumptions
-  /** Absent if it is excluded, or has a `problem`. */
+  /** What the application deploys. Absent if the application is excluded, or has a `problem`. */
   content?: Content
+  /** Why the application could not be built. */
   problem?: string
   isExcluded?: boolean
 }
@@ -60,7 +70,7 @@ export const newApplication = (fields: Pick<Application, 'name' | 'root'> & Part
   ...fields,
 })
 
-/** What following one object needs. */
+/** The context for following a Flux or Argo CD object, which means building the content that the object deploys. */
 export interface Follower {
   readonly application: Application
   readonly tools: Tools
@@ -68,7 +78,10 @@ export interface Follower {
   find(kind: string, namespace: string, name: string): KubeObject | undefined
   /** The objects of one kind that the applications of the same root deploy. */
   list(kind: string): KubeObject[]
-  /** The checked repository if `url` is undefined or refers to it. Any other is downloaded. `path` is what the object wants from it. */
+  /**
+   * Returns the checked repository if `url` is undefined or refers to it, and otherwise downloads `url`. `path` is the path that the object
+   * needs, which helps to recognize the checked repository.
+   */
   repositoryAt(url: string | undefined, revision: string | undefined, path: string): Promise<Repository>
 }
 

@@ -13,7 +13,7 @@ import type { Repository } from './repository.js'
 import type { Tools } from './tools.js'
 import { Staging } from './workspace.js'
 
-/** Its content is the generated Applications. Throws 'InvalidManifest' or 'FileUnusable'. */
+/** Returns the generated Applications as the set's content. Throws 'InvalidManifest' or 'FileUnusable'. */
 export async function followApplicationSet(set: Manifest, follower: Follower): Promise<Content> {
   const matching = async (
     url: string,
@@ -60,9 +60,9 @@ function clustersOf({ list }: Follower): Fields[] {
   return all.map((one) => ({ ...one, project: '', nameNormalized: one.name.toLowerCase().replace(/[^-a-z\d.]/g, '-') }))
 }
 
-/** Argo CD's templates are Go's, with the Sprig functions. So are Helm's, and a chart is made up to execute them. */
+/** Executes Argo CD's templates by wrapping them in a temporary Helm chart. Both tools use Go templates with the Sprig functions. */
 async function execute(templates: readonly string[], parameters: readonly Fields[], tools: Tools): Promise<string[][]> {
-  // Helm lacks this one function of Argo CD.
+  // Helm lacks Argo CD's `normalize` function, so replace it with a similar pipeline.
   const portable = templates.map((text) => text.replace(/\|\s*normalize\b/g, '| lower | replace "_" "-" | replace "/" "-"'))
   const definitions = portable.map((text, i) => `{{ define "${i}" }}${text}{{ end }}`)
   const calls = templates.map((_, i) => `(include "${i}" .)`).join(' ')

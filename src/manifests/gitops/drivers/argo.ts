@@ -105,7 +105,10 @@ async function filesOf({ fields, local: { repository, folder } }: Required<Sourc
   return manifests
 }
 
-/** Drops the `helm` mark, which would excuse removed API versions. Helm knew the cluster's versions here. */
+/**
+ * Parses Helm's output, and drops each manifest's `helm` mark. The mark excuses removed API versions in charts that were rendered without
+ * knowing the cluster's versions, and here Helm knew them.
+ */
 const read = async (output: string, chart: string): Promise<Manifest[]> =>
   (await readOutput(chart, output)).map(({ helm: _, ...one }) => one)
 

@@ -10,11 +10,11 @@ import { digestOf, Staging } from './workspace.js'
 export interface ChartSource {
   /** Changes whenever the chart does. It is known without a download. */
   readonly digest: string
-  /** Returns the folder of the copy. Without `hasDefaults`, it lacks values.yaml. Throws 'InvalidManifest'. */
+  /** Writes the copy and returns its folder. If `hasDefaults` is false, values.yaml is left out. Throws 'InvalidManifest'. */
   load(hasDefaults?: boolean): Promise<string>
 }
 
-/** The most subcharts and linked folders within one another. */
+/** The maximum nesting depth of subcharts and linked folders. */
 const depthMax = 16
 
 export const remoteChart = (chart: RemoteChart, tools: Tools): ChartSource => ({
@@ -28,7 +28,7 @@ export const remoteChart = (chart: RemoteChart, tools: Tools): ChartSource => ({
 export function chartIn(repository: Repository, folder: string, tools: Tools): ChartSource {
   const staging = new Staging()
   const missing = new Map<string, RemoteChart>()
-  // Helm's messages show the folder of the copy.
+  // Name the copy's folder after the chart, because Helm's messages show that folder.
   const name = /^name: *["']?(\w[\w.-]*)/m.exec(repository.readText(join(folder, 'Chart.yaml')))?.[1] ?? 'chart'
   addChart({ repository, staging, missing }, folder, name, 0)
   return {

@@ -23,26 +23,26 @@ import { changeOf, type Recorder } from './unit-change.js'
 export interface ApplicationsCheck extends Recorder {
   readonly current: Discovery
   readonly previous: Discovery | undefined
-  /** Whether the caller checks the input's own manifests itself. */
+  /** True if the caller checks the input's own manifests, so that only the applications that they declare are checked here. */
   readonly skipsPlain: boolean
   readonly tools: Tools
   readonly locations: Locations
   /** The names of the applications to check. Default: all. */
   readonly selected: readonly string[] | undefined
   readonly nameOf: (option: string) => string
-  /** `namespace` is that of the objects that name none. */
+  /** Returns the function that checks one application. `namespace` is the default for objects that name none. */
   readonly checkIn: (namespace: string, hasWorkloads: boolean) => Check
   readonly onProgress: ((message: string) => void) | undefined
 }
 
-/** A root that only declares other applications has nothing of its own to check. */
+/** The applications to report. It leaves out a root that only declares other applications, because it has nothing of its own to check. */
 const listed = ({ applications }: Discovery): Application[] =>
   applications.filter(
     ({ declaration, content, problem }) =>
       declaration || problem || content?.manifests.some(({ object }) => !isDeclaration(object) && !isKind(object, 'Node')),
   )
 
-/** If several clusters have an application of one name, each gets its root as a prefix. */
+/** Chooses display names. If several roots (usually clusters) have an application with the same name, each gets its root as a prefix. */
 function namesOf(applications: readonly Application[]): Map<Application, string> {
   const uses = tally(applications.map(({ name }) => name))
   return new Map(applications.map((one) => [one, uses.get(one.name) === 1 ? one.name : `${one.root}:${one.name}`]))
@@ -69,7 +69,7 @@ export async function checkApplications(settings: ApplicationsCheck): Promise<Ch
 
   async function isUnchanged(one: Application, old: Application | undefined): Promise<boolean> {
     if (!old || !oldUnits) return false
-    // Without its generators, the files of an ApplicationSet are unknown.
+    // If an ApplicationSet's generators failed, it is unknown which files it uses, so it cannot be shown to be unchanged.
     if (!one.content && one.declaration?.object.kind === 'ApplicationSet') return false
     if (!one.content || !old.content) return units.problemDigest(one) === oldUnits.problemDigest(old)
     if (units.ownDigest(one) !== oldUnits.ownDigest(old)) return false
@@ -95,7 +95,8 @@ export async function checkApplications(settings: ApplicationsCheck): Promise<Ch
       const earlier = old?.content && oldUnits && { application: old, unit: () => oldUnits.of(old) }
       const change = await changeOf({ application: one, unit: async () => unit }, earlier, settings)
       const result = await checkChange(change, settings.checkIn(namespace, unit.release !== undefined || unit.objects.some(isWorkload)))
-      // These charts are rendered after the discovery, so the applications that they declare are left out.
+      // An application's `charts` are rendered only after discovery has ended, so the applications that they declare are reported as left
+      // out.
       const late = unit.objects.filter((object) => isDeployer(object) && object.kind !== 'FluxInstance')
       const unfollowed = late.filter(
         (object) => !current.applications.some(({ name }) => name === applicationName(object)) && one.content?.charts?.length,
@@ -131,7 +132,7 @@ export async function checkApplications(settings: ApplicationsCheck): Promise<Ch
   if (failures.length > 0) throw failures[0]
   const continued = new Set(earlierOf.values())
   const removed = before.filter((old) => !continued.has(old) && !old.isExcluded && !selected)
-  // A budget or a Service selects nothing in its own application if its pods are in another.
+  // Drop the note that a budget or Service selects nothing, if another application took it as a dependency for its own pods.
   const isExplained = ({ rule, object, field }: ManifestFinding): boolean =>
     rule === 'selects-nothing' && !field.startsWith('spec.ports') && lent.has(`${object.kind}/${object.namespace}/${object.name}`)
   const explained = (one: CheckedApplication): CheckedApplication =>

@@ -1,4 +1,7 @@
-/** Follows Flux and Argo CD objects from one application to the next, in one revision of a repository. */
+/**
+ * Discovers the applications in one revision of a repository. It builds what each Flux or Argo CD object deploys ("follows" the object),
+ * and repeats that for the Flux and Argo CD objects in the result.
+ */
 import { basename, join } from 'node:path'
 import type { KubeObject } from '../../../api/meta/object.js'
 import { messageOf } from '../../../base/errors.js'
@@ -36,7 +39,7 @@ export interface DiscoverySettings {
   readonly excludesObject?: (application: Application, manifest: Manifest) => boolean
 }
 
-/** The root of the input's manifests that no application deploys. Every application can use its objects. */
+/** The name of the root application that holds the input's manifests that nothing else deploys. Every application can use its objects. */
 export const plainRoot = 'other manifests'
 
 const releaseKind = 'helm.toolkit.fluxcd.io/HelmRelease'
@@ -65,7 +68,7 @@ export class Discovery {
     this.#written = new WrittenObjects(settings.root)
   }
 
-  /** Records an error about the input as the application's problem. */
+  /** Sets the application's `content` from `load`. If the input makes that fail, it sets `problem` instead. */
   async fill(application: Pick<Application, 'content' | 'problem'>, load: () => Promise<Content>): Promise<void> {
     try {
       application.content = await load()
@@ -76,7 +79,7 @@ export class Discovery {
     }
   }
 
-  /** A declaration stays, so that its application is listed as excluded. */
+  /** Removes the excluded objects. Flux and Argo CD objects are kept, so that their applications can be listed as excluded. */
   withoutExcluded(application: Application, content: Content): Content {
     const isKept = (one: Manifest): boolean => isDeployer(one.object) || !this.#settings.excludesObject?.(application, one)
     return { ...content, manifests: content.manifests.filter(isKept) }
@@ -86,24 +89,24 @@ export class Discovery {
   async followFrom(root: Application): Promise<void> {
     let pending = this.#declaredBy(root)
     while (pending.length > 0) {
-      // One Kustomization can supply the source or the variables of another, so those that lack the fewest go first.
+      // One Kustomization can supply the source or variables of another, so follow those with the fewest missing references first.
       const lacking = pending.map((one) => this.#missingReferences(one))
       const wave = pending.filter((_, i) => lacking[i] === Math.min(...lacking))
       const contents = await Promise.all(wave.map((one) => this.#follow(one)))
-      // Only now, so that what an application finds does not depend on which build ends first.
+      // Store the contents only after the whole wave, so that an application's lookups do not depend on which build ends first.
       for (const [i, one] of wave.entries()) if (contents[i]) one.content = contents[i]
       pending = [...pending.filter((one) => !wave.includes(one)), ...wave.flatMap((one) => this.#declaredBy(one))]
     }
   }
 
-  /** Call it last, because any application can have the source or the values of a release. */
+  /** Follows the HelmReleases. Call it last, because any other application may supply a release's source or values. */
   async followReleases(): Promise<void> {
     const releases = this.applications.filter((one) => isRelease(one) && !one.isExcluded && !one.problem)
     const contents = await Promise.all(releases.map((one) => this.#follow(one)))
     for (const [i, one] of releases.entries()) if (contents[i]) one.content = contents[i]
   }
 
-  /** The objects that the application has without its charts, with their namespaces filled in. */
+  /** The application's objects, apart from those of its charts, with their namespaces filled in. */
   manifestsOf({ content }: Application): Manifest[] {
     if (!content) return []
     const manifests = this.#objects.get(content) ?? content.manifests.map((one) => inNamespace(one, content.namespace))
@@ -203,7 +206,10 @@ export class Discovery {
     }
   }
 
-  /** A fork, or a copy without Git, names itself by an address that is not among its remotes. Then the paths that it has decide. */
+  /**
+   * Whether `url` refers to the checked repository. A fork, or a copy without Git, refers to itself by an address that is not among its
+   * remotes. Such an address is recognized by whether the paths that are used with it exist here.
+   */
   #isOwn(url: string, path: string, own: Repository): boolean {
     const { remotes, root } = this.#settings
     const address = normalizedUrl(url)
@@ -214,7 +220,7 @@ export class Discovery {
     const sources = this.applications.flatMap(({ declaration }) => (declaration ? sourcesOf(declaration.object) : []))
     const likely = sources.flatMap((one) => (exists(textAt(one, 'path') ?? '') ? normalizedUrl(textAt(one, 'repoURL') ?? '') : []))
     if (exists(path) || likely.includes(address)) return true
-    // The root of a repository always exists, so it says nothing.
+    // `path` may be the root, which exists in every repository and so is no evidence. In that case, decide by the repository's name.
     return !/\w/.test(path) && (isSameName || remotes.length + likely.length === 0)
   }
 }

@@ -22,7 +22,7 @@ export interface RemoteChart {
 }
 
 interface Download {
-  /** Identifies it in the cache. */
+  /** Identifies the download in the cache. */
   readonly key: unknown
   readonly description: string
   /** Whether its content never changes, so that a cached copy needs no new download. */
@@ -67,7 +67,7 @@ export const fetchRepository = (url: string, revision: string | undefined, tools
     },
   })
 
-/** Throws 'InvalidManifest'. */
+/** Returns the cached copy, after downloading it if necessary. Throws 'InvalidManifest'. */
 function download(tools: Tools, { key, description, isPinned, fetch }: Download): Promise<Repository> {
   return tools.workspace.once(key, async () => {
     const cache = cacheDirectory('downloads')

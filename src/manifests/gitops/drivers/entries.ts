@@ -13,7 +13,7 @@ import { listAt, textAt } from '../fields.js'
 import { gitRootOf } from './git.js'
 import { isWithin, Repository } from './repository.js'
 
-/** A kustomization, a chart, or a file that is in the folder of neither. Paths are absolute. */
+/** One thing to read in the given paths: a kustomization, a chart, or a file that belongs to neither. Paths are absolute. */
 export interface Entry {
   readonly file: string
   readonly isKustomization: boolean
@@ -22,22 +22,22 @@ export interface Entry {
   readonly files: readonly string[]
   /** The Flux and Argo CD objects in those files, as they are written. */
   readonly deployers: readonly KubeObject[]
-  /** Whether it is a file that seems to have such objects, but cannot be parsed. */
+  /** Whether the entry is a file that seems to have Flux or Argo CD objects, but cannot be parsed. */
   readonly isMalformed?: boolean
   /** Whether Helm must render it: a kustomization with `helmCharts`, or a chart of Applications. */
   readonly hasCharts: boolean
-  /** What kustomize would download. */
+  /** The remote resources that kustomize would download. */
   readonly urls: readonly string[]
 }
 
-/** Whether the entry needs more than the reader of plain manifests. */
+/** Whether the entry must be built as a root application (see roots.ts), because the reader of plain manifests cannot handle it. */
 export const isRoot = (entry: Entry, offline: boolean): boolean =>
   entry.deployers.length > 0 || entry.isMalformed === true || entry.hasCharts || (offline && entry.urls.length > 0)
 
 const deployerApi =
   /apiVersion["']?\s*:\s*["']?((helm|kustomize)\.(toolkit\.)?fluxcd\.io|fluxcd\.controlplane\.io|argoproj\.io|helm\.cattle\.io)\//
 
-/** Undefined if the file seems to have some, but cannot be parsed. */
+/** Returns the Flux and Argo CD objects in a file. Returns undefined if the file seems to have some, but cannot be parsed. */
 function deployersIn(file: string): KubeObject[] | undefined {
   const [text = ''] = orNone(() => [readTextFile(file, { maxMiB: manifestMiBMax, regularOnly: true })])
   if (!deployerApi.test(text)) return []
@@ -45,13 +45,16 @@ function deployersIn(file: string): KubeObject[] | undefined {
   return manifests?.map(({ object }) => object).filter(isDeployer)
 }
 
-/** The path, if a part of the source is one or is a file: URL. The reader of manifests reports a URL that is not valid. */
+/**
+ * Returns the local path for a part of the source that is a path or a file: URL. It returns undefined for an invalid URL, which the reader
+ * of manifests reports later.
+ */
 export function localPathOf(part: unknown): string | undefined {
   const path = pathOf(part)
   return path?.startsWith('file:') ? orNone(() => [fileURLToPath(path)])[0] : path
 }
 
-/** A path that cannot be read has no entries. The reader of manifests reports it. */
+/** Lists the entries in the paths. It skips a path that cannot be read, which the reader of manifests reports later. */
 export async function entriesIn(paths: readonly string[], excludes: (path: string) => boolean): Promise<Entry[]> {
   const charts: string[] = []
   const skip = (path: string, reason: SkipReason): void => void (reason === 'chart' && charts.push(resolve(path)))
@@ -63,7 +66,7 @@ export async function entriesIn(paths: readonly string[], excludes: (path: strin
     const tree = isKustomization(file) ? treeOf(file) : undefined
     const [files, root] = [[file, ...(tree?.uses ?? [])], gitRootOf(dirname(file))]
     const parsed = files.filter((one) => /\.(ya?ml|json)$/.test(one) && (!root || isWithin(root, one))).map(deployersIn)
-    // A patch of a kustomization need not be a whole object.
+    // Ignore parse errors within a kustomization, because its patches need not be whole objects.
     const [deployers, isMalformed] = [parsed.flatMap((one) => one ?? []), !tree && parsed.includes(undefined)]
     const urls = tree ? remoteEntriesOf(tree) : []
     return {
@@ -76,7 +79,7 @@ export async function entriesIn(paths: readonly string[], excludes: (path: strin
       urls,
     }
   })
-  // A base is read through the kustomizations that use it.
+  // Drop each entry that another entry includes, such as a base. It is read through the kustomizations that use it.
   const included = new Set(entries.flatMap(({ file, files }) => files.filter((one) => one !== file)))
   const ofCharts = charts.map((folder): Entry => {
     const file = join(folder, 'Chart.yaml')
@@ -98,8 +101,9 @@ export const pathsOf = ({ spec }: KubeObject): string[] =>
   [spec, ...['sync', 'source'].map((field) => Object(spec)[field]), ...listAt(spec, 'sources')].flatMap((one) => textAt(one, 'path') ?? [])
 
 /**
- * The folder at which those paths start. It is at most the root of the Git repository, or without Git the current folder. It is a deeper
- * one if more of the paths exist there, as for an example inside a larger repository.
+ * Guesses the folder that the paths in Flux and Argo CD objects are relative to. The candidates are the first of `paths` and its parents,
+ * up to the root of the Git repository or, without Git, the current folder. It picks the candidate in which the most paths exist, so that
+ * an example inside a larger repository works.
  */
 export function repositoryRootOf(paths: readonly string[], deployers: readonly KubeObject[]): string {
   const folders = paths

@@ -17,7 +17,7 @@ export async function followKustomization(object: KubeObject, follower: Follower
   const spec = fieldsAt(object, 'spec')
   const built = await build(await sourceFolder(spec['sourceRef'], object, textAt(spec, 'path') ?? '.', follower), spec, follower)
   const namespace = object.metadata.namespace ?? 'flux-system'
-  // A Kustomization may deploy the ConfigMap or Secret with its own variables. The cluster is taken to have it already.
+  // A Kustomization may itself deploy the ConfigMap or Secret that holds its variables. Assume that the cluster already has it.
   const ownData = (kind: string, name: string): KubeObject | undefined =>
     built.find(({ object: one }) => one.kind === kind && one.metadata.name === name && one.metadata.namespace === namespace)?.object
   const variables = variablesOf(object, (kind, name) => follower.find(kind, namespace, name) ?? ownData(kind, name))
@@ -48,7 +48,10 @@ function build(source: SourceFolder, spec: Fields, { application, tools }: Follo
   return kustomize({ repository, folder, edit, assumed: application.assumed }, tools)
 }
 
-/** Applies the fields that Flux and Argo CD share with a kustomization. Names replace the kustomization's own, and lists are appended. */
+/**
+ * Applies the kustomize options of a Flux or Argo CD object to a kustomization. The namespace, prefix and suffix are replaced, patches and
+ * components are appended, and images and replicas are merged by name.
+ */
 export function withOverrides(kustomization: Fields, overrides: Fields): Fields {
   const result = { ...kustomization }
   for (const field of ['namespace', 'namePrefix', 'nameSuffix']) if (textAt(overrides, field)) result[field] = textAt(overrides, field)
@@ -74,7 +77,10 @@ const ignoredByDefault = [
   ...['codeship-services.yml', 'codeship-steps.yml', '.goreleaser.yml', '.sops.yaml', '.flux.yaml'],
 ]
 
-/** For a folder without a kustomization, Flux lists every YAML file below it. A subfolder with a kustomization stands for its files. */
+/**
+ * Lists the resources of a folder without a kustomization, as Flux does: every YAML file below it. A subfolder that has a kustomization is
+ * listed instead of its files.
+ */
 function resourcesIn({ repository, folder, source }: SourceFolder): string[] {
   const isIgnored = (path: string): boolean => {
     const nameFrom = (base: string): string => relative(base, path).replaceAll(sep, '/')

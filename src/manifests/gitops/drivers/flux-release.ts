@@ -46,7 +46,7 @@ export async function followRelease(object: KubeObject, follower: Follower): Pro
   return { manifests: [], charts: [chart], namespace, prunes: true }
 }
 
-/** Helm allows 53 characters. */
+/** Shortens a release name to Helm's limit of 53 characters, as Flux does. */
 const shortened = (name: string): string =>
   name.length > 53 ? `${name.slice(0, 40)}-${createHash('sha256').update(name).digest('hex').slice(0, 12)}` : name
 

@@ -10,7 +10,7 @@ import type { Repository } from './repository.js'
 export interface SourceFolder {
   readonly repository: Repository
   readonly folder: string
-  /** The source object, if the repository has it. `flux bootstrap` creates one that it may lack. */
+  /** The source object, if the repository has it. It may be missing, as when `flux bootstrap` created it only in the cluster. */
   readonly source: KubeObject | undefined
 }
 
@@ -32,7 +32,7 @@ export async function sourceFolder(reference: unknown, referrer: KubeObject, pat
     const repository = await follower.repositoryAt(url, revision ?? textAt(source, 'spec', 'ref', 'semver'), path)
     return { repository, folder: folderIn(repository, path, follower), source }
   }
-  // A repository often publishes itself as an artifact.
+  // Other sources are not downloaded. A repository often publishes itself as an artifact, so look for the path in the checked files.
   const repository = await follower.repositoryAt(undefined, undefined, path)
   if (!/\w/.test(path) || !repository.hasFolder(`${repository.root}/${path}`))
     throw cannotFollow(`its source is the ${kind} ${namespace}/${name}, which a check does not download`)
@@ -40,7 +40,10 @@ export async function sourceFolder(reference: unknown, referrer: KubeObject, pat
   return { repository, folder: folderIn(repository, path, follower), source }
 }
 
-/** A GitRepository that the repository lacks is usually created with the cluster. Throws if its name looks misspelled instead. */
+/**
+ * Assumes that a missing GitRepository is the checked repository, because it is usually created together with the cluster. Throws if the
+ * name looks like a misspelling of a known GitRepository.
+ */
 function assumeOwn(namespace: string, name: string, { application, list }: Follower): void {
   const known = ['flux-system', ...list('GitRepository').map(({ metadata }) => metadata.name)]
   const meant = known.find((one) => one !== name && isMisspelling(name, one))

@@ -17,7 +17,7 @@ export function gitRootOf(path: string): string | undefined {
 }
 
 async function git(folder: string, args: readonly string[], signal: AbortSignal | undefined, variables = {}): Promise<string> {
-  // A Git hook sets these for its own repository.
+  // Drop the variables that Git sets when Troupe runs in a Git hook, because they would select the hook's repository.
   const { GIT_DIR: _dir, GIT_WORK_TREE: _tree, GIT_INDEX_FILE: _index, ...inherited } = process.env
   const env = { ...inherited, GIT_TERMINAL_PROMPT: '0', GIT_LFS_SKIP_SMUDGE: '1', GIT_ALLOW_PROTOCOL: 'https:http:ssh:git', ...variables }
   const options = { cwd: folder, env, timeout: timeoutMs, windowsHide: true, signal: signal && AbortSignal.any([signal]) }
@@ -30,7 +30,7 @@ async function git(folder: string, args: readonly string[], signal: AbortSignal 
   }
 }
 
-/** The same for the HTTPS and SSH addresses of a repository, such as `github.com/owner/name`. */
+/** Reduces the HTTPS and SSH addresses of a repository to one form, such as `github.com/owner/name`. */
 export const normalizedUrl = (url: string): string =>
   url
     .toLowerCase()

@@ -7,7 +7,7 @@ import { chartIn, remoteChart } from './charts.js'
 import type { Repository } from './repository.js'
 import type { Tools } from './tools.js'
 
-/** The YAML of each chart. */
+/** Returns the rendered YAML of each chart. */
 export function inflate(repository: Repository, folder: string, kustomization: Fields, tools: Tools): Promise<string[]> {
   const home = resolve(folder, textAt(kustomization, 'helmGlobals', 'chartHome') ?? 'charts')
   const render = async (chart: unknown): Promise<string> => {

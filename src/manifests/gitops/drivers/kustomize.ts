@@ -1,6 +1,7 @@
 /**
- * Builds a copy of a kustomization. Flux lets a kustomization use any file of its repository, while kustomize either allows only the files
- * of its folder or allows the whole disk. So the copy has each such file inside the folder, and kustomize keeps its restriction.
+ * Builds a copy of a kustomization. Flux lets a kustomization use any file of its repository, but kustomize can only allow either the
+ * kustomization's folder or the whole disk. So the copy moves the files from elsewhere in the repository into the kustomization's folder,
+ * and kustomize runs with its restriction on.
  */
 import { basename, dirname, join, posix, resolve } from 'node:path'
 import { parseYamlDocuments } from '../../../api/codec/yaml.js'
@@ -48,7 +49,7 @@ export function buildCopy(staging: Staging, folder: string, tools: Tools): Promi
   })
 }
 
-/** In lower case, because kustomize ignores the case of a field's name. The entries of these can be folders. */
+/** The fields whose entries can be folders. All these lists are in lower case, because kustomize ignores the case of field names. */
 const folderFields = ['resources', 'bases', 'components']
 const pluginFields = ['generators', 'transformers', 'validators']
 /** These name files, at any depth of a kustomization or of a built-in plugin's configuration. */
@@ -80,7 +81,7 @@ class KustomizeCopy {
       this.staging.add(this.#pathOf(folder, `troupe-chart-${i}.yaml`), { content, origin: file, isRewritten: true })
       fields['resources'] = [...listAt(fields, 'resources'), `troupe-chart-${i}.yaml`]
     }
-    // kustomize refuses a kustomization that is empty, and Flux does not.
+    // kustomize refuses an empty kustomization, but Flux accepts one. Add a harmless field.
     const { apiVersion: _version, kind: _kind, ...settings } = fields
     if (edit && stringsIn(settings).length === 0) fields['namespace'] = 'default'
     const isRewritten = file === undefined || toYaml(fields) !== toYaml(written)
@@ -144,11 +145,12 @@ class KustomizeCopy {
     if (isRemote(value) && this.#tools.offline) throw cannotFollow(`kustomize would download ${value}, and the check is offline`)
     // A generator's file can be given as KEY=PATH.
     const [key = '', entry = value] = name === 'files' ? (/^([^=]*=)(.*)$/s.exec(value)?.slice(1) ?? []) : []
-    // The same names also occur for other things, such as the path of a field, or a label. kustomize reports a file that it misses.
+    // Fields with these names can also hold other things, such as a field path or a label, so leave a value alone if no such file exists.
+    // kustomize reports a file that is really missing.
     return this.#build.repository.hasFile(resolve(folder, entry)) ? key + this.#copyFile(folder, entry) : value
   }
 
-  /** Returns the entry that names the copied file. */
+  /** Copies a file into the kustomization's folder, and returns the path by which the copied kustomization must refer to it. */
   #copyFile(folder: string, entry: string): string {
     const { repository } = this.#build
     const path = resolve(folder, entry)

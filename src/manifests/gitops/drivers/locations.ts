@@ -10,7 +10,7 @@ import type { Workspace } from './workspace.js'
 export class Locations {
   readonly #root: string
   readonly #workspace: Workspace
-  /** The folder of the base revision, and the root of the user's repository for which it stands. */
+  /** The folder that holds the exported base revision, and the root of the user's repository that it corresponds to. */
   base: { readonly folder: string; readonly root: string } | undefined
 
   constructor(root: string, workspace: Workspace) {
@@ -23,7 +23,9 @@ export class Locations {
     return this.base && isWithin(this.base.folder, path) ? join(this.base.root, relative(this.base.folder, path)) : path
   }
 
-  /** Undefined for a file that is not the user's, such as a template of a downloaded chart. */
+  /**
+   * Maps a location to the user's own files. Returns undefined for a file that is not the user's, such as a downloaded chart's template.
+   */
   own(location: SourceLocation): SourceLocation | undefined {
     const { sourceFile, sourceLine, ...rest } = location
     if (sourceFile === undefined) return this.#ownFile(location)
@@ -46,7 +48,10 @@ export class Locations {
     return this.own(application.declaration.locate(field)) ?? this.of(application.parent)
   }
 
-  /** A finding in a downloaded chart points at the application's values, or at the one value that is named like the finding's field. */
+  /**
+   * Locates a finding in the user's files. A finding in a downloaded chart points at the application's values, or at a single value if
+   * exactly one has the same name as the finding's field.
+   */
   ofFinding(location: SourceLocation, field: string, application: Application): SourceLocation {
     const { object } = application.declaration ?? {}
     const values = [

@@ -13,7 +13,7 @@ interface Revisions {
 /** Maps each application of `now` to its predecessor in `before`. A new application has no entry. */
 export function pairRevisions(now: readonly Application[], before: readonly Application[], all: Revisions): Map<Application, Application> {
   const [roots, oldRoots] = [new Set(all.now.map(({ root }) => root)), new Set(all.before.map(({ root }) => root))]
-  // A root usually stands for a cluster. If one root disappears and another appears, its folder has probably been moved.
+  // A root usually corresponds to a cluster. If one root disappears and another appears, its folder has probably been moved.
   const isSameCluster = (one: Application, old: Application): boolean =>
     one.root === old.root || (!oldRoots.has(one.root) && !roots.has(old.root))
   const rules: ((one: Application, old: Application) => boolean)[] = [
@@ -35,7 +35,7 @@ export function pairRevisions(now: readonly Application[], before: readonly Appl
 /** The last part of the root's path, such as `production`. It tells the roots apart if several were moved together. */
 const nameOfRoot = ({ root }: Application): string | undefined => root.split(/[/\\]/).at(-1)
 
-/** Whether the application's objects stay in the cluster when its declaration is deleted, so that a renamed application meets them. */
+/** Whether the application's objects stay in the cluster when its declaration is deleted. A renamed application then takes them over. */
 function leavesObjects({ declaration }: Application): boolean {
   const object = declaration?.object
   if (object?.kind === 'Application')

@@ -1,4 +1,4 @@
-/** The change of an input that has no Flux or Argo CD objects: its manifests, and at most one chart. */
+/** Loads the current and base revisions of an input that has no Flux or Argo CD objects, only manifests and at most one chart. */
 import { existsSync, readFileSync, statSync } from 'node:fs'
 import { isAbsolute, resolve } from 'node:path'
 import type { CheckInput } from '../../check.js'
@@ -53,7 +53,7 @@ export async function plainChange(input: PlainInput): Promise<PlainChange> {
   const digests = await Promise.all([digest(input.root, input), digest(inBase(input.root), old)]).catch(ignoreInput)
   // A remote chart may have changed in its registry, so it never counts as unchanged.
   const isUnchanged = digests !== undefined && digests[0] === digests[1] && (chart === undefined || existsSync(chart))
-  // Git rarely has a chart's dependencies, so they are downloaded for the base revision.
+  // A chart's dependencies are rarely committed to Git, so download them for the base revision.
   const oldFiles = async (): Promise<Files> => ({
     ...old,
     chart: isFolder && old.chart !== chart ? await staged(inBase(input.root), old.chart).load() : old.chart,

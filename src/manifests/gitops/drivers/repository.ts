@@ -1,4 +1,7 @@
-/** The files of one repository. Every path that a Flux or Argo CD object names is read through this class, which keeps it inside. */
+/**
+ * Reads the files of one repository. Every path that a Flux or Argo CD object names goes through this class, which refuses paths outside
+ * it.
+ */
 import { existsSync, lstatSync, readdirSync, readFileSync, realpathSync, statSync } from 'node:fs'
 import { isAbsolute, join, relative, resolve, sep } from 'node:path'
 import { readTextFile } from '../../../client/drivers/user-file.js'
@@ -27,7 +30,7 @@ export class Repository {
     return relative(this.root, path).replaceAll(sep, '/') || '.'
   }
 
-  /** Whether the path exists, and stays inside even if its links are followed. */
+  /** Whether the path exists and is inside the repository, even after symbolic links are resolved. */
   has(path: string): boolean {
     return isWithin(this.root, path) && existsSync(path) && isWithin(this.#realRoot, realpathSync(path))
   }
@@ -40,7 +43,7 @@ export class Repository {
     return this.has(path) && statSync(path).isDirectory()
   }
 
-  /** Returns the path. Throws 'InvalidManifest' unless has() is true of it. */
+  /** Returns `path` if has() accepts it, and otherwise throws 'InvalidManifest'. */
   require(path: string): string {
     if (this.has(path)) return path
     const isMissing = isWithin(this.root, path) && !existsSync(path)
@@ -60,7 +63,7 @@ export class Repository {
     return readTextFile(path, { maxMiB: manifestMiBMax, regularOnly: true })
   }
 
-  /** The files and folders below a folder, sorted by name. It enters the folders for which `enters` is true, and no link. */
+  /** Yields the files and folders below a folder, sorted by name. It descends only where `enters` is true, and never follows a link. */
   *walk(folder: string, enters: (folder: string) => boolean = () => true): Generator<{ path: string; isFolder: boolean }> {
     if (!statSync(this.require(folder)).isDirectory()) throw cannotFollow(`"${this.nameOf(folder)}" is not a folder`)
     for (const name of readdirSync(folder).sort()) {

@@ -1,4 +1,7 @@
-/** Finds the applications of a check's paths: the roots that something outside the repository applies, and all that follows from them. */
+/**
+ * Finds the applications in a check's paths. It first finds the roots, which are the kustomizations, charts and files that something
+ * outside the repository applies. It then follows the Flux and Argo CD objects in each root.
+ */
 import { existsSync, realpathSync, statSync } from 'node:fs'
 import { basename, dirname, join, resolve } from 'node:path'
 import { grouped } from '../../../base/lists.js'
@@ -24,7 +27,7 @@ export interface Input extends DiscoverySettings {
   readonly namespace: string
   readonly read: typeof readPart
   readonly filter: FileFilter
-  /** Whether an unreadable root is only left out. Otherwise it is an error. */
+  /** If true, a root that cannot be read is left out of the check. Otherwise it is an error. */
   readonly survivesRoots: boolean
 }
 
@@ -51,10 +54,10 @@ export async function discover(input: Input): Promise<Discovery> {
   const taken = new Set<string>()
   const followed = (): Application[] => discovery.applications.filter(({ declaration }) => declaration)
   const isDeployed = (file: string): boolean => followed().some((one) => one.files.has(file) || (!one.content && isNamedBy(one, file)))
-  // Once one application declares others, the repository says what it deploys. Its other files are then not in use.
+  // If one application declares others, the repository defines what it deploys, and its remaining files count as unused.
   const isManaged = (): boolean =>
     followed().some(({ parent }) => parent?.declaration?.object.kind.match(/^(Kustomization|Application|FluxInstance)$/))
-  // Flux applies a whole folder, so the files beside its objects belong to them.
+  // Flux applies whole folders, so the other files in a folder with Flux objects belong to the same root.
   const siblingsOf = (group: readonly Entry[]): string[] =>
     group.some(({ isKustomization, deployers }) => !isKustomization && deployers.some(isFluxObject))
       ? entries.flatMap(({ file, isMalformed }) =>
@@ -85,7 +88,7 @@ export async function discover(input: Input): Promise<Discovery> {
     )
   }
   const rest = entries.filter(({ file }) => !isHidden(file) && !isNamed(file))
-  // A folder that the user has named is checked in any case if it has no Flux or Argo CD objects.
+  // A folder that the user named is always checked if it has no Flux or Argo CD objects, even if no application deploys it.
   const contains = (part: unknown, { file }: Entry): boolean => isWithin(resolve(localPathOf(part) ?? ''), file)
   const folders = parts.filter((part) => isFolder(part) && !(isManaged() && candidates.some((one) => contains(part, one))))
   const isRead = (entry: Entry): boolean => folders.some((part) => contains(part, entry))
@@ -126,8 +129,11 @@ async function readParts(parts: readonly unknown[], { read, filter, tools }: Inp
 }
 
 /**
- * The order in which entries become roots. First come those that deploy their own folder, as after `flux bootstrap`. Then come those that
- * deploy a folder and that no entry deploys, then those that another entry deploys, and last those that deploy no folder.
+ * The order in which entries become roots:
+ * - `bootstrap`: the entry deploys its own folder, as after `flux bootstrap`.
+ * - `unnamed`: the entry deploys a folder, and no other entry deploys the entry.
+ * - `named`: another entry deploys the entry.
+ * - `leaf`: the entry deploys no folder.
  */
 const ranks = { bootstrap: 0, unnamed: 1, named: 2, leaf: 3 } as const
 
@@ -136,7 +142,7 @@ function rankedGroups(candidates: readonly Entry[], root: string): { group: Entr
   const foldersOf = (entry: Entry): string[] => entry.deployers.flatMap(pathsOf).map((path) => join(root, path))
   const names = (entry: Entry, { file }: Entry): boolean => foldersOf(entry).some((folder) => existsSync(folder) && isWithin(folder, file))
   const rankOf = (entry: Entry): number => {
-    // An Application may install the chart with values of its own.
+    // Rank a chart late, because an Application may turn out to install it with other values.
     if (entry.isChart) return ranks.named
     if (!entry.deployers.some((one) => pathsOf(one).length > 0 || one.kind === 'ApplicationSet')) return ranks.leaf
     if (names(entry, entry)) return ranks.bootstrap
@@ -146,11 +152,11 @@ function rankedGroups(candidates: readonly Entry[], root: string): { group: Entr
   return [...groups.values()].map((group) => ({ group, rank: Math.min(...group.map(rankOf)) })).sort((a, b) => a.rank - b.rank)
 }
 
-/** Of the `siblings`, it reads those that are manifests. */
+/** Adds a group of entries as one root application, and follows it. The root includes those `siblings` that are manifests. */
 async function addRoot(group: readonly Entry[], siblings: readonly string[], input: Input, discovery: Discovery): Promise<void> {
   const first = group[0] as Entry
   const folder = dirname(first.file)
-  // Without Git, the root is a guess. A kustomization that the user has named may use a base beside it.
+  // Without Git, the repository's root is only a guess. Widen it to cover all the entry's files, such as a base in a sibling folder.
   let root = input.root
   while (!isWithin(root, folder) || (!gitRootOf(root) && !first.files.every((file) => isWithin(root, file)))) root = dirname(root)
   const path = new Repository(root).nameOf(basename(folder) === 'flux-system' && folder !== root ? dirname(folder) : folder)
@@ -182,7 +188,7 @@ function dropDeployedRoots(discovery: Discovery): void {
     const deployers = discovery.applications.filter((one) => one.declaration && [...root.files].every((file) => one.files.has(file)))
     if (deployers.some((one) => one.root !== root.root))
       discovery.applications = discovery.applications.filter((one) => one.root !== root.root)
-    // After `flux bootstrap`, the root's own Kustomization deploys the same objects.
+    // After `flux bootstrap`, the root's own Kustomization deploys the same objects, so remove only the root itself.
     else if (deployers.length > 0) discovery.applications = discovery.applications.filter((one) => one !== root)
   }
 }

@@ -1,4 +1,4 @@
-/** What all applications of one check share while they are built. */
+/** The workspace, concurrency limits and Helm settings that all applications of one check share while they are built. */
 import { availableParallelism } from 'node:os'
 import { createLimiter, type Limiter } from '../../../base/limiter.js'
 import type { SecretValues } from '../../../checks/secrets.js'
@@ -21,7 +21,7 @@ export class Tools {
   readonly limitPrograms: Limiter = createLimiter(availableParallelism() + 1)
   readonly limitDownloads: Limiter = createLimiter(downloadsAtOnce)
   readonly offline: boolean
-  /** Learns each Secret that supplies a value, so that no error shows it. */
+  /** Each Secret that supplies a value is added here, so that the value is masked in errors. */
   readonly secrets: SecretValues
   readonly signal: AbortSignal | undefined
   readonly #settings: ToolSettings

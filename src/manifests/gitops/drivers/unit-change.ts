@@ -1,4 +1,6 @@
-/** Turns the units of an application, in one or two revisions, into the inputs of its checks. */
+/**
+ * Turns an application's unit (its rendered objects and dependencies, see unit.ts), in one or two revisions, into the inputs of its checks.
+ */
 import type { KubeObject } from '../../../api/meta/object.js'
 import { isHook } from '../../../api/meta/release-hooks.js'
 import { some } from '../../../checks/report/parts.js'
@@ -67,7 +69,10 @@ async function inputOf(first: Revision, next: Revision | undefined, recorder: Re
   return { ...input, recording: await recordChart(install, upgrade, recorder.kubernetesVersion, recorder.steps) }
 }
 
-/** The earlier dependencies that stay through the upgrade. One that the pods still need, but `to` lacks, was deleted and does not stay. */
+/**
+ * Returns the dependencies of `from` that `to` no longer needs, which stay in the cluster during the upgrade. If the pods still need a
+ * dependency that `to` lacks, the change has deleted it, so it is not returned.
+ */
 function noLongerNeeded(from: Unit, to: Unit): Manifest[] {
   const wanted = [...to.objects.filter(isWorkload).flatMap(needsOf), ...to.dependencies].map(({ object }) => object)
   const identities = new Set([...to.objects, ...wanted].map(identityOf))
@@ -79,7 +84,7 @@ function manifestsOf(application: Application, { applied, dependencies }: Unit):
   return [...existing, ...(application.content?.isSynced ? asSynced(applied, application.declaration?.object) : applied)]
 }
 
-/** The hooks and waves of another application say nothing about the order of this one. */
+/** Removes the hook and sync wave annotations from another application's object, because they do not order this application. */
 function withoutOrder(object: KubeObject): KubeObject {
   const kept = Object.entries(fieldsAt(object, 'metadata', 'annotations')).filter(
     ([key]) => !/^(helm\.sh\/hook|argocd\.argoproj\.io\/)/.test(key),
@@ -116,7 +121,7 @@ function asSynced(manifests: readonly Manifest[], application: KubeObject | unde
   })
 }
 
-/** An application's objects can have a value that was guessed for its parent. */
+/** The guessed values of an application and of its ancestors, because a parent's guess can end up in the application's objects. */
 const guessesOf = (application: Application | undefined): [string, string][] =>
   application ? [...application.guesses, ...guessesOf(application.parent)] : []
 
@@ -140,7 +145,7 @@ function isForced(finding: ManifestFinding, { declaration }: Application, unit: 
   return fieldsAt(declaration.object, 'spec')['force'] === true || marks.some((mark) => mark?.toLowerCase() === 'enabled')
 }
 
-/** The API server or Helm may have refused only what the check made up or lacks. */
+/** Returns an explanation if the API server or Helm may have refused the object only because of a guessed or missing value. */
 function doubtOf(finding: ManifestFinding, application: Application, unit: Unit): string | undefined {
   const { rule, field, message } = finding
   if (rule !== 'refused' && rule !== 'upgrade-refused' && rule !== 'helm-failed') return undefined

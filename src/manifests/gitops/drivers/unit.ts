@@ -17,16 +17,17 @@ import { Repository } from './repository.js'
 import type { Tools } from './tools.js'
 import { digestOf } from './workspace.js'
 
+/** One application, rendered and ready to be checked by itself. */
 export interface Unit {
   /** What Flux or Argo CD applies itself. */
   readonly applied: readonly Manifest[]
-  /** Those, and the output of `helm template` for the release. */
+  /** `applied`, plus the output of `helm template` for `release`. */
   readonly rendered: readonly Manifest[]
   /** The chart that Helm installs, if there is one. */
   readonly release: HelmRelease | undefined
-  /** All of its own objects, with their namespaces filled in. */
+  /** All the application's own objects, with their namespaces filled in. */
   readonly objects: readonly KubeObject[]
-  /** The objects of other applications, which exist before it. */
+  /** The objects that it needs from other applications. They exist before the application is deployed. */
   readonly dependencies: readonly Manifest[]
 }
 
@@ -54,7 +55,8 @@ export class Units {
   }
 
   /**
-   * For an application that cannot be built: changes with its problem, its declaration, the files that it read, and those in its folders.
+   * A digest for an application that cannot be built. It covers the problem, the declaration, the files that were read, and the files in
+   * the application's folders.
    */
   problemDigest({ problem, declaration, files, folders }: Application): string {
     const repository = new Repository(this.#discovery.root)
@@ -67,7 +69,7 @@ export class Units {
     ])
   }
 
-  /** Changes with the application itself. A declaration among its objects counts only if there is a CRD to validate it. */
+  /** A digest of the application's own content. It covers a Flux or Argo CD object only if there is a CRD to validate that object. */
   ownDigest(application: Application): string {
     const { charts = [], manifests, ...settings } = application.content as Content
     const all = [...manifests, ...this.#others(application)]
@@ -76,7 +78,7 @@ export class Units {
     return digestOf([digestsOf(own), charts.map(({ digest }) => digest), settings])
   }
 
-  /** Changes with every object that the application could depend on. Unlike dependenciesDigest(), it needs no chart to be rendered. */
+  /** A digest of every object that the application could depend on. Unlike dependenciesDigest(), it renders no chart. */
   surroundingsDigest(application: Application): string {
     const own = this.#discovery.manifestsOf(application).map(({ object }) => object)
     const namespaces = new Set([undefined, application.content?.namespace, ...own.map(({ metadata }) => metadata.namespace)])
@@ -93,7 +95,7 @@ export class Units {
   }
 
   #others(application: Application): Manifest[] {
-    // A Node that an application deploys usually only adds a label, and does not describe the cluster.
+    // Take Nodes only from the plain manifests. A Node that an application deploys usually only adds a label.
     const isLent = (one: Application, { object }: Manifest): boolean => one.name === plainRoot || !isKind(object, 'Node')
     return this.#discovery
       .neighboursOf(application)
@@ -138,7 +140,10 @@ export class Units {
     return (chart.read ?? ((text, folder) => readOutput(folder, text)))(output, release.chart)
   }
 
-  /** The applications whose charts may have the CRDs that `objects` still lack: those that it depends on, and those named like a group. */
+  /**
+   * The applications whose charts may have the CRDs that `objects` still lack. These are the applications that `application` waits for, and
+   * those with a chart that is named like part of the API group, such as cert-manager for cert-manager.io.
+   */
   #providersOf(application: Application, objects: readonly KubeObject[], definitions: readonly Manifest[]): Application[] {
     const defined = new Set([...objects, ...definitions.map(({ object }) => object)].filter(isDefinition).map(shared.definedKind))
     const lacking = objects.filter((one) => shared.mayNeedDefinition(one) && !isDeployer(one) && !defined.has(groupKindOf(one)))
@@ -150,7 +155,7 @@ export class Units {
     return [...new Set([...this.#awaitedBy(application), ...named])]
   }
 
-  /** The applications that it or its parents wait for with `dependsOn`, and all that those declare. */
+  /** The applications that `application` or its ancestors wait for with `dependsOn`, together with their descendants. */
   #awaitedBy(application: Application): Application[] {
     const neighbours = this.#discovery.neighboursOf(application)
     const awaited = new Set<Application>()
@@ -168,7 +173,10 @@ export class Units {
     return neighbours.filter(isAwaited)
   }
 
-  /** A chart that cannot be rendered has none. Its own application reports that. */
+  /**
+   * The CRDs and mutating webhooks in these applications' charts. A chart that fails to render is skipped here, and its own check reports
+   * it.
+   */
   async #definitionsOf(applications: readonly Application[]): Promise<Manifest[]> {
     const ofChart = (chart: Chart): Promise<Manifest[] | undefined> =>
       this.#tools.workspace

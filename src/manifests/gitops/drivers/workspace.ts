@@ -71,7 +71,7 @@ export class Workspace {
     return this.#origins.get(file)
   }
 
-  /** Removes the folders of the copies from a program's message. What remains of each path starts at the repository or the chart. */
+  /** Removes the workspace's folders from the paths in a program's message, so that each path is relative to the repository or chart. */
   withoutPaths(text: string): string {
     return text.replaceAll(this.#folder + sep, '\0').replace(/\0[\da-f]{24}[/\\]?|\0/g, '')
   }

@@ -1,4 +1,6 @@
-/** Finds objects anywhere in a repository, as they are written. A check of one folder needs this for a source that another folder has. */
+/**
+ * Finds objects in the unbuilt YAML files of a whole repository. A check of one folder uses this to find sources that other folders define.
+ */
 import { basename } from 'node:path'
 import type { KubeObject } from '../../../api/meta/object.js'
 import { parseManifestText } from '../../../client/manifest-text.js'
@@ -6,7 +8,7 @@ import { orNone } from '../../../cluster/handle/drivers/kustomize-tree.js'
 import { normalizedUrl } from './git.js'
 import { Repository } from './repository.js'
 
-/** Outside a Git repository, the root can be a whole home directory. An object that is not found counts as missing. */
+/** Limits the search, because without Git the root can be a whole home directory. Objects beyond the limit count as missing. */
 const foldersMax = 5_000
 
 export class WrittenObjects {
@@ -40,7 +42,7 @@ export class WrittenObjects {
     return this.#texts
   }
 
-  /** An object without a namespace matches too, because a kustomization may give it one. */
+  /** Returns the matching objects. An object without a namespace matches too, because a kustomization may give it one. */
   find(kind: string, namespace: string, name: string): KubeObject[] {
     const kindLine = new RegExp(`^kind: *["']?${kind.replace(/\W/g, '')}\\b`, 'm')
     return this.#allTexts()

@@ -10,7 +10,7 @@ import { type HelmRelease, runHelm } from '../../../cluster/handle/drivers/helm.
 const unpackedBytesMax = 100 * 2 ** 20
 const depthMax = 8
 
-/** Each as `group/version` or `group/version/Kind`. Undefined if the chart's files cannot be read. */
+/** Returns the APIs as `group/version` or `group/version/Kind`. Returns undefined if the chart's files cannot be read. */
 export async function testedApis(release: HelmRelease): Promise<string[] | undefined> {
   try {
     return [...new Set(existsSync(release.chart) ? await inPath(release.chart, 0) : await inReference(release))].sort()
@@ -43,7 +43,7 @@ async function inPath(path: string, depth: number): Promise<string[]> {
   return apis
 }
 
-/** A tar archive has its files as plain text, and `helm package` unpacks the subcharts. */
+/** Searches the whole archive as one text. That works because tar stores files as they are, and `helm package` unpacks subcharts. */
 const inArchive = (bytes: Uint8Array): string[] => inTemplate(gunzipSync(bytes, { maxOutputLength: unpackedBytesMax }).toString())
 
 /** Besides `.Capabilities.APIVersions.Has`, this finds calls of helpers such as `common.capabilities.apiVersions.has`. */

@@ -12,7 +12,10 @@ interface Dependency extends Source {
   readonly name: string
 }
 
-/** `template` is the path that Helm prints, such as `shop/charts/db/templates/a.yaml`. `line` counts in `output`. */
+/**
+ * Returns the source of line number `line` of Helm's `output`. `template` is the path that Helm prints, such as
+ * `shop/charts/db/templates/a.yaml`.
+ */
 export function sourceInChart(chart: string, template: string, output: string, line: number): Source {
   if (!existsSync(join(chart, 'Chart.yaml'))) return existsSync(chart) ? { sourceFile: chart } : {}
   let folder = chart
@@ -33,7 +36,7 @@ export function sourceInChart(chart: string, template: string, output: string, l
   return { sourceFile, ...(sourceLine !== undefined && { sourceLine }) }
 }
 
-/** Helm prints a dependency's alias. A chart of apiVersion v1 lists its dependencies in requirements.yaml. */
+/** Finds a dependency by the name that Helm prints, which is its alias if it has one. Charts of apiVersion v1 use requirements.yaml. */
 function dependencyOf(folder: string, printed: string): Dependency {
   for (const sourceFile of [join(folder, 'Chart.yaml'), join(folder, 'requirements.yaml')]) {
     const document = documentIn(sourceFile)
@@ -44,7 +47,7 @@ function dependencyOf(folder: string, printed: string): Dependency {
   return { name: printed, sourceFile: join(folder, 'Chart.yaml') }
 }
 
-/** A subchart's folder need not have its name. */
+/** Finds a subchart's folder by the name in its Chart.yaml, because the folder may be named differently. */
 function subchartFolder(parent: string, name: string): string | undefined {
   const folders = (orUndefined(() => readdirSync(join(parent, 'charts'))) ?? []).map((entry) => join(parent, 'charts', entry))
   return folders.find((folder) => Object(documentIn(join(folder, 'Chart.yaml'))?.value).name === name)

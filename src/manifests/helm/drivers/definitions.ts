@@ -6,7 +6,7 @@ import type { Cluster } from '../../../cluster/types.js'
 import { defines, groupOf, type KindRef, kindsDefinedBy } from '../../objects.js'
 import { intendedKind } from '../../refusal.js'
 
-/** Discovery lists an API version only if that has a kind. */
+/** The kind to define for an API version that was given without one. Discovery lists an API version only if it has a kind. */
 const placeholderKind = 'TroupePlaceholder'
 
 const namesOf = (kinds: readonly KindRef[]): Set<string> =>
@@ -32,7 +32,7 @@ export class Definitions {
     return this.#lacks(one) && !intendedKind(one, this.#builtIn, this.#defined)
   }
 
-  /** The kinds that make the cluster serve these APIs. Throws 'InvalidOption' if no CRD can. */
+  /** The kinds that need a CRD so that the cluster serves these APIs. Throws 'InvalidOption' for an API that no CRD can provide. */
   kindsFor(apis: readonly string[]): KindRef[] {
     const served = namesOf(this.#builtIn)
     const kinds = apis.flatMap((api): KindRef[] => {

@@ -14,12 +14,12 @@ export type HelmVerb = 'install' | 'upgrade' | 'rollback' | 'uninstall'
 
 type Serve = (request: ApiRequest, closed: AbortSignal) => AsyncIterable<ApiFrame>
 
-/** A request of Helm timed out, because this thread or the machine was busy. That says nothing about the chart. */
+/** A request from Helm timed out, because this thread or the machine was busy. The chart is not at fault. */
 export class SlowEndpoint extends Error {}
 
 const goTimeout = /TLS handshake timeout|Client\.Timeout|context deadline exceeded|i\/o timeout/
 
-/** Opens an endpoint for the time of `use`. */
+/** Opens an endpoint, calls `use` with it, and closes it afterwards. */
 export async function withEndpoint<T>(system: Started, release: HelmRelease, use: (endpoint: HelmEndpoint) => Promise<T>): Promise<T> {
   // This is also the name of the context, so Helm fails if a launcher gives it any other kubeconfig.
   const name = `troupe-${randomUUID()}`
@@ -39,11 +39,11 @@ class HelmEndpoint {
   readonly #system: Started
   readonly #release: HelmRelease
   readonly #target: HelmTarget
-  /** A fault in serving breaks Helm's connection, which must not count against the chart. */
+  /** Aborts if Troupe fails while it serves a request. Helm's resulting error must not be blamed on the chart. */
   readonly #broken = new AbortController()
   #serve: Serve = refuse
   #requests = 0
-  /** Whether the latest command has looked for its release here. One that keeps releases in an SQL database does not. */
+  /** Whether the latest command has queried this endpoint for its release. A Helm that keeps releases in an SQL database never does. */
   #hasReadRelease = false
 
   constructor(system: Started, release: HelmRelease, target: HelmTarget) {
@@ -53,8 +53,8 @@ class HelmEndpoint {
   }
 
   /**
-   * Runs a command that changes the release. Throws 'FileUnusable' if Helm does not use this endpoint. `isRenderable` says whether `helm
-   * template` succeeded.
+   * Runs a command that changes the release. It first runs a trial of the command that cannot write, to prove that Helm uses this endpoint,
+   * and throws 'FileUnusable' if Helm does not. `isRenderable` is true if `helm template` succeeded.
    */
   async write(verb: HelmVerb, serve: Serve, isRenderable: boolean): Promise<HelmOutput & { readonly hasReadRelease: boolean }> {
     const release = this.#release
@@ -112,13 +112,13 @@ class HelmEndpoint {
     for await (const bytes of chunks) yield { bytes }
   }
 
-  /** A chart that never renders. In any cluster, Helm looks for the release, and then fails before its first write. */
+  /** Writes a chart that always fails to render. Whichever cluster Helm reaches, it looks for the release, and fails before any write. */
   async #trialRelease(): Promise<HelmRelease> {
     const chart = `${this.#system.environment.directory}/trial-chart`
     await mkdir(`${chart}/templates`, { recursive: true })
     await writeFile(`${chart}/Chart.yaml`, 'apiVersion: v2\nname: troupe-trial\nversion: 1.0.0\n')
     await writeFile(`${chart}/templates/fail.yaml`, '{{ fail "this trial chart never installs" }}\n')
-    // Helm rejects an invalid name before it looks for the release. The real command reports that.
+    // Helm rejects an invalid name before it looks for the release, so the trial uses a valid name. The real command reports the error.
     const isValid = /^(?=.{1,53}$)[a-z\d]([-a-z\d]*[a-z\d])?(\.[a-z\d]([-a-z\d]*[a-z\d])?)*$/.test(this.#release.name)
     return { ...this.#release, chart, version: undefined, values: [], set: [], setString: [], name: isValid ? this.#release.name : 'trial' }
   }

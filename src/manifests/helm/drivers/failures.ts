@@ -1,4 +1,4 @@
-/** Finds the objects that Helm's error is about. Helm's exit code has already decided that it failed. */
+/** Finds the objects that an error of Helm is about. It is called only after Helm's exit code has shown that the command failed. */
 import type { KubeObject } from '../../../api/meta/object.js'
 import type { HelmRelease } from '../../../cluster/handle/drivers/helm.js'
 import { isManifestOf, itemsOf, type KindRef, valueAt } from '../../objects.js'
@@ -24,19 +24,19 @@ export const unknownKindsIn = (error: string): (KindRef & { readonly message: st
     apiVersion,
   }))
 
-/** Stands for the whole chart in a finding that has no object. */
+/** A pseudo-object that represents the whole chart in a finding that is about no single object. */
 export const releaseObject = ({ name, namespace }: HelmRelease): KubeObject => ({
   apiVersion: 'helm.sh/v1',
   kind: 'Release',
   metadata: { name, namespace },
 })
 
-/** Never empty. */
+/** Returns at least one failure. If the error matches no refusal or unknown kind, it is reported as `helm-failed`. */
 export function failuresOf(evidence: Evidence): HelmFailure[] {
   const { release, error, refused, rendered } = evidence
   const objects = rendered.map(({ object }) => object)
   const found = [
-    // Helm tolerates some refusals, and quotes the others.
+    // Helm tolerates some refused requests, so count only the refusals that its error quotes.
     ...refused.filter(({ status }) => status.message && error.includes(status.message.trim())).map((one) => ofRefusal(one, evidence)),
     ...unknownKindsIn(error).flatMap(({ message, kind, apiVersion }) =>
       objects
@@ -62,7 +62,10 @@ function ofRefusal({ object: sent, exists, status }: RefusedRequest, { release, 
   return release.isUpgrade ? failure : (ofSharedNodePort(failure, rendered) ?? failure)
 }
 
-/** Helm creates Services at once, so either of two with one node port can lose. The finding is always about the last. */
+/**
+ * Handles two Services with the same node port. Helm creates them concurrently, so either can be refused. To keep the finding stable, it is
+ * always about the last Service in the chart.
+ */
 function ofSharedNodePort(failure: HelmFailure, rendered: readonly Manifest[]): HelmFailure | undefined {
   const port = failure.field.at(-1) === 'nodePort' && valueAt(failure.object, ...failure.field)
   const uses = rendered.flatMap(({ object }) =>

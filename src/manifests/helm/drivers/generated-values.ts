@@ -1,16 +1,16 @@
 /**
- * Charts put random text, or the checksum of a generated password, in the annotations of their pods. The pods' names derive
- * from those, so a seed would not replay. This gives such values placeholders that are the same in each check.
+ * Charts put random text, or the checksum of a generated password, in the annotations of their pods. The pods' names derive from those
+ * annotations, so a run could not be replayed from its seed. This replaces such values with placeholders that are the same in each check.
  */
 import type { KubeObject } from '../../../api/meta/object.js'
 import { grouped } from '../../../base/lists.js'
 import { isWorkload, podMetadataOf } from '../../objects.js'
 
-/** Kubernetes and the simulator read these. */
+/** Annotations with these prefixes are never replaced, because Kubernetes and the simulator read them. */
 const reservedKey = /(^|\.)(kubernetes\.io|k8s\.io|troupe\.dev)\//
 
 interface PodAnnotation {
-  /** The same in every version of its workload. */
+  /** Identifies the annotation across renderings: the workload's kind and name, and the annotation's key. */
   readonly place: string
   readonly value: string
   set(value: string): void
@@ -29,8 +29,9 @@ function podAnnotationsOf(object: KubeObject): PodAnnotation[] {
 }
 
 /**
- * Changes the `written` objects in place. A value is generated if the `input`, which was rendered separately, has another. Equal values
- * stay equal and the others stay different, so an upgrade rolls out the same workloads.
+ * Replaces the random annotation values in `written`, in place. `written` and `input` come from separate renderings of the chart, and a
+ * value that differs between them is random. Equal values get the same placeholder and different values get different ones, so an upgrade
+ * still rolls out the same workloads.
  */
 export function pinGeneratedValues(written: readonly KubeObject[], input: readonly KubeObject[]): void {
   const given = grouped(input.flatMap(podAnnotationsOf), ({ place }) => place)

@@ -1,6 +1,6 @@
 /**
- * Serves Helm the OpenAPI v3 documents of built-in kinds. Helm reads about five, while the API server would compile all of them, and v2, in
- * a new thread. These have no descriptions of fields, which Helm would only parse.
+ * Serves the OpenAPI v3 documents of built-in kinds to Helm, in place of the API server. Helm reads only about five documents, but the API
+ * server would start a thread and compile all of them, and v2 as well. Field descriptions are left out, because Helm does not use them.
  */
 import { exactJson } from '../../../api/codec/exact-json.js'
 import { openApiV3 } from '../../../api/openapi/v3.js'
@@ -10,7 +10,7 @@ import type { Cluster } from '../../../cluster/types.js'
 
 const root = '/openapi/v3'
 
-/** Undefined for any other path, such as the document of a custom resource. */
+/** Returns the index or the document of a built-in API. Returns undefined for any other path, such as a custom resource's document. */
 export async function openApiResponse(cluster: Cluster, path: string): Promise<ApiResponse | undefined> {
   const document = await documentAt(cluster, path)
   return document && { status: 200, headers: { 'content-type': 'application/json' }, body: new TextEncoder().encode(exactJson(document)) }

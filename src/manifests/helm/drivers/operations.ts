@@ -19,21 +19,21 @@ import { emptyChart, type readOutput, templateFile } from './templates.js'
 /** An installation or an upgrade. The release's `installed` objects are applied before it. */
 export interface Operation {
   readonly release: HelmRelease
-  /** From `helm template`, which fails for a chart that needs `lookup`. */
+  /** The output of `helm template`. Undefined if that failed, as it does for a chart that needs `lookup`. */
   readonly template: readonly Manifest[] | undefined
   readonly read: typeof readOutput
 }
 
 export interface Outcome extends Omit<Recording, 'helm'> {
   readonly unknownKinds: readonly KindRef[]
-  /** Whether Helm has stored a revision. It has not if it failed before its first write. */
+  /** Whether Helm has stored a revision. False if Helm failed before its first write. */
   readonly hasRevision: boolean
 }
 
 interface Run {
   readonly recorder: Recorder
   readonly error: string | undefined
-  /** Helm looks for the release once it has read the chart and its values. */
+  /** Whether Helm got as far as looking for the release, which it does after it has read the chart and its values. */
   readonly hasReadChart: boolean
 }
 
@@ -45,7 +45,8 @@ export function ignoreInvalid(error: unknown): undefined {
 const systemOf = (cluster: Cluster): Started => defined(internals.get(cluster), 'the cluster has started')
 
 /**
- * `installation` is set for an upgrade. Throws 'InvalidManifest' if the chart cannot be read, or cannot be rendered for an installation.
+ * Runs `helm install`, or `helm upgrade` if the outcome of an earlier `installation` is given. Throws 'InvalidManifest' if the chart cannot
+ * be read, or cannot be rendered for an installation.
  */
 export async function deploy(cluster: Cluster, operation: Operation, installation?: Outcome): Promise<Outcome> {
   const { release, template } = operation
@@ -62,8 +63,9 @@ export async function deploy(cluster: Cluster, operation: Operation, installatio
 }
 
 /**
- * Runs a later step of the release. `target` is the revision that it repeats, returns to or removes, and `current` is the latest. Reading
- * the stored revision takes two more commands, so an upgrade to the same chart does that only if `target` does not explain it.
+ * Runs an upgrade to the same chart, a rollback or an uninstall. `target` is the revision that the step repeats, returns to or removes, and
+ * `current` is the latest revision. Reading the stored revision costs two more Helm commands, so an upgrade reads it only if it failed or
+ * wrote an object that `target` lacks.
  */
 export async function follow(cluster: Cluster, step: LaterStep, first: Operation, target: Outcome, current: Outcome): Promise<Outcome> {
   const release = { ...first.release, isUpgrade: step !== 'uninstall' }
@@ -91,7 +93,7 @@ function outcomeOf(release: HelmRelease, { recorder, error }: Run, objects: read
   }
 }
 
-/** Without --wait, because no pod runs here. The simulated runs add that wait. */
+/** Runs a Helm command and records its requests. It omits --wait, because no pod runs here. The simulated runs do the waiting. */
 async function runRecorded(cluster: Cluster, verb: HelmVerb, { release, template }: Operation): Promise<Run> {
   const system = systemOf(cluster)
   if (verb !== 'install') await ageRelease(cluster)
@@ -111,7 +113,10 @@ async function readStored(cluster: Cluster, { release, read }: Operation): Promi
   return (await Promise.all([readPart('manifest'), readPart('hooks')])).flat()
 }
 
-/** The stored revision has the real objects. `helm template` adds crds/, and has the line numbers that the user can look up. */
+/**
+ * Combines the stored revision with the output of `helm template`. The objects come from the stored revision, because Helm really applied
+ * those. The template adds the objects in crds/, and the line numbers that the user can look up.
+ */
 function withStored(template: readonly Manifest[], stored: readonly Manifest[], namespace: string): Manifest[] {
   const byName = grouped(template, ({ object }) => object.metadata.name)
   const twinOf = (object: KubeObject): Manifest | undefined =>

@@ -17,7 +17,10 @@ import { createOutputReader } from './templates.js'
 
 const timeoutsMax = 3
 
-/** `steps` are those of the check. Helm runs only the later steps that they name, and by default all. */
+/**
+ * Installs a chart, and upgrades it if `upgrade` is given. It then runs those of the later steps (upgrade, rollback and uninstall) that
+ * `steps` names, by default all of them.
+ */
 export async function recordChart(
   install: HelmRelease,
   upgrade: HelmRelease | undefined,
@@ -29,7 +32,7 @@ export async function recordChart(
   const further: KindRef[] = []
   const read = createOutputReader()
   let timeouts = 0
-  // A further round follows a timeout, or has a CRD for a kind that `helm template` did not show.
+  // Start over with a new cluster after a timeout, or if Helm needed a CRD for a kind that `helm template` did not show.
   for (;;) {
     const starting = startServer(kubernetesVersion)
     try {
@@ -67,8 +70,9 @@ interface Outcomes {
 
 interface Round {
   readonly outcomes: Outcomes
-  /** The custom kinds that the input does not define: those that got an assumed CRD, and those that Helm missed. */
+  /** The custom kinds that the input does not define, and that were given an assumed CRD. */
   readonly assumed: readonly KindRef[]
+  /** The custom kinds that Helm asked for, but that had no CRD. The next round defines them. */
   readonly unexpected: readonly KindRef[]
   /** Selects the APIs that the cluster did not serve. */
   readonly absentAmong: (apis: readonly string[]) => string[]
@@ -99,7 +103,10 @@ async function recordOn(
   }
 }
 
-/** The uninstall acts on the release as it was before the other later steps, so that it does not depend on whether they are selected. */
+/**
+ * Runs the Helm commands in order. Before the uninstall, it resets the cluster to undo the other later steps, so that the uninstall does
+ * not depend on whether they were selected.
+ */
 async function runCommands(cluster: Cluster, operations: readonly Operation[], steps: readonly string[]): Promise<Outcomes> {
   const [first, second] = operations as [Operation, Operation?]
   const install = await deploy(cluster, first)
@@ -126,7 +133,7 @@ async function operationOf(release: HelmRelease, read: Operation['read']): Promi
   return { release, read, template: await read(release.chart, output).catch(ignoreInvalid) }
 }
 
-/** The workloads of the same charts under another release name. Undefined if Helm cannot render those. */
+/** Renders the charts under another release name, and returns their workloads. Returns undefined if Helm cannot render them. */
 async function renamedWorkloads(releases: readonly HelmRelease[], read: Operation['read']): Promise<KubeObject[] | undefined> {
   const renderings = releases.map(async (release) => {
     const other = { ...release, name: release.name === 'another' ? 'different' : 'another', skipCrds: true }

@@ -13,7 +13,7 @@ import { openApiResponse } from './open-api.js'
 import { completeHook, ignoreRefusal, withoutCallbacks } from './server.js'
 
 export interface RefusedRequest {
-  /** Only its kind and metadata are those of the request. */
+  /** The object that the request was for. Rely only on its kind and metadata, because the rest may be the stored version. */
   readonly object: KubeObject
   readonly exists: boolean
   readonly status: Status
@@ -38,7 +38,7 @@ export class Recorder {
     this.#transport = transport
   }
 
-  /** Helm sends the objects of one kind at once. They are sorted, so that a seed gives the same run each time. */
+  /** The recorded requests. Helm sends the objects of one kind concurrently, so each such batch is sorted to make runs reproducible. */
   requests(): HelmRequest[] {
     const batches: HelmRequest[][] = []
     for (const request of this.#requests) {
@@ -63,7 +63,7 @@ export class Recorder {
     for await (const bytes of chunks) yield { bytes }
   }
 
-  /** Undefined if the request goes to the API server as it is. */
+  /** Returns the response to a request that is handled here. Returns undefined if the request must go to the API server unchanged. */
   async #intercept(request: ApiRequest): Promise<ApiResponse | undefined> {
     if (request.method === 'GET') {
       await this.#beforeRead(request)
@@ -75,7 +75,10 @@ export class Recorder {
     return undefined
   }
 
-  /** Helm waits for a hook by listing and watching it. The hook succeeds at once here, and the runs find out whether it can. */
+  /**
+   * Helm waits for a hook by listing and watching it. This records the wait and marks the hook as succeeded. The simulated runs later test
+   * whether the hook can really succeed.
+   */
   async #beforeRead(request: ApiRequest): Promise<void> {
     if (!/\/(jobs|pods)$/.test(pathOf(request))) return
     for (const object of this.#unfinishedHooks.splice(0)) {
@@ -91,7 +94,7 @@ export class Recorder {
 
   async #delete(request: ApiRequest): Promise<ApiResponse> {
     const object = await this.#read(request)
-    // The controllers that would remove them do not run.
+    // Remove the finalizers, because the controllers that would remove them do not run here.
     if (object?.metadata.finalizers) await this.#cluster.client.patch(object, { metadata: { finalizers: null } }).catch(ignoreRefusal)
     const response = await this.#transport.request(request)
     if (object && isOk(response)) this.#requests.push({ type: 'delete', object })
@@ -113,7 +116,7 @@ export class Recorder {
     // A CRD is recorded as Helm sent it, because the stored copy lacks its conversion webhook.
     this.#requests.push({ type, object: isApply || (type === 'create' && isDefinition(stored)) ? sent : stored })
     if (isHelmHook(stored) && isKind(stored, 'batch/Job', 'Pod')) this.#unfinishedHooks.push(stored)
-    // Otherwise Helm's next request would race with the server, which is about to serve the new kind.
+    // Wait until the CRD has a status. Otherwise Helm's next request could arrive before the server serves the new kind.
     if (isDefinition(stored)) await this.#cluster.waitFor(stored, ({ status }) => status?.conditions?.length)
     return response
   }
@@ -139,8 +142,9 @@ export class Recorder {
 const recordPrefix = 'sh.helm.release.v1.'
 
 /**
- * Helm stores each revision in a Secret, or in a ConfigMap if a wrapper script sets HELM_DRIVER=configmap. No other object is sent as
- * protobuf, so the content type identifies it. Older Helm versions send JSON, and there the name identifies it.
+ * Whether a request writes or deletes Helm's record of a revision. The record is a Secret, or a ConfigMap if a wrapper script sets
+ * HELM_DRIVER=configmap. Helm sends no other object as protobuf, so the content type identifies the record. Older Helm versions send it as
+ * JSON, and then its name identifies it.
  */
 const isReleaseRecord = ({ method, path, headers, body }: ApiRequest): boolean =>
   /^\/api\/v1\/namespaces\/[^/]+\/(secrets|configmaps)\b/.test(path) &&

@@ -10,7 +10,7 @@ import { createCluster } from '../../../cluster/cluster.js'
 import type { Cluster } from '../../../cluster/types.js'
 import { isKind, isTemporary, valueAt } from '../../objects.js'
 
-/** These write objects that a chart can read with `lookup`, or can conflict with. */
+/** The only controllers that run. They write objects that a chart can read with `lookup`, or can conflict with. */
 const controllers = [
   'clusterrole-aggregation-controller',
   'namespace-controller',
@@ -42,13 +42,15 @@ export const startServer = (kubernetesVersion: string): Promise<Cluster> =>
     kubeApiServer: { 'disable-admission-plugins': disabledAdmission, 'enable-priority-and-fairness': false },
   })
 
-/** For writes that only prepare the cluster. The simulated runs report an object of the input that is invalid. */
+/** Ignores the API server's refusal of a write that only prepares the cluster. The simulated runs report invalid objects later. */
 export function ignoreRefusal(error: unknown): undefined {
   if (error instanceof CodedError && (valueAt(error.details, 'kind') === 'Status' || error.code === 'UnknownResource')) return undefined
   throw error
 }
 
-/** An object, or a patch of one, without the fields that would make the API server call a program. Undefined if it has none. */
+/**
+ * Returns an object or patch without the fields that would make the API server call a program. Returns undefined if it has no such fields.
+ */
 export function withoutCallbacks(kind: string, body: object): object | undefined {
   if (kind === 'CustomResourceDefinition' && valueAt(body, 'spec', 'conversion', 'webhook'))
     return mergePatch(body, { spec: { conversion: null } }) as object
@@ -73,7 +75,7 @@ export async function completeHook({ client }: Cluster, hook: KubeObject): Promi
   await client.patch(hook, { status }, { subresource: 'status' })
 }
 
-/** What happens between two commands of Helm: claims are bound, and Jobs with a time to live are deleted. */
+/** Simulates the time between two Helm commands: it binds the claims, and deletes the Jobs that have a time to live. */
 export async function ageRelease(cluster: Cluster): Promise<void> {
   const { client } = cluster
   for (const claim of await client.list<KubeObject>('persistentvolumeclaims', { allNamespaces: true })) {

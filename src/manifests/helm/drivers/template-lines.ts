@@ -1,6 +1,9 @@
 /**
  * Finds the line of a template that wrote a line of Helm's output. Helm keeps no such map, so this searches for the path through the
- * template's conditions and loops that explains the document best (the Viterbi algorithm).
+ * template's conditions and loops that best matches the rendered document (the Viterbi algorithm).
+ *
+ * template-outline.ts turns the template into steps. A `text` step writes one row with known literal parts, and a `block` step, such as an
+ * `include`, writes any number of unknown rows. A path assigns each row of the document to a step, and is scored by how well they fit.
  */
 import { type BlockStep, outlineOf, type Step, type TextStep } from './template-outline.js'
 
@@ -12,14 +15,14 @@ interface Row {
   readonly words: readonly string[]
 }
 
-/** The rows that a path has explained, latest first. */
+/** A linked list of the rows that a path has matched, each with its line in the template, latest first. */
 interface Trail {
   readonly row: Row
   readonly line: number
   readonly previous: Trail | undefined
 }
 
-/** The best path that ends before each step, and after the last one. */
+/** The score and trail of the best path so far to each position. Index `i` is just before step `i`, and the last index is the end. */
 interface Paths {
   readonly scores: Float64Array
   readonly trails: (Trail | undefined)[]
@@ -36,10 +39,13 @@ const scores = {
   skippedBlock: -0.1,
   condition: -0.25,
 }
-/** Limits rows times steps. A larger document, such as a CRD, loses its most indented rows. */
+/** Limits the number of rows times the number of steps. In a larger document, such as a CRD, the most indented rows are ignored. */
 const workMax = 4_000_000
 
-/** Returns the line in `template`, from 1, that wrote `document[index]`, or else its nearest parent or the start of the document. */
+/**
+ * Returns the line in `template`, from 1, that wrote `document[index]`. If that row has no match, it uses the row's nearest matched YAML
+ * parent, or else the first matched row of the document.
+ */
 export function templateLineOf(template: string, document: readonly string[], index: number): number | undefined {
   const steps = outlineOf(template)
   const rows = rowsOf(document)
