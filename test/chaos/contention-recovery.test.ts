@@ -1,4 +1,7 @@
-/** Errors and silence are legal in a history, so a plan with `contention` must notice by other means that they do not end. */
+/**
+ * A plan with `contention` runs contests: groups of clients that compete for the same objects. Failed requests and silent watches are legal
+ * in the history of a contest. So the run must check separately that requests and watches work again after the faults.
+ */
 import { setMaxListeners } from 'node:events'
 import t from 'tap'
 import { runPlan } from '../../src/chaos/nemesis.js'
@@ -20,8 +23,10 @@ const status = (code, reason) => ({
 })
 
 /**
- * Runs the plan with a bug between the clients and the API servers. `respond` may replace a response, and `drops` may withhold a chunk of a
- * watch. Both learn whether the fault has struck.
+ * Runs the plan with a planted bug between the clients and the API servers, and returns the result with its outcome and reasons as `text`.
+ * - `respond` may return a response, which replaces the real one.
+ * - `drops` returns true to withhold a chunk of a watch. Its `isOlder` is true if the watch was opened before the fault.
+ * Both functions receive `hasStruck`, which is true once the plan's fault has been injected.
  */
 async function runWith(t, { respond = () => undefined, drops = () => false, ...fields }) {
   let outcome: Loose
@@ -51,9 +56,10 @@ async function runWith(t, { respond = () => undefined, drops = () => false, ...f
   return outcome
 }
 
-/** The writes of the contests, whose objects are named and labelled after their round. */
+/** Whether the request is a write of a contest. The objects of a contest are named and labelled after their round. */
 const isContested = ({ method, path, body }) =>
   method !== 'GET' && method !== 'DELETE' && /troupe-chaos-\w+-\d/.test(path + new TextDecoder().decode(body))
+/** Whether the request is for a marker, an object that the run writes to check that writes and watches work. */
 const isMarker = ({ path }) => path.includes('/marker-')
 
 t.test('without a bug, the run passes', async (t) => t.equal((await runWith(t, {})).text, 'passed: '))
@@ -63,7 +69,7 @@ t.test('watches that fall silent fail the run, although lists work', async (t) =
   t.match(text, /^failed: after the recovery, a watch gets no events: watcher-1/)
 })
 
-t.test('so does the silence of only those that were open during the fault', async (t) => {
+t.test('the run fails if only the watches that were open during the fault fall silent', async (t) => {
   const { text } = await runWith(t, { drops: ({ hasStruck, isOlder }) => hasStruck && isOlder })
   t.match(text, /^failed: .*a watch gets no events: the watcher of apiserver/)
 })
@@ -76,18 +82,18 @@ for (const [code, reason] of [
     const { text, notChecked } = await runWith(t, {
       respond: (one) => (one.hasStruck && isContested(one) ? status(code, reason) : undefined),
     })
-    t.match(text, /^failed: invariant violated: Linearizable/, 'no fault or policy justifies it')
+    t.match(text, /^failed: invariant violated: Linearizable/, 'no fault or policy justifies the error')
     t.match(text, /after the recovery, no client succeeds in the contention for [\w -]+: planted/)
     t.match(notChecked.join(), 'the watches were not checked', 'the contests used up the time')
   })
 
-t.test('so does one API server of two that accepts no more writes', async (t) => {
+t.test('the run fails if one of two API servers accepts no more writes', async (t) => {
   const isBroken = ({ hasStruck, server, method }) => hasStruck && server === 'apiserver-2' && method === 'PATCH'
   const { text } = await runWith(t, { respond: (one) => (isBroken(one) ? status(500, 'InternalError') : undefined) })
   t.match(text, /^failed: .*after the recovery, writes fail on a route to the API: apiserver-2: planted$/)
 })
 
-t.test('one forbidden contest prevents a pass, unless the plan names it', async (t) => {
+t.test('a contest whose writes are forbidden makes the run inconclusive, unless optionalContests names it', async (t) => {
   const respond = (one) => (isContested(one) && !one.path.includes('/configmaps') ? status(403, 'Forbidden') : undefined)
   const { text, contention } = await runWith(t, { respond, optionalContests: 'counters' })
   t.match(text, /^inconclusive: contention for .*planted.*optionalContests$/)
@@ -116,7 +122,7 @@ t.test('a run that is cancelled long after its faults says what had not recovere
   t.equal(await unrecoveredAfter(5_000), undefined)
 })
 
-t.test('optionalContests is never ignored', async (t) => {
+t.test('optionalContests is refused without contention, and if it names an unknown contest', async (t) => {
   t.throws(() => parsePlan({ ...plan, contention: false, optionalContests: 'quotas' }), /applies only/)
   const { message } = await simulate({ seed: '1', turn: nextTurn, nodes: 0, replicas: 1 }, (sim) =>
     runPlan(sim.faultTarget, { ...plan, optionalContests: ['quota'] }),
@@ -124,7 +130,7 @@ t.test('optionalContests is never ignored', async (t) => {
   t.match(message, /has "quota", but the contests are: .*quotas/)
 })
 
-t.test('what is refused before the fault too is not blamed on it, and does not pass', async (t) => {
+t.test('requests that are forbidden even before the fault make the run inconclusive, not failed', async (t) => {
   const forbidding = (isForbidden) => runWith(t, { respond: (one) => (isForbidden(one) ? status(403, 'Forbidden') : undefined) })
   const contests = await forbidding(isContested)
   t.match(contests.text, /^inconclusive: no write of the competing clients succeeded/)

@@ -1,4 +1,4 @@
-/** A plan with `contention` in the simulator: its verdict, its reports, and what it leaves behind. */
+/** Runs plans with `contention` in the simulator, and checks their verdicts, their reports, and that their namespace is removed. */
 import { setMaxListeners } from 'node:events'
 import t from 'tap'
 import { runPlan } from '../../src/chaos/nemesis.js'
@@ -44,7 +44,7 @@ t.test('a correct cluster passes, unless an actor lags or crashes by itself', (t
     t.strictSame(conflicts.verdict.reasons, [])
     t.match(conflicts.notChecked.join(), 'response of 409')
 
-    // From the check for recovery on, the controllers get no more events.
+    // The first call of laggingActors() is the check for recovery. From then on, the controllers get no more events.
     let calls = 0
     const laggingActors = async (patienceMs) => {
       if (calls++ === 0) await faultTarget.faults.fault('apiserver', { id: 'lag', layer: 'message', type: 'clog', peers: ['controller'] })

@@ -1,4 +1,6 @@
-/** The one generator of actor faults: what the simulator's search and the live search draw from it. */
+/**
+ * The simulator's search and the search on a live cluster draw actor faults from the same generator. This file checks the plans of both.
+ */
 import t from 'tap'
 import { faultCatalog, faultTypes } from '../../src/chaos/catalog.js'
 import { contestedControllers } from '../../src/chaos/contention/contention.js'
@@ -83,6 +85,7 @@ t.test('with disk-lost-fsync, plans have no faults on other replicas or on the l
     ...simulated.map(({ plan }) => plan),
     ...seeds.slice(0, 20).flatMap((seed) => live(seed).candidates.map(({ plan }) => plan)),
   ]
+  // The "liar" is the replica whose disk ignores fsync. A fault on another replica would be a second failure, which Raft need not survive.
   const lying = plans.filter(({ steps }) => lyingReplicaOf(steps))
   const isReplica = (name) => name.startsWith('store-')
   const isSecondFailure = ({ actors = [], from = [], to = [], a = from, b = to }, liar) =>

@@ -8,7 +8,10 @@ import { shardOf } from '../../src/chaos-search/shard.js'
 import { mergeChaosSearches } from '../../src/index.js'
 import { troupe } from '../support/troupe.js'
 
-/** What `--json` prints for a shard with scripted runs. A plan is named after its title. */
+/**
+ * Searches one shard with scripted runs, and returns what `--json` would print. Each letter of `titles` is one plan, whose only step is
+ * named after that letter. The plans whose letters are in `failing` fail.
+ */
 async function shard(id, { titles = 'abcdef', failing = '', seed = '1', isFinished = true, runsMax = 9, objects = [], ...settings } = {}) {
   const base = parsePlan({ name: 'p', seed, duration: '1s' })
   const candidates = [...titles].map((title) => ({
@@ -40,12 +43,13 @@ async function shard(id, { titles = 'abcdef', failing = '', seed = '1', isFinish
   return { ...shown, search: { ...summary, searchMs: 1, shard: shardOf(id, { base, settings, objects, offered, found, isFinished }) } }
 }
 
-t.test('it passes only with the whole of one search', async (t) => {
+t.test('a merge passes only if it has each finished shard of the same search exactly once', async (t) => {
   const [first, second] = [await shard('1/2'), await shard('2/2')]
   const { search } = await mergeChaosSearches([second, first])
   t.same([search.outcome, new Set(search.tries.map(({ title }) => title)).size], ['passed', 6])
   t.notMatch(search.notChecked.join(), 'other shards')
   const ofFirst = first.search.tries[0].title
+  // Each case has the results that are merged with the first shard, and the reason why that merge is inconclusive.
   const others = [
     [[], 'no result of shard 2/2'],
     [[second, second], 'more than once'],

@@ -26,14 +26,14 @@ t.test('the library reports progress, finds and shrinks a failure, and stays qui
   t.strictSame([printed(), readdirSync('.')], [[], []])
 })
 
-t.test('an abort is never a result', { timeout }, async (t) => {
+t.test('an aborted search rejects, and returns no result', { timeout }, async (t) => {
   const stop = new AbortController()
   const onProgress = ({ type }) => type === 'try' && stop.abort()
   await t.rejects(searchChaos({ ...application, plan: calm, onProgress, signal: stop.signal }), { code: 'Aborted' })
   await t.rejects(searchChaos({ signal: stop.signal }), { code: 'Aborted' })
 })
 
-t.test('wrong options', async (t) => {
+t.test('invalid options are rejected with InvalidOption', async (t) => {
   for (const [options, message] of [
     [{ budgetMs: 0 }, 'budgetMs'],
     [{ manifests: 'web.json' }, 'manifests'],

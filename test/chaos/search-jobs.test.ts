@@ -1,4 +1,7 @@
-/** A search with several jobs, with scripted runs in virtual time. */
+/**
+ * A chaos search with several jobs, with scripted runs in virtual time. A job is a worker with its own cluster, and a try is one run of one
+ * plan. A side job is any job but the first. An anomaly is a failure in which the history of a client violates its model.
+ */
 import { setImmediate as turn } from 'node:timers/promises'
 import t from 'tap'
 import { sleep } from '../../src/base/clock.js'
@@ -19,7 +22,16 @@ const result = (outcome, more = {}) => ({
 })
 const [failure, anomaly] = [result('failed'), result('failed', { clients: [{ anomaly: {} }] })]
 
-/** A set-up takes 10 s, and a run 60 s. The plans a, b and c are required. */
+/**
+ * Runs a search over the plans "a" to "z", of which a, b and c are required. A job's set-up takes 10 s, and a run takes 60 s unless
+ * `lengthsMs` has another length for its plan.
+ * - `resultOf(run)` returns the result of a run, or false for a pass. `run.jobs` is the number of open jobs at its start or end, whichever
+ * is larger.
+ * - `slowdown(jobs, ms)` returns the factor by which load slows the machine down, given the number of open jobs and the time.
+ * - `room` is the number of jobs that the machine has room for, and `side` overrides the methods of the side jobs.
+ * Returns the search's result with these additions: `passed` has the runs of the passed tries and `names` their letters, `repeats` has the
+ * runs that were made to confirm a failure, and `limits` has each limit on jobs that the search reported.
+ */
 async function searchWith({
   base = inPod,
   resultOf = () => false,
@@ -60,7 +72,7 @@ async function searchWith({
   return { ...found, limits, passed, repeats: runs.filter(({ number }) => !number), names: passed.map(({ name }) => name).join('') }
 }
 
-t.test('jobs share the plans, as far as there is room', async (t) => {
+t.test('the search runs as many jobs as the machine has room for, and they share the plans', async (t) => {
   t.has(await searchWith({ room: 1 }), { outcome: 'passed', names: 'abcde' })
   t.has(await searchWith({ room: 3 }), { outcome: 'passed', names: 'abcdefghijklmn' })
 })
@@ -85,7 +97,7 @@ t.test('optional plans get no further job while a required try runs', async (t) 
   const long = { room: 5, lengthsMs: { c: 140_000 } }
   const crowded = await searchWith({ ...long, budgetMs: 160_000, slowdown: (jobs) => (jobs > 3 ? 8 : 1) })
   t.has(crowded, { outcome: 'passed', passed: { 2: { name: 'c', number: 3, jobs: 3 } } })
-  t.equal((await searchWith(long)).passed.at(-1).jobs, 5, 'they get them afterwards')
+  t.equal((await searchWith(long)).passed.at(-1).jobs, 5, 'more jobs start once the required tries have ended')
 })
 
 t.test('an overloaded try ends at once, which leaves time to repeat it', async (t) => {
@@ -93,20 +105,20 @@ t.test('an overloaded try ends at once, which leaves time to repeat it', async (
   t.match(await searchWith({ slowdown, lengthsMs: { c: 140_000 }, budgetMs: 120_000 }), { outcome: 'passed', names: /^abc/ })
 })
 
-t.test('overload decides no try that is alone', async (t) => {
+t.test('a single job passes under moderate load, but under heavy load only an anomaly counts', async (t) => {
   const alone = (slowdown, more = {}) => searchWith({ slowdown, room: 1, ...more })
   t.has(await alone(() => 3), { outcome: 'passed', names: 'abcde' }, 'a busy application still passes')
   t.has(await alone(() => 8), { outcome: 'inconclusive', names: '', limits: { length: 0 } })
   t.has(await alone((_, ms) => (ms < 70_000 ? 8 : 1)), { outcome: 'passed', names: 'abcd' })
   const base = { ...inPod, contention: true }
   t.equal((await alone(() => 8, { base })).names, 'abcde', 'competing clients may fill the cores')
-  t.equal((await alone(() => 8, { base, room: 2, budgetMs: 60_000 })).names, '', 'but not beside other tries')
+  t.equal((await alone(() => 8, { base, room: 2, budgetMs: 60_000 })).names, '', 'such a run does not count if other tries run beside it')
   t.equal((await alone(() => 8, { resultOf: () => failure })).outcome, 'inconclusive')
   t.equal((await alone((_, ms) => (ms < 70_000 ? 8 : 1), { resultOf: () => failure })).outcome, 'failed')
   t.equal((await alone(() => 8, { resultOf: () => anomaly })).outcome, 'failed', 'load does not explain an anomaly')
 })
 
-t.test('only a run that is alone confirms a failure', async (t) => {
+t.test('a failure is confirmed only by a repeat with no other job running', async (t) => {
   const crowded = await searchWith({ resultOf: ({ jobs }) => jobs > 1 && failure, budgetMs: 400_000 })
   t.match(crowded, { outcome: 'inconclusive', repeats: [{ jobs: 1 }, { jobs: 1 }], names: /^bc/ })
   const real = await searchWith({ resultOf: ({ name }) => name === 'b' && failure })
@@ -116,18 +128,22 @@ t.test('only a run that is alone confirms a failure', async (t) => {
     [3, 'failed'],
   ]) {
     let left = failures
-    t.equal((await searchWith({ slowdown: () => 2.5, resultOf: () => left-- > 0 && failure })).outcome, outcome, 'twice after an overload')
+    t.equal(
+      (await searchWith({ slowdown: () => 2.5, resultOf: () => left-- > 0 && failure })).outcome,
+      outcome,
+      'a failure under overload must repeat twice',
+    )
   }
 })
 
-t.test('an anomaly is proof, unless the clients share files', async (t) => {
+t.test('an anomaly needs no confirmation, unless the clients run on the host and so share files', async (t) => {
   const resultOf = ({ jobs }) => jobs > 1 && anomaly
   t.has(await searchWith({ resultOf }), { outcome: 'failed', repeats: { length: 0 } })
   t.equal((await searchWith({ resultOf, base: onHost })).outcome, 'inconclusive')
   t.equal((await searchWith({ resultOf: () => anomaly, base: onHost })).outcome, 'failed')
 })
 
-t.test('the first job takes over from one that cannot work', async (t) => {
+t.test('the first job takes over the plans of a side job that cannot run them', async (t) => {
   const broken = () => Promise.reject(new Error('no loop device'))
   for (const side of [
     { plansFor: broken },
@@ -153,7 +169,7 @@ t.test('an interrupt ends all jobs', async (t) => {
   t.match((await searchWith({ signal: cancel.signal, resultOf: () => cancel.abort() })).reasons, [/interrupted/])
 })
 
-t.test('what tries would share', async (t) => {
+t.test('reasonForOneJob() names the files, ports or outside services that parallel tries would share', async (t) => {
   const reasonOf = (kind, spec) => reasonForOneJob(onHost, 'oci', [{ apiVersion: 'v1', kind, metadata: { name: 'x' }, spec }])
   t.equal(reasonOf('Service', { type: 'NodePort' }), undefined)
   t.match(reasonOf('Service', { type: 'ExternalName' }), /outside/)
@@ -168,7 +184,7 @@ t.test('what tries would share', async (t) => {
   )
 })
 
-t.test('a quiet moment does not hide what a job costs', async (t) => {
+t.test("a job's cost is averaged over the whole search, so an idle interval does not erase it", async (t) => {
   let [now, idle] = [5_000, 0]
   const cost = new JobCost({ idleShare: () => idle }, { monotonic: () => now })
   const after = (ms, jobs, idleShare) => {

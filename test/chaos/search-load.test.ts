@@ -16,7 +16,7 @@ const labels = { app: 'web' }
 const template = { metadata: { labels }, spec: { containers: [{ name: 'main', image: 'nginx' }] } }
 const web = { apiVersion: 'apps/v1', kind: 'Deployment', metadata: { name: 'web' }, spec: { selector: { matchLabels: labels }, template } }
 
-/** The load begins with the first try of the last job. */
+/** Runs a search with this number of jobs, and starts the busy programs when the last job begins its first try. */
 async function overload(t, jobs) {
   const cwd = t.testdir({ 'web.json': JSON.stringify(web), 'plan.json': JSON.stringify({ name: 'p', duration: '25s', stableFor: 0 }) })
   const [, core] = /Cpus_allowed_list:\s*(\d+)/.exec(readFileSync('/proc/self/status', 'utf8'))
@@ -28,7 +28,7 @@ async function overload(t, jobs) {
   const flags = `--random --budget 8m --ephemeral --runtime sim --nodes 1 --manifests web.json --faults pod-kill --jobs ${jobs} --json`
   const search = start(process.execPath, main, 'chaos', 'run', 'plan.json', ...flags.split(' '))
   const ended = Promise.all([json(search.stdout), once(search, 'close')])
-  // Beside another try, the overload cancels the run. The search then says that it does not count.
+  // With several jobs, the overload cancels the try, and the search prints "does not count" in place of an outcome.
   const verdict = jobs === 1 ? /\] (passed|failed|inconclusive)/ : /\(try 2\) (passed|failed|does not count)/
   let hogs = []
   for await (const line of createInterface(search.stderr)) {

@@ -1,4 +1,7 @@
-/** Run by side-clusters.test.ts, in its own network. */
+/**
+ * Run by side-clusters.test.ts, in its own network namespace. A side cluster is the cluster of any job of a search but the first. Its
+ * commands cannot reach the machine's network.
+ */
 import { once } from 'node:events'
 import { writeFileSync } from 'node:fs'
 import { createServer } from 'node:http'
@@ -39,15 +42,15 @@ const run = async (cluster, script) => (await cluster.run(planOf(script), { mayI
 const get = (port) => `busybox wget -qO- 127.0.0.1:${port}`
 const passed = { outcome: 'passed' }
 
-t.test('each cluster has the NodePort and its own API server', { timeout: 300_000 }, async (t) => {
+t.test('each cluster serves the same NodePort from its own pod, and has its own API server', { timeout: 300_000 }, async (t) => {
   const isOwn = `id=$($KUBECTL get pod web -o 'jsonpath={.metadata.uid}'); [ "$(${get(30080)})" = "$id" ]; [ $(id -u) = ${process.getuid()} ]`
   t.equal(await first.reasonForOneJob(), undefined)
   t.has(await run(side, `${isOwn}; $KUBECTL delete service web; while ${get(30080)}; do :; done; ! ${get(30080)}`), passed)
-  t.notOk(side.hasMissedNetwork(), 'its own port may close, although the first cluster has that open')
+  t.notOk(side.hasMissedNetwork(), 'a failed connection to its own closed NodePort is not reported')
   t.has(await run(first, isOwn), passed)
 })
 
-t.test('a command that needs a server on the machine is noticed', { timeout: 300_000 }, async (t) => {
+t.test("hasMissedNetwork() reports a side cluster's command that needs a server on the machine", { timeout: 300_000 }, async (t) => {
   const server = createServer((_, response) => response.end()).listen(0, '127.0.0.1')
   t.teardown(() => server.close())
   await once(server, 'listening')

@@ -1,4 +1,4 @@
-/** A search or a hunt that is killed, runs out of time or cannot start still says what it has seen. */
+/** A search or a hunt that is killed, runs out of time or cannot start still saves a report of its results so far. */
 import { spawn } from 'node:child_process'
 import { once } from 'node:events'
 import { readFileSync } from 'node:fs'
@@ -34,7 +34,7 @@ const hunt = (flags) => [
 ]
 const steps = { 'steps.json': [{ apply: widget }] }
 
-t.test('a hunt that is killed at its first finding', { ...needsPython, timeout }, async (t) => {
+t.test('a hunt that is killed at its first finding has already saved its reports and the plan', { ...needsPython, timeout }, async (t) => {
   const { end, read } = await troupe(t, steps, hunt('--jobs 1 --repair-timeout 1s --junit junit.xml'), /^Found: .* is missing/m)
   t.equal(end, 'SIGKILL')
   t.match(read('hunt-results/report.html'), /Finding 1: .* is missing.*<\/html>/s)
@@ -65,7 +65,7 @@ const web = { apiVersion: 'apps/v1', kind: 'Deployment', metadata: { name: 'web'
 const search = (flags) =>
   `chaos run plan.json --random --faults rolling-restart --ephemeral --runtime sim --nodes 1 --manifests web.json ${flags}`.split(' ')
 
-t.test('a search that is killed while it confirms a failure', { timeout }, async (t) => {
+t.test('a search that is killed while it confirms a failure has already saved a report of that try', { timeout }, async (t) => {
   const check = { type: 'object', path: '/apis/apps/v1/namespaces/default/deployments/web', field: 'metadata.generation', equals: 1 }
   const plan = { name: 'p', duration: '1s', stableFor: 0, probes: [{ name: 'untouched', phases: 'during', abort: true, check }] }
   const { end, read } = await troupe(t, { 'plan.json': plan, 'web.json': web }, search('--budget 10m'), /Confirming/)

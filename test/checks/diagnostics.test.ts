@@ -1,4 +1,4 @@
-/** What a failed run keeps of a live cluster. */
+/** The diagnostics (logs, pod states and events) that a failed chaos run collects from a live cluster. */
 import t from 'tap'
 import { reportHtml } from '../../src/chaos/report/html.js'
 import { LogExcerpt } from '../../src/checks/diagnostics/log-excerpt.js'
@@ -54,7 +54,7 @@ t.test('a failure keeps the logs of a deleted pod and of an earlier run, without
   t.notMatch(html, '<b>gone')
 })
 
-t.test('logs are followed under faults of the API and of messages, and are no effect of them', async (t) => {
+t.test('logs are collected despite API and message faults, and collecting them does not count as a hit of those faults', async (t) => {
   const cluster = await startCluster(t, { runtime: 'sim', nodes: 1, replicas: 1 })
   const steps = [{ fault: { type: 'api-error', code: 500, requests: { subresource: 'log' } } }]
   const check = { type: 'object', path: '/api/v1/namespaces/default/pods/flag' }
@@ -92,7 +92,7 @@ t.test('logs are followed under faults of the API and of messages, and are no ef
 
 const withoutObjects = async () => ({ status: 200, headers: {}, body: Buffer.from('{"items":[],"metadata":{}}') })
 
-t.test('a read that breaks goes on at the next change of its pod, or else is listed as a gap', async (t) => {
+t.test('a broken log read resumes at the next change of its pod, or else is listed as a gap', async (t) => {
   const broken = new Set()
   async function* read(_node, { pod }) {
     yield Buffer.from('1 early\n')
@@ -117,7 +117,7 @@ t.test('a read that breaks goes on at the next change of its pod, or else is lis
   t.strictSame(gaps, ['Cannot read a log of n/lost to its end: the kubelet crashed'])
 })
 
-t.test('many healthy pods leave room for the latest crash', async (t) => {
+t.test('with more logs than the limit allows, the log of the latest crashed pod is kept', async (t) => {
   const transport = {
     request: withoutObjects,
     open: async () => ({ status: 200, chunks: [Buffer.from('1 line')] }),
@@ -137,5 +137,5 @@ t.test('many healthy pods leave room for the latest crash', async (t) => {
   t.strictSame([logs.length, logs.at(-1).pod], [64, 'n/p119'])
   t.match(gaps, [/left out/])
   transport.request = () => Promise.reject(new Error('down'))
-  t.strictSame((await recorder.collect()).logs, [], 'without the Secrets, nothing is kept')
+  t.strictSame((await recorder.collect()).logs, [], 'no log is kept if the Secrets cannot be read for masking')
 })

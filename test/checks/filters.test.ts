@@ -1,4 +1,7 @@
-/** The table of filters, its page, and the filters of requests and of the directed search. */
+/**
+ * A filter is a rule that hides something from a bug finder, such as a routine write. This file checks the table of filters, its reference
+ * page, and the filters that decide which requests and events get points. A point is a place at which a search injects a fault.
+ */
 import { readdirSync, readFileSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import t from 'tap'
@@ -10,7 +13,7 @@ import { pointsOf } from '../../src/sim/directed/points.js'
 
 const root = join(import.meta.dirname, '../../..')
 
-t.test('each filter is named in the title of a test with a nearby bug', async (t) => {
+t.test('each filter has a test, tagged in its title, of a similar bug that the filter must not hide', async (t) => {
   const files = readdirSync(join(root, 'test'), { recursive: true }).filter((file) => file.endsWith('.test.ts'))
   const tags = files.flatMap((file) => [...readFileSync(join(root, 'test', file), 'utf8').matchAll(/\[filter: ([a-z, -]+)\]/g)])
   t.strictSame([...new Set(tags.flatMap(([, names]) => names.split(', ')))].sort(), Object.keys(filters).sort())
@@ -29,6 +32,7 @@ t.test('the reference matches the table', async (t) => {
 const own = { actor: 'c', role: 'c', namespace: 'default', name: 'a', atMs: 0 }
 const write = (resource, more = {}) => ({ ...own, verb: 'create', resource, subresource: '', object: 'a', done: true, ...more })
 
+/** Returns the patterns of the points that the directed search derives from these writes and watch events, and the filters that applied. */
 function derive(writes, notices = []) {
   const hidden = new Hidden()
   const points = pointsOf({ writes, notices }, { seed: '1', targets: ['c'], durationMs: 12_000 }, hidden)
@@ -62,7 +66,7 @@ t.test('a change of the desired state gets points [filter: status-event, long-st
   t.strictSame(after(seen(2, { generation: 2 }), seen(3, { atMs: 13_000 })), { patterns: ['stale-view'], hidden: ['long-state'] })
 })
 
-t.test('a final state has what a controller decides about Nodes, Leases, Endpoints and its conditions', async (t) => {
+t.test('end states are compared by labels, taints, Endpoints subsets and condition status, but not by volatile fields', async (t) => {
   const labels = (value) => ({ metadata: { name: 'a', labels: { value } } })
   for (const [apiVersion, kind, fieldsOf, differs] of [
     ['v1', 'Node', labels, true],
@@ -80,7 +84,7 @@ t.test('a final state has what a controller decides about Nodes, Leases, Endpoin
   }
 })
 
-t.test('a condition that an error added may stay, but only as False', async (t) => {
+t.test('an extra condition in the end state after a fault is tolerated only if it is False', async (t) => {
   const thing = (status?) => [
     {
       apiVersion: 'example.com/v1',

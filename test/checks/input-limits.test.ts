@@ -1,4 +1,4 @@
-/** A file past a limit on a count is refused before it is parsed. sim/manifests/limits has the cases of a check of manifests. */
+/** A file with too many entries is refused before it is parsed. The tests in sim/manifests/limits cover the same for `troupe check`. */
 import { join } from 'node:path'
 import t from 'tap'
 import { toYaml } from '../../src/api/codec/yaml-text.js'
@@ -12,7 +12,8 @@ import { readPlan } from '../../src/hunt/search/plans.js'
 import { readWorkload } from '../../src/hunt/workload.js'
 import { broken, many, objects, reachedParser } from '../support/oversized.js'
 
-t.test('samples, workloads, plans and configuration files', async (t) => {
+t.test('samples, workloads, plans and configuration files reach the parser at their limit, and are refused above it', async (t) => {
+  // `broken` makes the parser fail, so the error shows whether the file reached the parser.
   const file = (value: unknown) => join(t.testdir({ 'a.yaml': broken + toYaml(value) }), 'a.yaml')
   const names = (count: number) => many(count, String)
   const plan = async (value: unknown) => parsePlanText(broken + toYaml(value))

@@ -21,7 +21,7 @@ t.test('the deadline is 10 s after the budget, but a first result gets a minute'
   }
 })
 
-t.test('each named target needs a conclusive point', async (t) => {
+t.test('a directed search passes only if each target that the user named has a conclusive result', async (t) => {
   const outcomeOf = (isNamed, ...outcomes) => {
     const names = ['a', 'b']
     const tally = new DirectedTally({
@@ -38,7 +38,7 @@ t.test('each named target needs a conclusive point', async (t) => {
   t.equal(outcomeOf(false, 'passed'), 'passed')
 })
 
-t.test('shrinking a simulation keeps its failure', async (t) => {
+t.test('shrinking keeps the step that causes the original failure, and rejects a plan that fails differently', async (t) => {
   const plan = parsePlan({
     name: 'p',
     duration: '1s',

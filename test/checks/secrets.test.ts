@@ -17,10 +17,11 @@ function knowing(values) {
   return secrets
 }
 
-t.test('a password inside a value is masked by itself, and its neighbours are not', async (t) => {
-  // Only its place can show that this is a password.
+t.test('a password inside a larger value is masked on its own, and the host name beside it is not', async (t) => {
+  // This word does not look like a password, so only its position in the value can identify it as one.
   const word = 'trout-ladder'
   const auth = base64(`robot:${word}`)
+  // Each case has the value of a Secret and, if it is not `word`, the password as a program would print it.
   for (const [value, printed = word] of [
     [`postgres://app:${word}@db.example.com:5432/shop`],
     [`redis://:${word}@db.example.com`],
@@ -98,7 +99,7 @@ t.test('a value of several lines is masked whole, escaped, indented and line by 
   t.equal(secrets.mask('metadata: {} enabled: true'), 'metadata: {} enabled: true')
 })
 
-t.test('what a cut leaves of a value is masked', async (t) => {
+t.test('the start or end of a value that a truncated text still has is masked', async (t) => {
   const [password, token] = ['Tr0ut-Ladder-91', base64(Array.from({ length: 200 }, (_, i) => String.fromCharCode((i * 37) % 251)).join(''))]
   const secrets = knowing({ password, token, passphrase: 'correct horse battery staple' })
   for (let length = 6; length < password.length; length++) {
@@ -147,7 +148,7 @@ t.test('an error is masked in all that a test runner prints', async (t) => {
   t.notMatch([error.stack, error.cause.stack, error.cause.message].join(), 'Tr0ut')
 })
 
-t.test('invalid manifests are learned from without an error', async (t) => {
+t.test('learn() accepts invalid manifests, and still masks their values', async (t) => {
   const secrets = new SecretValues()
   secrets.learn({})
   secrets.learn({ apiVersion: 'v1', kind: 'Secret', data: { a: 'not base64!', b: null }, stringData: { pin: 84731902 } })

@@ -1,4 +1,4 @@
-/** What a component reports to the barrier when a reset starts it again. */
+/** The barrier asks each component whether it still has work. This file checks the response of a component that a reset restarts. */
 import t from 'tap'
 import { barrier } from '../../src/client/barrier.js'
 import { beforeAnyReset } from '../../src/kernel/resets.js'

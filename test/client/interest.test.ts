@@ -1,4 +1,7 @@
-/** Informers with an interest: they hold exactly the objects that it includes, however objects and interest change. */
+/**
+ * An interest is a list of terms that describes the objects that an informer needs. An informer with an interest must cache exactly the
+ * objects that match any term, however the objects and the interest change.
+ */
 import t from 'tap'
 import { covers, interestIn, termOf } from '../../src/api/meta/interest.js'
 import { sleep } from '../../src/base/clock.js'
@@ -58,6 +61,7 @@ const unfiltered = (client) => ({
 /** Delays lists, so that writes fall between the watch's position and the list. */
 const slow = (client, clock) => ({ ...client, list: (...args) => sleep(clock, 200).then(() => client.list(...args)) })
 
+/** Returns a test that makes random writes and changes of interest, and compares the informer's cache with a list after each round. */
 const changeEverything =
   (clientOf) =>
   async (t, { hand, client, create, remove }) => {

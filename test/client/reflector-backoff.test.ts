@@ -7,7 +7,10 @@ import { configMaps } from '../../src/client/resources.js'
 import { nextTurn } from '../../src/nodejs/event-loop.js'
 import { createTimeline } from '../../src/sim/timeline.js'
 
-/** `watch(n, clock)` plays the n-th watch until it throws. Resolves with the pauses before the first 20 watches. */
+/**
+ * Runs a reflector whose n-th watch fails when `watch(n, clock)` rejects. Resolves with the pause, in ms, before each of its first 20
+ * watches.
+ */
 async function pausesWith(watch) {
   const timeline = createTimeline({ seed: 1, turn: nextTurn })
   const { clock, random } = timeline
@@ -25,11 +28,11 @@ async function pausesWith(watch) {
 const broken = () => Promise.reject(new Error('no response'))
 const expired = () => Promise.reject(new ApiError(410, 'Expired', 'too old resource version'))
 
-t.test('separate crashes do not add up', async (t) => {
+t.test('the back-off does not grow if each watch lasts a while before it fails', async (t) => {
   t.ok((await pausesWith((_, clock) => sleep(clock, 5_000).then(broken)))[19] < 100)
 })
 
-t.test('the list after a long outage does not wait, but a server that always refuses is not flooded', async (t) => {
+t.test('the first 410 after a long outage is retried at once, but repeated 410s are backed off', async (t) => {
   const pauses = await pausesWith((n) => (n <= 10 ? broken() : expired()))
   t.strictSame([pauses[10] > 1_000, pauses[11] < 100, pauses[19] > 1_000], [true, true, true])
 })

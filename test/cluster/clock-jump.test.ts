@@ -1,4 +1,7 @@
-/** A sleep of the machine, and a clock that is set back. libfaketime moves the wall clock of all processes, but not the monotonic one. */
+/**
+ * The cluster copes with a wall clock that jumps forward, as after the machine has slept, or is set back. The test runs itself again under
+ * libfaketime, which moves the wall clock of all processes but not the monotonic clock.
+ */
 import { spawnSync } from 'node:child_process'
 import { existsSync, mkdtempSync, readdirSync, readFileSync, renameSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
@@ -81,7 +84,7 @@ async function checkTimes(t, cluster, name: string, auditLog: string): Promise<v
   t.strictSame((await cluster.status()).problems, [])
 }
 
-t.test('the wall clock jumps', { skip: !library && 'libfaketime is missing: apt-get install libfaketime', timeout }, async (t) => {
+t.test('times follow clock jumps', { skip: !library && 'libfaketime is missing: apt-get install libfaketime', timeout }, async (t) => {
   const directory = t.testdir({ policy: '{apiVersion: audit.k8s.io/v1, kind: Policy, rules: [{level: Metadata, verbs: [create]}]}' })
   const auditLog = join(directory, 'audit')
   const kubeApiServer = { 'audit-policy-file': join(directory, 'policy'), 'audit-log-path': auditLog }
@@ -106,7 +109,7 @@ t.test('the wall clock jumps', { skip: !library && 'libfaketime is missing: apt-
   await cluster.waitFor('job/kept', 'deleted', options)
   await cluster.waitFor('cronjob/daily', ({ status }) => Boolean(status?.lastSuccessfulTime), options)
 
-  // The collector resumes by time, once before the step and once after it.
+  // The log collector resumes from a timestamp, so it is restarted both before and after the clock is set back.
   await cluster.restart('logs-addon')
   await setOffset(-5)
   await checkTimes(t, cluster, 'back', auditLog)

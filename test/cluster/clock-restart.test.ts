@@ -29,11 +29,13 @@ async function start(t, dataDir) {
   return { cluster: await startCluster(t, { ...options, dataDir, onLog }), warnings }
 }
 
+/** Removes the clock's advance from state.json. */
 async function forgetInState(dataDir) {
   const file = join(dataDir, 'state.json')
   await writeFile(file, JSON.stringify({ ...JSON.parse(await readFile(file, 'utf8')), clockOffsetMs: undefined }))
 }
 
+/** Starts a cluster on the data directory, checks that it works and that its clock is `days` ahead, and returns it. */
 async function expectToGoOn(t, dataDir, days) {
   const { cluster, warnings } = await start(t, dataDir)
   t.equal(daysAhead(cluster.clock.now()), days)
@@ -107,7 +109,7 @@ t.test('a time from the future is found at the end of a large object', async (t)
   t.match(warnings[0], 'CronJob tick was written at 2031-01-01')
 })
 
-t.test('an advance works while the store is paused, and a late record does not take it back', async (t) => {
+t.test('an advance works while the store is paused, and a late write of a smaller offset does not undo it', async (t) => {
   const cluster = await startCluster(t, { ...options, nodes: 0 })
   const { id } = await cluster.chaos.inject({ type: 'pause', actors: ['store-1'] })
   await cluster.clock.advance('2d')

@@ -1,4 +1,4 @@
-/** The first help page, hints for other tools' commands, and the words that belong to no flag. No command runs. */
+/** Parsing of the command line: the first help page, hints for other tools' commands, and positional arguments. No command is run. */
 import { chmodSync } from 'node:fs'
 import t from 'tap'
 import { bareDurationWarnings } from '../../src/chaos/plan/bare-durations.js'
@@ -42,7 +42,7 @@ t.test('the first page is short, begins with examples, and leads to every comman
   t.match(await parse('help chaos nope'), { isRefused: true, text: "unknown command 'chaos nope'" })
 })
 
-t.test("another tool's command gets the name of Troupe's", async (t) => {
+t.test("another tool's command is refused with a hint at Troupe's equivalent", async (t) => {
   for (const [line, hint] of [
     ['create cluster --name a', 'troupe start'],
     ['cluster create', 'troupe start'],
@@ -91,7 +91,7 @@ t.test('further paths after --manifests are manifests, and the command is what f
   t.match(warnings(), [{ args: [/starts at "node"/] }])
 })
 
-t.test('any other word before -- is refused', async (t) => {
+t.test('an extra argument before -- is refused unless it is a path for --manifests', async (t) => {
   for (const [line, word] of [
     ['up --addons logs metrics -- node', 'metrics'],
     ['up --nodes 1 2 -- node', '2'],

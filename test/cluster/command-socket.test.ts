@@ -1,4 +1,7 @@
-/** The owner of a socket's folder can replace the socket, and then answer the user's commands. */
+/**
+ * The folder of a cluster's command socket must be private, because whoever can write to it can replace the socket and receive the user's
+ * commands.
+ */
 import { chmodSync, chownSync, lstatSync, mkdirSync, mkdtempSync, rmSync, symlinkSync, writeFileSync } from 'node:fs'
 import { dirname, join } from 'node:path'
 import t from 'tap'
@@ -7,6 +10,7 @@ import { commandSocket } from '../../src/local-clusters/registry.js'
 const uid = process.getuid?.()
 const skip = uid === undefined && 'Windows has named pipes'
 
+/** Points TMPDIR to a new directory, and returns the path at which the folder for sockets is normally created. */
 function usualFolder(t) {
   const dir = mkdtempSync('/tmp/troupe-socket-')
   t.teardown(() => rmSync(dir, { recursive: true }))
@@ -26,7 +30,7 @@ const obstacles = {
   ...(uid === 0 && { "another user's folder": (path) => chownSync(mkdirSync(path, { recursive: true, mode: 0o700 }), 65534, 65534) }),
 }
 for (const [name, create] of Object.entries(obstacles))
-  t.test(`${name} is not used`, { skip }, async (t) => {
+  t.test(`with ${name} at the usual path, the socket is put in another, private folder`, { skip }, async (t) => {
     create(usualFolder(t))
     t.has(lstatSync(dirname(await commandSocket('one'))), { uid, mode: 0o40700 })
   })

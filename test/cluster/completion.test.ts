@@ -1,4 +1,4 @@
-/** The scripts of `troupe completion`, in real shells. */
+/** The scripts of `troupe completion` complete commands, flags, values and file names in real shells. */
 import { execFileSync } from 'node:child_process'
 import { chmodSync, existsSync } from 'node:fs'
 import { delimiter, join } from 'node:path'
@@ -22,7 +22,10 @@ const cases = [
   ['troupe check values-of', 'troupe check values-of-mine.yaml'],
 ]
 
-/** Types each line, a Tab and Enter into an interactive shell on a terminal. Ctrl-A goes to the start of the line, to put `echo` there. */
+/**
+ * Types each line of `cases` and a Tab into an interactive shell on a terminal, and returns the completed lines. To print a line without
+ * running it, Ctrl-A moves to its start and `echo` is typed there.
+ */
 function typeInto(shell, setUp) {
   const typist = `
 import os, pty, sys
@@ -48,11 +51,11 @@ t.test('bash', { skip: !existsSync(bashCompletion) && 'bash-completion is missin
   t.strictSame(typeInto(['bash', '--norc -i'], `source ${bashCompletion}; source <(troupe completion bash)`), completed)
 })
 
-t.test('zsh', { skip: !findTool('zsh') && 'zsh is missing: apt-get install zsh' }, async (t) => {
+t.test('zsh completes each line', { skip: !findTool('zsh') && 'zsh is missing: apt-get install zsh' }, async (t) => {
   t.strictSame(typeInto(['zsh', '-f -i'], 'bindkey -e; autoload -U compinit; compinit -u -D; source <(troupe completion zsh)'), completed)
 })
 
-t.test('fish', { skip: !findTool('fish') && 'fish is missing: apt-get install fish' }, async (t) => {
+t.test('fish completes each line', { skip: !findTool('fish') && 'fish is missing: apt-get install fish' }, async (t) => {
   for (const [line, whole] of cases) {
     const script = `troupe completion fish | source; complete -C '${line}'`
     const candidates = execFileSync('fish', ['-c', script], { cwd, env, encoding: 'utf8' }).trim().split('\n')

@@ -1,4 +1,4 @@
-/** A cluster's first workload does not wait for one thread after another. */
+/** The threads of controllers start ahead of their work, so that a cluster's first workload does not wait for each in turn. */
 import t from 'tap'
 import { createCluster, internals } from '../../src/cluster/cluster.js'
 import { startCluster, until } from '../support/cluster.js'
@@ -34,20 +34,21 @@ t.test('a start that fails before its actors leaves no thread', async (t) => {
   )
 })
 
+/** For each workload, the controllers that act on it, in order. The test disables the first, so the later ones never get work. */
 const chains = {
   'StatefulSet with a claim': ['statefulset', 'persistentvolume-binder'],
   'Deployment with an ephemeral volume': ['deployment', 'ephemeral-volume', 'persistentvolume-binder'],
 }
 
 for (const [kind, chain] of Object.entries(chains))
-  t.test(`a ${kind} activates its later controllers before they have work, and does not hold them`, async (t) => {
+  t.test(`a ${kind} activates its later controllers in advance, and they become dormant again`, async (t) => {
     const [first, ...later] = chain.map((name) => `${name}-controller`)
     const cluster = await startCluster(t, { nodes: 0, replicas: 1, runtime: 'sim', disable: [first] })
     const { supervisor } = internals.get(cluster)
     const active = () => later.filter((name) => supervisor.incarnation(name))
     await cluster.apply(workloads.Deployment)
     await cluster.settled()
-    t.same(active(), [], 'another workload does not')
+    t.same(active(), [], 'another kind of workload does not activate them')
     await cluster.apply(workloads[kind])
     await cluster.settled()
     t.same(active(), later)
@@ -56,5 +57,5 @@ for (const [kind, chain] of Object.entries(chains))
     await cluster.settled()
     await cluster.client.patch(workloads[kind], { metadata: { labels: { changed: 'true' } } })
     await cluster.settled()
-    t.same(active(), [], 'nor does a list or an update')
+    t.same(active(), [], 'a new list or an update does not activate them')
   })

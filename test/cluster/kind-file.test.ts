@@ -1,4 +1,4 @@
-/** The translation of kind's configuration files, and the options that it needs. docs/from-kind starts clusters from such files. */
+/** The translation of kind's configuration files into Troupe's options. docs/from-kind.test.ts starts real clusters from such files. */
 import { join, resolve } from 'node:path'
 import t from 'tap'
 import { namesToRecord } from '../../src/config/node-names.js'
@@ -36,7 +36,7 @@ t.test('the default is one untainted control-plane node with real containers', a
   })
 })
 
-t.test('names count by role, and only the first control-plane node reads InitConfiguration', async (t) => {
+t.test('nodes are numbered by role, and InitConfiguration applies only to the first control-plane node', async (t) => {
   const untainted = patches({ kind: 'InitConfiguration', nodeRegistration: { taints: [] } })
   const options = optionsOf({ name: 'file', nodes: [worker, {}, worker, {}], ...untainted }, { name: 'a' })
   t.strictSame(options.nodeNames, ['a-worker', 'a-control-plane', 'a-worker2', 'a-control-plane2'])
@@ -44,7 +44,7 @@ t.test('names count by role, and only the first control-plane node reads InitCon
   t.has(options, { contextName: 'kind-a', apiServers: 2 })
 })
 
-t.test('the kind command replaces only the images that are not served, and only if its variable is set', async (t) => {
+t.test('the kind command replaces only unsupported node images, and only with TROUPE_KIND_FALLBACK_VERSION', async (t) => {
   const run = (image: string | undefined, fallback?: string, fields = {}) =>
     translateKindFile(
       '',
@@ -62,7 +62,7 @@ t.test('the kind command replaces only the images that are not served, and only 
   t.equal(run(undefined, '1.34').options.kubernetesVersion, undefined)
 })
 
-t.test("the patches of monitoring guides describe Troupe's listeners", async (t) => {
+t.test('the metrics addresses that monitoring guides patch in are accepted, and change no option', async (t) => {
   const listening = (host: string) =>
     patches(
       {
@@ -80,13 +80,13 @@ t.test("the patches of monitoring guides describe Troupe's listeners", async (t)
   t.strictSame(translate({ nodes: [mapped, mapped] }).metricsFields, ['nodes[0].extraPortMappings[0]', 'nodes[1].extraPortMappings[0]'])
 })
 
-t.test('labels keep their text', async (t) => {
+t.test('label values such as 1.10 and yes stay as they were written', async (t) => {
   const text = `kind: Cluster\napiVersion: ${header.apiVersion}\nnodes: [{labels: {a: 1.10, b: yes, n: 010, d: }}]`
   const labels = translateKindFile('kind.yaml', text, {}).options.nodeLabels.map((label) => label.split(':')[1])
   t.strictSame(labels.slice(1), ['a=1.10', 'b=yes', 'n=010', 'd='])
 })
 
-t.test('what kind would drop gives a warning', async (t) => {
+t.test('a patch or label that kind would ignore gives a warning', async (t) => {
   const labelled = kubeletArgs('InitConfiguration', { 'node-labels': 'ingress-ready=true' })
   const old = patches({ apiVersion: 'kubeadm.k8s.io/v1beta2', kind: 'ClusterConfiguration', clusterName: 'x' })
   const { options, warnings } = translate({
@@ -172,7 +172,7 @@ t.test('mirrors come from patches and from mounted hosts.toml files', async (t) 
   t.strictSame(refusedFields({ nodes: [{ extraMounts: [unread] }] }), ['nodes[0].extraMounts[0]'])
 })
 
-t.test('the version comes from the image, and is never replaced in silence', async (t) => {
+t.test('the version comes from the node image, and an unsupported or mixed version is refused', async (t) => {
   const withImages = (...images: string[]) => ({ nodes: images.map((image) => ({ image })) })
   t.equal(optionsOf(withImages('mirror.test:5000/kindest/node:v1.35.1@sha256:00')).kubernetesVersion, '1.35')
   t.throws(() => translate(withImages('kindest/node:v1.29.2')), { message: /not 1.29. Pass --kubernetes-version 1.34/ })

@@ -1,4 +1,4 @@
-/** Node objects with kwok's annotation. */
+/** On the sim runtime, a Node object with kwok's annotation gets a simulated kubelet, as it would under kwok. */
 import t from 'tap'
 import { internals } from '../../src/cluster/cluster.js'
 import { startCluster, until } from '../support/cluster.js'
@@ -27,7 +27,7 @@ async function settledNodes() {
     .sort()
 }
 
-t.test('the Node keeps its description, also through a crash, and can be resized', async (t) => {
+t.test('the Node keeps its labels, spec and capacity through a kubelet crash, and can be resized', async (t) => {
   const name = 'ip-10-0-0-1.internal'
   const labels = { 'kubernetes.io/arch': 'arm64', 'kubernetes.io/hostname': 'claim-1', 'node-role.kubernetes.io/agent': '' }
   const spec = { providerID: 'kwok://a', taints: [{ key: annotation, value: 'fake', effect: 'NoSchedule' }] }
@@ -92,7 +92,7 @@ t.test('a reset brings back deleted and stopped nodes, and removes new ones', as
   for (const nodeName of ['a', 'b']) await runPod(nodeName, { nodeName })
 })
 
-t.test('the nodes outlive the API server and the process', async (t) => {
+t.test('annotated Nodes still run after a restart of the API server and of the cluster', async (t) => {
   await cluster.kill('apiserver')
   await until('the API server is back', () => cluster.apply([node('z'), node('a')]).catch(() => false))
   const { status } = await runPod('before', { nodeName: 'z' })
@@ -104,7 +104,7 @@ t.test('the nodes outlive the API server and the process', async (t) => {
 })
 
 t.test(
-  'another runtime says why it does not run them',
+  'another runtime warns that it does not run annotated Nodes',
   { skip: process.platform === 'win32' && 'needs the process runtime' },
   async (t) => {
     const real = await startCluster(t, { nodes: 0, runtime: 'process', replicas: 1, disable: ['controllers', 'scheduler', 'dns'] })

@@ -31,7 +31,7 @@ const errorOf = (call) =>
       (error) => error,
     )
 
-/** The mark shows that the text did quote the value. */
+/** Asserts that the printed value lacks `hidden` and has the mark `<secret>`. The mark proves that there was something to mask. */
 function isMasked(t, value, title, hidden = password) {
   const text = printed(value)
   t.match(text, /<secret>|&lt;secret&gt;|&#60;secret&#62;/, `${title} has the mark`)
@@ -82,7 +82,7 @@ async function endActor() {
   await until('the scheduler runs again', async () => (await cluster.status()).state === 'running')
 }
 
-/** For each method whose result reports on the cluster: how to get one that quotes the password. */
+/** For each method that returns a report on the cluster, a function that produces a report in which the password would appear. */
 const reports = {
   diagnostics: () => cluster.diagnostics(),
   why: () => cluster.why('pod/app'),
@@ -97,11 +97,11 @@ const reports = {
     return records
   },
 }
-/** These report on a cluster that is broken. Their test comes last. */
+/** These methods quote the password only after a crash, so they are checked in the test of a crash. */
 const reportsOfCrash = ['status', 'crashes']
-/** Its findings name objects and counts, and so this file cannot make one quote a value. */
+/** The findings of this method have only names and counts, so this file cannot make them quote a value. */
 const maskedWithoutExample = ['chaos.monitor']
-/** What the caller asked the cluster for, or nothing at all. */
+/** These methods return data that the caller asked for, or nothing, so their results are not masked. */
 const notReports = `
   apply delete waitFor settled checkpoint reset kubeconfigFor kill restart stop logs.search webhooks.install
   client.get client.list client.watch client.create client.update client.patch client.delete client.logs client.exec client.portForward
@@ -128,7 +128,7 @@ t.test('the events and every format of a chaos run are masked', async (t) => {
     isMasked(t, text, title)
 })
 
-t.test('the errors of methods are masked, here and in another process', async (t) => {
+t.test('the errors of methods are masked, also through connectCluster()', async (t) => {
   const remote = await connectCluster({ kubeconfig: cluster.kubeconfigPath })
   t.teardown(() => remote.close())
   const invalid = object('ConfigMap', 'copy', { data: { [`${password}!`]: '' } })
@@ -187,7 +187,7 @@ async function masksEarlierValues(t, on) {
 
 t.test('values that were replaced or deleted are masked', (t) => masksEarlierValues(t, cluster))
 
-t.test('so they are when the store is encrypted', async (t) => {
+t.test('replaced or deleted values are also masked when the store is encrypted', async (t) => {
   const resources = [{ resources: ['secrets'], providers: [{ aesgcm: { keys: [{ name: 'k', secret: `${'A'.repeat(43)}=` }] } }] }]
   const folder = t.testdir({
     keys: JSON.stringify({ apiVersion: 'apiserver.config.k8s.io/v1', kind: 'EncryptionConfiguration', resources }),
@@ -200,12 +200,12 @@ t.test('so they are when the store is encrypted', async (t) => {
   t.match(
     text,
     /^Logs:\n {2}Not shown, because it could quote a Secret\. Cannot read the Secrets/m,
-    'text is withheld if they cannot be read',
+    'text is withheld if the Secrets cannot be read',
   )
   t.notMatch(text, 'tried')
 })
 
-t.test('a Secret is known although the API refuses to list it, or a replica is paused', async (t) => {
+t.test('a Secret is masked even if the API refuses to list it, or a store replica is paused', async (t) => {
   for (const [i, paused] of ['store-1', 'store-2', 'store-3'].entries()) {
     const { id } = await cluster.chaos.inject({ type: 'pause', actors: [paused] })
     const value = `written-in-pause-${i}`

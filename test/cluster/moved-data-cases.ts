@@ -12,7 +12,7 @@ const ledger = pod('ledger', undefined, { securityContext: { runAsUser: 1234 } }
 const asOwner = (...command) => execFileSync('unshare', ['--map-root-user', '--map-auto', ...command], { encoding: 'utf8' })
 const rowsIn = (name) => asOwner('cat', `${volumesIn(at(name))[0]}/private/rows`).trim()
 
-await t.test('the original', { timeout }, async (t) => {
+await t.test('the original cluster writes files that a plain cp cannot copy', { timeout }, async (t) => {
   const cluster = await start('original', { manifests: [claim('ledger'), ledger] })
   t.equal(await inPod(cluster, 'ledger', 'umask 077; mkdir -p /data/private; echo first > /data/private/rows; id -u'), '1234')
   await cluster.stop()
@@ -21,7 +21,7 @@ await t.test('the original', { timeout }, async (t) => {
   asOwner('cp', '-a', at('original'), at('copy'))
 })
 
-await t.test('a copy writes to its own volume, and deletes only that', { timeout }, async (t) => {
+await t.test('a copied data directory writes to and deletes only its own volume', { timeout }, async (t) => {
   const cluster = await start('copy')
   t.equal(await inPod(cluster, 'ledger', 'cd /data/private; echo copy >> rows; cat rows'), 'first\ncopy')
   t.match(await eventOf(cluster, 'ledger', 'VolumeMoved'), `is now in ${at('copy', 'volumes')}`)

@@ -1,4 +1,4 @@
-/** The options `publish` and `nodeMounts`, up to the start of the runtime. */
+/** The parsing and validation of the options `publish` and `nodeMounts`. No runtime is started. */
 import { createSocket } from 'node:dgram'
 import { once } from 'node:events'
 import { existsSync } from 'node:fs'
@@ -34,7 +34,7 @@ t.test('ports and mounts are parsed', async (t) => {
   }
 })
 
-t.test('what cannot work is refused', async (t) => {
+t.test('invalid or conflicting ports and mounts are refused', async (t) => {
   const refuses = (options, message) => t.throws(() => resolveOptions({ runtime: 'oci', ...options }), { code: 'InvalidOption', message })
   for (const text of ['', '0', '65536:80', '80:', 'web', '80:10.0.0.1:80', '80:127.1:80', '1-2', '80/sctp', '[x]:1:2', '80@node-4'])
     refuses({ publish: [text] }, `Cannot publish "${text}"`)
@@ -70,7 +70,7 @@ t.test('a busy port is refused', async (t) => {
   await t.rejects(probe('6443:80'), /API server/)
 })
 
-t.test('a missing source is created, and none may be in the data directory', async (t) => {
+t.test('a missing mount source is created, and a source in the data directory is refused', async (t) => {
   const dir = t.testdir({ data: {} })
   const warnings = []
   const open = (path) => openMountSources([parseNodeMount(`${join(dir, path)}:/a`)], join(dir, 'data'), (text) => warnings.push(text))

@@ -1,4 +1,7 @@
-/** A user's command must not reach their own cluster through a `kubectl` that chooses one itself. A second Troupe cluster plays theirs. */
+/**
+ * The `kubectl` on a user's PATH may be a wrapper script (a launcher) that selects the user's own cluster. Commands that Troupe runs must
+ * not reach that cluster. Here a second Troupe cluster, `own`, takes the place of the user's.
+ */
 import { writeFileSync } from 'node:fs'
 import { delimiter, join } from 'node:path'
 import t from 'tap'
@@ -11,7 +14,7 @@ import { troupe } from '../support/troupe.js'
 
 t.setTimeout(600_000)
 
-t.test('launchers of kubectl', { skip: noShellScripts || noKubectl(), timeout: 590_000 }, async (t) => {
+t.test("kubectl wrappers never reach the user's cluster", { skip: noShellScripts || noKubectl(), timeout: 590_000 }, async (t) => {
   const dir = t.testdir({ bin: {} })
   const options = { runtime: 'sim', nodes: 0, replicas: 1 }
   const own = await startCluster(t, options)
@@ -46,7 +49,7 @@ t.test('launchers of kubectl', { skip: noShellScripts || noKubectl(), timeout: 5
       t.strictSame(await namesIn(own), [], "the user's cluster is unchanged")
     })
 
-  await test('troupe up -- COMMAND', async (t) => {
+  await test('troupe up -- COMMAND sends kubectl to its cluster, or else refuses or warns', async (t) => {
     for (const launcher of ['plain', 'setsVariable', 'addsFlag']) {
       install(launcher)
       const { code, stdout, stderr } = await up(create('a'))
@@ -67,7 +70,7 @@ t.test('launchers of kubectl', { skip: noShellScripts || noKubectl(), timeout: 5
     t.match(script.stderr, "the command sent no request with this cluster's kubeconfig")
   })
 
-  await test('troupe up gives no warning for a script that uses its cluster, and hides the variables of another', async (t) => {
+  await test('troupe up gives no warning for a script that uses its cluster, and unsets variables that name another', async (t) => {
     install('plain')
     const env = { KUBERNETES_MASTER: own.server, HELM_KUBEAPISERVER: own.server, HELM_KUBETOKEN: 'own' }
     const { code, stdout, stderr } = await up(
@@ -81,7 +84,7 @@ t.test('launchers of kubectl', { skip: noShellScripts || noKubectl(), timeout: 5
     t.notMatch(status.stderr, /Warning/, 'a troupe command counts as a use')
   })
 
-  await test('the commands of a chaos plan', async (t) => {
+  await test("a chaos plan's kubectl commands reach its cluster, or the plan is refused", async (t) => {
     const cluster = await startCluster(t, options)
     const plan = (more) => ({ name: 'a', duration: '100ms', steps: [], ...more })
     const step = (command) => plan({ steps: [{ at: 0, fault: { type: 'command', command } }] })
@@ -98,7 +101,7 @@ t.test('launchers of kubectl', { skip: noShellScripts || noKubectl(), timeout: 5
     for (const one of plans) await t.rejects(cluster.chaos.run(one).result, { code: 'InvalidPlan', message: refusal })
   })
 
-  await test("hunt's commands", async (t) => {
+  await test('hunt refuses commands whose kubectl does not reach Troupe', async (t) => {
     install('dropsFlags')
     const base = {
       command: [process.execPath, '-e', ''],
@@ -108,7 +111,7 @@ t.test('launchers of kubectl', { skip: noShellScripts || noKubectl(), timeout: 5
       await t.rejects(hunt({ ...base, ...more }), { code: 'InvalidOption', message: refusal })
   })
 
-  await test('a process pod', async (t) => {
+  await test('a process pod fails to start if its kubectl ignores KUBECONFIG', async (t) => {
     install('setsVariable')
     const cluster = await startCluster(t, { runtime: 'process', nodes: 1, replicas: 1 })
     const containers = [{ name: 'a', image: 'bitnami/kubectl', args: create('a').slice(1) }]

@@ -1,4 +1,4 @@
-/** What cluster.diagnostics() says about refused requests and failed webhook calls. */
+/** The sections of cluster.diagnostics() that list refused requests and failed webhook calls. */
 import { once } from 'node:events'
 import { createServer, request } from 'node:https'
 import { json } from 'node:stream/consumers'

@@ -1,4 +1,4 @@
-/** A write whose sender has given up on it does not land after a reset, wherever a fault has held it up. */
+/** A write that a fault has delayed, and that its sender has given up on, must not be applied after a reset. */
 import t from 'tap'
 import { startCluster, until } from '../support/cluster.js'
 import { configMap, deployment, namesOf } from '../support/manifests.js'
@@ -7,11 +7,11 @@ t.setTimeout(300_000)
 const cluster = await startCluster(t, { nodes: 0, runtime: 'sim' })
 const { client, chaos } = cluster
 
-/** A link keeps its order, so store-1 can serve a read only when its earlier messages have arrived. */
+/** Waits until all replicas are healthy. Messages on a link stay in order, so the delayed messages of store-1 have arrived by then. */
 const followerHasCaughtUp = () =>
   until('store-1 is healthy', async () => (await cluster.store.status()).replicas.every(({ health }) => health === 'healthy'))
 
-t.test('a write that a follower forwards late, for an API server that has died', async (t) => {
+t.test('a write of a dead API server that a follower forwards late is not applied after the reset', async (t) => {
   // A new API server tries store-1 first.
   await cluster.store.moveLeader('store-2')
   await cluster.restart('apiserver')
@@ -23,7 +23,7 @@ t.test('a write that a follower forwards late, for an API server that has died',
   await cluster.reset(checkpoint)
   await followerHasCaughtUp()
   t.notOk(namesOf(await client.list('configmaps')).includes('late'))
-  await t.resolves(client.create(configMap('late')), 'a new API server can write past the fence')
+  await t.resolves(client.create(configMap('late')), 'the new API server can make the same write')
   await cluster.reset()
 })
 

@@ -1,4 +1,4 @@
-/** What the actors remember outside the store is restored or cleared by a reset. docs/internals/reset.md has the list. */
+/** A reset restores or clears the state that actors keep outside the store. docs/internals/reset.md lists that state. */
 import t from 'tap'
 import { startCluster, until } from '../support/cluster.js'
 import { deployment, podSpec, service } from '../support/manifests.js'
@@ -32,7 +32,7 @@ async function exhaustMemory() {
   await cluster.waitFor('pod/big', ({ status }) => status.reason === 'Evicted')
 }
 
-t.test('memory pressure ends, and the node admits pods again', async (t) => {
+t.test('a reset ends memory pressure, and the node admits pods again', async (t) => {
   await exhaustMemory()
   t.strictSame(await pressure(), memoryPressure)
   await cluster.reset()
@@ -42,7 +42,7 @@ t.test('memory pressure ends, and the node admits pods again', async (t) => {
   t.equal((await client.get('pod/best-effort')).status.phase, 'Running')
 })
 
-t.test('the pressure of a checkpoint returns, and then passes as usual', async (t) => {
+t.test('a reset restores the memory pressure of a checkpoint, which then ends after the usual time', async (t) => {
   await exhaustMemory()
   const checkpoint = await cluster.checkpoint()
   for (let round = 0; round < 2; round++) {
@@ -54,7 +54,7 @@ t.test('the pressure of a checkpoint returns, and then passes as usual', async (
   }
 })
 
-t.test('conditions that a test wrote go, and the kubelet forgets the labels that it has seen', async (t) => {
+t.test('a reset removes added node conditions, and the kubelet forgets added labels', async (t) => {
   const conditions = ['DiskPressure', 'PIDPressure', 'KernelDeadlock'].map((type) => ({ type, status: 'True' }))
   await client.patch('node/node-1', { metadata: { labels: { disk: 'ssd' } } })
   await nextReports()
@@ -67,7 +67,7 @@ t.test('conditions that a test wrote go, and the kubelet forgets the labels that
   t.strictSame(await pressure(), [])
 })
 
-t.test('each test gets the same pod addresses, and finds its Service address and ports free', async (t) => {
+t.test('after a reset, a pod gets the same address again, and the Service address and ports are free', async (t) => {
   await cluster.apply(pod('kept'))
   const checkpoint = await cluster.checkpoint()
   const { spec, ...rest } = service('web')
@@ -88,7 +88,7 @@ for (const [name, container] of [
   ['crash', { image: 'busybox', command: ['false'] }],
   ['pull', { image: 'troupe-missing-image' }],
 ])
-  t.test(`the ${name} back-off of a pod that the checkpoint has starts again`, async (t) => {
+  t.test(`a reset restarts the ${name} back-off of a pod from the checkpoint`, async (t) => {
     const backoffMs = async () => (await cluster.settled()).timers.findLast(({ what }) => what.includes(`default/${name}`)).inMs
     await cluster.apply(pod(name, { containers: [{ name: 'main', ...container }] }))
     const checkpoint = await cluster.checkpoint()
@@ -121,7 +121,7 @@ t.test('why() does not explain an object with what an earlier test did', async (
   t.notMatch(JSON.stringify(await cluster.why('deployment/web', { field: 'spec.replicas' })), /"value":7/)
 })
 
-t.test('why() sees no fight between the writes of different tests', async (t) => {
+t.test('why() reports no field conflict between writes that a reset separates', async (t) => {
   await cluster.apply(deployment('web', 0))
   const checkpoint = await cluster.checkpoint()
   const setBy = (fieldManager, minReadySeconds) => client.patch('deployment/web', { spec: { minReadySeconds } }, { fieldManager })
@@ -134,10 +134,10 @@ t.test('why() sees no fight between the writes of different tests', async (t) =>
   t.notOk(await fights())
   await setBy('one', 1)
   await setBy('other', 2)
-  t.ok(await fights(), 'but it sees one within a test')
+  t.ok(await fights(), 'without a reset between the writes, it reports the conflict')
 })
 
-t.test("why() forgets a controller's refused write", async (t) => {
+t.test("after a reset, why() no longer shows a controller's refused write", async (t) => {
   await cluster.apply(deployment('web', 0))
   const checkpoint = await cluster.checkpoint()
   const isRefused = async () => /could not be written/.test(JSON.stringify(await cluster.why('deployment/web')))

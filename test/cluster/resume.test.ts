@@ -25,7 +25,8 @@ async function start(t, options = {}) {
     },
   }
 }
-// A restored cluster has a new CA, and publishes it.
+// Reduces each object to its name, and each error to its code. kube-root-ca.crt is left out, because a restored cluster writes its new CA
+// there.
 const summary = (objects) => objects.map(({ code, metadata }) => code ?? metadata.name).filter((name) => name !== 'kube-root-ca.crt')
 
 t.test('a watch resumes after any event of a reset', async (t) => {

@@ -1,4 +1,4 @@
-/** The URLs of `troupe status`, and what a cluster without add-ons or real images tells its user. */
+/** The URLs that `troupe status` prints, and the warnings of a cluster that lacks an add-on or cannot run real images. */
 import { execFileSync } from 'node:child_process'
 import { mkdtempSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
@@ -65,7 +65,7 @@ t.test('each URL reaches the application', { timeout }, async (t) => {
   t.notMatch((await troupe('image', 'import', archive, '--name', 'other')).stderr, 'will not run')
 })
 
-t.test('a published port replaces the listener, and in a container nothing else can be reached', async (t) => {
+t.test('a URL prefers a published port, and a cluster in a container has no URL without one', async (t) => {
   const entry = {
     type: 'NodePort',
     namespace: 'a',

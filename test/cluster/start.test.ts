@@ -13,6 +13,7 @@ const contexts = (...names) => names.map((name) => `- {name: ${name}, context: {
 const mine = `kind: Config\ncurrent-context: work\ncontexts:\n${contexts('work', 'home')}`
 t.setTimeout(900_000)
 
+/** Creates a home directory with the kubeconfig `mine`, and returns functions that run troupe and kubectl in it. */
 function user(t, more = () => ({})) {
   const home = mkdtempSync(join(tmpdir(), 'troupe-start-'))
   const env = { HOME: home, KUBECONFIG: '', TROUPE_STATE_DIR: join(home, 'state'), XDG_DATA_HOME: join(home, 'data'), ...more(home) }
@@ -73,7 +74,7 @@ t.test('a temporary cluster from a configuration file gets the defaults too', op
   t.equal(kubectl('get', 'ingressclass', '-o', 'name'), 'ingressclass.networking.k8s.io/troupe')
 })
 
-t.test('delete restores the latest context that still exists, and only if its own is current', options, async (t) => {
+t.test("delete restores the latest context that still exists, but only if the deleted cluster's is current", options, async (t) => {
   const { troupe, kubectl, current } = user(t)
   await troupe('start', ...small, '--addons', 'none')
   t.equal(kubectl('get', 'ingressclass', '-o', 'name'), '')

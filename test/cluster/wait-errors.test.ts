@@ -1,4 +1,4 @@
-/** The error of a failed wait and the report of a failed test begin with the answer of `why`, and state each cause once. */
+/** The error of a failed wait and the report of a failed test begin with the causes that `why` finds, and state each cause once. */
 import t from 'tap'
 import { gistOf } from '../../src/checks/diagnostics/repeats.js'
 import { failureReport } from '../../src/runners/suite.js'
@@ -65,14 +65,14 @@ t.test('the diagnostics have every cause once, and keep those of two namespaces 
   t.notMatch(text, 'Deployment fine')
 })
 
-t.test('pods whose images have their names do not share a cause', async (t) => {
+t.test('messages that differ in an image or an amount are different causes, even if the image is named like the pod', async (t) => {
   const message = (name) => `cannot pull the image "example.com/${name}:1"`
   t.not(gistOf(message('api'), 'api'), gistOf(message('web'), 'web'))
   t.not(gistOf('the pod requests 500m'), gistOf('the pod requests 900m'))
   t.equal(gistOf('back-off 10s restarting pod=db-0_shop', 'db-0'), gistOf('back-off 1m20s restarting pod=db-1_shop', 'db-1'))
 })
 
-t.test("a failed test's report leaves out what its error says", async (t) => {
+t.test("a failed test's report does not repeat the causes that its error has", async (t) => {
   const error = await errorOf('deployment/zeta', 'Available')
   const report = await failureReport(cluster, [new Error('wrapped', { cause: error })])
   t.equal(countOf(error.message + report, 'Insufficient cpu'), 1, report)

@@ -1,4 +1,7 @@
-/** A disruption budget follows a scaling that its controller sees after the new pods. All times are virtual. */
+/**
+ * A disruption budget's status is correct even if its controller sees new pods before it sees that their Deployment was scaled. All times
+ * are virtual.
+ */
 import t from 'tap'
 import { sleep } from '../../src/base/clock.js'
 import { inject } from '../../src/chaos/injection.js'

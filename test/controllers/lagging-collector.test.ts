@@ -15,7 +15,7 @@ import { simulate } from '../../src/sim/simulation.js'
 setMaxListeners(0)
 const namespace = 'default'
 
-/** Deletes two owners while the collector learns of Secrets late. Resolves with the names and owners of the Secrets that are left. */
+/** Deletes two owners while the collector's cache of Secrets lags. Resolves with the names and owners of the remaining Secrets. */
 async function deleteOwners(mutants) {
   let left: unknown
   const { message } = await simulate({ seed: '1', turn: nextTurn, nodes: 1, mutants }, async ({ client, context, faultTarget, until }) => {

@@ -1,4 +1,4 @@
-/** A quota releases an object that its controller never saw. All times are virtual. */
+/** A quota's usage drops again after the deletion of an object that the quota controller never saw. All times are virtual. */
 import { setMaxListeners } from 'node:events'
 import t from 'tap'
 import { sleep } from '../../src/base/clock.js'
@@ -11,7 +11,7 @@ import { tools } from '../support/simulated-cluster.js'
 
 setMaxListeners(0)
 
-t.test('a Secret that existed only while the watch was broken', async (t) => {
+t.test('the quota stops counting a Secret that existed only while the watch was broken', async (t) => {
   const counts = []
   const { message } = await simulate({ seed: '1', turn: nextTurn, nodes: 1, apiServer: { compactionMs: 500 } }, async (sim) => {
     const { context, faultTarget } = sim

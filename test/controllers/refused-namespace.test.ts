@@ -8,7 +8,7 @@ import { playTests } from '../support/simulated-cluster.js'
 
 t.test('refusals', async (t) => {
   await playTests(t, '1', {
-    'it reports changing failures about once a second': async (t, { hand: { context, faultTarget }, client }) => {
+    'the controller writes changing failures to the status about once a second': async (t, { hand: { context, faultTarget }, client }) => {
       const { metadata } = await client.create(namespaces, { metadata: { name: 'brief' } })
       const requests = { actor: ['namespace-controller'], verb: ['list'], namespace: ['brief'] }
       const fault = parseFault({ type: 'api-error', code: 403, requests, probability: 0.5 })

@@ -13,6 +13,7 @@ const workload = (app, spec = {}, podSpec = {}) => ({
 const quiet = (hand) => sleep(hand.context.clock, 5_000)
 const podsOf = async (client, app) => (await client.list(api.pods, { namespace, labelSelector: `app=${app}` })).items
 const relabel = (client, name, app) => client.patch(api.pods, name, 'merge', { metadata: { labels: { app } } }, { namespace })
+/** The number of pods in the cache of the named controller. */
 const cached = async (hand, name) =>
   (await hand.supervisor.incarnation(`${name}-controller`).inspect()).caches.find(({ resource }) => resource === 'pods').objects
 
@@ -64,6 +65,7 @@ await playTests(t, 'selected pods', {
     )
   },
   "endpoints follow a Service's new selector, and pods that enter and leave it": async (t, { hand, client, get }) => {
+    // Returns the backends in the EndpointSlices and in the Endpoints. Each digit is a pod: '02' means bare-0 and bare-2.
     const backends = async () => {
       await quiet(hand)
       const { items } = await client.list(api.endpointSlices, { namespace, labelSelector: 'kubernetes.io/service-name=web' })

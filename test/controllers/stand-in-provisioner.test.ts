@@ -1,4 +1,7 @@
-/** The built-in provisioner serves the StorageClasses of kind, k3s and minikube, unless their own provisioner is in the cluster. */
+/**
+ * The built-in provisioner serves the StorageClasses of kind, k3s and minikube, unless the provisioner that such a class names runs in the
+ * cluster. This file calls that one the real provisioner.
+ */
 import t from 'tap'
 import { persistentVolumeBinderController } from '../../src/controllers/persistentvolume-binder/controller.js'
 import { createControllerHarness, writeWithStatus } from '../support/controller-harness.js'
@@ -61,7 +64,7 @@ async function start(t, settings = {}) {
 
 const affinityOf = ({ spec }) => spec.nodeAffinity?.required.nodeSelectorTerms[0].matchExpressions[0]
 
-t.test('binding modes and node affinity', async (t) => {
+t.test('a volume follows the binding mode, and has node affinity unless all nodes share it', async (t) => {
   const { claim } = await start(t)
   t.has(await claim('unused', {}, {}, {}), {
     phase: 'Pending',
@@ -87,7 +90,7 @@ t.test('binding modes and node affinity', async (t) => {
   t.strictSame([plain.phase, affinityOf(plain.volume), plain.warnings], ['Bound', undefined, []])
 })
 
-t.test('volume types and reclaim policies', async (t) => {
+t.test('a volume has the requested type, and its folder is removed unless the policy is Retain', async (t) => {
   const { api, run, look, claim, removed } = await start(t)
   const annotations = { defaultVolumeType: 'local' }
   const { volume } = await claim('k3s', { annotations })
@@ -100,7 +103,7 @@ t.test('volume types and reclaim policies', async (t) => {
   t.strictSame([look('k3s').volumes, look('kept').volume.status.phase, [...new Set(removed)]], [[], 'Released', [path]])
 })
 
-t.test('what cannot be honoured is reported', async (t) => {
+t.test('an unsupported setting gives a warning, and an unsupported claim stays Pending', async (t) => {
   const { claim } = await start(t)
   const odd = await claim('odd', {
     parameters: { nodePath: '/ssd', pathPattern: 'x' },
@@ -128,7 +131,8 @@ t.test('other provisioners are left alone', async (t) => {
   t.strictSame((await claim('other', { provisioner: 'rancher.io/local-path-2' })).volumes, [])
 })
 
-t.test('the real provisioner gets the claim', async (t) => {
+t.test('a claim is left to the real provisioner only if a pod is recognized as that provisioner', async (t) => {
+  // Each case has the pod's container, the container's status, and whether the pod counts as the real provisioner.
   const cases = {
     'by its image': [real, { state: { running: {} } }, true],
     'by its command, before it has started': [{ name: 'a', image: 'b', command: ['/bin/local-path-provisioner'] }, undefined, true],
@@ -157,11 +161,11 @@ t.test('the real provisioner gets the claim', async (t) => {
           warnings,
           state ? [`Pod kube-system/real cannot start (ImagePullBackOff), so the built-in provisioner stands in for ${localPath}`] : [],
         )
-      t.equal((await claim('other', { provisioner: minikube })).phase, 'Bound', 'it serves only its own classes')
+      t.equal((await claim('other', { provisioner: minikube })).phase, 'Bound', 'another class is still served')
     })
 })
 
-t.test('a Deployment counts before it has a pod, and until it is scaled to zero', async (t) => {
+t.test("the real provisioner's Deployment counts before it has a pod, and until it is scaled to zero", async (t) => {
   const { api, run, look, claim } = await start(t)
   const labels = { app: 'real' }
   const spec = { selector: { matchLabels: labels }, template: { metadata: { labels }, spec: { containers: [real] } } }
@@ -174,7 +178,7 @@ t.test('a Deployment counts before it has a pod, and until it is scaled to zero'
   t.has(look('data'), { phase: 'Bound', chosen: builtIn })
 })
 
-t.test("the real provisioner's volume is bound, and is its own to delete", async (t) => {
+t.test('a volume of the real provisioner is bound, but the built-in provisioner never deletes it', async (t) => {
   const { api, run, look, claim, pod, removed } = await start(t)
   await pod(real)
   await claim('data')
@@ -199,7 +203,7 @@ t.test("the real provisioner's volume is bound, and is its own to delete", async
   t.strictSame([look('data').volume.status.phase, removed], ['Released', []])
 })
 
-t.test('a pod that may not create volumes holds up no claim', async (t) => {
+t.test('a provisioner pod without permission to create volumes does not delay a claim', async (t) => {
   const { api, claim } = await start(t)
   await api.put('pods', { metadata: { name: 'real', namespace: 'default' }, spec: { containers: [real] } })
   t.equal((await claim('data')).phase, 'Bound')
@@ -211,7 +215,7 @@ t.test('a local volume that all nodes share binds', async (t) => {
   t.strictSame([phase, affinityOf(volume).operator], ['Bound', 'Exists'])
 })
 
-t.test('a simulated pod provisions nothing', async (t) => {
+t.test('a provisioner pod is ignored if pods are only simulated', async (t) => {
   const { claim, pod } = await start(t, { simulatesPods: true })
   await pod(real, { state: { running: {} } })
   t.equal((await claim('data')).phase, 'Bound')

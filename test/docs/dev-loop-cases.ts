@@ -39,7 +39,7 @@ await t.test('Tilt imports its image', async (t) => {
   t.equal(await deploy(block('Tilt', 'python'), 'imported'), 'imported')
 })
 
-await t.test('a Tiltfile for kind is unchanged', async (t) => {
+await t.test('a Tiltfile that was written for kind works unchanged', async (t) => {
   t.teardown(() => sh('troupe delete --name kind'))
   await sh(block('Keep a project that was set up for kind', 'sh'))
   t.equal(await deploy("docker_build('my-app', '.')\nk8s_yaml('k8s.yaml')\n", 'loaded'), 'loaded')

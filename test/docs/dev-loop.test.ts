@@ -14,7 +14,7 @@ t.test('the examples, as an ordinary user', { skip, timeout }, async (t) => {
   const PATH = tools.map((name) => dirname(findTool(name))).join(':')
   const { args, remove } = isolated('subuids', new URL('./dev-loop-cases.js', import.meta.url), { PATH })
   t.teardown(remove)
-  // The PID namespace ends the detached cluster that a failed example leaves. Its shell reaps orphans.
+  // The PID namespace ends any detached cluster that a failed example leaves behind. The shell is PID 1 there, and reaps orphans.
   const ownProcesses = ['-pf', '--mount-proc', '--kill-child', 'sh', '-c', '"$@"; exit $?', 'sh']
   await t.spawn('unshare', [...ownProcesses, 'unshare', ...args], { timeout }, 'cases')
 })

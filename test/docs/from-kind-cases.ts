@@ -10,7 +10,7 @@ import { startRegistry } from '../support/registry.js'
 const page = 'docs/guides/from-kind.md'
 const env = { TROUPE_REGISTRY_MIRRORS: '*=off' }
 
-await t.test('the guide', async (t) => {
+await t.test('the commands of the guide print what it shows', async (t) => {
   const { block, sh } = docExamples(t, page, env)
   // Each block runs in a new shell.
   const [setPath] = block('Create a cluster', 'sh').split('\n')
@@ -46,7 +46,7 @@ nodes:
   - role: worker
 `
 
-await t.test('patches on standard input outlast a restart in another directory', async (t) => {
+await t.test('a configuration with patches from standard input still applies after a restart in another directory', async (t) => {
   const { dir, sh } = docExamples(t, page, env)
   const registry = await startRegistry()
   t.teardown(registry.stop)

@@ -10,7 +10,7 @@ import { isolated, missingForOci } from '../support/oci.js'
 
 const timeout = 600_000
 const [traefik, helm] = ['traefik', 'helm'].map((name) => findTool(name))
-/** No package has the CRDs or the chart, which the recipe downloads. */
+/** The recipe downloads the CRDs and the chart. No package has them, so the test uses local copies from this folder. */
 const downloads = resolve(reference('gateway-api'))
 const skip =
   noReference ||

@@ -1,4 +1,4 @@
-/** The reference describes exactly the rules that a check of manifests has. */
+/** The reference page documents exactly the rules that `troupe check` applies to manifests. */
 import { readFileSync } from 'node:fs'
 import t from 'tap'
 import { manifestRules } from '../../src/manifests/rules.js'

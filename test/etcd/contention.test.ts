@@ -1,4 +1,6 @@
-/** The competing clients on two API servers and a real etcd, which cannot say whose write it has applied. */
+/**
+ * Runs competing clients against two API servers and a real etcd. After a lost response, etcd cannot report whether it applied that write.
+ */
 import t from 'tap'
 import { violationLines } from '../../src/chaos/contention/result.js'
 import { startCluster } from '../support/cluster.js'

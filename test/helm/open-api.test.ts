@@ -6,7 +6,7 @@ import { widgetCrd } from '../support/manifests.js'
 
 t.setTimeout(300_000)
 
-/** A reference is wrapped in allOf only if it has a description or another field beside it. */
+/** Returns the document as JSON without descriptions. An `allOf` that only joined a reference to its description is unwrapped too. */
 const withoutDescriptions = (document) =>
   JSON.stringify(document, (_, value) => {
     if (typeof value?.description !== 'string') return value

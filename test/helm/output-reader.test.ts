@@ -13,7 +13,7 @@ const parts = [
 ]
 const shown = (manifests) => manifests.map(({ locate, ...rest }) => ({ ...rest, at: [locate([]), locate(['metadata', 'name'])] }))
 
-t.test('documents that were read before have the values and locations of their new output', async (t) => {
+t.test('cached documents get the same values and locations as a fresh read, wherever they are in the output', async (t) => {
   const read = createOutputReader()
   for (const [chart, order] of Object.entries({ v1: parts, v2: parts.toReversed(), v3: [...parts, ...parts] }))
     t.strictSame(shown(await read(chart, order.join(''))), shown(await readOutput(chart, order.join(''))), chart)

@@ -1,10 +1,13 @@
-/** The user's own file and line for a field of Helm's output. */
+/** Finds the file and line in the user's chart that produced a field of Helm's output. */
 import { relative } from 'node:path'
 import t from 'tap'
 import { templateLineOf } from '../../src/manifests/helm/drivers/template-lines.js'
 import { createOutputReader } from '../../src/manifests/helm/drivers/templates.js'
 
-/** Each line of `expected` is a line of the document, after the number of the line that wrote it. */
+/**
+ * Adds a test of templateLineOf(). Each line of `expected` has the form `N|text`: the rendered line `text` must be traced to line N of the
+ * template.
+ */
 function check(name: string, template: string, expected: string): void {
   t.test(name, async (t) => {
     const document = expected.split('\n').map((line) => line.replace(/^ *\d+\|/, ''))
@@ -18,7 +21,7 @@ function check(name: string, template: string, expected: string): void {
 }
 
 check(
-  'conditions, comments, definitions and blocks',
+  'lines are traced through conditions, comments, definitions and included blocks',
   `{{- /* kind: Deployment }}
 kind: Deployment */ -}}
 {{- define "unused" }}
@@ -53,7 +56,7 @@ spec:
 )
 
 check(
-  'loops, and the second document of a template',
+  'lines are traced through loops, and into the second document of a template',
   `metadata:
   name: {{ .Release.Name }}-a
 ports:
@@ -78,8 +81,16 @@ ports:
 13|  name: two`,
 )
 
-check('a library chart', '{{ include "lib.service" . }}\n---\n{{ include "lib.deployment" . }}', '3|kind: Deployment\n3|spec: {}')
-check('a line that nothing explains', 'kind: A\nspec:\n  a: {{ .a }}\nz: 1', '1|kind: A\n2|spec:\n3|  a: 1\n2|  b: 2\n2|    c: 3\n4|z: 1')
+check(
+  'a document from a library chart is traced to its include',
+  '{{ include "lib.service" . }}\n---\n{{ include "lib.deployment" . }}',
+  '3|kind: Deployment\n3|spec: {}',
+)
+check(
+  'a line that matches no template line is traced to its parent field',
+  'kind: A\nspec:\n  a: {{ .a }}\nz: 1',
+  '1|kind: A\n2|spec:\n3|  a: 1\n2|  b: 2\n2|    c: 3\n4|z: 1',
+)
 
 t.test('a huge document is located by its outer fields', async (t) => {
   const document = ['kind: A', 'spec:', ...Array.from({ length: 20_000 }, (_, i) => `  key${i}: 1`), 'status: {}']
@@ -87,7 +98,7 @@ t.test('a huge document is located by its outer fields', async (t) => {
   t.equal(templateLineOf(document.join('\n'), document, 20_002), 20_003)
 })
 
-t.test('subcharts and archives', async (t) => {
+t.test("a subchart folder gives its template's line, a packed subchart its dependency's line, and an archive none", async (t) => {
   const object = 'apiVersion: v1\nkind: ConfigMap\nmetadata:\n  name: a\n'
   const templates = { 'a.yaml': `{{/* A comment */}}\n${object}` }
   const dir = t.testdir({
@@ -98,6 +109,7 @@ t.test('subcharts and archives', async (t) => {
       charts: { 'db-1': { 'Chart.yaml': 'name: db', templates: { ...templates } }, 'cache-1.0.0.tgz': '' },
     },
   })
+  // Each place has the form "line in Helm's output, source file:line in that file".
   const placesIn = async (chart: string, ...folders: string[]): Promise<string[]> => {
     const output = folders.map((folder) => `---\n# Source: ${folder}/templates/a.yaml\n${object}`).join('')
     const locations = (await createOutputReader()(`${dir}/${chart}`, output)).map((one) => one.locate(['metadata', 'name']))

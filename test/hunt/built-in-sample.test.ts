@@ -1,4 +1,4 @@
-/** An operator without a CRD, whose objects have no owner. */
+/** Hunts an operator that has no CRD and sets no owner references. It copies an annotated Secret to another namespace. */
 import { join } from 'node:path'
 import t from 'tap'
 import { hunt, textReport } from '../../src/entry/hunt.js'

@@ -1,4 +1,11 @@
-/** What hunt concludes from a run's history: the points that span changes, and the differences that a fault explains. */
+/**
+ * What hunt concludes from the history of a run: which differences from the runs without faults it reports, and at which changes it injects
+ * faults. The histories here are scripted.
+ * - A change is one step of the workload. Changes are numbered from 1.
+ * - A detour is a state that a fault makes the operator miss ('skip') or see again through a stale view ('rollback'). It explains some
+ * differences.
+ * - A symptom is a reported difference, written as "object: what is wrong". A transient object is one that was created and deleted again.
+ */
 import t from 'tap'
 import { missedEvent } from '../../src/hunt/faults/missed-event.js'
 import { staleView } from '../../src/hunt/faults/stale-view.js'
@@ -13,7 +20,7 @@ import { keyOf as symptomKey, symptomsOf } from '../../src/hunt/symptoms.js'
 const read = createFieldReader([])
 let serial = 0
 
-/** Each step is a function of the log. */
+/** Returns the log of a scripted run. Each step is a function that adds to the log, or a nested list of such functions. */
 function record(...steps) {
   const log = new RunLog({ read, observer: { objects: () => survivorsOf(log.events).map(({ object }) => object) } })
   log.requests.push({ change: 0, request: classify({ method: 'GET', path: '/api/v1/configmaps?watch=1' }) })
@@ -23,6 +30,7 @@ function record(...steps) {
 
 const keyOf = (id) => `/registry/${id.toLowerCase().replace(' ', 's/')}`
 const find = (log, id) => log.events.findLast(({ key }) => key === keyOf(id))
+/** A step that creates or updates an object. `id` is its kind and name, such as "Pod db-1". */
 const put =
   (id, { owner, namespace, annotations, ...fields } = {}) =>
   (log) => {
@@ -38,7 +46,9 @@ const put =
     })
   }
 const remove = (id) => (log) => log.events.push({ ...find(log, id), type: 'DELETED' })
+/** A step that attributes the latest event to a write of the operator. */
 const byOperator = (verb) => (log) => log.writes.push({ change: log.changes.length, request: { verb }, event: log.events.at(-1) })
+/** A step that begins the next change of the workload, which writes the named object. */
 const begin =
   (name = 'app') =>
   (log) =>
@@ -46,6 +56,7 @@ const begin =
 const change = (data) => [begin(), put('ConfigMap app', { data })]
 const create = (id, fields?) => [put(id, fields), byOperator('create')]
 const brief = (id, fields?) => [create(id, fields), remove(id)]
+/** A step that marks where the fault is injected, and records its detour if it has one. */
 const fault = (kind?) => (log) => {
   log.faultOffset = log.events.length
   if (kind) log.detour(kind)
@@ -55,90 +66,103 @@ const [small, large] = [change({ size: 1 }), change({ size: 2 })]
 const set = 'StatefulSet db'
 const claim = 'PersistentVolumeClaim data-db-1'
 const pod = put('Pod db-1', { owner: set, spec: { volumes: [{ persistentVolumeClaim: { claimName: 'data-db-1' } }] } })
+/** The pod, claim and volume that the StatefulSet gets when it is scaled up. */
 const member = [put(claim), put('PersistentVolume v', { spec: { claimRef: { name: 'data-db-1' } } }), pod]
 const start = [small, create(set)]
 const scaled = [start, large, member, small, remove('Pod db-1')]
+/** The operator restarts the StatefulSet by annotating it with a time. */
 const stamp = put(set, { annotations: { restartedAt: '2026-01-01T00:00:00Z' } })
 const stamped = [`${set}: metadata.annotations.restartedAt`]
 const lost = ['PersistentVolume v: missing', `${claim}: missing`]
 const rolled = [remove('Pod db-1'), pod]
 const dependent = create('Secret s', { owner: set })
 const owned = [start, dependent]
+/** The garbage collector deletes the Secret, and the operator creates it again. */
 const raced = [remove('Secret s'), dependent]
 const again = [remove('Secret s'), large, create(set), dependent]
 const generated = (log) => {
   for (const step of brief(`Secret s${serial++}`).flat()) step(log)
 }
 
-// Title, the run without faults, the run with one, and its symptoms.
+// Each case has a title, the run without faults, the run with a fault, and the expected symptoms.
 for (const [title, reference, actual, symptoms] of [
-  ['the claim of a member that never existed', scaled, [start, large, fault('skip'), small], []],
-  ['that claim, if no state was skipped', scaled, [start, large, fault(), small], lost],
-  ['that claim, if it was deleted [filter: retained-claim]', scaled, [start, large, fault('skip'), put(claim), small, remove(claim)], lost],
-  ['the claim of a member that should exist', [scaled, pod], [start, large, fault('skip'), small], [...lost, 'Pod db-1: missing']],
-  ['no restart for a change that was undone', [start, large, stamp, small], [start, large, fault('skip'), small], []],
+  ['the claim of a skipped replica may be missing', scaled, [start, large, fault('skip'), small], []],
+  ['a missing claim is reported if no state was skipped', scaled, [start, large, fault(), small], lost],
   [
-    'no restart for a change that stays [filter: missing-stamp]',
+    'a claim that was deleted is reported [filter: retained-claim]',
+    scaled,
+    [start, large, fault('skip'), put(claim), small, remove(claim)],
+    lost,
+  ],
+  [
+    'the missing claim of a replica that should exist is reported',
+    [scaled, pod],
+    [start, large, fault('skip'), small],
+    [...lost, 'Pod db-1: missing'],
+  ],
+  ['a restart may be missing for a change that was undone', [start, large, stamp, small], [start, large, fault('skip'), small], []],
+  [
+    'a missing restart for a change that stays is reported [filter: missing-stamp]',
     [start, large, stamp, large],
     [start, large, fault('skip'), large],
     stamped,
   ],
-  ['a restart for a stale view', start, [start, fault('rollback'), stamp], []],
-  ['a restart after a crash [filter: added-stamp]', start, [start, fault(), stamp], stamped],
-  ['pods that roll for a stale view', [start, pod], [start, pod, fault('rollback'), rolled], []],
-  ['pods that roll after a crash', [start, pod], [start, pod, fault(), rolled], ['Pod db-1: recreated']],
+  ['an extra restart is allowed after a stale view', start, [start, fault('rollback'), stamp], []],
+  ['an extra restart after a crash is reported [filter: added-stamp]', start, [start, fault(), stamp], stamped],
+  ['pods may be replaced after a stale view', [start, pod], [start, pod, fault('rollback'), rolled], []],
+  ['pods that are replaced after a crash are reported', [start, pod], [start, pod, fault(), rolled], ['Pod db-1: recreated']],
   [
-    'a pod that a stale operator deletes [filter: rolled-pod]',
+    'a pod that a stale operator deletes is reported [filter: rolled-pod]',
     [start, pod],
     [start, pod, fault('rollback'), remove('Pod db-1'), byOperator('delete'), pod],
     ['Pod db-1: recreated'],
   ],
   [
-    'pods that go with their workload',
+    'pods that are recreated with their workload are reported',
     [start, pod],
     [start, pod, fault('rollback'), remove(set), create(set), rolled],
     ['Pod db-1: recreated', `${set}: recreated`],
   ],
-  ['an object that comes and goes', start, [start, fault(), brief('Secret s')], ['Secret s: transient']],
+  ['a transient object is reported', start, [start, fault(), brief('Secret s')], ['Secret s: transient']],
   [
-    'a deleted object that returns briefly [filter: retried-creation]',
+    'a deleted object that returns briefly is reported [filter: retried-creation]',
     [start, large, remove(set)],
     [start, large, remove(set), fault(), brief(set)],
     [`${set}: transient`],
   ],
-  ['a Job that comes and goes', start, [start, fault(), brief('Job j')], []],
+  ['a transient Job is allowed', start, [start, fault(), brief('Job j')], []],
   [
-    'a custom resource called Job [filter: repeated-task]',
+    'a transient custom resource called Job is reported [filter: repeated-task]',
     start,
     [start, fault(), brief('Job j', { apiVersion: 'example.com/v1' })],
     ['Job j: transient'],
   ],
   [
-    'an object in a change after the stale view [filter: outdated-creation]',
+    'a transient object in a change after the stale view is reported [filter: outdated-creation]',
     [start, large],
     [start, fault('rollback'), large, brief('Secret s')],
     ['Secret s: transient'],
   ],
   [
-    'another object than the one that drifted [filter: drifted-object]',
+    'a recreated object other than the drifted one is reported [filter: drifted-object]',
     owned,
     [owned, fault(), (log) => log.excuse(find(log, 'Secret s').object), raced, remove(set), create(set)],
     [`${set}: recreated`],
   ],
-  ['a retry', start, [small, fault(), brief(set), create(set)], []],
-  ['a retry with a generated name', [start, generated], [start, fault(), generated, generated], []],
-  ['what the operator creates at each start', [brief('Secret s'), start], [brief('Secret s'), start, fault(), brief('Secret s')], []],
-  ['what a stale view asks for', start, [start, fault('rollback'), brief('Secret s')], []],
-  ['a race with the garbage collector', [start, remove(set)], [start, fault(), remove(set), brief('Secret s', { owner: set })], []],
-  ['that race before the fault', [owned, remove(set), again], [owned, remove(set), raced, again, fault()], []],
+  ['a retried creation is allowed', start, [small, fault(), brief(set), create(set)], []],
+  ['a retried creation with a generated name is allowed', [start, generated], [start, fault(), generated, generated], []],
+  ['a transient object of every start is allowed', [brief('Secret s'), start], [brief('Secret s'), start, fault(), brief('Secret s')], []],
+  ['a transient object that a stale view calls for is allowed', start, [start, fault('rollback'), brief('Secret s')], []],
+  ['a race with the collector is allowed', [start, remove(set)], [start, fault(), remove(set), brief('Secret s', { owner: set })], []],
+  ['a race with the collector before the fault is allowed', [owned, remove(set), again], [owned, remove(set), raced, again, fault()], []],
   [
-    'a lost object, although that race happens without faults [filter: late-dependent]',
+    'a recreated object is reported, although the run without faults races with the collector [filter: late-dependent]',
     [owned, remove(set), raced, again],
     [owned, remove(set), again, fault(), raced],
     ['Secret s: recreated'],
   ],
   [
-    'an object from after the fault that a later change replaces',
+    'an object that is created after the fault and replaced in a later change is reported',
     [start, large],
     [small, fault(), create(set), large, remove(set), create(set)],
     [`${set}: recreated`],
@@ -152,16 +176,21 @@ const observed = (observedGeneration) => ({
   objects: [{ apiVersion: 'example.com/v1', kind: 'App', metadata: { name: 'a', generation: 2 }, status: { observedGeneration } }],
   deleted: [],
 })
-// Title, the generations that are observed at two stages without faults and at the second with one, its detour, and whether that differs.
+// Each case has a title, the observedGeneration at two stages of the run without faults, the observedGeneration at the second stage of the
+// run with a fault, the detour of that run, and whether a difference is reported. The object's generation is always 2.
 for (const [title, reference, actual, detour, differs] of [
-  ['a generation that only the faulted run observes', [2, 1], 2, {}, false],
-  ['an outdated generation after a skip, if that also happens without faults', [1, 2], 1, { skip: { change: 1 } }, false],
-  ['that generation without a skip [filter: lazy-generation]', [1, 2], 1, {}, true],
-  ['that generation, if it is always current without faults', [2, 2], 1, { skip: { change: 1 } }, true],
-  ['a generation that is lost', [1, 1], undefined, { skip: { change: 1 } }, true],
+  ['a current generation only in the run with a fault is allowed', [2, 1], 2, {}, false],
+  ['an outdated generation after a skip is allowed if it also occurs without faults', [1, 2], 1, { skip: { change: 1 } }, false],
+  ['an outdated generation without a skip is reported [filter: lazy-generation]', [1, 2], 1, {}, true],
+  ['an outdated generation is reported if it never occurs without faults', [2, 2], 1, { skip: { change: 1 } }, true],
+  ['a missing observedGeneration is reported', [1, 1], undefined, { skip: { change: 1 } }, true],
 ])
   t.equal(new Oracle([reference.map(observed)], read).compare(1, { ...observed(actual), detour }).length > 0, differs, title)
 
+/**
+ * Returns the points at which this kind of fault would be injected in the scripted run. Each is written as a span of changes: "2-3" lasts
+ * from change 2 through change 3. The prefix "before" marks a stale view of the state before the span's first change.
+ */
 const spans = (kind, ...steps) =>
   kind
     .points({ runs: [record(steps)], testbed: { read }, note() {} })
@@ -169,13 +198,14 @@ const spans = (kind, ...steps) =>
     .join(' ')
 const deletion = [begin(), remove('ConfigMap app')]
 
+// The workload creates, deletes, creates and updates the ConfigMap.
 t.equal(spans(staleView, small, deletion, small, large), 'before1-1 1-3 before2-3 2-3 before3-3 3-4 before4-4')
 t.equal(spans(missedEvent, small, deletion, small), '1-1 1-2 2-2 2-3 3-3')
-t.equal(spans(missedEvent, small, deletion, byOperator('update'), small), '1-1 1-2 2-2 3-3', 'a finalizer ends a span')
+t.equal(spans(missedEvent, small, deletion, byOperator('update'), small), '1-1 1-2 2-2 3-3', "an operator's write to finalize ends a span")
 t.equal(
   spans(missedEvent, small, create('Secret s'), begin('s'), put('Secret s'), large),
   '1-1 3-3',
-  "so does a change to the operator's object",
+  'a change to an object that the operator created ends a span',
 )
 t.equal(
   spans(missedEvent, small, large, change({ size: 2, color: 1 }), change({ size: 1, color: 1 })),
@@ -183,7 +213,7 @@ t.equal(
   'a span reaches the next change of the same field',
 )
 
-t.test('an action that never happens', async (t) => {
+t.test('a restart, Job or rotation that happens only in the runs without faults is reported', async (t) => {
   const namespace = 'n'
   const settings = (color) => put('ConfigMap c', { namespace, data: { color } })
   const server = (containers) => create('Pod p', { namespace, spec: { containers }, status: { phase: 'Running' } })
@@ -206,21 +236,22 @@ t.test('an action that never happens', async (t) => {
     }
     return { log, states }
   }
-  // Title, what happens in each change without faults and with one, and the symptoms.
+  // Each case has a title, the steps of each change without faults, the steps of each change with a fault, and the expected symptoms. A
+  // symptom such as "<replaced>" or "<ran>" names the action that is missing.
   for (const [title, usual, actual, symptoms] of [
-    ['a restart for new settings', [red, blue], [red, settings('blue')], stale],
-    ['the same restart', [red, blue], [red, blue], []],
-    ['a restart before the new settings', [red, blue], [red, [restart(reader), settings('blue')]], stale],
-    ['a program that reloads its settings', [red, settings('blue')], [red, settings('blue')], []],
-    ['a restart for no visible reason', [plain, restart(plain)], [plain, []], stale],
-    ['the second of two restarts', [plain, restart(plain), restart(plain)], [plain, restart(plain), []], stale],
-    ['a restart that came sooner', [plain, [], restart(plain)], [plain, restart(plain), []], []],
-    ['settings that were undone unseen', [red, blue, [settings('red'), restart(reader)]], [red, fault('skip'), []], []],
-    ['settings that arrived late [filter: missed-change-action]', [red, blue, []], [red, fault('skip'), settings('blue')], stale],
-    ['a Job in a change after the missed one', [[], [], job('m')], [fault('skip'), [], []], ['Job n/m: <ran>']],
-    ['a Job that is named after its attempt', [job('m-1')], [job('m-2')], []],
+    ['a missing restart for new settings is reported', [red, blue], [red, settings('blue')], stale],
+    ['the same restart in both runs is allowed', [red, blue], [red, blue], []],
+    ['a restart before the new settings is reported', [red, blue], [red, [restart(reader), settings('blue')]], stale],
+    ['a program that reloads its settings needs no restart', [red, settings('blue')], [red, settings('blue')], []],
+    ['a missing restart without a visible reason is reported', [plain, restart(plain)], [plain, []], stale],
+    ['a missing second restart is reported', [plain, restart(plain), restart(plain)], [plain, restart(plain), []], stale],
+    ['a restart may come in an earlier change', [plain, [], restart(plain)], [plain, restart(plain), []], []],
+    ['settings that were undone unseen need no restart', [red, blue, [settings('red'), restart(reader)]], [red, fault('skip'), []], []],
+    ['late settings need a restart [filter: missed-change-action]', [red, blue, []], [red, fault('skip'), settings('blue')], stale],
+    ['a missing Job in a change after the skipped one is reported', [[], [], job('m')], [fault('skip'), [], []], ['Job n/m: <ran>']],
+    ['a Job may be named after another attempt', [job('m-1')], [job('m-2')], []],
     [
-      'a key that the pod does not read',
+      'a restart may precede the change of a key that the pod does not read',
       [
         [settings('red'), narrow],
         [settings('blue'), restart(narrow)],
@@ -231,11 +262,11 @@ t.test('an action that never happens', async (t) => {
       ],
       [],
     ],
-    ['a migration', [job('m'), job('m')], [job('m'), []], ['Job n/m: <ran>']],
-    ['a Job with a generated name', [[], job()], [[], []], ['Job n/*: <ran>']],
-    ['that Job under another name', [[], job()], [[], job()], []],
-    ['a rotation', [password, password], [password, []], ['Secret s: data.password.<renewed>']],
-    ['the same rotation', [password, password], [password, password], []],
+    ['a missing second run of a Job is reported', [job('m'), job('m')], [job('m'), []], ['Job n/m: <ran>']],
+    ['a missing Job with a generated name is reported', [[], job()], [[], []], ['Job n/*: <ran>']],
+    ['a Job may have another generated name', [[], job()], [[], job()], []],
+    ['a missing rotation of a password is reported', [password, password], [password, []], ['Secret s: data.password.<renewed>']],
+    ['the same rotation in both runs is allowed', [password, password], [password, password], []],
   ]) {
     const oracle = new Oracle([play(usual).states, play(usual).states], read)
     const { log, states } = play(actual)

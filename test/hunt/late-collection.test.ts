@@ -10,17 +10,17 @@ const optionsOf = (spec) => ({
   faults: ['late-collection'],
 })
 
-t.test('an operator that takes the old dependents for its own is found', needsPython, async (t) => {
+t.test('an operator that mistakes the old dependents for those of the new Widget is found', needsPython, async (t) => {
   const result = await hunt({ ...optionsOf({}), command: app('ignored-deletion') })
   t.match(textReport(result), /garbage collector is late in "delete widget\/demo".*is missing/s)
 })
 
-t.test('one that creates them again passes', needsPython, async (t) => {
+t.test('an operator that creates the dependents again passes', needsPython, async (t) => {
   const result = await hunt({ ...optionsOf({ replicas: 1 }), command: app() })
   t.match(result, { outcome: 'passed', points: [{ effects: [{ measured: 3 }] }] }, 'passed', { report: textReport(result) })
 })
 
-t.test('without a deletion, the fault does not pass', needsPython, async (t) => {
+t.test('without a deletion, the fault is never reached and the hunt is inconclusive', needsPython, async (t) => {
   const plan = { kind: 'HuntPlan', point: { fault: 'late-collection', change: 2 } }
   const result = await hunt({ ...base, command: app(), workload: [createApp(), repaint], plan })
   t.match(result, { outcome: 'inconclusive', points: [{ outcome: 'not-reached' }] })

@@ -1,4 +1,4 @@
-/** The digests of a hunt's inputs, and the file with its runs without faults. */
+/** The digests of a hunt's inputs, and the learning file, in which a hunt saves its runs without faults for reuse. */
 import { chmodSync, readFileSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import t from 'tap'

@@ -10,7 +10,7 @@ t.setTimeout(600_000)
 const source = readFileSync(join(operators, 'widget.py'), 'utf8')
 const outcomes = ({ points }) => points.map(({ outcome }) => outcome)
 
-/** The operator imports its code, so no digest sees a change to that. */
+/** Writes an operator whose main.py only imports its code. The digests cover main.py alone, so they do not notice a call of `edit`. */
 function operatorIn(t) {
   const dir = t.testdir({ 'main.py': 'import code_of_operator', 'steps.json': JSON.stringify([{ apply: widget }]) })
   const edit = (from = '', to = '') => writeFileSync(join(dir, 'code_of_operator.py'), source.replace(from, to))
@@ -49,7 +49,7 @@ t.test('one command learns, the shards reuse that, and their results are merged'
   t.match(await run('1', '--shard', '1/2', '--resume'), { code: 2, stderr: 'these have changed since that hunt: operator' })
 })
 
-t.test('a change that no digest shows causes no finding, and keeps no pass', { ...needsPython }, async (t) => {
+t.test('after a change that no digest shows, hunt learns again and retests the points that had passed', { ...needsPython }, async (t) => {
   const { edit, options } = operatorIn(t)
   const before = await hunt({ ...options, jobs: 2, shard: '1/1' })
   const same = await hunt({ ...options, jobs: 2, shard: '1/1' })
@@ -63,7 +63,7 @@ t.test('a change that no digest shows causes no finding, and keeps no pass', { .
   t.notMatch(changed.notes.join(), 'Resumed')
 })
 
-t.test('a further write, or a value that no longer varies, is a change too', { ...needsPython }, async (t) => {
+t.test('hunt also learns again after an additional write, or if a value no longer varies', { ...needsPython }, async (t) => {
   const { edit, options } = operatorIn(t)
   await hunt({ ...options, learnOnly: true })
   const learning = readFileSync(options.learning)

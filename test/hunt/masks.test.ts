@@ -1,4 +1,8 @@
-/** A value is masked because it differs between the runs without faults, and never only because of its shape. */
+/**
+ * Hunt compares a run with a fault against several runs without faults, and masks (leaves out of the comparison) the generated parts of
+ * values. A value is masked because it differs between the runs without faults, and never only because it looks like a uid, time or
+ * counter.
+ */
 import t from 'tap'
 import { createRandom } from '../../src/base/random.js'
 import { Hidden } from '../../src/checks/hidden.js'
@@ -39,13 +43,17 @@ const stateOf = (data, { spec = {}, now = start, generation = 2, place = places.
   deleted: [],
 })
 
+/** Returns the differences between `state` and the last state of three runs without faults. `runOf(i)` returns the states of run i. */
 function compare(runOf, state, hidden?) {
   const runs = [0, 1, 2].map(runOf)
   return new Oracle(runs, createFieldReader([])).compare(runs[0].length - 1, state, hidden)
 }
+/** Like compare(), but returns only the paths of the fields that differ. */
 const pathsOf = (...args) => compare(...args).flatMap(({ fields }) => fields.map(({ path }) => path).filter((path) => path[0] !== '<'))
 
-/** By key, values of each shape that a mask knows. */
+/**
+ * Generators of settings that look like generated values: uids, times, generations and resource versions. Each key is the setting's name.
+ */
 const settings = {
   tenant: uuid,
   url: () => `https://login.example.com/${uuid().toUpperCase()}/v2`,
@@ -77,7 +85,7 @@ const pem = () =>
   `-----BEGIN KEY-----\n${btoa('same').repeat(8)}\n${bytes(40 + below(30))
     .toString('base64')
     .replace(/.{64}/, '$&\n')}\n-----END KEY-----`
-/** Each differs in every run. */
+/** Generators of values that differ in every run. */
 const tokens = {
   uuid,
   hex: () => bytes(8).toString('hex'),
@@ -93,7 +101,7 @@ const tokens = {
   duration: (now) => `${now === start ? 0 : 2}.${below(1e6)}s`,
   address: (now) => `10.244.${now === start ? 1 : 2}.${below(250)}:${below(60_000)}`,
 }
-/** The runs without faults agree on these, but a later run does not. */
+/** Formats of the current time. The runs without faults agree on the resulting text, but a later run does not. */
 const clocks = {
   second: iso,
   minute: (now) => iso(now - (now % minute)),
@@ -156,7 +164,7 @@ t.test('a time on which the runs agree by chance is no finding', async (t) => {
   )
 })
 
-t.test('a steady value is compared although the workload did not write it', async (t) => {
+t.test('a value that is equal in all runs without faults is compared, although the workload did not write it', async (t) => {
   for (const [expected, actual] of [
     [uuid(), uuid()],
     ['2040-01-01T00:00:00Z', '2030-01-01T00:00:00Z'],
@@ -172,7 +180,7 @@ t.test('a steady value is compared although the workload did not write it', asyn
   t.same(
     pathsOf(() => [onCluster(uid)], onCluster(uuid())),
     [],
-    'but not a uid from the cluster that all those runs used',
+    'the uid of an object that all runs without faults shared is not compared',
   )
 })
 
@@ -229,7 +237,7 @@ t.test('only the generated part of a key or name is masked', async (t) => {
   )
 })
 
-t.test('a generated uid must last, and its copies must match', async (t) => {
+t.test('a generated uid is reported if it is regenerated, or if its copies differ', async (t) => {
   const state = (id, copy = id, updates = []) => ({ ...stateOf({ id, url: `db://${copy}` }), updates })
   const types = (given) => compare(() => [state(uuid())], given).map(({ type }) => type)
   const [old, id] = [uuid(), uuid()]
@@ -251,7 +259,7 @@ t.test('lines may come in any order, but none may be added or changed', async (t
   )
 })
 
-t.test('the same holds for the items of one line', async (t) => {
+t.test('comma-separated items may come in any order, but none may be added or changed', async (t) => {
   const orders = ['tls=true,debug=false,size=3', 'size=3,tls=true,debug=false', 'debug=false,size=3,tls=true']
   const wrongIn = (flags) => pathsOf((run) => [stateOf({ flags: orders[run] })], stateOf({ flags }))
   t.strictSame(wrongIn('debug=false,tls=true,size=3'), [])
@@ -288,7 +296,7 @@ t.test('each mask is counted, and a compared value is not [filter: condition-tex
   })
 })
 
-t.test('a finding that shows more than in an earlier release is still accepted under its id from then', async (t) => {
+t.test('a finding with more symptoms than an earlier release reported is still accepted under its old id', async (t) => {
   const [read, tenant] = [createFieldReader([]), uuid()]
   const oracle = new Oracle(
     [0, 1].map(() => [stateOf({ tenant, color: 'red' })]),

@@ -10,7 +10,7 @@ const digests = { operator: 'a', manifests: 'a', workload: 'a', options: 'a' }
 const title = (id, fault = 'crash-after') => ({ id, fault, description: `Point ${id}` })
 const [idA, idB] = ['interrupted-00000000000a', 'interrupted-00000000000b']
 
-/** Shard N has the point N. */
+/** The result of shard `number` of two, which has passed the point whose id is also `number`. */
 function shard(number, result = {}, record = {}) {
   return {
     ...{ verdict: 'passed', outcome: 'passed', troupeVersion: '0.4.0', command: ['manager'], digests, durationMs: 1, pointsPerMinute: 1 },
@@ -41,10 +41,11 @@ function failing(number, ...findings) {
   })
 }
 
-t.test('it passes only with the whole of one hunt', async (t) => {
+t.test('a merge passes only if it has each finished shard of the same hunt exactly once', async (t) => {
   const whole = mergeHunts([shard(2), shard(1)])
   t.match(whole, { verdict: 'passed', fingerprint: 'whole', points: [{ id: '1' }, { id: '2' }] })
   t.same([whole.notChecked, whole.shard], [['anything outside'], undefined])
+  // Each case has the results that are merged with shard 1, and the reason why that merge is inconclusive.
   const others = [
     [[], 'no result of shard 2/2'],
     [[shard(1)], 'Shard 1/2 was given more than once'],
@@ -73,7 +74,7 @@ t.test('it passes only with the whole of one hunt', async (t) => {
     t.throws(() => mergeHunts(given), { code: 'InvalidOption' })
 })
 
-t.test('what only all shards together show', async (t) => {
+t.test('missing points and faults that never acted are decided across all shards', async (t) => {
   const verdictOf = (first, second = first) => mergeHunts([shard(1, {}, first), shard(2, { points: [] }, second)]).verdict
   t.equal(verdictOf({}, { idlePoints: [{ id: '2' }] }), 'passed', 'a point with nothing to act on is not missing')
   t.equal(verdictOf({ rules: { id: 'a', allowPartial: true } }), 'passed')
@@ -82,7 +83,8 @@ t.test('what only all shards together show', async (t) => {
   t.equal(mergeHunts([1, 2].map((number) => shard(number, { points: [] }, { otherPoints: [] }))).verdict, 'inconclusive')
 })
 
-t.test('a finding appears once, and each point keeps its own', async (t) => {
+t.test('a finding of several shards appears once, and each point refers to the merged finding', async (t) => {
+  // Returns the merged findings as pairs of id and reporting shard, and for each point the number of its finding, from 1.
   const summary = (...shards) => {
     const { findings, points } = mergeHunts(shards)
     return [findings.map(({ id, plan }) => [id, plan.shard]), points.map(({ finding }) => finding)]
@@ -125,7 +127,7 @@ t.test('one bug that two shards see under related faults is one finding', async 
   t.same(faultsWith('Secret default/b'), ['conflict', 'crash-after'])
 })
 
-t.test('an accepted entry is stale only if that is known', async (t) => {
+t.test('an accepted finding is stale only if every shard is complete and reports it as stale', async (t) => {
   const having = (number, status, result?) => shard(number, result, { accepted: [{ id: idA, reason: 'Known', status }] })
   const statusOf = (...shards) => mergeHunts(shards).accepted.map(({ status }) => status)
   t.same(statusOf(having(1, 'stale'), having(2, 'stale')), ['stale'])
@@ -135,7 +137,7 @@ t.test('an accepted entry is stale only if that is known', async (t) => {
   t.same(statusOf(having(1, 'stale'), having(2, 'stale', { points: [] })), ['untested'])
 })
 
-t.test('the command', async (t) => {
+t.test('troupe merge saves the merged result, and reports missing or unusable inputs', async (t) => {
   const folder = (number) => ({ 'hunt-result.json': JSON.stringify(shard(number)) })
   const dir = t.testdir({ 1: folder(1), 2: folder(2), empty: {} })
   const file = (name) => join(dir, name)

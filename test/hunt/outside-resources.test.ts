@@ -1,4 +1,7 @@
-/** The resources that --check prints are compared by their content, and a finding names the one that is wrong. */
+/**
+ * Outside resources are those that an operator manages outside the cluster, such as buckets. Hunt reads them from the output of the
+ * `--check` command. It compares them by content, not by their generated ids, and a finding names the resource that is wrong.
+ */
 import t from 'tap'
 import { createRandom } from '../../src/base/random.js'
 import { objectsOfCheck } from '../../src/hunt/check-output.js'
@@ -19,7 +22,7 @@ const shuffled = (items) =>
     .sort(([a], [b]) => a.localeCompare(b))
     .map(([, item]) => item)
 
-/** Each returns the id of a run's nth resource. */
+/** Styles of id that a service may use. Each function returns the id of the nth resource of a run. */
 const idStyles = {
   random: () => `b-${hex(4)}`,
   uuid: () => [4, 2, 2, 2, 6].map(hex).join('-'),
@@ -44,6 +47,10 @@ const widget = (name, status) => ({ apiVersion: 'example.com/v1', kind: 'Widget'
 const stateOf = (objects, lines, exit = 'exited with code 0') => ({ objects: [...objects, ...objectsOfCheck(exit, lines)], deleted: [] })
 const recording = { changes: [], events: [], writes: [], requests: [] }
 
+/**
+ * Compares `state` with the last state of three runs without faults, which `runOf(i)` returns. Each of the resulting `keys` is a symptom in
+ * the form "object: what is wrong".
+ */
 function judged(runOf, state, ignore = []) {
   const read = createFieldReader(ignore)
   const runs = [0, 1, 2].map(runOf)
@@ -53,7 +60,7 @@ function judged(runOf, state, ignore = []) {
 
 for (const [format, print] of Object.entries(formats))
   for (const [style, idOf] of Object.entries(idStyles))
-    t.test(`${format} with ${style} ids`, async (t) => {
+    t.test(`leaked, missing and wrong resources are found in the format "${format}" with ${style} ids`, async (t) => {
       const bucket = (n, name, color = 'red') => ({ id: idOf(n), name, color })
       const state = (all, [a, b] = all) => stateOf([widget('one', { id: a.id }), widget('two', { id: b.id })], print(shuffled(all)))
       const run = () => [stateOf([], print([])), state([bucket(1, 'one'), bucket(2, 'two')])]
@@ -76,7 +83,7 @@ for (const [format, print] of Object.entries(formats))
       t.same(judged(run, state([third, two], [one, two])).keys, ['Widget one: status.id'], 'the status names a deleted resource')
     })
 
-t.test('ids in other resources follow the resource that they name', async (t) => {
+t.test('a reference to another resource is compared by its target, not by the id', async (t) => {
   const state = (a, b, [ofA, ofB] = [a, b]) =>
     stateOf(
       [],
@@ -99,7 +106,7 @@ t.test('ids in other resources follow the resource that they name', async (t) =>
   }
 })
 
-t.test('a name that ends in a number is no id if it comes from the workload', async (t) => {
+t.test('a name that ends in a number is not treated as an id if it comes from the workload', async (t) => {
   const state = (...lines) => stateOf([widget('demo', {})], lines)
   t.same(judged(() => [stateOf([], []), state('demo-2')], state('demo-1')).headlines, [
     'Outside resource "demo-1" leaked',
@@ -107,7 +114,7 @@ t.test('a name that ends in a number is no id if it comes from the workload', as
   ])
 })
 
-t.test('a count, port or version is no id', async (t) => {
+t.test('a count, port or version is compared, and not treated as an id', async (t) => {
   const prints = [
     ...['#', '# buckets', 'size=#', 'v#', 'schema-#', 'demo v#', 'demo tier-#'],
     ...['[#]', '{"total":#}', '{"ports":{"8#":{"open":true}}}', '[{"name":"a","imageId":"ami-#"}]'],
@@ -118,7 +125,7 @@ t.test('a count, port or version is no id', async (t) => {
   }
 })
 
-t.test('a counted id that no object records may differ', async (t) => {
+t.test('a sequential id that no object records may differ', async (t) => {
   for (const print of ['b-# demo', 'demo id=#', '[{"id":#,"name":"demo"}]', '{"b-#":{"name":"demo"}}', '{"Vpcs":[{"VpcId":"vpc-#"}]}']) {
     const state = (n) => stateOf([], [print.replace('#', n)])
     t.same(judged(() => [state(1)], state(2)).keys, [], print.replace('#', 'N'))
@@ -132,14 +139,14 @@ t.test('the id of a deleted resource may stay in a status', async (t) => {
   t.same(judged(run, state('b-2', [{ id: 'b-1' }])).headlines, ['Outside resource "b-1" leaked'])
 })
 
-t.test('ids are not compared while the command has not run, and its message is no resource', async (t) => {
+t.test('ids are not compared without output from --check, and the message of a failed check is not a resource', async (t) => {
   const run = () => [stateOf([widget('demo', { id: 'b-1' })], ['b-1'])]
   t.same(judged(run, { objects: [widget('demo', { id: 'b-2' })], deleted: [] }).keys, [])
   t.same(judged(run, { objects: [widget('demo', {})], deleted: [] }).keys, ['Widget demo: status.id'])
   t.same(judged(run, stateOf([widget('demo', { id: 'b-1' })], ['no luck'], 'exited with code 1')).keys, ['Check command: exit'])
 })
 
-t.test('an id in a Secret is not compared either while the command has not run', async (t) => {
+t.test('an id in a Secret is not compared without output from --check', async (t) => {
   const secret = (id, access) => ({
     apiVersion: 'v1',
     kind: 'Secret',
@@ -154,7 +161,7 @@ t.test('an id in a Secret is not compared either while the command has not run',
   t.strictSame([waiting('read'), waiting('write')], [[], ['Secret key: data.access']])
 })
 
-t.test('a key with a list is a resource if it comes and goes', async (t) => {
+t.test('a key whose value is a list counts as a resource if the key appears or disappears during the run', async (t) => {
   const headlinesOf = (stages, output) => {
     const run = () => stages.map((one) => stateOf([], json(one)))
     return judged(run, stateOf([], json(output))).headlines
@@ -186,7 +193,7 @@ t.test('an entry with the id from an earlier release accepts the finding', async
   }
 })
 
-t.test('the order of settings', async (t) => {
+t.test('a changed order of rules is reported, unless it is ignored or also varies without faults', async (t) => {
   const rule = (action, cidr) => ({ action, cidr })
   const [allow, deny, log] = [rule('allow', '10.0.0.0/8'), rule('deny', '0.0.0.0/0'), rule('log', '::/0')]
   const shapes = {

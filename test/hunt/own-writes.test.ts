@@ -1,4 +1,7 @@
-/** The causes in a finding, when hunt itself has written an object directly to the store. */
+/**
+ * A finding lists the chain of writes that caused a difference. Hunt itself writes directly to the store, for a fault or a reset, and the
+ * chain must go on past those writes.
+ */
 import t from 'tap'
 import { causeLines } from '../../src/chaos/causes.js'
 import { explainRun } from '../../src/hunt/causes.js'
@@ -11,6 +14,7 @@ const key = (name: string) => `/registry/configmaps/default/${name}`
 const create = (name: string) => cluster.client.create({ apiVersion: 'v1', kind: 'ConfigMap', metadata: { name }, data: { a: '1' } })
 const patch = (name: string, data: object) => cluster.client.patch(`configmap/${name}`, { data })
 
+/** Returns the causes that hunt prints for a difference of this type in the named ConfigMap. */
 async function why(name: string, type: string, path?: string): Promise<string> {
   await observer.catchUp()
   const differences = [{ object: `ConfigMap default/${name}`, type, fields: path ? [{ path }] : [] }]
@@ -22,18 +26,22 @@ async function why(name: string, type: string, path?: string): Promise<string> {
     .replace(/ +/g, ' ')
 }
 
-t.test('a chain goes past the write of a fault', async (t) => {
+t.test('a chain of causes skips the write that a fault made', async (t) => {
   await create('touched')
   await patch('touched', { a: '2' })
   await observer.touchKey(key('touched'))
   await observer.touchKey(key('touched'))
-  t.match(await cluster.why('configmap/touched', { field: 'data.a' }), { cut: { reason: 'unrecorded' } }, 'the API server cannot')
+  t.match(
+    await cluster.why('configmap/touched', { field: 'data.a' }),
+    { cut: { reason: 'unrecorded' } },
+    'cluster.why() stops at that write',
+  )
   const patched = ' troupe (system:admin) patched ConfigMap touched: data.a'
   t.equal(await why('touched', 'changed', 'data.a'), patched)
-  t.equal(await why('touched', 'changed', 'data.absent'), patched, 'the latest write is not the fault')
+  t.equal(await why('touched', 'changed', 'data.absent'), patched, 'the fault does not count as the latest write')
 })
 
-t.test('a chain goes past a reset, and leaves out what the reset undid', async (t) => {
+t.test('a chain of causes goes past a reset, and leaves out what the reset undid', async (t) => {
   await create('installed')
   await observer.catchUp()
   observer.clear()

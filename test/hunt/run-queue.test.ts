@@ -1,4 +1,4 @@
-/** The queue for the cores, as a container with a CPU quota sees it. */
+/** measureRunQueue() returns the number of runnable threads per core. This file runs it in a cgroup with a CPU quota, as in a container. */
 import { execFileSync } from 'node:child_process'
 import { existsSync, mkdtempSync, rmdirSync, writeFileSync } from 'node:fs'
 import t from 'tap'
@@ -11,7 +11,7 @@ const measure = `
   const [read, samples] = [measureRunQueue(), []]
   setInterval(() => samples.push(read()) === 7 && process.stdout.write(String(samples.sort((a, b) => a - b)[3]), () => process.exit()), 500)`
 
-t.test('a quota hides no waiting thread, and invents none', { skip: !hasCgroups && 'needs root and separate v1 cgroups' }, async (t) => {
+t.test('the run queue is measured relative to a CPU quota', { skip: !hasCgroups && 'needs root and separate v1 cgroups' }, async (t) => {
   const groups = [cpu, cpuacct].map((root) => mkdtempSync(`${root}/troupe-test-`))
   t.teardown(() => groups.map((group) => rmdirSync(group)))
   writeFileSync(`${groups[0]}/cpu.cfs_quota_us`, '50000')
@@ -20,5 +20,5 @@ t.test('a quota hides no waiting thread, and invents none', { skip: !hasCgroups 
     const script = [...enter, ...Array(loops).fill('while :; do :; done &'), 'exec "$0" --input-type=module -e "$1"'].join('\n')
     return Number(execFileSync('unshare', ['-mnpf', '--mount-proc', '--kill-child', 'sh', '-ec', script, process.execPath, measure]))
   }
-  t.same([0, 1, 3].map(queueWith), [1, 2, 6], 'threads for each core, with half a core')
+  t.same([0, 1, 3].map(queueWith), [1, 2, 6], '0, 1 and 3 busy loops on half a core give 1, 2 and 6 threads per core')
 })

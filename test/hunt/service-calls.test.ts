@@ -17,7 +17,7 @@ function request(line, body = '', headers = {}) {
 const query = (action, more = '') => request('POST /', `Action=${action}&Version=2016-11-15${more}`, form)
 const json = (operation, body = {}) => request('POST /', body, { 'x-amz-target': `DynamoDB_20120810.${operation}` })
 
-t.test('a read is told from a write, also where both are a POST', async (t) => {
+t.test('a call is classified as a read or a write, even if both use POST', async (t) => {
   for (const [sent, expected] of [
     [query('DescribeVpcs'), 'read DescribeVpcs'],
     [query('CreateTags', '&ResourceId.1=vpc-1'), 'write CreateTags ResourceId.1=vpc-1'],
@@ -48,7 +48,7 @@ t.test('a read is told from a write, also where both are a POST', async (t) => {
   }
 })
 
-/** Each exchange is a request and the body of its response. */
+/** Passes calls through a CallLog, and returns the recorded run. Each exchange is a request and the body of its response. */
 async function recorded(exchanges) {
   const [secrets, timeline] = [new SecretValues(), []]
   const { signal } = new AbortController()
@@ -78,6 +78,8 @@ t.test('credentials are masked, and the names and ids of resources are not', asy
   for (const value of hidden) t.notMatch(JSON.stringify(calls), value)
 })
 
+// A place identifies a call across runs by its request and the number of its occurrence. 'POST /buckets/*/keys 2' is the second such
+// request. "read back" marks a write whose effect a later read showed.
 t.test('places have no generated ids, and leave out what later reconciles repeat', async (t) => {
   const runOf = (id, more = []) =>
     recorded([
@@ -127,7 +129,7 @@ t.test("only a resource's own id counts as new", async (t) => {
   t.strictSame(ownIdsOf('CreateQueue', '/accounts/123456789012/jobs-000001', '{"QueueUrl":"http://a/123456789012/jobs"}'), ['jobs-000001'])
 })
 
-t.test("only the job's own addresses are filled in and taken out", async (t) => {
+t.test("only the addresses of the job's own service are substituted and masked", async (t) => {
   const service = { url: 'http://127.0.0.1:4000', directUrl: 'http://127.0.0.1:5000' }
   const secret = (url) => ({ apiVersion: 'v1', kind: 'Secret', data: { url: btoa(url), key: '/w==' } })
   t.strictSame(objectWithoutAddress(secret(service.url), service), secret('http://<service>'))

@@ -1,4 +1,4 @@
-/** The service's process, and the server in front of it. No cluster runs here. */
+/** The process of `hunt --service`, and the proxy through which the operator calls it. No cluster runs here. */
 import { once } from 'node:events'
 import { createServer, request } from 'node:http'
 import { connect } from 'node:net'
@@ -40,7 +40,7 @@ async function send({ port }, path, { body, ...more } = {}) {
   return { status: response.statusCode, ...(response.statusCode === 200 && JSON.parse(received)) }
 }
 
-t.test('a call arrives as it was sent, and a restart forgets everything', options, async (t) => {
+t.test("the proxy forwards a call unchanged, and a restart clears the service's state", options, async (t) => {
   const service = await started(t)
   const sent = { url: '/a%2Fb/../c?x=%7e', host: `127.0.0.1:${service.port}`, body: 'chunked' }
   t.has(await send(service, sent.url, { body: sent.body }), { ...sent, count: 1 })
@@ -72,7 +72,7 @@ t.test('nothing is forwarded to another server', options, async (t) => {
   t.match([...service.problems], [/as an HTTP proxy/, /other than plain HTTP/])
 })
 
-t.test('a service that fails says how', options, async (t) => {
+t.test('a service that exits or does not listen is reported with the cause', options, async (t) => {
   await t.rejects(open(['/bin/sh', '-c', 'echo no licence; exit 4']), { code: 'StandInFailed', message: /exited with code 4\nno licence/ })
   await t.rejects(open(['sleep', '60'], 100), { code: 'StandInFailed', message: /did not listen.*must use \{port\}/ })
   const service = await started(t)
@@ -83,7 +83,7 @@ t.test('a service that fails says how', options, async (t) => {
   t.has(await send(service, '/'), { count: 1 })
 })
 
-t.test('a call between two runs waits for the next, unless its sender has gone', options, async (t) => {
+t.test('a call between two runs waits for the next run, unless its sender has disconnected', options, async (t) => {
   const service = await started(t)
   await service.restart(signal)
   const killed = new AbortController()

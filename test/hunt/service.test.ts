@@ -1,4 +1,4 @@
-/** Hunts with an outside service. Each bug is a change of one line in the correct operator. */
+/** Hunts on bucket.mjs, an operator that calls an outside service. Each planted bug changes one line of that correct operator. */
 import { copyFileSync, readFileSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import t from 'tap'
@@ -22,6 +22,7 @@ const at = (fault, request, more = {}) => ({
   point: { fault, change: 1, request, occurrence: 1, service: true, ...more },
 })
 
+/** Writes a copy of bucket.mjs with each edit (a pair of pattern and replacement) applied, and returns the command that runs it. */
 function changed(t, ...edits) {
   const folder = t.testdir()
   copyFileSync(join(operators, 'controller.mjs'), join(folder, 'controller.mjs'))
@@ -34,6 +35,9 @@ function changed(t, ...edits) {
   return [process.execPath, join(folder, 'bucket.mjs')]
 }
 
+// The planted bugs, in order. The operator never deletes unused keys, deletes only a bucket whose id is in the status, creates a bucket
+// without an idempotency token, treats a failed list as empty, creates a second bucket if it cannot read the first one back, or gives up on
+// a slow response.
 const keepsKeys = ['  await deleteKeys(remote.id, keyId)\n', '']
 const trustsStatus = [' ?? (await ensureBucket(bucket)).id', '']
 const noToken = [', clientToken: uid', '']
@@ -79,7 +83,7 @@ t.test('a finalizer that is not awaited shows a leak', slow, async (t) => {
   t.match(textReport(result), /Outside resource .* in buckets leaked/)
 })
 
-t.test('the correct operator passes on several jobs, and the gap before a record is tested first', slow, async (t) => {
+t.test('the correct operator passes, and crashes between a call and the saving of its result are tested first', slow, async (t) => {
   const result = await hunt({
     ...outside,
     workload: [create, { delete: 'bucket/photos' }],
@@ -107,14 +111,14 @@ t.test("the service's address can come from the workload, and is not compared", 
   t.notMatch(result.varying.join(), 'url')
 })
 
-t.test('an operator that never retries is a finding that states the bound', slow, async (t) => {
+t.test('an operator that never retries gets a finding that states how long hunt waited', slow, async (t) => {
   const command = changed(t, ['setTimeout(enqueue, retryMs, name)', ''])
   const result = await hunt({ ...outside, command, plan: at('api-error', 'POST /buckets/*/keys', { code: 500 }) })
   t.match(result.findings, [{ failures: [{ check: 'NoRetry', message: /"POST \/buckets\/.*\/keys" failed.* within 600 ms/ }] }])
   t.notMatch(result.findings[0].symptoms.join(), 'NoRetry')
 })
 
-t.test('what cannot be tested is an error', slow, async (t) => {
+t.test('a hunt that cannot test the service rejects with the reason', slow, async (t) => {
   const plan = at('crash-after', 'POST /buckets')
   const elsewhere = changed(t, [/await addFinalizer\(bucket\)/, 'return addFinalizer(bucket)'])
   await t.rejects(hunt({ ...outside, command: elsewhere }), { code: 'NoWrites', message: /made no call to the service/ })

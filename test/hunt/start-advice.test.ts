@@ -1,4 +1,4 @@
-/** What a hunt prints when a pod is refused, or the operator works only inside a pod. */
+/** The advice that a hunt prints when the API refuses a pod, or when the operator works only inside a pod. */
 import { join } from 'node:path'
 import { pathToFileURL } from 'node:url'
 import t from 'tap'
@@ -12,7 +12,7 @@ const adviceFor = (line, { operator = {}, settings = {}, hasExited = true } = {}
   inClusterAdvice({ settings, operator: { output: [line], ...operator } }, hasExited)
 const noNamespace = 'unable to find leader election namespace: not running in-cluster, please specify LeaderElectionNamespace'
 
-t.test('the errors of client libraries outside a pod', async (t) => {
+t.test('the errors of client libraries outside a pod get the advice --in-cluster', async (t) => {
   for (const line of [
     'unable to load in-cluster configuration, KUBERNETES_SERVICE_HOST and KUBERNETES_SERVICE_PORT must be defined',
     'kubernetes.config.config_exception.ConfigException: Service host/port is not set.',
@@ -32,7 +32,7 @@ t.test('the errors of client libraries outside a pod', async (t) => {
   t.equal(adviceFor('panic: assignment to entry in nil map'), undefined)
 })
 
-t.test('an exit for that reason', (t) =>
+t.test('an operator that exits because it is not in a pod gets the advice --in-cluster', (t) =>
   t.rejects(hunt({ ...base, command: ['sh', '-c', 'echo "Service host/port is not set." >&2; seq 30 >&2; exit 1'] }), {
     code: 'OperatorFailed',
     message: /exited with code 1.*\n.*Add --in-cluster/,

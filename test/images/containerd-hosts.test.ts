@@ -52,7 +52,7 @@ for (const [name, pem] of Object.entries({ 'ca.crt': pems.ca, 'client.cert': pem
 write(join(scratch, 'hosts'), ['127.0.0.1 localhost', ...names.map((name) => `${addressOf(name)} ${name}`), ''].join('\n'))
 execFileSync('mount', ['--bind', join(scratch, 'hosts'), '/etc/hosts'])
 
-/** Returns a function that stops it. */
+/** Starts containerd with this registry configuration, and resolves with a function that stops it. */
 async function startContainerd(registry = {}) {
   const cri = { registry, containerd: { snapshotter: 'native' }, cni: { conf_dir: join(scratch, 'cni') }, disable_apparmor: true }
   const config = {
@@ -80,7 +80,10 @@ async function startContainerd(registry = {}) {
   return () => daemon.kill() && exited
 }
 
-/** Serves the scenario during `pull`, and returns what the servers saw. containerd resolves a name with HEAD, and Troupe with GET. */
+/**
+ * Runs the scenario's servers during `pull`, and returns the pull's outcome and the requests that the servers saw. `resolvesWith` is the
+ * method with which the client resolves an image's name: HEAD for containerd, and GET for Troupe.
+ */
 async function observe(scenario: Scenario, images, resolvesWith: string, pull: () => Promise<string>) {
   const seen = { resolvers: new Set<string>(), blobs: new Set<string>(), logins: new Set<string>(), contacted: new Set<string>() }
   const handler = (server: Server) => async (request, response) => {
@@ -215,15 +218,17 @@ async function compare(t, format: 'hosts' | 'mirrors', count: number, pullWithCo
   t.ok(pulled > count / 3 && pulled < count, `containerd pulled ${pulled} of ${count} images`)
 }
 
-t.test('hosts.toml', { timeout }, async (t) => {
+t.test('pulls with a generated hosts.toml match those of ctr', { timeout }, async (t) => {
   t.teardown(await startContainerd())
   await compare(t, 'hosts', runs, pullWithCtr)
 })
 
-t.test('the mirrors of config.toml', { timeout }, (t) => compare(t, 'mirrors', Math.ceil(runs / 3), pullWithCri))
+t.test('pulls with generated mirrors in config.toml match those of the CRI plugin', { timeout }, (t) =>
+  compare(t, 'mirrors', Math.ceil(runs / 3), pullWithCri),
+)
 
-// These need fixed ports or addresses, which only this file's own network allows.
-t.test('a default port in the name of an insecure registry, and dial_timeout', async (t) => {
+// This test needs fixed ports and addresses, so it is in this file, which has its own network namespace.
+t.test('an insecure registry may have the default port in its name, and dial_timeout limits a connection attempt', async (t) => {
   const wanted = await buildImage([[{ name: 'a' }]])
   const images = { wanted, reference: '1' }
   const pull = (name: string, tls: string, settings: object, hostsOf?) => {
@@ -237,7 +242,7 @@ t.test('a default port in the name of an insecure registry, and dial_timeout', a
     t.match((await pull('registry.test:443', tls, {})).error, /untrusted certificate|does not speak TLS/)
   }
 
-  // Nothing answers at this neighbour's address.
+  // 192.0.2.2 has a neighbour entry but no host, so a connection to it gets no reply.
   const link = ['link add silent up type veth peer name peer', 'link set peer up', 'address add 192.0.2.1/24 dev silent']
   execFileSync('ip', ['-batch', '-'], { input: [...link, 'neighbour add 192.0.2.2 lladdr 02:00:00:00:00:02 dev silent', ''].join('\n') })
   write(join(scratch, 'dial/etc/docker/certs.d/registry.test/hosts.toml'), '[host."http://192.0.2.2"]\ndial_timeout = "50ms"')

@@ -6,10 +6,10 @@ export interface Server {
   name: string
   port: number
   tls: 'none' | 'server' | 'mutual'
-  /** `other` has another image under the tag. `manifests` lacks the blobs. */
+  /** What the server has. With `other`, the tag names a different image. With `manifests`, the server lacks the blobs. */
   content: 'all' | 'other' | 'manifests' | 'nothing' | 'forbidden' | 'down'
   login: 'none' | 'anonymous' | 'basic' | 'token'
-  /** After its own login, it redirects to a server that needs another token. */
+  /** Whether the server, after its own login, redirects to a second server that needs another token. */
   redirects: boolean
 }
 
@@ -19,11 +19,11 @@ export interface Scenario {
   isIndex: boolean
   hasSecret: boolean
   servers: Server[]
-  /** The names of the servers that stand for the registry, and so get its credentials. */
+  /** The names of the servers that act as the registry itself, not as mirrors, and so get its credentials. */
   trusted: string[]
   /** The names of the servers that lack the capability `pull`. */
   unused: string[]
-  /** Below certs.d. The values `ca`, `cert`, `key` and `pair` stand for those PEM files. */
+  /** The files below certs.d, by path. The contents `ca`, `cert`, `key` and `pair` are placeholders for the PEM files of those names. */
   files: Record<string, string>
   /** The table `registry` of config.toml. */
   table?: object
@@ -33,7 +33,7 @@ const paths = ['', '', '', '/', '/v2', '/v2/', '/hub', '/a/b/', '/v2/proxy', '/h
 const capabilities = [undefined, undefined, [], ['pull'], ['pull', 'resolve'], ['Resolve', 'PULL', 'push'], ['resolve'], ['push']]
 const hostOf = ({ name, port, tls }: Server) => (port === (tls === 'none' ? 80 : 443) ? name : `${name}:${port}`)
 
-/** `pemDirectory` has the PEM files for configurations that name them by absolute paths. */
+/** Returns the scenario for a seed. `pemDirectory` holds the PEM files that configurations name by absolute path. */
 export function generateScenario(seed: string, format: 'hosts' | 'mirrors', pemDirectory: string): Scenario {
   const random = createRandom(seed)
   const chance = (share: number) => random.chance(share)

@@ -1,4 +1,7 @@
-/** containerd's host entries, where Troupe adds to or departs from containerd. containerd-hosts.test.ts compares the rest. */
+/**
+ * Troupe's handling of containerd's hosts.toml, where it adds to or differs from containerd's. containerd-hosts.test.ts compares the rest
+ * with containerd.
+ */
 import { mkdirSync, writeFileSync } from 'node:fs'
 import { createServer as createTlsServer } from 'node:https'
 import { dirname, join } from 'node:path'
@@ -39,7 +42,7 @@ const withLogin =
       : response.writeHead(401, { 'www-authenticate': 'Basic' }).end()
   }
 
-/** A store whose node starts without files. */
+/** Opens an image store for a node that has no registry files yet. `write` adds a file below the node's certs.d. */
 function onNode(t, config = {}, variables = {}) {
   const { home, env } = temporaryStore(t, variables)
   const hostsOf = nodeHosts(config, { roots: () => [join(home, 'idle'), join(home, 'root')] })
@@ -71,7 +74,7 @@ t.test('hosts.toml is read at each pull, and a mirror without "resolve" serves o
   t.strictSame(paths(atServer), ['/v2/app/manifests/latest', `/v2/app/blobs/${id}`])
 })
 
-t.test("only the registry and its own file's server get its credentials", async (t) => {
+t.test("a registry's credentials go only to it or to the server in its own hosts.toml, never to a mirror", async (t) => {
   const logins = []
   const [mirror, server] = [await serve(t, withLogin(registry(), logins)), await serve(t, withLogin(registry()))]
   const { write, pull } = onNode(t)
@@ -101,7 +104,7 @@ t.test("the machine's login for a registry does not go to the server that a node
   t.equal((await pullWith(server)).id, id, "the server's own login works")
 })
 
-t.test('a file that only names the folder of hosts.toml works on a runtime that pulls nothing', async (t) => {
+t.test('the sim runtime accepts a configPath, but refuses mirrors', async (t) => {
   t.equal(resolveOptions({ runtime: 'sim', containerdRegistry: { configPath: [certs] } }).runtime, 'sim')
   const mirrors = [{ registry: 'a.test', endpoints: ['b.test'] }]
   t.throws(() => resolveOptions({ runtime: 'sim', containerdRegistry: { mirrors } }), /containerdRegistry/)
@@ -134,7 +137,7 @@ t.test('each host of a chain of redirects gets its own token, and no password', 
   t.strictSame([shown(atGateway), shown(atTarget)], [['Basic fixed a, b'], ['undefined a, b']])
 })
 
-t.test('TLS settings belong to one entry, also on loopback', async (t) => {
+t.test('the TLS settings of a host entry apply only to that entry, also on loopback', async (t) => {
   const pki = createPki({ clusterName: 'registry', dnsNames: [], ipAddresses: ['127.0.0.1'] })
   const secure = await serve(t, createTlsServer({ cert: pki.serverCertificate, key: pki.serverKey }, registry()))
   const plain = await serve(t, registry())
@@ -170,7 +173,7 @@ t.test('an insecure registry can have the default port in its name', async (t) =
   )
 })
 
-t.test('the order of entries, mirrors and the registry', async (t) => {
+t.test('host entries and mirrors are tried before the registry itself', async (t) => {
   const mirrors = [
     { registry: '*', endpoints: ['any.test'] },
     { registry: 'docker.io', endpoints: ['https://hub.test/v2/proxy', 'localhost:1'] },
@@ -215,7 +218,7 @@ t.test('an invalid hosts.toml fails the start or the pull with its field, and sh
   }
 })
 
-t.test("kind's patches", async (t) => {
+t.test("kind's containerdConfigPatches become mirrors, and an unusable patch gives a warning or an error", async (t) => {
   const mirror = (name: string, url = 'http://m.test') => `[${table}.mirrors."${name}"]\nendpoint = ["${url}"]`
   const patched = (...containerdConfigPatches: string[]) => translate({ containerdConfigPatches })
   const { options, warnings } = patched(`version = 2\n${mirror('a')}`, `version = 3\n${mirror('b')}\n[debug]\nlevel = "debug"`, mirror('c'))

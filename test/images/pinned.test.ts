@@ -1,4 +1,7 @@
-/** Images pinned by digest, offline. The commands that errors advise run as typed, with skopeo, and with Docker's CLI on Podman. */
+/**
+ * Images that are pinned by digest, without a network. The commands that error messages suggest are run as typed, with skopeo and with
+ * Docker's CLI on Podman.
+ */
 import { exec } from 'node:child_process'
 import { Readable } from 'node:stream'
 import { fileURLToPath } from 'node:url'
@@ -20,7 +23,7 @@ const shell = (script: string) =>
   promisify(exec)(`troupe() { "${process.execPath}" "${main}" "$@"; }; ${script}`, { cwd: scratch }).catch((error) => error)
 const advised = (text: string, start: string) => new RegExp(`"(${start} [^"]+)"`).exec(text)[1]
 
-t.test('a digest names other content only on request, and never against proof', async (t) => {
+t.test('an import under an unverifiable digest needs trustDigest, and never overrides a verified digest', async (t) => {
   const { store } = temporaryStore(t)
   const [real, other, foreign] = await Promise.all([
     buildImage([]),
@@ -36,16 +39,16 @@ t.test('a digest names other content only on request, and never against proof', 
   await t.rejects(load(index, { tag: nameOf(foreign) }), { code: 'InvalidImage' }, "another platform's manifest")
   await t.rejects(load(other, { tag: 'app:1', trustDigest: true }), { code: 'InvalidOption' })
   await load(other, {}, tag)
-  t.equal(await store.get(tag), undefined, "an archive's own claim")
+  t.equal(await store.get(tag), undefined, "a digest in the archive's own image name is not trusted")
 
   const trusted = await load(other, { tag, trustDigest: true })
   t.strictSame([trusted.repoDigests, trusted.unverifiedDigests], [[nameOf(other)], [tag]])
   const proven = await load(index, { tag: tag.replace('@', ':1@') })
-  t.strictSame([proven.repoTags, proven.repoDigests, (await store.get(tag)).id], [[], [tag], proven.id], 'proof replaces trust')
+  t.strictSame([proven.repoTags, proven.repoDigests, (await store.get(tag)).id], [[], [tag], proven.id], 'a verified image replaces it')
   t.equal((await load(index, { tag: nameOf(real) })).id, proven.id, 'a manifest in the index')
   for (const name of [tag, tag.replace('app', 'copy')])
     await t.rejects(load(other, { tag: name, trustDigest: true }), { message: /digest of the stored image/ })
-  t.equal((await load(real, { tag, trustDigest: true })).unverifiedDigests, undefined, 'the store has the proof')
+  t.equal((await load(real, { tag, trustDigest: true })).unverifiedDigests, undefined, 'the stored index verifies the digest')
 
   const mistake = `app@${digestOf('mistake')}`
   await load(real, { tag: mistake, trustDigest: true })

@@ -3,7 +3,7 @@ import t from 'tap'
 import { createWatchdog } from '../../src/kernel/thread/watchdog.js'
 import { until } from '../support/until.js'
 
-t.test('it stays between 0 and 1, whatever Node reports for a thread that has just started', async (t) => {
+t.test('the busy share stays between 0 and 1, whatever Node reports for a thread that has just started', async (t) => {
   const watchdog = createWatchdog({ hangMs: 0 })
   const shares = [-0.02, 0.25, 1.3, Number.NaN].map((utilization) => {
     const [incarnation, seen] = [{}, { isRead: false }]

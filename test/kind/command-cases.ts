@@ -12,7 +12,7 @@ const { dir, folder, sh, out, errorOf } = await kindProject(t, { STORAGE_DRIVER:
 const header = 'kind: Cluster\napiVersion: kind.x-k8s.io/v1alpha4\n'
 const read = (name: string) => readFileSync(join(dir, name), 'utf8')
 
-await t.test('without a cluster', async (t) => {
+await t.test('without a cluster, the commands print the messages and exit codes of kind', async (t) => {
   t.strictSame(await sh('kind get clusters'), { code: 0, stdout: '', stderr: 'No kind clusters found.\n' })
   t.strictSame(await sh('kind get nodes -q; kind -q delete cluster'), { code: 0, stdout: '', stderr: '' })
   t.strictSame(await sh('kind -q get kubeconfig', 1), { code: 1, stdout: '', stderr: '' })
@@ -40,7 +40,7 @@ await t.test('a failed start leaves nothing, unless it is retained', async (t) =
   t.notOk(existsSync(join(dir, 'kubeconfig')))
 })
 
-await t.test('a context of the real kind stays', async (t) => {
+await t.test('a kubeconfig entry that the real kind wrote is neither replaced nor deleted', async (t) => {
   const text = 'clusters: [{name: kind-real, cluster: {server: "https://127.0.0.1:1"}}]\n'
   writeFileSync(join(dir, 'real'), text)
   t.match(await errorOf('kind create cluster -n real --kubeconfig real'), 'was not written by Troupe')

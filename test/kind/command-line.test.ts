@@ -1,4 +1,4 @@
-/** The flags of the `kind` command, and its record of clusters. kind/command starts clusters. */
+/** The flags of Troupe's `kind` command, and its record of clusters. command.test.ts has the tests that start clusters. */
 import { cpSync } from 'node:fs'
 import t from 'tap'
 import { isQuiet, parseCommandLine } from '../../src/cli/kind/command-line.js'
@@ -31,7 +31,7 @@ t.test('a given --name overrides KIND_CLUSTER_NAME, even if it is empty', async 
   )
 })
 
-t.test('a wrong line is refused, so that it cannot delete the default cluster', async (t) => {
+t.test('an invalid command line is refused, so that it cannot delete the default cluster', async (t) => {
   for (const [line, message] of Object.entries({
     'delete cluster other': 'unknown command "other" for "kind delete cluster"',
     'delete cluster --all': 'unknown flag: --all',

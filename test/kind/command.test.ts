@@ -16,7 +16,7 @@ for (const [identity, cases] of [
   t.test(`${cases.pathname.split('/').at(-1)}, ${identity}`, { skip, timeout }, async (t) => {
     const { args, remove } = isolated(identity, cases)
     t.teardown(remove)
-    // The PID namespace ends the detached clusters that a failed case leaves. Its shell reaps orphans.
+    // The PID namespace ends any detached clusters that a failed case leaves behind. The shell is PID 1 there, and reaps orphans.
     const ownProcesses = ['-pf', '--mount-proc', '--kill-child', 'sh', '-c', '"$@"; exit $?', 'sh']
     await t.spawn('unshare', [...ownProcesses, 'unshare', ...args], { timeout }, 'cases')
   })

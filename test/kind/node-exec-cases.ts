@@ -10,7 +10,7 @@ const unique = `troupe-test-${Date.now()}`
 
 await sh('mkdir site; echo hello > site/index.html; kind create cluster --config <(sed /extraPort/d kind.yaml)')
 
-await t.test('the command has its streams, its arguments and its exit code', async (t) => {
+await t.test('node exec passes on the streams, the arguments and the exit code', async (t) => {
   const script = `'cat; printf "[%s]" "$@"; hostname >&2; exit 7' sh '$a b' --name`
   t.strictSame(await sh(`echo in | ${on('worker')} sh -c ${script}`, 7), { code: 7, stdout: 'in\n[$a b][--name]', stderr: 'kind-worker\n' })
   t.match(await errorOf('troupe node exec --name troupe kind-worker true', 3), 'Cannot find cluster "troupe"')
@@ -22,7 +22,7 @@ await t.test('the command has its streams, its arguments and its exit code', asy
   t.equal(await out(`${on('worker')} ip -br address show eth0 | grep -o '172[0-9.]*'`), '172.30.0.3\n')
 })
 
-await t.test("new files are the node's, and its pods see them", async (t) => {
+await t.test('new files exist only on the node, and its pods see them', async (t) => {
   const folders = [`/mnt/${unique}`, `/usr/share/${unique}/a b`, `/etc/containerd/${unique}`]
   for (const folder of folders) {
     await sh(`${on('worker')} mkdir -p '${folder}'; echo written | ${on('worker')} cp /dev/stdin '${folder}/file'`)
@@ -51,7 +51,7 @@ await t.test("new files are the node's, and its pods see them", async (t) => {
   t.match(await out(`${on('worker')} ls /var/log/pods`), /^default_p_/m)
 })
 
-await t.test("the machine's system is read-only, and for an engine's exec so are its other files", async (t) => {
+await t.test("the machine's system files are read-only on a node, and under podman exec all its files are", async (t) => {
   for (const path of ['/etc/os-release', '/usr/bin/env', '/usr/bin/../lib/os-release'])
     await t.resolves(sh(`${on('worker')} sh -c 'test -e ${path} && ! test -w ${path}'`), path)
   await sh(`${on('worker')} sh -c 'echo mine > ${dir}/mine'`)
@@ -62,10 +62,10 @@ await t.test("the machine's system is read-only, and for an engine's exec so are
   t.equal(await out('echo in | (podman exec kind-worker cat; echo then; podman exec -i kind-worker cat)'), 'then\nin\n')
 })
 
-await t.test("an engine's other commands fail with the cause, or reach the engine", async (t) => {
+await t.test('other podman commands fail with an explanation, or are passed to the real podman', async (t) => {
   t.match(await errorOf('podman inspect -f {{.Id}} kind-worker'), 'is a node of Troupe, and not a container')
   t.match(await errorOf('podman exec -d kind-worker true'), "Unknown option '-d'")
-  // In place of the engine, a script that shows what reaches it.
+  // This script replaces the real podman, and prints the arguments and input that reach it.
   await sh(`mkdir bin; printf '#!/bin/sh\\nprintf "[%%s]" "$@"; cat' > bin/podman; chmod +x bin/podman`)
   const passed = (words: string) => out(`echo in | PATH=\${PATH%%:*}:bin:$PATH podman ${words}`)
   t.equal(await passed(`exec other-worker ping kind-worker 'a *'`), '[exec][other-worker][ping][kind-worker][a *]in\n')

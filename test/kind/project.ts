@@ -1,4 +1,4 @@
-/** A project whose shells have the folder of `troupe kind` first on their PATH. */
+/** Creates a project directory whose shell commands find Troupe's `kind` command first on their PATH. */
 import { docExamples } from '../support/doc-examples.js'
 
 export async function kindProject(t, env = {}) {

@@ -1,4 +1,8 @@
-/** Host names in a pod's variables, arguments and ConfigMaps. */
+/**
+ * The check of host names in a pod's variables, arguments and ConfigMaps. An expected result such as "blocks UnknownHost Deployment/api
+ * FIELD" has the effect, the reason, the object and the field to correct. The effect is `blocks` if requests must fail, and `note` if they
+ * only may.
+ */
 import t from 'tap'
 import { addressesIn } from '../../src/api/links/requests/addresses.js'
 import { brokenLinks, deployment, envOf, expectLinks, objectOf, policy, service } from './request-objects.js'
@@ -7,7 +11,8 @@ const postgres = [deployment('postgres', { ports: [{ containerPort: 5432 }] }), 
 const client = (variables: Record<string, string>, pod = {}) => deployment('api', { env: envOf(variables) }, pod)
 const first = 'Deployment/api containers[0].env[0].value'
 
-t.test('addresses are found, and a guess has a question mark', async (t) => {
+t.test('addresses are found in settings, and uncertain ones are marked', async (t) => {
+  // Each case has a key, its value, and the addresses that must be found. "?" marks an address that is only a guess.
   for (const [key, value, expected] of [
     ['DB_HOST', 'db', 'db'],
     ['DB_NAME', 'db', ''],
@@ -61,7 +66,7 @@ t.test('no part of a credential is taken for an address', async (t) => {
   t.strictSame(await brokenLinks([...postgres, secret, deployment('api', { envFrom: [{ secretRef: { name: 's' } }] })]), [])
 })
 
-t.test('a host name must lead to a Service, and a near miss shows a mistake', async (t) => {
+t.test('an unknown host name blocks if it misspells a Service, and is otherwise at most a note', async (t) => {
   const check = (host: string, effect?: string, text = '', pod = {}) =>
     expectLinks(t, host, [...postgres, client({ DB_HOST: host }, pod)], effect ? [`${effect} UnknownHost ${first}`] : [], text)
   for (const host of [

@@ -1,11 +1,14 @@
-/** Small manifests for the tests of the links along a request's path. */
+/**
+ * Small manifests and assertions for the tests of request links: the references that a request follows from an Ingress or a client to a
+ * pod.
+ */
 import type { LinkView, ResolvedLink } from '../../src/api/links/link.js'
 import { requestLinks } from '../../src/api/links/requests/catalog.js'
 import { fieldText } from '../../src/api/links/sites.js'
 import { describeLink, isReportable, linksFrom, typeOf, viewOf } from '../../src/api/links/walk.js'
 import type { Loose } from '../support/resource-harness.js'
 
-/** `name` can be NAMESPACE/NAME. */
+/** Returns an object. `name` can be NAMESPACE/NAME, and the default namespace is `shop`. */
 export function objectOf(apiVersion: string, kind: string, name: string, fields: Loose): Loose {
   const [own, namespace = 'shop'] = name.split('/').reverse()
   return { apiVersion, kind, ...fields, metadata: { name: own, namespace, ...fields.metadata } }
@@ -38,6 +41,10 @@ export const namespace = (name: string, labels: Loose = {}): Loose => ({ apiVers
 
 export const envOf = (variables: Record<string, string>): Loose[] => Object.entries(variables).map(([name, value]) => ({ name, value }))
 
+/**
+ * Returns the broken links of these objects. With `isPartial`, they are manifests, so other objects may exist. Otherwise they are a whole
+ * cluster.
+ */
 export async function brokenLinks(objects: readonly Loose[], isPartial = true): Promise<ResolvedLink[]> {
   const view: LinkView = { ...viewOf(objects), isPartial }
   const found: ResolvedLink[] = []
@@ -45,12 +52,16 @@ export async function brokenLinks(objects: readonly Loose[], isPartial = true): 
   return found.filter(isReportable)
 }
 
-/** Such as 'blocks UnknownPort Ingress/front spec.defaultBackend.service.port.number', with the field to correct. */
+/**
+ * Returns "EFFECT REASON KIND/NAME FIELD", such as 'blocks UnknownPort Ingress/front spec.defaultBackend.service.port.number'. The object
+ * and the field are those that the user should correct.
+ */
 function summaryOf(link: ResolvedLink): string {
   const { object, path } = link.fault ?? { object: link.source, path: link.path }
   return `${link.effect} ${link.reason ?? link.link.reason} ${object.kind}/${object.name} ${fieldText(path).replace('spec.template.spec.', '')}`
 }
 
+/** Asserts that the broken links have exactly the `expected` summaries, and that their printed description matches `text`. */
 export async function expectLinks(
   t,
   title: string,

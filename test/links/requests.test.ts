@@ -1,4 +1,8 @@
-/** The path from an Ingress or a route, through a Service and the NetworkPolicies, to the pods of manifests. */
+/**
+ * The check of the path from an Ingress or a route, through a Service and the NetworkPolicies, to the pods of manifests. An expected result
+ * such as "blocks UnknownPort Service/web FIELD" has the effect, the reason, the object and the field to correct. The effect is `blocks` if
+ * requests must fail, and `note` if they only may.
+ */
 import t from 'tap'
 import {
   brokenLinks,
@@ -84,7 +88,7 @@ t.test('a selector that matches no pod blocks only if something shows a mistake'
   const suffixed = service('web-svc', { selector: { app: 'site' } })
   await expectLinks(t, 'a name with the kind as a suffix', [deployment('web'), suffixed], nothing('blocks', 'web-svc'))
   await expectLinks(t, 'pods from elsewhere', [...web, service('other')], nothing('note', 'other'))
-  await expectLinks(t, 'a cluster has no elsewhere', [...web, service('other')], nothing('blocks', 'other'), '', false)
+  await expectLinks(t, 'in a whole cluster, no other pods exist', [...web, service('other')], nothing('blocks', 'other'), '', false)
   const set = { ...deployment('web'), kind: 'StatefulSet' }
   await expectLinks(t, 'a pod by its name', [set, service('web', { selector: { 'statefulset.kubernetes.io/pod-name': 'web-0' } })], [])
   const idle = deployment('web')
@@ -107,11 +111,11 @@ t.test("a selector that also matches another workload's pods is reported, unless
   await expectLinks(t, 'a named port leaves it out', [own, ...db, wide({ targetPort: 'http' })], [])
   await expectLinks(
     t,
-    'it may listen too',
+    'the other workload may listen too',
     [own, deployment('v2', { ports: [] }, {}, part), wide()],
     ['note ForeignPods Service/web spec.selector'],
   )
-  await expectLinks(t, 'it is told to listen', [own, deployment('v2', { ports: [], args: ['--port=8080'] }, {}, part), wide()], [])
+  await expectLinks(t, 'a flag sets the same port', [own, deployment('v2', { ports: [], args: ['--port=8080'] }, {}, part), wide()], [])
 })
 
 t.test('a targetPort must lead to a port of the pods', async (t) => {
@@ -193,13 +197,13 @@ t.test("a NetworkPolicy must allow the pod's port", async (t) => {
   await expectLinks(t, 'a port that is closed on purpose', two, ['note Isolated NetworkPolicy/allow spec.ingress[0].ports'])
   await expectLinks(
     t,
-    'unless it has a route',
+    'a closed port that an Ingress uses',
     [ingress('web'), ...two],
     ['blocks', 'note'].map((effect) => `${effect} Isolated NetworkPolicy/allow spec.ingress[0].ports`),
   )
   await expectLinks(
     t,
-    'a default whose exceptions may be elsewhere',
+    'a default deny policy, whose exceptions may be in other manifests',
     [...web, ingress('web'), policy('deny', undefined)],
     ['note Isolated NetworkPolicy/deny spec.ingress'],
   )
@@ -230,7 +234,7 @@ t.test('a NetworkPolicy must allow the client', async (t) => {
   t.strictSame(await blocked([client(), policy('allow', 'wev', { ingress: [{}] })]), [], 'nothing isolates the pods')
   await expectLinks(
     t,
-    'no controller',
+    'the ingress controller is not allowed',
     [...web, client(), ingress('web'), from(app('api'))],
     ['note Isolated NetworkPolicy/allow spec.ingress[0].from[0].podSelector'],
   )
@@ -238,9 +242,9 @@ t.test('a NetworkPolicy must allow the client', async (t) => {
   const routed = (cidr: string) => [...web, ingress('web'), from({ ipBlock: { cidr } })]
   const outside = ['note Isolated NetworkPolicy/allow spec.ingress[0].from[0].ipBlock']
   await expectLinks(t, 'a controller may be in a private range', routed('10.0.0.0/8'), [])
-  await expectLinks(t, 'but hardly in a public one', routed('203.0.113.0/24'), outside)
-  await expectLinks(t, "a cluster's own controller", routed('172.30.0.1/32'), [], '', false)
-  await expectLinks(t, 'has a known address', routed('10.0.0.0/8'), outside, '', false)
+  await expectLinks(t, 'a controller is unlikely to be in a public range', routed('203.0.113.0/24'), outside)
+  await expectLinks(t, "the address of a cluster's own controller", routed('172.30.0.1/32'), [], '', false)
+  await expectLinks(t, "a range that excludes a cluster's own controller", routed('10.0.0.0/8'), outside, '', false)
 
   const dns = { ports: [{ port: 53, protocol: 'UDP' }] }
   const out = (...egress) => policy('out', 'api', { policyTypes: ['Egress'], egress })
@@ -350,13 +354,13 @@ t.test('a path that an Ingress lists twice for one host is a note', async (t) =>
   await expectLinks(t, 'another host or type', routing(rule('a.test', prefix, exact), rule('b.test', prefix)), [])
 })
 
-t.test("a network plugin's policy may allow more, so a denial beside one is a note", async (t) => {
+t.test("a denial is only a note if a network plugin's own policy may allow the request", async (t) => {
   const denied = [...web, policy('only', 'web', { ingress: [{ ports: [{ port: 80 }] }] })]
   const isolated = (effect: string) => [`${effect} Isolated NetworkPolicy/only spec.ingress[0].ports[0].port`]
-  await expectLinks(t, 'without one', denied, isolated('blocks'))
+  await expectLinks(t, 'without a plugin policy', denied, isolated('blocks'))
   await expectLinks(
     t,
-    'in another namespace',
+    'a plugin policy in another namespace',
     [...denied, objectOf('cilium.io/v2', 'CiliumNetworkPolicy', 'a/more', {})],
     isolated('blocks'),
   )
@@ -378,5 +382,5 @@ t.test('a subPath mounts one file of a ConfigMap, and not those whose names begi
       { volumes: [{ name: 'v', configMap: { name: 'files' } }] },
     )
   await expectLinks(t, 'another file', [...web, settings, mounting('app')], [])
-  await expectLinks(t, 'that file', [...web, settings, mounting('app.yaml')], ['note UnknownPort ConfigMap/files data["app.yaml"]'])
+  await expectLinks(t, 'the file app.yaml', [...web, settings, mounting('app.yaml')], ['note UnknownPort ConfigMap/files data["app.yaml"]'])
 })

@@ -1,4 +1,7 @@
-/** On Windows, a rename waits for a scanner to close the file. The platform's name and the refusals are imitated. */
+/**
+ * On Windows, a rename fails while another program, such as a virus scanner, has the file open, so it is retried. These tests fake the
+ * platform's name and the errors.
+ */
 import fs, { readdirSync, readFileSync, writeFileSync } from 'node:fs'
 import { syncBuiltinESMExports } from 'node:module'
 import t from 'tap'
@@ -6,7 +9,9 @@ import { writeAtomically } from '../../src/machine/atomic-write.js'
 import { renameWhenFreeSync } from '../../src/machine/file-in-use.js'
 import { openDisk } from '../../src/store/drivers/disk.js'
 
-/** Makes the next calls fail with these codes, and returns the codes that are left. */
+/**
+ * Sets process.platform, and makes the next calls of `method` fail with these codes. Returns `codes`, from which each failure removes one.
+ */
 function refuse(t, platform: string, method: 'rename' | 'rm', codes: string[]): string[] {
   const [original, own] = [fs.promises[method], process.platform]
   const install = (value: string, replacement) => {
@@ -37,7 +42,7 @@ t.test("the store's files are renamed and removed once they are free", async (t)
   t.strictSame(readdirSync(directory), ['c'])
 })
 
-t.test('a rename that cannot be awaited waits too', async (t) => {
+t.test('renameWhenFreeSync() retries until the file is free', async (t) => {
   const directory = t.testdir({ a: '' })
   refuse(t, 'win32', 'rename', [])
   const [original, codes] = [fs.renameSync, ['EPERM', 'EBUSY']]

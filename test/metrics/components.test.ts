@@ -1,4 +1,7 @@
-/** The components' metrics in a simulated cluster, read through a node's proxy subresource. */
+/**
+ * The components' metrics in a simulated cluster, read through a node's proxy subresource. The ports are upstream's: 10257 for the
+ * controllers, 10259 for the scheduler, 10249 for the proxy, and 2381 for the store. A controller is dormant while it has no work.
+ */
 import t from 'tap'
 import { sleep } from '../../src/base/clock.js'
 import * as api from '../../src/client/resources.js'
@@ -35,7 +38,7 @@ await playTests(t, 'metrics', {
     await sleep(hand.context.clock, 1_000)
     const summary = (all) => all.map(({ name, dormant, incarnation }) => [name, dormant, incarnation])
     t.strictSame(summary(workers(hand.supervisor.tree())), summary(before))
-    t.equal(total(text, 'workqueue_depth', { name: 'statefulset' }), 0, 'one that has never run has an empty queue')
+    t.equal(total(text, 'workqueue_depth', { name: 'statefulset' }), 0, 'a controller that has never run has an empty queue')
   },
 
   'the work of a controller that is dormant again counts once, whether or not it was scraped meanwhile': async (t, { hand, remove }) => {
@@ -48,7 +51,7 @@ await playTests(t, 'metrics', {
       await untilDormant(hand, publisher)
       const after = await scrape(hand, 10257)
       t.strictSame(decreased(before, after), [])
-      t.equal(published(after) - published(before), 5, 'each of the four namespaces, and one again after its own write')
+      t.equal(published(after) - published(before), 5, 'a sync of each of four namespaces, and one after its own write')
       t.equal(published(await scrape(hand, 10257)), published(after))
     }
   },
@@ -114,7 +117,7 @@ await playTests(t, 'metrics', {
     t.strictSame(await codes(), [200, 200, 403, 200, 200])
   },
 
-  "without ports, the API server and the kubelet have the components' own series, and no others of theirs": async (t, { hand }) => {
+  "without ports of their own, components' series are served by the API server and the kubelet": async (t, { hand }) => {
     const server = (await get(hand, '/metrics')).text
     const kubelet = (await get(hand, '/api/v1/nodes/node-1/proxy/metrics')).text
     t.strictSame([...repeated(server), ...repeated(kubelet)], [])
@@ -125,7 +128,7 @@ await playTests(t, 'metrics', {
     t.ok(total(kubelet, 'kubeproxy_sync_proxy_rules_duration_seconds_count') > 0)
   },
 
-  "a node's port that a user's pod holds does not lead to the component": async (t, { hand, create, remove }) => {
+  "a user's pod that holds a component's port on the node hides that component": async (t, { hand, create, remove }) => {
     const { spec, ...pod } = podOf('own', { ports: [{ containerPort: 10259, hostPort: 10259 }] })
     await create(api.pods, { ...pod, spec: { ...spec, nodeName: 'node-1', hostNetwork: true } })
     t.notMatch((await get(hand, onPort(10259))).text, 'scheduler_')

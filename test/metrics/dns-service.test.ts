@@ -6,7 +6,7 @@ const service = '/api/v1/namespaces/kube-system/services/kube-dns'
 const slice = '/apis/discovery.k8s.io/v1/namespaces/kube-system/endpointslices/kube-dns'
 const settings = (hasMetricsPort) => ({ serviceCidrs: ['10.96.0.0/16'], nameServer: { ip: '10.244.0.10', port: 53, hasMetricsPort } })
 
-/** Returns the port numbers of the Service and of its slice after each of two starts. */
+/** Returns the port numbers after each of two starts, as text: those of the Service, a space, and those of its EndpointSlice. */
 async function upgrade(edit = async (_harness) => {}) {
   let harness = await createResourceHarness({ settings: settings(false) })
   await edit(harness)

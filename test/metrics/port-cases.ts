@@ -81,7 +81,7 @@ await test('each port has the series of its own actor', async (t) => {
   t.not(...proxies.map((text) => total(text, 'process_start_time_seconds')))
 })
 
-await test('each pod leads to its own actor, and no series is served twice', async (t) => {
+await test("each component's pod serves the metrics of its own actor, and no series is served twice", async (t) => {
   const addresses = () => kubectl('get pods -n kube-system -l component=etcd -o jsonpath={.items[*].status.podIP}')
   await until('the replicas have their addresses', async () => (await addresses()) === '10.244.0.11 10.244.0.12 172.30.0.2')
   const proxied = (target) => kubectl(`get --raw /api/v1/namespaces/kube-system/${target}/proxy/metrics`)
@@ -105,7 +105,7 @@ await test('an HTTP metrics port returns 404 for other paths', async (t) => {
   )
 })
 
-await test("a component that is down fails its scrape, which is no error of the API server's", async (t) => {
+await test('the scrape of a paused component gets 503, which the API server does not count as its own error', async (t) => {
   const errors = async () => total(await kubectl('get --raw /metrics'), 'apiserver_request_total', { code: '5..' })
   const before = await errors()
   await cluster.chaos.inject({ type: 'pause', actors: 'scheduler' })

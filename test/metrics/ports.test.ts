@@ -5,7 +5,7 @@ import { isolated, missingForOci } from '../support/oci.js'
 
 const timeout = 300_000
 t.setTimeout(timeout)
-t.test('rootless', { skip: missingForOci() || noKubectl(), timeout }, async (t) => {
+t.test('pods can scrape the metrics ports of a rootless cluster', { skip: missingForOci() || noKubectl(), timeout }, async (t) => {
   const { args, remove } = isolated('single-uid', new URL('./port-cases.js', import.meta.url))
   t.teardown(remove)
   await t.spawn('unshare', args, { timeout }, 'cases')

@@ -1,4 +1,4 @@
-/** Snapshots, and the series of work queues, of the proxy and of clients, on a clock that the test moves. */
+/** Snapshots of metrics, and the series of work queues, the proxy and API clients. The tests move the clock by hand. */
 import t from 'tap'
 import { createMetrics, exponentialBuckets, renderSnapshot, sumSnapshots } from '../../src/base/metrics.js'
 import { metricsPortOf, metricsPortSource, metricsPorts } from '../../src/base/pod-route.js'
@@ -34,7 +34,7 @@ t.test('sumSnapshots adds series with the same name and labels, and does not mod
   t.equal(renderSnapshot(sumSnapshots(snapshots)), text)
 })
 
-t.test("bounds are printed as in upstream's output", async (t) => {
+t.test("histogram bounds are printed as in upstream's output", async (t) => {
   const metrics = createMetrics()
   metrics.histogram('h', 'help', [...exponentialBuckets(1e-8, 10, 6), 100_000, 1e6, 4_194_304]).observe(0)
   t.equal(
@@ -92,7 +92,7 @@ t.test('the proxy times a change until the sync that includes it has ended', asy
   proxy.slices.update(slice(2_000), slice(2_000))
   clock.ms = 5_000
   applied()
-  t.strictSame([pending(), ...programming()], [2, 1, 4], 'not a change from before its start, nor one during the sync')
+  t.strictSame([pending(), ...programming()], [2, 1, 4], 'changes before the start or during the sync are not timed')
   proxy.beginSync()()
   t.strictSame([pending(), ...programming()], [0, 2, 7])
   t.equal(read('kubeproxy_sync_proxy_rules_duration_seconds_sum'), 2)

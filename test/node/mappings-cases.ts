@@ -14,7 +14,7 @@ import { troupe } from '../support/troupe.js'
 
 const home = process.cwd()
 const isRoot = process.getuid() === 0
-// Pods reach a machine in another way when it has an outside address.
+// Pods reach the machine by another route if it has an outside address. The run as root adds such an address, so both routes are tested.
 if (isRoot)
   execFileSync(findTool('ip'), ['-batch', '-'], {
     input: 'link add lan up type veth peer name far\nlink set far up\naddr add 192.0.2.1/24 dev lan\n',
@@ -63,7 +63,7 @@ function scriptPod(name, script, volume, { mount = {}, container = {}, ...spec }
 }
 const prints = (t, name, pattern) => eventually(t, () => kubectl(`logs ${name}`), pattern, name)
 
-test('published ports', async (t) => {
+test('published ports reach NodePorts, host ports, load balancers and the Ingress', async (t) => {
   const httpd = (name, ports = []) => ({
     image: 'busybox',
     command: ['sh', '-c', `cd /tmp; echo -n ${name} >index.html; exec httpd -f -p 82`],
@@ -120,7 +120,7 @@ test('a pod manages a second cluster, and reaches no other port of the loopback'
   t.match(await kubectl('get namespace made'), 'NotFound')
 })
 
-test('node mounts', async (t) => {
+test('pods see node mounts through hostPath volumes, and read-only mounts stay read-only', async (t) => {
   const project = onHost('/troupe-test/project')
   const seccompProfile = { type: 'Localhost', localhostProfile: 'profiles/no-mkdir.json' }
   await create(

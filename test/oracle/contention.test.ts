@@ -1,4 +1,7 @@
-/** The model of the API must accept what upstream's API server and controllers do under the competing clients. */
+/**
+ * Runs the competing clients of a `contention` plan against upstream's API server and controllers. Troupe's model of the API must accept
+ * the histories, or it would report false bugs.
+ */
 import t from 'tap'
 import { createRandom } from '../../src/base/random.js'
 import { allContests, Contention } from '../../src/chaos/contention/contention.js'
@@ -16,8 +19,8 @@ import { until } from '../support/cluster.js'
 import { noOracle, Servers } from './servers.js'
 
 /**
- * Upstream acknowledges each of two patches that remove the last finalizer at once. It charges a quota before the write instead of with
- * it, so its controller can recount in between.
+ * The workloads in which upstream is weaker than the model. Upstream acknowledges both of two concurrent patches that remove the last
+ * finalizer. It also charges a quota before a write instead of together with it, so the quota controller can recount in between.
  */
 const weakerUpstream = ['finalizers', 'quotas']
 const timeout = 600_000

@@ -1,6 +1,7 @@
 /**
- * What the tasks of the scenario `everything` expect must also hold on upstream. Upstream runs here without a kubelet or a provisioner, so
- * the tasks of ownership.ts and those in `needNodes` are left out.
+ * The simulator's scenario `everything` consists of tasks, which use the API and check the results. Their expectations must also hold on
+ * upstream Kubernetes. Upstream runs here without a kubelet or a provisioner, so the tasks of ownership.ts and those in `needNodes` are
+ * left out.
  */
 import t from 'tap'
 import { createRandom } from '../../src/base/random.js'

@@ -1,4 +1,7 @@
-/** A short run of `npm run oracle -- x509`, and proof that it finds planted mistakes. */
+/**
+ * A short run of `npm run oracle -- x509`, which compares Troupe's X.509 code with Go's. It also checks that the comparison finds planted
+ * bugs.
+ */
 import t from 'tap'
 import { caseNamed, caseNames, familyNames, familyOf } from './x509/cases.js'
 import { type Case, casesNamed, compare, describe, isAccepted, isFailure } from './x509/compare.js'
@@ -25,7 +28,7 @@ t.test('certificates, chains and requests get the verdict and the identity that 
   for (const mistake of mistakes) {
     const [family, file, correct] = mistake
     const mistaken = await plant(mistake)
-    // This throws if the planted text merely crashes.
+    // The call of `mistaken` throws if the planted bug only causes a crash, which would not prove that the comparison works.
     const found = casesOf(family).find((one) => isFailure(compare(one, mistaken)) && mistaken(one.input))
     t.ok(found, `${found?.name ?? 'no case'} finds the mistake in ${file} at ${correct}`)
   }

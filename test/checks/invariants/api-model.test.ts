@@ -1,4 +1,7 @@
-/** Each history is legal up to its last response, which has a right and a wrong form. */
+/**
+ * The sequential model of the API that the linearizability checker uses. Each case is a legal history followed by one more request, with a
+ * response that the model must accept and a response that it must reject.
+ */
 import t from 'tap'
 import { checkLinearizable } from '../../../src/checks/invariants/linearizable.js'
 import { apiModel } from '../../../src/checks/invariants/models/api.js'
@@ -16,7 +19,10 @@ const [swap, append, get, list] = [on('update', { value: 'y', ifVersion: 1 }), o
 const apply = (manager, value) => on('apply', { manager, value, force: false })
 const b = { name: 'b' }
 
-/** `before` has pairs of request and response. A request without a response has an unknown outcome. */
+/**
+ * Asserts that after the operations in `before`, the request `last` may get the response `right` but not `wrong`. `before` has pairs of
+ * request and response. A request without a response has an unknown outcome.
+ */
 function check(title, before, last, right, wrong, rules = {}) {
   const verdictOf = (response) => {
     const operations = [...before, [last, response]].map(([input, output], call) => ({
@@ -30,14 +36,14 @@ function check(title, before, last, right, wrong, rules = {}) {
   t.strictSame([verdictOf(right), verdictOf(wrong)], ['ok', 'illegal'], title)
 }
 
-check('two equal updates of one version', [created, [swap, is('y', 2)]], swap, refused('Conflict'), is('y', 2))
-check('a conflict without another writer', [created], swap, is('y', 2), refused('Conflict'))
-check('a write without a new version', [created], swap, is('y', 5), is('y', 1))
-check('an update that changes nothing', [created], on('update', { value: 'x' }), is('x', 1), is('x', 2))
-check('two equal creates', [created], created[0], refused('AlreadyExists'), is('x', 1))
-check('two deletes', [created, [on('delete'), done]], on('delete'), refused('NotFound'), done)
-check('a delete of another uid', [created], on('delete', { ifUid: 'v' }), refused('Conflict'), done)
-check('two equal patches', [created, [append, is('xy', 2)]], append, is('xyy', 3), is('xy', 2))
+check('the second of two equal updates of one version conflicts', [created, [swap, is('y', 2)]], swap, refused('Conflict'), is('y', 2))
+check('an update cannot conflict without another writer', [created], swap, is('y', 2), refused('Conflict'))
+check('a write that changes the value needs a new version', [created], swap, is('y', 5), is('y', 1))
+check('an update that changes nothing keeps the version', [created], on('update', { value: 'x' }), is('x', 1), is('x', 2))
+check('the second of two equal creates gets AlreadyExists', [created], created[0], refused('AlreadyExists'), is('x', 1))
+check('the second of two deletes gets NotFound', [created, [on('delete'), done]], on('delete'), refused('NotFound'), done)
+check('a delete that requires another uid conflicts', [created], on('delete', { ifUid: 'v' }), refused('Conflict'), done)
+check('two equal patches both apply', [created, [append, is('xy', 2)]], append, is('xyy', 3), is('xy', 2))
 check('an unknown patch applies at most once', [created, [append]], get, is('xy', 2), is('xyy', 3))
 check('an unknown write may apply late', [created, [swap], [get, is('x', 1)]], get, is('y', 2), is('y', 1))
 check('an unknown write has one version', [created, [swap], [get, is('y', 2)]], get, is('y', 2), is('y', 3))
@@ -47,13 +53,17 @@ const shared = [
   [apply('m', 'x'), is('x', 1)],
   [apply('n', 'x'), is('x', 2)],
 ]
-check('two managers share a value', shared, apply('m', 'y'), refused('Conflict'), is('y', 3))
+check('a change to a value that two managers own conflicts', shared, apply('m', 'y'), refused('Conflict'), is('y', 3))
 const bind = on('bind', { value: 'node' })
-check('two bindings to one node', [create('a', '', 1), [bind, done]], bind, refused('Conflict'), done)
+check('a second binding to the same node conflicts', [create('a', '', 1), [bind, done]], bind, refused('Conflict'), done)
 const two = [create('a', '', 1), create('b', '', 2)]
-check('a budget', [...two, [on('evict'), done]], on('evict', b), refused('TooManyRequests'), done, { availableMin: 1 })
-check('a quota', [created], on('create', { ...b, value: 'y' }), refused('Forbidden'), is('y', 2, b), { countMax: 1 })
-check('a node port', [created], on('create', { ...b, value: 'x' }), refused('Invalid'), is('x', 2, b), { hasUniqueValues: true })
+check('a disruption budget refuses an eviction', [...two, [on('evict'), done]], on('evict', b), refused('TooManyRequests'), done, {
+  availableMin: 1,
+})
+check('a full quota refuses a create', [created], on('create', { ...b, value: 'y' }), refused('Forbidden'), is('y', 2, b), { countMax: 1 })
+check('a node port is not given twice', [created], on('create', { ...b, value: 'x' }), refused('Invalid'), is('x', 2, b), {
+  hasUniqueValues: true,
+})
 const volumes = { isValueAssigned: true, hasOtherWriters: true }
-check('a volume', [...two, [get, is('v', 3)]], on('get', b), is('', 4, b), is('v', 4, b), volumes)
-check('a list that lacks an object', two, list, objects(view('', 1), view('', 2, b)), is('', 1))
+check('a volume is not bound to two claims', [...two, [get, is('v', 3)]], on('get', b), is('', 4, b), is('v', 4, b), volumes)
+check('a list has every object', two, list, objects(view('', 1), view('', 2, b)), is('', 1))

@@ -5,12 +5,15 @@ import { set } from './cases.js'
 import { checkScript, ownedBy, Script, terminating } from './script.js'
 
 const owned = ownedBy('ReplicaSet', 'web')
+/** Gives a ReplicaSet of one replica a pod, runs `prepare`, and adds a second pod. Returns the violations as text. */
 const surplusAfter = (prepare) => {
   const script = set(new Script(), 'web', 1, { observedGeneration: 1 }).pod('a', owned)
   prepare(script)
   return checkScript(script.pod('b', owned), [createsOnce]).join()
 }
+/** A fault that lasted `forMs` and ended `agoMs` ago. */
 const outage = (id, forMs, agoMs) => (script) => script.fault(id, 'begin').pass(forMs).fault(id, 'end').pass(agoMs)
+/** Scales the ReplicaSet to two replicas and back to one, which is generation 3. Its status then has `observedGeneration`. */
 const scaled = (observedGeneration) => (script) => {
   set(script, 'web', 2, { observedGeneration: 1 })
   set(script, 'web', 1, { observedGeneration })
@@ -23,7 +26,7 @@ for (const [title, prepare] of Object.entries({
   'long after the crash of its controller': outage('down/replicaset-controller', 100, 61_000),
   'after the controller has seen the scale-down': scaled(3),
 }))
-  t.match(surplusAfter(prepare), /got the new pod b although it had 1 active pods and needs 1/, `a surplus pod ${title}`)
+  t.match(surplusAfter(prepare), /got the new pod b although it had 1 active pods and needs 1/, `a violation ${title}`)
 
 for (const [title, prepare] of Object.entries({
   'the first pod is terminating': (script) => script.pod('a', { ...owned, ...terminating }),

@@ -1,4 +1,5 @@
-// Copies each Secret with the annotation example.com/copy to kube-public, where it can have no owner. "lazy" does not watch the copies.
+// An operator that copies each Secret with the annotation example.com/copy to kube-public. A copy can have no owner, because it is in
+// another namespace. With the argument "lazy", the operator does not watch the copies, so it does not repair them.
 import { isDeepStrictEqual as isSame } from 'node:util'
 import { kube, watch, workQueue } from './controller.mjs'
 

@@ -1,4 +1,4 @@
-/** EDNS as BIND's dig sees it, and the malformed queries that dig cannot send (RFC 6891, 3225). */
+/** EDNS (RFC 6891 and RFC 3225) in the cluster DNS, tested with BIND's dig and with malformed queries that dig cannot send. */
 import { execFile } from 'node:child_process'
 import { promisify } from 'node:util'
 import packet from 'dns-packet'
@@ -9,7 +9,7 @@ import { readQuery, readResponse, writeResponse } from '../../../src/node/dns/dr
 import { emptyResponse } from '../../../src/node/dns/message.js'
 import { freePorts } from '../../support/etcd-threads.js'
 
-t.test('dig', { skip: !findTool('dig') && 'dig is missing: apt-get install bind9-dnsutils' }, async (t) => {
+t.test('dig gets correct EDNS responses', { skip: !findTool('dig') && 'dig is missing: apt-get install bind9-dnsutils' }, async (t) => {
   // freePorts() itself holds the UDP port on 127.0.0.1.
   const ip = '127.0.0.2'
   const [port] = await freePorts(1)

@@ -15,7 +15,10 @@ const container = (name: string, count: number, more = {}) => ({
   ...more,
 })
 
-/** It prefers a device that does not exist, and then the last ones. */
+/**
+ * The kubelet's port to device plugins, with one scripted plugin. That plugin prefers a device that does not exist, and then the available
+ * devices in reverse order. `started` has the device ids of each PreStartContainer call, and `failing` names a method that fails.
+ */
 function scriptedHost() {
   const replies = {
     GetDevicePluginOptions: () => ({ needsPreStart: true, hasPreferences: true }),
@@ -66,12 +69,13 @@ async function startNode(t: Test) {
       stop = async () => kill() ?? kubelet.terminate()
       await harness.run(1_000)
     },
-    /** Upper-case ids are unhealthy. */
+    /** Makes the plugin report its devices. Each letter of `ids` is one device, and an upper-case letter marks it as unhealthy. */
     list(ids: string) {
       host.stream.write({ devices: [...ids].map((id) => ({ id: id.toLowerCase(), health: id < 'a' ? 'Unhealthy' : 'Healthy' })) })
       return harness.run(3_000)
     },
     register: (ids: string) => host.handlers.Register({ version: 'v1beta1', endpoint: 'a.sock', resource: gpu }).then(() => node.list(ids)),
+    /** The node's devices as "capacity/allocatable". */
     counts: () => ['capacity', 'allocatable'].map((list) => api.get('nodes', 'n1').status[list][gpu]).join('/'),
     status: (name: string) => api.get('pods', `default/${name}`)?.status,
     async add(name: string, count: number, more = {}) {
@@ -151,7 +155,7 @@ t.test('allocations outlive the kubelet, and pods wait a minute for the plugin t
   await add('last', 1)
   await harness.run(60_000)
   t.strictSame([status('last').reason, status('new').phase], ['UnexpectedAdmissionError', 'Running'])
-  t.equal(status('last').containerStatuses, undefined, 'the status from its wait is withdrawn')
+  t.equal(status('last').containerStatuses, undefined, 'the container statuses from the time of waiting are removed')
   await remove('last')
   t.equal(status('last'), undefined)
 })

@@ -1,4 +1,4 @@
-/** A kubelet that is refused for a while must not take its pods for deleted. All times are virtual. */
+/** A kubelet whose requests get 403 for a while must not conclude that its pods were deleted. All times are virtual. */
 import t from 'tap'
 import { sleep } from '../../../src/base/clock.js'
 import { inject } from '../../../src/chaos/injection.js'

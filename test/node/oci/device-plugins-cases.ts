@@ -16,7 +16,7 @@ import { writeStdoutSynchronously } from './network-state.js'
 writeStdoutSynchronously()
 const images = await openImageStore()
 await images.import(process.env.ARCHIVE).finally(() => images.close())
-// The sockets' paths are longer than a socket address, so the test uses relative ones.
+// The absolute paths of the sockets are too long for a socket address, so the test uses relative paths.
 const cluster = await startCluster(t, { runtime: 'oci', nodes: 2, replicas: 1, dataDir: `${tmpdir()}/${'c'.repeat(90)}` })
 const { client } = cluster
 process.chdir(`${cluster.dataDir}/nodes/node-2`)
@@ -40,7 +40,7 @@ async function startPlugin(t, socket: string, edits = {}) {
   return server
 }
 
-/** Sends the socket's path as the authority, as older versions of grpc-go do. */
+/** Calls a gRPC method on the kubelet.sock in `directory`. It sends the socket's path as the authority, as older versions of grpc-go do. */
 async function callKubelet(directory: string, { name, methods }, method: string, request: object) {
   const socket = `${directory}/kubelet.sock`
   await until(`${socket} exists`, () => existsSync(socket))
@@ -98,7 +98,7 @@ await t.test('a reset removes the resource of a plugin that has gone', async (t)
   t.equal(await allocatable(), undefined)
 })
 
-await t.test('a plugin in plugins_registry counts while its socket exists', async (t) => {
+await t.test('a plugin in plugins_registry provides devices as long as its socket exists', async (t) => {
   await startPlugin(t, 'plugins_registry/a.sock', { cdiDevices: [{ name: `${gpu}=missing` }] })
   await create('third')
   const isReported = ({ message }) => message.includes(`unresolvable CDI devices ${gpu}=missing`)

@@ -1,4 +1,7 @@
-/** Run by volume-layout.test.ts, as root and as an ordinary user. */
+/**
+ * Run by volume-layout.test.ts, as root and as an ordinary user. The agent is a pod that mounts /var/lib/kubelet/pods, as a backup tool
+ * does.
+ */
 import { existsSync, mkdirSync, readFileSync } from 'node:fs'
 import t from 'tap'
 import { startCluster, until } from '../../support/cluster.js'
@@ -48,7 +51,7 @@ async function startAgent(name) {
   await ready(name)
 }
 
-// The agent is there first, so it sees the mounts only if they propagate.
+// The agent starts before the volumes are mounted, so it sees them only if the mounts propagate.
 await startAgent('agent')
 await cluster.apply([
   object('ConfigMap', 'settings', { data: { file: 'settings' } }),
@@ -108,7 +111,7 @@ await test('the agent reads and restores each volume', async (t) => {
   t.match(await sh('late', `cd ${volumes}/*/frozen; touch file`), 'Read-only file system')
 })
 
-await test('a new kubelet adds no mount, and a new runtime server makes them again', async (t) => {
+await test('a restarted kubelet adds no mount, and a restarted runtime server mounts the volumes again', async (t) => {
   const count = () => sh('agent', `grep -c ${metadata.uid} /proc/mounts`)
   const before = await count()
   await cluster.kill('kubelet-node-1')

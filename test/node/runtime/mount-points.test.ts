@@ -1,4 +1,4 @@
-/** The Volumes port of a cri node, whose memory volumes are still mounted after an upgrade. */
+/** Moves the volumes of a cri node to a new path, as an upgrade does, while its memory volumes are still mounted. */
 import { existsSync, readFileSync, statSync, writeFileSync } from 'node:fs'
 import t from 'tap'
 import { withMounts } from '../../../src/node/kubelet/drivers/mounted-volumes.js'

@@ -1,4 +1,7 @@
-/** A case is a folder named `SEED-NUMBER` with two versions of a chart. Its name and the set of charts decide all its choices. */
+/**
+ * A case is a folder named `SEED-NUMBER` with two versions of a chart: one to install, and one to upgrade to. The case's name and the set
+ * of charts determine which chart it uses and how that is edited.
+ */
 import { existsSync, mkdirSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
 import { basename, join } from 'node:path'
 import { createRandom, type Random } from '../../../src/base/random.js'
@@ -13,6 +16,7 @@ const edits = [...objectEdits, ...hookEdits, ...fieldEdits].flatMap((edit) => Ar
 
 export type Case = ReturnType<typeof caseIn>
 
+/** Returns the paths of the case `name` in the folder `out`. */
 export function caseIn(out: string, name: string) {
   const folder = join(out, name)
   return {
@@ -23,7 +27,7 @@ export function caseIn(out: string, name: string) {
     values: join(folder, 'values.yaml'),
     /** Objects that the chart's Jobs would create if they ran. Only the live cluster gets them. */
     supplied: join(folder, 'live.yaml'),
-    /** Written last, so it marks a complete case. */
+    /** A description of the edit. This file is written last, so a case that has it is complete. */
     description: join(folder, 'edit.txt'),
   }
 }
@@ -46,7 +50,7 @@ function editRandomly(installed: Draft, upgraded: Draft, random: Random): string
   }
 }
 
-/** Cases take the charts in turn. The seed `unedited` leaves them as they are. */
+/** Writes the case's folder. The case's number selects the chart, in rotation. With the seed `unedited`, the chart is not edited. */
 export function writeCase(target: Case, charts: string[], helm: Helm): void {
   const [, seed, number] = /^(.+)-(\d+)$/.exec(target.name)
   const chart = charts[Number(number) % charts.length]

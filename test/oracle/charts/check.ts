@@ -6,12 +6,12 @@ import type { Case } from './cases.js'
 import type { Helm } from './helm.js'
 
 export interface CheckOutcome {
-  /** `crashed` agrees with no live outcome. */
+  /** `crashed` means that the command printed no report. It always counts as a disagreement with Helm. */
   readonly outcome: 'passed' | 'failed' | 'crashed'
   readonly detail: string
 }
 
-/** The other rules are about availability, which Helm does not test. */
+/** The rules that predict a failure of Helm. The other rules are about availability, which Helm does not test. */
 const comparedRules = ['refused', 'upgrade-refused', 'helm-failed', 'never-ready', 'rollout-stuck']
 const unusableInput = 8
 

@@ -10,7 +10,7 @@ import { parse } from 'yaml'
 // biome-ignore lint/suspicious/noExplicitAny: charts have objects of every kind
 export type Manifest = Record<string, any>
 
-/** In an edited field, this stands for the release's revision. */
+/** A placeholder in an edited field, which the generated template replaces with the release's revision. */
 export const revision = '@REVISION@'
 
 interface Entry {
@@ -26,6 +26,7 @@ const isMap = (value: unknown) => typeof value === 'object' && value !== null &&
 const haveSameShape = (a, b) =>
   (isMap(a) && isMap(b)) || (Array.isArray(a) && Array.isArray(b) && a.length === b.length && [...a, ...b].every(isMap))
 
+/** Returns the template actions that turn `from` into `to`. */
 function assignments(from: Manifest, to: Manifest, path = '$object'): string[] {
   return Object.keys({ ...from, ...to }).flatMap((key) => {
     if (isDeepStrictEqual(from[key], to[key])) return []
@@ -35,12 +36,14 @@ function assignments(from: Manifest, to: Manifest, path = '$object'): string[] {
   })
 }
 
+/** Returns the template branch that recognizes one object, edits it, and prints it `copies` times. */
 const branch = ({ original, object, copies }: Entry): string[] => [
   `{{- else if and (eq $object.kind ${quote(original.kind)}) (eq $object.metadata.name ${quote(original.metadata.name)}) }}`,
   ...assignments(original, object),
   ...Array(copies).fill(`---\n{{ toYaml $object | replace "${revision}" (toString $.Release.Revision) }}`),
 ]
 
+/** Returns a template that renders the original template, now named `partial`, and applies the edits to its objects. */
 const wrapper = (partial: string, entries: Entry[]): string =>
   [
     `{{- range $text := regexSplit "(?m)^---" (include (print $.Template.BasePath "/${partial}") $) -1 }}`,
@@ -69,6 +72,7 @@ export class Draft {
     return this.#entries.map(({ object }) => object).filter(({ kind }) => kinds.length === 0 || kinds.includes(kind))
   }
 
+  /** Sets how often the chart defines the object. 0 drops it. */
   setCopies(object: Manifest, copies: number): void {
     this.#entries.find((entry) => entry.object === object).copies = copies
   }

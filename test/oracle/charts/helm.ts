@@ -12,7 +12,7 @@ export interface Helm {
   readonly path: string
 }
 
-/** The check's default, so that objects have the same names on both sides. */
+/** The default release name of Troupe's check, so that objects have the same names in the check and on the live cluster. */
 export const releaseName = 'release-name'
 
 const debugLine = /\[debug\]|level=DEBUG/
@@ -28,7 +28,7 @@ export function helmAt(program: string): Helm {
   return { path, name: helmOutput(path, ['version', '--short']).trim().split('+')[0] }
 }
 
-/** A thread that waits for a CPU or a disk is not asleep. */
+/** Whether all threads of the process sleep. A thread that waits for a CPU or a disk does not count as asleep. */
 function isAsleep(pid: number): boolean {
   try {
     return readdirSync(`/proc/${pid}/task`).every((id) => readFileSync(`/proc/${pid}/task/${id}/stat`, 'utf8').includes(') S '))

@@ -1,4 +1,7 @@
-/** Installs and upgrades a case with Helm on a live cluster. Nothing here uses the check's code, and no real timeout gives an outcome. */
+/**
+ * Installs and upgrades a case (two versions of a chart) with Helm on a live cluster. This is the reference for Troupe's check of charts,
+ * so it uses none of the check's code. No outcome depends on a timeout in real time.
+ */
 import { appendFileSync, existsSync, mkdtempSync, rmSync } from 'node:fs'
 import { join } from 'node:path'
 import { type Cluster, createCluster } from '../../../src/index.js'
@@ -16,6 +19,7 @@ export interface LiveOutcome {
 
 /** A round is 20 samples, 50 ms apart, that find Helm asleep in a wait. Helm 3 polls every two seconds, and Helm 4 watches. */
 const samplesPerRound = 20
+/** After how many rounds without progress Helm counts as stuck on an unready object, or as waiting for an unknown reason. */
 const idleRounds = { stuck: 6, unexplained: 40 }
 /** Errors that come from the machine, and not from the chart. */
 const overload =
@@ -40,7 +44,10 @@ async function untilWaiting(helm: RunningHelm, samples: number): Promise<void> {
   await until('Helm waits or exits', () => helm.hasExited() || (helm.isWaiting() && ++seen >= samples), patiently.timeoutMs)
 }
 
-/** Drives the cluster until Helm exits, or until it keeps waiting although the cluster is at rest with an unready object. */
+/**
+ * Moves the cluster forward while Helm runs. Resolves with false when Helm exits, and with true if Helm keeps waiting for an unready object
+ * although the cluster no longer changes.
+ */
 async function getsStuck(helm: RunningHelm, progress: Progress): Promise<boolean> {
   let [rounds, distinctLines] = [0, 0]
   for (;;) {
@@ -70,7 +77,7 @@ async function outcomeOf(helm: RunningHelm, progress: Progress): Promise<Omit<Li
 
 export const helmFails = (live?: LiveOutcome): boolean => ['failed', 'stuck'].includes(live?.outcome)
 
-/** Rejects if the run shows no outcome. */
+/** Installs the case, and upgrades it unless the installation fails. Rejects if there is no outcome, as on an overloaded machine. */
 export async function runLive(cluster: Cluster, helm: Helm, subject: Case): Promise<LiveOutcome> {
   const log = join(subject.folder, `helm-${helm.name}.log`)
   async function run(command: LiveOutcome['command'], chart: string): Promise<LiveOutcome> {

@@ -1,4 +1,7 @@
-/** Keeps outcomes in the folder of their case, so that a run can resume and its halves can run separately. */
+/**
+ * A comparison has two halves: Helm on a live cluster, and Troupe's check. Each outcome is saved in the folder of its case, so that a run
+ * can resume and the halves can run separately.
+ */
 import { existsSync, readFileSync, renameSync, rmSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import type { Case } from './cases.js'

@@ -1,4 +1,7 @@
-/** `npm run oracle -- charts`: compares the check of edited charts with Helm on a live cluster. docs/contributing.md has the options. */
+/**
+ * `npm run oracle -- charts` edits charts at random, and compares the prediction of Troupe's check with what Helm does on a live cluster.
+ * These two runs are the "halves" of a case. docs/contributing.md has the options.
+ */
 import { existsSync } from 'node:fs'
 import { resolve } from 'node:path'
 import { parseArgs } from 'node:util'
@@ -61,7 +64,7 @@ async function runCheckHalf(helms: Helm[], cases: Case[]): Promise<void> {
     for (const helm of helms) if (!readOutcome('check', helm, subject)) recordOutcome('check', helm, subject, await runCheck(helm, subject))
 }
 
-/** Resolves with whether the goal is met. */
+/** Runs the comparison, and resolves with whether it meets the goals in report.ts. */
 export async function compareCharts(args: string[]): Promise<boolean> {
   const { charts, helms, cases, halves, again } = parseOptions(args)
   for (const subject of cases.filter(({ description }) => !existsSync(description))) {
@@ -69,7 +72,7 @@ export async function compareCharts(args: string[]): Promise<boolean> {
     writeCase(subject, chartsIn(resolve(charts)), helms[0])
   }
   if (again) for (const half of halves) for (const helm of helms) for (const subject of cases) forgetOutcome(half, helm, subject)
-  // Helm sleeps for much of a live run, so each program gets its own cluster.
+  // Helm sleeps for much of a live run, so the Helm versions run in parallel, each with its own cluster.
   if (halves.includes('live')) await Promise.all(helms.map((helm) => runLiveHalf(helm, cases)))
   if (halves.includes('check')) await runCheckHalf(helms, cases)
   const agrees = !halves.includes('check') || reportAgreement(helms, cases)

@@ -1,10 +1,16 @@
-/** Moves a live cluster forward with its barrier and virtual clock, and decides when it has come to rest. */
+/**
+ * Moves a live cluster forward by releasing pods and advancing its clock, and decides when the cluster is at rest and will not change
+ * again.
+ */
 import type { Cluster } from '../../../src/index.js'
 import type { Manifest } from './draft.js'
 
 export const patiently = { timeoutMs: 600_000 }
 
-/** Longer than the default progress deadline, and than two of the kubelet's longest back-offs. */
+/**
+ * The cluster is at rest after this much virtual time without a change. It is longer than the default progress deadline, and than two of
+ * the kubelet's longest back-offs.
+ */
 const restMs = 12 * 60_000
 const jumpMs = { min: 5_000, max: 120_000 }
 const virtualMsMax = 6 * 3_600_000
@@ -87,7 +93,10 @@ export class Progress {
     return false
   }
 
-  /** A pod whose ServiceAccount is gone was admitted only by winning a race with Helm, so its controller has to create it again. */
+  /**
+   * Removes the pod's scheduling gate. If its ServiceAccount is gone, the pod was admitted only because it won a race with Helm. It is then
+   * deleted, so that its controller has to create it again.
+   */
   async #release(ref: string, namespace: string): Promise<void> {
     const { client } = this.#cluster
     const options = { namespace, ...patiently }

@@ -1,4 +1,4 @@
-/** Prints the recorded outcomes and compares them with the goal. */
+/** Prints the recorded outcomes of Helm and of Troupe's check, and compares them with the goals. */
 import { readFileSync } from 'node:fs'
 import { dirname } from 'node:path'
 import type { Case } from './cases.js'
@@ -7,6 +7,7 @@ import type { Helm } from './helm.js'
 import { helmFails } from './live.js'
 import { readOutcome } from './outcomes.js'
 
+/** The share of cases in which the check must agree with Helm, and the share that Helm must fail for the comparison to be meaningful. */
 const goalPercent = { agreeing: 98, failing: 30 }
 /** In fewer cases, the share of failures varies too much to have a goal. */
 const fullRun = 100

@@ -44,7 +44,7 @@ function sliceOf(random: Random, subnet: number) {
   }
 }
 
-/** The objects of one namespace. The controller writes the slices of the Services that select its pods. */
+/** Returns the random objects of one namespace. For Services that select pods, the cluster's controller adds more slices. */
 export function generateObjects(random: Random, namespace: string) {
   const names = random.shuffle([...words, 'a', 'x'.repeat(63), namespace])
   const subnet = random.between(1, 255)

@@ -1,4 +1,4 @@
-/** The differences from CoreDNS that are not Troupe's faults. Each is counted under its reason. */
+/** The differences from CoreDNS that are not bugs in Troupe. Each key is a reason, and its function recognizes such a difference. */
 import { isOld } from './servers.js'
 
 const existsOnlyThere = ({ ours, theirs }) => ours.rcode === 'NXDOMAIN' && theirs.rcode === 'NOERROR'
@@ -8,7 +8,7 @@ const inEveryRelease = {
     /[A-Z]/.test(name) && (/^ns\.dns\./i.test(name) || (type === 'NS' && ours.first === 'NS')),
 }
 
-/** Troupe follows current releases in these. */
+/** Differences from CoreDNS 1.8.4 only. In these cases Troupe responds as current releases do. */
 const inOldRelease = {
   'old: every name exists for TXT': (one) => one.query.type === 'TXT' && existsOnlyThere(one),
   'old: wildcards': (one) => /^\*|\.any\./i.test(one.query.name) && existsOnlyThere(one),

@@ -12,14 +12,20 @@ import { emptyResponse } from '../../../src/node/dns/message.js'
 import { realContext } from '../../node/support/kubelet-harness.js'
 
 export const version = /CoreDNS-(\S+)/.exec(String(spawnSync('coredns', ['-version']).stdout))?.[1]
-/** The only release on conda-forge, from 2021. */
+/** Whether CoreDNS is the release from 2021, which is the only one on conda-forge. */
 export const isOld = version === '1.8.4'
 
-/** Not on loopback, so that it can be the endpoint of kube-dns, by which CoreDNS finds its own name. */
+/**
+ * The address of all servers. It is not a loopback address, because it must be valid as the endpoint of kube-dns, from which CoreDNS learns
+ * its own name.
+ */
 export const ip = '192.0.2.53'
 export const ports = { coredns: 53, troupe: 54, outside: 55 }
 
-/** kubeadm's, with a local upstream. It leaves out the plugins that do not answer, and the cache, which would age the TTLs. */
+/**
+ * kubeadm's Corefile, with a local upstream resolver. It leaves out the plugins that answer no queries, and the cache, which would lower
+ * the TTLs.
+ */
 const corefile = (connection = '') => `.:53 {
     errors
     kubernetes cluster.local in-addr.arpa ip6.arpa {

@@ -1,4 +1,7 @@
-/** A case is named `SEED/FAMILY/NUMBER`. Its name seeds all its choices, so it replays alone. */
+/**
+ * Generates the cases for the comparison with Go's X.509 code. A family is one generator, such as for name constraints. A case is named
+ * `SEED/FAMILY/NUMBER`, and its name seeds all its random choices, so it can be replayed alone.
+ */
 import { createRandom, type Random } from '../../../src/base/random.js'
 import { derOctets, nameTags, derSequence as seq } from '../../../src/pki/der.js'
 import { authorityOf, type Draft, draftOf, integer, now, signCertificate, signRequest, text } from './drafts.js'
@@ -20,7 +23,10 @@ function validChain(intermediates: number): Draft[] {
   return [...chain, { ...draftOf('leaf', keyOf('ed25519', 9), chain.at(-1)), extensions: { names: seq(text(nameTags.dns, 'a.test')) } }]
 }
 
-/** Chains of clients, and some of servers. */
+/**
+ * Returns a family of certificate chains. Most are verified as a client's, and some as a server's. A mix has the probability of each trait
+ * (an unusual value for one field) in a CA or in the leaf.
+ */
 function chains(intermediatesMax: number, authorityMix: Mix, leafMix = authorityMix): Family {
   return (random, form) => {
     const chain = validChain(random.between(0, intermediatesMax))
@@ -30,7 +36,7 @@ function chains(intermediatesMax: number, authorityMix: Mix, leafMix = authority
   }
 }
 
-/** Mostly before the signing, so that a mutant that parses also reaches validation. */
+/** Mutates the draft's encoding. That mostly happens before signing, so that a certificate that still parses also has a valid signature. */
 function damage(draft: Draft, mutate: Mutate, random: Random): void {
   draft[random.chance(0.85) ? 'beforeSigning' : 'afterSigning'] = (der) => mutate(der, random)
 }
@@ -63,7 +69,9 @@ const graphs: Family = (random, form) => {
   )
 }
 
-/** So many namesakes of the issuer that the order of the search decides whether it ends within its limit. */
+/**
+ * About 100 certificates have the issuer's name, so the order of the path search decides whether it finds the real issuer within its limit.
+ */
 const crowds: Family = (random) => {
   const [root, middle, leaf] = validChain(1)
   const keyId = () => (random.chance(0.3) ? {} : { subjectKeyId: derOctets(Uint8Array.of(random.below(2))) })

@@ -1,4 +1,4 @@
-/** Compares the verdict and the parsed fields, but not the reason for a refusal. */
+/** Compares Troupe's and Go's results for a certificate case: the verdict and the parsed fields, but not the reason for a refusal. */
 import { isDeepStrictEqual } from 'node:util'
 import { caseNamed } from './cases.js'
 import { type GoOutcome, goOutcomes } from './go.js'

@@ -11,10 +11,12 @@ export interface DerNode {
   header?: (length: number) => number[]
 }
 
-/** The children of a string are the DER that it holds, such as an extension's value or an RSA key. */
+/**
+ * Parses one DER element. An OCTET STRING or BIT STRING that holds DER, such as an extension's value or an RSA key, gets it as children.
+ */
 export const treeOf = (der: Uint8Array): DerNode => nodesOf(der)[0]
 
-/** Empty unless the bytes are a whole number of elements. */
+/** Parses consecutive DER elements. Returns an empty list unless the bytes are a whole number of elements. */
 function nodesOf(der: Uint8Array): DerNode[] {
   const nodes: DerNode[] = []
   for (let at = 0; at < der.length; ) {

@@ -23,7 +23,7 @@ export interface Draft {
   serial: number
   subject: Uint8Array
   key: Key
-  /** Absent if it signs itself. */
+  /** Absent for a self-signed certificate. */
   issuer?: Draft
   /** Default: SHA-256 with the signer's type of key. */
   algorithm?: Algorithm
@@ -58,9 +58,9 @@ export type ExtensionName = keyof typeof extensionIds
 export const now = Date.UTC(2030, 5, 15, 12)
 export const attributeIds = { commonName: '2.5.4.3', organization: '2.5.4.10', unit: '2.5.4.11', uid: '1.3.6.1.4.1.57683.2' } as const
 
-/** From -128 to 127. */
+/** Encodes an integer from -128 to 127. */
 export const integer = (value: number, tag: number = derTags.integer): Uint8Array => derValue(tag, Uint8Array.of(value))
-/** One byte for each character. */
+/** Encodes a string with one byte for each character. */
 export const text = (tag: number, value: string): Uint8Array => derValue(tag, Buffer.from(value, 'latin1'))
 export const set = (...items: Uint8Array[]): Uint8Array => derValue(derTags.set, ...items)
 

@@ -13,7 +13,7 @@ const source = join(import.meta.dirname, '../../../../test/oracle/x509/reference
 
 export const noGo = 'Go 1.26 or newer is missing: install it, or set TROUPE_GO'
 
-/** Undefined if Go is missing, or has the older rules. */
+/** Returns Go's version, or undefined if Go is missing or older than 1.26, which has other X.509 rules. */
 export function goVersion(): string | undefined {
   const [version, minor] = /go1\.(\d+)\S*/.exec(spawnSync(go, ['version'], { encoding: 'utf8' }).stdout ?? '') ?? []
   return Number(minor) >= 26 ? version : undefined

@@ -1,4 +1,6 @@
-/** Insecure keys that follow from their names, so that a case replays. Of their signatures, only those with PSS have random bytes. */
+/**
+ * Insecure keys that are derived from their names, so that a case can be replayed. Their signatures are deterministic too, except with PSS.
+ */
 import {
   checkPrimeSync,
   constants,
@@ -32,7 +34,10 @@ function ed25519(random: Random): Key {
   return { type: 'ed25519', info: createPublicKey(key).export({ type: 'spki', format: 'der' }), sign: (data) => sign(null, data, key) }
 }
 
-/** Node's signatures have a random nonce. With the nonce 1, r is the x of the curve's generator, and s is digest + r × secret. */
+/**
+ * Returns an ECDSA key that signs by hand, because Node's signatures have a random nonce. With the nonce 1, r is the x coordinate of the
+ * curve's generator, and s is digest + r × secret.
+ */
 function ecdsa(random: Random, namedCurve: string, id: string, form: 'uncompressed' | 'compressed' | 'hybrid' = 'uncompressed'): Key {
   const explicit = generateKeyPairSync('ec', { namedCurve, paramEncoding: 'explicit' }).publicKey.export({ type: 'spki', format: 'der' })
   const [, , , generator, order] = treeOf(explicit).children[0].children[1].children.map(({ bytes }) => bytes)
@@ -57,7 +62,7 @@ const inverse = (value: bigint, modulus: bigint): bigint =>
 const rsaInfo = (modulus: bigint, exponent: bigint): Uint8Array =>
   seq(seq(derOid('1.2.840.113549.1.1.1'), derValue(5)), derBits(seq(integer(modulus), integer(exponent))))
 
-/** `e` is a prime, or 1. */
+/** Returns an RSA key of this size. The exponent `e` must be a prime or 1. */
 function rsa(random: Random, bits: number, e = 65537n): Key {
   function prime(size: number): bigint {
     let candidate = (3n << BigInt(size - 2)) | numberOf(random.bytes(60)) | 1n

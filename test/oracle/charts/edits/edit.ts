@@ -1,12 +1,16 @@
-/** The type of an edit, and the selections that edits share. */
+/** An edit is a random change to a chart. This file has its type, and the helpers with which edits select objects. */
 import type { Random } from '../../../../src/base/random.js'
 import type { Draft, Manifest } from '../draft.js'
 
 export interface Edit {
+  /** How often the edit is chosen, relative to the others. */
   readonly weight: number
   /** The probability that the installed version has the edit too. */
   readonly inBoth: number
-  /** Returns a description, or undefined without a change if the chart has nothing suitable. It draws the same numbers for both versions. */
+  /**
+   * Edits the draft and returns a description. If the chart has nothing suitable, it changes nothing and returns undefined. It must draw
+   * the same random numbers for both versions of the chart, so that both get the same edit.
+   */
   apply(draft: Draft, random: Random, isUpgrade: boolean): string | undefined
 }
 

@@ -85,7 +85,7 @@ const addCustomResource: Edit['apply'] = (draft, random) => {
 
 export const objectEdits: Edit[] = [
   { apply: rename, weight: 10, inBoth: 0.2 },
-  // If neither version had the object, nothing would show that it is not made elsewhere.
+  // Only the upgrade drops the object. If neither version had it, the check could not know that nothing outside the chart creates it.
   { apply: drop, weight: 10, inBoth: 0 },
   { apply: dropKept, weight: 2, inBoth: 1 },
   { apply: duplicate, weight: 4, inBoth: 0.5 },
