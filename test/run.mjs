@@ -1,6 +1,6 @@
 /**
- * `npm test` and `npm run test:full`: builds what the chosen tests need, and runs them with all.ts, which defines every argument but
- * --watch. This file is JavaScript because it runs before the build.
+ * `npm test` and `npm run test:full`: builds what the chosen tests need, and runs them with all.ts. This file handles --watch, and all.ts
+ * defines all other arguments. It is JavaScript because it runs before the build.
  */
 import { spawnSync } from 'node:child_process'
 import { buildFlagsFor } from './runner/needed-build.mjs'
@@ -8,7 +8,7 @@ import { watchAndRun } from './runner/watch.mjs'
 
 const args = process.argv.slice(2)
 
-/** Returns the standard output of a Node program. If that fails, this process exits in the same way. */
+/** Runs a Node program and returns its standard output. If the program fails, this process exits with the program's exit code. */
 function run(...command) {
   const { status, stdout, stderr } = spawnSync(process.execPath, command, {
     stdio: ['ignore', 'pipe', command[0] === 'build.mjs' ? 'inherit' : 'pipe'],

@@ -1,4 +1,7 @@
-/** The installed package in bundles and DOM test environments: the error, and the remedy that it names. */
+/**
+ * The installed package cannot run from a bundle or in a DOM test environment. These tests check that it then fails with a clear error, and
+ * that the remedy which the error names works.
+ */
 import { readFileSync, writeFileSync } from 'node:fs'
 import { createRequire } from 'node:module'
 import { join } from 'node:path'
@@ -35,7 +38,7 @@ const specifierOf = (subpath) => `troupe${subpath.slice(1)}`
 const importing = (subpath, call = calls[subpath] ?? 'console.log(api)') =>
   write('main.mjs', `import * as api from '${specifierOf(subpath)}'\n${call}`)
 const requiring = (subpath) => write('main.cjs', `const api = require('${specifierOf(subpath)}')\n${calls[subpath] ?? ''}`)
-/** These need no file before a cluster starts. */
+/** These entry points load even from an ESM bundle, because they read none of the package's files until a cluster starts. */
 const loadAsEsm = ['./labs', './jest', './node-test']
 const bundled = /PackageBundled/
 
@@ -51,7 +54,7 @@ async function withWebpack(entry, module, settings = {}) {
   return stats.hasErrors() ? stats.toString('errors-only') : outputOf('node', join(output.path, output.filename))
 }
 
-t.test('esbuild', { timeout: 600_000 }, async (t) => {
+t.test('an esbuild bundle fails with PackageBundled, and works if troupe is external', { timeout: 600_000 }, async (t) => {
   for (const subpath of Object.keys(exports).filter((one) => exports[one].require))
     for (const format of ['esm', 'cjs']) {
       const loads = format === 'esm' && loadAsEsm.includes(subpath)
@@ -62,7 +65,7 @@ t.test('esbuild', { timeout: 600_000 }, async (t) => {
     t.match(await withEsbuild(importing('.', `import 'troupe/hunt'\n${start}`), format, ['troupe']), 'has started')
 })
 
-t.test('webpack', { timeout: 600_000 }, async (t) => {
+t.test('a webpack bundle fails with PackageBundled, and works if troupe is external', { timeout: 600_000 }, async (t) => {
   t.match(await withWebpack(requiring('.'), false), bundled)
   const others = ['sim', 'actors', 'labs', 'hunt', 'join', 'pool'].map((name) => `import 'troupe/${name}'`).join('\n')
   t.match(await withWebpack(importing('./dashboard', others), false), bundled)
@@ -71,7 +74,7 @@ t.test('webpack', { timeout: 600_000 }, async (t) => {
   for (const module of [false, true]) t.match(await withWebpack(importing('.'), module, remedy), 'has started')
 })
 
-t.test('Jest and Vitest', { timeout: 600_000 }, async (t) => {
+t.test('Jest and Vitest with a DOM ask for the Node environment, which then works', { timeout: 600_000 }, async (t) => {
   const body = `const cluster = useCluster(${small})\ntest('a', () => cluster.client.version(), 60_000)`
   const jest = (head) =>
     outputOf(

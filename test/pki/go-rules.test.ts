@@ -34,6 +34,7 @@ const excluding = (form: keyof typeof nameTags, name: string): Change => ({
 })
 const universalMasters = group(0x1c, 'system:masters'.replace(/./g, '\0\0\0$&'))
 
+/** Signs a leaf with a root, each with the given changes. Returns 'trusted', or the reason why Troupe refuses the chain. */
 function verdictOf(leaf: Change, root: Change = {}, host?: string): string {
   const issuer = { ...authorityOf('root', keyOf('ed25519')), ...root }
   return (
@@ -68,7 +69,7 @@ t.test('a malformed certificate is refused, although the trusted CA signed it', 
   for (const [change, reason] of cases) t.match(verdictOf(change), reason, reason)
 })
 
-t.test('another spelling does not escape a name constraint', async (t) => {
+t.test('a name constraint cannot be bypassed by spelling the name differently', async (t) => {
   const cases = [
     ['dns', 'a.test.', 'a.test'],
     ['dns', '*x.a.test', 'x.a.test'],
@@ -93,7 +94,7 @@ t.test('unusual forms that Go reads are accepted', async (t) => {
   t.equal(parseRoots(rootCertificates.join('\n')).length, rootCertificates.length, "all of Node's roots")
 })
 
-t.test('a request has the groups that a certificate with its subject would have', async (t) => {
+t.test('the groups of a certificate request are decoded like those of a certificate', async (t) => {
   const groupsOf = (change: Change): readonly string[] => certificateRequestIn(signRequest(leafWith(change))).organizations
   t.strictSame(groupsOf(group(derTags.t61String, 'Zo\xeb')), ['Zoë'])
   t.strictSame(groupsOf(group(derTags.bmpString, '\0a\0\0')), ['a'])
@@ -103,7 +104,7 @@ t.test('a request has the groups that a certificate with its subject would have'
   t.strictSame(groupsOf({ subject: seq(set(seq(derOid(attributeIds.organization), longTag))) }), [])
 })
 
-t.test('the signer copies no uid, no unreadable group and no other form of name', async (t) => {
+t.test('the signer does not copy a uid, an unreadable group or a directory name from a request', async (t) => {
   const { caCertificate, caKey } = createPki({ clusterName: 'test', dnsNames: [], ipAddresses: [] })
   const authority = signingAuthorityOf(caCertificate, caKey, controllerCrypto)
   function issued(change: Change) {

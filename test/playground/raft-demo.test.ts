@@ -1,4 +1,9 @@
-/** The logic of the study site's Raft page. */
+/**
+ * The logic of the study site's Raft page, without a browser.
+ *
+ * A link describes a run. Its actions have the form TIME.TYPE.TARGET and are joined by underscores. For example,
+ * `actions=0.timeout.S1_200.cut.S1&at=1200` fires the election timer of S1 at 0 ms, disconnects S1 at 200 ms, and runs until 1200 ms.
+ */
 import t from 'tap'
 import { createRandom } from '../../src/base/random.js'
 import { createRaftMonitor } from '../../src/checks/invariants/raft.js'
@@ -19,7 +24,7 @@ async function open(link: string) {
   }
 }
 
-t.test('the shortest timer starts an election, which dropped requests can spoil', async (t) => {
+t.test('the server with the shortest timer starts an election, and does not win if its requests are dropped', async (t) => {
   const { session, servers, act, play, leaders } = await open('')
   const [first] = [...servers()].sort((a, b) => a.timer.leftMs - b.timer.leftMs)
   await session.step()
@@ -46,7 +51,7 @@ t.test('a leader that is cut off cannot commit, and loses its entry', async (t) 
   for (const { log, commit } of servers()) t.strictSame([log.map(({ value }) => value), commit], [['', '', 'b'], 3])
 })
 
-t.test('a restart keeps the disk, and a stale log gets no votes', async (t) => {
+t.test('a restarted server keeps its term, vote and log, and gets no votes if its log is behind', async (t) => {
   const { servers, act, play, feed } = await open('actions=0.timeout.S1_200.stop.S2_200.write.S1_400.start.S2')
   t.match(servers()[1], { role: 'follower', term: 1, votedFor: 'S1', log: [{ term: 1 }] })
   await act('timeout', 'S2')
@@ -55,7 +60,7 @@ t.test('a restart keeps the disk, and a stale log gets no votes', async (t) => {
   t.notMatch(feed(), 'split vote')
 })
 
-t.test('the settings reach Raft', async (t) => {
+t.test('the settings preVote, checkQuorum and servers change how Raft behaves', async (t) => {
   const cutOff = async (settings, id) => (await open(`${settings}&actions=0.timeout.S1_200.cut.S${id}&at=1200`)).servers()[id - 1]
   t.ok((await cutOff('preVote=off', 2)).term > 2)
   t.match(await cutOff('preVote=on', 2), { role: 'preCandidate', term: 1 })
@@ -67,7 +72,7 @@ t.test('the settings reach Raft', async (t) => {
   t.equal((await open('servers=3')).servers().length, 3)
 })
 
-t.test('a split vote is reported whichever leader was stopped for it', async (t) => {
+t.test('a forced split vote is reported, whichever server was the leader before it', async (t) => {
   for (const name of ['S1', 'S3'])
     t.match((await open(`servers=3&actions=0.timeout.${name}_300.split`)).feed(), /was the leader.*split vote in term 2/s)
 })
@@ -104,7 +109,7 @@ t.test('amid random actions, a forced split vote elects nobody, Raft stays safe,
   t.ok(splits > 50, `${splits} split votes`)
 })
 
-t.test('an action replaces the later ones, unless it is refused', async (t) => {
+t.test('a new action discards the actions that were planned after it, and a refused action changes nothing', async (t) => {
   const { session, act, play, leaders } = await open('servers=3&actions=0.stop.S1_0.stop.S2_900.stop.S3&at=10')
   const before = [session.link(), session.run.view()]
   await t.rejects(act('split'), { message: /no majority/ })
@@ -116,7 +121,7 @@ t.test('an action replaces the later ones, unless it is refused', async (t) => {
   t.match(formatDemoLink(session.link()), /_10.start.S1$/)
 })
 
-t.test('a wrong link is refused', async (t) => {
+t.test('an invalid link is refused with the reason', async (t) => {
   const links = {
     'servers=4': /one of 5, 3/,
     'speed=1': /unknown parameter/,

@@ -1,4 +1,9 @@
-/** The logic of the study site's Supervision page. */
+/**
+ * The logic of the study site's Supervision page, without a browser.
+ *
+ * The supervisor `root` has the children `logger` and `shop`. The supervisor `shop` has the workers `database`, `cache` and `web`. A link
+ * describes a run: `actions=100.crash.cache&at=3000` crashes `cache` at 100 ms, and runs until 3000 ms.
+ */
 import t from 'tap'
 import { formatDemoLink } from '../../src/study/playground/demos/link.js'
 import { openDemo } from '../../src/study/playground/demos/session.js'
@@ -14,6 +19,7 @@ async function stepUntil(session, text: string) {
 }
 
 t.test('the strategy decides which siblings restart', async (t) => {
+  // Each value lists how many times database, cache and web have started after cache has crashed once.
   for (const [strategy, starts] of Object.entries({ 'one-for-one': '1,2,1', 'rest-for-one': '1,2,2', 'one-for-all': '2,2,2' })) {
     const session = await open(`strategy=${strategy}&actions=100.crash.cache&at=3000`)
     const { shop, cache } = nodes(session)
@@ -46,13 +52,13 @@ t.test('a broken worker is backed off, escalated and degraded, and recovers once
   t.strictSame([run.view(), run.events], [session.run.view(), session.run.events], 'the link replays')
 })
 
-t.test('a supervisor that degrades keeps its other children', async (t) => {
+t.test('with onGiveUp=degrade, a supervisor marks the broken child as degraded and keeps the others running', async (t) => {
   const session = await open('onGiveUp=degrade&actions=0.break.cache&at=20000')
   t.match(feed(session), 'It marks cache as degraded')
   t.match(nodes(session), { web: { state: 'running', incarnation: 1 }, shop: { incarnation: 1 } })
 })
 
-t.test('a run has limits, and a wrong action is refused', async (t) => {
+t.test('a run is limited to 200 actions and 10 minutes, and an invalid action is refused', async (t) => {
   const session = await open(`actions=${Array(200).fill('0.repair.web').join('_')}`)
   await t.rejects(session.act({ type: 'crash', target: 'web' }), { message: /limited to 200 actions/ })
   await session.goTo(700_000)

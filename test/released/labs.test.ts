@@ -14,7 +14,7 @@ const scoresOf = ({ lab, maxScore, submissions }) => ({
   submissions: submissions.map(({ name, score, tests }) => ({ name, score, tests: tests.map((one) => [one.name, one.outcome]) })),
 })
 
-t.test('a correct and a wrong submission', async (t) => {
+t.test('a lab file from 0.4.0 gives a correct and a wrong submission the recorded scores', async (t) => {
   const { code, stdout, stderr } = await troupe([
     'study',
     'grade',

@@ -1,4 +1,7 @@
-/** The write sessions that 0.4.0 stored in its snapshots, logs and backup are read whole. See fixtures/README.md. */
+/**
+ * The current code reads all the write sessions that 0.4.0 stored in its snapshots, logs and backup. A write session is the store's record
+ * of which writes of one client it has applied. See fixtures/README.md.
+ */
 import { readFileSync } from 'node:fs'
 import { join } from 'node:path'
 import t from 'tap'
@@ -26,7 +29,7 @@ function countCommands(entries) {
 }
 
 for (const replica of ['store-1', 'store-2', 'store-3'])
-  t.test(`the snapshot and the log of ${replica}`, async (t) => {
+  t.test(`the snapshot and the log of ${replica} contain the recorded sessions and commands`, async (t) => {
     const { inSnapshot, commands, atEnd } = recorded[replica]
     const copy = await readReplica(await openDisk(join(dir, 'data', replica)), 3)
     t.strictSame((await loadSnapshotFile(copy.disk, copy.log.snapshot)).sessions.data(), inSnapshot)
@@ -34,7 +37,7 @@ for (const replica of ['store-1', 'store-2', 'store-3'])
     t.strictSame((await replay(copy)).state.sessions.data(), atEnd)
   })
 
-t.test('the backup', async (t) => {
+t.test('the backup contains the recorded sessions', async (t) => {
   const receiver = createSnapshotReceiver()
   receiver.chunk(readFileSync(join(dir, 'backup.snapshot')))
   t.strictSame(receiver.finish().sessions.data(), recorded['store-1'].atEnd)

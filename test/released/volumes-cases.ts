@@ -1,4 +1,7 @@
-/** Run by volumes.test.ts, as an ordinary user with subordinate ids. */
+/**
+ * Starts a cluster twice on the data of an earlier release, and checks that its pod still has the files in its volumes. volumes.test.ts
+ * runs this file as an ordinary user with subordinate ids.
+ */
 import { readdirSync } from 'node:fs'
 import t from 'tap'
 import { startCluster } from '../support/cluster.js'
@@ -9,9 +12,9 @@ const pods = `${dir}/data/nodes/node-1/pods`
 const [uid] = readdirSync(pods)
 const namesIn = (path) => readdirSync(`${pods}/${uid}/volumes/${path}`).sort()
 
-// The container adds a line to each writable volume whenever it starts.
+// The container adds a line to each writable volume whenever it starts. It started once when the fixture was recorded.
 for (const starts of [2, 3])
-  await t.test(`start ${starts}`, { timeout: 140_000 }, async (t) => {
+  await t.test(`the volumes keep their files at start number ${starts} of the container`, { timeout: 140_000 }, async (t) => {
     const cluster = await startCluster(t, { dataDir: `${dir}/data`, runtime: 'oci', nodes: 1, replicas: 1 })
     const isBack = ({ status }) => status.containerStatuses.every((one) => one.ready && one.restartCount === starts - 1)
     await cluster.waitFor('pod/app', isBack, { timeoutMs: 120_000 })

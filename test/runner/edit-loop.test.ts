@@ -1,4 +1,7 @@
-/** `npm test -- NAME` on a unit test, after each kind of edit. outdated-bundles.test.ts has the cases that need a full build. */
+/**
+ * Checks that `npm test -- NAME` runs a unit test on the current source after each kind of edit. The cases that need a full build are in
+ * outdated-bundles.test.ts.
+ */
 import { existsSync, renameSync, rmSync, statSync, utimesSync } from 'node:fs'
 import t from 'tap'
 import { pathsIn } from './catalog.js'
@@ -66,7 +69,7 @@ t.test("an editor's lock and backup files are not sources", async (t) => {
   t.strictSame(node(['build.mjs', '--only=modules']), { status: 0, output: '' })
 })
 
-t.test('a wrong argument exits with 2', async (t) => {
+t.test('an invalid argument makes the runner or the build exit with code 2', async (t) => {
   t.match(runTest('nothing'), { status: 2, output: /"nothing" is neither a suite nor/ })
   t.match(runTest('--wach'), { status: 2, output: /Unknown option '--wach'/ })
   t.match(node(['test/run.mjs', '--watch', '--save-times']), { status: 2, output: /Cannot combine --watch and --save-times/ })

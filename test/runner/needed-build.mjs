@@ -1,19 +1,19 @@
 /**
- * Finds the smallest build that a set of test files needs, by following the relative paths in their sources. It may overestimate. If it
- * overlooks a bundle, the test finds that file either current or missing, because every build deletes the outdated ones.
+ * Finds the smallest build that a set of test files needs, by following the relative paths in their sources. It may choose a larger build
+ * than necessary. If it overlooks a bundle that a test needs, the test cannot run old code, because every build deletes outdated bundles.
  */
 import { existsSync, readFileSync } from 'node:fs'
 import { dirname, join } from '../build/project.mjs'
 
 const typeImport = /^(import|export) type (\{[^}]*\}|[\w* ]+) from '.*'/gm
 const pathLiteral = /['"`](\.\.?\/[^'"`\n]*|[\w/-]+\.js)['"`]/g
-/** A test that names the package or its folder can start any part of it. */
+/** Matches an import of `troupe` or a path in dist/. A test with such a reference can start any part of the package. */
 const wholePackage = /(from|import|require)[ (]['"]troupe['"/]|\bdist\/(src|actors)\b|['"]dist['"]/
 
-/** Whether a path without a source may name a generated file: a computed .js path, or another kind of file under src/ or actors/. */
+/** Whether a path that has no .ts source may name a build product: a .js path with a variable, or a non-.js file in src/ or actors/. */
 const isDerived = (path) => (path.endsWith('.js') ? path.includes('${') : /^(src|actors)\//.test(path))
 
-/** The sources that a file imports or starts, and the other files in dist/ that it names. */
+/** Returns `sources`, the source files that `file` imports or starts, and `derived`, the bundles and other build products that it names. */
 function readReferences(file) {
   const text = readFileSync(file, 'utf8').replace(typeImport, '')
   const references = { sources: [], derived: file.startsWith('test/') && wholePackage.test(text) ? ['dist'] : [] }
@@ -27,7 +27,7 @@ function readReferences(file) {
   return references
 }
 
-/** Returns the flags for build.mjs. The files are paths in the checkout, such as test/raft/core.test.ts. */
+/** Returns the flags for build.mjs. An empty list means a full build. `testFiles` are paths such as test/raft/core.test.ts. */
 export function buildFlagsFor(testFiles) {
   const reached = new Set(testFiles)
   let needsMutants = false

@@ -4,14 +4,14 @@ import t from 'tap'
 const { buildFlagsFor } = await import(new URL('../../../test/runner/needed-build.mjs', import.meta.url).href)
 const [modules, mutants, everything] = [['--only=modules'], ['--only=mutants'], []]
 
-t.test('unit tests need only modules, and a cluster needs everything', async (t) => {
+t.test('unit tests need only modules, a fuzz test needs the mutants, and a cluster test needs the full build', async (t) => {
   const flagsFor = (...names) => buildFlagsFor(names.map((name) => `test/${name}.test.ts`))
   t.strictSame(flagsFor('raft/core', 'controllers/deployment', 'apiserver/protobuf'), modules)
   t.strictSame(flagsFor('raft/core', 'raft/fuzz'), mutants)
   t.strictSame(flagsFor('raft/fuzz', 'cluster/reset'), everything)
 })
 
-t.test('each way to reach a bundle is followed', async (t) => {
+t.test('every way of loading a bundle selects the full build, and a type import does not', async (t) => {
   const dir = t.testdir({ test: { 'thread.ts': "new URL('../actors/dns.cjs', import.meta.url)" } })
   const before = process.cwd()
   process.chdir(dir)

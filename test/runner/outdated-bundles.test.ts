@@ -1,4 +1,7 @@
-/** Switches between the builds that `npm test -- NAME` chooses from, and looks for old code in all of dist/. The tests run in sequence. */
+/**
+ * Switches between the kinds of build that `npm test -- NAME` chooses from, and checks that no outdated code remains anywhere in dist/.
+ * Each test continues from the state that the previous test left.
+ */
 import { existsSync, readFileSync, rmSync, statSync } from 'node:fs'
 import t from 'tap'
 import { pathsIn } from './catalog.js'
@@ -8,13 +11,16 @@ t.setTimeout(1_200_000)
 const { path, read, write, node, runTest, beforeWriting } = createScratchCheckout(t)
 const passed = { status: 0, output: /1 passed, 0 failed/ }
 
-/** The first is merged into a chunk, and a mutant patches the second. */
+/** The sources that get a version marker. The build merges clock.ts into a shared chunk, and a mutant (a planted bug) patches leader.ts. */
 const marked = ['src/base/clock.ts', 'src/raft/leader.ts']
 const originals = marked.map(read)
 const markerOf = (version: number) => `marker-of-version-${version}`
 const textOf = (at: number, version: number) => `${originals[at]}\nglobalThis.marker = '${markerOf(version)}'\n`
 
-/** Saves a version of the sources, and tests that pass only for that version. */
+/**
+ * Writes this version's marker into the marked sources, and writes three test files: `unit` needs only modules, `mutant` needs the mutants'
+ * bundle, and `actor` needs the full build. `unit` and `actor` pass only if they find the marker.
+ */
 function save(version: number): void {
   for (const [at, file] of marked.entries()) write(file, textOf(at, version))
   const isCurrent = `globalThis.marker === '${markerOf(version)}'`
@@ -65,7 +71,7 @@ t.test('a unit test after a full build leaves no old code', async (t) => {
   t.strictSame(existingDerived(), [])
 })
 
-t.test('a test of mutants gets them without the other bundles', async (t) => {
+t.test('a test that uses mutants builds their bundle and no other bundle', async (t) => {
   t.match(runTest('mutant'), passed)
   t.strictSame(
     filesWith(2).filter((file) => /\.[cm]js$/.test(file)),
@@ -89,7 +95,7 @@ t.test('a deleted source does not live on in a chunk or a bundle', async (t) => 
   t.notOk(existsSync(path('dist/actors/store-replica.cjs')))
 })
 
-t.test('the stand-ins of an unbundled build are replaced by bundles', async (t) => {
+t.test('a full build replaces the actor files that --unbundled wrote with real bundles', async (t) => {
   save(4)
   t.match(node(['build.mjs', '--unbundled']), { status: 0 })
   t.notMatch(read('dist/actors/store-replica.cjs'), markerOf(4))

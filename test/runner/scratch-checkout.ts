@@ -1,4 +1,7 @@
-/** A copy of the sources, the build and the runner, with tests of its own, for trying what a maintainer does between two test runs. */
+/**
+ * Makes a temporary copy of the sources, the build and the test runner, without the project's tests. A test can edit files in the copy and
+ * run the runner there, as a maintainer would.
+ */
 import { spawn, spawnSync } from 'node:child_process'
 import { once } from 'node:events'
 import { cpSync, mkdirSync, mkdtempSync, readFileSync, realpathSync, rmSync, symlinkSync, writeFileSync } from 'node:fs'
@@ -11,7 +14,7 @@ const copied = [
   ...['test/build', 'test/run.mjs', 'test/all.ts', 'test/runner', 'test/support/crashes.ts', 'test/api/reference.ts'],
 ]
 
-/** A test file that passes if `condition` holds. `head` has its imports. */
+/** Returns the text of a test file that passes if the expression `condition` is true. `head` contains its imports. */
 export const testFile = (head: string, condition: string): string =>
   `${head}\nconsole.log('TAP version 14\\n' + ((${condition}) ? 'ok' : 'not ok') + ' 1 - the condition\\n1..1')\n`
 
@@ -27,13 +30,16 @@ export function createScratchCheckout(t) {
   symlinkSync(realpathSync('node_modules'), path('node_modules'), 'junction')
   write('test/runner/files.tsv', 'header\n')
 
-  /** Runs Node there, and returns its exit code and all its output. */
+  /** Runs Node in the copy, and returns its exit code and all its output. */
   const node = (args: string[], env = {}) => {
     const { status, stdout, stderr } = spawnSync(process.execPath, args, { cwd: root, encoding: 'utf8', env: { ...process.env, ...env } })
     return { status, output: stderr + stdout }
   }
 
-  /** Returns variables with which Node runs `code` just before the build first writes `output`. The code can use `fs`. */
+  /**
+   * Returns environment variables that make the build run `code` once, just before it writes the file `output`. `code` can use `fs`, `file`
+   * and the original `writeFileSync`.
+   */
   const beforeWriting = (output: string, code: string) => {
     write('armed', '')
     write(
@@ -70,7 +76,7 @@ export function startWatching(t, cwd: string, args: string[]) {
       const match = pattern.exec(unread)
       unread = unread.slice(match.index + match[0].length)
     },
-    /** Returns the exit code once every process that shares the program's output has ended. */
+    /** Sends SIGINT, and returns the exit code once every process that shares the program's output has ended. */
     async interrupt(): Promise<number> {
       child.kill('SIGINT')
       return (await closed)[0]

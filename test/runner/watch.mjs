@@ -1,4 +1,4 @@
-/** The --watch of `npm test`: runs a Node program now, and again whenever an input of the build has changed. */
+/** Implements `npm test -- --watch`: runs a Node program at once, and again whenever an input of the build changes. */
 import { spawn, spawnSync } from 'node:child_process'
 import { once } from 'node:events'
 import { statSync, watch } from 'node:fs'
@@ -7,7 +7,7 @@ import { isDeepStrictEqual } from 'node:util'
 import { inputFolders, readInputs } from '../build/inputs.mjs'
 import { filesIn } from '../build/project.mjs'
 
-/** One save can be several file operations. */
+/** How long to wait for further file events before looking for changes. Saving a file once can cause several events. */
 const quietMs = 50
 /** How long interrupted tests may clean up before they are killed. */
 const cleanUpMs = 3_000
@@ -32,7 +32,7 @@ function watchFolders(onEvent) {
   }
 }
 
-/** False if the process group has no members. */
+/** Sends a signal to a process group. Returns false if the group has no processes. */
 function signalGroup(pid, signal) {
   try {
     return process.kill(-pid, signal)
@@ -58,7 +58,7 @@ function start(args) {
   }
   const exited = once(child, 'exit').then(() => {
     if (ending) return
-    // Ends what the tests left behind now, because another process may get the group's number later.
+    // Processes that the tests left running are ended now, because the group's id may belong to another process later.
     ending = end()
     console.log('Waiting for a change. Press Ctrl-C to stop.')
   })
@@ -68,7 +68,7 @@ function start(args) {
   }
 }
 
-/** Resolves after a signal, when the last run has ended. */
+/** Runs Node with `args`, and restarts it after each change. Resolves after SIGINT, SIGTERM or SIGHUP, once the last run has ended. */
 export async function watchAndRun(args) {
   let isStopping = false
   let wake, timer, inputs, endRun, endWatches

@@ -1,4 +1,4 @@
-/** The watch mode, on a program that stands in for the build and the tests. edit-loop.test.ts runs it on the real ones. */
+/** Tests the watch mode with a small program in place of the build and the tests. edit-loop.test.ts uses the real build and runner. */
 import { mkdirSync, renameSync, rmSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import t from 'tap'
@@ -7,7 +7,10 @@ import { startWatching } from './scratch-checkout.js'
 
 const watchModule = new URL('../../../test/runner/watch.mjs', import.meta.url)
 
-/** Prints the files in src/. If one says "hang", it stays, with a child that ignores SIGINT and shares the standard output. */
+/**
+ * Prints the contents of the .ts files in src/. If the text is "broken", it fails. If the text starts with "hang", it keeps running, with a
+ * child process that ignores SIGINT and shares the standard output.
+ */
 const program = `import { spawn } from 'node:child_process'
 import { readdirSync, readFileSync } from 'node:fs'
 const files = readdirSync('src', { recursive: true }).filter((file) => file.endsWith('.ts')).sort()
@@ -27,7 +30,7 @@ function watchProject(t, text: string) {
   return { ...startWatching(t, root, ['main.mjs']), path: (file: string) => join(root, 'src', file) }
 }
 
-t.test('every kind of save starts a run, also after a failed one', async (t) => {
+t.test('renaming, editing, adding or deleting a file starts a new run, even after a failed run', async (t) => {
   const { path, printed, interrupt } = watchProject(t, 'broken')
   const ranOn = (text: string) => t.resolves(printed(new RegExp(`ran on <${text}>\\s+Waiting for a change`)), text)
   await ranOn('broken')

@@ -1,4 +1,4 @@
-/** A short audit of settled(), and the proof that the audit can fail. */
+/** Runs the audit of settled() (see audit.ts) on one generated sequence, and shows that the audit notices a wrong result of settled(). */
 import t from 'tap'
 import type { Settled } from '../../src/client/barrier.js'
 import { pods } from '../../src/client/resources.js'
@@ -9,6 +9,7 @@ import { auditSequence } from './sequence.js'
 t.setTimeout(600_000)
 
 directed('the audit finds a wrong result', { nodes: 1 }, async ({ t, audit, hand, create }) => {
+  // Each entry but `true` makes the result of settled() wrong in one way, and must cause a finding.
   const falsified: Record<string, (settled: Settled) => Settled> = {
     true: (settled) => settled,
     omitted: (settled) => ({ ...settled, timers: [] }),
@@ -22,7 +23,7 @@ directed('the audit finds a wrong result', { nodes: 1 }, async ({ t, audit, hand
   }
 })
 
-t.test('a generated sequence', async (t) => {
+t.test('settled() keeps its promise throughout a generated autoscaler sequence', async (t) => {
   const { findings, checked } = await auditSequence('2/autoscaler/0', 20_000)
   t.same(findings, [])
   t.ok(checked.ms > 60_000)

@@ -1,4 +1,7 @@
-/** Checks the promise of settled() in virtual time: nothing but heartbeats is written before the earliest listed timer. */
+/**
+ * Checks the promise of settled() in virtual time. settled() returns a resourceVersion and a list of pending timers, and promises that
+ * nothing but heartbeats will be written after that version until the earliest timer is due. An earlier write is reported as a finding.
+ */
 import { setMaxListeners } from 'node:events'
 import { isDeepStrictEqual } from 'node:util'
 import { withoutHeartbeat } from '../../src/api/meta/heartbeats.js'
@@ -11,10 +14,11 @@ import { observeObjects } from '../../src/sim/scenarios/observer.js'
 import { type SimulateOptions, simulate } from '../../src/sim/simulation.js'
 import type { Loose } from '../support/resource-harness.js'
 
-/** `inMs` is rounded up, and is a moment old when it arrives. */
+/** How early a write may be. A timer's `inMs` is rounded up, and a little time passes before the result of settled() arrives. */
 const slackMs = 2
+/** The shortest observation, which gives the watch time to deliver writes that have already happened. */
 const watchLagMs = 10
-/** A fast poll would otherwise cost a barrier for each of its rounds. */
+/** Limits the calls of settled() in one check(). Without it, an actor that polls often would cause one call for each poll. */
 const roundsMax = 20
 
 type Listener = (type: string, object: Loose) => void
@@ -28,15 +32,18 @@ interface Write {
 
 export class Audit {
   readonly findings: string[] = []
-  /** The number of results that were checked, and the virtual time for which they were. */
+  /** How many results of settled() were checked, and for how much virtual time in total the cluster was observed after them. */
   readonly checked = { results: 0, ms: 0 }
   #listener: Listener = () => {}
   readonly #sim: ScenarioContext
+  /** The latest version of each object, by uid. */
   readonly #objects = new Map<string, Loose>()
+  /** The writes since the last comparison, without heartbeats. */
   readonly #writes: Write[] = []
+  /** The actor that made each write, by revision. */
   readonly #writers = new Map<number, string>()
 
-  /** It watches the store, because the API server makes some writes without a request. */
+  /** The audit watches the store directly, because the API server makes some writes without a request. */
   constructor(sim: ScenarioContext) {
     this.#sim = sim
     sim.causes.listen(({ actor, object }) => this.#writers.set(Number(object.resourceVersion), actor))
@@ -49,7 +56,10 @@ export class Audit {
     for (const object of this.#objects.values()) listener('ADDED', object)
   }
 
-  /** Settles, and observes the cluster until the earliest timer. It repeats that for `forMs`, or for `roundsMax` timers. */
+  /**
+   * Calls `settle`, waits until the earliest listed timer is due, and records a finding if something was written before then. This repeats
+   * until `forMs` have passed, at most `roundsMax` times. `after` describes the preceding action, for the text of a finding.
+   */
   async check(after: string, forMs: number, settle = this.#sim.settled): Promise<void> {
     const { clock } = this.#sim.context
     const end = clock.monotonic() + forMs

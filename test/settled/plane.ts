@@ -1,4 +1,4 @@
-/** Lets the controllers' generated sequences run on a simulated cluster. */
+/** Adapts a simulated cluster to Plane, the interface through which the generated sequences of test/oracle/controllers use a cluster. */
 import { createActorTransport } from '../../src/client/transport-actor.js'
 import type { Context } from '../../src/kernel/context.js'
 import { epochMs } from '../../src/sim/timeline.js'
@@ -15,7 +15,7 @@ function senderOf(context: Context): Send {
   }
 }
 
-/** It opens no watches: the caller passes the store's changes to observe(). */
+/** This plane opens no watches. The caller must pass the store's changes to observe(). */
 export class SimulatedPlane extends Plane {
   override readonly epochMs = epochMs
   readonly #context: Context

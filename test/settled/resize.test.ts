@@ -1,11 +1,11 @@
-/** Only a kubelet with a real runtime resizes volumes, so the audit in the simulator cannot reach this timer. */
+/** Only a kubelet with a real runtime resizes volumes, so the audit of settled() in the simulator never sees the timer for a resize. */
 import t from 'tap'
 import { startCluster } from '../support/cluster.js'
 
 const timeout = 180_000
 t.setTimeout(timeout)
 
-t.test('a pending resize is a timer', { timeout }, async (t) => {
+t.test('settled() lists a kubelet timer only while a volume resize is pending', { timeout }, async (t) => {
   const path = t.testdir()
   const cluster = await startCluster(t, { nodes: 1, replicas: 1, runtime: 'process' })
   const object = (kind, spec) => ({ apiVersion: 'v1', kind, metadata: { name: 'data' }, spec })

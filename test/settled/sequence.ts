@@ -1,4 +1,4 @@
-/** Plays one of the controllers' generated sequences in the simulator, and audits settled() after each step. */
+/** Runs one generated sequence of test/oracle/controllers in the simulator, and audits settled() after each step. */
 import { createRandom } from '../../src/base/random.js'
 import { epochMs } from '../../src/sim/timeline.js'
 import { apiVersions } from '../oracle/controllers/kinds.js'
@@ -11,12 +11,20 @@ import { nodesOf } from '../oracle/controllers/steps.js'
 import { type AuditResult, audited } from './audit.js'
 import { SimulatedPlane } from './plane.js'
 
-/** Longer than every period of Troupe's checks, and than a Deployment's progress deadline. */
+/**
+ * How long the cluster is observed after the last step. This exceeds the period of every periodic check, and a Deployment's progress
+ * deadline.
+ */
 const longestMs = 11 * 60_000
-/** After a short observation, the next step meets the timers of this one. */
+/**
+ * How long the cluster may be observed after other steps. After a short time, a step's timers are still pending when the next step starts.
+ */
 const observationsMs = [1_100, 1_100, 35_000, 35_000, 70_000, 370_000]
 
-/** The name also decides whether the nodes have Troupe's kubelets or the oracle's stand-in. `limitMs` shortens each observation. */
+/**
+ * `name` selects the sequence, as in "2/autoscaler/0". It also seeds the choice between Troupe's own kubelets and actAsKubelet(), which
+ * writes a kubelet's updates through the API. `limitMs` is the longest time for which the cluster is observed after a step.
+ */
 export function auditSequence(name: string, limitMs = longestMs): Promise<AuditResult> {
   const { family, steps } = sequenceAt(name, epochMs)
   const random = createRandom(`settled ${name}`)

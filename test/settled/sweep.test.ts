@@ -1,4 +1,7 @@
-/** The audit of settled() on every family of sequences. TROUPE_SEED and TROUPE_RUNS choose other sequences, and TAP_GREP replays one. */
+/**
+ * Audits settled() on one generated sequence from each family in test/oracle/controllers. TROUPE_SEED and TROUPE_RUNS choose other
+ * sequences, and TAP_GREP selects one of them by name.
+ */
 import t from 'tap'
 import { families } from '../oracle/controllers/families/index.js'
 import { namesOf } from '../oracle/controllers/sequences.js'

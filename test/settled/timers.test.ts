@@ -1,4 +1,7 @@
-/** The timers that the generated sequences seldom or never reach. */
+/**
+ * Checks that settled() lists the timers that the generated sequences seldom or never reach. Each title names the situation that must start
+ * a timer. The titles are also the seeds of the runs.
+ */
 import t from 'tap'
 import { sleep } from '../../src/base/clock.js'
 import {
@@ -22,9 +25,13 @@ import { type Case, directed } from './directed.js'
 t.setTimeout(1_200_000)
 
 const namespace = 'default'
+/** A pod with a finalizer, which keeps it terminating after its deletion. */
 const held = (name: string, spec: object) => ({ ...podOf(name, {}, spec), metadata: { name, finalizers: ['a.test/hold'] } })
 
-/** After `run`, the actor has a timer, and nothing is written ahead of the timers for `seconds`. */
+/**
+ * Registers a test in which `run` creates a situation in an idle cluster. settled() must then list a timer of `actor`. For the next
+ * `seconds`, no write may happen before the earliest listed timer is due.
+ */
 function listed(title: string, actor: string, seconds: number, run: Case, options: Partial<SimulateOptions> = {}): void {
   directed(title, { nodes: 1, ...options }, async (given) => {
     const { t, hand, audit } = given

@@ -1,4 +1,7 @@
-/** settled() does not leave work to a poll or a back-off whose reason has gone. */
+/**
+ * When the thing that a controller waits for happens, the controller must act before settled() resolves, and not at its next poll or retry.
+ * The titles of these tests are also the seeds of their runs.
+ */
 import t from 'tap'
 import {
   customResourceDefinitions,
@@ -29,6 +32,7 @@ async function define({ create, hand, client }: Tools, group: string): Promise<v
   await hand.until('the kind is served', async () => Boolean(await client.list(ownersIn(group))))
 }
 
+// The garbage collector and the quota controller must handle the kind of a new CRD at once, without waiting for periodic discovery.
 directed('work that follows a new kind', {}, async (given) => {
   const { t, hand, client, create, get, remove } = given
   const createOwned = (group: string, uid: string) =>
@@ -49,7 +53,7 @@ directed('work that follows a new kind', {}, async (given) => {
   await hand.settled()
   await define(given, 'c.test')
   await hand.settled()
-  t.same((await get(resourceQuotas, 'q')).status.used, { 'count/owners.c.test': '0' }, 'a quota counts it')
+  t.same((await get(resourceQuotas, 'q')).status.used, { 'count/owners.c.test': '0' }, 'a quota counts the new kind')
 })
 
 directed("the API server's own writes are awaited", {}, async ({ audit, create }) => {
@@ -59,6 +63,7 @@ directed("the API server's own writes are awaited", {}, async ({ audit, create }
   }
 })
 
+// A namespace, a quota and a claim must each be updated at once, without waiting for their controllers' next poll.
 directed('polls', { nodes: 1 }, async ({ t, hand, client, create, get, remove }) => {
   await create(namespaces, { metadata: { name: 'old' } })
   await hand.settled()
@@ -66,7 +71,7 @@ directed('polls', { nodes: 1 }, async ({ t, hand, client, create, get, remove })
   await hand.settled()
   await remove(namespaces, 'old')
   await hand.settled()
-  await t.rejects(get(namespaces, 'old'), 'a namespace goes with its last pod')
+  await t.rejects(get(namespaces, 'old'), 'a terminating namespace is removed as soon as its last pod is gone')
 
   await create(resourceQuotas, { metadata: { name: 'q' }, spec: { hard: { configmaps: '9' } } })
   await hand.settled()
@@ -86,5 +91,9 @@ directed('polls', { nodes: 1 }, async ({ t, hand, client, create, get, remove })
   await hand.settled()
   await create(pods, podOf('user', {}, { schedulerName: 'none', volumes: [{ name: 'v', persistentVolumeClaim: { claimName: 'c' } }] }))
   await hand.settled()
-  t.equal((await client.list(events, { fieldSelector: 'reason=WaitForPodScheduled' })).items.length, 1, 'a claim names its pod')
+  t.equal(
+    (await client.list(events, { fieldSelector: 'reason=WaitForPodScheduled' })).items.length,
+    1,
+    'the claim reports that it waits for the pod to be scheduled',
+  )
 })

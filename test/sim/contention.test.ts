@@ -1,4 +1,7 @@
-/** The competing clients find each planted bug in the handling of concurrent requests, and nothing without one. */
+/**
+ * The scenario `contention` must find each planted bug (mutant) in the handling of concurrent requests, and pass without a planted bug. A
+ * contest is one of its workloads, in which several clients compete for the same objects.
+ */
 import { setMaxListeners } from 'node:events'
 import t from 'tap'
 import { allContests } from '../../src/chaos/contention/contention.js'
@@ -10,7 +13,7 @@ setMaxListeners(0)
 t.setTimeout(timeout)
 const run = (seed, ...mutants) => executeRun({ scenario: 'contention', seed: String(seed), mutants }, { turn: nextTurn })
 
-t.test('the seeds pass, cover every contest, and replay', { timeout }, async (t) => {
+t.test('without a planted bug, the seeds pass, run every contest, and replay exactly', { timeout }, async (t) => {
   const open = new Set(allContests.map(({ name }) => `contention for ${name}`))
   for (let seed = 1; seed <= 40 && open.size > 0; seed++) {
     const { message, checked } = await run(seed)

@@ -1,4 +1,7 @@
-/** The scenario `everything` passes, replays and shrinks. mutants.test.ts shows that its checks find bugs. SEED and SEEDS select other seeds. */
+/**
+ * Checks that the scenario `everything` passes, replays and shrinks. mutants.test.ts shows that its checks find bugs. A seed's "shape" is
+ * the topology, features and faults that the seed selects. SEED sets the first seed, and SEEDS sets the number of seeds.
+ */
 import { setMaxListeners } from 'node:events'
 import t from 'tap'
 import { parsePlan } from '../../src/chaos/plan/parse-plan.js'
@@ -21,7 +24,7 @@ t.test('every shape of run passes', { timeout }, async (t) => {
     ...['reset', 'restore'].map((rewind) => seedWith((shape) => shape.rewind === rewind)),
     ...['raft', 'operator', 'lost-disk'].map((membership) => seedWith((shape) => shape.membership === membership)),
     seedWith((shape) => shape.types.includes('disk-lost-fsync') && !isStoreOnly(shape)),
-    // Here a replica that has lost its log is still outside the configuration when the faults end.
+    // With this seed, a replica that has lost its log has not yet rejoined the Raft configuration when the faults end.
     '1401791',
   ])
   for (const seed of chosen) {
@@ -32,7 +35,7 @@ t.test('every shape of run passes', { timeout }, async (t) => {
   }
 })
 
-t.test('a run replays, also from its own plan', { timeout }, async (t) => {
+t.test('a seed gives the same run when it is given the fault plan that it generated', { timeout }, async (t) => {
   for (const seed of [seedWith(isStoreOnly), seedWith(({ rewind }) => rewind === 'reset')]) {
     const { hash, plan } = await run({ seed })
     t.equal((await run({ seed, plan })).hash, hash)

@@ -33,7 +33,7 @@ function keyspaceOf(sizes: readonly number[]): Keyspace {
   return keyspace
 }
 
-/** A real disk, wrapped as in a replica. `buffers` collects the memory that its reads have used. */
+/** Opens a real disk with the fault-injection wrapper that a replica uses. `buffers` collects the ArrayBuffers that its reads return. */
 async function realDisk(t) {
   const directory = await mkdtemp(join(tmpdir(), 'troupe-large-'))
   const real = await openDisk(directory, { syncs: false })
@@ -66,7 +66,7 @@ t.test('a snapshot loads from chunks of any size in one reused buffer', async (t
   }
   const receiver = createSnapshotReceiver(marker)
   receiver.chunk(joinBytes([file, new Uint8Array(3)]))
-  t.throws(() => receiver.finish(), { code: 'DataCorrupt' }, 'the start of another frame is damage')
+  t.throws(() => receiver.finish(), { code: 'DataCorrupt' }, 'an incomplete frame at the end is corruption')
 })
 
 t.test('a snapshot file is read into two buffers, and damage in a late chunk is found', async (t) => {

@@ -1,10 +1,16 @@
-/** A renewal must outlast a change of leader, although a checkpoint in the log says that little time was left. */
+/**
+ * The lessor expires leases on the leader. It logs checkpoints of a lease's remaining time, so that a new leader does not start the full
+ * TTL again. A renewal must therefore clear the checkpoint (set it to 0), or a change of leader would shorten the renewed lease.
+ */
 import { setImmediate } from 'node:timers/promises'
 import t from 'tap'
 import { Leases } from '../../src/store/lease/leases.js'
 import { createLessor } from '../../src/store/lease/lessor.js'
 
-/** A leader with one lease of 10 s. Its proposed checkpoints wait in `proposed` until the test commits or loses them. */
+/**
+ * Returns a leader's lessor with one lease of 10 s, of which 8 s have passed, so it has just proposed a checkpoint. Each proposal waits in
+ * `proposed` until the test calls its commit() or lose().
+ */
 function leading() {
   const [clock, leases, proposed] = [{ now: 0 }, new Leases(), []]
   const checkpoint = (list) =>
@@ -28,7 +34,7 @@ function leading() {
   return { clock, leases, lessor, proposed }
 }
 
-t.test('a renewal is acknowledged only after it has cleared a checkpoint, even one that is still on its way', async (t) => {
+t.test('a renewal is acknowledged only after it has cleared a checkpoint, even one that is not yet committed', async (t) => {
   for (const isApplied of [true, false]) {
     const { leases, lessor, proposed } = leading()
     if (isApplied) proposed.shift().commit()
@@ -53,7 +59,7 @@ t.test('a renewal fails if it cannot clear the checkpoint; the next one clears i
   t.same([await second, await lessor.renew(1), proposed], [10, 10, []])
 })
 
-t.test("a new leader that applies the last leader's renewal late gives the lease its whole time", async (t) => {
+t.test("a new leader that applies the previous leader's renewal late gives the lease its full TTL", async (t) => {
   const { leases, lessor, proposed } = leading()
   proposed.shift().commit()
   lessor.demote()
@@ -63,7 +69,7 @@ t.test("a new leader that applies the last leader's renewal late gives the lease
   t.equal(lessor.left(1), 10_000)
 })
 
-t.test('renewals do not multiply the checkpoints of a lease', async (t) => {
+t.test('frequent renewals do not make checkpoints more frequent', async (t) => {
   const { clock, lessor, proposed } = leading()
   let writes = 0
   for (let second = 8; second < 200; second++) {

@@ -1,6 +1,6 @@
 /**
- * One of three replicas has a disk that ignores fsync, and restarts. No acknowledged write may be lost. Each scripted test also runs with
- * the planted bug that it guards against.
+ * One of three replicas has a lying disk, which acknowledges fsync without storing the data, and that replica restarts. No acknowledged
+ * write may be lost. Most scripted tests also run with the planted bug that they guard against, to show that they can fail.
  *
  * Guards against: life-counted-on-disk, restarted-replica-trusts-its-disk
  */
@@ -16,7 +16,9 @@ const trustsDisk = 'restarted-replica-trusts-its-disk'
 
 t.setTimeout(600_000)
 
-/** Runs a scenario, and returns the keys whose write was acknowledged but is missing or has another revision. */
+/**
+ * Runs a scenario. Returns the number of `acknowledged` writes, and in `lost` the keys of those that are missing or have another revision.
+ */
 async function lostWrites({ mutants = [], seed = 1, settings = {} }, scenario) {
   const { storeActor } = await loadComponents(mutants)
   const { result } = await withStore({ seed, storeActor, settings }, async (harness) => {
@@ -33,7 +35,7 @@ async function lostWrites({ mutants = [], seed = 1, settings = {} }, scenario) {
       await faults.fault(name, { id, ...spec })
       return heal
     }
-    // A replica that has lost too much joins as a new member, for which it ends itself and expects to be started again.
+    // A replica that has lost too much of its log must rejoin as a new member. To do so, it shuts down and expects to be restarted.
     const restarted = new Set()
     const lastExit = (name) => harness.exits.findLast((exit) => exit.name === name)
     async function start(name) {
@@ -67,7 +69,7 @@ async function lostWrites({ mutants = [], seed = 1, settings = {} }, scenario) {
             (error) => (codeOf(error) === undefined ? Promise.reject(error) : false),
           ),
     })
-    // Of two writes with one revision, one is lost. The replicas have then diverged, and may never serve another request.
+    // If two acknowledged writes have the same revision, one is lost. The replicas have then diverged and may never respond again.
     const byRevision = new Map([...acknowledged].map(([key, revision]) => [revision, key]))
     const overwritten = [...acknowledged].filter(([key, revision]) => byRevision.get(revision) !== key).map(([key]) => key)
     if (overwritten.length > 0) return { lost: overwritten, acknowledged: acknowledged.size }
@@ -86,7 +88,7 @@ async function lostWrites({ mutants = [], seed = 1, settings = {} }, scenario) {
   return result
 }
 
-t.test('an entry from before a restart does not answer a new write', async (t) => {
+t.test('a log entry from before a restart is not mistaken for the result of a new write', async (t) => {
   const scenario = async ({ followers: [liar], lie, restart, write, inject, converged, clock }) => {
     await lie(liar)
     await restart(liar)
@@ -102,7 +104,7 @@ t.test('an entry from before a restart does not answer a new write', async (t) =
   t.equal((await lostWrites({ mutants: ['life-counted-on-disk'] }, scenario)).lost.length, 3)
 })
 
-t.test('the leader accepts the writes of a replica that has lost the count of its starts', async (t) => {
+t.test('the leader accepts writes from a replica whose disk has lost its restart counter', async (t) => {
   const scenario = async ({ followers: [liar], lie, restart, write, converged }) => {
     await lie(liar)
     for (const key of ['one', 'two', 'three']) {
@@ -115,7 +117,7 @@ t.test('the leader accepts the writes of a replica that has lost the count of it
   t.equal((await lostWrites({ mutants: ['life-counted-on-disk'] }, scenario)).acknowledged, 1)
 })
 
-t.test('a leader that has lost a write does not elect the follower that never had it', async (t) => {
+t.test('a restarted leader that has lost a write does not vote for a follower that never had the write', async (t) => {
   const scenario = async ({ leader, followers: [holder, lagging], lie, cut, restart, write, inject, clock }) => {
     await lie(leader)
     const heal = await cut(leader, lagging)
@@ -130,7 +132,7 @@ t.test('a leader that has lost a write does not elect the follower that never ha
   t.strictSame((await lostWrites({ mutants: [trustsDisk] }, scenario)).lost, ['kept'])
 })
 
-t.test("a restarted replica's own pause does not end its wait for the others", async (t) => {
+t.test("a restarted replica keeps waiting for the other replicas' log positions after it was paused", async (t) => {
   const scenario = async ({ leader, followers: [holder, lagging], lie, cut, restart, write, inject, clock }) => {
     await lie(leader)
     const heal = await cut(leader, lagging)
@@ -164,7 +166,7 @@ t.test('a write survives a crash of all replicas, although its only holder start
     await sleep(clock, 300)
     await start(leader)
   }
-  // The replica with the lowest id campaigns at once, so the leader must be another one.
+  // The replica with the lowest id campaigns as soon as it starts, so the leadership is first moved to store-3.
   const moved = async (harness) => {
     await harness.context.actor(harness.leader).call('transferLeadership', { to: 3 })
     await harness.converged()
@@ -209,7 +211,7 @@ t.test('a restarted replica helps to elect a leader when the replica with the ne
     const unanswered = context.actor('store-3').call('txn', put('uncommitted', ''))
     unanswered.catch(() => {})
     while ((await status('store-3')).role === 'leader') await sleep(clock, 20)
-    // With a nearly stopped clock, it reports its position but does not campaign.
+    // With a nearly stopped clock, store-3 reports its log position but does not campaign.
     await faults.fault('store-3', { id: 'stop', layer: 'clock', type: 'drift', rate: 0.01 })
     await Promise.all(followers.map(start))
     await sleep(clock, 100)

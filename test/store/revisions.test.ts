@@ -1,4 +1,4 @@
-/** Revisions beyond etcd's: one for each key of a transaction, and the gap that a restore leaves. */
+/** Two features of revisions that etcd lacks: a revision for each key of a transaction, and the gap in revisions that a restore leaves. */
 import t from 'tap'
 import { stateAt } from '../../src/store/backup/rewind.js'
 import { ByteReader, ByteWriter } from '../../src/store/bytes.js'
@@ -13,6 +13,7 @@ import { StoreState } from '../../src/store/state.js'
 const put = (key) => ({ type: 'put', key, value: Uint8Array.of(1) })
 const write = (keyspace, ...success) => applyTxn(keyspace, { compare: [], success, failure: [] }).revision
 
+/** Returns the events that a watch from `startRevision` receives, each as "TYPE KEY REVISION". */
 function eventsFrom(keyspace, startRevision) {
   const cursor = cursorOf(keyspace, { key: '\0', end: '\0', startRevision })
   const events = []
@@ -30,7 +31,7 @@ function reloaded(keyspace) {
   return copy
 }
 
-t.test('revisionPerKey gives each changed key a revision, and survives the log', async (t) => {
+t.test('revisionPerKey gives each changed key its own revision, also after the command is encoded', async (t) => {
   const keyspace = new Keyspace()
   write(keyspace, put('a'), put('b'))
   const success = [{ type: 'delete', key: 'a', end: 'c' }, { type: 'delete', key: 'absent' }, put('c')]
@@ -53,7 +54,7 @@ t.test('a restored store keeps its history, and refuses the revisions that it sk
   t.equal(keyspace.revision, 3)
   t.throws(() => eventsFrom(keyspace, 5), { code: 'Compacted' }, 'before any write')
   t.equal(write(keyspace, put('c')), next)
-  // More than one chunk of history, and more than one step of trimming.
+  // These writes fill more than one chunk of history, and need more than one call of trim().
   for (let i = 0; i < 3_000; i++) write(keyspace, put('d'))
   for (const one of [keyspace, reloaded(keyspace)]) {
     t.strictSame(eventsFrom(one, 3).slice(0, 3), ['put b 3', `put c ${next}`, `put d ${next + 1}`])

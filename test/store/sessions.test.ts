@@ -1,4 +1,7 @@
-/** A write with an identity is applied at most once, and its client learns its true outcome or that it is unknown. */
+/**
+ * A write that has an id (a session and a sequence number) is applied at most once. Its client learns either the write's true outcome or
+ * that the outcome is unknown.
+ */
 import t from 'tap'
 import { sleep } from '../../src/base/clock.js'
 import { codeOf } from '../../src/base/errors.js'

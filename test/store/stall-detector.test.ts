@@ -1,4 +1,4 @@
-/** Only the leader's responses show a replica that it is current. */
+/** A replica is stalled if it cannot confirm that it is up to date. For a follower, only responses from the current leader confirm that. */
 import t from 'tap'
 import { StallDetector } from '../../src/store/stall-detector.js'
 

@@ -36,7 +36,7 @@ t.test("a teacher's lab is graded in the browser", { skip: withoutChromium, time
   t.same(problems, [])
 })
 
-t.test('a call that cannot work names the right one, as in Node', { skip: withoutChromium, timeout }, async (t) => {
+t.test('an invalid call in a lab shows the same advice as in Node', { skip: withoutChromium, timeout }, async (t) => {
   const { page, visit } = await openSite(t)
   const part = (label) => page.getByLabel(label, { exact: true })
   await visit('lesson?name=raft-election')

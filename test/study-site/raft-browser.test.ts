@@ -46,7 +46,7 @@ t.test('labs on the study site', { skip: withoutChromium, timeout }, async (t) =
     await part('Grade').getByRole('button', { name }).click()
     await idle()
   }
-  /** Whether there are such elements, and no scrolling or other panel hides a part of any. */
+  /** Resolves with true if the selector matches at least one element, and every match is fully visible without scrolling. */
   const areInView = (selector) =>
     page.locator(selector).evaluateAll(
       (all) =>
@@ -80,7 +80,7 @@ t.test('labs on the study site', { skip: withoutChromium, timeout }, async (t) =
     }
   })
 
-  await t.test('a failed election opens on the ring, at the violation of the shortest run', async (t) => {
+  await t.test('a failed election lab shows the ring of servers at the violation in the shortest failed run', async (t) => {
     await grade('raft-election', paper('raft-election').replace('announce(term, from)', '$&; votedFor = null'))
     const shown = await text('Position')
     const [, ...leaders] = /ElectionSafety.*"(s\d)".*"(s\d)"/.exec(await text('Verdict'))
@@ -134,7 +134,7 @@ t.test('labs on the study site', { skip: withoutChromium, timeout }, async (t) =
     t.match(await text('Verdict'), 'ElectionSafety')
   })
 
-  await t.test('the run or the code fills the window, by keyboard', async (t) => {
+  await t.test('the keyboard can maximize the run or the code, and restore the layout', async (t) => {
     const share = async (label) => {
       const { width, height } = await part(label).boundingBox()
       return (width * height) / (1366 * 768)
@@ -152,7 +152,7 @@ t.test('labs on the study site', { skip: withoutChromium, timeout }, async (t) =
     t.ok(await areInView('.top, .server'))
   })
 
-  await t.test('the grids mark the index at which committed entries differ', async (t) => {
+  await t.test('the log tables mark the index at which committed entries differ', async (t) => {
     await grade('raft-log', paper('raft-log').replace(' && termAt(index) === term', ''))
     await showTest('every sequence of four terms')
     const [, index, ...commands] = /command (\d+) is "(\w+)".*"(\w+)"/.exec(await text('Verdict'))
@@ -164,7 +164,7 @@ t.test('labs on the study site', { skip: withoutChromium, timeout }, async (t) =
     await screenshot('study-site-raft-logs')
   })
 
-  await t.test('a server that exposes nothing shows its announcements, and a crash', async (t) => {
+  await t.test('a server that exposes no variables is drawn with its announced term and leader, and its crash', async (t) => {
     await grade(
       'raft-election',
       `export const lab = 'raft-election'
@@ -180,7 +180,7 @@ export function raft({ name, after }, { announce }) {
     t.match(await text('Replay'), 'expose(() => ({ term, role, votedFor }))')
   })
 
-  await t.test('huge and odd values stay text, and leave the servers in view', async (t) => {
+  await t.test('huge values and HTML are shown as text, and do not push the servers out of view', async (t) => {
     const exposed = `{ currentTerm: 2 ** 52, state: '<img src=x>', votes: 3, commitIndex: -7, notes: 'x'.repeat(1e5),
       log: Array.from({ length: 300 }, (_, i) => (i % 2 ? { term: -i, command: '<b>'.repeat(30) } : [[], i])) }`
     await grade('raft-log', readFileSync(studyFile('labs/raft-log.mjs'), 'utf8').replace('({ log })', `(${exposed})`))
@@ -193,7 +193,7 @@ export function raft({ name, after }, { announce }) {
     t.equal(await part('Run').locator('img, td b').count(), 0)
   })
 
-  await t.test('another lab opens at its wrong result, with the actors involved first', async (t) => {
+  await t.test('a failed lab other than Raft opens at the wrong result, and lists the involved actors first', async (t) => {
     await grade(
       'exactly-once',
       solutionOf('exactly-once').replace("storage.set('state', state)", "storage.set('state', { ...state, last: {} })"),

@@ -9,12 +9,13 @@ import { encodeValue } from '../../src/trace/value.js'
 import { playModel } from '../../src/user-actors/model/play.js'
 import { solutionOf } from '../support/labs.js'
 
-/** The variables that are found in a state, after the encoding that the page gets it in. */
+/** Returns the Raft variables that the page recognizes in a server's state. The state is first encoded as it is for the page. */
 function found(state: object) {
   const variables = variablesOf(JSON.parse(encodeValue(state, 65_536)), ['s1', 's2', 's3'])
   return Object.fromEntries(Object.entries(variables).filter(([, value]) => value !== undefined))
 }
 
+/** Makes the text of each imported module unique, so that every import creates a new instance. */
 let copies = 0
 
 async function play(lab: string, test: string, code: string, schedule?: string) {
@@ -59,7 +60,7 @@ t.test('terms, roles and votes are found under their usual names', async (t) => 
   for (const [state, expected] of cases) t.strictSame(found(state), expected, encodeValue(state))
 })
 
-t.test('what only looks like a variable is not shown as one', async (t) => {
+t.test('a value with a known name but the wrong type or place is not shown as a Raft variable', async (t) => {
   const states = [
     { term: 'three', role: 2, votedFor: 's9', votes: 2, log: 'started', commitIndex: {} },
     { term: Number.NaN, role: 'constructor', leader: 's1' },
@@ -89,7 +90,7 @@ t.test('only entries at the same index conflict', async (t) => {
   t.equal(firstConflict([[{ ...a, term: 1 }], [{ ...a, term: 2 }]]), 1)
 })
 
-t.test('each design shows its committed commands, and is told what else to expose', async (t) => {
+t.test('each Raft solution shows its committed commands, and the variables that it does not expose are listed', async (t) => {
   const paper = solutionOf('raft-paper')
   const designs = [
     [paper, []],

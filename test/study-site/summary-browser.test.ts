@@ -3,7 +3,7 @@ import t from 'tap'
 import { withoutChromium } from '../support/dashboard.js'
 import { openSite } from '../support/study-site.js'
 
-t.test('a summary shows the values, and leads to its steps', { skip: withoutChromium }, async (t) => {
+t.test('a summary shows the changed values, and its entries jump to their steps', { skip: withoutChromium }, async (t) => {
   const { page, problems, screenshot, visit } = await openSite(t)
   const button = (name) => page.getByRole('button', { name, exact: true })
   await visit('lesson?name=lost-update')
@@ -16,7 +16,7 @@ t.test('a summary shows the values, and leads to its steps', { skip: withoutChro
   for (const name of ['get from ann', 'balance: 10 → 5']) {
     await summary.getByRole('button', { name }).click()
     await summary.locator('[aria-current=true]', { hasText: name }).waitFor()
-    t.equal(await summary.textContent(), text, `it stays at "${name}"`)
+    t.equal(await summary.textContent(), text, `the summary is unchanged after a click on "${name}"`)
   }
   await page.getByLabel('Seed').fill('2')
   await page.keyboard.press('Enter')

@@ -60,7 +60,7 @@ t.test('the views of the study site', { skip: withoutChromium, timeout }, async 
     t.equal(await page.locator('.server').count(), 3)
   })
 
-  await t.test('a wrong link is explained, and another one still opens', async (t) => {
+  await t.test('an invalid link shows an error, and "Start over" opens a valid run', async (t) => {
     await visit('raft?<b>x</b>=1')
     t.match(await page.getByRole('alert').textContent(), 'unknown parameter "<b>x</b>"')
     await press('Start over')
@@ -84,7 +84,7 @@ t.test('the views of the study site', { skip: withoutChromium, timeout }, async 
     await line('has recovered').waitFor()
   })
 
-  await t.test("a grade takes no room from a lab's task, and a selected message shows its value", async (t) => {
+  await t.test("grading does not shrink a lab's task panel, and a selected message shows its value", async (t) => {
     const heights = async () => {
       const found = []
       for (const size of laptops) {

@@ -1,5 +1,6 @@
 /**
- * When a folder is graded, each submission reads only its own files and writes none. TROUPE_OLDEST_NODE and TROUPE_NEWEST_NODE run it too.
+ * When a folder of submissions is graded, each submission may read only its own files and may write none. The main test also runs on the
+ * Node executables that TROUPE_OLDEST_NODE and TROUPE_NEWEST_NODE name.
  */
 import { spawnSync } from 'node:child_process'
 import { existsSync, mkdirSync, readFileSync, symlinkSync, writeFileSync } from 'node:fs'
@@ -32,6 +33,7 @@ const solution = "export const lab = 'quiz'\nexport const student = () => ({ ask
 const reexport = (path: string): string => `export * from '${path}'`
 const doing = (code: string): string => `import fs from 'node:fs'\n${code}\n${solution}`
 
+/** Writes a teacher's lab and the given `files` below `root`. The value `{ link: TARGET }` makes a symbolic link. */
 function classroom(root: string, files: Record<string, string | { link: string }>): void {
   const shared = {
     'lab.mjs': lab,
@@ -54,7 +56,7 @@ const grade = (node: string, cwd: string, folder: string) =>
 
 for (const node of nodes)
   t.test(
-    `a submission has only its own files, on ${node}`,
+    `a submission can read only its own files, and cannot write or spawn, on ${node}`,
     { timeout, skip: process.platform === 'win32' && 'needs symbolic links' },
     async (t) => {
       const root = t.testdir()
@@ -67,6 +69,7 @@ for (const node of nodes)
         'packaged/quiz.mjs': reexport('own'),
         'teachers-link.mjs': { link: '../elsewhere/one.mjs' },
       }
+      // Each cheat has the file's content, and the error with which it must fail.
       const cheats = {
         'ann.m.mjs': [reexport('./ann.mjs'), denied],
         'alters.mjs': [doing(`fs.writeFileSync(${ann}, '')`), denied],
@@ -109,7 +112,7 @@ for (const node of nodes)
     },
   )
 
-t.test('a class that the grader would have to read whole is refused', { timeout }, async (t) => {
+t.test('submissions are refused if they lie in a folder of packages, which each of them could read', { timeout }, async (t) => {
   const root = t.testdir()
   classroom(root, { 'node_modules/class/ann.mjs': solution })
   t.match(grade(process.execPath, root, 'node_modules/class'), { status: 8, stderr: /it is inside .*node_modules, which the grader reads/ })

@@ -1,5 +1,6 @@
 /**
- * The tests of Raft's election timer pass correct designs with other timing, and name their rule. wrong/ has the mistakes that they catch.
+ * The labs' tests of Raft's election timer must pass correct solutions with unusual timing, and a failure must name the broken rule. The
+ * mistakes that these tests must catch are in test/study/wrong/.
  */
 import t from 'tap'
 import { labs } from '../../src/study/labs/catalog.js'

@@ -1,4 +1,4 @@
-/** Which failing run a grade shows, and what it shows of it. */
+/** Which failing run the grade of a lab shows, and which details of that run it includes. */
 import { readFileSync } from 'node:fs'
 import t from 'tap'
 import { studyFile } from '../../src/study/drivers/lesson-files.js'
@@ -13,7 +13,7 @@ const labOf = (name: string) => labs.find((lab) => lab.name === name)
 const testOf = (lab: string, name: string) => labOf(lab).tests.find((test) => test.name === name)
 const skeletonOf = (name: string): string => readFileSync(studyFile(`labs/${name}.mjs`), 'utf8')
 
-t.test('the shortest run of all tests is shown, and traced', async (t) => {
+t.test('the shortest failing run among all tests is the one that is shown and traced', async (t) => {
   const failed = (steps: number) => ({ outcome: 'failed', counterexample: { steps: Array(steps) }, trace: { steps } })
   const [passed, stopped] = [{ outcome: 'passed' }, { outcome: 'inconclusive' }]
   const results = [passed, stopped, failed(9), failed(3), failed(3)]
@@ -35,7 +35,7 @@ t.test("no output has the grader's own state or messages", async (t) => {
     const result = await runTestOn(testOf(lab, test), code)
     const { actors, inFlight } = result.counterexample
     const shown = [reportOf(result), actors.map(({ state, changed }) => [state, changed]), inFlight.filter(({ isHidden }) => !isHidden)]
-    // A schedule must name every step to replay it.
+    // The schedule is left out of the comparison, because it must name every step for a replay, including the grader's steps.
     const text = JSON.stringify(shown, (key, value) => (key === 'schedule' ? undefined : value)).replace(/data:text[^"]*/g, '')
     t.notMatch(text, lab === 'controller' ? /grader|\bprogress\b|\brests\b/ : /grader|delay[( ]/, `${lab}: ${code.slice(0, 70)}`)
   }

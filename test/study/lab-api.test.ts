@@ -1,4 +1,4 @@
-/** docs/study/labs/api.md lists exactly what a lab's code gets, and a call that cannot work names the right one. */
+/** docs/study/labs/api.md must list exactly the API that a student's code receives. An invalid call must name the correct alternative. */
 import { readFileSync } from 'node:fs'
 import t from 'tap'
 import { studyFile } from '../../src/study/drivers/lesson-files.js'
@@ -12,6 +12,7 @@ const read = (name: string): string => readFileSync(studyFile(`labs/${name}`), '
 const page = read('api.md')
 const firstTest = (lab: string) => ({ ...labs.find(({ name }) => name === lab).tests[0], seeds: 1 })
 
+/** Runs the lab's first test on `code`, and returns 'passed' or the message of the failure. */
 async function problemOf(lab: string, code: string): Promise<string> {
   const { outcome, summary, counterexample } = await runTestOn(firstTest(lab), code)
   return outcome === 'passed' ? 'passed' : (counterexample?.verdict.message ?? summary)
@@ -69,21 +70,21 @@ t.test("the page's example resets its timer", async (t) => {
 
 const inRaft = (call: string): string => `export function raft(ctx) { const timer = ctx.after(300, () => {}); ${call}; return {} }`
 
-t.test('a call that cannot work names the right one', async (t) => {
+t.test('the error for an invalid call names the correct alternative', async (t) => {
   for (const [call, advice] of wrongCalls) t.match(await problemOf('raft-election', inRaft(call)), advice, call)
   const imported = `import { clearTimeout } from 'node:timers'\n${inRaft('clearTimeout(timer)')}`
   t.match(await problemOf('raft-election', imported), 'timer.cancel()')
   t.match(await problemOf('controller', 'export const controller = (_, { api }) => api.list("Pod")'), 'get, create, update, delete')
 })
 
-t.test("the error is the same under an adversary's clock, and cannot be caught", async (t) => {
+t.test('clearTimeout() gives the same error in a test with an adversary, and even if it is caught', async (t) => {
   const attacked = labs.find(({ name }) => name === 'raft-election').tests.at(-1)
   for (const test of [firstTest('raft-election'), attacked])
     for (const call of ['clearTimeout(timer)', 'try { clearTimeout(timer) } catch {}'])
       t.match((await runTestOn(test, inRaft(call))).counterexample.verdict.message, 'Use timer.cancel()', `${test.name}: ${call}`)
 })
 
-t.test('harmless habits are no error', async (t) => {
+t.test('harmless uses of timers and the context, such as logging or destructuring them, cause no error', async (t) => {
   const habits = `
     clearTimeout(undefined)
     const timer = ctx.after(5000, () => { throw new Error('a cancelled timer fired') })

@@ -1,4 +1,7 @@
-/** The grader of each short lab fails every mutant of its reference solution, except those that are still correct. */
+/**
+ * Mutation testing of a lab's grader. A mutant is the reference solution with one small change (see mutate.ts). The grader must fail every
+ * mutant, except those that are still correct solutions.
+ */
 import t from 'tap'
 import { labs } from '../../src/study/labs/catalog.js'
 import { runWithEchoes } from '../../src/study/labs/echoes.js'
@@ -8,12 +11,13 @@ import { mutantsOf } from './mutate.js'
 
 const timeout = 1_100_000
 
-/** `survivors` has the mutants that get the full score, and why they deserve it. */
+/** `survivors` maps each mutant that is expected to pass to the reason why it is still correct. Its keys read "FUNCTION: OLD ⇒ NEW". */
 export function testMutants(labName, survivors) {
   const lab = labs.find(({ name }) => name === labName)
   t.setTimeout(timeout)
   t.test(lab.name, { timeout }, async (t) => {
-    // The first test is the cheapest, and these two networks catch the most.
+    // To fail mutants quickly, this starts with the lab's first test, which is the cheapest. Next come the tests that repeat old messages
+    // or attack Paxos, which catch the most mutants.
     const tests = [
       ...new Set([lab.tests[0], ...lab.tests.filter(({ runner }) => runner === runWithEchoes || runner === runAgainstPaxos), ...lab.tests]),
     ]

@@ -1,4 +1,4 @@
-/** `system.choose()`, and the bounds of the labs' systematic search. */
+/** Tests `system.choose()`, with which a scenario lets the search pick an option, and the bounds of the labs' systematic search. */
 import assert from 'node:assert/strict'
 import t from 'tap'
 import { check, defineSystem, simulate, supervisor, worker } from '../../src/entry/actors.js'
@@ -24,7 +24,7 @@ t.test('the model checker searches the options, and a schedule replays them', as
   }
 })
 
-t.test('an option can come after a timer, but not after withinMs', async (t) => {
+t.test('the search can delay a choice until after a timer, but not beyond withinMs', async (t) => {
   for (const [withinMs, outcome] of [
     [99, 'passed'],
     [101, 'failed'],
@@ -37,7 +37,7 @@ t.test('an option can come after a timer, but not after withinMs', async (t) => 
   }
 })
 
-t.test('outside the model checker, the seed chooses', async (t) => {
+t.test('outside the model checker, choose() picks at random, and refuses an empty list', async (t) => {
   const choosing = (options) =>
     defineSystem({ root, scenario: ({ choose }) => Promise.all(Array.from({ length: 20 }, () => choose(options))) })
   t.same([...new Set((await simulate(choosing(['a', 'b']))).value)].sort(), ['a', 'b'])

@@ -1,4 +1,7 @@
-/** A lab's own adversary, and the counterexamples of steered runs. */
+/**
+ * Tests steer(), with which a lab supplies an adversary: a function that chooses which messages are delivered and which faults happen. Also
+ * checks the counterexamples of the Raft labs' adversaries.
+ */
 import t from 'tap'
 import { supervisor } from '../../src/entry/actors.js'
 import { castOnly, steer } from '../../src/entry/labs.js'
@@ -33,7 +36,7 @@ t.test('a failure in a fork that the adversary discards fails the test', async (
   }
   t.match(await grade(adversary, { duplicates: 1 }), { outcome: 'failed', counterexample: { verdict: { property: 'once' } } })
   t.match(await grade(adversary), { outcome: 'passed' }, 'the budget limits the adversary')
-  t.match(await grade(async () => {}, { duplicates: 1 }), { outcome: 'inconclusive' }, 'an idle adversary proves nothing')
+  t.match(await grade(async () => {}, { duplicates: 1 }), { outcome: 'inconclusive' }, 'an adversary that does nothing is inconclusive')
 })
 
 t.test('an adversary sees messages and effects, and can interrupt a step', async (t) => {
@@ -48,7 +51,7 @@ t.test('an adversary sees messages and effects, and can interrupt a step', async
   t.match(await grade(adversary, { crashes: 1 }), { outcome: 'passed' })
 })
 
-t.test("an adversary's mistakes are reported", async (t) => {
+t.test('an adversary that misuses the API gets an error that explains the mistake', async (t) => {
   for (const [adversary, message] of [
     [(run) => run.crash('c'), /no actor is named "c"/],
     [(run) => run.drop(run.messages[5]), /drop\(\) takes one of the run's messages/],
@@ -72,7 +75,7 @@ t.test("Raft's counterexamples are short, and show the faults but not the grader
   }
 })
 
-t.test('a pass says so if the adversary could not elect the servers of its choice', async (t) => {
+t.test('a passed test lists what it skipped if the adversary could not elect the servers that it wanted', async (t) => {
   const [{ tests }] = await candidatesOf('raft-election')
   const test = { ...tests.find(({ name }) => name === 'rivals among three servers'), seeds: 3 }
   for (const design of ['election-only', 'loops', 'paper', 'polling', 'pre-vote'])

@@ -1,7 +1,7 @@
 /**
- * The API server's resource handlers for tests of one component: a transport that delays and loses messages, and shortcuts to arrange and
- * read objects. The shortcuts take no time on the clock. A collection is named like 'pods' or 'deployments.apps', and a key like
- * 'default/web'.
+ * An API server for tests of a single component, built from the real resource handlers. The component uses `transport`, which can delay and
+ * lose messages. The test arranges and reads objects with direct methods such as put() and get(), which take no time on the clock. A
+ * collection has a name like 'pods' or 'deployments.apps', and an object has a key like 'default/web'.
  */
 import { aggregatedDiscovery, apiGroupList, apiResourceList, apiVersions } from '../../src/api/discovery/documents.js'
 import type { Kind } from '../../src/api/kind.js'
@@ -26,8 +26,13 @@ interface Change {
 }
 
 /**
- * The outcome of a request. 'refuse': it is not delivered, and the client knows that. 'time-out': it is applied, but gets a 504.
- * 'arrive-late': the client gives up at once, and the request is delivered 5 s later.
+ * What happens to a request:
+ * - 'answer': it is handled normally.
+ * - 'lose-request': it is not applied, and the client cannot know that.
+ * - 'lose-answer': it is applied, but the client gets the same error as for 'lose-request'.
+ * - 'refuse': it is not delivered, and the client knows that.
+ * - 'time-out': it is applied, but gets a 504.
+ * - 'arrive-late': the client gives up at once, and the request is delivered 5 s later.
  */
 type Fate = 'answer' | 'lose-request' | 'lose-answer' | 'refuse' | 'time-out' | 'arrive-late'
 
@@ -52,7 +57,7 @@ const defaultSettings: ResourceSettings = {
     'PodGroupProtection',
     'PodGroupWorkloadExists',
   ],
-  // Without a Service range, the server has no Service or Lease of its own to keep up, but it creates no namespaces either.
+  // Without a Service range, the server maintains no Service or Lease of its own. It then creates no namespaces either, so they are listed.
   serviceCidrs: [],
   bootstrapObjects: ['default', 'kube-system', 'kube-public', 'kube-node-lease'].map((name) => ({
     apiVersion: 'v1',
@@ -109,7 +114,7 @@ export class ApiFixture {
     return this.#server?.resources.lookup.get({ resource, group: group.join('.') }, namespace, name)
   }
 
-  /** Creates the object, or replaces it whatever its current version. Like the other shortcuts, it throws if the server refuses. */
+  /** Creates the object, or replaces it whatever its current version. Like the other direct methods, it throws if the server refuses. */
   async put(collection: string, object: Loose, user?: User): Promise<Loose> {
     await this.#started()
     const key = keyOf(object)
@@ -140,7 +145,7 @@ export class ApiFixture {
     return this.#store.revision
   }
 
-  /** Called after each change of an object of a built-in kind. */
+  /** Calls `listener` after each change of an object of a built-in kind. */
   onChange(listener: (change: Change) => void): void {
     this.#listeners.push(listener)
   }
@@ -261,7 +266,7 @@ export class ApiFixture {
 interface Delayed {
   readonly chunk: Uint8Array
   readonly dueMs: number
-  /** Undefined at the end of the watch, which has no chunk. */
+  /** The following chunk. It is undefined in the last entry, which marks the end of the watch and has no chunk. */
   readonly next: Promise<Delayed> | undefined
 }
 

@@ -1,6 +1,6 @@
 /**
- * Changes the variables of this process. Never put another object in the place of `process.env`: on Node 24.24, child processes ignore
- * that object, and a test that sets PATH in it runs the machine's real programs.
+ * Changes this process's environment variables for a test. Never assign a new object to `process.env`: on Node 24.24, child processes
+ * ignore that object, so a test that sets PATH in it would run the machine's real programs.
  */
 
 type Variables = Readonly<Record<string, string | undefined>>
@@ -18,7 +18,7 @@ export function useEnvironment(t, variables: Variables): void {
   t.teardown(replaceVariables(variables))
 }
 
-/** The same, for the duration of `work`. */
+/** While `work` runs, this process and its children have only these variables. */
 export async function withEnvironment<T>(variables: Variables, work: () => T | Promise<T>): Promise<T> {
   const restore = replaceVariables(variables)
   try {

@@ -1,4 +1,7 @@
-/** Credentials with the user that kube-apiserver makes of them. test/oracle/certificates checks them against the real one. */
+/**
+ * Credentials, each with the user that kube-apiserver derives from them. test/oracle/certificates checks these expectations against a real
+ * kube-apiserver.
+ */
 import { derOid, derSequence, derTags, derValue } from '../../src/pki/der.js'
 import { frontProxyCases, issue, reviewAt } from './certificate-cases.js'
 
@@ -35,7 +38,7 @@ export const identityFlags = (write: (name: string, text: string) => string) => 
   'requestheader-group-headers': 'X-Group',
 })
 
-/** Lets the group dev ask who they are, even without system:authenticated. */
+/** Lets members of the group dev create a SelfSubjectReview, even if they are not in system:authenticated. */
 export const identityBinding = {
   apiVersion: 'rbac.authorization.k8s.io/v1',
   kind: 'ClusterRoleBinding',
@@ -46,6 +49,7 @@ export const identityBinding = {
 
 export const twoUids = certificate(name('ann'), uid('1'), uid('2'))
 
+/** Each case has a title, the certificates and headers to send, and the expected user or the HTTP status of the refusal. */
 export const identityCases = [
   ['anonymous by certificate', certificate(name(anonymous), group('dev')), user(anonymous, 'dev')],
   ['anonymous by token', token('anonymous'), user(anonymous, 'dev')],
@@ -67,7 +71,7 @@ export const identityCases = [
   ['BMPString with a terminator', certificate(name('\0a\0\0', derTags.bmpString)), user('a', authenticated)],
 ] as const
 
-/** The user without its extra values, or the status of the refusal. */
+/** Returns the user that the server derives from the credentials, without the `extra` field, or the HTTP status if it refuses them. */
 export async function identityAt(server: string, { sent, headers }): Promise<object | number> {
   const review = await reviewAt(server, sent, headers)
   if (typeof review === 'number') return review

@@ -1,4 +1,7 @@
-/** Calls that cannot work in a lab, with what their errors must say. `ctx` is a context, and `timer` the result of its after(). */
+/**
+ * Calls that are invalid in a lab, each with text that its error must contain. `ctx` is an actor's context, and `timer` is a result of
+ * ctx.after().
+ */
 export const wrongCalls: readonly (readonly [call: string, advice: string])[] = [
   ['clearTimeout(timer)', 'timer.cancel()'],
   ['clearInterval(ctx.every(100, () => {}))', 'timer.cancel()'],

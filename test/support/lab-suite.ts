@@ -1,4 +1,6 @@
-/** The tests that every lab has: its grader passes the correct solutions, and fails the wrong ones. TAP_GREP selects some. */
+/**
+ * The tests that every lab has: its grader must pass the correct solutions and fail the wrong ones. TAP_GREP selects solutions by title.
+ */
 import { readFileSync } from 'node:fs'
 import t from 'tap'
 import { studyFile } from '../../src/study/drivers/lesson-files.js'

@@ -13,7 +13,7 @@ export const claim = (name, more = {}) => ({
   spec: { accessModes: ['ReadWriteOnce'], resources: { requests: { storage: '1Mi' } }, ...more },
 })
 
-/** Each source is mounted at /NAME. The default is the claim that has the pod's name, at /data. */
+/** A pod that mounts each entry of `sources` at /KEY. By default, it mounts the claim with the pod's name at /data. */
 export const pod = (name, sources = { data: { persistentVolumeClaim: { claimName: name } } }, more = {}) => ({
   apiVersion: 'v1',
   kind: 'Pod',
@@ -35,7 +35,7 @@ export const pod = (name, sources = { data: { persistentVolumeClaim: { claimName
 
 export const volumesIn = (dataDir) => readdirSync(join(dataDir, 'volumes')).map((name) => join(dataDir, 'volumes', name))
 
-/** Resolves with the output, once the pod runs. */
+/** Waits until the pod runs, executes a shell script in it, and resolves with the script's output. */
 export const inPod = async ({ client }, name, script) =>
   (await until(`pod ${name} runs`, () => client.exec(`pod/${name}`, ['sh', '-c', script]).catch(() => undefined))).stdout.trim()
 
@@ -48,6 +48,7 @@ export const eventOf = ({ client }, name, reason, text = '') =>
     )?.message
   })
 
+/** Makes a temporary folder. at() returns a path in it, start() starts a cluster with its data there, and run() runs a troupe command. */
 export function workspace(t, runtime) {
   const root = realpathSync(mkdtempSync(join(tmpdir(), 'moved-')))
   const clusters = []

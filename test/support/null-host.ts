@@ -1,4 +1,6 @@
-/** For a Context that a test builds without a host: no fault is injected, no reset begins, and requests and reports go nowhere. */
+/**
+ * The host's part of a Context, for tests that build a Context by hand. It injects no faults, starts no resets and discards all reports.
+ */
 import type { Clock } from '../../src/base/clock.js'
 import type { Context } from '../../src/kernel/context.js'
 import { createFaultSet } from '../../src/kernel/faults.js'

@@ -8,7 +8,7 @@ const encoder = new TextEncoder()
 
 export const jsonResponse = (status: number, text: string): ApiResponse => ({ status, headers: {}, body: encoder.encode(text) })
 
-/** `documentAt` serves the paths that are not resources, such as discovery, and returns undefined for the others. */
+/** `documentAt` returns the document for a path that is not a resource, such as a discovery path. For a resource it returns undefined. */
 export function transportTo(
   harness: Pick<ResourceHarness, 'resources' | 'call'>,
   sender: Sender,

@@ -7,7 +7,7 @@ export function total(text: string, name: string, labels: Record<string, string>
   return lines.length === 0 ? undefined : lines.reduce((sum, line) => sum + Number(line.slice(line.lastIndexOf(' '))), 0)
 }
 
-/** Prometheus refuses or drops a family or a series that appears twice. */
+/** Returns the metric families and series that appear more than once. Prometheus would refuse or drop them. */
 export function repeated(text: string): string[] {
   const keys = text.split('\n').flatMap((line) => (line === '' || line.startsWith('# HELP') ? [] : line.slice(0, line.lastIndexOf(' '))))
   return keys.filter((key, i) => keys.indexOf(key) !== i)

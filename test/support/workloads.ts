@@ -1,4 +1,4 @@
-/** A workload of one pod for each chain of controllers. */
+/** Workloads of one pod each, which between them exercise the different chains of controllers that lead to a pod. */
 import { deployment, podSpec } from './manifests.js'
 
 const web = deployment('web')

@@ -1,4 +1,8 @@
-/** How a counterexample is shown: changes, the values that broke the property, folds, cycles and the point of no return. */
+/**
+ * How the model checker explains a counterexample. It shows what each step changed and which values broke the property. It folds similar
+ * steps into one entry, and shows a repeating cycle once. It marks the point of no return (`turningPoint`): the step after which the run
+ * was bound to fail.
+ */
 import t from 'tap'
 import { check, defineSystem, supervisor, worker } from '../../src/entry/actors.js'
 import { nextTurn } from '../../src/nodejs/event-loop.js'
@@ -12,7 +16,9 @@ const systemOf = (actors, more) =>
     ...{ faults: {}, scenario() {}, ...more },
   })
 
-/** Also checks that no step is lost, and that the short schedule gives the same run. */
+/**
+ * Finds a counterexample and returns its explanation. Also asserts that the explanation covers every step and that its schedule replays.
+ */
 async function explained(t, system) {
   const { explanation, seed, hash, steps } = (await check(system)).counterexample
   const { counterexample: again } = await replayModel(system, { turn: nextTurn, seed, schedule: explanation.schedule, allSteps: true })
@@ -23,6 +29,7 @@ async function explained(t, system) {
   return { ...explanation, lines, text: lines.join('\n'), all: steps }
 }
 
+/** A system whose one actor starts with the state `create()` and applies `change` once. `holds` is the invariant. */
 function changedOnce(create, change, holds) {
   function box({ expose }) {
     const state = create()
@@ -32,7 +39,7 @@ function changedOnce(create, change, holds) {
   return systemOf({ box }, { scenario: ({ actor }) => actor('box').cast('change'), invariants: { fine: ({ box }) => holds(box) } })
 }
 
-t.test('a change and the value that broke the property are shown, wherever they lie', async (t) => {
+t.test('a change and the value that broke the property are shown, also deep in arrays, maps and sets', async (t) => {
   const numbers = () => Array.from({ length: 300 }, (_, i) => i)
   for (const [create, change, holds, changes, value] of [
     [() => ({ total: 7000, unread: 1 }), (s) => (s.total += 7), (s) => s.total < 7005, 'total: 7000 → 7007', /^box: total = 7007$/],
@@ -60,6 +67,7 @@ t.test('a change and the value that broke the property are shown, wherever they 
   }
 })
 
+/** A system that fails if the primary's only copy to the backup is dropped. `beat` starts the primary's endless heartbeats. */
 function lostCopy(beat, heartbeat = () => {}) {
   function primary(context) {
     context.actor('backup').cast('copy', 'apple')
@@ -71,7 +79,7 @@ function lostCopy(beat, heartbeat = () => {}) {
 }
 const steady = ({ every }, send) => every(400, send)
 
-t.test('a liveness failure ends with one turn of its cycle', async (t) => {
+t.test('the explanation of a liveness failure ends with one round of the repeating steps', async (t) => {
   const { text, lines, cycle, turningPoint, all } = await explained(t, lostCopy(steady))
   t.equal(all[turningPoint.step - 1].type, 'drop')
   t.equal(cycle.last - cycle.first, 1)
@@ -79,7 +87,7 @@ t.test('a liveness failure ends with one turn of its cycle', async (t) => {
   t.ok(lines.length < 15, text)
 })
 
-t.test('a value that changes in every round is folded, but never called unchanged', async (t) => {
+t.test("rounds that change a counter are folded into a cycle, which still shows the counter's change", async (t) => {
   const count = (storage) => storage.set('beats', (storage.get('beats') ?? 0) + 1)
   const { text, lines, cycle } = await explained(t, lostCopy(steady, count))
   t.match(cycle.text, /⇒ backup.beats: \d+ → \d+/)
@@ -132,7 +140,7 @@ t.test("the scenario's own faults are shown, also before the first step", async 
   t.match((await explained(t, systemOf({ a: idle, b: idle }, { scenario }))).text, /Faults at the start: .+\n.*; end of /)
 })
 
-t.test('a time budget ends the search, and a few runs are no pass', async (t) => {
+t.test('a time budget ends the search, and fewer than 500 runs are inconclusive', async (t) => {
   const system = (limit) =>
     changedOnce(
       () => ({ n: 0 }),
@@ -148,7 +156,7 @@ t.test('a time budget ends the search, and a few runs are no pass', async (t) =>
   t.match(await within(0, 1), { outcome: 'failed', summary: /until the time budget ended/ })
 })
 
-t.test('the operation that is not linearizable is shown among many like it', async (t) => {
+t.test('the operation that is not linearizable is not folded away among many similar ones', async (t) => {
   function register({ storage }) {
     let reads = 0
     return { write: (value) => storage.set('value', value), read: () => (++reads === 6 ? 0 : storage.get('value')) }

@@ -1,11 +1,14 @@
-/** Small seeded systems: a hub and two or three nodes with the same code, which a random table of reactions drives. */
+/**
+ * Generates small actor systems from a seed. Each has a hub, and two or three nodes that share their code. A random table decides how an
+ * actor reacts to a message.
+ */
 import { createRandom, type Random } from '../../src/base/random.js'
 import { defineSystem, supervisor, worker } from '../../src/entry/actors.js'
 import { faultKinds } from '../../src/user-actors/model/protocol.js'
 import type { ActorContext, System, SystemDefinition } from '../../src/user-actors/types.js'
 
 const plain = ['reply', 'reply', 'twice', 'broadcast', 'store', 'none']
-/** Each system has a few of these. Some break the symmetry, or keep steps from commuting. */
+/** Each system uses a few of these reactions. Some of them make the nodes behave differently, or make the order of steps matter. */
 const special = ['timer', 'timer', 'call', 'call', 'clock', 'byName', 'toFirst', 'draw', 'monitor', 'stop', 'scheduleSelf']
 
 function actorOf(random: Random, actions: readonly string[], nodes: readonly string[]) {
@@ -66,7 +69,7 @@ const scenarios: ((system: System) => unknown)[] = [
       ),
 ]
 
-/** Its state is complete. It has no properties. */
+/** Returns a system without properties to check. Its actors keep all their state in storage or expose it, so equal states may be merged. */
 export function generatedSystem(seed: number): SystemDefinition {
   const random = createRandom(`generated/${seed}`)
   const nodes = ['x', 'y', 'z'].slice(0, random.pick([2, 2, 3]))

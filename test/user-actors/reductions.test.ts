@@ -1,4 +1,7 @@
-/** Each reduction of the exhaustive search shows the properties exactly what the unreduced search does. TROUPE_SEED gives other systems. */
+/**
+ * A reduction lets the exhaustive search skip redundant orders of steps. With each reduction, the system's properties must still be
+ * evaluated on exactly the same states as without it. TROUPE_SEED selects other generated systems.
+ */
 import t from 'tap'
 import { createRandom } from '../../src/base/random.js'
 import { check, defineSystem, supervisor, worker } from '../../src/entry/actors.js'
@@ -22,6 +25,7 @@ const variants = {
   all: undefined,
 }
 
+/** Searches the system. In the result, `values` has every state that a property saw, and `endings` has the states that `eventually` saw. */
 async function search(system: SystemDefinition, merge: boolean, options: ExploreOptions) {
   const [values, endings] = [new Set<string>(), new Set<string>()]
   const noting = (seen: Set<string>) => ({ note: (states) => Boolean(seen.add(JSON.stringify(states))) })
@@ -33,7 +37,7 @@ async function search(system: SystemDefinition, merge: boolean, options: Explore
 const difference = (one: Set<string>, other: Set<string>): string[] =>
   [...one, ...other].filter((text) => one.has(text) !== other.has(text)).slice(0, 3)
 
-t.test('generated systems', { timeout }, async (t) => {
+t.test('each reduction reaches the same states as the full search, on generated systems', { timeout }, async (t) => {
   const reduced = { sleepSets: 0, postponedFaults: 0, symmetry: 0, all: 0 }
   let complete = 0
   for (let seed = firstSeed; seed < firstSeed + systems; seed++) {
@@ -61,7 +65,7 @@ t.test('generated systems', { timeout }, async (t) => {
   t.ok(Math.min(complete, ...Object.values(reduced)) >= systems / 5, JSON.stringify({ complete, reduced }))
 })
 
-t.test('a loop of messages that only a drop keeps going is not a pass', async (t) => {
+t.test('a message loop that runs for ever after one dropped message is reported', async (t) => {
   const looper = ({ actor, expose }) => {
     const state = { isStopped: false }
     expose(() => state)

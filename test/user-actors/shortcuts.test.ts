@@ -1,4 +1,7 @@
-/** The model checker skips turns of the event loop, encodings and texts. The outcome must be the same as with them. */
+/**
+ * For speed, the model checker skips turns of the event loop, the encoding of messages, and the formatting of unchanged state. None of
+ * these shortcuts may change a result.
+ */
 
 import { isDeepStrictEqual } from 'node:util'
 import t from 'tap'
@@ -19,7 +22,7 @@ import { heartbeats } from './textbook/heartbeats.js'
 
 t.setTimeout(120_000)
 
-t.test('a run is the same with a turn after every step', async (t) => {
+t.test('skipping turns of the event loop does not change a run', async (t) => {
   const systems = [
     ...Object.values(heartbeats).map((systemWith) => systemWith(false)),
     ...Array.from({ length: 100 }, (_, i) => generatedSystem(i)),
@@ -83,7 +86,7 @@ t.test('a message has the value that the codec would give', async (t) => {
   t.throws(() => new Message(header, ['x'.repeat(17 * 2 ** 20)]), { code: 'BadMessage' })
 })
 
-t.test('a snapshot is kept exactly if its text would be the same', async (t) => {
+t.test('the previous snapshot is reused exactly when the new state has the same canonical text', async (t) => {
   const of = (value: unknown, previous?) => snapshotOf(undefined, () => ({ value }), previous)
   const wrong = values.flatMap((first) => {
     const before = of(first)

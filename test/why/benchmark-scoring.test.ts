@@ -1,5 +1,7 @@
 /**
- * The changes and the scoring of the benchmark in test/bench/broken-fields/, which must not credit an answer for repeating the question.
+ * Tests the benchmark in test/bench/broken-fields/, which changes one field of an application and scores the answer of `why`. The score is
+ * 'field' if the answer names the changed field or value, 'object' if it names only the changed object, and otherwise 'miss'. An answer
+ * must get no credit for repeating the question.
  */
 import t from 'tap'
 import { drawChanges, withChange } from '../bench/broken-fields/changes.js'
@@ -29,7 +31,7 @@ t.test('changes are repeatable by seed, distinct, cover every leaf, and each alt
 t.test('why gets credit only for a new line that names the change', async (t) => {
   const port = changed(0, ['spec', 'ports', 0, 'targetPort'], 8080, 8081)
   const score = (...blockers) => scoreAnswer(answer('ingress/web', ...blockers), [], port)
-  t.equal(score(), 'miss', 'what was checked')
+  t.equal(score(), 'miss', 'the list of what was checked does not count')
   t.equal(score(line('Deployment', 'web', 'has no pod on port 8081')), 'miss', 'another kind with the same name')
   t.equal(score(line('Ingress', 'web', 'routes to Service web-2')), 'miss', 'a longer name')
   t.equal(score(line('Service', 'web', 'does not respond on 18081')), 'object')

@@ -1,4 +1,7 @@
-/** `why` names the component whose turn it is, and the fault that stops it, and no other. */
+/**
+ * When an object waits for a component, `why` must name that component and the fault that stops it, and no other component. stalls.ts
+ * defines the format of the cases.
+ */
 
 import t from 'tap'
 import * as api from '../../src/client/resources.js'
@@ -63,6 +66,7 @@ const signing = (name) => ({
   spec: { signerName: 'kubernetes.io/kube-apiserver-client-kubelet', usages: ['digital signature', 'client auth'], request },
 })
 
+/** Each entry has a component, and an action that cannot finish while that component is paused. */
 const work = [
   [
     'cronjob-controller',
@@ -175,6 +179,7 @@ const work = [
 ]
 
 const controller = 'replicaset-controller'
+/** Each entry has a fault that stalls a new Deployment, and the text with which `why` must describe its effect. */
 const faults = [
   [{ type: 'partition', a: [controller], b: ['apiserver'], direction: 'b-to-a' }, `${controller} is cut off from apiserver`],
   [{ type: 'clog', from: ['scheduler'], to: ['*'] }, 'scheduler is cut off from apiserver'],
@@ -190,7 +195,7 @@ const faults = [
 ]
 
 await playTests(t, seed, {
-  'other causes than a fault on the component': inTurn({
+  'why names a paused activator and a stopped component': inTurn({
     'a dormant controller needs the activator': under(
       { type: 'pause', actors: ['activator'] },
       /deployment-controller is dormant.*\n.*activator is paused/,
@@ -204,12 +209,12 @@ await playTests(t, seed, {
     },
   }),
 
-  async 'each fault'(t, given) {
+  async 'why names each type of fault and the component that it affects'(t, given) {
     for (const [fault, text] of faults)
       await testStall(t, given, fault.type, under(fault, new RegExp(`Component ${text} by the ${fault.type} fault "f\\d+"`), deploying))
   },
 
-  async 'a hang, and the restart after a kill'(t, given) {
+  async 'why reports a hung scheduler, and a killed one that waits to restart'(t, given) {
     const s = await inNamespace(given)
     await s.inject({ type: 'hang', actors: ['scheduler'] })
     await s.create(api.pods, podOf('x'))
@@ -245,7 +250,7 @@ await playTests(t, seed, {
     for (const one of [pause, ...others]) await one.heal()
   },
 
-  async 'each paused component'(t, given) {
+  async 'why names the paused component that each kind of work waits for'(t, given) {
     for (const [name, stall] of work)
       await testStall(
         t,

@@ -1,4 +1,7 @@
-/** Stalls with two causes, with a cause in another object, or with the trace of a cause that is gone. */
+/**
+ * Stalls that could mislead `why`: there are two causes, the cause is in another object, or an Event or condition remains from a cause that
+ * is gone. A stall is a situation in which an object makes no progress. stalls.ts defines the format of the cases.
+ */
 import t from 'tap'
 import * as api from '../../src/client/resources.js'
 import { playTests, podOf } from '../support/simulated-cluster.js'
@@ -34,7 +37,10 @@ const podStall = (pod, says, cure) => ({
   hasProgressed: has('Ready'),
 })
 
-/** The cause of a refusal is removed while the controller cannot try again. */
+/**
+ * A stall in which a Deployment's pod is refused, and the reason is then removed while the ReplicaSet controller is paused. `why` must
+ * blame the paused controller, and not the outdated refusal.
+ */
 const outdatedRefusal = ({ podSpec = {}, cause = async (_) => {}, cure }) =>
   under(pause('replicaset-controller'), /will try again to create a pod.*\n.*replicaset-controller is paused/, {
     ask: [api.deployments],
@@ -58,7 +64,7 @@ const leftOver = (controller, says, act) =>
   under(pause(controller), says, { ask: [api.pods], before: createFamily, act, hasProgressed: isGone })
 
 await playTests(t, process.env.TROUPE_SEED ?? '1', {
-  'two causes': together({
+  'both of two causes are named': together({
     'a selector and a ConfigMap': podStall(
       podOf('x', fromConfigMap, { nodeSelector: { a: 'yes' } }),
       /nodeSelector a=yes.*ConfigMap x does not exist/s,
@@ -98,7 +104,7 @@ await playTests(t, process.env.TROUPE_SEED ?? '1', {
     },
   }),
 
-  async 'a paused component hides no other cause'(t, given) {
+  async 'a paused component is named together with the other causes'(t, given) {
     const s = await inNamespace(given)
     const injection = await s.inject({ type: 'pause', actors: ['scheduler', 'deployment-controller'] })
     await s.create(api.deployments, workloadOf('x', { paused: true }))
@@ -108,7 +114,7 @@ await playTests(t, process.env.TROUPE_SEED ?? '1', {
     await injection.heal()
   },
 
-  async 'a missing request hides no missing metrics server'(t, given) {
+  async 'a missing CPU request and a missing metrics server are both named'(t, given) {
     const s = await inNamespace(given)
     await s.create(api.deployments, workloadOf('x'))
     await s.wait(2)
@@ -119,7 +125,7 @@ await playTests(t, process.env.TROUPE_SEED ?? '1', {
     t.match(await s.why(api.horizontalPodAutoscalers, 'x'), /no resources.requests.cpu.*--addons metrics/s)
   },
 
-  'a deletion further up': inTurn({
+  'a pod that remains after its owner or namespace was deleted is traced to the paused controller': inTurn({
     "the owner's owner": leftOver('garbage-collector-controller', /ConfigMap parent has lost its owners.*\n.*is paused/, (s) =>
       s.remove(api.configMaps, 'x'),
     ),
@@ -131,7 +137,7 @@ await playTests(t, process.env.TROUPE_SEED ?? '1', {
     ),
   }),
 
-  'a refusal whose cause is gone': inTurn({
+  'a refusal whose cause is gone is blamed on the controller that has not retried': inTurn({
     PriorityClass: outdatedRefusal({ podSpec: { priorityClassName: 'x' }, cure: (s) => s.create(priorityClasses, { value: 1 }) }),
     RuntimeClass: outdatedRefusal({ podSpec: { runtimeClassName: 'x' }, cure: (s) => s.create(runtimeClasses, { handler: 'runc' }) }),
     PodSecurity: outdatedRefusal({ cause: enforce('restricted'), cure: enforce('baseline') }),
@@ -145,7 +151,7 @@ await playTests(t, process.env.TROUPE_SEED ?? '1', {
     }),
   }),
 
-  async 'what a pod does not need is not missing'(t, given) {
+  async 'an optional, unmounted or already read Secret or ConfigMap is not reported as missing'(t, given) {
     const s = await inNamespace(given)
     const volumes = [{ name: 'unmounted', secret: { secretName: 'x' } }]
     await s.create(api.pods, podOf('y', { envFrom: [{ secretRef: { name: 'x', optional: true } }] }, { volumes, schedulerName: 'other' }))

@@ -1,4 +1,7 @@
-/** The pure parts of `troupe why`: field changes, the bounded history, the walk and the triggers of a work queue. */
+/**
+ * The parts of `troupe why` that need no cluster: finding the changed fields, the bounded history of writes, following a chain of causes,
+ * and the work queue's record of the trigger (the event, retry or timer) that queued a key.
+ */
 import t from 'tap'
 import { changedFields } from '../../src/api/causes/changes.js'
 import { explainFrom } from '../../src/api/causes/explain.js'
@@ -27,7 +30,7 @@ const causedBy = (name, revision) => ({
   trigger: { type: 'event', source: { ...named(name), resourceVersion: String(revision), change: 'added' } },
 })
 
-t.test('changes are paths, with values only for a few fields', async (t) => {
+t.test('a change lists the path of each field, and the new value only for a few known fields', async (t) => {
   const conditions = [
     { type: 'A', status: 'True' },
     { type: 'Ready', status: 'False' },
@@ -57,7 +60,7 @@ t.test('changes are paths, with values only for a few fields', async (t) => {
   t.strictSame(changedFields(now, structuredClone(now)).changes, [])
 })
 
-t.test('a field is never blamed on an older write than one whose changes were too many to keep', async (t) => {
+t.test('a field is not blamed on an older write if a newer write had too many changes to record', async (t) => {
   const data = Object.fromEntries(Array.from({ length: 100 }, (_, i) => [`k${i}`, 'v']))
   const history = new CauseHistory()
   history.add(named('a'), write(1))
@@ -67,7 +70,7 @@ t.test('a field is never blamed on an older write than one whose changes were to
   t.match(ask('data.k99'), { steps: { length: 0 }, cut: { reason: 'too-long' } })
 })
 
-t.test('a missing write cuts the chain, and the cut says why', async (t) => {
+t.test('a chain of causes ends at a write that is missing from the history, and says why it is missing', async (t) => {
   const history = new CauseHistory(1)
   history.begin(10)
   history.add(named('first'), write(11))
@@ -98,7 +101,7 @@ t.test('a field is not blamed on an older write across a gap', async (t) => {
   t.match(explainFrom(history, { object: named('a'), field: 'spec.size', stored }), { steps: { length: 0 }, cut: { reason: 'unrecorded' } })
 })
 
-t.test('a write that is in flight is waited for', async (t) => {
+t.test('the history waits for a write that is still in flight before it answers', async (t) => {
   const history = new CauseHistory()
   let commit = () => {}
   history.expect(
@@ -122,7 +125,7 @@ t.test('a long chain is folded, and text from clients cannot fake a line', async
   t.equal(formatExplanation(explanation, { all: true }).split('\n').length, 30)
 })
 
-t.test('an echo yields to another writer, and a poll keeps its origin', async (t) => {
+t.test("another writer's event outranks the event of a reconcile's own write, and a timer keeps its trigger", async (t) => {
   const timers = []
   let now = 0
   const queue = createWorkQueue({ monotonic: () => now, now: () => now, after: (_ms, run) => timers.push(run) && { cancel() {} } })
@@ -130,6 +133,7 @@ t.test('an echo yields to another writer, and a poll keeps its origin', async (t
     deliver({ resource: pods, change: old ? 'modified' : 'added', old, object: { metadata: { name, resourceVersion } } }, () =>
       queue.add('web'),
     )
+  /** Reconciles the next key, and returns the resourceVersion of the event that triggered it. By default, it sets a timer to poll. */
   const reconcile = async (work = () => queue.addAfter('web', 1000)) => {
     const version = queue.triggerOf(await queue.next())?.trigger.source?.resourceVersion
     work()
@@ -138,14 +142,16 @@ t.test('an echo yields to another writer, and a poll keeps its origin', async (t
     return version
   }
   event('web', '1')
+  // Version 2 is the reconcile's own write, and its event arrives before wrote() reports it. Version 3 is another writer's.
   await reconcile(() => {
     event('created', '2')
     event('other', '3', { metadata: {} })
     queue.wrote('web', '2')
   })
-  t.equal(await reconcile(), '3', 'although the echo came before the response')
+  t.equal(await reconcile(), '3', "the other writer's event is the trigger")
   event('other', '4', { metadata: {} })
   t.equal(await reconcile(), '4')
+  // This timer was set by the reconcile that version 3 triggered.
   timers.shift()()
   t.equal(await reconcile(), '3')
 })
@@ -155,6 +161,7 @@ t.test('a work queue keeps the trigger that explains a key best, across retries 
   const queue = createWorkQueue({ monotonic: () => 0, now: () => 0, after: (_ms, run) => timers.push(run) && { cancel() {} } })
   const object = (name, resourceVersion, generation) => ({ metadata: { namespace: 'default', name, resourceVersion, generation } })
   const modified = (resource, old, now) => deliver({ resource, change: 'modified', old, object: now }, () => queue.add('default/web'))
+  /** Processes the next key, and returns its trigger as "TYPE RESOURCE-VERSION". */
   const next = async (then) => {
     const key = await queue.next()
     const { type, source } = queue.triggerOf(key)?.trigger ?? {}

@@ -1,4 +1,7 @@
-/** Stalls of the kinds beyond pods and rollouts, kinds without a rule, and what a user without rights learns. */
+/**
+ * `why` for kinds other than pods and rollouts, for kinds that it has no rule for, and for users with limited rights. A stall is a
+ * situation in which an object makes no progress. stalls.ts defines the format of the cases.
+ */
 import t from 'tap'
 import * as api from '../../src/client/resources.js'
 import { playTests, podOf } from '../support/simulated-cluster.js'
@@ -29,7 +32,7 @@ const ingressOf = (number) => ({ spec: { defaultBackend: { service: { name: 'x',
 const serve = (s) => s.create(api.services, serviceOf()).then(() => s.create(api.deployments, workloadOf('x')))
 const hasRun = ({ status }) => status?.lastSuccessfulTime
 
-/** A stall that a change of the object's own spec ends. */
+/** A stall of `object` that ends when its own spec is patched with `spec`. */
 const inSpec = (type, object, says, spec, hasProgressed) => ({
   ask: [type],
   cause: (s) => s.create(type, object),
@@ -152,7 +155,7 @@ await playTests(t, process.env.TROUPE_SEED ?? '1', {
     },
   }),
 
-  async 'references that no status reports'(t, given) {
+  async 'broken references of an Ingress or RoleBinding are found, although no status shows them'(t, given) {
     const s = await inNamespace(given)
     await s.create(api.ingresses, ingressOf(81))
     t.match(await s.why(api.ingresses, 'x'), /Service x does not exist .*\n.*no IngressClass is the default\n.*--addons ingress/)
@@ -167,7 +170,7 @@ await playTests(t, process.env.TROUPE_SEED ?? '1', {
     t.notMatch(await s.why(roleBindings, 'x'), 'Stuck')
   },
 
-  async 'a kind without a rule'(t, given) {
+  async 'a custom resource is explained from its conditions and Warning events'(t, given) {
     const s = await inNamespace(given)
     const schema = { openAPIV3Schema: { type: 'object', 'x-kubernetes-preserve-unknown-fields': true } }
     const versions = [{ name: 'v1', served: true, storage: true, schema, subresources: { status: {} } }]
@@ -201,7 +204,7 @@ await playTests(t, process.env.TROUPE_SEED ?? '1', {
     t.match(await withStatus({ conditions: [{ ...ready, observedGeneration: 1 }] }), /Waiting:\n.*observe its spec\n.*for an earlier spec/)
   },
 
-  async 'what comes with a cluster waits for nothing'(t, { client, hand }) {
+  async 'the objects that a new cluster starts with have no blockers'(t, { client, hand }) {
     for (const type of [
       apiServices,
       clusterRoleBindings,
@@ -252,10 +255,10 @@ await playTests(t, process.env.TROUPE_SEED ?? '1', {
     await pause.heal()
     await s.wait(1)
     t.strictSame(await Promise.all(rules[1].resources.map(ask)), before)
-    t.match(await s.why(api.deployments, 'x'), 'api-error fault', 'an administrator does')
+    t.match(await s.why(api.deployments, 'x'), 'api-error fault', 'an administrator sees the fault')
   },
 
-  async 'all rights in a namespace show nothing outside it'(t, given) {
+  async 'the administrator of a namespace learns nothing about objects outside it'(t, given) {
     const [s, other] = [await inNamespace(given), await inNamespace(given)]
     const [metadata, subjects] = [{ name: 'tenant' }, [{ kind: 'User', name: 'tenant' }]]
     await s.create(api.clusterRoles, { metadata, rules: [{ verbs: ['get'], nonResourceURLs: ['/debug/troupe/why'] }] })

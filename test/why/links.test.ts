@@ -1,4 +1,4 @@
-/** Broken references, changed configuration and whole messages, on a simulated cluster. */
+/** How `why` explains broken references and changed configuration, and that it does not shorten a component's message. */
 import t from 'tap'
 import { formatExplanation } from '../../src/api/causes/format.js'
 import * as api from '../../src/client/resources.js'
@@ -26,7 +26,10 @@ const mounted = (mount = {}) => ({ volumeMounts: [{ name: 'v', mountPath: '/v', 
 const volumes = [{ name: 'v', configMap: { name: 'settings' } }]
 const createSettings = (s) => s.create(api.configMaps, { metadata: { name: 'settings' }, data: { level: 'info', other: '' } })
 
-/** `template` makes a container and a pod spec from the wrong or the right value. */
+/**
+ * A stall (see stalls.ts) of a Deployment that has the value `wrong` until the cure replaces it with `right`. `template` turns the value
+ * into `[container fields, pod spec fields]`.
+ */
 const typo = (template, wrong, right, says, before = createSettings) => ({
   ask: [api.deployments] as const,
   cause: (s) => before(s).then(() => s.create(api.deployments, workloadOf('x', {}, ...template(wrong)))),
@@ -141,7 +144,7 @@ await playTests(t, process.env.TROUPE_SEED ?? '1', {
     t.match(await s.why(webhookConfigurations, s.namespace), /Stuck:.*has no port 80 \(named in webhooks\[0].*; it has 443\)/s)
   },
 
-  async 'changed configuration matters only where a container has a copy'(t, given) {
+  async 'a changed ConfigMap is reported only for containers that copied the old value'(t, given) {
     const s = await inNamespace(given)
     await createSettings(s)
     const users = { all: reading('settings'), key: keyOf('level'), file: mounted({ subPath: 'level' }) }

@@ -1,4 +1,7 @@
-/** Stalls that public pages describe. docs/results.md credits the sources. The manifests are our own. */
+/**
+ * The first twenty of the publicly described stalls that docs/results.md lists with their sources. A stall is a situation in which an
+ * object makes no progress, and `why` must name its cause. stalls.ts defines the format of the cases. The manifests are our own.
+ */
 import t from 'tap'
 import * as api from '../../src/client/resources.js'
 import { playTests, podOf } from '../support/simulated-cluster.js'
@@ -23,7 +26,7 @@ import { workloadOf } from './support.js'
 
 t.setTimeout(300_000)
 
-/** A Deployment that a plain container repairs. */
+/** A stall of a Deployment whose container has the given fields. The cure replaces the container with a default one. */
 const badContainer = (container, says, replicas = 1) => ({
   ask: [api.deployments],
   cause: (s) => s.create(api.deployments, workloadOf('x', { replicas }, container)),
@@ -72,7 +75,7 @@ const evict = (s) =>
 const injections = []
 
 await playTests(t, process.env.TROUPE_SEED ?? '1', {
-  'the first ten': together({
+  'why explains public stalls 1 to 10': together({
     'too little CPU': badContainer({ resources: { requests: { cpu: '999' } } }, /cpu allocatable, and the pod requests 999/),
     'a hostPort': badContainer({ ports: [{ containerPort: 80, hostPort: 8080 }] }, /holds hostPort 8080/, 2),
     'a wrong image': badContainer({ image: 'troupe-missing-image' }, /cannot start container c from image troupe-missing-image/),
@@ -116,7 +119,7 @@ await playTests(t, process.env.TROUPE_SEED ?? '1', {
     ),
   }),
 
-  'the second ten, in one namespace each': together({
+  'why explains those of public stalls 11 to 20 that stay in one namespace': together({
     "an orphan has the name of a StatefulSet's pod": {
       ask: [api.statefulSets],
       cause: (s) => s.create(api.pods, podOf('x-0')).then(() => s.create(api.statefulSets, workloadOf('x'))),
@@ -156,7 +159,7 @@ await playTests(t, process.env.TROUPE_SEED ?? '1', {
     },
   }),
 
-  async 'the second ten: no metrics server'(t, given) {
+  async 'why explains an autoscaler without a metrics server, one of public stalls 11 to 20'(t, given) {
     const s = await inNamespace(given)
     await s.create(api.deployments, workloadOf('x', {}, { resources: { requests: { cpu: '1m' } } }))
     await s.wait(2)
@@ -167,7 +170,7 @@ await playTests(t, process.env.TROUPE_SEED ?? '1', {
     t.match(await s.why(api.horizontalPodAutoscalers, 'x'), /cannot scale.*\n.*metrics-addon is not enabled/)
   },
 
-  'the second ten, across the cluster': inTurn({
+  'why explains those of public stalls 11 to 20 that affect the whole cluster': inTurn({
     'the endpoints controller has stopped': {
       ask: [api.services],
       async cause(s) {

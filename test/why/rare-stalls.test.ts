@@ -1,4 +1,7 @@
-/** Stalls that need leader election, the kinds of Kubernetes 1.37, or a look inside a proxy. */
+/**
+ * Cases of `why` that need a special cluster: leader election, the kinds of Kubernetes 1.37, or access to the proxy's forwarding table. A
+ * stall is a situation in which an object makes no progress. stalls.ts defines the format of the cases.
+ */
 import t from 'tap'
 import * as api from '../../src/client/resources.js'
 import { componentSettings } from '../../src/config/settings.js'
@@ -36,7 +39,7 @@ const forwarder = () => ({
   },
 })
 
-/** A client does not get the events that it has missed, so it must also start again. */
+/** Extends a stall's cure with a restart of the actor. Ending the fault is not enough, because missed watch events are not sent again. */
 function thenRestart(actor, stall) {
   return { ...stall, cure: (s) => stall.cure().then(() => s.hand.supervisor.restart(actor)) }
 }
@@ -158,9 +161,9 @@ const kinds = {
   },
 }
 
-/** The simulator has no CSI driver and no traffic, so these check only the answer. */
+/** The simulator has no CSI driver and no traffic, so these tests check only the answer of `why`, and not that a cure brings progress. */
 const answers = {
-  async "a CSI volume's changes"(t, given) {
+  async "why explains a CSI volume's pending resize and missing VolumeAttributesClass"(t, given) {
     const s = await inNamespace(given)
     const why = () => s.why(api.persistentVolumeClaims, 'x')
     await s.create(api.storageClasses, classOf('csi', { provisioner: 'a.test', allowVolumeExpansion: true }))

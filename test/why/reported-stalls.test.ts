@@ -1,4 +1,7 @@
-/** The third ten of the public stalls, on two nodes. docs/results.md credits the sources. The manifests are our own. */
+/**
+ * Numbers 21 to 30 of the publicly described stalls that docs/results.md lists with their sources, on two nodes. A stall is a situation in
+ * which an object makes no progress, and `why` must name its cause. stalls.ts defines the format of the cases. The manifests are our own.
+ */
 import t from 'tap'
 import * as api from '../../src/client/resources.js'
 import { authority } from '../../src/sim/scenarios/controllers/credentials.js'
@@ -148,7 +151,7 @@ const clusterWide = inTurn({
   },
 })
 
-/** By default, a simulated cluster has no CA that signs requests. */
+/** Component settings that add a CA for certificate signing requests. A simulated cluster has none by default. */
 const withSigner = {
   apiServer: {},
   hasScheduler: true,

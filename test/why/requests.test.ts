@@ -1,4 +1,9 @@
-/** `why` follows a request from a route or a client to a ready pod, on a simulated cluster of two nodes. */
+/**
+ * `why` follows a request from a route or a client to a ready pod, on a simulated cluster of two nodes.
+ *
+ * An expected result such as 'stuck HTTPRoute:NotAttached Gateway:NotFound' is the chain of KIND:REASON pairs that leads to the first root
+ * cause. It starts with "stuck" if the object is reported as stuck. An empty string means that no problem is reported.
+ */
 import t from 'tap'
 import * as api from '../../src/client/resources.js'
 import { playTests, type Tools } from '../support/simulated-cluster.js'
@@ -11,7 +16,10 @@ const group = 'gateway.networking.k8s.io'
 const port = { ports: [{ name: 'http', containerPort: 8080 }] }
 const calling = (url: string) => ({ env: [{ name: 'WEB_URL', value: url }] })
 
-/** The Deployment and Service web on node-1, and the Deployment api on node-2, which calls it. */
+/**
+ * Creates the Deployment and Service `web` on node-1, and the Deployment `api` on node-2, which calls `web`. The returned expect() checks
+ * the answer of `why` for an object, and change() patches the Service's spec.
+ */
 async function shop(t, given: Tools) {
   const s = await inNamespace(given)
   await s.create(api.deployments, workloadOf('web', {}, port, { nodeName: 'node-1' }))

@@ -1,4 +1,8 @@
-/** Tests a stated cause by removing it. Progress is read from the objects, never from `why`. */
+/**
+ * Helpers that test `why` on stalls. A stall is a situation in which an object makes no progress. A test creates the stall, checks that
+ * `why` names its cause, removes that cause, and checks that the object then progresses. Progress is read from the objects, never from
+ * `why`.
+ */
 import { formatExplanation } from '../../src/api/causes/format.js'
 import { type Injection, inject } from '../../src/chaos/injection.js'
 import { parseFault } from '../../src/chaos/plan/parse-fault.js'
@@ -10,7 +14,7 @@ import { wait } from './support.js'
 
 let count = 0
 
-/** Tools for a new namespace. */
+/** Creates a new namespace, and returns helpers that work in it. create() names an object "x" unless it has a name. */
 export async function inNamespace(given: Tools) {
   const { client, hand } = given
   const namespace = `n${++count}`
@@ -39,12 +43,13 @@ export type Scene = Awaited<ReturnType<typeof inNamespace>>
 export interface Stall {
   /** The object to ask about. Its name defaults to x. */
   readonly ask: readonly [type: ResourceType, name?: string]
-  /** Makes the stall, and may wait for it to show. */
+  /** Creates the stall, and may wait until it takes effect. */
   cause(scene: Scene): Promise<unknown>
+  /** The output of `why` must match this during the stall, and must not match it afterwards. */
   readonly says: RegExp
-  /** Removes the stated cause. */
+  /** Removes the cause that `says` describes. */
   cure(scene: Scene): Promise<unknown>
-  /** The object is undefined if it is gone. */
+  /** Returns a truthy value once the stall has ended. `object` is the object of `ask`, or undefined if that does not exist. */
   hasProgressed(object: Loose, scene: Scene): unknown
 }
 
@@ -65,10 +70,11 @@ export async function testStall(t, given: Tools, title: string, stall: Stall): P
   if (await scene.get(type, name)) t.notMatch(await scene.why(type, name), stall.says, `${title}: no longer reported`)
 }
 
-/** For stalls that do not affect each other. */
+/** Returns a test that runs the stalls concurrently. They must not affect each other. */
 export const together = (stalls: Record<string, Stall>) => async (t, given: Tools) =>
   void (await Promise.all(Object.entries(stalls).map(([title, stall]) => testStall(t, given, title, stall))))
 
+/** Returns a test that runs the stalls one after another. */
 export const inTurn = (stalls: Record<string, Stall>) => async (t, given: Tools) => {
   for (const [title, stall] of Object.entries(stalls)) await testStall(t, given, title, stall)
 }
@@ -98,7 +104,7 @@ export const templateWith = (container) => ({ spec: { template: podOf('x', conta
 export const classOf = (name, more = {}) => ({ metadata: { name }, provisioner: 'kubernetes.io/host-path', ...more })
 export const mounting = (source) => podOf('x', { volumeMounts: [{ name: 'v', mountPath: '/v' }] }, { volumes: [{ name: 'v', ...source }] })
 
-/** Its class has its name. */
+/** A PersistentVolume whose storageClassName equals its own name. */
 export const volumeOf = (name, spec = {}) => ({
   metadata: { name },
   spec: { storageClassName: name, capacity: { storage: '1Gi' }, accessModes: ['ReadWriteOnce'], hostPath: { path: '/data' }, ...spec },
@@ -119,7 +125,7 @@ export const webhookOf = (namespace, operation) => ({
   ],
 })
 
-/** `before` runs without the fault, and `act` with it. */
+/** Returns a stall that `fault` causes and that ends when the fault is healed. `before` runs without the fault, and `act` runs with it. */
 export function under(fault, says, { before, act, ...rest }) {
   let injection: Injection
   return {
@@ -134,6 +140,7 @@ export function under(fault, says, { before, act, ...rest }) {
   }
 }
 
+/** The last argument of under() for a stall whose action is to create `object`. */
 export const creating = (type, object, hasProgressed) => ({
   ask: [type, object.metadata?.name],
   act: (s) => s.create(type, object),

@@ -1,4 +1,4 @@
-/** Damages DER: one element with the lengths around it kept right, or raw bytes. */
+/** Damages DER in two ways: mutateBytes() edits raw bytes, and mutateStructure() edits one element and corrects the enclosing lengths. */
 import type { Random } from '../../../src/base/random.js'
 import { derTags } from '../../../src/pki/der.js'
 import { type DerNode, descendants, encode, treeOf } from './der-tree.js'
@@ -33,7 +33,7 @@ const wrongLengths: readonly ((length: number) => number[])[] = [
   (length) => [length - 1],
 ]
 
-/** Each returns the members of a node to replace. `other` is any node of the same tree. */
+/** An edit returns the fields of `node` that it replaces. `other` is a copy of a random node of the same tree. */
 type Edit = (node: DerNode, random: Random, other: DerNode) => Partial<DerNode>
 
 const anyEdits: readonly Edit[] = [

@@ -1,4 +1,4 @@
-/** Random names. The vocabulary is small, so that names, constraints and hosts often meet. */
+/** Random names for certificates. The vocabulary is small, so that a name often matches a name constraint or a requested host. */
 import type { Random } from '../../../src/base/random.js'
 import { derOid, derTags, derValue, nameTags, derSequence as seq } from '../../../src/pki/der.js'
 import { ipBytes } from '../../../src/pki/x509.js'

@@ -1,4 +1,4 @@
-/** The part `x509` of `npm run oracle`: a differential fuzzer of src/pki against Go's crypto/x509. */
+/** `npm run oracle -- x509`: a differential fuzzer that compares src/pki with Go's crypto/x509. */
 import { parseArgs } from 'node:util'
 import { pemOfDer } from '../../../src/pki/der.js'
 import { caseNames, familyOf } from './cases.js'
@@ -32,7 +32,7 @@ function describeInput({ sent, roots, request, host, now }: Input): string {
   return `Sent by ${peer} at ${new Date(now).toISOString()}:\n${pem(sent)}Roots:\n${pem(roots)}`
 }
 
-/** Returns whether every difference is a known one. */
+/** Runs the cases, and prints the differences and a table of counts. Returns true if every difference is a known one. */
 export function compareX509(args: string[]): boolean {
   const { names, isReplay } = parseOptions(args)
   const version = goVersion()

@@ -113,7 +113,7 @@ func identity(subject pkix.Name, dnsNames, emailAddresses []string, ips []net.IP
 	}
 }
 
-// No handshake takes place here, so this restates what crypto/tls requires of the keys.
+// suitsHandshake reports whether crypto/tls would accept the certificates' keys. It restates the rules, because no handshake happens here.
 func suitsHandshake(sent []*x509.Certificate) bool {
 	for _, c := range sent {
 		if key, isRSA := c.PublicKey.(*rsa.PublicKey); isRSA && key.N.BitLen() > 8192 {
@@ -122,7 +122,7 @@ func suitsHandshake(sent []*x509.Certificate) bool {
 	}
 	switch key := sent[0].PublicKey.(type) {
 	case *rsa.PublicKey:
-		// With a usable key, only the signature is wrong.
+		// The empty signature never verifies. ErrVerification shows that the key is usable, and any other error shows that it is not.
 		return rsa.VerifyPKCS1v15(key, 0, []byte{1}, nil) == rsa.ErrVerification
 	case *ecdsa.PublicKey, ed25519.PublicKey:
 		return true
@@ -138,7 +138,7 @@ func pool(certificates []*x509.Certificate) *x509.CertPool {
 	return all
 }
 
-// Whether there are several ranges, of which one has bits outside its mask or is IPv4 mapped into IPv6.
+// areIrregular reports whether there are several ranges, and at least one has bits outside its mask or is IPv4 mapped into IPv6.
 func areIrregular(ranges []*net.IPNet) bool {
 	return len(ranges) > 1 && slices.ContainsFunc(ranges, func(r *net.IPNet) bool {
 		return !bytes.Equal(r.IP, r.IP.Mask(r.Mask)) || len(r.IP) == net.IPv6len && r.IP.To4() != nil

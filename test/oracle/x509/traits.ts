@@ -1,4 +1,7 @@
-/** Each trait changes one aspect of a draft, to a value that may or may not be valid. */
+/**
+ * Random variations of a draft, which is a certificate or request that has not been signed yet. A trait is a function that sets one field
+ * or extension of a draft, to a value that may or may not be valid.
+ */
 import type { Random } from '../../../src/base/random.js'
 import {
   derBits,
@@ -17,7 +20,7 @@ import { keyKinds, keyOf } from './keys.js'
 import { mutateStructure } from './mutations.js'
 import { alternativeName, constraint, distinguishedName, type NameForm, nameForms, several } from './names.js'
 
-/** `form` is the form of name that most of the case uses. */
+/** `form` is the kind of name, such as DNS or email, that most names and name constraints in this fuzzer case use. */
 type Trait = (draft: Draft, random: Random, form: NameForm) => void
 
 const field =
@@ -97,7 +100,7 @@ function nameConstraints(random: Random, form: NameForm): Uint8Array {
 const traits = {
   key: field('key', (random) => keyOf(random.pick(random.chance(0.6) ? ['p256', 'rsa'] : keyKinds))),
   algorithm: field('algorithm', algorithm),
-  // A mutation of the whole certificate would change only one of the identifier's two copies.
+  // A certificate contains the algorithm identifier twice. Damaging the draft changes both copies, while mutating the DER changes only one.
   damagedAlgorithm: field('algorithm', (random, draft) => {
     const intact = algorithm(random, draft)
     return { ...intact, identifier: mutateStructure(intact.identifier, random) }
@@ -137,7 +140,7 @@ const traits = {
   unknown: extension('unknown', () => seq()),
 } satisfies Record<string, Trait>
 
-/** The probability of each trait. */
+/** The probability with which applyTraits() applies each trait. A trait that is not listed is never applied. */
 export type Mix = Partial<Record<keyof typeof traits, number>>
 
 export const everyTrait = (probability: number): Mix => Object.fromEntries(Object.keys(traits).map((name) => [name, probability]))

@@ -8,20 +8,20 @@ import { unlessMalformed } from '../../../src/pki/parse/der-reader.js'
 import { clientProblem, serverProblem } from '../../../src/pki/verify/chain.js'
 import { signatureProblem } from '../../../src/pki/verify/signature.js'
 
-/** A chain, or else a request. All are in DER. */
+/** A certificate chain (`sent` and `roots`) to verify or, if `request` is set, a certificate request. All of them are in DER. */
 export interface Input {
   readonly sent: readonly Uint8Array[]
   readonly roots: readonly Uint8Array[]
   readonly request?: Uint8Array
-  /** Absent if the chain is a client's. */
+  /** The host name that a server's chain must match. It is absent for a client's chain. */
   readonly host?: string
   readonly now: number
 }
 
 export interface Outcome {
-  /** The fields of the request, or of each sent certificate and root. null if it is malformed. */
+  /** The fields of the request, or of each sent certificate and then each root. An entry is null if its DER is malformed. */
   readonly parsed: readonly (object | null)[]
-  /** Absent if the input is accepted. */
+  /** The reason why the input was refused. It is absent if the input was accepted. */
   readonly refusal?: string
 }
 
@@ -53,7 +53,7 @@ function chainProblem({ sent, roots, host, now }: Input): string | undefined {
   return host ? serverProblem(leaf, host, verification) : clientProblem(leaf, verification)
 }
 
-/** URIs are only counted, because Go does not keep their text. */
+/** Returns the fields that are compared with Go's. URIs are only counted, because Go does not keep their original text. */
 function fieldsOf(parsed: Certificate | CertificateRequest): object {
   checkPoint(parsed.key)
   const { commonName, organizations, uids, dnsNames, emailAddresses, uris } = parsed

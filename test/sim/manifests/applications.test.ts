@@ -1,4 +1,4 @@
-/** What a check builds for Flux and Argo CD objects, and what it refuses to read, run or download. */
+/** Which objects the manifest check builds from Flux and Argo CD objects, and what it refuses to read, run or download. */
 import { execFileSync } from 'node:child_process'
 import { once } from 'node:events'
 import { existsSync, readFileSync, symlinkSync } from 'node:fs'
@@ -22,11 +22,14 @@ import { budget, deployment, needs } from './samples.js'
 
 const options = { skip: needs('helm').skip || needs('kubectl').skip, timeout: 300_000 }
 const variable = (name) => `\${${name}}`
+/**
+ * Returns what the chart `echo` rendered: the values a, b, c and d, and then the namespace. If the build failed, it returns the problem.
+ */
 const echoOf = ({ objects, problem }) => problem ?? objects.find(({ data }) => data?.values)?.data.values
 const namesOf = ({ objects, problem }) => problem ?? objects.map(({ metadata }) => `${metadata.namespace}/${metadata.name}`).sort()
 t.setTimeout(900_000)
 
-t.test("a Kustomization's overrides and variables, in each cluster", options, async (t) => {
+t.test("each cluster's Kustomization applies its own namespace, patches and variables", options, async (t) => {
   const cluster = (name, count) => ({
     [`clusters/${name}/flux-system/kustomization.yaml`]: { resources: ['sync.yaml'] },
     [`clusters/${name}/flux-system/sync.yaml`]: kustomization('flux-system', `./clusters/${name}`),
@@ -57,7 +60,7 @@ t.test("a Kustomization's overrides and variables, in each cluster", options, as
   t.equal(git(root, 'status', '--porcelain', '--ignored'), '')
 })
 
-t.test("a HelmRelease's values, name and post-renderers", options, async (t) => {
+t.test('a HelmRelease applies its layers of values, its release name and its post-renderers', options, async (t) => {
   const from = (name, more) => ({ kind: 'ConfigMap', name, ...more })
   const patch = '- {op: replace, path: /data/values, value: patched}'
   const found = await follow(
@@ -97,7 +100,7 @@ t.test("a HelmRelease's values, name and post-renderers", options, async (t) => 
   t.match(found['helmrelease/shop/keyless'].problem, 'lacks the key values.yaml')
 })
 
-t.test("Argo CD's sources and sets", options, async (t) => {
+t.test('Argo CD Applications and ApplicationSets are built from Helm, directory and kustomize sources', options, async (t) => {
   const helm = { valueFiles: ['/env.yaml'], values: 'b: inline\nc: inline', parameters: [{ name: 'c', value: 'x,$ARGOCD_APP_NAME' }] }
   const template = application('{{ .path.basename | upper | lower }}-set', { path: '{{ .path.path }}' })
   const generators = [{ git: { repoURL, directories: [{ path: 'teams/*' }] } }]
@@ -138,7 +141,7 @@ t.test("Argo CD's sources and sets", options, async (t) => {
   t.match(echoOf(found['application/argocd/blue-set']), /^inflated default/)
 })
 
-t.test('what a root or a generator leaves as it is', options, async (t) => {
+t.test('generated namespaces and non-Flux variables are kept, and a foreign repository is not guessed', options, async (t) => {
   const patch = `- {op: replace, path: /data/values, value: "${variable('OWN')}"}`
   const values = { a: variable('DOMAIN'), b: variable('__data.fields["x"]') }
   const root = repository(t, {
@@ -167,7 +170,7 @@ t.test('what a root or a generator leaves as it is', options, async (t) => {
   t.match(found['application/argocd/foreign'].problem, 'cannot be downloaded')
 })
 
-t.test('a chart of Applications is a root, unless an Application installs it', options, async (t) => {
+t.test('a chart of Applications is rendered with its defaults, unless an Application installs it', options, async (t) => {
   const root = repository(t, {
     'apps/Chart.yaml': 'apiVersion: v2\nname: apps\nversion: 1.0.0\n',
     'apps/values.yaml': 'name: first\n',
@@ -182,7 +185,7 @@ t.test('a chart of Applications is a root, unless an Application installs it', o
   t.strictSame(await applications(), ['application/argocd/root', 'application/argocd/second'])
 })
 
-t.test('an application gets what it depends on, and nothing else', options, async (t) => {
+t.test("an application's dependencies are only those objects of other applications that it needs", options, async (t) => {
   const definition = (kind) =>
     object('apiextensions.k8s.io/v1', 'CustomResourceDefinition', `${kind}s.example.com`, undefined, {
       spec: { group: 'example.com', names: { kind } },
@@ -256,7 +259,7 @@ t.test('nothing outside the repository is read, and no plugin runs', options, as
   t.notOk(existsSync(mark))
 })
 
-t.test('charts are downloaded once, and offline only come from the cache', options, async (t) => {
+t.test('a chart is downloaded once, and an offline check uses only the cache', options, async (t) => {
   const requests = []
   const server = createServer((request, response) => {
     requests.push(request.url)

@@ -1,11 +1,17 @@
-/** Each assumption is counted, and does not hide a bug that resembles what it excuses. */
+/**
+ * The manifest check assumes things that the input cannot show, such as that a missing Secret is created elsewhere. Each assumption is a
+ * named filter, which counts the findings that it hides. These tests show that a filter does not hide a real bug in a similar input.
+ */
 import t from 'tap'
 import { definition } from './charts.js'
 import { affinity, autoscaler, budget, node, object, requests, service, workload, zone } from './objects.js'
 import { rehearse } from './rehearse.js'
 import { annotated, claim, hook, job, secret, using } from './release-objects.js'
 
-/** The title's tag names the assumptions that the input must need. */
+/**
+ * Registers a test that checks `input` and expects exactly the findings in `expected`, each written as "RULE OBJECT-NAME". Every filter
+ * that the title's `[filter: ...]` tag names must also be counted in the result.
+ */
 function nearby(title, input, options, expected) {
   t.test(title, async (t) => {
     const { found, hidden } = await rehearse(input, { steps: ['install'], ...options })
@@ -21,19 +27,19 @@ const mounting = (name) => workload(name, { pod: { volumes: [{ name: 'v', persis
 const probed = (name, seconds) =>
   workload(name, { annotations: { 'troupe.dev/start-seconds': seconds }, container: { livenessProbe: { tcpSocket: { port: 1 } } } })
 
-nearby('a probe that kills a slow start [filter: working-container]', [probed('quick', '5'), probed('slow', '90')], {}, [
+nearby('finds a probe that kills a slow container [filter: working-container]', [probed('quick', '5'), probed('slow', '90')], {}, [
   'never-ready slow',
 ])
 
 nearby(
-  'replicas that undo the work of an idle autoscaler [filter: idle-load]',
+  'finds a replicas field that conflicts with an idle autoscaler [filter: idle-load]',
   [workload('web', { replicas: 2, container: requests('1') }), autoscaler('web', 2, 4)],
   { steps: ['reapply'] },
   ['replicas-conflict web'],
 )
 
 nearby(
-  'a surge without a free node, and selectors that contradict each other [filter: assumed-nodes, node-labels]',
+  'finds a surge without a free node, and node selectors that contradict each other [filter: assumed-nodes, node-labels]',
   [
     workload('spread', { replicas: 3, pod: affinity('podAntiAffinity', 'spread') }),
     workload('torn', {
@@ -55,7 +61,7 @@ nearby(
 )
 
 nearby(
-  'pods that fit on none of the given nodes [filter: node-size, fixed-nodes]',
+  'finds pods that fit on none of the given nodes [filter: node-size, fixed-nodes]',
   [
     node('down', 'a', { status: { conditions: [{ type: 'Ready', status: 'False' }] } }),
     node('cordoned', 'b', { spec: { unschedulable: true } }),
@@ -68,7 +74,7 @@ nearby(
 )
 
 nearby(
-  'pods that are held in a zone of one node [filter: one-node-zone]',
+  'finds the outage of pods that are confined to a zone with one node [filter: one-node-zone]',
   [node('a', 'a'), node('b', 'b'), workload('web', { replicas: 2, pod: { nodeSelector: { [zone]: 'a' } } }), service('web')],
   { steps: ['stop-node', 'stop-zone'] },
   ['node-outage web'],
@@ -76,7 +82,7 @@ nearby(
 
 const slow = { readinessProbe: { tcpSocket: { port: 1 }, initialDelaySeconds: 60 } }
 nearby(
-  'a second blocking budget, and a slow Service without one [filter: drain-pace, deleted-budget]',
+  'finds both budgets that block a drain, and the outage of a slow Service without a budget [filter: drain-pace, deleted-budget]',
   [
     ...['a', 'b'].flatMap((name) => [workload(name), budget(name, { minAvailable: 1 })]),
     workload('slow', { replicas: 2, container: slow }),
@@ -88,13 +94,13 @@ nearby(
 
 const maker = { rules: [{ apiGroups: [''], resources: ['secrets'], verbs: ['create'] }] }
 nearby(
-  'a mistaken name or key of a Secret [filter: made-elsewhere, filled-elsewhere]',
+  'finds a mistaken name or key of a Secret [filter: made-elsewhere, filled-elsewhere]',
   [
     ...Object.entries({ outside: 'external', typo: 'db-secert', filled: 'empty', key: 'other', prefix: 'login' }).map(([name, wanted]) =>
       workload(name, using(wanted)),
     ),
     ...[secret('db-secret'), object('v1', 'Secret', 'empty'), secret('other', 'another'), secret('shop-login')],
-    // Neither of these can create the Secret login.
+    // Neither of these objects can create the missing Secret "login", so they must not excuse the workload that needs it.
     object('rbac.authorization.k8s.io/v1', 'Role', 'maker', maker, { namespace: 'elsewhere' }),
     object('example.com/v1', 'Database', 'log'),
   ],
@@ -104,7 +110,7 @@ nearby(
 
 const gated = { schedulingGates: [{ name: 'example.com/quota' }], schedulerName: 'volcano' }
 nearby(
-  'a gated pod that fits nowhere, and an affinity that the input cannot meet [filter: outside-controller, outside-affinity]',
+  'finds a gated pod that fits nowhere, and an affinity that the input cannot meet [filter: outside-controller, outside-affinity]',
   [
     ...[node('a', 'a'), node('b', 'b')],
     workload('gated', { pod: gated }),
@@ -118,7 +124,7 @@ nearby(
 )
 
 nearby(
-  'a claim that is larger than its only volume [filter: provisioned-volume]',
+  'finds a claim that is larger than its only volume [filter: provisioned-volume]',
   [
     object('storage.k8s.io/v1', 'StorageClass', 'local', { provisioner: 'kubernetes.io/no-provisioner' }),
     object('v1', 'PersistentVolume', 'small', {
@@ -132,7 +138,7 @@ nearby(
 
 const nodePort = (name, port) => service(name, { type: 'NodePort', ports: [{ port: 80, nodePort: port }] })
 nearby(
-  'a node port that is taken, or out of range [filter: free-address]',
+  'finds a node port that is taken or out of range [filter: free-address]',
   [web, nodePort('a', 30001), nodePort('b', 30001), nodePort('c', 80)],
   { steps: ['validate'] },
   ['refused b', 'refused c'],
@@ -144,7 +150,7 @@ const hooks = (type, name, webhook) =>
   })
 const ofPods = { sideEffects: 'None', rules: [{ operations: ['CREATE'], apiGroups: [''], apiVersions: ['v1'], resources: ['pods'] }] }
 nearby(
-  'kinds that no cluster serves, and invalid objects beside a webhook [filter: custom-resource, inert-webhook]',
+  'finds kinds that no cluster serves, and invalid objects despite a webhook [filter: custom-resource, inert-webhook]',
   [
     ...[web, definition({ size: { type: 'integer' } }), hooks('Mutating', 'pods', ofPods), hooks('Validating', 'incomplete', {})],
     object('example.com/v1', 'Widget', 'invalid', { size: 'large' }),
@@ -162,7 +168,7 @@ nearby(
 )
 
 nearby(
-  'a hook that runs too early, and a Secret that is a hook of another event [filter: annotated-order, idle-hook]',
+  'finds a hook that runs before its Secret exists, and a Secret that only an upgrade creates [filter: annotated-order, idle-hook]',
   [
     ...[secret('db'), hook(job('early', using('db')), 'pre-install'), hook(job('idle', using('db')), 'pre-upgrade')],
     ...[hook(secret('later'), 'pre-upgrade'), workload('web', using('later'))],
@@ -172,14 +178,14 @@ nearby(
 )
 
 nearby(
-  'a last definition that lacks a key [filter: last-definition]',
+  'finds a missing key in the last of two definitions of a Secret [filter: last-definition]',
   [secret('db'), secret('db', 'other'), workload('web', using('db'))],
   {},
   ['never-ready web'],
 )
 
 nearby(
-  'a blocking budget in a fallback version, and a removed version that is no fallback [filter: template-fallback]',
+  "finds a blocking budget in a template's fallback API version, and a removed version that is no fallback [filter: template-fallback]",
   rendered(
     web,
     { ...budget('web', { minAvailable: 1 }), apiVersion: 'policy/v1beta1' },
@@ -190,25 +196,25 @@ nearby(
 )
 
 nearby(
-  'an upgrade that prunes a Secret in use [filter: unpruned-object]',
+  'finds an upgrade that prunes a Secret that is still in use [filter: unpruned-object]',
   [annotated(secret('kept'), { 'helm.sh/resource-policy': 'keep' }), secret('pruned')],
   { prunes: true, upgradeTo: ['kept', 'pruned'].map((name) => workload(name, using(name))) },
   ['never-ready pruned'],
 )
 
 nearby(
-  'an exported workload that rolls with an outage [filter: exported-service]',
+  'finds a rollout outage in a workload that was exported from a cluster [filter: exported-service]',
   [workload('web', { replicas: 2, strategy: { type: 'Recreate' }, metadata: { uid: 'a' } })],
   { steps: ['restart'] },
   ['rollout-outage web'],
 )
 
 const jobs = (image) => [job('expires', { container: { image }, ttlSecondsAfterFinished: 60 }), job('stays', { container: { image } })]
-nearby('a changed Job that does not expire [filter: expired-job]', jobs('app:1'), { upgradeTo: jobs('app:2') }, ['upgrade-refused stays'])
+nearby('finds a changed Job that has no TTL [filter: expired-job]', jobs('app:1'), { upgradeTo: jobs('app:2') }, ['upgrade-refused stays'])
 
 const nightly = { schedule: '0 0 1 1 *', jobTemplate: { spec: job('nightly', using('db')).spec } }
 nearby(
-  'a rare CronJob that cannot start [filter: single-cron-run]',
+  'finds a yearly CronJob whose pod cannot start [filter: single-cron-run]',
   [web, secret('db', 'other'), object('batch/v1', 'CronJob', 'nightly', { spec: nightly })],
   {},
   ['never-ready nightly'],

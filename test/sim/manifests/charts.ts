@@ -1,4 +1,4 @@
-/** Small charts, and their checks with the `helm` on the PATH. */
+/** Builds small Helm charts, and runs the manifest check on them with the `helm` on the PATH. */
 import { execFileSync } from 'node:child_process'
 import { join } from 'node:path'
 import { object } from './objects.js'
@@ -7,7 +7,7 @@ import { rehearse } from './rehearse.js'
 
 export const isHelm3 = () => execFileSync('helm', ['version', '--short'], { encoding: 'utf8' }).startsWith('v3')
 
-/** Each template is named after its index. An object with `inCrds` goes to crds/. */
+/** Returns a chart's files for t.testdir(). Each object or text becomes templates/INDEX.yaml, and `{ inCrds: object }` goes to crds/. */
 export function chartOf(objects) {
   const files = { templates: {}, crds: {} }
   for (const [i, one] of objects.entries())
@@ -15,6 +15,10 @@ export function chartOf(objects) {
   return { 'Chart.yaml': 'apiVersion: v2\nname: shop\nversion: 1.0.0', ...files }
 }
 
+/**
+ * Checks the chart made of the objects `first`, with an upgrade to the chart made of `second` if that is given. `beside` lists plain
+ * manifests outside the chart. In the result, `found` lists findings as "RULE OBJECT-NAME", and about(name) returns an object's finding.
+ */
 export async function check(t, first, second = undefined, { beside = [], steps = ['validate'], ...more } = {}) {
   const dir = t.testdir({ v1: chartOf(first), v2: chartOf(second ?? []) })
   const { recording, upgradeTo } = await readInput(beside, { chart: join(dir, 'v1'), upgradeTo: second && join(dir, 'v2'), steps, ...more })

@@ -1,4 +1,7 @@
-/** A disk that attaches to one node is a finding where the input shows it, and a note where its type is unknown. */
+/**
+ * A disk that can attach to only one node blocks pods on other nodes. The check reports a finding if the input shows that a volume is such
+ * a disk, and only a note if the volume's type is unknown. `found` lists each finding as "RULE OBJECT-NAME".
+ */
 import t from 'tap'
 import { formatExplanation } from '../../../src/api/causes/format.js'
 import { affinity, autoscaler, host, node, object, workload, zone } from './objects.js'
@@ -16,6 +19,7 @@ const bound = (name, spec) => [
   object('v1', 'PersistentVolume', name, { spec: { accessModes, capacity: { storage: '1Gi' }, ...spec } }),
   claim(name, { volumeName: name }),
 ]
+/** A workload that mounts a volume, by default the claim with the workload's own name. */
 const user = (name, { claimName = name, source = { persistentVolumeClaim: { claimName } }, pod = {}, ...rest } = {}) =>
   workload(name, {
     container: { volumeMounts: [{ name: 'v', mountPath: '/v' }] },
@@ -25,7 +29,7 @@ const user = (name, { claimName = name, source = { persistentVolumeClaim: { clai
 const csi = (volumeHandle) => ({ csi: { driver: 'ebs.csi.aws.com', volumeHandle } })
 const noSurge = { strategy: { rollingUpdate: { maxSurge: 0, maxUnavailable: 1 } } }
 
-t.test('a surge stalls under every seed', async (t) => {
+t.test('a rolling update with a surge gets stuck on an attached disk, under every seed', async (t) => {
   const { found, findings } = await rehearse(
     [
       ...[...provisioned('class'), user('class')],
@@ -46,7 +50,7 @@ t.test('a surge stalls under every seed', async (t) => {
   }
 })
 
-t.test('similar workloads are no finding', async (t) => {
+t.test('a workload that avoids attaching a disk twice causes no finding, and an unknown driver causes a note', async (t) => {
   const term = { weight: 100, podAffinityTerm: { topologyKey: host, labelSelector: { matchLabels: { app: 'drawn' } } } }
   const drawn = { affinity: { podAffinity: { preferredDuringSchedulingIgnoredDuringExecution: [term] } } }
   const { found, notes } = await rehearse(
@@ -68,13 +72,13 @@ t.test('similar workloads are no finding', async (t) => {
   )
 })
 
-t.test('the remedy can be applied as an upgrade', async (t) => {
+t.test('an upgrade that sets maxSurge to 0 removes the finding', async (t) => {
   const [disks, annotations] = [[...provisioned('mended'), ...provisioned('left')], { version: '2' }]
   const upgradeTo = [...disks, user('mended', { annotations, ...noSurge }), user('left', { annotations })]
   t.same((await rehearse([...disks, user('mended'), user('left')], { upgradeTo, steps: ['restart'] })).found, ['rollout-stuck left'])
 })
 
-t.test('replicas cannot share a disk', async (t) => {
+t.test('two replicas that share a disk are a finding, also if an autoscaler adds the second', async (t) => {
   const objects = [
     ...bound('two', csi('a')),
     user('two', { replicas: 2 }),
@@ -85,7 +89,7 @@ t.test('replicas cannot share a disk', async (t) => {
   t.same((await rehearse(objects, { steps: ['scale'] })).found, ['never-ready two', 'scale-stuck grows'])
 })
 
-t.test('a Job cannot count on getting a shared disk first', async (t) => {
+t.test('a Job that shares a disk with a Deployment is a finding under every seed, unless it runs beside it', async (t) => {
   const job = (name, pod = {}) => [...bound(name, csi(name)), user(`${name}-job`, { kind: 'Job', claimName: name, pod })]
   const objects = [...job('shared'), ...job('own'), ...job('beside', affinity('podAffinity', 'beside')), user('beside'), user('shared')]
   const { found, findings } = await rehearse(objects, { steps: ['install'], seeds: 2 })

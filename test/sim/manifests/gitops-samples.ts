@@ -1,4 +1,4 @@
-/** Small Flux and Argo CD objects, and a way to follow them without checking anything. */
+/** Small Flux and Argo CD objects, temporary Git repositories, and follow(), which builds what they deploy without running a check. */
 import { execFileSync } from 'node:child_process'
 import { mkdirSync, mkdtempSync, realpathSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
@@ -12,7 +12,7 @@ import { discover } from '../../../src/manifests/gitops/drivers/roots.js'
 import { Tools } from '../../../src/manifests/gitops/drivers/tools.js'
 import { Units } from '../../../src/manifests/gitops/drivers/unit.js'
 
-/** A closed port of this machine, so that a wrong guess cannot reach another host. */
+/** A closed port on loopback, so that a download that should not happen cannot reach another host. */
 export const repoURL = 'http://127.0.0.1:1/team/fleet.git'
 
 export const object = (apiVersion, kind, name, namespace, fields = {}) => ({ apiVersion, kind, metadata: { name, namespace }, ...fields })
@@ -34,7 +34,7 @@ export const application = (name, source, more = {}) =>
     spec: { source: { repoURL, ...source }, destination: { namespace: 'shop' }, ...more },
   })
 
-/** A chart whose one ConfigMap shows its values and its release. */
+/** The files of a chart with one ConfigMap, whose `data.values` lists the values a, b, c and d and then the release's namespace. */
 export const echoChart = (folder, more = '') => ({
   [`${folder}/Chart.yaml`]: `apiVersion: v2\nname: echo\nversion: 1.0.0\n${more}`,
   [`${folder}/values.yaml`]: 'a: default\nb: default\nc: default\nd: default\n',
@@ -45,7 +45,7 @@ data: {values: {{ list .Values.a .Values.b .Values.c .Values.d .Release.Namespac
 `,
 })
 
-/** A value is a file's text, its object, or a list of those. */
+/** Writes `files` below `root`. Each value is a text, an object to write as YAML, or a list of texts and objects, one for each document. */
 export function write(root, files) {
   for (const [path, content] of Object.entries(files)) {
     mkdirSync(dirname(join(root, path)), { recursive: true })
@@ -57,7 +57,7 @@ export function write(root, files) {
 export const git = (root, ...args) =>
   execFileSync('git', ['-c', 'user.name=Test', '-c', 'user.email=test@example.com', ...args], { cwd: root, encoding: 'utf8' })
 
-/** A Git repository with one commit. Its parent folder is the test's own, and has the cache of downloads. */
+/** Creates a Git repository with one commit, and returns its path. Its parent folder is also temporary, and holds the download cache. */
 export function repository(t, files) {
   const parent = realpathSync(mkdtempSync(join(tmpdir(), 'troupe-gitops-')))
   t.teardown(() => rmSync(parent, { recursive: true }))
@@ -74,7 +74,10 @@ export function repository(t, files) {
   return root
 }
 
-/** By name, each application's `objects` and `dependencies`, or its `problem`. */
+/**
+ * Builds every application that `path` leads to. The result maps each application's name to its `objects` and `dependencies`, or to the
+ * `problem` that prevented the build. A repeated name gets the prefix "ROOT:". The key `skipped` lists the files that were ignored.
+ */
 export async function follow(path, { offline = false } = {}) {
   const tools = new Tools({ kubernetesVersion: '1.36', offline, secrets: new SecretValues() })
   try {

@@ -1,4 +1,7 @@
-/** Encrypted Secrets, Flux and Argo CD in a check, and the rules that a maintainer makes it fail on. */
+/**
+ * How the manifest check treats encrypted Secrets and objects of Flux and Argo CD, and how the option failOn turns notes into findings.
+ * `found` and `noted` list each finding and note as "RULE OBJECT-NAME".
+ */
 import t from 'tap'
 import { parseYaml } from '../../../src/api/codec/yaml.js'
 import { manifestReportJunit } from '../../../src/manifests/report/junit.js'
@@ -44,19 +47,19 @@ t.test('pods start with encrypted Secrets', async (t) => {
   t.match(result.notChecked.join('\n'), /SOPS: Ingress host, app.yaml$/m)
 })
 
-t.test('encryption excuses nothing else [filter: encrypted-value, operator-secret]', async (t) => {
+t.test('missing keys and invalid data are found in encrypted Secrets too [filter: encrypted-value, operator-secret]', async (t) => {
   const readers = ['data', 'sealed', 'external'].map((name) => reader(name, [name], 'absent'))
   const invalid = [secret('bare', { sops: undefined, data: { a: cipher } }), secret('mixed', { data: { a: cipher, b: 'not base64' } })]
   const { found } = await rehearse([...withKnownKeys, ...readers, ...invalid], options)
   t.same(found, ['never-ready data', 'never-ready external', 'never-ready sealed', 'refused bare', 'refused mixed'])
 })
 
-t.test("an operator's Secret is in the sync wave of its source", async (t) => {
+t.test('a Secret that an operator creates is in the sync wave of its ExternalSecret', async (t) => {
   const inWave = (wave, one) => ({ ...one, metadata: { ...one.metadata, annotations: { 'argocd.argoproj.io/sync-wave': wave } } })
   t.same((await rehearse([inWave('-2', external('early', {})), inWave('-1', reader('web', ['early']))], options)).found, [])
 })
 
-t.test('what Flux and Argo CD would do is listed', async (t) => {
+t.test('HelmReleases, Applications and objects with Flux variables are listed as not checked', async (t) => {
   const releases = Array.from({ length: 20 }, (_, i) => object('helm.toolkit.fluxcd.io/v2', 'HelmRelease', `r${i}`))
   const ingress = object('networking.k8s.io/v1', 'Ingress', 'host', { spec: { rules: [{ host: `shop.\${DOMAIN}` }] } })
   const web = reader('web', [])
@@ -69,9 +72,9 @@ t.test('what Flux and Argo CD would do is listed', async (t) => {
   t.same((await rehearse(others, options)).found, ['refused host'], 'only Flux replaces variables')
 })
 
-t.test('notes are sorted by harm, and failOn makes findings of them', async (t) => {
+t.test('notes are sorted by severity, and failOn turns a note into a finding', async (t) => {
   const input = [reader('web', []), object('v1', 'Pod', 'lone', { spec: { containers: [{ name: 'c', image: 'c' }] } })]
-  // So the restart shows the less harmful note first.
+  // This makes the restart step produce the less severe note first, so the notes have to be sorted.
   input[0].spec.strategy = { type: 'Recreate' }
   const steps = ['restart', 'drain']
   const plain = await rehearse(input, { steps, failOn: ['preemption'] })

@@ -1,4 +1,7 @@
-/** A `helm` that chooses a cluster itself must never write there. A second Troupe cluster plays the user's own. */
+/**
+ * The `helm` on the PATH may be a launcher: a wrapper script that selects a cluster itself. The check must either override that choice or
+ * refuse the launcher before Helm writes to that cluster. Here a second Troupe cluster, `own`, takes the place of the user's cluster.
+ */
 import { execFileSync } from 'node:child_process'
 import { chmodSync, readFileSync, writeFileSync } from 'node:fs'
 import { delimiter, join } from 'node:path'
@@ -18,7 +21,7 @@ const chart = (n) => ({
   },
 })
 
-t.test('launchers of helm', options, async (t) => {
+t.test('a wrapper around helm is overridden, refused or reported if it selects another cluster', options, async (t) => {
   const dir = t.testdir({ v1: chart(1), v2: chart(2), bin: {} })
   const own = await createCluster({ runtime: 'sim', nodes: 0, replicas: 1 })
   const path = process.env['PATH']
@@ -29,7 +32,7 @@ t.test('launchers of helm', options, async (t) => {
   process.env['PATH'] = `${join(dir, 'bin')}${delimiter}${path}`
   const config = own.kubeconfigPath
   const context = /current-context"?: "?([\w.-]+)/.exec(readFileSync(config, 'utf8'))[1]
-  // An upgrade that strayed would change this release.
+  // An upgrade that reached the user's cluster by mistake would change this release.
   execFileSync(helm, ['install', 'shop', join(dir, 'v1'), '--kubeconfig', config, '--namespace=default'], {
     env: { ...process.env, KUBECACHEDIR: join(dir, 'cache') },
   })
@@ -40,6 +43,10 @@ t.test('launchers of helm', options, async (t) => {
   await own.settled()
   const before = await state()
 
+  /**
+   * Makes `script` the launcher, and has it install and upgrade the chart. In the script, $helm is the real Helm, and `stray` runs Helm on
+   * the user's cluster, without the --kube* flags that the check passed.
+   */
   function check(script, more = {}) {
     const strayFunction = `stray() {
       for word; do shift; case $word in --kube*) ;; *) set -- "$@" "$word" ;; esac; done
@@ -122,7 +129,7 @@ t.test('launchers of helm', options, async (t) => {
     await t.rejects(check('exec "$helm" "$@"', { release: 'Shop_1' }), { code: 'InvalidManifest', message: /invalid release name/ })
   })
 
-  await t.test('a launcher that passes the trial and then strays is reported, with where to look', async (t) => {
+  await t.test('a launcher that redirects only the real installation is reported, with a command to inspect it', async (t) => {
     const script = 'case "$*" in install*/v1) stray "$@" ;; esac; exec "$helm" "$@"'
     await t.rejects(check(script, { namespace: 'new' }), { code: 'FileUnusable', message: /helm history shop --namespace new/ })
     t.ok((await state()).some((one) => one.startsWith('new/sh.helm.release.v1.shop.v1@')))

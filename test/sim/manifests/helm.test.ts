@@ -1,4 +1,7 @@
-/** Charts that the `helm` on the PATH installs. The suite runs this file with Helm 4, and helm3.test.ts repeats it with Helm 3. */
+/**
+ * Checks charts that the `helm` on the PATH installs. The suite runs this file with Helm 4, and helm3.test.ts repeats it with Helm 3.
+ * `found` lists each finding as "RULE OBJECT-NAME".
+ */
 import { once } from 'node:events'
 import { createServer } from 'node:net'
 import t from 'tap'
@@ -16,7 +19,7 @@ t.setTimeout(1_200_000)
 const widget = object('example.com/v1', 'Widget', 'one')
 const web = workload('web')
 
-t.test('hooks run in their order', options, async (t) => {
+t.test("a pod is never ready if Helm's order of hooks creates what it needs too late or deletes it too early", options, async (t) => {
   const { found, about } = await check(t, [
     hook(job('early', using('db')), 'pre-install'),
     hook(job('late', using('db')), 'post-install'),
@@ -81,7 +84,7 @@ data: {key: {{ if $old }}{{ $old.data.key }}{{ else }}{{ randAlpha 9 | b64enc }}
   t.match(assumed.join('\n'), /have a CRD in the cluster, and are valid: Monitor, NewMonitor\./)
 })
 
-t.test('an upgrade that leaves pods without what they need', options, async (t) => {
+t.test('an upgrade is a finding if it removes or delays an object that pods need', options, async (t) => {
   const release = (n) => [
     workload('rolled', { container: { ...using('db').container, image: `app:${n}` } }),
     workload('unchanged', using('db')),
@@ -136,6 +139,10 @@ const maker = object('rbac.authorization.k8s.io/v1', 'Role', 'maker', {
 })
 const mounting = (name, volumeMounts) =>
   workload(name, { pod: { volumes: [{ name: 'v', secret: { secretName: '{{ .Release.Name }}-db' } }] }, container: { volumeMounts } })
+/**
+ * Each case has: the chart's objects, the objects of the upgraded chart or undefined, the findings expected with Helm 4, and the findings
+ * expected with Helm 3 if they differ.
+ */
 const cases = {
   'a Secret that a hook creates': [
     [maker, ...generated('pre-install'), ...generated('post-install')],
@@ -203,12 +210,12 @@ const cases = {
 for (const [name, [first, second, inHelm4, inHelm3 = inHelm4]] of Object.entries(cases))
   t.test(name, options, async (t) => t.same((await check(t, first, second)).found, isHelm3() ? inHelm3 : inHelm4))
 
-t.test('an accepted failure of the installation does not pass the upgrade', options, async (t) => {
+t.test('the result is inconclusive if an accepted failure of the installation prevents the upgrade', options, async (t) => {
   const accepted = [{ id: 'refused/default/secret/Bad', reason: 'Known' }]
   t.match(await check(t, [web, secret('Bad')], [web], { accepted }), { outcome: 'inconclusive', accepted: [{ status: 'found' }] })
 })
 
-t.test('a chart sees its options, and the manifests beside it', options, async (t) => {
+t.test("a chart's templates see the check's options, and can look up the manifests outside the chart", options, async (t) => {
   const about = `apiVersion: v1\nkind: ConfigMap\nmetadata: {name: about}
 data: {text: "{{ .Release.Name }} {{ .Release.IsUpgrade }} {{ .Capabilities.KubeVersion.Minor }} {{ .Values.n }} {{ (lookup "v1" "Secret" "shop" "db").kind }}"}`
   const beside = [
@@ -231,7 +238,7 @@ data: {text: "{{ .Release.Name }} {{ .Release.IsUpgrade }} {{ .Capabilities.Kube
   t.same(found, ['refused Bad'])
 })
 
-t.test('the name of the release does not decide what the chart has forgotten', options, async (t) => {
+t.test('the same missing Secrets are found under every release name', options, async (t) => {
   const fullName = '{{ ternary .Release.Name (printf `%s-shop` .Release.Name) (contains `shop` .Release.Name) | trunc 30 }}'
   const chart = [workload('shop', using(fullName)), workload('suffix', using(`${fullName}-db`)), workload('fixed', using('shop-external'))]
   const beside = [workload('neighbour', using('shop-login'))]
@@ -275,12 +282,12 @@ t.test("neither the user's cluster nor a webhook is called", options, async (t) 
   t.equal(connections, 0)
 })
 
-t.test('a seed repeats its run', options, async (t) => {
+t.test('checking a chart twice with one seed gives the same timelines', options, async (t) => {
   const chart = ['a', 'b', 'c', 'd', 'e', 'f'].map((name) => workload(name))
   t.same((await check(t, chart)).timelines, (await check(t, chart)).timelines)
 })
 
-t.test('a seed replays although the chart generates values', options, async (t) => {
+t.test('a seed gives the same pods twice, even if the chart generates random values', options, async (t) => {
   const chart = [
     workload('random', { annotations: { roll: '{{ randAlpha 8 }}', kept: 'as written' } }),
     workload('stable', { annotations: { roll: '{{ len (lookup `v1` `Namespace` `` `default`) }}' } }),

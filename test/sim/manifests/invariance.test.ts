@@ -1,6 +1,6 @@
 /**
  * A verdict does not depend on names, on the order of objects, or on unrelated objects. Each seed combines some small applications, with
- * and without bugs, under generated names. TROUPE_INVARIANCE_SEEDS tries more.
+ * and without bugs, under generated names. TROUPE_INVARIANCE_SEEDS sets the number of seeds.
  */
 import t from 'tap'
 import { createRandom } from '../../../src/base/random.js'
@@ -52,7 +52,10 @@ const disk = (name) => [
   claim(name, '1Gi', { storageClassName: name, accessModes: ['ReadWriteOnce'] }),
 ]
 
-/** Each gets two names and its namespace. The finding, if there is one, is about the object with the first name. */
+/**
+ * Each entry has the rule of the expected finding, or undefined for a correct application, and a function that builds the objects from two
+ * names and a namespace. The finding must be about the object with the first name.
+ */
 const applications = [
   [undefined, (a, b) => [workload(a, { replicas: 2, ...using(b) }), service(a), budget(a), secret(b)]],
   [undefined, (a, b) => [workload(a, using(b))]],
@@ -81,7 +84,7 @@ const applications = [
   ],
 ] as const
 
-/** These have no bug, and nothing to do with the applications. `part` is a part of one of their names. */
+/** Correct objects that are unrelated to the applications. `part` is a substring of a name in an application, and must not link them. */
 const bystanders = [
   (name) => [workload(name), service(name)],
   (name) => [workload(name, { kind: 'DaemonSet' })],
@@ -108,7 +111,7 @@ function generate(seed) {
   const { random, shuffled, name } = generator(seed)
   const within = (namespace, objects) => objects.map((one) => ({ ...one, metadata: { ...one.metadata, namespace } }))
   const shared = name()
-  // Two seeds in a row have each application once.
+  // Seeds 0 and 1 together choose each application exactly once, as do seeds 2 and 3, and so on.
   const chosen = applications.filter((_, i) => (i + (seed >> 1) * (i >> 1) + seed) % 2 === 0)
   const made = chosen.map(([rule, objectsOf]) => {
     const [a, b, namespace] = [name(), name(), random.chance(0.5) ? shared : name()]
@@ -124,7 +127,7 @@ function generate(seed) {
 }
 
 for (let seed = 0; seed < seeds; seed++)
-  t.test(`seed ${seed}`, async (t) => {
+  t.test(`generated names and orders give the expected findings, seed ${seed}`, async (t) => {
     const { objects, expected } = generate(seed)
     t.same((await rehearse(objects, { steps: ['reapply', 'restart', 'drain', 'validate'], skipsAbsentSteps: true })).found, expected)
   })
@@ -132,7 +135,7 @@ for (let seed = 0; seed < seeds; seed++)
 const fullName = '{{ ternary .Release.Name (printf `%s-shop` .Release.Name) (contains `shop` .Release.Name) }}'
 
 for (let seed = 0; seed < seeds; seed++)
-  t.test(`a chart under seed ${seed}`, needs('helm'), async (t) => {
+  t.test(`a chart with generated names gives the expected findings, seed ${seed}`, needs('helm'), async (t) => {
     const { random, shuffled, word, name } = generator(seed)
     const release = ['shop', word(), `${word()}-shop`, 'web'][seed % 4]
     const [forgetful, external, early, cleanup] = [name(), name(), name(), name()]

@@ -1,4 +1,4 @@
-/** The user's own file and line for a field that kustomize has changed or generated. */
+/** A field that kustomize has changed or generated is traced to the file and line that the user wrote. */
 import { join, relative } from 'node:path'
 import t from 'tap'
 import { readInput } from './read-input.js'
@@ -33,7 +33,7 @@ patches:
   target: {kind: StatefulSet}
 `
 
-t.test('entries of kustomizations, and patches', needs('kubectl'), async (t) => {
+t.test('a field is located at the kustomization entry, patch or base file that set it', needs('kubectl'), async (t) => {
   const dir = t.testdir({
     base: {
       'kustomization.yaml': 'resources: [web.yaml, service.yaml]\nconfigMapGenerator:\n- name: settings\n  literals: [a=b]',

@@ -1,4 +1,7 @@
-/** What follows the installation of a chart, and the options of Helm. helm3.test.ts repeats this file with Helm 3. */
+/**
+ * Checks the upgrade, rollback and uninstall of a chart, and the options that are passed to Helm. helm3.test.ts repeats this file with Helm
+ * 3. `found` and `noted` list each finding and note as "RULE OBJECT-NAME".
+ */
 import { execFile, execFileSync } from 'node:child_process'
 import { once } from 'node:events'
 import { readFileSync } from 'node:fs'
@@ -45,7 +48,7 @@ t.test('a correct chart passes its whole life cycle', options, async (t) => {
   t.notMatch(notChecked.join(), /Helm/)
 })
 
-t.test('each step finds the hooks that cannot run, and replays alone', options, async (t) => {
+t.test('each step finds its hooks that cannot run, and a replay needs only the steps that lead there', options, async (t) => {
   const chart = [
     web,
     account,
@@ -71,7 +74,7 @@ t.test('each step finds the hooks that cannot run, and replays alone', options, 
   t.match(cheap.notChecked.join(), /not selected: upgrade/)
 })
 
-t.test('a chart that cannot be upgraded to itself', options, async (t) => {
+t.test('a Job with a random argument makes the upgrade to the same chart a finding', options, async (t) => {
   const { findings, notChecked } = await check(t, [web, job('migrate', { container: { args: ['{{ randAlpha 9 }}'] } })], undefined, {
     steps,
   })
@@ -81,7 +84,7 @@ t.test('a chart that cannot be upgraded to itself', options, async (t) => {
   t.match(notChecked.join(), 'a rollback to the first revision: Helm did not get that far')
 })
 
-t.test('a rollback is refused, and the uninstall is that of the new chart [filter: grown-claim]', options, async (t) => {
+t.test('a refused rollback is found, and the uninstall uses the new chart [filter: grown-claim]', options, async (t) => {
   const settings = (n) => object('v1', 'ConfigMap', 'settings', { immutable: n === 2, data: { n: `${n}` } })
   const { found, noted } = await check(
     t,
@@ -92,7 +95,7 @@ t.test('a rollback is refused, and the uninstall is that of the new chart [filte
   t.same([found, noted.filter((one) => one.endsWith('data'))], [['refused new', 'upgrade-refused settings'], ['upgrade-refused data']])
 })
 
-t.test('an uninstall after a failed installation [filter: supposed-failure]', options, async (t) => {
+t.test('an uninstall after a failed install finds a hook that cannot run [filter: supposed-failure]', options, async (t) => {
   const chart = (first) => [web, account, secret('db'), hook(first, 'pre-install'), hook(job('cleanup', asAccount), 'pre-delete')]
   const uninstall = (first) => check(t, chart(first), undefined, { steps: ['uninstall'] })
   const refused = await uninstall(secret('Bad'))
@@ -103,7 +106,7 @@ t.test('an uninstall after a failed installation [filter: supposed-failure]', op
   t.same([found, notes.map(({ id }) => id)], [[], ['never-ready/default/job/cleanup']])
 })
 
-t.test('a hook needs a webhook that only --wait or an earlier Job waits for [filter: waiting-hook]', options, async (t) => {
+t.test('a hook that needs a webhook is refused without --wait or an earlier Job [filter: waiting-hook]', options, async (t) => {
   const dir = t.testdir(
     chartOf([
       ...[web, service('web'), { inCrds: definition() }, configuration(webhook('widgets'))],
@@ -123,12 +126,12 @@ t.test('a hook needs a webhook that only --wait or an earlier Job waits for [fil
   t.same(results[0].hidden.find(({ filter }) => filter === 'waiting-hook').examples, ['Widget default/last'])
 })
 
-t.test('an uninstall meets a webhook whose Service it has deleted', options, async (t) => {
+t.test('an uninstall is refused by a webhook whose Service it has already deleted', options, async (t) => {
   const guard = hook(configuration(webhook('secrets', { group: '', operations: ['DELETE'] })), 'post-install')
   t.same((await check(t, [web, service('web'), secret('db'), guard], undefined, { steps: ['uninstall'] })).found, ['refused db'])
 })
 
-t.test('the two sides of an upgrade have their own values', options, async (t) => {
+t.test('upgradeValues replaces the values files for the upgrade, and upgradeSet adds to set', options, async (t) => {
   const about = `{apiVersion: v1, kind: ConfigMap, metadata: {name: about}, data: {text: {{ toJson .Values | quote }} }}`
   const dir = t.testdir({ shop: chartOf([about]), 'old.yaml': 'old: 1', 'new.yaml': 'new: 1' })
   const given = { values: [join(dir, 'old.yaml')], set: ['n=1'], setString: ['s=1,t=1'], steps: ['install'] }
@@ -163,7 +166,7 @@ t.test('an option that would have no effect is refused', options, async (t) => {
     await t.rejects(readInput(plain, given), { code: 'InvalidOption', details: { option } }, JSON.stringify(given))
 })
 
-t.test('a version from a repository, with the APIs that it tests for [filter: absent-api]', options, async (t) => {
+t.test('a chart is fetched by version, and the absent APIs that it tests for are listed [filter: absent-api]', options, async (t) => {
   const optional = (api, name) => `{{ if .Capabilities.APIVersions.Has "${api}" }}${JSON.stringify(secret(name))}{{ end }}`
   const child = { ...chartOf([optional('example.org/v1', 'Group')]), 'Chart.yaml': 'apiVersion: v2\nname: child\nversion: 1.0.0' }
   const templates = [web, optional('example.com/v1/Widget', 'Kind'), optional('policy/v1beta1', 'Old'), optional('example.net/v1', 'Other')]

@@ -1,4 +1,7 @@
-/** Inputs past a limit on a count. Each also has an error that parsing or building would find, so a refusal for its size came first. */
+/**
+ * An input with too many objects, pods or nodes must be refused before it is parsed or built. Most inputs here also contain an error that
+ * parsing or building would report. If that error appears (`reachedParser`), the input has passed the size check.
+ */
 import t from 'tap'
 import { toYaml } from '../../../src/api/codec/yaml-text.js'
 import { checkManifests } from '../../../src/entry/sim.js'
@@ -35,7 +38,7 @@ t.test('5,000 objects reach the parser, and 5,001 do not', async (t) => {
   await t.rejects(check([], { upgradeTo: documents(objects(5_001)) }), /5001 objects/)
 })
 
-t.test('what only resembles an object is not counted', async (t) => {
+t.test('nested objects and the files of other tools do not count towards the limit', async (t) => {
   const [all, [one]] = [objects(5_001), objects(1)]
   for (const source of [
     toYaml({ ...one, data: { a: documents(all), b: JSON.stringify(list(all)) } }),
@@ -63,7 +66,7 @@ t.test('pods and nodes are counted as the check would run them', async (t) => {
     await t.rejects(check(text), reachedParser, what)
 })
 
-t.test('a kustomization is refused before it is built, unless it may drop objects', needs('kubectl'), async (t) => {
+t.test('an oversized kustomization is refused before it is built, unless it may drop objects', needs('kubectl'), async (t) => {
   const files = { 'a.yaml': documents(objects(5_001)), 'drop.yaml': '$patch: delete' }
   const folder = (more = '') => t.testdir({ ...files, 'kustomization.yaml': `resources: [missing.yaml, a.yaml]\n${more}` })
   await t.rejects(check(folder()), /5001 objects/)
@@ -71,8 +74,8 @@ t.test('a kustomization is refused before it is built, unless it may drop object
   await t.rejects(check(folder(), { exclude: ['a.yaml'] }), /missing.yaml/)
 })
 
-t.test('a chart is refused before Helm installs it', needs('helm'), async (t) => {
+t.test('an oversized chart is refused before Helm installs it', needs('helm'), async (t) => {
   const chart = t.testdir({ 'Chart.yaml': 'apiVersion: v2\nname: a\nversion: 1.0.0', templates: { 'a.yaml': documents(objects(5_001)) } })
-  // readInput() has Helm install the chart, and does not count the parsed objects.
+  // readInput() makes Helm install the chart and does not count the objects afterwards, so this error must come from the earlier count.
   await t.rejects(readInput([], { chart }), /5001 objects/)
 })

@@ -1,4 +1,8 @@
-/** A broken link is a finding if the input shows a mistake, a note if it may be one, and nothing if the target is made elsewhere. */
+/**
+ * A link is a reference from one object to another, such as from an Ingress to a Service. A broken link is a finding if the input shows a
+ * mistake, and a note if it may be a mistake. It is not reported if the target is probably created elsewhere. `found` and `noted` list each
+ * finding and note as "RULE OBJECT-NAME".
+ */
 import t from 'tap'
 import { dependenciesOf } from '../../../src/manifests/gitops/dependencies.js'
 import { affinity, autoscaler, budget, object, service, workload } from './objects.js'
@@ -56,16 +60,16 @@ t.test('a wrong Ingress port, selector, targetPort or NetworkPolicy port is a fi
   t.same(found, ['broken-link only-80', 'broken-link wrong-port', 'selects-nothing labels', 'selects-nothing target'])
 })
 
-t.test('what is made elsewhere is no finding [filter: made-elsewhere]', async (t) => {
+t.test('a link to an object that may be created elsewhere is at most a note [filter: made-elsewhere]', async (t) => {
   const { found, noted } = await check([
     ...app('shop'),
     ingress('front', 'shop', 80, { ingressClassName: 'nginx', tls: [{ secretName: 'front-tls' }] }),
     ingress('other', 'grafana'),
-    // Another Ingress uses shop, and an operator names its Services after its resource.
+    // Neither missing Service counts as a typo: "shop" is used by another Ingress, and the operator of "orders" may create "orders-rw".
     ingress('admin', 'shop-admin'),
     ...[object('example.com/v1', 'Database', 'orders'), ...app('orders-rw-pool'), ingress('db', 'orders-rw')],
     service('operated'),
-    // It is unused, but lacks the port.
+    // This Service is unused and its name resembles "grafana", but it lacks the port that the Ingress "other" needs.
     ...app('grafana-renderer', { ports: [{ port: 8081, targetPort: 'http' }] }),
     binding('viewer', 'ClusterRole', 'view'),
     workload('pinned', { pod: { nodeSelector: { 'kubernetes.io/arch': 'arm64' }, imagePullSecrets: [{ name: 'registry' }] } }),
@@ -85,7 +89,7 @@ t.test('a link that stops no pod and no request is a note', async (t) => {
   t.same(noted, ['broken-link shop', 'broken-link typo', 'selects-nothing budget', 'selects-nothing scaler'])
 })
 
-t.test('a mistake that keeps pods from starting is not assumed away, and is reported once', async (t) => {
+t.test('a mistake that keeps pods from starting is reported exactly once, and no assumption hides it', async (t) => {
   const { found, findings } = await check([
     workload('system', { pod: { nodeSelector: { 'kubernetes.io/os': 'linx' } } }),
     workload('agent', { kind: 'DaemonSet', pod: { nodeSelector: { 'kubernetes.io/os': 'linxu' } } }),
@@ -121,7 +125,7 @@ t.test('a missing object is a finding if an unused one could replace it, whateve
   t.same((await check([...input.slice(0, -1), ...users])).found, [])
 })
 
-t.test('a missing object is a mistake if more workloads need one whose name it misspells', async (t) => {
+t.test('a missing Secret is a finding if its name misspells a name that more workloads use', async (t) => {
   const users = (...names: string[]) => names.map((name, i) => workload(`user-${i}`, using(name)))
   t.same((await check(users('database', 'database', 'databsae'))).found, ['never-ready user-2'])
   t.same((await check(users('database', 'databsae'))).found, [], 'either could be the right one')
@@ -148,7 +152,7 @@ t.test('an invalid object is refused, and does not end the check', async (t) => 
   t.same((await check([workload('web'), ...invalid])).found, ['refused budget', 'refused pod', 'refused ports'])
 })
 
-t.test('an application of a repository gets what its links lead to from the others', async (t) => {
+t.test('an application depends on the objects of other applications that it links to or that apply to it', async (t) => {
   const inNamespace = (namespace) => (one) => ({ ...one, metadata: { ...one.metadata, namespace } })
   const policy = (name) => object('networking.k8s.io/v1', 'NetworkPolicy', name, { spec: { podSelector: {} } })
   const own = [workload('web'), ingress('front', 'api')].map(inNamespace('shop'))

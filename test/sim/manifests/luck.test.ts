@@ -1,4 +1,7 @@
-/** Results that the order of drains, or the moves of earlier steps, must not decide. */
+/**
+ * The manifest check's result must not depend on the order in which nodes are drained, or on where earlier steps have moved the pods.
+ * `found` and `noted` list each finding and note as "RULE OBJECT-NAME".
+ */
 import t from 'tap'
 import { affinity, budget, node, object, requests, service, spread, workload, zone } from './objects.js'
 import { rehearse } from './rehearse.js'
@@ -19,7 +22,7 @@ t.test('a budget that also selects a finished or bare pod blocks a drain under e
   )
 })
 
-t.test("another workload's budget does not save a slow Service under any seed", async (t) => {
+t.test("another workload's budget does not hide the drain outage of a slow Service under any seed", async (t) => {
   const container = { readinessProbe: { tcpSocket: { port: 1 }, initialDelaySeconds: 20 } }
   const served = (name, more) => [workload(name, { replicas: 2, ...more }), service(name)]
   const { found, findings } = await rehearse(
@@ -33,7 +36,7 @@ t.test("another workload's budget does not save a slow Service under any seed", 
   t.same([found, findings[0]?.seeds.length], [['drain-outage slow'], 3])
 })
 
-t.test('a node and a zone stop with the pods where they were installed', async (t) => {
+t.test('pods return to their initial nodes before a node or zone is stopped, although drains moved them', async (t) => {
   const { found, noted, timelines } = await rehearse(
     [
       ...[workload('web', { replicas: 3 }), budget('web'), workload('db', { kind: 'StatefulSet', replicas: 3 }), budget('db')],
@@ -59,7 +62,7 @@ t.test('a node and a zone stop with the pods where they were installed', async (
   t.same([found, noted.filter((one) => one.startsWith('budget-broken'))], [[], []])
 })
 
-t.test('pods in one zone are a finding only if the manifests hold them there', async (t) => {
+t.test('pods that all run in one zone are a finding only if the manifests force them into it', async (t) => {
   const nodes = ['a1', 'a2', 'b1'].map((name) => node(name, name[0], { status: { capacity: { cpu: '4' } } }))
   const web = [
     workload('web', { replicas: 2, container: requests('1'), metadata: { annotations: { 'argocd.argoproj.io/sync-wave': '1' } } }),
@@ -73,7 +76,7 @@ t.test('pods in one zone are a finding only if the manifests hold them there', a
   t.same((await beside({ nodeSelector: { [zone]: 'b' } }, 1)).found, ['zone-outage web'])
 })
 
-t.test('a StatefulSet that minReadySeconds slows down loses all its pods under every seed', async (t) => {
+t.test('a drain takes down all pods of a StatefulSet with minReadySeconds, under every seed', async (t) => {
   const container = { readinessProbe: { tcpSocket: { port: 1 }, initialDelaySeconds: 5 } }
   const { found, findings } = await rehearse(
     [

@@ -1,4 +1,7 @@
-/** The order of manifests without a chart, the objects that are not assumed, and the fields that the check rewrites. */
+/**
+ * For manifests without a chart: the order in which the check applies them, which missing objects it refuses to assume, and how it
+ * validates fields that it rewrites for the simulator. `found` lists each finding as "RULE OBJECT-NAME".
+ */
 import t from 'tap'
 import { object, service, workload } from './objects.js'
 import { rehearse } from './rehearse.js'
@@ -9,7 +12,7 @@ const steps = ['validate']
 const neverReady = (...names) => names.map((name) => `never-ready ${name}`)
 const rendered = (objects) => objects.map((one) => `---\n# Source: shop/templates/all.yaml\n${JSON.stringify(one)}\n`).join('')
 
-t.test('rendered hooks follow their annotations', async (t) => {
+t.test("manifests with Helm's hook annotations are applied in the order of those hooks", async (t) => {
   const { found, assumed } = await rehearse(
     [
       secret('db'),
@@ -32,7 +35,7 @@ t.test('rendered hooks follow their annotations', async (t) => {
   t.match(assumed.join(), 'they follow their hook annotations')
 })
 
-t.test('sync waves and phases', async (t) => {
+t.test("manifests are applied in the order of Argo CD's sync waves and phases", async (t) => {
   const argo = (one, key, value) => annotated(one, { [`argocd.argoproj.io/${key}`]: `${value}` })
   const { found, assumed } = await rehearse(
     [
@@ -59,7 +62,7 @@ t.test('only an upgrade that Helm rendered deletes objects', async (t) => {
   t.same((await rehearse(first, { upgradeTo: second, steps })).found, [])
 })
 
-t.test('a name that nearly matches', async (t) => {
+t.test('a missing Secret is a finding if its name looks like a typo of an unused Secret', async (t) => {
   const mistakes = { credentails: 'credentials', 'mail-secrets': 'mail-secret', apikey: 'api-key', cache: 'shop-cache' }
   const others = { 'shard-2': 'shard-1', 'db-ro': 'db-rw', 'used-tls': 'used', 'issued-certs': 'issued-cert', unrelated: 'queue' }
   const pairs = Object.entries({ ...mistakes, ...others }).flatMap(([named, present]) => [workload(named, using(named)), secret(present)])
@@ -69,7 +72,7 @@ t.test('a name that nearly matches', async (t) => {
   t.match(findings.find(({ object }) => object.name === 'cache').message, 'although it has Secret default/shop-cache')
 })
 
-t.test('rewritten fields are validated as written', async (t) => {
+t.test('fields that the check rewrites for the simulator are validated as the user wrote them', async (t) => {
   const port = (name, nodePort) => service(name, { type: 'NodePort', ports: [{ port: 80, nodePort }] })
   const release = (n) => [
     workload('web', { pod: { schedulerName: 'other' } }),

@@ -1,4 +1,4 @@
-/** The verdict of `troupe check` on a repository of Flux or Argo CD, and on what differs from a revision of it. */
+/** The verdict of `troupe check` on a Flux or Argo CD repository, both as a whole and compared with an earlier revision (--base). */
 import { spawnSync } from 'node:child_process'
 import { existsSync, readFileSync, rmSync } from 'node:fs'
 import { join, resolve } from 'node:path'
@@ -17,6 +17,10 @@ const shopChart = {
 }
 t.setTimeout(1_800_000)
 
+/**
+ * Runs a troupe command, and returns its JSON output with `status` (0 passed, 2 usage error, 6 failed, 7 inconclusive), `statuses` (the
+ * status of each application, by short name) and `found` (each finding as "RULE OBJECT-NAME").
+ */
 function troupe(cwd, line, env = {}) {
   const args = [main, ...line.split(' '), '--seeds', '1', '--json', ...(line.includes('--steps') ? [] : ['--steps', 'drain'])]
   const { status, stdout, stderr } = spawnSync(process.execPath, args, {
@@ -52,14 +56,14 @@ t.test('each application has its own verdict, and one that is left out prevents 
   const rest = troupe(root, 'check . --exclude release.yaml')
   t.match(rest, { status: 7, notChecked: [/broken.*none.yaml" does not exist/] })
   t.notMatch(rest.assumed.join(), 'matches nothing')
-  t.equal(troupe(root, 'sim --manifests . --exclude release.yaml').status, 0, 'as before, for the earlier command')
+  t.equal(troupe(root, 'sim --manifests . --exclude release.yaml').status, 0, 'the older command passes despite a left-out application')
   t.has(troupe(root, 'check . --exclude helmrelease/* broken'), { status: 0, statuses: { good: 'passed', broken: 'excluded' } })
   t.match(troupe(root, 'check . --applications none --sarif out.sarif'), { status: 2, stderr: 'there is no application "none"' })
   t.notOk(existsSync(join(root, 'out.sarif')), 'an error leaves no earlier report')
   t.equal(troupe(root, 'check . --applications kustomization/flux-system/good --steps drian').status, 7)
 })
 
-t.test('a made-up value neither causes a finding nor hides one [filter: unknown-value]', options, async (t) => {
+t.test('a guessed variable neither causes a finding nor hides one [filter: unknown-value]', options, async (t) => {
   const postBuild = { substituteFrom: [{ kind: 'Secret', name: 'elsewhere' }] }
   const withImage = (name) => named(name).replace(`image: ${name}`, `image: "\${IMAGE}"`)
   const root = repository(t, {
@@ -72,7 +76,7 @@ t.test('a made-up value neither causes a finding nor hides one [filter: unknown-
   t.has(troupe(root, 'check flux secret.txt --steps validate --exclude typo'), { status: 0, statuses: { count: 'passed' } })
 })
 
-t.test('a fork is followed under the address of its original, and a missing path is not [filter: own-source]', options, async (t) => {
+t.test('a fork is checked under the original URL, and a missing path is left out [filter: own-source]', options, async (t) => {
   const source = { repoURL: 'http://127.0.0.1:1/original/fleet.git', targetRevision: 'v1' }
   const root = repository(t, {
     'argo/all.yaml': ['web', 'wep'].map((path) => application(path, { ...source, path })),
@@ -83,7 +87,7 @@ t.test('a fork is followed under the address of its original, and a missing path
   t.equal(hidden.find(({ filter }) => filter === 'own-source').count, 2)
 })
 
-t.test('--base checks what differs, with the upgrade, and excuses only what the base has', options, async (t) => {
+t.test("--base checks the upgrade of changed applications, and excuses only the base's findings", options, async (t) => {
   const reader = named('reader').replace('image: reader', 'image: reader, envFrom: [{configMapRef: {name: env}}]')
   const names = ['same', 'selector', 'known', 'reader', 'shared', 'repaired', 'gone']
   const applications = (list) => ({
@@ -133,7 +137,7 @@ t.test('an upgrade loses only the objects that the change deletes, and a file ca
   t.match(found.join(), /^[\w-]+ reader$/)
 })
 
-t.test('what --base must not pass, and what it must', options, async (t) => {
+t.test('--base passes forced and repaired upgrades, but not a refused or unreadable change', options, async (t) => {
   const root = repository(t, {
     ...shopChart,
     'chart/templates/web.yaml': deployment.replace('image: web', 'image: web, ports: [{containerPort: {{ .Values.port | default 80 }} }]'),
@@ -178,7 +182,7 @@ t.test('--base follows the Applications of an unchanged chart, and a named path 
   t.match(notChecked.join(), 'spare/Chart.yaml')
 })
 
-t.test('--base for a chart, by itself and behind a HelmRelease', options, async (t) => {
+t.test('--base compares a chart with its earlier revision, directly or through a HelmRelease', options, async (t) => {
   const root = repository(t, { ...shopChart, 'values.yaml': 'least: 2\n', 'flux/shop.yaml': helmRelease('shop', { chart: 'chart' }) })
   t.has(troupe(root, 'check chart -f values.yaml --base HEAD'), { status: 0, statuses: { chart: 'unchanged' } })
   write(root, { 'values.yaml': 'least: 1\n' })

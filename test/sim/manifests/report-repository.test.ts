@@ -28,7 +28,7 @@ const options = { root: (file: string) => (file.startsWith('/repo/') ? file.slic
 const runOf = (given: ManifestResult) => JSON.parse(manifestReportSarif(given, options)).runs[0]
 const headsOf = (given: ManifestResult) => manifestAnnotations(given, options).match(/^::.*?::/gm)
 
-t.test('only open findings are errors', async (t) => {
+t.test('accepted findings, findings in the base and notes are not reported as errors', async (t) => {
   const given = result({
     findings: [finding('a'), finding('b', { accepted: 'Known\n' }), finding('c', { isInBase: true })],
     notes: [finding('d', { rule: 'single-replica' }), finding('e', { rule: 'bare-pod' }), finding('f', { rule: 'single-replica' })],
@@ -58,7 +58,7 @@ t.test('only open findings are errors', async (t) => {
   ])
 })
 
-t.test('a line of rendered output is never shown', async (t) => {
+t.test('a finding in rendered output points to its source line, never to a line of the output', async (t) => {
   const rendered = { file: '/repo/t.yaml', line: 900, renderedBy: 'helm' } as const
   const locations = [
     { ...rendered, sourceLine: 4 },
@@ -77,7 +77,7 @@ t.test('a line of rendered output is never shown', async (t) => {
   )
 })
 
-t.test('findings on one line, and the same id in two applications, stay apart', async (t) => {
+t.test('findings on one line, or with one id in two applications, get different fingerprints', async (t) => {
   const findings = [finding('a', { application: 'x' }), finding('a', { application: 'y' }), finding('b')]
   const key = (application: string) => `${application}:refused/shop/deployment/a`
   t.strictSame(
@@ -90,7 +90,7 @@ t.test('findings on one line, and the same id in two applications, stay apart', 
   )
 })
 
-t.test('text from the input stays text', async (t) => {
+t.test('special characters in a message or file name are escaped', async (t) => {
   const location = { file: '/repo/a b/c,d:%#\n.yaml', line: 1 }
   const given = result({ findings: [finding('a', { location, message: '100%0A\r\n::warning::[a](b) {0}\u001b' })] })
   t.equal(

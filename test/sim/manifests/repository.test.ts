@@ -62,7 +62,7 @@ for (const [title, text] of Object.entries({
     t.has(await read(dir, 'bad.yaml'), { names: 'web', skipped: ['bad.yaml'] })
   })
 
-t.test('patterns', async (t) => {
+t.test('an exclude pattern matches folders, file names, globs and absolute paths', async (t) => {
   const dir = t.testdir({ 'a.yaml': named('a'), old: { 'b.dev.yaml': named('b'), deep: { 'a.yaml': named('c') } } })
   for (const [pattern, names] of [
     ['old/', 'a'],
@@ -77,7 +77,7 @@ t.test('patterns', async (t) => {
   t.match(await read(dir, 'ol', './old'), { names: 'a b c', assumed: [/"ol" .* matches nothing/, /".\/old"/] })
 })
 
-t.test('siblings that share a component', needs('kubectl'), async (t) => {
+t.test('kustomizations that share a component are all read, and an unused component is skipped', needs('kubectl'), async (t) => {
   const header = 'apiVersion: kustomize.config.k8s.io/v1alpha1\nkind: Component\n'
   const component = { 'kustomization.yaml': `${header}nameSuffix: -x\nresources: [job.yaml]`, 'job.yaml': named('backup') }
   const [a, b] = ['a', 'b'].map((name) => app(name, `namespace: ${name}\ncomponents: [../shared]`))
@@ -86,14 +86,14 @@ t.test('siblings that share a component', needs('kubectl'), async (t) => {
   t.equal((await readManifests(dir)).length, 4)
 })
 
-t.test('overlays are alternatives', needs('kubectl'), async (t) => {
+t.test('two overlays of one base are an error until one of them is excluded', needs('kubectl'), async (t) => {
   const [dev, prod] = ['dev', 'prod'].map((name) => ({ 'kustomization.yaml': `resources: [../base]\nnamePrefix: ${name}-` }))
   const dir = t.testdir({ base: app('web'), dev, prod })
   await t.rejects(read(dir), { code: 'InvalidManifest', message: /Name one of: \S+dev, \S+prod\n/ })
   for (const exclude of [['dev'], ['dev', 'base']]) t.equal((await read(dir, ...exclude)).names, 'prod-web')
 })
 
-t.test('parts of a kustomization', needs('kubectl'), async (t) => {
+t.test('excluded, unused and plugin-based parts of a kustomization are skipped and listed', needs('kubectl'), async (t) => {
   const ksops = 'apiVersion: viaduct.ai/v1\nkind: ksops\nmetadata: {name: a}\nfiles: [secret.yaml]'
   const dir = t.testdir({
     all: {

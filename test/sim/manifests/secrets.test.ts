@@ -1,4 +1,4 @@
-/** No output of a check has the value of a Secret that the API server or Helm quotes. */
+/** When an error from the API server or Helm quotes a Secret's value, every output of the manifest check must mask that value. */
 import { spawnSync } from 'node:child_process'
 import { existsSync, readFileSync } from 'node:fs'
 import { join, resolve } from 'node:path'
@@ -16,7 +16,7 @@ const manifestsWith = (value) => `${deployment}---
 `
 const chartWith = (template) => ({ 'Chart.yaml': 'apiVersion: v2\nname: shop\nversion: 1.0.0', templates: { 'all.yaml': template } })
 
-/** Returns the outputs by their names. */
+/** Runs the check, and returns the text of stdout, stderr and each report file, by name. */
 function check(t, files, ...flags) {
   const cwd = t.testdir(files)
   const args = [main, 'sim', ...flags, ...'--seeds 1 --steps validate --report report.html --junit junit.xml'.split(' ')]
@@ -25,27 +25,28 @@ function check(t, files, ...flags) {
   return { stdout, stderr, ...Object.fromEntries(reports.map((name) => [name, readFileSync(join(cwd, name), 'utf8')])) }
 }
 
+/** Asserts that the outputs named in `quoting` show the mask in place of the value, and that no output contains `hidden`. */
 function isMaskedIn(t, outputs, quoting, hidden = password) {
   for (const name of quoting) t.match(outputs[name], /app:(<|&lt;|&#60;)secret/, `${name} has the mark`)
   for (const [name, text] of Object.entries(outputs)) t.notMatch(text, hidden, `${name} lacks the value`)
 }
 const everyFormat = ['stdout', 'report.html', 'junit.xml']
 
-t.test('manifests', async (t) => {
+t.test('a password from plain manifests is masked in every output', async (t) => {
   isMaskedIn(t, check(t, { 'app.yaml': manifestsWith(password) }, '--manifests', 'app.yaml'), everyFormat)
 })
 
-t.test('a chart whose password is a flag, which the replay command repeats', needs('helm'), async (t) => {
+t.test('a password from --set is masked, also in the replay command', needs('helm'), async (t) => {
   const chart = chartWith(manifestsWith('{{ .Values.login }}'))
   isMaskedIn(t, check(t, { chart }, '--chart', 'chart', '--set', `login=${password}`, '--json'), everyFormat)
 })
 
-t.test('a chart that generates another password each time that it is rendered', needs('helm'), async (t) => {
+t.test('a password that the chart generates at each rendering is masked', needs('helm'), async (t) => {
   const chart = chartWith(`{{- $value := printf "made-%s" (randAlpha 12 | lower) }}\n${manifestsWith('{{ $value }}')}`)
   isMaskedIn(t, check(t, { chart }, '--chart', 'chart'), everyFormat, /made-[a-z]{12}/)
 })
 
-t.test('a chart that cannot be rendered', needs('helm'), async (t) => {
+t.test('a password in the error of a chart that cannot be rendered is masked', needs('helm'), async (t) => {
   const chart = chartWith('{{ fail (printf "cannot log in as app:%s" .Values.db.password) }}')
   isMaskedIn(t, check(t, { chart }, '--chart', 'chart', '--set', 'db.password=trout-ladder'), ['stderr'], 'trout-ladder')
 })

@@ -1,4 +1,7 @@
-/** A run with shortcuts has the outcome of one without. TROUPE_SEED and TROUPE_ROUNDS choose other generated inputs. */
+/**
+ * The manifest check takes shortcuts, which skip simulated work that cannot affect the result. These tests compare runs with and without
+ * them. TROUPE_SEED and TROUPE_ROUNDS choose other generated inputs.
+ */
 import t from 'tap'
 import { createRandom } from '../../../src/base/random.js'
 import { Installer } from '../../../src/manifests/installer.js'
@@ -47,7 +50,7 @@ function application(name, random) {
   ].filter(Boolean)
 }
 
-t.test('generated manifests have the same findings', async (t) => {
+t.test('generated manifests have the same findings with and without shortcuts', async (t) => {
   const rules = new Set()
   for (let round = 0; round < rounds; round++) {
     const random = createRandom(`${seed}/${round}`)
@@ -59,7 +62,7 @@ t.test('generated manifests have the same findings', async (t) => {
   t.ok(rules.size >= 3, `they break ${[...rules].join(', ')}`)
 })
 
-t.test('a pod that returns under its name at once does not block a drain', async (t) => {
+t.test("a StatefulSet's pod that is recreated at once under the same name does not block a drain", async (t) => {
   const sets = [...'abcd'].flatMap((name) => [
     workload(name, { kind: 'StatefulSet', replicas: 2, pod: { terminationGracePeriodSeconds: 0 } }),
     budget(name),
@@ -67,7 +70,7 @@ t.test('a pod that returns under its name at once does not block a drain', async
   t.same((await rehearse(sets, { steps: ['drain'], seeds: 2 })).found, [])
 })
 
-t.test('a trusted status is stored as a validated one is', async (t) => {
+t.test('trustsOwnStatus stores the same objects as full validation, apart from managedFields', async (t) => {
   async function historyOf(trustsOwnStatus) {
     const objects = []
     const { message } = await simulate({ seed, turn: nextTurn, isLean: true, replicas: 1, apiServer: { trustsOwnStatus } }, async (sim) => {

@@ -8,7 +8,7 @@ const values = { path: 'a/b/c.tar.gz', word: 'hello', empty: '' }
 // In these cases, @ stands for a dollar sign.
 const dollars = (text) => text.replaceAll('@', '$')
 
-t.test('the string functions', async (t) => {
+t.test('envsubst supports defaults, length, case, substrings, trimming and replacement', async (t) => {
   for (const [given, expected] of Object.entries({
     '@{word} @word @@{word} @{none}.': 'hello @word @{word} .',
     '@{none:=x} @{empty:-x} @{word:=x} @{none:=@{word}}': 'x x hello hello',
@@ -24,7 +24,7 @@ t.test('the string functions', async (t) => {
   t.throws(() => envsubst(dollars('@{ word }'), () => ''), /cannot substitute/)
 })
 
-t.test('a variable is guessed only if the repository may not show it', async (t) => {
+t.test("a variable's value is guessed only if its source is encrypted or missing", async (t) => {
   const sources = {
     plain: { kind: 'ConfigMap', apiVersion: 'v1', metadata: {}, data: { count: '2', same: 'first' } },
     secret: { kind: 'Secret', apiVersion: 'v1', metadata: {}, data: { same: btoa('second'), NAS_IP: 'ENC[AES256_GCM,data:x]' } },
@@ -43,7 +43,7 @@ t.test('a variable is guessed only if the repository may not show it', async (t)
   t.strictSame(specWith(['plain'], { labels: { 'kustomize.toolkit.fluxcd.io/substitute': 'disabled' } }), spec)
 })
 
-t.test('generators', async (t) => {
+t.test('the list, git, matrix and clusters generators produce Applications, and unsupported ones are refused', async (t) => {
   const sources = {
     folders: async (_url, _revision, pattern) => ({ 'eu/*': ['eu/My_App', 'eu/old'], 'eu/old': ['eu/old'] })[pattern] ?? [],
     files: async () => [{ path: 'eu/one/config.yaml', text: 'cluster: {name: blue}' }],

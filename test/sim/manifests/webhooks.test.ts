@@ -1,9 +1,13 @@
-/** Admission webhooks that must admit their own pods, beside similar ones that are fine. */
+/**
+ * A lockout happens when an admission webhook must admit its own pods: once they are all gone, no new pod can be created. These tests show
+ * that the check finds lockouts, and passes similar webhooks that are safe. `found` lists each finding as "RULE OBJECT-NAME".
+ */
 import t from 'tap'
 import { formatExplanation } from '../../../src/api/causes/format.js'
 import { affinity, budget, object, service, workload } from './objects.js'
 import { rehearse } from './rehearse.js'
 
+/** Returns a webhook configuration for the creation of pods, and the workload and Service that serve the webhook. */
 function served(name, { type = 'Mutating', rule = {}, pods = {}, namespace = 'default', annotations = {}, ...rest } = {}) {
   const webhook = {
     name: `${name}.example.com`,
@@ -23,7 +27,7 @@ const notIn = (key, value) => ({ matchExpressions: [{ key, operator: 'NotIn', va
 const when = (expression) => ({ matchConditions: [{ name: 'c', expression }] })
 const lockouts = (all) => all.flatMap((one) => /^webhook-lockout (.*)/.exec(one)?.[1] ?? [])
 
-t.test('a drain locks out an only pod', async (t) => {
+t.test('a drain locks out a webhook that has a single pod', async (t) => {
   const { found, findings } = await rehearse(
     [
       ...served('all', { type: 'Validating', rule: { operations: ['*'], apiGroups: ['*'], resources: ['*/*'] } }),
@@ -59,7 +63,7 @@ t.test('a webhook that exempts its pods is not reported', async (t) => {
   t.same([found, lockouts(noted)], [[], []])
 })
 
-t.test('replicas are locked out if a step takes them all [filter: surviving-webhook]', async (t) => {
+t.test('a webhook with several replicas is locked out if a step removes them all [filter: surviving-webhook]', async (t) => {
   const container = { readinessProbe: { tcpSocket: { port: 1 }, initialDelaySeconds: 60 } }
   const { findings, noted } = await rehearse([
     ...served('early', { pods: { replicas: 2 }, annotations: { 'helm.sh/hook': 'pre-install' } }),
@@ -72,7 +76,7 @@ t.test('replicas are locked out if a step takes them all [filter: surviving-webh
   t.same(lockouts(noted), ['safe'])
 })
 
-t.test('the labels of a namespace count if the input has it [filter: unknown-namespace-labels]', async (t) => {
+t.test('a namespaceSelector causes a finding only if the input defines the Namespace [filter: unknown-namespace-labels]', async (t) => {
   const { found, noted } = await rehearse(
     [
       object('v1', 'Namespace', 'labelled', {}, { labels: { webhooks: 'off' } }),
@@ -91,7 +95,7 @@ t.test('an upgrade can repair a webhook, and a malformed one is only refused', a
   t.match(notChecked.join(), /webhook bad.example.com.*refuses its configuration/)
 })
 
-t.test("webhooks that refuse only each other's pods", async (t) => {
+t.test("two webhooks that block each other's pods are both locked out", async (t) => {
   const exempt = (name, more?) => served(name, { objectSelector: notIn('app', name), ...more })
   const check = async (other) => {
     const { found, noted } = await rehearse([...exempt('a'), ...other], { steps: ['drain'] })

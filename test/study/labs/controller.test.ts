@@ -9,7 +9,7 @@ t.test('the skeleton earns no points', async (t) => {
   for (const test of skeleton.tests) t.equal((await runTestOn(test, skeleton.code)).outcome, 'failed', test.name)
 })
 
-t.test('a wrong use is reported, even if the controller catches the error', async (t) => {
+t.test('an invalid use of the API fails the test, even if the controller catches the error', async (t) => {
   for (const [use, message] of [
     ["cache.list('Pods')", 'the kind must be Database or Volume or Pod, not "Pods"'],
     ["api.get('Pod')", 'the name must be a string'],

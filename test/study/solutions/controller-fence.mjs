@@ -1,4 +1,7 @@
-/** Never reads from the API server. A periodic pass plans from the cache, and a conditional update proves that the Database is current. */
+/**
+ * A correct solution that never reads from the API server. A periodic pass plans its work from the cache. Before it acts, a conditional
+ * update of the Database proves that the cached copy is current.
+ */
 export const lab = 'controller'
 
 const finalizer = 'example.com/database'

@@ -1,4 +1,7 @@
-/** One worker records its intent in the status before it acts: the Volume's random name, and how many Pods may exist. */
+/**
+ * A correct solution with a single worker. Before it acts, it records its intent in the Database's status: the Volume's random name, and
+ * how many Pods may exist.
+ */
 export const lab = 'controller'
 
 export function controller({ random, sleep }, { api, cache }) {

@@ -1,4 +1,7 @@
-/** A work queue with one worker for each Database. The cache only shows that there is work, and each decision rests on a read. */
+/**
+ * A correct solution with one worker for each Database. It uses the cache only to notice that there is work, and reads from the API server
+ * before each decision.
+ */
 export const lab = 'controller'
 
 const finalizer = 'cleanup'

@@ -1,4 +1,4 @@
-// Another design: the server commits in batches, and repeats each result until its client confirms it. The timers never stop.
+// A correct solution in which the server commits in batches, and resends each result until its client confirms it. The timers never stop.
 export const lab = 'exactly-once'
 
 export function client({ actor, every }) {

@@ -1,4 +1,5 @@
-// Another design: a proposer repeats its request every 25 ms, and leaves a ballot only when it is outbid. Acceptors reply with their state.
+// A correct solution in which a proposer repeats its request every 25 ms, and abandons a ballot only when it learns of a higher ballot.
+// Acceptors reply with their whole state.
 export const lab = 'paxos'
 
 export function proposer({ actor, sleep, random }, { id, proposers, acceptors }) {

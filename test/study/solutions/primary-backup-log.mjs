@@ -1,5 +1,5 @@
-// Another design: the primary ships the end of a log in numbered rounds, without waiting between them. Reads are not logged, and the
-// client's pauses double.
+// A correct solution in which the primary sends the end of its log in numbered rounds, without waiting between them. Reads are not logged.
+// The client doubles its delay after each retry.
 export const lab = 'primary-backup'
 
 export function client({ name, actor, sleep }) {

@@ -1,4 +1,5 @@
-// Only the election. Nobody replies to a heartbeat or refuses a vote aloud, a candidate repeats its request, and a loop polls the clock.
+// A correct solution of the election lab only. Servers do not reply to a heartbeat or to a vote request that they refuse. A candidate
+// repeats its request, and a loop polls the clock.
 export const lab = 'raft-election'
 
 export function raft({ name, actor, now, sleep, random, storage }, { peers, announce }) {

@@ -7,7 +7,7 @@ export function raft({ name, incarnation, actor, now, sleep, random, storage }, 
   const log = storage.get('log') ?? []
   const calls = new Map()
   let [callCount, applied, deadline] = [0, 0, 0]
-  /** The term that this server leads. */
+  /** The latest term in which this server became the leader. */
   let led
   const postpone = () => (deadline = now() + random.between(400, 800))
   const setBallot = (term, vote) => storage.set('ballot', (ballot = { term, vote }))

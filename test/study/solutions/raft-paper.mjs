@@ -1,4 +1,4 @@
-// Figure 2 of the Raft paper, with no extension. Reads go through the log. With another `lab`, it solves the other two Raft labs.
+// Figure 2 of the Raft paper, without extensions. Reads go through the log. Changing `lab` makes it solve the other two Raft labs.
 export const lab = 'raft-kv'
 
 export function raft({ name, actor, after, every, random, storage, expose }, { peers, announce, apply }) {

@@ -1,5 +1,6 @@
-// A slow Raft that sends and applies only when it polls, and packs its messages into one for each peer. It skips terms, stores each entry
-// under its own key, and halves its way back to a common entry. A follower forwards the clients' requests.
+// A slow but correct Raft. It sends and applies only on a periodic timer, and bundles its messages into one for each peer. It sometimes
+// skips a term, and stores each entry under its own key. After a log mismatch, it retries from half the index. A follower forwards the
+// clients' requests to the leader.
 export const lab = 'raft-kv'
 
 export function raft({ name, actor, every, now, random, storage }, { peers, announce, apply }) {

@@ -1,4 +1,7 @@
-/** The new owner pulls its shards. A group takes one configuration at a time, and has one table of requests for all shards. */
+/**
+ * A correct solution in which the new owner pulls its shards. A group adopts one configuration at a time, and detects repeated requests
+ * with one table for all shards.
+ */
 export const lab = 'shards'
 
 export function client({ actor, sleep }, first) {

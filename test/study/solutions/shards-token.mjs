@@ -1,4 +1,7 @@
-/** A shard is a token with a log, which goes straight to its latest owner. The groups gossip without acknowledgements, and clients ask both. */
+/**
+ * A correct solution in which a shard is a token that carries its own log, and is sent straight to its latest owner. The groups resend
+ * tokens periodically, without acknowledgements. Clients send each request to both groups.
+ */
 export const lab = 'shards'
 
 export function client({ actor, after, name }) {

@@ -1,4 +1,7 @@
-/** The old owner pushes a shard. Each shard goes through the configurations at its own pace, with its own table of requests. */
+/**
+ * A correct solution in which the old owner pushes a shard. Each shard advances through the configurations on its own, and carries its own
+ * table for detecting repeated requests.
+ */
 export const lab = 'shards'
 
 export function client({ actor, every }, first) {

@@ -1,4 +1,9 @@
-/** Wrong optimisations of the controller lab. test/support/labs.ts describes the format. */
+/**
+ * Wrong optimisations of the controller lab's solutions, which the grader must fail with a message that matches `failures`.
+ *
+ * `wrong` maps the name of a correct solution in test/study/solutions to its mistakes. Each mistake is `[test, from, to, from, to, …]`: the
+ * lab's test to try first, and then pairs of arguments for String.replace() on the solution's text. See test/support/labs.ts.
+ */
 export const failures = /(No orphans|One Volume|No lost updates|No going back|Convergence|Rest): /
 
 export const wrong = {
@@ -27,13 +32,13 @@ export const wrong = {
       '.catch(() => {})',
       '.catch(() => dirty.add(name))',
     ],
-    // datastax/cass-operator issue 412
+    // Modelled on datastax/cass-operator issue 412.
     'trusts a cached deletion, which cannot be undone': [
       'restarts with an old cache',
       "await api.get('Database', name)",
       "cache.get('Database', name)?.deleting ? cache.get('Database', name) : $&",
     ],
-    // rabbitmq/cluster-operator issue 782
+    // Modelled on rabbitmq/cluster-operator issue 782.
     'takes the first Pod as proof of an upgrade': [
       'one life cycle, systematically',
       'for (const i of ordinals) await',
@@ -62,7 +67,7 @@ export const wrong = {
     'deletes Pods without a precondition': ['restarts with an old cache', ', { uid })),', ')),'],
     'cleans up without confirming the Database': ['restarts with an old cache', 'await api.update(database)', ''],
     'takes a timeout for a success': ['one life cycle, systematically', 'error.code !== code', "$& && error.code !== 'DeadlineExceeded'"],
-    // instaclustr/cassandra-operator issue 407
+    // Modelled on instaclustr/cassandra-operator issue 407.
     'scales down on the precondition of the Pod alone': [
       'restarts with an old cache',
       'await api.update({ ...database, finalizers: [',
@@ -94,7 +99,7 @@ export const wrong = {
       'provisioned: true',
       '$&, passes: (status.passes ?? 0) + 1',
     ],
-    // Orange-OpenSource/casskop issue 370
+    // Modelled on Orange-OpenSource/casskop issue 370.
     'expects the Volume in its status to exist': [
       'one life cycle, systematically',
       "await remove('Volume', status.volume)",
@@ -103,7 +108,7 @@ export const wrong = {
   },
 }
 
-/** Written from the page, without reading the grader. Each comment gives a run that fails. */
+/** More mistakes, written from the lab's page without reading its grader. Each comment describes a run that exposes the mistake. */
 export const heldOut = {
   controller: {
     // The deletion of a Volume times out but takes effect, and the name is used again.
@@ -134,7 +139,8 @@ export const heldOut = {
       'await api.update({ ...database, finalizers: [',
       'if (!isWarm || !database.finalizers.includes(finalizer)) $&',
     ],
-    // After a crash, the cache has an old spec of one Database, and a later and current one of another that needs work.
+    // After a crash, the cache has an old spec of one Database. It also has the current spec of a second Database, which has a higher
+    // resourceVersion and needs work.
     'trusts every Database that is no newer than one that it has confirmed': [
       'long outages',
       'let busy',

@@ -1,5 +1,8 @@
-// Wrong solutions, as edits of the correct ones. test/support/labs.ts describes the format.
-// Those that start with "to save" are optimisations.
+// Wrong solutions of the exactly-once lab, which the grader must fail with a message that matches `failures`. The mistakes whose names
+// start with "to save" are optimisations.
+//
+// `wrong` maps the name of a correct solution in test/study/solutions to its mistakes. Each mistake is `[test, from, to, from, to, …]`: the
+// lab's test to try first, and then pairs of arguments for String.replace() on the solution's text. See test/support/labs.ts.
 export const failures = /not linearizable|did not return within|does not allow call/
 
 export const wrong = {
@@ -117,7 +120,7 @@ export const wrong = {
   },
 }
 
-/** Written from the page, without reading the grader. Each comment gives a run that fails. */
+/** More mistakes, written from the lab's page without reading its grader. Each comment describes a run that exposes the mistake. */
 export const heldOut = {
   'exactly-once': {
     // The server crashes between the two stores of a compaction.
@@ -146,7 +149,7 @@ export const heldOut = {
       "'reply', state.last[from]",
       "'reply', { text: state.text, ...state.last[from] }",
     ],
-    // Within one lease, the server restarts, the other client appends, and the holder reads.
+    // During one lease, the server restarts, another client appends, and the client that holds the lease reads.
     'to save messages, grants read leases that it does not store': [
       'any operation at any time',
       'actor, every }) {',

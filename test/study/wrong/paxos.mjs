@@ -1,5 +1,8 @@
-// Wrong solutions, as edits of the correct ones. test/support/labs.ts describes the format.
-// Those that start with "to save" are optimisations.
+// Wrong solutions of the Paxos lab, which the grader must fail with a message that matches `failures`. The mistakes whose names start with
+// "to save" are optimisations.
+//
+// `wrong` maps the name of a correct solution in test/study/solutions to its mistakes. Each mistake is `[test, from, to, from, to, …]`: the
+// lab's test to try first, and then pairs of arguments for String.replace() on the solution's text. See test/support/labs.ts.
 export const failures = /^Agreement|did not return within/
 
 export const wrong = {
@@ -131,7 +134,7 @@ export const wrong = {
   },
 }
 
-/** Written from the page, without reading the grader. Each comment gives a run that fails. */
+/** More mistakes, written from the lab's page without reading its grader. Each comment describes a run that exposes the mistake. */
 export const heldOut = {
   paxos: {
     // Five seconds after a value is chosen, an old ballot overwrites the votes. Then the last proposer starts.
@@ -152,7 +155,7 @@ export const heldOut = {
       'accept(proposal, from) {',
       'done() { if (++notices === 3) accepted = undefined }, $&',
     ],
-    // An acceptor votes in ballot 1, promises 3, crashes, and votes in 2.
+    // An acceptor votes in ballot 1, promises ballot 3, crashes, and then votes in ballot 2.
     'to save a store, keeps promises in memory once it has voted': [
       'interrupted ballots',
       "storage.set('state', { promised, accepted })",

@@ -1,5 +1,8 @@
-// Wrong solutions, as edits of the correct ones. test/support/labs.ts describes the format.
-// Those that start with "to save" are optimisations.
+// Wrong solutions of the primary-backup lab, which the grader must fail with a message that matches `failures`. The mistakes whose names
+// start with "to save" are optimisations.
+//
+// `wrong` maps the name of a correct solution in test/study/solutions to its mistakes. Each mistake is `[test, from, to, from, to, …]`: the
+// lab's test to try first, and then pairs of arguments for String.replace() on the solution's text. See test/support/labs.ts.
 export const failures = /not linearizable|did not return within/
 
 export const wrong = {
@@ -128,10 +131,10 @@ export const wrong = {
   },
 }
 
-/** Written from the page, without reading the grader. Each comment gives a run that fails. */
+/** More mistakes, written from the lab's page without reading its grader. Each comment describes a run that exposes the mistake. */
 export const heldOut = {
   'primary-backup': {
-    // s3 gets a copy that s2 missed. s2 gives that version to another append, and fails.
+    // Server s3 gets a copy that s2 missed. Then s2 uses the same version number for another append, and fails.
     'to save time, keeps the idle server warm': [
       'a replaced primary keeps running',
       "actor(backup).cast('copy', { number, state })",
@@ -141,7 +144,7 @@ export const heldOut = {
     ],
   },
   'primary-backup-forwarding': {
-    // s3 has view 2 but not the state, when a client repeats a read.
+    // A client repeats a read while s3 is the backup of view 2 but has not yet received the state.
     'to save time, repeats a read at the backup': [
       'the primary fails',
       'every(400, send)',
@@ -159,7 +162,7 @@ export const heldOut = {
     ],
   },
   'primary-backup-log': {
-    // s1 fails after nine appends, and s2 as soon as its view handler has returned.
+    // s1 fails after nine appends. Then s2 fails as soon as its view handler has returned.
     'to save bytes, ships at most eight entries in a round': [
       'two primaries fail in turn',
       'log.slice(shipped)',

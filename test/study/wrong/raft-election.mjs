@@ -1,3 +1,9 @@
+/**
+ * Wrong solutions of the raft-election lab, which the grader must fail with a message that matches `failures`.
+ *
+ * `wrong` maps the name of a correct solution in test/study/solutions to its mistakes. Each mistake is `[test, from, to, from, to, …]`: the
+ * lab's test to try first, and then pairs of arguments for String.replace() on the solution's text. See test/support/labs.ts.
+ */
 export const failures = /^(Invariant|Progress|Stability|Economy|Majority|Election timer)/
 
 const [refused, old] = ['refused vote requests', 'heartbeats of an old leader']
@@ -86,7 +92,7 @@ export const wrong = {
       "else this.send(from, 'newerTerm')",
       "else { this.elapsed = 0; this.send(from, 'newerTerm') }",
     ],
-    // a and c stand in one term. a wins, is cut off, steps down, and gets c's request.
+    // Servers a and c are candidates in the same term. Then a wins, is cut off, steps down, and gets c's vote request.
     'has no empty entry, and forgets its vote when it steps down for lack of a quorum': [
       'rivals among three servers',
       "< this.quorum) this.become('follower')",
@@ -118,9 +124,10 @@ export const wrong = {
   },
 }
 
+/** More mistakes, written from the lab's page without reading its grader. Each comment describes a run that exposes the mistake. */
 export const heldOut = {
   'raft-paper': {
-    // A server that has led three terms sends 120 messages a second, with the replies.
+    // A server that has led three terms causes 120 messages a second, counting the replies.
     'starts another heartbeat timer in each term that it leads': [
       'leaders fail',
       'timer = every(100, () => ',
@@ -138,11 +145,11 @@ export const heldOut = {
     ],
   },
   'raft-pre-vote': {
-    // c wins a pre-vote, and its requests for votes are lost. Then it ignores the leader, which ignores its pre-votes.
+    // Server c wins a pre-vote and raises its term, but its vote requests are lost. Then c ignores the leader, and the leader ignores c.
     'does not reply to a message of an old term': ['recovery', "else this.send(from, 'newerTerm')", ''],
   },
   'raft-loops': {
-    // b elects a, crashes between the stores when it hears of term 2, and gets c's request of term 1.
+    // Server b votes for a in term 1. It hears of term 2, crashes between the two stores, and then gets c's vote request for term 1.
     'stores the vote, and then the term': [
       'rivals among three servers',
       "storage.get('ballot') ?? { term: 0 }",

@@ -1,3 +1,9 @@
+/**
+ * Wrong solutions of the raft-kv lab, which the grader must fail with a message that matches `failures`.
+ *
+ * `wrong` maps the name of a correct solution in test/study/solutions to its mistakes. Each mistake is `[test, from, to, from, to, …]`: the
+ * lab's test to try first, and then pairs of arguments for String.replace() on the solution's text. See test/support/labs.ts.
+ */
 export const failures = /not linearizable|did not return within|^Invariant/
 
 const [change, three, five] = ['every change of leader', 'short terms of three servers', 'short terms of five servers']
@@ -55,7 +61,7 @@ export const wrong = {
     'lets a read join a confirmation that is under way': [change, 'round: ++this.round', 'round: this.reads[0]?.round ?? ++this.round'],
     'reads before it has committed in its term': [change, 'if (this.log[this.commit].term !== this.term) return', ''],
     'confirms a read with one follower': [five, "<= this.agreed('round')", '<= round'],
-    // After etcd-io/etcd#20418.
+    // Modelled on etcd-io/etcd#20418.
     'identifies a confirmation by its request, which may be repeated': [
       change,
       'read(run) {',
@@ -99,6 +105,7 @@ export const wrong = {
   },
 }
 
+/** More mistakes, written from the lab's page without reading its grader. Each comment describes a run that exposes the mistake. */
 export const heldOut = {
   'raft-paper': {
     // The next leader commits another request at the index for which a client waits.

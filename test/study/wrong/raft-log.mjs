@@ -1,3 +1,9 @@
+/**
+ * Wrong solutions of the raft-log lab, which the grader must fail with a message that matches `failures`.
+ *
+ * `wrong` maps the name of a correct solution in test/study/solutions to its mistakes. Each mistake is `[test, from, to, from, to, …]`: the
+ * lab's test to try first, and then pairs of arguments for String.replace() on the solution's text. See test/support/labs.ts.
+ */
 export const failures = /^(Invariant|Progress|Validity)/
 
 const [fourTerms, three, five] = ['every sequence of four terms', 'short terms of three servers', 'short terms of five servers']
@@ -51,13 +57,13 @@ export const wrong = {
       'if (termAt(previous) !== previousTerm)',
       'if (previous > log.length || (entries.length > 0 && termAt(previous) !== previousTerm))',
     ],
-    // After microsoft/CCF#5674.
+    // Modelled on microsoft/CCF#5674.
     'discards uncommitted entries when it meets a new leader': [
       three,
       /append\(request, from\) \{/,
       '$& if (request.term > term && commitIndex > 0) log = log.slice(0, commitIndex);',
     ],
-    // After markwylde/liferaft#8.
+    // Modelled on markwylde/liferaft#8.
     'compares only the terms of two logs': [three, /const isUpToDate = .*/, 'const isUpToDate = request.lastTerm >= lastTerm'],
     'acknowledges its whole log, to save a round': [
       three,
@@ -101,6 +107,7 @@ export const wrong = {
   },
 }
 
+/** More mistakes, written from the lab's page without reading its grader. Each comment describes a run that exposes the mistake. */
 export const heldOut = {
   'raft-paper': {
     // The logs have 10, 9 and 0 entries, so the leader commits the tenth alone. Then it is replaced.
@@ -117,9 +124,9 @@ export const heldOut = {
       'log.push({ term, command })',
       'if (log.at(-1)?.term === term && log.at(-1).command === command) return true; $&',
     ],
-    // Figure 8, with a command submitted just before the old entry is acknowledged.
+    // Figure 8 of the Raft paper, with a command submitted just before the old entry is acknowledged.
     'checks the term of its last entry before it commits': [fourTerms, 'termAt(index) === term', 'termAt(log.length) === term'],
-    // Of five servers, only b gets a's entry. c commits another, and then reaches b.
+    // Of five servers, only b gets an entry from leader a. The next leader, c, commits another entry at that index, and then reaches b.
     'commits what an earlier leader has matched': [
       'servers catch up',
       'let timer',
@@ -131,7 +138,7 @@ export const heldOut = {
     ],
   },
   'raft-loops': {
-    // a commits eight entries and keeps a ninth. After two more terms, it is sent the first eight again.
+    // Leader a commits eight entries and has an uncommitted ninth. After two more terms, a is sent the first eight entries again.
     'sends eight entries at once, and commits to the end of its log': [
       'long logs',
       '[follower.start, log.length]',

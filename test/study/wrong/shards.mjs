@@ -1,4 +1,9 @@
-/** Wrong optimisations of the shards lab. test/support/labs.ts describes the format. */
+/**
+ * Wrong optimisations of the shards lab's solutions, which the grader must fail with a message that matches `failures`.
+ *
+ * `wrong` maps the name of a correct solution in test/study/solutions to its mistakes. Each mistake is `[test, from, to, from, to, …]`: the
+ * lab's test to try first, and then pairs of arguments for String.replace() on the solution's text. See test/support/labs.ts.
+ */
 export const failures = /not linearizable|^Ownership|did not return within/
 
 export const wrong = {
@@ -98,7 +103,7 @@ export const wrong = {
   },
 }
 
-/** Written from the page, without reading the grader. Each comment gives a run that fails. */
+/** More mistakes, written from the lab's page without reading its grader. Each comment describes a run that exposes the mistake. */
 export const heldOut = {
   shards: {
     // A copy of a transfer arrives six seconds late, after an append.
@@ -123,7 +128,7 @@ export const heldOut = {
     'keeps five configurations': ['a stalled move', 'state.configs[number] = owners', '$&; delete state.configs[number - 5]'],
   },
   'shards-pull': {
-    // A shard moves and is appended to. Its way back is cut for three seconds, while a client reads.
+    // A shard moves and is appended to. Then the link on which it should move back is cut for three seconds, while a client reads.
     'reads its old copy of a shard that is three seconds overdue': [
       'long outages and very old copies',
       'every(250, pull)',

@@ -1,4 +1,4 @@
-/** Protocols whose timers never stop, so that each run is long. Each takes whether it has its bug. */
+/** Textbook protocols whose timers never stop, so that each run is long. Each export takes a flag that turns the protocol's bug on. */
 import { defineSystem, supervisor, worker } from '../../../src/entry/actors.js'
 import type { ActorContext, SystemDefinition } from '../../../src/user-actors/types.js'
 

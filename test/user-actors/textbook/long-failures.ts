@@ -1,7 +1,7 @@
-/** Protocols with heartbeats whose bugs give long counterexamples. Each takes whether it has its bug. */
+/** Protocols with heartbeats whose bugs give long counterexamples. Each function takes a flag that turns the protocol's bug on. */
 import { systemOf } from './protocols.js'
 
-/** With the bug, a router takes only better routes, and so keeps one that has gone. */
+/** With the bug, a router accepts only cheaper routes, so it keeps a route that has been withdrawn. */
 function distanceVector(bug: boolean) {
   const neighbours = { r1: ['r2'], r2: ['r1', 'r3'], r3: ['r2', 'r4'], r4: ['r3'] }
   const unreachable = 8
