@@ -1,6 +1,6 @@
 /**
- * Names and selects the steps of a rehearsal. A name is a kind with an optional target, such as `stop-zone`, `drain:node-2` or
- * `restart:default/deployment/web`. The installation always runs, and is not among them.
+ * Names and selects the steps of a manifest check. A step's name is a kind with an optional target, such as `stop-zone`, `drain:node-2` or
+ * `restart:default/deployment/web`. The installation always runs, so it is not listed as a step.
  */
 import type { KubeObject } from '../api/meta/object.js'
 import { CodedError } from '../base/errors.js'
@@ -51,17 +51,20 @@ export function allSteps(objects: readonly KubeObject[], nodes: readonly NodeMod
 /** Whether a name in --steps selects a step. Both `drain` and `drain:node-2` select `drain:node-2`. */
 export const selects = (name: string, step: string): boolean => name === step || name === kindOfStep(step)
 
-/** The steps that the names select. An upgrade to another release always runs, because the other steps act on its objects. */
+/**
+ * Returns the steps that the names select. The upgrade is added if it is to another release, because the other steps act on its objects. It
+ * is also added for `rollback`, which needs an upgrade to undo.
+ */
 export function selectSteps({ steps, upgrade }: RehearsalSpec, names: readonly string[]): string[] {
   const needsUpgrade = upgrade !== undefined || (names.includes('rollback') && steps.includes('rollback'))
   return steps.filter((step) => (step === 'upgrade' && needsUpgrade) || names.some((name) => selects(name, step)))
 }
 
-/** Whether the step is a later step of a chart, which needs a run of its own. */
+/** Whether the step is one of a chart's later steps, which need separate runs: a rollback, an uninstall or an upgrade to the same chart. */
 export const isLater = ({ upgrade }: RehearsalSpec, step: string): boolean =>
   step === 'rollback' || step === 'uninstall' || (step === 'upgrade' && !upgrade)
 
-/** The steps of each run for the later steps. Helm recorded the uninstall apart from the others. */
+/** Returns the steps of each run that performs later steps. The uninstall has its own run, because it was recorded separately. */
 export function laterRunsOf({ later = {}, upgrade }: RehearsalSpec, steps: readonly string[]): string[][] {
   const recorded = (kinds: readonly LaterStep[]): string[] => kinds.filter((kind) => steps.includes(kind) && later[kind])
   const runs = [recorded(['upgrade', 'rollback']), recorded(['uninstall'])].filter((one) => one.length > 0)

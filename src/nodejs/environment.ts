@@ -1,4 +1,7 @@
-/** Recognizes a bundle and a test runner's imitation of a browser. Troupe would fail in either with an error that names neither. */
+/**
+ * Detects two environments in which Troupe cannot run: a bundle, and a test runner's imitation of a browser, such as jsdom. Without these
+ * checks, Troupe would fail there with an error that does not show the cause.
+ */
 import { CodedError } from '../base/errors.js'
 import { requireNode } from '../base/require-node.js'
 
@@ -23,7 +26,7 @@ export const browserError = (): CodedError =>
       '  Vitest: // @vitest-environment node',
   )
 
-/** Where this code expects one of the package's files. Undefined in a CommonJS bundle, in which a module has no URL. */
+/** Returns the URL at which one of the package's files should be. Returns undefined in a CommonJS bundle, where a module has no URL. */
 export function packageFile(): URL | undefined {
   try {
     return new URL('../kernel/thread/bundle-entry.cjs', import.meta.url)
@@ -32,14 +35,14 @@ export function packageFile(): URL | undefined {
   }
 }
 
-/** Throws 'PackageBundled'. It reads no file, because a test may have mocked the file system. */
+/** Throws 'PackageBundled' if this code runs from a bundle. It reads no file, because a test may have mocked the file system. */
 export function requireUnbundled(): void {
-  // webpack gives each module the URL that it had when it was bundled.
+  // webpack needs its own check, because it keeps the URL that each module had before it was bundled.
   const isWebpack = typeof __webpack_require__ === 'function'
   if (isWebpack || !packageFile()?.pathname.endsWith('/dist/src/kernel/thread/bundle-entry.cjs')) throw bundledError()
 }
 
-/** Throws 'NodeRequired' if Node does not accept the global AbortSignal. */
+/** Throws 'NodeRequired' if a test environment has replaced the global AbortSignal with one that Node does not accept. */
 export function requireNodeGlobals(): void {
   if (!('document' in globalThis)) return
   try {
@@ -49,7 +52,7 @@ export function requireNodeGlobals(): void {
   }
 }
 
-/** For a call that starts threads. */
+/** Throws unless Troupe can start threads here: it needs a supported runtime, no bundle and Node's own globals. */
 export function requireThreads(): void {
   requireNode(process.versions)
   requireUnbundled()

@@ -1,4 +1,4 @@
-/** An entry point's first import. It throws where the other modules would fail to load. */
+/** The first import of an entry point. It throws a clear error in the environments in which the other modules would fail to load. */
 import { browserError, bundledError, packageFile } from './environment.js'
 
 if (typeof TextEncoder === 'undefined') throw browserError()

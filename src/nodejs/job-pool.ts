@@ -22,7 +22,7 @@ export interface JobPool {
   close(): Promise<void>
 }
 
-/** Four times V8's default, because a simulated cluster allocates many short-lived objects. */
+/** The size of a thread's young generation. It is four times V8's default, as a simulated cluster allocates many short-lived objects. */
 const youngGenerationMb = 192
 
 export function createJobPool({

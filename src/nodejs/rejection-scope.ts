@@ -31,8 +31,9 @@ let unwatchAmbient: (() => void) | undefined
 let rejectionScopes = 0
 
 /**
- * Makes the named imports of node:crypto follow a change of its functions. Node does that only for all of its modules at once, so a
- * test's fake timers are taken out meanwhile. They would otherwise stay in the named imports of node:timers after the test.
+ * Updates the named ES imports of node:crypto after its functions have been wrapped or restored. Node can do that only for all built-in
+ * modules at once. So a test's fake timers are removed during the update, because they would otherwise stay in the named imports of
+ * node:timers after the test.
  */
 function syncCryptoImports(): void {
   const restorers = [timers, timerPromises].map((namespace) => {
@@ -46,7 +47,10 @@ function syncCryptoImports(): void {
   for (const restore of restorers) restore()
 }
 
-/** Returns a function that ends the watch. On Node 24, a synchronous call for random bytes creates no async resource, so it is wrapped. */
+/**
+ * Starts reporting uses of the real clock and of real randomness, and returns a function that stops it. The functions of node:crypto are
+ * wrapped, because on Node 24 a synchronous call for random bytes creates no async resource for the hook to see.
+ */
 function watchAmbientCalls(): () => void {
   const report = (call: string): void => scope.getStore()?.onAmbient?.(call)
   const unwatchCrypto = watchCalls(crypto, ['randomBytes', 'randomFillSync', 'randomInt', 'randomUUID'], () => report(randomBytes))
@@ -81,7 +85,7 @@ export function rejectionScope(
   if (onTimer) timerHook.enable()
   if (onAmbient) unwatchAmbient ??= watchAmbientCalls()
   if (rejectionScopes++ === 0) process.on('unhandledRejection', dispatchRejection)
-  // One turn later, because the abort itself can cause rejections.
+  // The scope closes one event loop iteration after the abort, because the abort itself can cause rejections.
   const close = () =>
     defer(() => {
       if (--rejectionScopes > 0) return

@@ -1,6 +1,9 @@
 /** Keeps the report of a failed test from repeating the test's error. */
 
-/** An indented report without the entries that `earlier` has already, each with all the lines below it. */
+/**
+ * Removes from an indented report the entries that the text `earlier` already contains. An entry is a line together with the more deeply
+ * indented lines below it, and is removed only if all of its lines are in `earlier`.
+ */
 export function withoutRepeats(report: string, earlier: string): string {
   const known = new Set(earlier.split('\n').map((line) => line.trim()))
   const lines = report.split('\n')
@@ -8,7 +11,7 @@ export function withoutRepeats(report: string, earlier: string): string {
   const isRepeated = (line: string, at: number): boolean => {
     const end = lines.findIndex((next, i) => i > at && depthOf(next) <= depthOf(line))
     const below = lines.slice(at + 1, end < 0 ? undefined : end)
-    // A section's title may differ from that of the same lines in an error.
+    // A section's title is not compared, because an error can show the same lines under another title.
     const entry = depthOf(line) === 0 && below.length > 0 ? below : [line, ...below]
     return entry.every((one) => known.has(one.trim()))
   }

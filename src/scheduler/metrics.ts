@@ -1,17 +1,17 @@
-/** The main loop's series, with kube-scheduler's names and buckets (pkg/scheduler/metrics). */
+/** The Prometheus metrics of the scheduler's main loop, with kube-scheduler's names and buckets (pkg/scheduler/metrics). */
 import { exponentialBuckets } from '../base/metrics.js'
 import type { Context } from '../kernel/context.js'
 import type { QueuedPod, SchedulingQueue } from './queue.js'
 
 const results = ['scheduled', 'unschedulable', 'error'] as const
-/** Pods with more attempts share a series. */
+/** Pods with this many attempts or more share one label value, '15+'. */
 const attemptsLabelMax = 15
 const cycleBuckets = exponentialBuckets(0.001, 2, 15)
 
 export interface SchedulerMetrics {
   /** Records the time taken to choose a node. */
   decided(elapsedMs: number): void
-  /** Ends the pod's current attempt. It is 'scheduled' only once the pod is bound. */
+  /** Records the end of the pod's current attempt. The result is 'scheduled' only once the pod is bound. */
   attempted(entry: QueuedPod, result: (typeof results)[number]): void
 }
 

@@ -1,6 +1,6 @@
 /**
- * The contexts as `troupe/sim` declares them. A user's test may build one by hand to call a scenario's `run`, so the members that only
- * Troupe's components need are optional here. Troupe itself never receives such a context.
+ * The context types that `troupe/sim` exports. A user's test may build a context by hand to call a scenario's `run`, so the members that
+ * only Troupe's components need are optional here. Troupe's own code always gets a complete context.
  */
 
 import type { Metrics as ActorMetrics } from '../base/metrics.js'

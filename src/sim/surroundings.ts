@@ -1,15 +1,15 @@
-/** What a real cluster's storage, applications and other tenants decide. A scenario can decide it in their place. */
+/** Hooks through which a scenario decides what a real cluster's storage, applications and other tenants would decide. */
 import type { NodeInfo } from '../api/scheduling/node-info.js'
 import type { Container, Pod, Volume } from '../api/types/core-v1.js'
 import type { StoreClient } from '../store/client.js'
 
 export interface Surroundings {
-  /** A cluster that takes shortcuts needs this, because it has no replicas. */
+  /** A store to use in place of the replicas. It is required if the run takes shortcuts, because such a cluster has no replicas. */
   readonly store?: StoreClient | undefined
-  /** Narrows the nodes on which the pod fits to at least one, before the scheduler scores them. */
+  /** Returns a non-empty subset of the nodes on which the pod fits. The scheduler scores only those. */
   readonly preferNodes: (pod: Pod, feasible: readonly NodeInfo[]) => readonly NodeInfo[]
   /** Throws if the volume cannot be attached to the pod's node. The kubelet then tries again. */
   readonly attach: (pod: Pod, volume: Volume) => void
-  /** Why the container fails its probes, if it does. */
+  /** Returns why the container fails its probes, or undefined if it passes them. */
   readonly failureOf: (pod: Pod, container: Container) => string | undefined
 }

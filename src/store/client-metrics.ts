@@ -1,6 +1,6 @@
 /**
- * The series that etcd has for its gRPC server and its network. They count the store's operations under the names of etcd's methods,
- * whether a request came as a message or by gRPC.
+ * The Prometheus metrics that etcd has for its gRPC server and its network. They count the store's operations under the names of etcd's
+ * methods, whether a request came as an actor message or by gRPC.
  */
 import { codeOf } from '../base/errors.js'
 import { exponentialBuckets, type Labels } from '../base/metrics.js'
@@ -21,7 +21,7 @@ const methods = {
   watch: ['Watch', 'Watch', 'bidi_stream'],
 } as const
 
-/** The status with which etcd reports each error. Any other is 'Unknown'. */
+/** The gRPC status that etcd would return for each of the store's error codes. Any other error counts as 'Unknown'. */
 const grpcCodes: Readonly<Record<string, string>> = {
   InvalidRequest: 'InvalidArgument',
   KeyNotFound: 'InvalidArgument',
@@ -40,7 +40,7 @@ const grpcCodes: Readonly<Record<string, string>> = {
   DeadlineExceeded: 'Unavailable',
 }
 
-/** Replaces the service's operations with ones that count. They return the original promises, so that counting reorders no events. */
+/** Wraps the service's operations to count their calls. The wrappers return the original promises, so that counting reorders no events. */
 export function countOperations(service: StoreService, { metrics }: Context): void {
   const started = metrics.counter('grpc_server_started_total', 'Requests started.')
   const handled = metrics.counter('grpc_server_handled_total', 'Requests completed, by status.')
@@ -67,7 +67,9 @@ export function countOperations(service: StoreService, { metrics }: Context): vo
   }
 }
 
-/** Reports the bytes of the replica's messages. Each scrape also times a call to every peer, which the next scrape shows. */
+/**
+ * Reports the bytes that the replica sends and receives. Each scrape also times a call to every peer, and the next scrape shows the result.
+ */
 export function collectNetwork(context: Context, replicas: readonly ReplicaId[]): void {
   const { metrics, steadyClock, self } = context
   const peers = replicas.map(({ name }) => name).filter((name) => name !== self.name)

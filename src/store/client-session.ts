@@ -1,11 +1,13 @@
-/** The client's end of a session (sessions.ts). It numbers the writes, and finds out what happened to one whose response was lost. */
+/**
+ * The client's side of a session (see sessions.ts). It numbers the writes, and finds out the outcome of a write whose response was lost.
+ */
 import { CodedError, codeOf, messageOf } from '../base/errors.js'
 import type { AppliedWrite, TxnResult, WriteId } from './protocol.js'
 import { isUnknown } from './protocol.js'
 
 /** Both calls are safe to repeat, so they fail over between replicas. */
 interface SessionCalls {
-  /** Resolves with 0 if the store has no sessions. */
+  /** Opens a session and resolves with its id, or with 0 if the store does not support sessions. */
   open(): Promise<number>
   resolve(id: WriteId): Promise<AppliedWrite>
 }
@@ -21,7 +23,10 @@ export class ClientSession {
     this.#calls = calls
   }
 
-  /** Sends one write with a new identity. See TxnOptions.resolvesOutcome. */
+  /**
+   * Sends one write with a new id. If its outcome is unknown, this asks the store, and then returns a result without `results` if the write
+   * was applied, or throws 'NotApplied' if it was not. If that request fails too, it throws the original error.
+   */
   async write(send: (id: WriteId | undefined) => Promise<TxnResult>): Promise<TxnResult> {
     const opening = (this.#session ??= this.#open())
     const session = await opening
@@ -44,7 +49,7 @@ export class ClientSession {
   #open(): Promise<number> {
     return this.#calls.open().catch((error: unknown) => {
       this.#session = undefined
-      // The write itself has not been sent, so its outcome is known.
+      // The write itself has not been sent, so the error must not be one that means an unknown outcome.
       throw isUnknown(codeOf(error)) ? new CodedError('NoLeader', `Cannot open a session: ${messageOf(error)}`) : error
     })
   }

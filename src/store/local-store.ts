@@ -1,4 +1,4 @@
-/** The store's keyspace without replicas, Raft, a log or messages. Nothing can tell the difference while the store gets no faults. */
+/** An in-memory store without replicas, Raft, a log or messages. It behaves like the real store as long as no fault is injected there. */
 import type { StoreClient } from './client.js'
 import { checkTxn } from './mvcc/check.js'
 import { Keyspace } from './mvcc/keyspace.js'

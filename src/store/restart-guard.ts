@@ -116,7 +116,10 @@ export class RestartGuard {
     }
   }
 
-  /** A vote also waits for replicas that are not running, because they may be restarting too. A current leader is followed without them. */
+  /**
+   * Whether to hold a message until more positions have arrived. A request for a vote waits even for replicas that are not running, because
+   * they may be restarting too. Other messages wait only for running replicas, so that a current leader can be followed.
+   */
   #mustWait({ type }: Message): boolean {
     if (this.#awaited.size === 0) return false
     return type === 'vote' || type === 'preVote' || [...this.#awaited].some((ordinal) => this.#options.peers.isRunning(ordinal))
@@ -131,7 +134,7 @@ export class RestartGuard {
       case 'append':
       case 'heartbeat':
       case 'snapshot':
-        // Once Raft has reached the reported term, it rejects an older leader itself, and tells it of the newer term.
+        // Once this replica's own term has reached the reported term, Raft itself rejects an older leader and sends it the newer term.
         return message.term >= this.#term || this.#options.node.inspect().term >= this.#term
       default:
         return true

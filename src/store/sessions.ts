@@ -33,7 +33,9 @@ export class Sessions {
     this.#open = new Map(open.map(({ id, oldest, outcomes }) => [id, { oldest, outcomes: new Map(outcomes) }]))
   }
 
-  /** The store chooses the id, because a client with a fixed seed would draw the same one after a restart. */
+  /**
+   * Opens a session and returns its id. The store chooses the id, because a client with a fixed seed would repeat its ids after a restart.
+   */
   open(): number {
     this.#open.set(++this.#lastId, { oldest: 0, outcomes: new Map() })
     const [leastRecent = 0] = this.#open.keys()
@@ -41,7 +43,10 @@ export class Sessions {
     return this.#lastId
   }
 
-  /** Call it before applying a write. Returns the earlier outcome of a duplicate. Throws code 'SessionExpired' or 'NotApplied'. */
+  /**
+   * Call it before applying a write. Returns the earlier outcome if the write is a duplicate, and otherwise undefined. Throws code
+   * 'NotApplied' if the write was cancelled, and 'SessionExpired' if its session or its sequence number has been forgotten.
+   */
   admit(id: WriteId): AppliedWrite | undefined {
     const outcome = this.#use(id).outcomes.get(id.sequence)
     if (outcome === 'cancelled') throw notApplied()
@@ -53,7 +58,10 @@ export class Sessions {
     this.#open.get(session)?.outcomes.set(sequence, { succeeded, revision })
   }
 
-  /** Returns the outcome of an applied write. Cancels any other and throws code 'NotApplied', or 'SessionExpired' if it is forgotten. */
+  /**
+   * Returns the outcome of a write that was applied. Any other write is cancelled, and this throws code 'NotApplied'. It throws
+   * 'SessionExpired' if the store no longer remembers the write.
+   */
   resolve(id: WriteId): AppliedWrite {
     const applied = this.admit(id)
     if (applied) return applied

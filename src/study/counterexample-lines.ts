@@ -1,4 +1,4 @@
-/** The failing run of a check or a grade, as lines of text. */
+/** Formats the failing run of a model check or of a graded test as lines of text. */
 import { explanationLines } from '../user-actors/model/explain/lines.js'
 import type { Counterexample } from './labs/grade.js'
 

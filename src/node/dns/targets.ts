@@ -32,7 +32,10 @@ export interface Target {
 
 export const serviceNameLabel = 'kubernetes.io/service-name'
 
-/** `name` is relative to the domain, and in lower case. Returns undefined if it does not exist. */
+/**
+ * Returns the targets of a name, which must be relative to the cluster's domain and in lower case. Returns undefined if the name does not
+ * exist, and [] if it exists but has no address, as `default.svc` does.
+ */
 export function targetsOf(source: ZoneSource, name: string): Target[] | undefined {
   if (['', 'svc', 'pod'].includes(name)) return []
   const [kind, namespace = '', object, ...below] = name.split('.').reverse()
@@ -44,7 +47,7 @@ export function targetsOf(source: ZoneSource, name: string): Target[] | undefine
   return targets.length > 0 ? targets : undefined
 }
 
-/** `10-0-0-1` resolves whether or not such a pod exists. */
+/** Returns the address in a pod's name, such as 10.0.0.1 for the label `10-0-0-1`. The name resolves whether or not such a pod exists. */
 function podTargets(namespace: string, label: string): Target[] | undefined {
   const address = canonicalAddress(label.replaceAll('-', /^\d+(-\d+){3}$/.test(label) ? '.' : ':'))
   const hasLeadingZero = address.includes('.') && /\b0\d/.test(label)
@@ -72,7 +75,7 @@ const hostOf = ({ metadata }: Service): string => `${metadata.name}.${metadata.n
 const withPorts = (target: Target, ports: readonly Port[] | undefined): Target[] =>
   ports?.length ? ports.map((port) => ({ ...target, port })) : [target]
 
-/** Only ready endpoints count. For publishNotReadyAddresses, the EndpointSlice controller marks all as ready. */
+/** Returns the targets of a slice's ready endpoints. With publishNotReadyAddresses, the EndpointSlice controller marks all as ready. */
 function endpointTargets({ metadata, endpoints, ports }: EndpointSlice): Target[] {
   const service = metadata.labels?.[serviceNameLabel]
   const ready = service ? (endpoints ?? []).filter(({ conditions }) => conditions?.ready ?? true) : []
@@ -83,10 +86,10 @@ function endpointTargets({ metadata, endpoints, ports }: EndpointSlice): Target[
   )
 }
 
-/** A label may not end in a dash. */
+/** Turns an address into a DNS label, such as `10-0-0-1`. A label may not end in a dash, so `fd00::` becomes `fd00--0`. */
 const labelOf = (address: string): string => address.toLowerCase().replace(/:$/, ':0').replaceAll(/[.:]/g, '-')
 
-/** The hosts of an address: its Service, or else its ready endpoint in each Service. */
+/** Returns the names for a reverse lookup: the Services with this cluster IP, or else the ready endpoints with this address. */
 export function hostsAt(source: ZoneSource, address: string): string[] {
   const services = source.servicesAt(address)
   if (services.length > 0) return services.map(hostOf)

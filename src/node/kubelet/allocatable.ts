@@ -8,7 +8,7 @@ type ResourceList = Readonly<Record<string, string>>
 
 export const evictionSignals = { memory: 'memory.available', 'ephemeral-storage': 'nodefs.available' } as const
 
-/** The machine's resources, or the configured ones in their place. */
+/** Returns the node's capacity. It is the machine's resources, except for those that the configuration overrides. */
 export function capacityOf({ capacity = {}, maxPods = 110, podsPerCore }: KubeletConfig, info: RuntimeInfo | undefined): ResourceList {
   const ki = (bytes: number) => Quantity.of(BigInt(Math.floor(bytes / 1024)) * 1024n, 'BinarySI').toString()
   const cpu = capacity['cpu'] ?? String(info?.cpus ?? 1)
@@ -43,13 +43,17 @@ export function allocatableOf(config: KubeletConfig, capacity: ResourceList): Re
   if (!config.systemReserved && !config.kubeReserved && !config.evictionHard) return capacity
   const remainder = (resource: string, total: Quantity): string => {
     const rest = total.sub(withheldOf(config, resource, total))
-    // The API server rounds up to thousandths and parses the text. Any other form would look like a change at each update.
+    // Write the quantity as the API server stores it: rounded up to thousandths, and in canonical form. Any other form would look like a
+    // change at each update of the node's status.
     return rest.sign() > 0 ? Quantity.parse(Quantity.ofMilli(rest.milliValue(), rest.format).toString()).toString() : '0'
   }
   return Object.fromEntries(Object.entries(capacity).map(([resource, text]) => [resource, remainder(resource, Quantity.parse(text))]))
 }
 
-/** Describes a reservation that exceeds the capacity. A threshold alone may do so, which puts the node under pressure. */
+/**
+ * Returns an error message if the reservations and the eviction threshold of a resource together exceed its capacity. A threshold without a
+ * reservation may exceed the capacity, which only puts the node under pressure.
+ */
 export function reservationProblem(config: KubeletConfig, info: RuntimeInfo | undefined): string | undefined {
   if (!info || !(config.systemReserved || config.kubeReserved)) return undefined
   for (const [resource, text] of Object.entries(capacityOf(config, info))) {

@@ -1,6 +1,6 @@
 /**
- * Volumes whose files are in the cluster's data directory. Their objects keep the path that they were created with, so the kubelet looks
- * up where the files are now, and refuses a provisioned volume whose files have gone.
+ * Mounts volumes whose files are in the cluster's data directory. That directory can be moved or copied, while a volume's API object keeps
+ * its original path. So the kubelet looks up where the files are now, and refuses a provisioned volume whose files are gone.
  */
 import type { PersistentVolume, Pod, Volume } from '../../api/types/core-v1.js'
 import { cloudDiskDriver } from '../../api/volumes/attachment.js'
@@ -19,7 +19,7 @@ function hasRunWith({ spec, status }: Pod, volume: string): boolean {
   )
 }
 
-/** Calls `mount` with the content at its present path. */
+/** Calls `mount` with the volume's path replaced by the current location of its files, and records an event if the two differ. */
 export async function mountInPlace(
   { volumes: { data }, recorder }: KubeletParts,
   { pod }: PodState,

@@ -1,4 +1,7 @@
-/** A Node with kwok's annotation is described by its creator. As in kwok's node-initialize stage, the kubelet fills in only what it lacks. */
+/**
+ * Completes a Node that has kwok's annotation. The user who creates such a Node chooses its labels and status. As in kwok's node-initialize
+ * stage, the kubelet fills in only the missing fields.
+ */
 import { kwokCapacityDefault } from '../../api/meta/kwok.js'
 import type { Node, NodeStatus } from '../../api/types/core-v1.js'
 
@@ -14,12 +17,15 @@ export function kwokLabels({ metadata: { name, labels }, status }: Node): Record
   }
 }
 
-/** A size that the Node has is left out, so that no patch can overwrite a change to it. */
+/**
+ * Returns the status that the kubelet patches into the Node. It omits `allocatable`, and also `capacity` if the Node already has one, so
+ * that the patch cannot overwrite the user's changes to them.
+ */
 export function kwokStatus({ capacity: _, allocatable: __, nodeInfo, addresses = [], ...rest }: NodeStatus, node: Node): NodeStatus {
   const { status: given = {} } = node
   const labels = kwokLabels(node)
   const platform = { architecture: labels['kubernetes.io/arch'] ?? '', operatingSystem: labels['kubernetes.io/os'] ?? '' }
-  // A reset recognizes simulated pods by the runtime's version.
+  // containerRuntimeVersion is always the kubelet's, because a cluster reset uses it to recognize nodes with simulated pods.
   const givenInfo = Object.entries(given.nodeInfo ?? {}).filter(([field, value]) => value && field !== 'containerRuntimeVersion')
   const missingAddresses = addresses.filter(({ type }) => !given.addresses?.some((one) => one.type === type))
   return {

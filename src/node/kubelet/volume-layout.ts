@@ -15,20 +15,25 @@ interface LayoutParts {
 
 type Plugin = 'empty-dir' | 'configmap' | 'secret' | 'downward-api' | 'projected' | 'local-volume' | 'csi'
 
-/** `name` is that of the PersistentVolume, if there is one. */
+/**
+ * Returns a volume's path relative to the pod's directory. `name` is the PersistentVolume's name, or else the pod's name for the volume.
+ */
 export const volumePath = (plugin: Plugin, name: string): string =>
   `volumes/kubernetes.io~${plugin}/${name}${plugin === 'csi' ? '/mount' : ''}`
 
-/** The link to the device of a volume in Block mode. */
+/** Returns the path of the link to a Block volume's device, relative to the pod's directory. */
 export const devicePath = (plugin: Plugin, name: string): string => `volumeDevices/kubernetes.io~${plugin}/${name}`
 
-/** Up to 0.4.0, the volumes of ownVolumeDirectory() were here. A volume's name has no tilde, so it is never that of a plugin. */
+/**
+ * The path at which Troupe 0.4.0 and earlier kept the volumes that are now in ownVolumeDirectory(). It cannot collide with a plugin's
+ * directory, because a volume's name has no tilde.
+ */
 export const formerVolumePath = (name: string): string => `volumes/${name}`
 
 export const inPodDirectory = ({ directory }: KubeletConfig, { metadata }: Pod, path: string): string =>
   `${directory}/pods/${metadata.uid ?? ''}/${path}`
 
-/** For a volume whose files belong to the pod: an emptyDir, or one that is generated from API objects. */
+/** Returns the directory of a volume whose files belong to the pod: an emptyDir, ConfigMap, Secret, downward API or projected volume. */
 export function ownVolumeDirectory(config: KubeletConfig, pod: Pod, volume: Volume): string {
   return inPodDirectory(config, pod, volumePath(pluginOf(volume), volume.name))
 }
@@ -41,8 +46,9 @@ function pluginOf({ configMap, secret, downwardAPI, projected }: Volume): Plugin
 }
 
 /**
- * The name of the empty directory that a pod of Troupe's own actors gets, because Velero's node-agent does not start unless each running
- * pod of its node has one. As upstream, a mirror pod's is named by its annotation. Undefined if that is not a plain name.
+ * Returns the directory name for a pod that represents one of Troupe's own actors. Such a pod has no volumes, but it gets an empty
+ * directory, because Velero's node-agent does not start unless each running pod of its node has one. As upstream, the name is the mirror
+ * pod annotation if there is one, and otherwise the uid. Returns undefined if that text is not safe as a file name.
  */
 export function actorDirectoryName({ metadata }: Pod): string | undefined {
   const name = metadata.annotations?.['kubernetes.io/config.mirror'] ?? metadata.uid ?? ''
@@ -55,8 +61,8 @@ export async function createActorDirectory({ config, volumes }: LayoutParts, pod
 }
 
 /**
- * Shows a directory that is stored elsewhere at `path` in the pod's directory. Containers still mount the source, with the mounts below
- * it. Resolves with whether the runtime has made a mount.
+ * Bind-mounts a directory that is stored elsewhere at `path` in the pod's directory. Containers still mount the original `hostPath`, with
+ * the mounts below it. Resolves with whether the runtime has made a mount.
  */
 export async function showInPodDirectory(
   { runtime, config }: LayoutParts,

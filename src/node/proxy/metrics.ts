@@ -1,4 +1,4 @@
-/** The proxy's series, with kube-proxy's names and buckets (pkg/proxy/metrics). */
+/** The proxy's Prometheus metrics, with kube-proxy's names and buckets (pkg/proxy/metrics). */
 import { parseTime } from '../../api/meta/time.js'
 import type { EndpointSlice } from '../../api/types/discovery-v1.js'
 import { exponentialBuckets, type Metrics } from '../../base/metrics.js'
@@ -18,11 +18,11 @@ export class ProxyMetrics {
   readonly #context: Context
   readonly #metrics: Metrics
   readonly #startedAt: number
-  /** The changes that have been seen, and those that are in force. */
+  /** The numbers of changes that the informers have delivered (`#seen`), and that the proxy's rules include (`#applied`). */
   readonly #seen = { service: 0, endpoint: 0 }
   #applied = { service: 0, endpoint: 0 }
   #queuedAt: number | undefined
-  /** When the changes of pods and Services happened that are not in force yet, oldest first. */
+  /** The trigger times of the endpoint changes that the rules do not include yet, oldest first. */
   readonly #triggers: number[] = []
 
   constructor(context: Context) {
@@ -56,7 +56,7 @@ export class ProxyMetrics {
     delete: () => this.#changed('endpoint'),
   }
 
-  /** Call it before reading the caches, and the returned function once the rules are in force. */
+  /** Starts timing one sync of the rules. Call it before reading the caches, and call the returned function once the rules are applied. */
   beginSync(): () => void {
     const { clock, steadyClock } = this.#context
     const startedAt = steadyClock.monotonic()

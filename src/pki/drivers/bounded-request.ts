@@ -13,7 +13,7 @@ interface BoundedRequest extends RequestOptions {
 
 interface BoundedResponse {
   readonly status: number
-  /** Undefined if it is larger than `responseBytesMax`. */
+  /** Undefined if the body is larger than `responseBytesMax`. */
   readonly body: Uint8Array | undefined
 }
 

@@ -38,7 +38,7 @@ function importKey(key: PublicKey): KeyObject {
       return createPublicKey({ format: 'jwk', key: { kty: 'RSA', n: toBase64Url(key.modulus), e: toBase64Url(exponent) } })
     }
     case 'ecdsa': {
-      // JWK has no P-224.
+      // The key is imported as DER, because JWK does not support the curve P-224.
       const info = derSequence(derSequence(derOid(keyIds.ecdsa), derOid(key.curveId)), derBits(key.point))
       return createPublicKey({ format: 'der', type: 'spki', key: Buffer.from(info) })
     }

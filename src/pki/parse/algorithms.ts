@@ -1,4 +1,4 @@
-/** Parses algorithm identifiers, and knows those of signatures (RFC 4055, RFC 5758, RFC 8410). */
+/** Parses algorithm identifiers, and maps them to signature algorithms (RFC 4055, RFC 5758, RFC 8410). */
 import { sameBytes } from '../../base/bytes.js'
 import { DerReader, unlessMalformed } from './der-reader.js'
 
@@ -10,7 +10,7 @@ export interface AlgorithmIdentifier {
 
 export interface SignatureAlgorithm {
   readonly keyType: 'rsa' | 'ecdsa' | 'ed25519'
-  /** Absent for Ed25519, which has its own. */
+  /** Absent for Ed25519, whose hash function is part of the algorithm. */
   readonly digest?: 'md5' | 'sha1' | 'sha256' | 'sha384' | 'sha512'
   /** Present for RSA-PSS. */
   readonly saltBytes?: number | 'any'
@@ -34,7 +34,7 @@ const signatureAlgorithms: Readonly<Record<string, SignatureAlgorithm>> = {
   '1.2.840.113549.1.1.13': { keyType: 'rsa', digest: 'sha512' },
 }
 
-/** By the digest's identifier. */
+/** The RSA-PSS algorithms, keyed by the object identifier of their digest. */
 const pssAlgorithms: Readonly<Record<string, SignatureAlgorithm>> = {
   '2.16.840.1.101.3.4.2.1': { keyType: 'rsa', digest: 'sha256', saltBytes: 32 },
   '2.16.840.1.101.3.4.2.2': { keyType: 'rsa', digest: 'sha384', saltBytes: 48 },
@@ -55,7 +55,7 @@ export function signatureAlgorithmOf(der: Uint8Array): SignatureAlgorithm | unde
   return id === rsaPssId ? unlessMalformed(() => pssAlgorithmOf(parameters)) : signatureAlgorithms[id]
 }
 
-/** Go takes only a SHA-2 digest, the same for the mask, with a salt of the digest's length. */
+/** Parses RSA-PSS parameters. Go accepts only a SHA-2 digest, the same digest for the mask, and a salt as long as the digest. */
 function pssAlgorithmOf(der: Uint8Array): SignatureAlgorithm | undefined {
   const fields = new DerReader(der, 'PSS parameters').enter()
   function readField<Value>(tag: number, read: (field: DerReader) => Value): Value {

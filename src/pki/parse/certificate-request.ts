@@ -52,7 +52,9 @@ export function certificateRequestIn(der: Uint8Array): CertificateRequest {
   }
 }
 
-/** Unlike a certificate's subject, a request's may have values that are not strings. They only have to be well-formed. */
+/**
+ * Checks and skips a subject value that is not a string. A request may have such values if they are well-formed, but a certificate may not.
+ */
 function skipValue(value: DerReader): void {
   const tag = value.nextTag
   if (tag === derTags.boolean) value.flag()
@@ -63,7 +65,7 @@ function skipValue(value: DerReader): void {
   else value.opaqueElement()
 }
 
-/** A malformed attribute is ignored, but malformed extensions in a well-formed one are an error. */
+/** Returns the extensions that an attribute requests. A malformed attribute is ignored, but a malformed extension inside it is an error. */
 function requestedExtensions(attribute: Uint8Array): Extension[] {
   const value = unlessMalformed(() => {
     const fields = new DerReader(attribute, 'attribute').enter()

@@ -1,4 +1,7 @@
-/** Parses X.509 certificates (RFC 5280) by Go's rules. Node's X509Certificate accepts other ones, and does not expose their extensions. */
+/**
+ * Parses X.509 certificates (RFC 5280) by Go's rules. Node's X509Certificate is not used, because it accepts a different set of
+ * certificates and does not expose their extensions.
+ */
 import { sameBytes } from '../../base/bytes.js'
 import { DerError } from '../der.js'
 import { DerReader, isNegative } from './der-reader.js'

@@ -4,19 +4,19 @@ import { DerError, derTags } from '../der.js'
 
 export interface DerElement {
   readonly tag: number
-  /** With the tag and the length. */
+  /** The whole element, including its tag and length. */
   readonly der: Uint8Array
   readonly content: Uint8Array
 }
 
 const base128Max = 2 ** 31 - 1
 
-/** A tag number above 30 follows in further bytes. */
+/** Whether the tag number is above 30, in which case it is encoded in the following bytes. */
 const isLongTag = (tag: number): boolean => (tag & 0x1f) === 0x1f
 
 const unsigned = (bytes: Uint8Array): number => bytes.reduce((sum, byte) => sum * 256 + byte, 0)
 
-/** `integer` is the content of an INTEGER. */
+/** Whether an INTEGER is negative, given its content bytes. */
 export const isNegative = (integer: Uint8Array): boolean => (integer[0] ?? 0) >= 0x80
 
 /** Each method consumes one element, and throws DerError if that is missing, malformed or of another type. */
@@ -54,7 +54,7 @@ export class DerReader {
     return element
   }
 
-  /** Like element(), but with any tag number. Go allows that only in requests. */
+  /** Like element(), but it also accepts tag numbers above 30. Go allows those only in certificate requests. */
   opaqueElement(): DerElement {
     const tag = this.nextTag ?? this.fail('data truncated')
     const tagEnd = isLongTag(tag) ? this.#endOfLongTag() : 1
@@ -114,7 +114,7 @@ export class DerReader {
     return content
   }
 
-  /** Reads an integer of at most 64 bits, which is rounded beyond 53. */
+  /** Reads an integer of at most 64 bits. A value of more than 53 bits is rounded. */
   integer(tag: number = derTags.integer): number {
     const bytes = this.integerBytes(tag)
     if (bytes.length > 8) this.fail('integer too large')
@@ -139,7 +139,7 @@ export class DerReader {
     return { bytes, padding }
   }
 
-  /** Reads a BIT STRING that holds a key or a signature. Any padding moves to the front. */
+  /** Reads a BIT STRING that holds a key or a signature. The bits are shifted right, so that any padding is at the front. */
   alignedBits(): Uint8Array {
     const { bytes, padding } = this.bits()
     return padding === 0 ? bytes : bytes.map((byte, i) => ((bytes[i - 1] ?? 0) * 256 + byte) >> padding)
@@ -153,7 +153,7 @@ export class DerReader {
   }
 }
 
-/** Decodes the arcs of an object identifier, or a tag number. Returns undefined if one is padded or unfinished. */
+/** Decodes the arcs of an object identifier, or a tag number. Returns undefined if a number has leading padding or is truncated. */
 export function base128Numbers(content: Uint8Array): number[] | undefined {
   const arcs: number[] = []
   let arc = 0
@@ -167,7 +167,7 @@ export function base128Numbers(content: Uint8Array): number[] | undefined {
   return arc === 0 && arcs.length > 0 ? arcs : undefined
 }
 
-/** A UTCTime has no century, and may omit the seconds. */
+/** Converts a UTCTime to the format of a GeneralizedTime. A UTCTime has no century, and may omit the seconds. */
 function generalized(utcTime: string): string {
   const century = utcTime < '50' ? '20' : '19'
   return century + utcTime.replace(/^\d{10}(?!\d)/, (minute) => `${minute}00`)

@@ -13,7 +13,7 @@ export interface NameAttribute {
 
 /** The attributes of a subject from which Kubernetes makes a user. */
 export interface SubjectIdentity {
-  /** The last one, or empty if there is none. */
+  /** The last common name in the subject, or '' if there is none. */
   readonly commonName: string
   readonly organizations: readonly string[]
   readonly uids: readonly string[]
@@ -46,7 +46,7 @@ function decodeUtf8(bytes: Uint8Array): string | undefined {
   }
 }
 
-/** UCS-2, which has no surrogates or noncharacters, with an optional terminator. */
+/** Decodes a BMPString, which is UCS-2. It may end in a zero terminator, and may not contain surrogates or noncharacters. */
 function decodeBmp(bytes: Uint8Array): string | undefined {
   if (bytes.length % 2 !== 0) return undefined
   let text = ''

@@ -9,12 +9,12 @@ export interface Extension {
   readonly value: Uint8Array
 }
 
-/** What a certificate's extensions say. A number is a count of certificates, and is infinite if there is no limit. */
+/** The values of a certificate's extensions. Each number is a limit on a count of certificates, and is Infinity if there is no limit. */
 export interface ExtensionValues extends GeneralNames {
-  /** Whether the basic constraints mark it as a CA. */
+  /** Whether the basic constraints mark the certificate as a CA. */
   readonly isAuthority: boolean
   readonly pathLengthMax: number
-  /** Whether the key usage allows it. */
+  /** Whether the key usage includes keyCertSign, or is unrestricted. */
   readonly maySignCertificates: boolean
   readonly extendedKeyUsages: readonly string[]
   readonly subjectKeyId: Uint8Array
@@ -28,7 +28,7 @@ export interface ExtensionValues extends GeneralNames {
   readonly hasUnhandledCriticalExtension: boolean
 }
 
-/** The bytes of an object identifier, joined by commas. A policy may have arcs that are too large for a number. */
+/** A policy's object identifier, as its bytes joined by commas. It is not decoded, because its arcs may be too large for a number. */
 export type PolicyId = string
 
 export const subjectAltNameId = '2.5.29.17'
@@ -56,7 +56,7 @@ interface KnownExtension {
   readonly name: string
   readonly isNeverCritical?: true
   read(value: DerReader): Partial<ExtensionValues>
-  /** Whether all that it demands is checked. Default: true. */
+  /** Whether verification enforces everything in this extension, as it must if the extension is critical. Default: true. */
   isHandled?(values: ExtensionValues): boolean
 }
 
@@ -93,7 +93,7 @@ export function readExtension(list: DerReader): Extension {
   return { id: fields.oid(), isCritical: fields.flag(), value: fields.element(derTags.octetString).content }
 }
 
-/** Throws DerError if one is repeated. */
+/** Indexes the extensions by their object identifier. Throws DerError if an identifier is repeated. */
 export function extensionsById(extensions: readonly Extension[]): Map<string, Extension> {
   const byId = new Map<string, Extension>()
   for (const extension of extensions) {
@@ -117,7 +117,7 @@ export function extensionValuesOf(extensions: readonly Extension[]): ExtensionVa
 
 function readKeyUsage(value: DerReader): Partial<ExtensionValues> {
   const [first = 0, second = 0] = value.bits().bytes
-  // Only nine bits have a meaning.
+  // Key usage has nine bits. If none of them is set, the key is unrestricted.
   const isUnrestricted = first === 0 && second < 0x80
   return { maySignCertificates: isUnrestricted || (first & keyCertSign) !== 0 }
 }
@@ -151,7 +151,7 @@ function readPolicyConstraints(value: DerReader): Partial<ExtensionValues> {
   return { requireExplicitPolicy: readLimit(tags.requireExplicitPolicy), inhibitPolicyMapping: readLimit(tags.inhibitPolicyMapping) }
 }
 
-/** For a list of which only the syntax matters. */
+/** Returns a reader for an extension that is a list. It checks the syntax of each item, and keeps no values. */
 function unusedList(checkItem: (fields: DerReader) => void): KnownExtension['read'] {
   return (value) => {
     value.list((items) => checkItem(items.enter()))

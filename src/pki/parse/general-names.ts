@@ -12,11 +12,14 @@ export interface GeneralNames {
   readonly ipAddresses: readonly Uint8Array[]
 }
 
-/** In a constraint, a URI is a domain, an email address may be one, and an IP address is followed by its mask. */
+/**
+ * The name constraints of a CA. Their entries differ from plain names: a URI entry is a domain, an email entry is a mailbox or a domain,
+ * and an IP entry is an address followed by its mask.
+ */
 export interface NameConstraints {
   readonly permitted: GeneralNames
   readonly excluded: GeneralNames
-  /** Whether it also constrains a form that is not checked, such as directory names. */
+  /** Whether the extension also constrains a form of name that is not checked, such as directory names. */
   readonly hasOtherForms: boolean
 }
 
@@ -27,7 +30,7 @@ export const noNames: GeneralNames = { dnsNames: [], emailAddresses: [], uris: [
 export const countNames = ({ dnsNames, emailAddresses, uris, ipAddresses }: GeneralNames): number =>
   dnsNames.length + emailAddresses.length + uris.length + ipAddresses.length
 
-/** The syntax of DNS names and email addresses matters only under a name constraint, and is checked there. */
+/** Parses a subjectAltName. The syntax of DNS names and email addresses is not checked here, as it matters only under a name constraint. */
 export function readAlternativeNames(value: DerReader): GeneralNames {
   const elements = value.list((items) => items.element())
   const names = groupByForm(elements, value)

@@ -1,6 +1,6 @@
 /** The syntax that Go requires of the domains, mailboxes and URIs in certificates. All input is ASCII. */
 
-/** Empty, or labels of visible characters with single dots between them. */
+/** Whether the name is empty, or consists of labels of visible characters with single dots between them. */
 export const isDomain = (name: string): boolean => name === '' || name.split('.').every((label) => /^[!-~]+$/.test(label))
 
 function isIpv4(text: string): boolean {
@@ -59,10 +59,10 @@ function hostOfAuthority(authority: string, scheme: string): string | undefined 
   return isValid ? host.replaceAll('%25', '%') : undefined
 }
 
-/** Such as `[fe80::1%25eth0]:443`, where the zone and the port are optional. */
+/** Whether the host has the form `[fe80::1%25eth0]:443`, where the zone and the port are optional. */
 const isIpv6Literal = (host: string): boolean => isIpv6(/^\[([^%]*)(?:%25[^[]+)?\](?::\d*)?$/.exec(host)?.[1] ?? '')
 
-/** Schemes other than HTTP may list several hosts, each with a port. */
+/** Whether the host's port, if any, is numeric. Schemes other than HTTP may list several hosts with ports, so only the last is checked. */
 function hasValidPort(host: string, scheme: string): boolean {
   const colon = /^https?$/i.test(scheme) ? host.indexOf(':') : host.lastIndexOf(':')
   return colon < 0 || /^\d*$/.test(host.slice(colon + 1))

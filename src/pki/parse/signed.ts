@@ -8,15 +8,15 @@ export interface Signed {
   readonly signed: Uint8Array
   /** AlgorithmIdentifier in DER. */
   readonly algorithmIdentifier: Uint8Array
-  /** Undefined if it is not supported. */
+  /** Undefined if the signature algorithm is not supported. */
   readonly algorithm: SignatureAlgorithm | undefined
   readonly signature: Uint8Array
 }
 
-/** Bounds the time to parse one. Go's crypto/tls allows this much for a whole chain. */
+/** The size limit of a certificate or request, which bounds the time to parse it. Go's crypto/tls allows this much for a whole chain. */
 const bytesMax = 256 * 1024
 
-/** `label` names the data in errors. */
+/** Splits a certificate or request into its signed data, algorithm and signature. `label` names the data in errors. */
 export function signedOf(der: Uint8Array, label: string): Signed {
   if (der.length > bytesMax) throw new DerError(`x509: the ${label} is larger than ${bytesMax} bytes`)
   const input = new DerReader(der, label)

@@ -1,9 +1,9 @@
-/** Decides which signatures count, with Go's messages. The caller supplies the cryptography. */
+/** Decides whether a signature is acceptable, by Go's rules and with Go's messages. The caller supplies the cryptography. */
 import type { SignatureAlgorithm } from '../parse/algorithms.js'
 import type { PublicKey } from '../parse/public-key.js'
 import type { Signed } from '../parse/signed.js'
 
-/** The algorithm must suit the key. Returns false for an unusable key. */
+/** Returns whether the signature is valid, and false for an unusable key. The caller must ensure that the algorithm suits the key. */
 export type VerifySignature = (key: PublicKey, algorithm: SignatureAlgorithm, data: Uint8Array, signature: Uint8Array) => boolean
 
 const rsaBitsMin = 1024
@@ -14,7 +14,9 @@ const failures = {
   ed25519: 'x509: Ed25519 verification failure',
 } as const
 
-/** Why the signature is not a valid one by this key, or undefined if it is. A request may use SHA-1. */
+/**
+ * Returns why the signature is not valid for this key, or undefined if it is valid. SHA-1 is accepted, as a certificate request may use it.
+ */
 export function signatureProblem({ algorithm, signed, signature }: Signed, key: PublicKey, verify: VerifySignature): string | undefined {
   if (!algorithm || key.type === 'other') return 'x509: cannot verify signature: algorithm unimplemented'
   if (algorithm.digest === 'md5') return insecure('MD5-RSA')
@@ -23,7 +25,7 @@ export function signatureProblem({ algorithm, signed, signature }: Signed, key: 
   return keyProblem(key) ?? (verify(key, algorithm, signed, signature) ? undefined : failures[key.type])
 }
 
-/** The same for a certificate, which may not use SHA-1. */
+/** Like signatureProblem(), but for a certificate, which may not use SHA-1. */
 export function certificateSignatureProblem(certificate: Signed, key: PublicKey, verify: VerifySignature): string | undefined {
   const { algorithm } = certificate
   if (algorithm?.digest === 'sha1') return insecure(algorithm.keyType === 'rsa' ? 'SHA1-RSA' : 'ECDSA-SHA1')
@@ -32,7 +34,7 @@ export function certificateSignatureProblem(certificate: Signed, key: PublicKey,
 
 const insecure = (name: string): string => `x509: cannot verify signature: insecure algorithm ${name}`
 
-/** Why no signature by this key counts, if none does. */
+/** Returns why the key cannot be used to verify any signature, or undefined if it can. */
 export function keyProblem(key: PublicKey): string | undefined {
   if (key.type === 'other') return 'x509: unsupported type of public key'
   if (key.type !== 'rsa') return undefined

@@ -1,6 +1,6 @@
 /**
- * Runs the competing clients of chaos/contention/ on one to three API servers. Most seeds take a plan of the live search for actor faults.
- * The others take a random plan, which also has faults of disks and requests.
+ * Runs the competing clients of chaos/contention/ against one to three API servers. Most seeds use one of the plans of actor faults that a
+ * chaos search would run on a real cluster. The other seeds use a random plan, which also has faults of disks and requests.
  */
 import { createRandom } from '../../base/random.js'
 import { allContests } from '../../chaos/contention/contention.js'
@@ -29,7 +29,7 @@ export const contention: Scenario = {
   run(sim, options) {
     const planFinished = (result: ChaosResult): void => {
       options.reporter.planFinished(result)
-      // A search over seeds lists what none of them has checked.
+      // Report the rounds of each contest (one kind of conflict between clients), so that a search can list those that no seed has run.
       for (const { name } of allContests) {
         const measured = result.contention?.contests.find((one) => one.name === name)?.rounds ?? 0
         options.reporter.measured({ measured, met: `contention for ${name}`, unmet: `contention for ${name}`, optional: true })

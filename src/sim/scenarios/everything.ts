@@ -1,11 +1,12 @@
 /**
- * The one search for bugs in Troupe's own actors, after TigerBeetle's VOPR. The seed chooses the cluster, its limits and a subset of the
- * safe faults (everything/shape.ts), and every check that applies runs. See docs/internals/simulation.md.
+ * The main search for bugs in Troupe's own actors, modelled on TigerBeetle's VOPR simulator. The seed chooses the cluster, its limits and a
+ * subset of the faults that Troupe must survive (everything/shape.ts). Every check that applies then runs. See
+ * docs/internals/simulation.md.
  *
- * 1. Clients and workloads run under a plan of faults, and under further faults that are aimed at moments in Raft.
+ * 1. Clients and workloads run under a plan of faults, and under further faults that Raft events trigger, such as an election.
  * 2. Everything must recover, and all histories must be legal.
- * 3. A whole cluster may then be reset or restored from a backup, while its watchers stay connected.
- * 4. The cluster may have to keep serving while a minority of the store stays broken.
+ * 3. Some seeds then reset the cluster or restore it from a backup, while its watchers stay connected.
+ * 4. Some seeds finally break a minority of the store's replicas for good, and check that the cluster keeps serving.
  */
 import { runPlan } from '../../chaos/nemesis.js'
 import { lyingReplicaOf } from '../../chaos/plan/episodes.js'
@@ -31,7 +32,7 @@ import { mustPass, type Scenario, type ScenarioOptions } from './scenario.js'
 import { fewestVoters, recovered } from './store/checks.js'
 import { watchMembers } from './store/members.js'
 
-/** A replica that has crashed repeatedly waits up to 12 s for its restart, and may then have to join again. */
+/** The time allowed for recovery. A replica that has crashed repeatedly waits up to 12 s for its restart, and may then have to rejoin. */
 const recoveryMs = 30_000
 
 export const everything: Scenario = {
@@ -55,7 +56,10 @@ export const everything: Scenario = {
   },
 }
 
-/** Runs the store's clients and the aimed faults for as long as the plan's faults last. Resolves with the function that checks them. */
+/**
+ * Runs the store's clients and the faults of own-faults.ts for the duration of the plan. Returns a function that waits for both to end, and
+ * then checks the store's recovery and the clients' history.
+ */
 function startStoreLoad(run: Run, plan: Plan): () => Promise<void> {
   const clients = new StoreClients(run)
   const faults = new OwnFaults(run, plan)

@@ -1,6 +1,7 @@
 /**
- * Decodes each watch event once for all informers, and delivers a burst of events together. A controller then reconciles once for the
- * burst, as it does on a real cluster whose requests take some milliseconds. It needs messages that are not encoded.
+ * Speeds up a simulation. It decodes each watch event once for all informers, and delivers a burst of events together. A controller then
+ * reconciles once for the burst, as it does on a real cluster whose requests take some milliseconds. This works only in a run whose
+ * messages are not encoded, because the decoded events travel as a property of the chunk.
  */
 import { parseExact } from '../../api/codec/exact-json.js'
 import { omitManagedFieldsHeader } from '../../api/meta/headers.js'
@@ -16,7 +17,7 @@ import type { Stream } from '../../kernel/stream.js'
 type ApiServer = typeof apiServerActor
 type ResponseStream = Stream<unknown, ApiFrame>
 
-/** These react to what other controllers write, so they wait until those have finished. */
+/** These controllers react to what other controllers write, so their events are delayed until the others have finished. */
 const lateControllers = ['deployment-controller', 'disruption-controller']
 const delayMsOf = ({ name }: Address): number => (lateControllers.includes(name) ? 25 : name.endsWith('-controller') ? 5 : 1)
 
@@ -61,7 +62,8 @@ class Batcher {
     const held = this.#held.get(stream) ?? []
     held.push(...events)
     this.#held.set(stream, held)
-    // The barrier waits for bookmarks. A deletion must not be hidden by a new object of the same name.
+    // Two types of event are sent at once. A bookmark is, because the barrier that detects an idle cluster waits for it. A deletion is,
+    // because a new object of the same name in the same batch would hide it.
     if (events.some(({ type }) => type === 'BOOKMARK' || type === 'DELETED')) this.flush()
     else this.#timer ??= this.#clock.after(this.#delayMs, () => this.flush())
     return undefined
@@ -72,7 +74,7 @@ class Batcher {
     this.#timer = undefined
     for (const [stream, events] of this.#held) {
       const bytes: DecodedChunk = Object.assign(new Uint8Array(0), { events })
-      // The stream's handler learns by itself that it was closed.
+      // A send to a closed stream can be ignored, because the handler that serves the watch notices the close itself.
       stream.send({ bytes }).catch(() => {})
     }
     this.#held.clear()
@@ -81,10 +83,10 @@ class Batcher {
 
 const decoder = new TextDecoder()
 const eventTypes: readonly string[] = ['ADDED', 'MODIFIED', 'DELETED', 'BOOKMARK']
-/** The API server sends all watchers of an event the same chunk. */
+/** The decoded events of each chunk. The API server sends the same chunk to all watchers of an event, so it is decoded only once. */
 const decoded = new WeakMap<Uint8Array, readonly WatchEvent[]>()
 
-/** Returns undefined for an error, which the client decodes as usual. */
+/** Decodes the watch events in a chunk. Returns undefined for anything else, such as an error, which the client then decodes as usual. */
 function eventsIn(chunk: Uint8Array): readonly WatchEvent[] | undefined {
   const known = decoded.get(chunk)
   if (known) return known

@@ -8,7 +8,7 @@ function settingsOf({ entry, config }: StartSpec): object | undefined {
   if (entry === 'kubelet') return { skipsLastStatuses: true }
   if (entry !== 'controller') return undefined
   const { gatesOff = [] } = config as Gates
-  // Nothing reads status.terminatingReplicas, and each pod would change it twice in two objects.
+  // Turn off status.terminatingReplicas. Nothing reads it, and each pod would change it twice, in a ReplicaSet and in a Deployment.
   return { gatesOff: [...gatesOff, 'DeploymentReplicaSetTerminatingReplicas'] }
 }
 

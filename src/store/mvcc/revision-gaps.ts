@@ -34,7 +34,7 @@ export function atOrAfter(gaps: readonly RevisionGap[], revision: number): numbe
   return gapAround(gaps, revision)?.next ?? revision
 }
 
-/** Numbers the existing revisions consecutively. */
+/** Returns a revision's number if the gaps are not counted. With a gap after 5 that ends at 100, the revision 100 has the ordinal 6. */
 export function ordinalOfRevision(gaps: readonly RevisionGap[], revision: number): number {
   let ordinal = revision
   for (const { after, next } of gaps) if (next <= revision) ordinal -= next - after - 1

@@ -1,5 +1,5 @@
 /**
- * Runs a job in a process that can read only some files, and write none, with Node's permission model. That model does not hold for a
+ * Runs a grading job under Node's permission model, so that it can read only some files and write none. That model does not apply to a
  * worker thread, so each job has a process of its own.
  */
 import { fork } from 'node:child_process'
@@ -14,19 +14,19 @@ import { type Counts, failedJob, heapMiBMax, type Job, type JobResult, type JobR
 import { isPath } from './lesson-files.js'
 
 export interface ConfinedResult extends JobResult {
-  /** The file that the job failed for, because it may not read it. */
+  /** The file that the job was not allowed to read, if that is why it failed. */
   readonly denied?: string | undefined
-  /** The file that the scenario of a teacher's lab tried to read. The job then has no result. */
+  /** The file that a scenario of a teacher's lab was not allowed to read. The job then has no result. */
   readonly deniedToScenario?: string | undefined
 }
 
-/** What the process sends. */
+/** A message from the child process: its progress so far, or its result. */
 export type Report = { readonly counts: Counts } | { readonly result: ConfinedResult }
 
 const entry = fileURLToPath(new URL('./submission-entry.js', import.meta.url))
-/** Troupe's compiled modules. Not the whole package folder, because the submissions may be in it. */
+/** The folder of Troupe's compiled modules. The rest of the package folder is not readable, because the submissions may be in it. */
 const code = join(entry, '../../..')
-/** A lab that reads more files than this is not searched further. */
+/** The most files that a lab can be granted. Each is found by running the job again, so a lab that reads more is refused. */
 const labFilesMax = 100
 
 const hasFlag = (flag: string): boolean => process.allowedNodeEnvironmentFlags.has(flag)
@@ -46,7 +46,7 @@ export function contains(folder: string, path: string): boolean {
   return way.split(sep)[0] !== '..' && !isAbsolute(way)
 }
 
-/** Throws 'FileUnusable'. */
+/** Returns the Node flags that allow reading only the `readable` paths. Throws 'FileUnusable' if a path contains a `*`. */
 function flagsFor(readable: readonly string[]): string[] {
   if (whyUnconfined) return pnpFlags(process)
   const pattern = readable.find((path) => path.includes('*'))
@@ -54,9 +54,10 @@ function flagsFor(readable: readonly string[]): string[] {
   return [
     permissionFlag as string,
     ...[...new Set(readable)].map((path) => `--allow-fs-read=${path}`),
-    // The model does not cover the files of node:sqlite.
+    // The permission model does not cover the files that node:sqlite opens, so that module is turned off.
     ...(hasFlag('--no-experimental-sqlite') ? ['--no-experimental-sqlite'] : []),
-    // Before Node 22.15, a resolution hook needs a thread. The entry starts that one, and then disables Worker and module.register().
+    // Before Node 22.15, a resolution hook needs a thread. submission-entry starts that thread, and then disables Worker and
+    // module.register().
     ...('registerHooks' in Module ? [] : ['--allow-worker']),
   ]
 }
@@ -90,7 +91,10 @@ function runConfined(readable: readonly string[], job: Job, onProgress?: (progre
   })
 }
 
-/** If a scenario is denied a file in its lab's folder, the job runs again with that file, unless it is among the `submissions`. */
+/**
+ * Returns a runner whose jobs can read only the `readable` paths. If a lab's scenario is denied a file in the lab's folder, the job runs
+ * again with access to that file, unless the file is among the `submissions`.
+ */
 export function confinedRunner(readable: readonly string[], submissions: string): JobRunner {
   const granted: string[] = []
   const belongsToLab = (path: string, lab = ''): boolean => {
@@ -118,7 +122,10 @@ export function confinedRunner(readable: readonly string[], submissions: string)
 const above = (path: string, name: string): string[] =>
   dirname(path) === path ? [] : [join(dirname(path), name), ...above(dirname(path), name)]
 
-/** A module, and where Node looks for its type. Node 20.19 must be allowed to look, even where there is no file. */
+/**
+ * Returns a module's path, and each package.json that Node may read to find the module's type. Node 20.19 needs permission for those paths
+ * even where no file exists.
+ */
 export const moduleFiles = (file: string): string[] => [
   file,
   ...above(file, 'package.json').filter((path) => lstatSync(path, { throwIfNoEntry: false })?.isFile() ?? true),
@@ -129,8 +136,9 @@ const packageFolders = (file: string): string[] =>
   above(file, 'node_modules').flatMap((folder) => (existsSync(folder) ? [folder, realpathSync(folder)] : []))
 
 /**
- * What every submission's process must read: Troupe, the installed packages, and a lab file with what it imports or reads. Those are found
- * by loading the lab alone, and allowing each file that it is denied. Throws 'FileUnusable' if that would include the submissions.
+ * Returns the paths that every submission's process must read: Troupe, the installed packages, and the lab file with the files that it
+ * imports or reads. It finds the lab's files by loading the lab repeatedly, and allowing the denied file each time. Throws 'FileUnusable'
+ * if the paths would include the submissions.
  */
 export async function sharedFiles(
   nameOrFile: string,

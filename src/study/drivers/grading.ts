@@ -15,7 +15,7 @@ export interface GradeListener {
   onResult(test: string, result: Checked): void
 }
 
-/** Each thread may use 1 GiB. */
+/** The most tests that run at once. Each of their threads may use 1 GiB. */
 const threadsMax = 4
 
 async function describe(job: Job, runner = inThread): Promise<LabSummary> {
@@ -24,13 +24,13 @@ async function describe(job: Job, runner = inThread): Promise<LabSummary> {
   return lab
 }
 
-/** Takes the name of a built-in lab, or a lab file. Throws 'InvalidOption', 'FileUnusable' or 'InvalidScenario'. */
+/** Loads a lab, given the name of a built-in lab or a lab file. Throws 'InvalidOption', 'FileUnusable' or 'InvalidScenario'. */
 export const readLab = (lab: string): Promise<LabSummary> => describe({ type: 'lab', file: lab })
 
-/** The lab that a solution is for. Throws as readLab() does. */
+/** Loads the lab that a solution file is for. Throws as readLab() does. */
 export const labOfSolution = ({ file, lab, runner }: GradeRequest): Promise<LabSummary> => describe({ type: 'solution', file, lab }, runner)
 
-/** Throws 'InvalidOption' for an unknown test. */
+/** Runs one test of the lab on the solution. Throws 'InvalidOption' for an unknown test. */
 export async function gradeTest(request: GradeRequest, lab: LabSummary, name: string, listener?: GradeListener): Promise<Traced<Checked>> {
   const names = lab.tests.map((test) => test.name)
   if (!names.includes(name))

@@ -1,4 +1,4 @@
-/** Loads a student's code and checks it, in the thread or process that was started for that. */
+/** Loads a student's code and checks it. This runs inside the thread or process that was started for the job. */
 import { CodedError } from '../../base/errors.js'
 import { nextTurn } from '../../nodejs/event-loop.js'
 import { importUserModule } from '../../nodejs/user-module.js'
@@ -28,7 +28,7 @@ async function loadLab(nameOrFile: string): Promise<Lab> {
 
 type ErrorListener = (error: unknown) => void
 
-/** The same test, but `listener` also sees each error that its scenario throws. */
+/** Returns a copy of the test that also passes each error of its scenario to `listener`. */
 function withListener(test: LabTest, listener: ErrorListener): LabTest {
   const system: LabTest['system'] = (solution) => {
     const definition = test.system(solution)

@@ -10,11 +10,11 @@ export interface DeviceRequest {
   readonly container: string
   readonly resource: string
   readonly count: number
-  /** The container is an init container that ends before the next one starts. */
+  /** Whether the container is a regular init container. It ends before the next container starts, which may then reuse its devices. */
   readonly isTemporary: boolean
 }
 
-/** The pod's extended resources in the order in which its containers start, without those that a ResourceClaim provides. */
+/** Returns the pod's requests for extended resources, in container start order. Those that a ResourceClaim provides are left out. */
 export function requestsOf({ metadata, spec, status }: Pod): DeviceRequest[] {
   const claimed = status?.extendedResourceClaimStatus?.requestMappings ?? []
   const requests = ({ name, resources }: Container, isTemporary: boolean): DeviceRequest[] =>
@@ -29,7 +29,10 @@ export function requestsOf({ metadata, spec, status }: Pod): DeviceRequest[] {
   ]
 }
 
-/** Returns the new allocations for one pod's requests. Those that the pod has among `existing` must still be healthy. */
+/**
+ * Returns the new allocations for one pod's requests. A request that already has an allocation in `existing` keeps it. Throws if such an
+ * allocation has an unhealthy device, or if too few healthy devices are free.
+ */
 export async function allocate(
   plugins: DevicePlugins,
   requests: readonly DeviceRequest[],
@@ -57,7 +60,7 @@ export async function allocate(
   return added
 }
 
-/** The devices of the pod's init containers come first, and then the free ones that the plugin prefers. */
+/** Chooses `size` devices: first those of the pod's finished init containers, then the plugin's preferred free ones, then any free ones. */
 async function choose(
   plugin: DevicePlugin,
   resource: string,

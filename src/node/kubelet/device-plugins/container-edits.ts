@@ -1,8 +1,14 @@
-/** Applies the responses of Allocate to a container. Where two conflict, the first counts, and the pod's own mounts count over both. */
+/**
+ * Applies the device plugins' Allocate responses to a container's configuration. If two responses conflict, the first wins. The pod's own
+ * mounts take precedence over those of any plugin.
+ */
 import type { ContainerConfig, Mount, NodeLocation } from '../../runtime/runtime.js'
 import type { ContainerEdits } from './messages.js'
 
-/** Both map a path on the node to the machine's. prepare() treats it as a hostPath volume, which is created if it is missing. */
+/**
+ * Both methods translate a path on the node into a path on this machine. prepare() treats the path as a hostPath volume, and creates it if
+ * it is missing.
+ */
 export interface NodePaths {
   locate(path: string): NodeLocation
   prepare(path: string): Promise<Pick<Mount, 'hostPath' | 'onNode'>>

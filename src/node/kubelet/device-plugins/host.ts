@@ -3,7 +3,7 @@ import type { Call, ServedService } from '../../runtime/message-table.js'
 import type { CdiSpecs } from '../dra/cdi.js'
 import type { ContainerEdits, DeviceList, pluginService } from './messages.js'
 
-/** The devices of one resource that one container has. */
+/** The devices of one resource that are allocated to one container. */
 export interface Allocation {
   readonly podUid: string
   readonly container: string
@@ -20,13 +20,13 @@ export interface DeviceCheckpoint {
 
 export interface PluginConnection {
   readonly call: Call<typeof pluginService>
-  /** Ends or throws when the plugin goes or the connection is closed. */
+  /** Streams the plugin's device lists. The stream ends or throws when the plugin exits or the connection is closed. */
   listAndWatch(): AsyncIterable<DeviceList>
   close(): void
 }
 
 export interface DevicePluginHost {
-  /** What the previous kubelet saved. */
+  /** The checkpoint that the kubelet saved before its last restart. */
   readonly inherited: DeviceCheckpoint
   save(checkpoint: DeviceCheckpoint): Promise<void>
   /** Removes a directory's sockets, which makes plugins register again, and serves kubelet.sock there until the actor stops. */

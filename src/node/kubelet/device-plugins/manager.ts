@@ -1,4 +1,7 @@
-/** Keeps the devices that each container has. An allocation is on disk before its container exists, so no later kubelet repeats it. */
+/**
+ * Tracks the devices that are allocated to each container. An allocation is saved to disk before its container is created, so a restarted
+ * kubelet does not allocate the same devices again.
+ */
 import { isGateOn } from '../../../api/gates/history.js'
 import { ConfigError } from '../../../api/pods/environment.js'
 import type { ContainerStatus, Pod, PodStatus } from '../../../api/types/core-v1.js'
@@ -27,7 +30,7 @@ interface ManagerParts {
   pods(): readonly PodState[]
   /** Whether a pod may still have containers. */
   isActive(podUid: string): boolean
-  /** Devices have come or gone, or their health has changed. */
+  /** Called when devices have been added or removed, or their health has changed. */
   changed(): void
 }
 
@@ -52,7 +55,10 @@ export class DeviceManager {
     this.plugins = new DevicePlugins({ context, directory: config.directory, host, registry, changed, registered: () => this.#save() })
   }
 
-  /** Every pod of the node must have its worker by now, because the devices of all others are free. */
+  /**
+   * Starts serving plugin registration and the pod resources API. Call it only once every pod of the node has its pod worker, because the
+   * devices of a pod without a worker are treated as free.
+   */
   async serve(): Promise<void> {
     const { config, recorder } = this.#parts
     const warn = (reason: string, message: string): void => recorder.event(nodeReference(config), 'Warning', reason, message)
@@ -74,7 +80,7 @@ export class DeviceManager {
     }
   }
 
-  /** Gives devices to all of a pod's containers, or throws and gives none. */
+  /** Allocates devices to all of a pod's containers. If it cannot, it throws and allocates none. */
   async allocate(pod: Pod, signal: AbortSignal): Promise<void> {
     const extended = requestsOf(pod)
     const names = extended.map(({ resource }) => resource)
@@ -97,7 +103,7 @@ export class DeviceManager {
     return this.#allocations.some((one) => one.podUid === podUid)
   }
 
-  /** Calls PreStartContainer where a plugin requires it. Returns what the container's devices add to it. Throws ConfigError. */
+  /** Calls PreStartContainer on each plugin that requires it, and returns the container's edits from Allocate. Throws ConfigError. */
   async preStart(pod: Pod, container: string, signal: AbortSignal): Promise<ContainerEdits[]> {
     const own = this.allocationsOf(pod, container)
     for (const { resource, ids } of own.filter(({ needsPreStart }) => needsPreStart)) {
@@ -111,7 +117,7 @@ export class DeviceManager {
     return own.map(({ edits }) => edits)
   }
 
-  /** Applies all edits but the environment variables, which the container's command can refer to. */
+  /** Applies all edits except the environment variables. Those are applied earlier, because the container's command can refer to them. */
   async addDevices(config: ContainerConfig, edits: readonly ContainerEdits[], paths: NodePaths): Promise<ContainerConfig> {
     if (edits.length === 0) return config
     const { locate } = paths
@@ -132,7 +138,10 @@ export class DeviceManager {
     return { ...status, containerStatuses: status.containerStatuses?.map(extended) }
   }
 
-  /** The pods that a reset removed are gone. The reset waits until the same is true of their plugins. */
+  /**
+   * Called when a cluster reset has removed its pods. It frees their devices, and keeps the reset waiting until the kubelet has found out
+   * which plugins were removed too.
+   */
   restore(): void {
     const { activity, signal } = this.#parts.context
     this.#release()
@@ -140,7 +149,7 @@ export class DeviceManager {
     activity.during({ kind: 'work', what: 'checking its device plugins' }, restored, signal)
   }
 
-  /** Forgets the plugins and pods that have gone. Call it after a scan of the registry. */
+  /** Forgets the plugins and pods that are gone, and saves the checkpoint. Call it after each scan of the plugin registry. */
   synchronize(): Promise<void> {
     this.plugins.dropUnregistered()
     this.#release()

@@ -10,17 +10,22 @@ import { type DevicePluginHost, type PluginConnection, socketDirectoryOf } from 
 import { apiVersion, type PluginOptions, type RegisterRequest } from './messages.js'
 
 export interface DevicePlugin extends PluginConnection, PluginOptions {
-  /** It was found in plugins_registry, and counts only while its socket is there. */
+  /** Whether the plugin registered through a socket in plugins_registry. Such a plugin is dropped when that socket disappears. */
   readonly isWatched: boolean
 }
 
-/** Times are monotonic. */
+/**
+ * The state of one extended resource. Times are on the monotonic clock. There are three states:
+ * - Expected: the kubelet has restarted or the cluster was reset. There is no `plugin`, and `devices` is empty.
+ * - Connected: `plugin` is set, and each list from it replaces `devices`.
+ * - Lost: the plugin disconnected at `lostAt`. There is no `plugin`, and the health of every device is 'Unknown'.
+ */
 interface Resource {
   plugin: DevicePlugin | undefined
   /** The health of each device, by id. */
   devices: ReadonlyMap<string, 'Healthy' | 'Unhealthy' | 'Unknown'>
   lostAt: number
-  /** Until then, pods wait for the plugin's first list. */
+  /** Until this time, pods wait for the plugin's first list of devices. It is 0 once a list has arrived. */
   awaitedUntil: number
 }
 
@@ -41,14 +46,14 @@ interface PluginParts {
 
 /** The devices of a plugin that has gone stay in the node's capacity for this long. */
 const stopGraceMs = 300_000
-/** The time that a plugin has to return after a restart of the kubelet or a reset. Upstream would fail its pods at once. */
+/** How long pods wait for a plugin to register again after a kubelet restart or a cluster reset. Upstream would fail them at once. */
 const returnMs = 60_000
 const pollMs = 100
 
 export class DevicePlugins {
   readonly #parts: PluginParts
   readonly #resources = new Map<string, Resource>()
-  /** The names that `#resources` has ever had, because a reset can bring their plugins back. */
+  /** Every resource name that `#resources` has ever had. A cluster reset can bring back the plugin of any of them. */
   readonly #seen: Set<string>
   readonly #watched: PluginsOfType<DevicePlugin>
   #isHeld = false
@@ -82,7 +87,7 @@ export class DevicePlugins {
     return [...(this.get(name)?.devices ?? [])].flatMap(([id, health]) => (health === 'Healthy' ? [id] : []))
   }
 
-  /** Waits for the plugins of these resources, if they are expected back. */
+  /** Waits until the plugins of these resources have listed their devices, if the plugins are expected to register again. */
   async untilListed(names: readonly string[], signal: AbortSignal): Promise<void> {
     const { clock } = this.#parts.context
     const isAwaited = (name: string): boolean =>
@@ -90,7 +95,10 @@ export class DevicePlugins {
     while (names.some(isAwaited)) await sleep(clock, pollMs, signal, asTimer('waiting for a device plugin'))
   }
 
-  /** What the Node should show. A resource without a plugin is forgotten once the Node's `capacity` lacks it, or shows its expiry. */
+  /**
+   * Returns the device counts for the Node's status. `capacity` is what the Node shows now. A resource without a plugin is forgotten if
+   * `capacity` lacks it, or if its grace period has ended and `capacity` already shows 0.
+   */
   report(capacity: Readonly<Record<string, string>> = {}): DeviceCounts {
     const counts: DeviceCounts = { capacity: {}, allocatable: {} }
     for (const [name, { plugin, devices, lostAt }] of this.#isHeld ? [] : this.#resources) {
@@ -104,22 +112,28 @@ export class DevicePlugins {
     return counts
   }
 
-  /** Whether a plugin has gone whose devices are still in the node's capacity. */
+  /** Whether the node's capacity still includes the devices of a plugin that has disconnected. */
   hasStaleDevices(): boolean {
     return [...this.#resources.values()].some(({ plugin, devices }) => !plugin && devices.size > 0)
   }
 
-  /** Call it after a scan of the registry. */
+  /** Closes the plugins whose socket has disappeared from plugins_registry. Call it after each scan of that directory. */
   dropUnregistered(): void {
     for (const [name, { plugin }] of this.#resources) if (plugin?.isWatched && !this.#watched.byName().has(name)) plugin.close()
   }
 
-  /** A reset has begun. Nothing is reported until restore(), so that a plugin which it removes leaves no trace in the Node. */
+  /**
+   * Called when a cluster reset begins. Until restore(), report() returns no resources, so that a plugin which the reset removes leaves no
+   * trace in the Node.
+   */
   hold(): void {
     this.#isHeld = true
   }
 
-  /** The pods that a reset removed are gone. The end of a plugin's stream may still be on its way, so each plugin is called. */
+  /**
+   * Ends hold(), once the reset has removed its pods. The stream of a removed plugin may not have ended yet, so each plugin is called to
+   * see whether it still runs. Those that do not are expected to register again.
+   */
   async restore(): Promise<void> {
     for (const name of this.#seen) {
       const plugin = this.get(name)?.plugin
@@ -140,7 +154,7 @@ export class DevicePlugins {
     this.#resources.set(name, { plugin: undefined, devices: new Map(), lostAt: now, awaitedUntil: now + returnMs })
   }
 
-  /** The plugin replaces an earlier one of the same resource. */
+  /** Connects to a plugin and starts following its devices. It replaces any earlier plugin of the same resource. */
   async #connect(name: string, socket: string, isWatched: boolean): Promise<DevicePlugin> {
     const { context, host } = this.#parts
     if (!isExtendedResource(name)) throw new Error(`the ResourceName "${name}" is invalid`)
@@ -155,7 +169,7 @@ export class DevicePlugins {
     return plugin
   }
 
-  /** A plugin may register just before it listens. */
+  /** Requests the plugin's options. It retries until the deadline, because a plugin may register just before it starts to listen. */
   async #optionsOf(connection: PluginConnection): Promise<PluginOptions> {
     const { clock, signal } = this.#parts.context
     const deadline = clock.monotonic() + registrationTimeoutMs

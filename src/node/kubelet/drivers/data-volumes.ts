@@ -8,7 +8,8 @@ import type { KubeletConfig } from '../config.js'
 import type { DataVolumes } from '../volumes.js'
 
 export function createDataVolumes({ directory, dataDirectory }: KubeletConfig): DataVolumes {
-  // On another machine than the control plane's, volumes stay at their paths, and the node keeps its own record of their use.
+  // `home` is the cluster's data directory, and `marks` is where the use of each volume is recorded. A node on another machine than the
+  // control plane has no `home`. Its volumes stay at their stored paths, and it records their use in its own directory.
   const location = dataDirectory === undefined ? undefined : readLocation(dataDirectory)
   const home = location && dataDirectory
   const marks = home ?? directory
@@ -17,7 +18,7 @@ export function createDataVolumes({ directory, dataDirectory }: KubeletConfig): 
       const path = home ? locateVolume(home, stored) : stored
       const needed = isDiskImage ? join(path, imageName) : path
       if (existsSync(needed)) return path
-      // The next pod must not get an empty volume either.
+      // The files are missing. If this pod has run with them, mark the volume as used, so that the next pod gets no empty volume either.
       if (hasRun) await markUsed(marks, basename(path))
       if (!wasUsed(marks, basename(path))) return path
       const remedy = path !== stored && existsSync(stored) ? `Copy ${stored} to ${path}` : 'Put them back'
@@ -26,7 +27,7 @@ export function createDataVolumes({ directory, dataDirectory }: KubeletConfig): 
       )
     },
     markUsed: (path) => markUsed(marks, basename(path)),
-    // Until the cloud add-on has renewed an attachment, its link leads to the disk in the former directory.
+    // After the data directory has moved, an attachment still points into the old directory until the cloud add-on renews it.
     cloudDisk: (path) => (home && !path.startsWith(`${home}/addons/`) ? join(cloudDisksOf(home), basename(path)) : path),
     userPath(stored) {
       const path = home ? relocate(stored, home, location.paths) : stored

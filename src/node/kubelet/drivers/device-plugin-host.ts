@@ -59,7 +59,10 @@ async function serve(directory: string, services: readonly ServedService[], { si
   signal.addEventListener('abort', () => rmSync(socket, { force: true }), { once: true })
 }
 
-/** Node removes the path that a server was bound to when its thread ends. A name of its own keeps that from hitting another kubelet. */
+/**
+ * Listens on a temporary, unique path, and hard-links `socket` to it. Node.js deletes the path that a server was bound to when its thread
+ * ends. If that path were `socket` itself, an old kubelet's thread could delete the socket of the kubelet that replaced it.
+ */
 async function listen(server: Server, socket: string, signal: AbortSignal): Promise<void> {
   const alias = await openSocketAlias(join(socket, '..', `.${randomUUID()}`))
   try {

@@ -1,4 +1,4 @@
-/** A socket's address holds only 107 bytes, which a path in the data directory can exceed. */
+/** Gives a unix socket a short path under /proc/self/fd. A socket address holds only 107 bytes, and its real path can be longer. */
 import { open } from 'node:fs/promises'
 import { basename, dirname } from 'node:path'
 import { CodedError, codeOf, messageOf } from '../../../base/errors.js'
@@ -6,7 +6,7 @@ import { CodedError, codeOf, messageOf } from '../../../base/errors.js'
 interface SocketAlias {
   /** A short path to the socket, valid until close(). */
   readonly path: string
-  /** A failed call in the words of Go's gRPC client, with the socket's real path. */
+  /** Converts a failed call's error to the wording of Go's gRPC client, with the socket's real path in place of the alias. */
   rpcError(error: unknown, prefix?: string): CodedError
   close(): Promise<void>
 }

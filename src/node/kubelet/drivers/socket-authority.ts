@@ -1,6 +1,7 @@
 /**
- * Older versions of grpc-go send a socket's path as the request's :authority. Go's server accepts that, but Node's resets the stream
- * because of the slashes, and has no option against it. So in the two standard paths, they are replaced with dashes as they arrive.
+ * Older versions of grpc-go send a socket's path as the request's :authority. Go's server accepts that, but the HTTP/2 server of Node.js
+ * resets the stream because of the slashes, and has no option to allow them. So for the two standard socket paths, this file replaces the
+ * slashes with dashes in the incoming bytes.
  */
 import type { Socket } from 'node:net'
 import { Duplex } from 'node:stream'
@@ -13,7 +14,10 @@ const replacements = [
   ['63b8ec628346c75b632d054b159e45ac2a0f6d842a18eb6c65a0a95d07275f', '5bb8ec5a8346b75b632d054ad59e45ac2a0f6d842a16eb6c65a0a95d07275f'],
 ] as const
 
-/** A client sends a request's headers in one small write, which a unix socket does not split. */
+/**
+ * Wraps a connection to apply the replacements. It searches each chunk separately, which is enough because a client sends a request's
+ * headers in one small write, and a unix socket does not split that.
+ */
 export function withValidAuthority(socket: Socket): Duplex {
   const connection = new Duplex({
     read: () => void socket.resume(),

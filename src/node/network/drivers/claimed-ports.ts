@@ -1,4 +1,7 @@
-/** NodePorts and hostPorts on the host's loopback. When several nodes or pods claim a port, it leads to the first that still does. */
+/**
+ * Opens NodePorts and hostPorts on the host's loopback. If several nodes or pods claim the same port, connections go to the earliest claim
+ * that is still active.
+ */
 
 import { messageOf } from '../../../base/errors.js'
 import type { PublishedPort } from '../../../base/node-mappings.js'
@@ -19,7 +22,10 @@ const addressOf = ({ protocol, host, port }: PortClaim): string => `${protocol}/
 const replaces = ({ protocol, port, loadBalancer }: PublishedPort, claim: PortClaim): boolean =>
   protocol === claim.protocol && port === claim.port && !loadBalancer && claim.servicePort === undefined
 
-/** A node's port that is among `published` is not opened, so that other clusters can use its number. */
+/**
+ * Creates the set of claimed ports. A node's port that is among the `published` port mappings is not opened here, so that other clusters on
+ * the machine can use the same port number.
+ */
 export function createClaimedPorts(
   socketsFor: (target: DialTarget) => NamespaceSockets,
   published: readonly PublishedPort[],

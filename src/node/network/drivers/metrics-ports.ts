@@ -1,6 +1,7 @@
 /**
- * The components' metrics ports that speak plain HTTP. The components are actors, which only another actor can read, so each request is
- * passed to an API server (apiserver/metrics/components.ts). It recognizes the component by the request's source address.
+ * Serves the metrics ports of the components that use plain HTTP. A component is an actor, and only another actor can read its metrics. So
+ * each request is relayed to an API server (apiserver/metrics/components.ts), which identifies the component by the source address of the
+ * relayed request.
  */
 import { once } from 'node:events'
 import { createServer, type IncomingMessage, type ServerResponse } from 'node:http'
@@ -11,7 +12,7 @@ import type { NamespaceSockets } from './namespace-sockets.js'
 import type { Relay } from './relay.js'
 
 const idleMs = 10_000
-/** Nothing else of a pod's request reaches the API server. */
+/** The paths that are relayed. The API server gets only the path of a pod's request, and not its headers, query or body. */
 const relayedPaths: ReadonlySet<string> = new Set(['/metrics', '/metrics/slis', '/health', '/healthz', '/livez', '/readyz'])
 
 export async function openMetricsPort(
@@ -26,7 +27,7 @@ export async function openMetricsPort(
   return { close: () => void listener.close() }
 }
 
-/** Never rejects. */
+/** Relays one request to the first API server that responds, and copies the response back. It never rejects. */
 export async function relayScrape(
   { url = '' }: IncomingMessage,
   response: ServerResponse,
@@ -40,7 +41,7 @@ export async function relayScrape(
   // Loaded here, because most clusters are never scraped.
   const { get } = await import('node:https')
   for (const server of apiServers) {
-    // The server is on this machine, and the request has no credentials.
+    // The certificate is not verified, because the server is on this machine and the request carries no credentials.
     const options = { ...server, path, localAddress: metricsPortSource(from), family: 4, rejectUnauthorized: false }
     const request = get({ ...options, agent: false, signal: closed.signal }).on('error', () => {})
     const [scraped] = (await once(request, 'response').catch(() => [])) as IncomingMessage[]

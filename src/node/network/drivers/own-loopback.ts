@@ -1,4 +1,4 @@
-/** A network namespace that stands in for the host's loopback, so that several clusters on one machine can publish the same ports. */
+/** A network namespace that replaces the host's loopback for one cluster, so that clusters on one machine can publish the same ports. */
 import type { Address } from '../protocol.js'
 import { createNamespace, ip } from './commands.js'
 import { type NamespaceSockets, namespaceSockets } from './namespace-sockets.js'
@@ -6,12 +6,12 @@ import { hostSockets, type Relay, relayTcp } from './relay.js'
 
 export interface OwnLoopback {
   readonly sockets: NamespaceSockets
-  /** Makes the API servers reachable in it, and resolves with the path by which the host's programs enter it. */
+  /** Makes the API servers reachable in the namespace, and resolves with the path through which the host's programs can enter it. */
   expose(): Promise<string>
   close(): void
 }
 
-/** The helper is needed only to open a port. */
+/** The helper process that opens sockets in the namespace exits after this idle time. It is needed only while a port is being opened. */
 const helperIdleMs = 10_000
 
 export async function openOwnLoopback(namespace: string, apiServers: readonly Address[]): Promise<OwnLoopback> {

@@ -1,4 +1,4 @@
-/** The control groups of pods, with the duration of their operations. Upstream's kubelet manages these groups, and reports that. */
+/** Creates the cgroups of pods, and times their operations for the metric that upstream's kubelet has for its cgroup manager. */
 import { createMetrics, defaultBuckets, type Metrics, type MetricsSnapshot } from '../../../base/metrics.js'
 import type { SandboxConfig } from '../runtime.js'
 import type { ContainerGroup, ControlGroups } from './cgroups.js'

@@ -1,7 +1,8 @@
 /**
- * What an administrator does with a store that has recovered from the faults: leases, alarms, hashes, and reading and defragmenting the
- * disks of stopped replicas. No fault is active, so each call has one right result. The exception is a write whose outcome is
- * unknown, as on a follower that catches up by a snapshot. The remaining steps are then skipped, but the hashes are still compared.
+ * Runs an administrator's operations on a store that has recovered from the faults: leases, alarms, hashes, and reading and defragmenting
+ * the disks of stopped replicas. No fault is active, so each call has exactly one correct result. The exception is a write whose outcome is
+ * unknown, as on a follower that catches up by a snapshot. The remaining steps are then skipped, but the replicas' hashes are still
+ * compared.
  */
 import { defined } from '../../../base/assert.js'
 import { codeOf } from '../../../base/errors.js'
@@ -44,7 +45,7 @@ function connect({ sim: { context, replicas } }: Run) {
   return { call, write, put }
 }
 
-/** The keys that the store had at a revision, by the commit log. */
+/** Returns the keys that the store had at a revision, according to the commit log. */
 function keysAt({ log }: Run, revision: number): KeyValue[] {
   const last = new Map(log.keys.filter(({ item }) => item.modRevision <= revision).map((event) => [event.item.key, event]))
   return [...last.values()].flatMap(({ type, item }) => (type === 'put' ? [item] : []))
@@ -112,7 +113,7 @@ async function sortAndFilter(run: Run): Promise<void> {
   ] as const
   for (const [options, order] of reads) {
     const params = { key: 'm/', end: 'm0', ...options }
-    // A read inside a writing transaction passes through the log's encoding.
+    // Each range is also read inside a writing transaction, because its options then pass through the encoding of the Raft log.
     const [, logged] = (await write({ type: 'delete', key: 'n' }, { type: 'range', ...params })).results
     for (const items of [(await call('range', params)).items, logged?.type === 'range' ? logged.items : []])
       mustBe(`a range with ${JSON.stringify(options)}`, items.map(({ key }) => key.slice(2)).join(''), order)

@@ -1,4 +1,4 @@
-/** Checks that the records of cluster addresses and node ports are exactly what the Services use. */
+/** Checks that the IPAddress and NodePortAllocation objects match exactly the cluster IPs and node ports that the Services use. */
 import type { Service } from '../../../api/types/core-v1.js'
 import type { CommitLogInvariant } from './invariants.js'
 import type { Run } from './run.js'

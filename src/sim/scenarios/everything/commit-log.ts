@@ -1,4 +1,4 @@
-/** Every change that the store has applied, taken straight from the replicas. The scenario compares what clients see with it. */
+/** Records every change that the store has applied, directly from the replicas. The scenario checks what clients see against this log. */
 import type { KubeObject } from '../../../api/meta/object.js'
 import { bisect } from '../../../base/lists.js'
 import type { ObjectEvent } from '../../../checks/invariants/observed.js'
@@ -20,7 +20,7 @@ export interface KeyChange extends StoreEvent {
 export class CommitLog {
   /** The latest revision. */
   revision = 1
-  /** The number of restores so far. */
+  /** How many times the store has been restored from a backup. */
   restores = 0
   /** The changes of all keys, in order. */
   keys: KeyChange[] = []

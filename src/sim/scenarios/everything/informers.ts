@@ -8,7 +8,7 @@ import { describeView, differenceAt, drawView, type View } from './views.js'
 const invariant: CommitLogInvariant = 'InformerMatchesStore'
 const checkEveryMs = 250
 
-/** Returns the function that waits until the informers have caught up, and stops them. */
+/** Starts two informers. Returns a function that waits until they have caught up, and then stops them. */
 export function startInformers(run: Run): () => Promise<unknown> {
   const random = run.sim.context.random.fork('informers')
   const whole: View = { resource: random.pick<ResourceType>([pods, configMaps]), select: {}, matches: () => true }
@@ -20,7 +20,7 @@ function startInformer({ sim, log, components, fail }: Run, view: View): () => P
   const { context, client } = sim
   const random = context.random.fork(`informer/${describeView(view)}`)
   const stopped = new AbortController()
-  // The index is the parity of the resourceVersion, so that about half of the updates move the object.
+  // The index key is the parity of the resourceVersion, so that about half of the updates move an object to the other bucket.
   const bucketOf = ({ metadata }: ApiObject): string => String(Number(metadata.resourceVersion) % 2)
   const options = {
     select: view.select,
@@ -31,7 +31,7 @@ function startInformer({ sim, log, components, fail }: Run, view: View): () => P
   const informer = components.createInformer(context, client, view.resource, options)
   const report = (message: string): void => fail({ invariant, objects: [describeView(view)], message })
 
-  /** The objects as the handler has been told of them. */
+  /** The objects according to the calls that the handler has received. */
   const notified = new Map<string, ApiObject>()
   const notify = (what: string, object: ApiObject, old: ApiObject | undefined): void => {
     const known = notified.get(keyOf(object))
@@ -54,7 +54,10 @@ function startInformer({ sim, log, components, fail }: Run, view: View): () => P
       ([name, objects]) => differenceAt(log, view, revision, objects)?.replace(/^/, `the ${name} `) ?? [],
     )[0]
   }
-  /** The lists that had begun before the latest restore. They may show the history that it has dropped. */
+  /**
+   * `listsBeforeRestore` counts the lists that began before the store's latest restore from a backup. Such a list may contain changes that
+   * the restore has discarded, so the informer is not checked until it has a newer list.
+   */
   let [restores, listsBeforeRestore] = [0, 0]
   const timer = context.clock.every(checkEveryMs, () => {
     const { resourceVersion, listSeen, listsAsked } = informer.progress()

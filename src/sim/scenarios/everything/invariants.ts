@@ -1,4 +1,4 @@
-/** The rules that only this scenario checks, because they need the commit log. docs/reference/invariants.md lists them. */
+/** The invariants that only the scenario `everything` checks, since they need its commit log. docs/reference/invariants.md lists them. */
 
 const concepts = 'Kubernetes API concepts, resource versions'
 

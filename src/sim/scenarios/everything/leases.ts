@@ -1,4 +1,4 @@
-/** A client of the store's leases. A key must not disappear before its lease is due, and must disappear once nobody renews it. */
+/** A client of the store's leases. A key must not disappear before its lease expires, and must disappear once the renewals stop. */
 import { sleep } from '../../../base/clock.js'
 import type { StoreProtocol } from '../../../store/protocol.js'
 import type { CommitLogInvariant } from './invariants.js'
@@ -9,7 +9,7 @@ const ttl = 2
 /** Faults may run a replica's clock 10 % fast. */
 const clockRateMax = 1.1
 
-/** Grants a lease with a key, and renews it for a part of `forMs`. Returns the function that checks the outcome after the recovery. */
+/** Grants a lease with one key, and renews it for a random part of `forMs`. Returns a function that checks the outcome after recovery. */
 export function holdLeases({ sim, log, shape, fail }: Run, forMs: number): () => Promise<void> {
   const { context, replicas } = sim
   const { clock } = context
@@ -35,7 +35,7 @@ export function holdLeases({ sim, log, shape, fail }: Run, forMs: number): () =>
       if (renewed && renewed.ttl > 0) renewedMs = sentMs
     }
   }
-  // If a fault spoils the set-up, there is no key to check.
+  // If a fault makes the grant or the put fail, there may be no key to check.
   const holding = hold(clock.monotonic() + random.below(forMs)).catch(() => {})
   const lastChange = () => log.keys.findLast(({ item }) => item.key === key)
   return async () => {

@@ -1,6 +1,8 @@
 /**
- * Injects the faults that a plan cannot describe: random ones that an event in Raft triggers, such as an election, and also power cuts
- * and what an operator does to the store. `--skip-faults` skips single faults, and a plan without steps disables all of them.
+ * Injects the faults that a plan cannot describe: random faults that a Raft event triggers, such as an election, and also power cuts,
+ * leadership transfers and membership changes. `--skip-faults` skips single faults, and a plan without steps disables all of them.
+ *
+ * "The liar" is the replica, if any, whose disk ignores fsync in this run (the fault disk-lost-fsync).
  */
 import { sleep } from '../../../base/clock.js'
 import type { Random } from '../../../base/random.js'
@@ -27,7 +29,7 @@ const moments: Readonly<Record<string, (before: RaftView, now: RaftView, leader:
   'has taken a snapshot': (before, now) => now.snapshot.index > before.snapshot.index,
 }
 
-/** How many faults those events trigger in one run. Each may crash a replica, and the supervisor gives up after too many crashes. */
+/** The most faults that those events trigger in one run. Each may crash a replica, and the supervisor gives up after too many crashes. */
 const aimedMax = 8
 /** An id that no member of the store has. */
 const unknownMember = 999
@@ -74,7 +76,7 @@ export class OwnFaults {
     return sleep(this.#run.sim.context.clock, Math.min(this.#leftMs + 1, this.#random.between(1, 10 * this.#run.shape.electionMs)))
   }
 
-  /** Numbers the fault, and returns whether it is to be injected. */
+  /** Gives the fault the next number and reports it. Returns false if `--skip-faults` names that number. */
   #isWanted(description: string): boolean {
     const { reporter, skip = [] } = this.#run.options
     reporter.faultRequested(description)
@@ -108,7 +110,7 @@ export class OwnFaults {
     })
   }
 
-  /** Injects one of the run's types of fault into the replica. */
+  /** Injects a random fault, of a type that this run has enabled, into the named replica. `moment` describes the trigger for the report. */
   #hit(name: string | undefined, moment: string): void {
     const { sim, shape } = this.#run
     const actors = sim.faultTarget.actors()
@@ -133,7 +135,7 @@ export class OwnFaults {
       ended.abort()
       await injection.heal()
     }
-    // Only a pod-kill can fail, because it needs the API.
+    // The failure of a pod-kill is ignored. It is the only fault that needs the API server, which may be unavailable.
     this.#pending.push(fault.type === 'pod-kill' ? injectAndHeal().catch(() => {}) : injectAndHeal())
   }
 
@@ -148,7 +150,7 @@ export class OwnFaults {
     if (names.length > 0 && this.#isWanted(`power cut of ${names.join(', ')}`)) sim.powerCut(names)
   }
 
-  /** The leader is left with many entries that the next leader must replace. */
+  /** Sends the leader a burst of writes and isolates it, so that it keeps many uncommitted entries that the next leader must overwrite. */
   #isolateBusyLeader(): void {
     const { sim, members } = this.#run
     const leader = members.leader()
@@ -188,7 +190,7 @@ export class OwnFaults {
       for (const [i] of members.names.entries()) sim.raft.change(i + 1, change)
   }
 
-  /** Takes a replica out of the group, and resolves when it is a voter again. */
+  /** Removes a replica from the group or wipes its disk, if the run's `membership` asks for that. Resolves when it is a voter again. */
   async #replaceReplica(): Promise<void> {
     const { sim, shape, members } = this.#run
     if (shape.membership !== 'operator' && shape.membership !== 'lost-disk') return
@@ -200,7 +202,7 @@ export class OwnFaults {
     if (shape.membership === 'lost-disk') {
       await sim.supervisor.stopChild(name)
       await wipeDisk(sim, name)
-      // Its first start may meet a fault, and its supervisor then tries again.
+      // The replica's first start may fail because of another fault. Its supervisor then tries again.
       await sim.supervisor.restart(name).catch(() => {})
     } else await change('remove').catch(() => {})
     await this.#pause()

@@ -1,4 +1,4 @@
-/** Draws the plan of a run from its shape. */
+/** Generates the random fault plan of a run from the choices that its seed has made (shape.ts). */
 import { createRandom, type Random } from '../../../base/random.js'
 import { contestedControllers } from '../../../chaos/contention/contention.js'
 import { type DrawnStep, drawEpisodes } from '../../../chaos/plan/episodes.js'
@@ -28,7 +28,7 @@ export function drawPlan({ faultTarget }: ScenarioContext, seed: string, shape: 
   const { faultsMs: durationMs, electionMs, lagMs, staleMs, lostShare } = shape
   const random = createRandom(`everything/plan/${seed}`)
   const actors = faultTarget.actors()
-  // A plan gives up if it cannot list the pods of a pod-kill, so own-faults.ts injects that one.
+  // pod-kill is left to own-faults.ts, because a plan gives up if it cannot list the pods to kill.
   const usable = shape.types.filter((type) => type !== 'pod-kill' && actors.some((actor) => canAim(type, actor, actors)))
   const drawn = Array.from({ length: random.between(3, 12) }, () => random.pick(usable))
   const types = shape.types.includes('disk-lost-fsync') ? ([...drawn, 'disk-lost-fsync', 'kill', 'kill', 'kill'] as const) : drawn

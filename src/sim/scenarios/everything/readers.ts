@@ -33,7 +33,7 @@ export class Readers {
   readonly #stopped = new AbortController()
   readonly #reading: Promise<unknown>
   readonly #counts = { lists: 0, events: 0 }
-  /** Copies of the caches, as if their clients had stopped watching. Some of those resume at the end of the run. */
+  /** Copies of the caches from earlier in the run, as if their clients had stopped watching then. finish() resumes some of them. */
   readonly #asleep: Cache[] = []
 
   constructor(run: Run) {
@@ -42,7 +42,7 @@ export class Readers {
     this.#reading = Promise.all(Array.from({ length: readersCount }, () => this.#read()))
   }
 
-  /** Stops the readers. Those that resume now must get everything that they have missed, or 410. */
+  /** Stops the readers, and resumes watches from some of the `#asleep` caches. Each must get every event that it missed, or 410 Gone. */
   async finish(): Promise<void> {
     const { sim, log, options } = this.#run
     this.#stopped.abort()
@@ -55,7 +55,7 @@ export class Readers {
           (error: unknown) => isExpired(error) || Promise.reject(error),
         ),
       )
-    // The clients that have slept longest have missed most.
+    // Resume the six oldest copies, which have missed the most events, and four random others.
     await Promise.all([...this.#asleep.splice(0, 6), ...this.#random.shuffle(this.#asleep).slice(0, 4)].map(catchUp))
     const { lists, events } = this.#counts
     options.reporter.measured({
@@ -117,7 +117,7 @@ export class Readers {
       items.push(...page.items)
     }
     const cache = { view, revision, objects: new Map(items.map((item) => [keyOf(item), item])) }
-    // The list may show the history that a restore has just dropped.
+    // The store was restored from a backup meanwhile. The list may contain changes that the restore discarded, so it is not checked.
     if (log.restores !== restores) return cache
     const { resourceVersion, resourceVersionMatch } = consistency
     const oldest = resourceVersion === undefined ? latest : Number(resourceVersion)
@@ -129,7 +129,7 @@ export class Readers {
     return cache
   }
 
-  /** Gets the current objects from a watch, whose first bookmark marks their end. */
+  /** Gets the current objects from a watch with sendInitialEvents, and checks them. The first bookmark marks the end of those objects. */
   async #watchList(view: View): Promise<Cache | undefined> {
     const { log } = this.#run
     const { restores, revision: latest } = log
@@ -155,7 +155,7 @@ export class Readers {
     return undefined
   }
 
-  /** One connection, which ends at the first of its limits. */
+  /** Runs one watch from the cache's revision, and checks each event. It disconnects when it reaches any of the `limits`. */
   async #watch(cache: Cache, limits: { forMs: number; events?: number; untilRevision?: number }, stopped: AbortSignal): Promise<void> {
     const { events = Number.POSITIVE_INFINITY, untilRevision = Number.POSITIVE_INFINITY } = limits
     const disconnect = new AbortController()

@@ -27,7 +27,9 @@ export async function prepareRewind(run: Run, onRestore: () => void): Promise<Re
   return run.shape.rewind === 'reset' ? takeCheckpoint(run) : takeBackup(run, onRestore)
 }
 
-/** Resolves with a resourceVersion that every actor has seen and has no more work for. A checkpoint needs one. */
+/**
+ * Waits until no actor has work left, and resolves with a resourceVersion that all of them have seen. A checkpoint needs such a version.
+ */
 export async function mustSettle({ context, supervisor }: ScenarioContext): Promise<string> {
   const { clock, signal } = context
   const { resourceVersion, busy } = await barrier({ context, supervisor, clock }, { kinds: restingKinds, signal, patienceMs: resetMsMax })
@@ -38,7 +40,7 @@ export async function mustSettle({ context, supervisor }: ScenarioContext): Prom
 const nodesOf = ({ faultTarget }: ScenarioContext): ResetNode[] =>
   namesWithRole(faultTarget.actors(), 'kubelet').map((name) => ({ name: name.replace(/^kubelet-/, ''), running: true }))
 
-/** The run resets only after its recovery, when all nodes run and no fault is active. */
+/** Adapts the simulation for Reset. Much of it is constant, because a run resets only when all nodes run and no fault is active. */
 function resetTargetOf(sim: ScenarioContext): ResetTarget<ResetNode> {
   const { context, supervisor, client } = sim
   return {
@@ -96,7 +98,7 @@ async function takeBackup({ sim, log, components }: Run, onRestore: () => void):
     const machines = await Promise.all(nodesOf(sim).map(({ name }) => faultTarget.machines?.powerOff(name, false)))
     const groups = ['store', 'api', 'control-plane']
     for (const group of groups.toReversed()) await supervisor.stopChild(group)
-    // Lets the last events of the old history reach their watchers.
+    // Let the watchers receive the last events from before the restore.
     await sleep(context.clock, 200)
     onRestore()
     log.rewindTo(copy.state.keyspace.revision)

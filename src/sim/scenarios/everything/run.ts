@@ -13,7 +13,7 @@ export interface Run {
   readonly shape: Shape
   readonly log: CommitLog
   readonly members: Members
-  /** Troupe's code that the scenario calls directly, with the run's mutants. */
+  /** The Troupe functions that the scenario calls directly. They contain the run's mutants, which are deliberately planted bugs. */
   readonly components: Components
   /** Ends the run with this violation. */
   fail(violation: Violation): void

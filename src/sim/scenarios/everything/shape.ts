@@ -1,4 +1,7 @@
-/** What a seed chooses before its run starts. Each run leaves most things out, because faults and features can mask each other. */
+/**
+ * The shape of a run is everything that its seed chooses before it starts: the cluster, its settings and the types of fault. Each run
+ * leaves most options off, because faults and features can mask each other.
+ */
 import { createRandom, type Random } from '../../../base/random.js'
 import type { FaultType } from '../../../chaos/catalog.js'
 import { drawableKinds } from '../../../chaos/plan/random-faults.js'
@@ -20,14 +23,17 @@ export interface Shape {
   readonly lostShare: number
   /** Whether the controllers are killed together, and fill their caches at different speeds. */
   readonly restartsControllers: boolean
-  /** 'raft' proposes any change of the voters, 'operator' removes a replica and adds it again, and 'lost-disk' wipes one. */
+  /**
+   * How the store's membership changes. 'raft' proposes arbitrary changes of the voters directly to Raft. 'operator' removes a replica and
+   * adds it again. 'lost-disk' wipes the disk of one replica.
+   */
   readonly membership: 'fixed' | 'raft' | 'operator' | 'lost-disk'
   readonly rewind: 'none' | 'reset' | 'restore'
   /** Whether the run ends by breaking a minority of the replicas for good, and checks that the others serve (MajorityServes). */
   readonly breaksMinority: boolean
 }
 
-/** The share of seeds that run only the store. They are cheap, so together they take only about a quarter of the CPU time. */
+/** The share of seeds that run only the store. Those runs are cheap, so together they take only about a quarter of the CPU time. */
 const storeOnlyShare = 0.75
 const electionTicks = 10
 export const usualCompactionMs = 300_000
@@ -76,12 +82,13 @@ export function shapeOf(seed: string): Shape {
 function drawTypes(random: Random, replicas: number): FaultType[] {
   const share = random.pick([0.15, 0.3, 0.6])
   const types = drawableKinds.filter((type) => type !== 'disk-lost-fsync' && random.chance(share))
-  // This fault is rarer, because it limits the faults that other replicas may get. It loses data only when its replica is killed.
+  // disk-lost-fsync is chosen less often, because it restricts the faults that the other replicas may get. It always comes with 'kill',
+  // because it loses data only when its replica is killed.
   if (replicas > 1 && random.chance(0.15)) return [...new Set<FaultType>([...types, 'disk-lost-fsync', 'kill'])]
   return [...new Set([...types, random.pick<FaultType>(['kill', 'partition', 'pause'])])]
 }
 
-/** The small limits make snapshots, truncation of the log and progress notifications frequent. */
+/** Draws the store's settings. The small limits make snapshots, truncation of the log and progress notifications frequent. */
 function storeSettings(random: Random, tickMs: number, isStoreOnly: boolean): Readonly<Record<string, unknown>> {
   return {
     tickMs,

@@ -1,6 +1,6 @@
 /**
- * Clients of the store itself. They use a few keys of their own, even if API servers share the store, and send most requests to the
- * replica that has restarted last. Their history must be linearizable.
+ * Clients that call the store directly. They use a few keys of their own, even if API servers share the store, and send most requests to
+ * the replica that restarted last. Their history must be linearizable.
  */
 import { sleep } from '../../../base/clock.js'
 import { bisect } from '../../../base/lists.js'
@@ -31,7 +31,7 @@ export class StoreClients {
   readonly #stopped = new AbortController()
   /** The highest revision that any client has seen. */
   readonly #known: { revision: number }
-  /** By replica, a client that starts at it. */
+  /** For each replica, a client that sends its requests to that replica first. */
   readonly #clients = new Map<string, StoreClient>()
   #recovering: string | undefined
   #checkLeases: (() => Promise<void>) | undefined
@@ -63,7 +63,7 @@ export class StoreClients {
     restarts.cancel()
   }
 
-  /** Call it after the recovery. */
+  /** Runs a few last operations, and checks the whole history. Call it after the store has recovered. */
   async finish(): Promise<void> {
     const { sim, log, options, fail } = this.#run
     const { clock } = sim.context
@@ -81,7 +81,7 @@ export class StoreClients {
   #connect(): StoreClient {
     const { sim, components } = this.#run
     const first = this.#recovering && this.#random.chance(0.5) ? this.#recovering : this.#random.pick(sim.replicas)
-    // A client fails over to another replica, so it is sometimes created again to return to this one.
+    // A client stays with the replica that it has failed over to. So it is sometimes created again, to make it return to `first`.
     const known = this.#random.chance(0.9) ? this.#clients.get(first) : undefined
     const client = known ?? components.createStoreClient(sim.context, [first, ...sim.replicas.filter((name) => name !== first)])
     this.#clients.set(first, client)
@@ -137,7 +137,10 @@ export class StoreClients {
   }
 }
 
-/** Each write with an unknown outcome doubles the work of the check. One whose values the store never held cannot have had an effect. */
+/**
+ * Removes the operations with an unknown outcome that cannot have changed the store: reads, and puts whose values the store never held.
+ * Each operation with an unknown outcome doubles the work of the linearizability check.
+ */
 function withoutUnapplied(history: StoreHistory, values: ReadonlySet<string>): StoreHistory {
   const mayHaveApplied = (one: RecordedOperation): boolean => one.type === 'delete' || (one.type === 'put' && values.has(one.value))
   const operations = history.operations.filter(
@@ -147,8 +150,8 @@ function withoutUnapplied(history: StoreHistory, values: ReadonlySet<string>): S
 }
 
 /**
- * The model of the store must know every writer. This numbers the revisions as if nobody else had written: `own` has those that changed the
- * clients' keys, in order, and they become 2, 3, 4 and so on.
+ * Renumbers the history's revisions as if only these clients had written, because the checker's model must see every write. `own` has the
+ * revisions that changed the clients' keys, in order. For example, the revisions [7, 12, 30] become 2, 3 and 4.
  */
 function renumbered(history: StoreHistory, own: readonly number[]): StoreHistory {
   const numberOf = (revision: number): number => revision && 1 + bisect(0, own.length, (at) => (own[at] as number) > revision)

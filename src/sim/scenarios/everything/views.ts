@@ -1,4 +1,4 @@
-/** A view is a resource with selectors, as a list or a watch names it. The commit log tells what a client must see in it. */
+/** A view is a resource with selectors, as in a list or a watch request. The commit log determines what a client must see in a view. */
 import type { KubeObject } from '../../../api/meta/object.js'
 import type { Random } from '../../../base/random.js'
 import type { ListOptions } from '../../../client/client.js'
@@ -16,7 +16,7 @@ const resources: readonly api.ResourceType[] = [
   ...[api.replicaSets, api.deployments, api.persistentVolumes, api.persistentVolumeClaims, api.controllerRevisions],
 ]
 
-/** Draws a view that contains an object which has changed lately, because that one is likely to change again. */
+/** Picks a random view. It contains an object that has changed recently, because such an object is likely to change again. */
 export function drawView(log: CommitLog, random: Random): View {
   const recent = log.objects.slice(-200).filter(({ object }) => resources.some(({ kind }) => kind === object.kind))
   const kinds = [...new Set(recent.map(({ object }) => object.kind))]
@@ -61,7 +61,10 @@ export function differenceAt(log: CommitLog, view: View, revision: number, objec
   return surplus && `has ${surplus}, which the store did not have at revision ${revision}, or has it twice`
 }
 
-/** The first event after a revision that a watch of the view must deliver. An object that enters or leaves it is added or deleted. */
+/**
+ * Returns the first event after a revision that a watch of the view must deliver. An object that starts or stops matching the view's
+ * selectors appears as ADDED or DELETED.
+ */
 export function nextEvent(log: CommitLog, view: View, after: number): { readonly revision: number; readonly text: string } | undefined {
   for (const { type, object, previous, revision } of log.changesOf(view.resource.kind, after)) {
     const [was, is] = [previous !== undefined && view.matches(previous), type !== 'DELETED' && view.matches(object)]

@@ -1,4 +1,4 @@
-/** What users do in a whole cluster during the faults. A Deployment always runs, and the seed adds a few tasks. */
+/** The user activity in a run with a whole cluster, during the faults. A Deployment always runs, and the seed adds a few other tasks. */
 import { sleep } from '../../../base/clock.js'
 import type { Plan } from '../../../chaos/plan/plan.js'
 import * as api from '../../../client/resources.js'
@@ -20,7 +20,7 @@ export const deploymentName = 'front'
 
 type Task = (user: User, plan: Plan) => Promise<void>
 
-/** Each group has the probability with which each of its tasks runs. */
+/** `share` is the probability with which each task of a group is included in a run. */
 const taskGroups: readonly { readonly tasks: readonly Task[]; readonly share: number }[] = [
   { tasks: [...ownershipTasks, ...lifecycleTasks, ...serviceTasks, ...volumeTasks, ...sequenceTasks, ...requestTasks], share: 0.4 },
   { tasks: [...workloadTasks, ...storageTasks, ...credentialTasks, ...clusterTasks], share: 0.25 },

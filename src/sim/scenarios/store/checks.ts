@@ -12,7 +12,7 @@ import type { Members } from './members.js'
 /** The step limit of the linearizability search. A run that exceeds it is inconclusive. */
 const stepsOfSearchMax = 300_000
 
-/** Reports what it has checked, and returns the violations. */
+/** Checks the clients' history, reports what was checked to `reporter`, and returns the violations. */
 export function checkHistory(sim: ScenarioContext, reporter: ScenarioReporter, history: StoreHistory): readonly Violation[] {
   const checked = checkStoreHistory(history, { stepsMax: stepsOfSearchMax })
   reporter.historyChecked(checked.linearizability.verdict === 'unknown' ? 0 : history.operations.length)
@@ -30,8 +30,9 @@ function sortedByTime(violations: readonly Violation[]): Violation[] {
 }
 
 /**
- * Checks that every replica serves reads and transactions within `recoveryMs`. With `removesMembers`, one that is not in the configuration
- * is exempt. Otherwise it has lost its log, and must join again. Rejects with code 'Violated'.
+ * Checks that every replica serves reads and transactions within `recoveryMs`, and otherwise rejects with code 'Violated'. If the run
+ * removes members on purpose (`removesMembers`), a replica outside the Raft configuration is exempt. If not, such a replica has lost its
+ * log and must join again.
  */
 export async function recovered(
   { context, replicas }: ScenarioContext,
@@ -59,7 +60,7 @@ export async function recovered(
     }
 }
 
-/** The number of voters that the membership changes have left, in the smaller half of a joint configuration. */
+/** Returns the number of voters after the run's membership changes. For a joint configuration, it counts the smaller half. */
 export function fewestVoters({ names, views, leader }: Members): number {
   const halves = views.get(leader() ?? '')?.voters ?? []
   return Math.min(names.length, ...halves.map(({ length }) => length || names.length))

@@ -28,10 +28,16 @@ const missingPrograms: Readonly<Record<string, string>> = {
   'update-ca-certificates': "pulls trust this machine's CAs, and a ca.crt in the node's /etc/containerd/certs.d/REGISTRY",
 }
 
-/** Lists the mounts. Scripts also make a node's mounts shared for storage drivers, and Troupe's nodes need no such step. */
+/**
+ * The start of the node's `mount` script. It lists the mounts if it gets no arguments. It also accepts `--make-shared /` and
+ * `--make-rshared /` and does nothing: setup scripts run those for storage drivers, and Troupe's nodes do not need them.
+ */
 const harmlessMounts = `case "$*" in '' | -l) exec cat /proc/mounts ;; '--make-rshared /'* | '--make-shared /'*) exit 0 ;; esac\n`
 
-/** Its arguments are the table of mounts, the root, the node's name, the working directory and the command. */
+/**
+ * Returns a shell script that mounts the node's files and runs a command there. Its arguments are the mount table, the root directory, the
+ * node's name, the working directory and the command.
+ */
 const enterRoot = (tools: string): string => `set -e
 mount -n -c -a -T "$1" || { echo 'Cannot mount the files of the node' >&2; exit 125; }
 rm "$1"
@@ -50,8 +56,8 @@ interface Namespaces {
 }
 
 /**
- * A command line for the cluster's PID namespace, to which the caller adds the working directory and the command. It can run only once,
- * because it deletes its mount table.
+ * Returns a command line that enters the node. The caller appends the working directory and the command. It can run only once, because it
+ * deletes its mount table.
  */
 export function prepareNodeShell(host: Host, request: NodeShellRequest, { network, hasUser }: Namespaces): string[] {
   const [root, tools, table] = ['root', 'bin', randomUUID()].map((name) => join(host.runDirectory, 'node-shell', name)) as [
@@ -72,13 +78,13 @@ export function prepareNodeShell(host: Host, request: NodeShellRequest, { networ
   ]
 }
 
-/** In the format of fstab(5), so that one process makes all mounts. */
+/** Returns the mounts of the node's root in the format of fstab(5), so that a single `mount -a` makes them all. */
 function mountTable(host: Host, { directory, mounts, paths, protectsMachine }: NodeShellRequest, root: string): string {
   const current = readMounts()
   const inherited = current.filter(({ path }) => host.mounts.some((mount) => mount.path === path))
   const isProtected = ({ path, isMachines }: RootLayer): boolean =>
     isMachines && !/^\/(dev|proc|sys)(\/|$)/.test(path) && (protectsMachine || isSystemPath(path))
-  /** The option `ro` does not reach the mounts below a directory. */
+  /** Returns the writable mounts below a layer. Each needs its own read-only entry, because the option `ro` is not recursive. */
   const mountsBelow = (layer: RootLayer): RootLayer[] =>
     inherited
       .filter(({ path, flags }) => flags.includes('rw') && path !== layer.location && isAtOrBelow(path, layer.location))
@@ -88,7 +94,7 @@ function mountTable(host: Host, { directory, mounts, paths, protectsMachine }: N
     .map((layer) => ({ ...layer, readOnly: layer.readOnly || isProtected(layer) }))
     .flatMap((layer) => [layer, ...(layer.readOnly ? mountsBelow(layer) : [])])
   const lines = layers.map(({ location, path, readOnly, isMachines }) => {
-    // In a user namespace, the kernel refuses to lift these flags.
+    // A read-only mount repeats the source's nosuid, nodev and noexec, because the kernel refuses to clear them in a user namespace.
     const { flags = [] } = current.findLast((mount) => isWithin(location, mount.path)) ?? {}
     const kept = readOnly ? ['ro', ...flags.filter((flag) => ['nosuid', 'nodev', 'noexec'].includes(flag))] : []
     // unbindable: the new root is inside a host directory that is bound into it, and must not be copied into itself.

@@ -16,7 +16,8 @@ export async function refuseLaunchers(image: string, argv: readonly string[], ho
   for (const program of new Set([...starts, ...(findImage(image)?.programs ?? [])])) {
     const name = clientNameOf(program)
     if (!name || (program !== name && program !== findProgram(name))) continue
-    // The trial runs outside the container, so it gets none of the pod's variables, and no program that the pod chose.
+    // strays() runs the host's client once, to test whether it follows KUBECONFIG. That test runs outside the container, so it must get
+    // none of the pod's variables, and no program that the pod chose.
     if (await strays({ name, program: name, env: { PATH: hostPath(), HOME: home }, cwd }))
       throw new Error(
         `the host's ${name} did not follow KUBECONFIG in a trial, so it could change your own cluster. ${launcherAdvice(name)}`,
@@ -24,7 +25,10 @@ export async function refuseLaunchers(image: string, argv: readonly string[], ho
   }
 }
 
-/** A folder to mount over ~/.kube, whose configuration kubectl would prefer to the pod's service account. Undefined if there is none. */
+/**
+ * Creates an empty folder to mount over ~/.kube, because kubectl would prefer the configuration there to the pod's service account. Returns
+ * undefined if the user has no ~/.kube.
+ */
 export function emptyKubeFolder(directory: string): string | undefined {
   if (!existsSync(join(homeDirectory() ?? '/', '.kube'))) return undefined
   const folder = join(directory, 'kube')

@@ -3,7 +3,7 @@ import { conditionIs } from '../../../../api/meta/conditions.js'
 import * as api from '../../../../client/resources.js'
 import { template, type User } from '../../controllers/user.js'
 
-/** The first template comes back, so its ControllerRevision is renumbered and no third one is created. */
+/** Updates a StatefulSet and returns to its first template. The first ControllerRevision must be renumbered, and no third one created. */
 async function rollback(user: User): Promise<void> {
   const spec = { minReadySeconds: 1, selector: { matchLabels: { app: 'undone' } }, template: template('undone') }
   const expectCurrent = (): Promise<void> =>
@@ -29,7 +29,7 @@ async function rollback(user: User): Promise<void> {
   )
 }
 
-/** The pods are refused until their ServiceAccount exists. The stray pod matches only half of the selector. */
+/** A ReplicaSet's pods are refused until their ServiceAccount exists. A stray pod that matches half of the selector must not be adopted. */
 async function refusedPods(user: User): Promise<void> {
   const matchExpressions = [
     { key: 'app', operator: 'In', values: ['refused', 'unused'] },
@@ -56,7 +56,7 @@ async function refusedPods(user: User): Promise<void> {
   await user.expect(api.pods, 'refused-stray', 'has no owner', ({ metadata }) => !metadata.ownerReferences?.length)
 }
 
-/** The node has no kubelet, so an evicted pod stays until the task deletes it. */
+/** A NoExecute taint must evict only the pod whose toleration expires. The node has no kubelet, so the task deletes the pods itself. */
 async function tolerations(user: User): Promise<void> {
   const taint = { key: 'example.com/closing', effect: 'NoExecute' }
   const pods = { hasty: { tolerationSeconds: 1 }, patient: { tolerationSeconds: 36_000 }, lasting: {} }

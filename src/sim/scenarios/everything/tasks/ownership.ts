@@ -41,8 +41,8 @@ async function orphaningAndHandOver(user: User): Promise<void> {
   })
   await user.delete(api.replicaSets, 'first', { propagationPolicy: 'Orphan' })
   await user.expectGone(api.replicaSets, 'first')
-  // A controller whose cache still lacks the deletion may replace the orphans, and those pods can be orphaned too.
-  // After a fault, it may also have created a third pod, and deleted one of the first two as surplus.
+  // The check is loose for two reasons. A controller whose cache still lacks the deletion may replace the orphans, and the replacements can
+  // be orphaned too. After a fault, it may also have created a third pod, and deleted one of the first two as surplus.
   await user.expectList(
     api.pods,
     'app=heir',
@@ -56,7 +56,7 @@ async function orphaningAndHandOver(user: User): Promise<void> {
   await expectOwners(user, 'heir', [])
 }
 
-/** The new owner has the old one's name, so only its uid tells their pods apart. */
+/** Deletes a ReplicaSet and creates another with the same name. Only the owner's uid distinguishes the old pods from the new ones. */
 async function recreation(user: User): Promise<void> {
   await user.clockFaultsEnded
   await user.create(api.replicaSets, 'twin', replicaSet('twin', 2))
@@ -90,7 +90,7 @@ async function endedPods(user: User): Promise<void> {
     await user.expect(api.pods, name, `has ${name}`, ({ status }) => status?.phase === phase)
   }
   await user.create(api.replicaSets, 'mortal', replicaSet('mortal', 1))
-  // The owners of the ended pods are not checked, because a controller whose cache lags may adopt one that it sees running.
+  // The owners of the ended pods are not checked, because a controller with a stale cache may adopt a pod that it still sees as running.
   await user.expectList(api.pods, 'app=mortal', 'include one new pod', (pods) => pods.length === 3)
   await user.expectList(api.endpointSlices, 'kubernetes.io/service-name=mortal', 'only the running pod', (slices) => {
     const names = slices.flatMap(({ endpoints }) => endpoints ?? []).map(({ targetRef }) => targetRef?.name)

@@ -1,4 +1,4 @@
-/** Sequences (sequence.ts) about one object: preconditions, patches, finalizers, grace periods and evictions. */
+/** Request sequences (see sequence.ts) on a single object: preconditions, patches, finalizers, grace periods and evictions. */
 import type { ConfigMap, Pod } from '../../../../api/types/core-v1.js'
 import type { Client, DeleteOptions } from '../../../../client/client.js'
 import * as api from '../../../../client/resources.js'
@@ -67,7 +67,7 @@ async function patches(step: Step, name: string): Promise<void> {
   mustBe('the data after all patches', data, { a: '3', d: '1' })
 }
 
-/** The pod's node does not exist, so no kubelet ends its grace period. */
+/** Deletes a pod repeatedly with different grace periods. Its node does not exist, so no kubelet finishes the deletion. */
 async function gracePeriods(step: Step, name: string): Promise<void> {
   const spec = template(name, { nodeName: 'absent', terminationGracePeriodSeconds: 600 }).spec
   await step('create the pod', (client) =>
@@ -93,7 +93,10 @@ async function gracePeriods(step: Step, name: string): Promise<void> {
   await step('get the pod', (client) => client.get(api.pods, name, { namespace }), 404)
 }
 
-/** The task writes its pods' status itself, and a finalizer keeps the evicted pod for inspection. */
+/**
+ * Evicts pods under a disruption budget. The pods are never scheduled, so the task writes the ready pod's status itself. A finalizer keeps
+ * the evicted pod, so that the task can inspect it.
+ */
 async function evictions(step: Step, name: string, user: User): Promise<void> {
   const labels = { app: name }
   const evict =

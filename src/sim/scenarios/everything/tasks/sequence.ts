@@ -1,6 +1,7 @@
 /**
- * Sends requests that each depend on the one before to the API servers in turn. Each has one right response. A wrong one is a violation
- * and is not retried, because a retry would hide a server that has missed the previous write.
+ * Runs a sequence of requests in which each depends on the previous one, and sends each request to the next API server. Every request has
+ * exactly one correct response. A wrong response is a violation and is not retried, because a retry would hide a server that has missed the
+ * previous write.
  */
 import { ApiError } from '../../../../api/meta/status.js'
 import { sleep } from '../../../../base/clock.js'
@@ -15,7 +16,7 @@ import { mustHold } from '../../scenario.js'
 /** Sends one request. Without `code` it must succeed. With `code` it must fail with that HTTP status, and the result is undefined. */
 export type Step = <T>(what: string, request: (client: Client) => Promise<T>, code?: number) => Promise<T>
 
-/** A request whose outcome is unknown, or that a fault has refused, leaves the state unknown. The sequence then starts over. */
+/** Thrown if a request's outcome is unknown, or if a fault has refused it. The state is then unknown, so the sequence starts over. */
 class Interrupted extends Error {}
 
 /** A name and a client for each API server. */
@@ -28,7 +29,10 @@ export function serversOf({ sim: { faultTarget, context } }: User): { server: st
 
 type Steps = (step: Step, name: string, user: User) => Promise<void>
 
-/** `steps` gets a name that no earlier attempt has used. `cleanUp` gets the name of an attempt that was interrupted. */
+/**
+ * Turns `steps` into a task that starts over after each interruption. Each attempt gets a new name for its objects: `prefix-1`, `prefix-2`
+ * and so on. `cleanUp` is called with the name of each interrupted attempt.
+ */
 export const sequence =
   (steps: Steps, prefix: string, cleanUp?: (user: User, name: string) => Promise<void>) =>
   async (user: User, plan: Plan): Promise<void> => {
@@ -67,7 +71,7 @@ export const sequence =
 /** How long after the faults a sequence may still be interrupted. */
 const attemptsMsMax = 60_000
 
-/** Compares a part of a response with its one right value, as JSON. */
+/** Reports a violation unless `seen` and `wanted` have the same JSON text. */
 export function mustBe(what: string, seen: unknown, wanted: unknown): void {
   const [is, right] = [JSON.stringify(seen), JSON.stringify(wanted)]
   if (is !== right) mustHold([{ invariant: 'ResponseIsJustified', objects: [what], message: `is ${is}, but must be ${right}` }])

@@ -1,4 +1,4 @@
-/** Sequences (sequence.ts) in which one object depends on another: a namespace, a quota, a CRD, or a Service that holds a port. */
+/** Request sequences (see sequence.ts) in which one object depends on another: a namespace, a quota, a CRD, or a Service with a port. */
 import type { Pod, Service } from '../../../../api/types/core-v1.js'
 import type { Client } from '../../../../client/client.js'
 import * as api from '../../../../client/resources.js'
@@ -13,7 +13,10 @@ const service = (name: string, spec: Service['spec']): Service => ({
   spec: { type: 'NodePort', ports: [{ port: 80 }], ...spec },
 })
 
-/** The port and the address are in the low bands that are reserved for explicit requests, so no other Service is given them. */
+/**
+ * A Service's node port and cluster IP must be refused to others while it exists, and be free once it is deleted. Both are in the low bands
+ * that are reserved for explicit requests, so the API server does not assign them to any other Service.
+ */
 async function handOver(step: Step, name: string, { sim }: User): Promise<void> {
   const attempt = Number(name.split('-').at(-1))
   const { spec: first } = await step('get the first Service', (client) => client.get(api.services, 'kubernetes', { namespace }))
@@ -30,7 +33,10 @@ async function handOver(step: Step, name: string, { sim }: User): Promise<void> 
   }
 }
 
-/** It uses the six reserved ports that handOver() leaves free, so it first deletes the Service that last had its port. */
+/**
+ * Checks invalid ports and addresses, a health check port, and changes of IP family. The attempts take turns with the six reserved ports
+ * that handOver() leaves free, so an attempt first deletes the Service that last had its port.
+ */
 async function specialPorts(step: Step, name: string, user: User): Promise<void> {
   const attempt = Number(name.split('-').at(-1))
   const free = 30_080 + (attempt % 6)
@@ -65,7 +71,7 @@ async function specialPorts(step: Step, name: string, user: User): Promise<void>
   await step('delete the holder', (client) => client.delete(api.services, name, { namespace }))
 }
 
-/** Only the pods with a deadline are in the quota's scope. */
+/** Checks a quota with the scope Terminating, which covers only the pods that have activeDeadlineSeconds. */
 async function scopedQuota(step: Step, name: string, user: User): Promise<void> {
   const create = (pod: string, cpu: string | undefined, more: object = { activeDeadlineSeconds: 36_000 }) => {
     const containers = [{ name: 'main', image: 'busybox:1', ...(cpu && { resources: { requests: { cpu } } }) }]
@@ -116,7 +122,10 @@ async function newNamespace(step: Step, name: string, user: User): Promise<void>
   await step('delete the namespace', (client) => client.delete(api.namespaces, name))
 }
 
-/** The life of a CRD. Its object is read repeatedly, because an API server that a fault restarts may load the object before the CRD. */
+/**
+ * Creates a CRD, uses it and deletes it. The custom object is read several times, because an API server that a fault restarts may load the
+ * object before the CRD.
+ */
 async function newKind(step: Step, name: string, user: User): Promise<void> {
   const group = `${name}.example.com`
   const widgets = api.resourceType<api.ApiObject & { size?: number }>(`${group}/v1`, 'widgets', 'Widget')
@@ -142,7 +151,7 @@ async function newKind(step: Step, name: string, user: User): Promise<void> {
   await step('get the object after its CRD', (client) => client.get(widgets, name, { namespace }), 404)
 }
 
-/** Does a scheduler's work for one pod. */
+/** Binds a pod as a custom scheduler would, and checks which bindings the API server refuses. */
 async function ownScheduler(step: Step, name: string): Promise<void> {
   const spec = template(name, { schedulerName: 'none', schedulingGates: [{ name: 'example.com/gate' }] }).spec
   const pod = { apiVersion: 'v1', kind: 'Pod', metadata: { name, namespace, annotations: { by: 'user', kept: 'yes' } }, spec } as Pod

@@ -1,4 +1,4 @@
-/** Tasks that make the API server allocate and release addresses, ports and quota. allocations.ts checks its records afterwards. */
+/** Tasks that make the API server allocate and release addresses, ports and quota. allocations.ts checks the allocations afterwards. */
 import type { ServiceSpec } from '../../../../api/types/core-v1.js'
 import * as api from '../../../../client/resources.js'
 import { namespace, type User } from '../../controllers/user.js'
@@ -19,7 +19,9 @@ function holdingsOf({ clusterIPs = [], ports = [], healthCheckNodePort }: Servic
   return [clusterIPs.length, new Set([...ports.map(({ nodePort }) => nodePort), healthCheckNodePort].filter(Boolean)).size]
 }
 
-/** Replaces a Service with manifests that omit what the server has allocated. A dry run comes first, and must leave no trace. */
+/**
+ * Changes a Service's type with updates that omit the allocated addresses and ports. Each follows a dry run, which must allocate nothing.
+ */
 async function changingTypes(user: User): Promise<void> {
   const { client, context } = user.sim
   await user.create(api.services, 'shifting', { spec: context.random.pick(forms).spec })
@@ -35,7 +37,7 @@ async function changingTypes(user: User): Promise<void> {
   if (context.random.chance(0.5)) await user.delete(api.services, 'shifting')
 }
 
-/** A finalizer keeps the address until it is removed, and one request deletes several Services. */
+/** Deletes three Services with one request. One of them has a finalizer, and keeps its address until the finalizer is removed. */
 async function lateDeletion(user: User): Promise<void> {
   const { client, context } = user.sim
   const labels = { batch: 'doomed' }

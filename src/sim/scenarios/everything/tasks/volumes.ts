@@ -32,7 +32,7 @@ async function expectBound(user: User, name: string): Promise<string> {
   return volumeName
 }
 
-/** Both claims fit the large volume, and a released volume may be bound again only after a user has cleared it. */
+/** Two claims fit the same volume. After the first is deleted, the second may bind only once the user has cleared the volume's claimRef. */
 async function retainAndReuse(user: User): Promise<void> {
   await createVolume(user, 'large', '5Gi')
   await createVolume(user, 'tiny', '1Mi')
@@ -47,7 +47,7 @@ async function retainAndReuse(user: User): Promise<void> {
   await expectVolume(user, 'tiny', 'Available')
 }
 
-/** A claim names its volume, and a volume names its claim. The rival fits both volumes, and may get neither. */
+/** Checks pre-binding by a claim's volumeName and by a volume's claimRef. Other claims that fit those volumes must stay pending. */
 async function reservations(user: User): Promise<void> {
   await createClaim(user, 'chooser', '1Gi', { storageClassName: 'named', volumeName: 'chosen' })
   await createVolume(user, 'reserved', '1Gi', { storageClassName: 'named', claimRef: { namespace, name: 'invited' } })
@@ -64,7 +64,7 @@ async function reservations(user: User): Promise<void> {
     await user.expect(api.persistentVolumeClaims, name, 'is pending', ({ status }) => status?.phase === 'Pending')
 }
 
-/** The class comes after its claim. One volume is deleted with its claim, and the other is kept. */
+/** Provisions volumes for two claims, one of them created before its StorageClass. Then checks the reclaim policies Delete and Retain. */
 async function provisioning(user: User): Promise<void> {
   await createClaim(user, 'early', '1Gi', { storageClassName: 'instant' })
   await user.create(api.storageClasses, 'instant', { provisioner: 'kubernetes.io/host-path' })
@@ -83,7 +83,10 @@ async function provisioning(user: User): Promise<void> {
 
 const csi = { hostPath: undefined, csi: { driver: 'disks.example.com', volumeHandle: 'handle' } }
 
-/** The phase of a static volume after its claim is deleted. No built-in plugin can delete or recycle these, and no CSI driver runs. */
+/**
+ * The expected phase of a static volume after its claim is deleted. No built-in plugin can delete or recycle these volumes, and no CSI
+ * driver runs.
+ */
 const reclaims = [
   { policy: 'Retain', source: csi, phase: 'Released' },
   { policy: 'Delete', source: csi, phase: 'Released' },
@@ -103,7 +106,7 @@ async function reclaiming(user: User): Promise<void> {
   await Promise.all(reclaims.map(useAndRelease))
 }
 
-/** Each of these claims must stay pending, although a volume or a provisioner nearly fits it. */
+/** Creates claims that nearly fit a volume or a provisioner, and checks that they stay pending. */
 async function misfits(user: User): Promise<void> {
   const storageClassName = 'picky'
   const hostPath = { provisioner: 'kubernetes.io/host-path' }
@@ -139,7 +142,10 @@ async function misfits(user: User): Promise<void> {
 
 const asDefault = (isDefault: boolean) => ({ annotations: { 'storageclass.kubernetes.io/is-default-class': String(isDefault) } })
 
-/** A claim without a class gets a default class that is created later. The task provisions two volumes for it, and one must be freed. */
+/**
+ * A claim without a class must get a default class that is created later. The task then acts as an external provisioner that creates two
+ * volumes for the claim, and the binder must free the surplus one.
+ */
 async function externalProvisioner(user: User): Promise<void> {
   const { client } = user.sim
   const [name, storageClassName, provisioner] = ['classless', 'outside', 'disks.example.com']
