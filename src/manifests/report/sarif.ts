@@ -6,12 +6,13 @@ import { nameOf } from './text.js'
 
 const schema = 'https://docs.oasis-open.org/sarif/sarif/v2.1.0/errata01/os/schemas/sarif-schema-2.1.0.json'
 
-/** GitHub shows these as the titles of alerts. A rule without a title is shown by its name. */
-const titles: Readonly<Partial<Record<ManifestRule, string>>> = {
+/** GitHub shows these as the titles of alerts. */
+const titles: Readonly<Record<ManifestRule, string>> = {
   'helm-failed': 'Helm fails',
   refused: 'The API server refuses an object',
   'upgrade-refused': 'The API server refuses a change to an object',
   'never-ready': 'A workload never becomes ready',
+  'broken-link': 'A reference leads nowhere, or a request is blocked',
   'webhook-lockout': 'An admission webhook refuses its own pods',
   'pod-churn': 'A node rejects or evicts every new pod',
   'no-recovery': 'A workload does not get its pods back',
@@ -59,7 +60,7 @@ export function manifestReportSarif(result: ManifestResult, options: RepositoryR
 }
 
 function descriptorOf(id: ManifestRule): object {
-  const text = titles[id] ?? id
+  const text = titles[id]
   const help = `The rule "${id}" of troupe check. See docs/reference/manifests.md. To accept a finding, list its id in the file of --accepted.`
   return { id, shortDescription: { text }, fullDescription: { text: `${text}.` }, help: { text: help } }
 }
