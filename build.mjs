@@ -12,7 +12,7 @@
  *   node build.mjs --package      Build what is published: with declarations, without tests and source maps
  *   node build.mjs --prepare      The same, but only when another project installs this checkout, as from a git URL
  *
- * The steps are in test/build/. They also rewrite code, and docs/contributing.md lists how.
+ * The steps are in test/build/. They also rewrite code, and test/build/README.md lists how.
  */
 import { spawnSync } from 'node:child_process'
 import { existsSync, realpathSync } from 'node:fs'

@@ -1,5 +1,5 @@
 /**
- * The message types that actors exchange; docs/internals/messages.md has the table. An envelope belongs to one link, that is, to one pair
+ * The message types that actors exchange; src/kernel/README.md has the table. An envelope belongs to one link, that is, to one pair
  * of incarnations. Its id comes from the requester's counter and means nothing on other links.
  *
  * `side` says which end of a stream sent the envelope. Both ends use the id that the opener chose.

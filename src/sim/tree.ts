@@ -38,7 +38,7 @@ export interface TreeOptions {
   readonly hasMetrics?: boolean
   /** See lean.ts. */
   readonly isLean?: boolean
-  /** Whether a lean cluster also takes the shortcuts that docs/internals/simulation.md lists. */
+  /** Whether a lean cluster also takes the shortcuts that src/sim/README.md lists. */
   readonly takesShortcuts?: boolean
 }
 

@@ -7,7 +7,7 @@ const root = process.env['TROUPE_REFERENCE'] ?? (existsSync('../shared') ? '../s
 /** The path of a reference file or folder. */
 export const reference = (...parts: readonly string[]): string => join(root, ...parts)
 
-export const missingReference = 'reference data is missing: set TROUPE_REFERENCE (see docs/contributing.md)'
+export const missingReference = 'reference data is missing: set TROUPE_REFERENCE (see test/README.md)'
 
 /** A value for tap's `skip`. */
 export const noReference: string | false = root === '' && missingReference

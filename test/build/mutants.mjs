@@ -1,7 +1,7 @@
 /**
  * Builds dist/src/sim/mutants/patched.mjs, the copy of the simulated components that contains the planted bugs. Each patch of the mutant
  * tables becomes `enabledMutants.has(name) ? faulty : original`. The copy holds only the patched modules and their importers. It imports
- * all others from dist/, so classes such as CodedError exist once. See docs/internals/mutants.md.
+ * all others from dist/, so classes such as CodedError exist once. See src/sim/mutants/README.md.
  */
 import { readFileSync } from 'node:fs'
 import { createRequire } from 'node:module'

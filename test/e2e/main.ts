@@ -1,4 +1,4 @@
-/** `npm run conformance`: runs Kubernetes' e2e suite against a new cluster. docs/contributing.md describes the options. */
+/** `npm run conformance`: runs Kubernetes' e2e suite against a new cluster. test/README.md describes the options. */
 import { execFileSync } from 'node:child_process'
 import { existsSync, mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'

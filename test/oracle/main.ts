@@ -1,4 +1,7 @@
-/** `npm run oracle`: compares Troupe with the Kubernetes binaries in TROUPE_UPSTREAM_BIN, Helm or Go. docs/contributing.md has the options. */
+/**
+ * `npm run oracle`: compares Troupe with the Kubernetes binaries in TROUPE_UPSTREAM_BIN, Helm or Go. test/oracle/README.md has the
+ * options.
+ */
 import { parseArgs } from 'node:util'
 import { noReference } from '../api/reference.js'
 import { compareCharts } from './charts/part.js'

@@ -1,6 +1,6 @@
 /**
  * Measures how many seeds a scenario needs to detect each mutant, by running seeds 1, 2, 3, ... until one fails. Prints one JSON line per
- * mutant. The results are kept in test/sim/mutants.json and shown in docs/internals/mutants.md.
+ * mutant. The results are kept in test/sim/mutants.json and shown in src/sim/mutants/README.md.
  *
  * - Given mutants, at most 40 seeds: `node dist/test/support/seeds-to-find.js store 40 votes-twice vote-ignores-log`
  * - All mutants of the scenario's actors: `node dist/test/support/seeds-to-find.js store 40`

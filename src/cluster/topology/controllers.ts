@@ -1,4 +1,6 @@
-/** Builds the child specs of a cluster's controllers, and of their activator, from src/controllers/catalog.ts. See docs/internals/supervision.md. */
+/**
+ * Builds the child specs of a cluster's controllers, and of their activator, from src/controllers/catalog.ts. See src/cluster/README.md.
+ */
 
 import type { Gates } from '../../api/gates/history.js'
 import { featureApis, inRelease } from '../../api/meta/promoted.js'

@@ -1,6 +1,6 @@
 /**
  * Child specs describe a supervision tree as data, in OTP's terms (see erlang.org: supervisor, and the "Supervisor Behaviour" design
- * principles). docs/internals/supervision.md has the exact rules.
+ * principles). src/kernel/README.md has the exact rules.
  */
 import { CodedError } from '../../base/errors.js'
 import type { StartSpec } from '../host.js'

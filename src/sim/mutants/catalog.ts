@@ -1,4 +1,4 @@
-/** The list of all mutants: planted bugs that prove that the invariant checkers work. See docs/internals/mutants.md. */
+/** The list of all mutants: planted bugs that prove that the invariant checkers work. See src/sim/mutants/README.md. */
 import { CodedError } from '../../base/errors.js'
 import { apiServerMutants } from './apiserver.js'
 import type { MutantDefinition, MutantTable } from './patch.js'

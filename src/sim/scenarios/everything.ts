@@ -1,7 +1,7 @@
 /**
  * The main search for bugs in Troupe's own actors, modelled on TigerBeetle's VOPR simulator. The seed chooses the cluster, its limits and a
  * subset of the faults that Troupe must survive (everything/shape.ts). Every check that applies then runs. See
- * docs/internals/simulation.md.
+ * src/sim/README.md.
  *
  * 1. Clients and workloads run under a plan of faults, and under further faults that Raft events trigger, such as an election.
  * 2. Everything must recover, and all histories must be legal.

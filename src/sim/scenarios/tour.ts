@@ -1,5 +1,5 @@
 /**
- * Exercises every Kubernetes invariant in one run, so that each checker can find its planted bug (docs/internals/mutants.md). The tour
+ * Exercises every Kubernetes invariant in one run, so that each checker can find its planted bug (src/sim/mutants/README.md). The tour
  * covers rollouts, scaling, Jobs, endpoints, overcommitted nodes, eviction, rebinding, cascading and namespace deletion, finalizers and
  * Leases. A kubelet and a controller crash along the way, and a plan can add more faults.
  */

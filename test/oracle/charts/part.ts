@@ -1,6 +1,6 @@
 /**
  * `npm run oracle -- charts` edits charts at random, and compares the prediction of Troupe's check with what Helm does on a live cluster.
- * These two runs are the "halves" of a case. docs/contributing.md has the options.
+ * These two runs are the "halves" of a case. test/oracle/README.md has the options.
  */
 import { existsSync } from 'node:fs'
 import { resolve } from 'node:path'

@@ -1,4 +1,4 @@
-/** One reset: hold, restore, forget, compare. docs/internals/reset.md explains the order. */
+/** One reset: hold, restore, forget, compare. src/cluster/README.md explains the order. */
 
 import { formatDuration } from '../../../api/meta/duration.js'
 import { transportAnnotation } from '../../../api/meta/joined-nodes.js'
