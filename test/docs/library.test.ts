@@ -1,19 +1,34 @@
-/** docs/reference/library*.md are generated from the types of the package's entry points. UPDATE=1 rewrites them. */
-import { readFileSync, writeFileSync } from 'node:fs'
+/**
+ * The library reference is generated from the types of the package's entry points, below each page's hand-written introduction and
+ * example. UPDATE=1 rewrites it.
+ */
+import { readdirSync, readFileSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import t from 'tap'
-import { pages, types, values } from './library/catalog.js'
+import { anchorOf } from '../site/anchors.js'
+import { mainTypesOn, types, typesOn, values } from './library/catalog.js'
 import { fileOf, isOwn, root } from './library/declarations.js'
-import { anchorOf, markdownOfPage } from './library/markdown.js'
+import { markdownOfIndex, markdownOfPage, marker } from './library/markdown.js'
+import { pages } from './library/pages.js'
 
-const generated = new Map(pages.map((page) => [page.file, markdownOfPage(page)]))
-const sectionOf = (file: string, title: string): string => generated.get(file).split(`\n### ${title}\n`)[1].split('\n#')[0]
+const folder = join(root, 'docs/reference/library')
+const introductions = new Map(pages.map((page) => [page, readFileSync(join(folder, page.file), 'utf8').split(marker)[0].trim()]))
+const generated = new Map(pages.map((page) => [page.file, markdownOfPage(page, introductions.get(page))]))
+const sectionOf = (file: string, title: string): string => generated.get(file).split(`## ${title}\n`)[1].split('\n#')[0]
 
 t.test('the pages match the types', async (t) => {
-  for (const [file, expected] of generated) {
-    const path = join(root, 'docs/reference', file)
+  for (const [file, expected] of [...generated, ['../library.md', markdownOfIndex(introductions)]]) {
+    const path = join(folder, file)
     if (process.env['UPDATE']) writeFileSync(path, expected)
     t.ok(readFileSync(path, 'utf8') === expected, `${file} is current; run with UPDATE=1 to regenerate it`)
+  }
+  t.same(readdirSync(folder).sort(), [...generated.keys()].sort(), 'there is no other page')
+})
+
+t.test('each page starts with an example, and is short', async (t) => {
+  for (const page of pages) {
+    t.match(introductions.get(page), /^```[jt]s$/m, `${page.file} has an example`)
+    t.ok(typesOn(page).length <= 32, `${page.file} has at most 32 types; split a longer page in test/docs/library/pages.ts`)
   }
 })
 
@@ -26,6 +41,8 @@ t.test('every type that a page names is defined once', async (t) => {
   )
   const broken = [...new Set(links)].filter((link) => anchors.filter((anchor) => anchor === link).length !== 1)
   t.same(broken, [])
+  const listed = pages.flatMap(mainTypesOn)
+  t.equal(new Set(listed).size, listed.length, 'pages.ts lists no type twice')
   const empty = [...types.values()].filter(({ prose, alias, alternatives, members }) => !(prose || alias || alternatives || members.length))
   t.same(
     empty.map(({ name }) => name),
@@ -35,16 +52,16 @@ t.test('every type that a page names is defined once', async (t) => {
 })
 
 t.test('inherited and derived fields are listed with their types', async (t) => {
-  t.match(sectionOf('library.md', 'ApplyOptions'), '| `timeoutMs?` | `number` | ')
-  t.match(sectionOf('library.md', 'ClusterOptions'), '| `backup?` | [`BackupOptions`](#backupoptions) | Writes periodic')
-  t.match(sectionOf('library-sim.md', 'ManyOptions'), '| `seed?` |')
-  t.notMatch(sectionOf('library-sim.md', 'ManyOptions'), '| `schedule?` |', 'an omitted field is left out')
-  t.match(sectionOf('library-hunt.md', 'troupe/hunt'), '`): Promise<`[`HuntResult`](#huntresult)`>`')
+  t.match(sectionOf('cluster.md', 'ApplyOptions'), '| `timeoutMs?` | `number` | ')
+  t.match(sectionOf('cluster-options.md', 'ClusterOptions'), '| `backup?` | [`BackupOptions`](#backupoptions) | Writes periodic')
+  t.match(sectionOf('simulator.md', 'ManyOptions'), '| `seed?` |')
+  t.notMatch(sectionOf('simulator.md', 'ManyOptions'), '| `schedule?` |', 'an omitted field is left out')
+  t.match(sectionOf('hunt.md', 'Functions'), '`): Promise<`[`HuntResult`](hunt-results.md#huntresult)`>`')
 })
 
 t.test('every function, field and method has a doc comment', async (t) => {
   const fields = [...types.values()].flatMap(({ members }) => members).filter(({ declaration }) => declaration && isOwn(declaration))
-  const functions = [...values.values()].flat().filter(({ isCall }) => isCall)
+  const functions = values.flatMap(({ members }) => members).filter(({ isCall }) => isCall)
   const bare = [...functions, ...fields].filter(({ prose }) => !prose)
   t.same([...new Set(bare.map(({ name, declaration }) => `${declaration && fileOf(declaration)}: ${name}`))], [])
 })

@@ -1,19 +1,14 @@
 import { existsSync, readdirSync, readFileSync } from 'node:fs'
 import { dirname, join, resolve } from 'node:path'
 import t from 'tap'
+import { anchorOf } from '../site/anchors.js'
 
 const root = resolve(import.meta.dirname, '../../..')
 const pagesIn = (folder, extension = '.md') =>
   readdirSync(join(root, folder), { recursive: true })
     .filter((file) => file.endsWith(extension))
     .map((file) => join(root, folder, file))
-const readAnchors = (page) =>
-  [...readFileSync(page, 'utf8').matchAll(/^#+ (.*)$/gm)].map(([, title]) =>
-    title
-      .toLowerCase()
-      .replace(/[^\w -]/g, '')
-      .replaceAll(' ', '-'),
-  )
+const readAnchors = (page) => [...readFileSync(page, 'utf8').matchAll(/^#+ (.*)$/gm)].map(([, title]) => anchorOf(title))
 const anchors = new Map()
 const anchorsOf = (page) => anchors.get(page) ?? anchors.set(page, readAnchors(page)).get(page)
 const links = [join(root, 'README.md'), ...pagesIn('docs'), ...pagesIn('src'), ...pagesIn('test', 'README.md')].flatMap((page) =>

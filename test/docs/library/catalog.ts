@@ -1,31 +1,12 @@
 /** Finds every type that an export leads to, and gives it a page and a title. */
 import { basename, dirname } from 'node:path'
 import ts from 'typescript'
-import { type EntryPoint, entryPoints, fileOf, proseOf } from './declarations.js'
+import { entryPoints, fileOf, proseOf } from './declarations.js'
 import { type Definition, describeType, describeValue, type Member, typesNamedBy } from './definitions.js'
+import { type Page, pages } from './pages.js'
 
-export interface Page {
-  readonly file: string
-  readonly subject: string
-  readonly guide: string
-  readonly entries: readonly string[]
-}
-
-export const pages: readonly Page[] = [
-  { file: 'library.md', subject: 'clusters', guide: 'embed', entries: ['troupe', 'troupe/join', 'troupe/dashboard'] },
-  {
-    file: 'library-runners.md',
-    subject: 'test runners',
-    guide: 'embed',
-    entries: ['troupe/vitest', 'troupe/jest', 'troupe/jest-environment', 'troupe/jest-teardown', 'troupe/node-test', 'troupe/pool'],
-  },
-  { file: 'library-sim.md', subject: 'simulation', guide: 'simulate', entries: ['troupe/sim'] },
-  { file: 'library-actors.md', subject: 'your own actors', guide: 'actors', entries: ['troupe/actors', 'troupe/labs'] },
-  { file: 'library-hunt.md', subject: 'hunt', guide: 'hunt', entries: ['troupe/hunt'] },
-]
-
-const faults = 'The [fault reference](faults.md) lists the fields of each type of fault.'
-const flags = 'The flags of a Kubernetes component. The [flag reference](flags.md) lists their names and values.'
+const faults = 'The [fault reference](../faults.md) lists the fields of each type of fault.'
+const flags = 'The flags of a Kubernetes component. The [flag reference](../flags.md) lists their names and values.'
 /** Types whose fields another generated page lists. */
 const listedElsewhere: Readonly<Record<string, string>> = {
   Fault: faults,
@@ -37,71 +18,114 @@ const listedElsewhere: Readonly<Record<string, string>> = {
   KubeProxyArguments: flags,
 }
 
-const internalNote = "It is one of Troupe's [internals](../architecture.md), which the built-in scenarios use. Its members are not listed."
+const internalNote =
+  "It is one of Troupe's [internals](../../architecture.md), which the built-in scenarios use. Its members are not listed."
 /** A scenario's context leads to these, and through them to most of the kernel. */
 const internals =
   `Activity ActorRef Behaviour CauseHistory Components FaultHost Faults HostDiagnostics Metrics NodeControl OutsideTracer PodAccess Protocol
   RaftInspector Resets Slowdown Supervisor SupervisorRequest Transport`.split(/\s+/)
 
 /** What a section says in place of the type's fields, if anything. */
-function substituteFor(name: string, { file }: Page): string | undefined {
-  if (file === 'library.md') return listedElsewhere[name]
-  return file === 'library-sim.md' && internals.includes(name) ? internalNote : undefined
+function substituteFor(name: string, entry: string): string | undefined {
+  if (entry === 'troupe') return listedElsewhere[name]
+  return entry === 'troupe/sim' && internals.includes(name) ? internalNote : undefined
+}
+
+/** An exported function, class or constant. A function has one member for each overload. */
+export interface Value {
+  readonly members: readonly Member[]
+  readonly exportedBy: readonly string[]
 }
 
 export interface NamedType extends Definition {
   readonly symbol: ts.Symbol
   readonly name: string
   readonly prose: string
-  readonly page: Page
   /** The entry points that export it. */
   readonly exportedBy: readonly string[]
+  /** The first entry point that exports it, or else the first that leads to it. */
+  readonly entry: string
 }
 
-function pageOf({ name }: EntryPoint): Page {
-  const page = pages.find(({ entries }) => entries.includes(name))
-  if (!page) throw new Error(`Add ${name} to a page in test/docs/library/catalog.ts`)
-  return page
+const exportersOf = (symbol: ts.Symbol) => entryPoints.filter(({ exports }) => exports.has(symbol))
+
+/** A test runner calls a default export, so its signature is left out. */
+function describeExport(symbol: ts.Symbol, name: string): Value {
+  const members =
+    name === 'default'
+      ? [{ name: 'export default', isCall: true, type: { parts: [], objects: [] }, prose: proseOf(symbol), nested: [] }]
+      : describeValue(symbol, name)
+  return { members, exportedBy: exportersOf(symbol).map((entry) => entry.name) }
 }
 
-/** The functions, classes and constants of each entry point. A test runner calls a default export, so its signature is left out. */
-export const values = new Map<string, Member[]>(
-  entryPoints.map(({ name: entry, exports }) => [
-    entry,
-    [...exports]
-      .filter(([symbol]) => symbol.flags & ts.SymbolFlags.Value)
-      .flatMap(([symbol, name]) =>
-        name === 'default'
-          ? [{ name: 'export default', isCall: true, type: { parts: [], objects: [] }, prose: proseOf(symbol), nested: [] }]
-          : describeValue(symbol, name),
-      ),
-  ]),
-)
+export const values: readonly Value[] = [...new Map(entryPoints.flatMap(({ exports }) => [...exports]))]
+  .filter(([symbol]) => symbol.flags & ts.SymbolFlags.Value)
+  .map(([symbol, name]) => describeExport(symbol, name))
 
 export const types = new Map<ts.Symbol, NamedType>()
 
-/** A type belongs to the first entry point that exports it, or else to the first that leads to it. */
-function addType(symbol: ts.Symbol, reachedFrom: Page): void {
+function addType(symbol: ts.Symbol, reachedFrom: string): void {
   if (types.has(symbol)) return
-  const exporters = entryPoints.filter(({ exports }) => exports.has(symbol))
-  const page = exporters[0] ? pageOf(exporters[0]) : reachedFrom
+  const exporters = exportersOf(symbol)
+  const entry = exporters[0]?.name ?? reachedFrom
   const name = exporters[0]?.exports.get(symbol) ?? symbol.name
-  const substitute = substituteFor(name, page)
+  const substitute = substituteFor(name, entry)
   const definition = substitute ? { members: [] } : describeType(symbol)
   const prose = substitute ?? proseOf(symbol)
-  types.set(symbol, { ...definition, symbol, name, prose, page, exportedBy: exporters.map((entry) => entry.name) })
-  for (const named of typesNamedBy(definition)) addType(named, page)
+  types.set(symbol, { ...definition, symbol, name, prose, entry, exportedBy: exporters.map((one) => one.name) })
+  for (const named of typesNamedBy(definition)) addType(named, entry)
 }
 
-for (const entry of entryPoints) {
-  const page = pageOf(entry)
-  for (const symbol of typesNamedBy({ members: values.get(entry.name) })) addType(symbol, page)
-  for (const [symbol, name] of entry.exports) if (symbol.flags & ts.SymbolFlags.Type && name !== 'default') addType(symbol, page)
+for (const { name: entry, exports } of entryPoints) {
+  for (const value of values) if (value.exportedBy.includes(entry)) for (const symbol of typesNamedBy(value)) addType(symbol, entry)
+  for (const [symbol, name] of exports) if (symbol.flags & ts.SymbolFlags.Type && name !== 'default') addType(symbol, entry)
 }
+
+/** Finds what pages.ts names. A name can match one item in each of the page's entry points. */
+function lookUp<T>(page: Page, names: readonly string[], matching: (name: string) => T[]): T[] {
+  return names.flatMap((name) => {
+    const found = matching(name)
+    if (found.length === 0) throw new Error(`test/docs/library/pages.ts lists ${name} for ${page.file}, but its entry points lack it`)
+    return found
+  })
+}
+
+const isIn = ({ entries }: Page, names: readonly string[]): boolean => names.some((name) => entries.includes(name))
+
+export const valuesOn = (page: Page): Value[] =>
+  lookUp(page, page.values, (name) => values.filter(({ members, exportedBy }) => members[0].name === name && isIn(page, exportedBy)))
+
+export const mainTypesOn = (page: Page): NamedType[] =>
+  lookUp(page, page.types, (name) =>
+    [...types.values()].filter((type) => type.name === name && isIn(page, [type.entry, ...type.exportedBy])),
+  )
+
+/** A breadth-first search from all pages at once. Of two pages at the same distance from a type, the earlier one gets it. */
+function placeTypes(): Map<NamedType, Page> {
+  const placed = new Map<NamedType, Page>(pages.flatMap((page) => mainTypesOn(page).map((type) => [type, page])))
+  const queue = pages.flatMap((page) => [...valuesOn(page), ...mainTypesOn(page)].map((definition) => ({ definition, page })))
+  for (const { definition, page } of queue) {
+    for (const type of typesNamedBy(definition).map((symbol) => types.get(symbol))) {
+      if (placed.has(type)) continue
+      placed.set(type, page)
+      queue.push({ definition: type, page })
+    }
+  }
+  const unplaced = [
+    ...values.filter((value) => !queue.some(({ definition }) => definition === value)).map(({ members }) => members[0].name),
+    ...[...types.values()].filter((type) => !placed.has(type)).map(({ name }) => name),
+  ]
+  if (unplaced.length > 0) throw new Error(`Add these to a page in test/docs/library/pages.ts: ${unplaced.join(', ')}`)
+  return placed
+}
+
+const placed = placeTypes()
+export const pageOf = (type: NamedType): Page => placed.get(type)
+export const typesOn = (page: Page): NamedType[] => [...types.values()].filter((type) => pageOf(type) === page)
 
 /** Where two types on a page have one name, one that is not exported gets its source folder too. */
 export function titleOf(type: NamedType): string {
-  const hasNamesake = [...types.values()].some((other) => other !== type && other.page === type.page && other.name === type.name)
+  const hasNamesake = typesOn(pageOf(type)).some((other) => other !== type && other.name === type.name)
   return hasNamesake && type.exportedBy.length === 0
     ? `${type.name} (${basename(dirname(fileOf(type.symbol.declarations[0])))})`
     : type.name

@@ -51,7 +51,7 @@ export function markdownOf(comment: string): string {
     text
       .replace(/(?<!\n)\n(?!\n|- |$)/g, ' ')
       .replace(/<|(?<!\*)\*(?!\*)/g, '\\$&')
-      .replace(/docs\/((?:\w+\/)?([\w-]+)\.md(#[\w-]+)?)/g, '[$2](../$1)')
+      .replace(/docs\/((?:\w+\/)?([\w-]+)\.md(#[\w-]+)?)/g, '[$2](../../$1)')
   return comment
     .split(/(\n*```[\s\S]*?```\n*|`[^`]*`)/)
     .map((part, index) => (index % 2 === 0 ? convert(part) : part))

@@ -1,11 +1,13 @@
-/** Lays out a page of the library reference. */
-import { type NamedType, type Page, pages, titleOf, types, values } from './catalog.js'
+/** Lays out the pages of the library reference and their index. */
+import { anchorOf } from '../../site/anchors.js'
+import { mainTypesOn, type NamedType, pageOf, titleOf, types, typesOn, type Value, valuesOn } from './catalog.js'
 import type { Member } from './definitions.js'
+import { type Page, pages } from './pages.js'
 import type { TypeText } from './type-text.js'
 
-const conventions = `These pages are generated from the package's types. A name that ends in \`?\` is optional. Each type lists its inherited fields too, and
-\`readonly\` is left out. A type without a link is a type parameter, or belongs to JavaScript, Node or the Kubernetes API. Errors have
-[stable codes](errors.md).`
+const conventions = `Each page starts with an example, and the rest is generated from the package's types. A name that ends in \`?\` is optional. Each type lists
+its inherited fields too, and \`readonly\` is left out. A type without a link is a type parameter, or belongs to JavaScript, Node or the
+Kubernetes API. Errors have [stable codes](errors.md). If you are new to the library, start with the [guide](../guides/embed.md).`
 
 const code = (text: string): string => (text.includes('`') ? `\`\` ${text} \`\`` : `\`${text}\``)
 const oneLine = (prose: string): string => prose.replace(/```\w*\n(.*?)\n```/gs, '`$1`').replace(/\s*\n\s*/g, ' ')
@@ -13,14 +15,8 @@ const row = (cells: readonly string[]): string => `| ${cells.map((cell) => oneLi
 const table = (heads: readonly string[], rows: readonly string[][]): string =>
   rows.length > 0 ? [row(heads), `|${'---|'.repeat(heads.length)}`, ...rows.map(row)].join('\n') : ''
 
-export const anchorOf = (title: string): string =>
-  title
-    .toLowerCase()
-    .replace(/[^\w -]/g, '')
-    .replaceAll(' ', '-')
-
 const linkTo = (type: NamedType, from: Page): string =>
-  `[${code(type.name)}](${type.page === from ? '' : type.page.file}#${anchorOf(titleOf(type))})`
+  `[${code(type.name)}](${pageOf(type) === from ? '' : pageOf(type).file}#${anchorOf(titleOf(type))})`
 
 /** Code spans with links between them. Spaces stay outside the spans, where Markdown keeps them. */
 function linked({ parts }: TypeText, page: Page, prefix = ''): string {
@@ -58,8 +54,9 @@ function callList(members: readonly Member[], page: Page): string {
   return listItems(calls, page).join('\n')
 }
 
-function typeSection(type: NamedType): string[] {
-  const { symbol, name, prose, bases = [], alias, alternatives, members, page, exportedBy } = type
+function typeSection(type: NamedType, level: '##' | '###'): string[] {
+  const { symbol, name, prose, bases = [], alias, alternatives, members, exportedBy } = type
+  const page = pageOf(type)
   const parameters = symbol.declarations[0].typeParameters?.map((parameter) => parameter.name.text)
   const facts = [
     parameters && `It is generic: ${code(`${name}<${parameters.join(', ')}>`)}.`,
@@ -67,40 +64,60 @@ function typeSection(type: NamedType): string[] {
     exportedBy.length > 0 && `Import it from ${exportedBy.map(code).join(' or ')}.`,
   ]
   return [
-    `### ${titleOf(type)}`,
+    `${level} ${titleOf(type)}`,
     prose,
     facts.filter(Boolean).join(' '),
     alias && `Type: ${linked(alias, page)}`,
     alternatives &&
       `It is one of these${members.length > 0 ? ', with the common fields below' : ''}:\n\n${listItems(alternatives, page).join('\n')}`,
-    fieldTable(members, page),
     callList(members, page),
+    fieldTable(members, page),
   ]
 }
 
-function introduction(page: Page): string[] {
-  const guide = `The [guide](../guides/${page.guide}.md) has examples.`
-  if (page !== pages[0])
-    return [`# Library: ${page.subject}`, `This page is part of the [library reference](library.md), which explains the notation. ${guide}`]
-  const rows = pages.map(({ file, subject, entries }) => [entries.map(code).join(', '), `[Library: ${subject}](${file}#entry-points)`])
-  return ['# Library', `${conventions} ${guide}`, table(['Entry points', 'Page'], rows)]
-}
-
-function headingOf({ name, members }: NamedType): string {
-  if (/(Options|Query|Input|Arguments)$/.test(name)) return 'Options'
-  return members.some(({ isCall }) => isCall) ? 'Objects with methods' : 'Results and other types'
-}
-
-export function markdownOfPage(page: Page): string {
-  const own = [...types.values()].filter((type) => type.page === page).sort((a, b) => titleOf(a).localeCompare(titleOf(b), 'en'))
-  const entries = page.entries.flatMap((entry) => [
-    `### ${entry}`,
-    callList(values.get(entry), page),
-    constantTable(values.get(entry), page),
-  ])
-  const sections = ['Objects with methods', 'Options', 'Results and other types'].flatMap((heading) => {
-    const listed = own.filter((type) => headingOf(type) === heading)
-    return listed.length > 0 ? [`## ${heading}`, ...listed.flatMap(typeSection)] : []
+/** The values are grouped by entry point. */
+function valueSection(listed: readonly Value[], page: Page): string[] {
+  const groups = page.entries.flatMap((entry) => {
+    const own = listed.filter(({ exportedBy }) => page.entries.find((one) => exportedBy.includes(one)) === entry)
+    const members = own.flatMap((value) => value.members)
+    return own.length > 0 ? [`From ${code(entry)}:`, callList(members, page), constantTable(members, page)] : []
   })
-  return `${[...introduction(page), '## Entry points', ...entries, ...sections].filter(Boolean).join('\n\n')}\n`
+  return groups.length > 0 ? ['## Functions', ...groups] : []
+}
+
+const headingOf = ({ name }: NamedType): string => (/(Options|Query|Input|Arguments)$/.test(name) ? 'Options' : 'Results and other types')
+
+/** Separates a page's hand-written introduction and example from the rest. */
+export const marker = "<!-- The rest of this page is generated from the package's types by test/docs/library.test.ts. -->"
+
+export function markdownOfPage(page: Page, introduction: string): string {
+  const main = mainTypesOn(page)
+  const others = typesOn(page)
+    .filter((type) => !main.includes(type))
+    .sort((a, b) => titleOf(a).localeCompare(titleOf(b), 'en'))
+  const sections = ['Options', 'Results and other types'].flatMap((heading) => {
+    const listed = others.filter((type) => headingOf(type) === heading)
+    return listed.length > 0 ? [`## ${heading}`, ...listed.flatMap((type) => typeSection(type, '###'))] : []
+  })
+  const blocks = [
+    introduction,
+    marker,
+    ...valueSection(valuesOn(page), page),
+    ...main.flatMap((type) => typeSection(type, '##')),
+    ...sections,
+  ]
+  return `${blocks.filter(Boolean).join('\n\n')}\n`
+}
+
+/** Each page is described by the title and the first sentence of its introduction, without its links. */
+export function markdownOfIndex(introductions: ReadonlyMap<Page, string>): string {
+  function rowOf(page: Page): string[] {
+    const [, title, sentence] = /^# (.*?)\n\n(.*?\.)\s/s.exec(introductions.get(page))
+    return [`[${title}](library/${page.file})`, sentence.replace(/\[(.*?)\]\(.*?\)/g, '$1')]
+  }
+  const sections = [...new Set(pages.map(({ group }) => group))].flatMap((group) => [
+    `## ${group}`,
+    table(['Page', 'Contents'], pages.filter((page) => page.group === group).map(rowOf)),
+  ])
+  return `${['# Library', conventions, ...sections].join('\n\n')}\n`
 }
