@@ -46,9 +46,9 @@ t.test('a broken link, a broken anchor and an image from another host each fail 
     docs: {
       'README.md': `# Manual
 
-[Fine](reference/cli.md#1-the---json-flag-and-a_b), [fine](reference/cli.md#again-1), [fine](../src/code.ts), [fine](../src), \`{{ a.b }}\`
+[Fine](reference/cli.md#1-the---json-flag-and-a_b), [fine](reference/cli.md#again-1), [fine](../src/code.ts#L1), [fine](../src), \`{{ a.b }}\`
 
-[No page](gone.md), [no file](../src/gone.ts), [no anchor](reference/cli.md#gone), [no anchor here](#absent), ![far](https://example.invalid/a.png)`,
+[No page](gone.md), [no file](../src/gone.ts), [no anchor](reference/cli.md#gone), [no line](../src/code.ts#L2), [no anchor here](#absent), ![far](https://example.invalid/a.png)`,
       reference: { 'cli.md': '# Command\n\n## 1. The `--json` flag, and a_b\n\n## Again\n\n## Again', 'library.md': '# Library' },
     },
   })
@@ -58,6 +58,7 @@ t.test('a broken link, a broken anchor and an image from another host each fail 
     '  #absent has no such anchor',
     `  ${base}docs/gone.html does not exist`,
     `  ${base}docs/reference/cli.html#gone has no such anchor`,
+    `  ${base}src/code.ts.html#L2 has no such anchor`,
     `  ${base}src/gone.ts.html does not exist`,
     '  https://example.invalid/a.png is loaded from another host',
   ])

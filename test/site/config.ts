@@ -29,7 +29,7 @@ function escapeInterpolation(md: MarkdownRenderer): void {
 function renameLanguages(md: MarkdownRenderer): void {
   const known: Record<string, string> = { mjs: 'js', cjs: 'js', schedule: 'text' }
   md.core.ruler.push('rename-languages', ({ tokens }) => {
-    for (const token of tokens) if (token.type === 'fence') token.info = known[token.info] ?? token.info
+    for (const token of tokens) if (token.type === 'fence') token.info = token.info.replace(/^\w+/, (name) => known[name] ?? name)
   })
 }
 
@@ -60,6 +60,13 @@ export function configFor(base: string): UserConfig {
     markdown: {
       anchor: { slugify: anchorOf },
       attrs: { disable: true },
+      codeTransformers: [
+        {
+          line(node, number) {
+            if (this.options.meta?.__raw?.includes('numbered')) node.properties.id = `L${number}`
+          },
+        },
+      ],
       config: (md) => md.use(linkToPages).use(escapeInterpolation).use(renameLanguages).use(drawDiagrams),
     },
     // The search index is one large chunk, which loads when the search opens.

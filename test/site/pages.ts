@@ -35,10 +35,11 @@ function listingOf(folder: string): string {
   return `# ${folder}\n\n${names.map((name) => `- [${name}](${name})\n`).join('')}`
 }
 
+/** config.ts gives each line of a block that is marked "numbered" the anchor that it has on GitHub, such as L12. */
 function sourcePageOf(file: string): string {
   const fence = '`'.repeat(10)
   const language = extname(file).slice(1) || 'text'
-  return `---\naside: false\n---\n\n# ${file}\n\n${fence}${language}\n${readFileSync(file, 'utf8').trimEnd()}\n${fence}\n`
+  return `---\naside: false\n---\n\n# ${file}\n\n${fence}${language} numbered\n${readFileSync(file, 'utf8').trimEnd()}\n${fence}\n`
 }
 
 function homePage(): string {
