@@ -25,6 +25,15 @@ function escapeInterpolation(md: MarkdownRenderer): void {
   }
 }
 
+/** Gives the class "described" to each table whose last column is "Description", for theme.css. */
+function markTables(md: MarkdownRenderer): void {
+  md.renderer.rules.table_open = (tokens, index) => {
+    const headEnd = tokens.findIndex(({ type }, at) => at > index && type === 'thead_close')
+    const lastHead = tokens.slice(index, headEnd).findLast(({ type }) => type === 'inline')
+    return `<table tabindex="0"${lastHead.content === 'Description' ? ' class="described"' : ''}>`
+  }
+}
+
 /** Gives code blocks a language that the highlighter knows. */
 function renameLanguages(md: MarkdownRenderer): void {
   const known: Record<string, string> = { mjs: 'js', cjs: 'js', schedule: 'text' }
@@ -33,13 +42,20 @@ function renameLanguages(md: MarkdownRenderer): void {
   })
 }
 
+/** The renderer takes a node's label from its first mention. A chart that runs from left to right is too wide for the page. */
+function adaptDiagram(source: string): string {
+  if (!source.startsWith('flowchart')) return source
+  const withLabel = (id: string): string => new RegExp(`\\b${id}\\[[^\\]]*\\]`).exec(source)?.[0] ?? id
+  return source.replace(/^flowchart LR/, 'flowchart TB').replace(/(?<=> )\w+$/gm, withLabel)
+}
+
 /** Draws Mermaid blocks as images during the build, without the web fonts that the renderer asks for. */
 function drawDiagrams(md: MarkdownRenderer): void {
   const { fence } = md.renderer.rules
   md.renderer.rules.fence = (tokens, index, ...rest) => {
     const { info, content } = tokens[index]
     if (info !== 'mermaid') return fence(tokens, index, ...rest)
-    const svg = renderMermaidSVG(content, { transparent: true, padding: 8 }).replace(/@import url\(.*?\);/g, '')
+    const svg = renderMermaidSVG(adaptDiagram(content), { transparent: true, padding: 8 }).replace(/@import url\(.*?\);/g, '')
     const source = `data:image/svg+xml;base64,${Buffer.from(svg).toString('base64')}`
     return `<p class="diagram"><img src="${source}" alt="${md.utils.escapeHtml(content)}"></p>`
   }
@@ -67,7 +83,7 @@ export function configFor(base: string): UserConfig {
           },
         },
       ],
-      config: (md) => md.use(linkToPages).use(escapeInterpolation).use(renameLanguages).use(drawDiagrams),
+      config: (md) => md.use(linkToPages).use(escapeInterpolation).use(markTables).use(renameLanguages).use(drawDiagrams),
     },
     // The search index is one large chunk, which loads when the search opens.
     vite: { build: { chunkSizeWarningLimit: 4000 } },

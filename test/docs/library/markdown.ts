@@ -33,9 +33,11 @@ function fieldRows({ name, type, prose, nested }: Member, page: Page, parent = '
 function listItems(members: readonly Member[], page: Page): string[] {
   return members.flatMap(({ name, isCall, type, prose, nested }, index) => {
     const next = members[index + 1]
-    const description = prose && !(isCall && next?.name === name && next.prose === prose) ? `: ${oneLine(prose)}` : ''
-    const item = `- ${linked(type, page, isCall || !name ? name : `${name}: `)}${description}`
-    return [item, ...listItems(nested, page).map((line) => `  ${line}`)]
+    const description = prose && !(isCall && next?.name === name && next.prose === prose) ? oneLine(prose) : ''
+    const item = `- ${linked(type, page, isCall || !name ? name : `${name}: `)}`
+    // A signature is long, so its description starts on a new line. A backslash at the end of a line breaks it in Markdown.
+    const lines = isCall && description ? [`${item}\\`, `  ${description}`] : [description ? `${item}: ${description}` : item]
+    return [...lines, ...listItems(nested, page).map((line) => `  ${line}`)]
   })
 }
 
