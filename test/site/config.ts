@@ -55,7 +55,10 @@ function drawDiagrams(md: MarkdownRenderer): void {
   md.renderer.rules.fence = (tokens, index, ...rest) => {
     const { info, content } = tokens[index]
     if (info !== 'mermaid') return fence(tokens, index, ...rest)
-    const svg = renderMermaidSVG(adaptDiagram(content), { transparent: true, padding: 8 }).replace(/@import url\(.*?\);/g, '')
+    const svg = renderMermaidSVG(adaptDiagram(content), { transparent: true, muted: '#52525b', padding: 8 }).replace(
+      /@import url\(.*?\);/g,
+      '',
+    )
     const source = `data:image/svg+xml;base64,${Buffer.from(svg).toString('base64')}`
     return `<p class="diagram"><img src="${source}" alt="${md.utils.escapeHtml(content)}"></p>`
   }
