@@ -11,7 +11,7 @@ const statuses = { stable: 'Stable', unstable: 'Unstable', session: 'Library onl
 /** The fields that the table of methods does not name. */
 const described: Partial<Record<Method, string>> = {
   checkpoint: '`name` | `timeoutMs`',
-  'nodes.add': ' | Those of [`NodeOptions`](library.md#nodeoptions)',
+  'nodes.add': ' | Those of [`NodeOptions`](library/nodes.md#nodeoptions)',
   'chaos.inject': 'Those of a [fault](faults.md) | `countHits`',
 }
 
