@@ -16,7 +16,7 @@ export interface Delivery {
   readonly list: TriggerSource['list']
   /** See InformerOptions. */
   readonly isOutput?: boolean | undefined
-  /** The object was listed because a reconcile widened the informer's interest. That reconcile reads it, so it explains no later one. */
+  /** The object was listed only because a running reconcile asked the informer to cache more. It is not the cause of a later reconcile. */
   readonly isWidening?: boolean | undefined
   /** Replaces the object's resourceVersion, which is stale if a list revealed its deletion. */
   readonly at?: string | undefined
@@ -34,6 +34,7 @@ export const ranks = {
   /** See InformerOptions.isOutput. */
   output: 1,
   ownLabels: 2,
+  /** The watch event for this controller's own write. */
   echo: 3,
   otherLabels: 4,
   ownStatus: 5,
@@ -105,13 +106,13 @@ export function noteRead(resource: ResourceType, object: ApiObject): void {
 
 /** What a reconcile needs of its work queue. */
 export interface TriggerQueue {
-  /** What queued a key that is with a worker. */
+  /** The trigger of a key that is being reconciled now. */
   triggerOf(key: string): RankedTrigger | undefined
   /** Reports a write that was made for the key, so that its event is recognized as an echo. */
   wrote(key: string, resourceVersion: string): void
 }
 
-/** Starts a reconcile with a client whose writes name the key's trigger, and the first cached object that it gets before it first waits. */
+/** Calls `reconcile` with a client that tags each write with what queued the key, and with the first cached object read before any await. */
 export function startReconcile<T>(client: Client, queue: TriggerQueue, key: string, reconcile: (client: Client) => T): T {
   const cause: Cause & { read?: ObjectVersion } = { trigger: queue.triggerOf(key)?.trigger ?? { type: 'internal' } }
   const onWrite = (result: unknown): void => {

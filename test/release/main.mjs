@@ -1,7 +1,7 @@
 /**
  * `npm run release -- X.Y.Z PATH/e2e.test [OPTIONS]` sets the version, runs every check, packs the tarball and tags the commit. It pushes and
  * publishes nothing. The arguments after the version go to `npm run conformance`. It exits with 1 if a step fails, and with 2 if it cannot
- * start. After a fix, run it again with the same version.
+ * start. After a failure, commit the fix, discard any change to docs/results.md, and run it again with the same version.
  */
 import { spawnSync } from 'node:child_process'
 import { chmodSync, copyFileSync, existsSync, mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
@@ -74,7 +74,7 @@ function packAndTry(scratch) {
   mkdirSync(project)
   writeFileSync(join(project, 'package.json'), '{"private":true}')
   run(['npm', 'install', join(scratch, tarball)], { cwd: project })
-  // The package's build has no tests.
+  // `npm pack` builds without the tests, so build again to get readme.test.js.
   run(['npm', 'run', 'build'], { cwd: clone })
   const env = { ...strict, TROUPE_TEST_PACKAGE: join(project, 'node_modules/troupe') }
   run([process.execPath, join(clone, 'dist/test/docs/readme.test.js')], { cwd: project, env, ...(process.getuid?.() === 0 && nobody) })

@@ -23,7 +23,7 @@ directed('the audit finds a wrong result', { nodes: 1 }, async ({ t, audit, hand
   }
 })
 
-t.test('settled() keeps its promise throughout a generated autoscaler sequence', async (t) => {
+t.test('the audit finds no wrong result of settled() in a generated autoscaler sequence', async (t) => {
   const { findings, checked } = await auditSequence('2/autoscaler/0', 20_000)
   t.same(findings, [])
   t.ok(checked.ms > 60_000)

@@ -65,7 +65,7 @@ t.test('a broken link, a broken anchor and an image from another host each fail 
   t.notOk(existsSync(join(out, 'index.html')), 'no site is written')
 })
 
-t.test('the manual', { skip: withoutChromium }, async (t) => {
+t.test('the site of the manual works in Chromium', { skip: withoutChromium }, async (t) => {
   const { code, stderr, out } = await buildSite(t, root)
   if (!t.equal(code, 0, 'it builds', { stderr })) return
   const [{ url, missing }, { page, problems }] = await Promise.all([serve(t, out), openPage(t)])

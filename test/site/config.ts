@@ -42,7 +42,10 @@ function renameLanguages(md: MarkdownRenderer): void {
   })
 }
 
-/** The renderer takes a node's label from its first mention. A chart that runs from left to right is too wide for the page. */
+/**
+ * Repeats a node's label wherever an arrow points to it, because the renderer reads only a node's first mention. Also makes a chart that
+ * runs from left to right run downwards, so that it fits the page.
+ */
 function adaptDiagram(source: string): string {
   if (!source.startsWith('flowchart')) return source
   const withLabel = (id: string): string => new RegExp(`\\b${id}\\[[^\\]]*\\]`).exec(source)?.[0] ?? id

@@ -10,7 +10,7 @@ const { basename, dirname, extname, join } = posix
 const isImage = (path: string): boolean => /\.(png|jpe?g|gif|svg)$/.test(path)
 const isFolder = (path: string): boolean => Boolean(statSync(path, { throwIfNoEntry: false })?.isDirectory())
 
-/** The path that a link in the file `from` names. It is undefined for a URL, and for an anchor on the same page. */
+/** The path that a link in the file `from` names. It is undefined for a URL, an absolute path, or an anchor on the same page. */
 export function targetOf(href: string, from: string): string | undefined {
   return /^([a-z][\w+.-]*:|[#/]|$)/i.test(href) ? undefined : join(dirname(from), decodeURI(href.split('#')[0]))
 }

@@ -9,7 +9,7 @@ type Item = DefaultTheme.SidebarItem
 
 const index = 'docs/README.md'
 
-/** VitePress shows an item's text as HTML. */
+/** Capitalizes a label, unless it begins with etcd or envtest, and renders it as the HTML that VitePress expects. */
 const labelOf = (markdown: string): string => marked.parseInline(markdown.replace(/^[a-z](?!tcd|nvtest)/, (first) => first.toUpperCase()))
 const pageItem = (path: string, text = titleOf(path)): Item => ({ text: labelOf(text), link: `/${pageOf(path).replace(/md$/, 'html')}` })
 
@@ -29,7 +29,7 @@ function itemsIn(tokens: Token[]): Item[] {
   })
 }
 
-/** A row that starts in bold opens a group, which the following rows join. In a table without such rows, each row is a group. */
+/** A row that starts in bold opens a group, which the following rows join. If the first row is not bold, each row is a group. */
 function groupsOf({ rows }: Tokens.Table): Item[] {
   const isBold = ([first]: Tokens.TableCell[]): boolean => first.tokens[0]?.type === 'strong'
   const groups: Item[] = []

@@ -134,7 +134,7 @@ const generators: Readonly<Partial<Record<FaultType, Generator>>> = {
   })),
   'api-response-lost': ofRequests((draw) => ({ requests: randomRequests(draw), probability: randomProbability(draw.random) })),
   'api-watch-cut': ofRequests((draw) => ({ requests: randomWatches(draw), afterMs: draw.random.between(50, 2_000) })),
-  // This targets the API server, so that it hits the competing clients' short watches. Other watches rarely get a bookmark in time.
+  // Aim at the API server, so that the test clients' short watches are hit too. Other watches are rarely due a bookmark while the fault lasts.
   'api-bookmark-withheld': { roles: ['apiserver'], draw: (draw) => ({ requests: randomWatches(draw) }) },
   'view-lagging': ofRequests((draw) => ({ requests: randomWatches(draw), lagMs: draw.random.between(50, 2_000) })),
   'view-frozen': ofRequests((draw) => ({ requests: randomWatches(draw) })),

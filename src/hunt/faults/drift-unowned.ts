@@ -17,7 +17,8 @@ export function careOf(object: KubeObject, run: Recording): 'none' | 'existence'
   const own = run.writes.filter(({ event }) => event.object.metadata.uid === object.metadata.uid)
   const [creation] = own
   if (!creation || (containers.includes(object.kind) && !isCustom(object))) return 'none'
-  // An update that changes nothing counts too, and so does a creation by server-side apply.
+  // The operator maintains the contents if it updated or patched the object after the set-up, which is change 0. An update that changes
+  // nothing counts too, and so does a creation by server-side apply.
   const isUpdated = run.requests.some(
     ({ change, request, status = 500 }) =>
       change > 0 && status < 300 && ['update', 'patch'].includes(request.verb) && !request.subresource && concerns(request, creation.event),
@@ -27,7 +28,7 @@ export function careOf(object: KubeObject, run: Recording): 'none' | 'existence'
   return creation.change === 0 || isSourceDeleted(run, creation.change) ? 'none' : 'existence'
 }
 
-/** Whether the workload deletes, in this change or a later one, an object that it wrote in this change. */
+/** A change is one step of the test's workload. Returns whether this step or a later one deletes an object that this step wrote. */
 function isSourceDeleted(run: Recording, change: number): boolean {
   const sources = run.changes[change - 1]?.names ?? []
   return run.changes.some(({ names }, i) => i + 1 >= change && names.some((name) => sources.includes(name)) && deletesItsObject(run, i + 1))

@@ -70,7 +70,7 @@ t.test("a StatefulSet's pod that is recreated at once under the same name does n
   t.same((await rehearse(sets, { steps: ['drain'], seeds: 2 })).found, [])
 })
 
-t.test('trustsOwnStatus stores the same objects as full validation, apart from managedFields', async (t) => {
+t.test('skipping the validation of built-in status writes stores the same objects, apart from managedFields', async (t) => {
   async function historyOf(trustsOwnStatus) {
     const objects = []
     const { message } = await simulate({ seed, turn: nextTurn, isLean: true, replicas: 1, apiServer: { trustsOwnStatus } }, async (sim) => {
