@@ -55,7 +55,8 @@ t.test('a member that votes twice is detected, and the run is shrunk', { timeout
     }
   }
   if (!found) throw new Error('no seed found it')
-  t.match(found.result.message, /ElectionSafety|StateMachineSafety|VoteOnce/, `seed ${found.spec.seed}`)
+  // If the second vote is a candidate's, Raft's own assertion fails before any invariant does.
+  t.match(found.result.message, /ElectionSafety|StateMachineSafety|VoteOnce|must have voted for itself/, `seed ${found.spec.seed}`)
   t.equal((await run(found.spec)).hash, found.result.hash, 'the replay fails in the same way')
   const { spec, result } = await minimize(found.spec, found.result, run, 12)
   t.notOk(result.ok)
