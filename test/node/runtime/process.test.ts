@@ -311,8 +311,9 @@ for (const level of best === 'ns' ? (['ns', 'plain'] as const) : (['plain'] as c
         mkdirSync(volume, { recursive: true })
         writeFileSync(join(volume, 'token'), 'secret')
         const logPath = join(directory, 'logs', 'root', '0.log')
-        const script =
-          'hostname; echo $$; cat /var/run/secrets/kubernetes.io/serviceaccount/token; echo; echo x > /troupe-test && echo wrote; ls /tmp | wc -l; (echo y > /ro/token) 2>/dev/null || echo read-only; cat /data/new/place/token; echo'
+        // A container gets the host's Node at its own path, which may be below /tmp.
+        const nodeFolder = /^\/tmp\/([^/]+)/.exec(process.execPath)?.[1] ?? '/'
+        const script = `hostname; echo $$; cat /var/run/secrets/kubernetes.io/serviceaccount/token; echo; echo x > /troupe-test && echo wrote; ls /tmp | grep -vxF '${nodeFolder}' | wc -l; (echo y > /ro/token) 2>/dev/null || echo read-only; cat /data/new/place/token; echo`
         const id = await run(
           runtime,
           sandbox,
