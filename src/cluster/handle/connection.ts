@@ -80,6 +80,8 @@ export class Connection {
     const deadline = new AbortController()
     const timer = this.clock.after(Math.min(timeoutMs, timerMsMax), () => deadline.abort())
     const signal = options.signal ? AbortSignal.any([deadline.signal, options.signal]) : deadline.signal
+    // One call can have many requests in flight, and Node 20 warns of a leak at the eleventh listener.
+    this.context.manyListeners(signal)
     if (this.stopping.aborted) deadline.abort(this.stopping.reason)
     this.#calls.add(deadline)
     try {
