@@ -49,14 +49,14 @@ t.test('a member that votes twice is detected, and the run is shrunk', { timeout
   let found: { spec: RunSpec; result: RunResult } | undefined
   for (const spec of specs('store', 60).slice(10)) {
     const result = await run({ ...spec, mutants })
-    if (!result.ok) {
+    // If the second vote is a candidate's, Raft's own assertion crashes the member before an invariant can see the vote.
+    if (!result.ok && !result.message.includes('must have voted for itself')) {
       found = { spec: { ...spec, mutants }, result }
       break
     }
   }
   if (!found) throw new Error('no seed found it')
-  // If the second vote is a candidate's, Raft's own assertion fails before any invariant does.
-  t.match(found.result.message, /ElectionSafety|StateMachineSafety|VoteOnce|must have voted for itself/, `seed ${found.spec.seed}`)
+  t.match(found.result.message, /ElectionSafety|StateMachineSafety|VoteOnce/, `seed ${found.spec.seed}`)
   t.equal((await run(found.spec)).hash, found.result.hash, 'the replay fails in the same way')
   const { spec, result } = await minimize(found.spec, found.result, run, 12)
   t.notOk(result.ok)
