@@ -1,5 +1,6 @@
 /** A watch from any resourceVersion that a client was given misses nothing, or gets 410. */
 import t from 'tap'
+import { interestHeader } from '../../src/api/meta/headers.js'
 import { createLocalStore } from '../../src/store/local-store.js'
 import { createResourceHarness } from '../support/resource-harness.js'
 
@@ -8,8 +9,8 @@ const quotas = '/api/v1/namespaces/default/resourcequotas'
 const versionOf = ({ metadata }) => Number(metadata.resourceVersion)
 
 /** The names in a watch's events, or the code of its error. */
-async function resumed(harness, path, from, more = '') {
-  const { events, error } = await (await harness.watch(`${path}?watch=1&timeoutSeconds=1&resourceVersion=${from}${more}`)).rest()
+async function resumed(harness, path, from, more = '', given = {}) {
+  const { events, error } = await (await harness.watch(`${path}?watch=1&timeoutSeconds=1&resourceVersion=${from}${more}`, given)).rest()
   return error?.code ?? events.map(({ object }) => object.metadata.name)
 }
 
@@ -85,6 +86,22 @@ t.test('a watch from a revision that changed several watched objects gets 410, a
   const restarted = await createResourceHarness({ store })
   t.equal(await resumed(restarted, configMaps, again), 410, 'the revision at which a cache begins may have been shared')
   restarted.stop()
+})
+
+t.test('a watch with an interest gets 410 from a shared revision, even if the interest includes only one of its objects', async (t) => {
+  const store = createLocalStore()
+  const harness = await createResourceHarness({ store })
+  const shared = await putTogether(store, 'default/seen', 'kube-public/unseen')
+  const single = await putTogether(store, 'kube-public/alone')
+  await putTogether(store, 'kube-public/later')
+  // The informer may have received the first event, and then have dropped that namespace from its interest.
+  const given = {
+    sender: { role: 'controller', name: 'controller', incarnation: 1 },
+    headers: { [interestHeader]: JSON.stringify([{ namespace: 'kube-public' }]) },
+  }
+  t.equal(await resumed(harness, '/api/v1/configmaps', shared, '', given), 410)
+  t.strictSame(await resumed(harness, '/api/v1/configmaps', single, '', given), ['later'])
+  harness.stop()
 })
 
 t.test('a watch from a revision with two events still gets 410 after the first event is trimmed from the history', async (t) => {

@@ -52,7 +52,7 @@ export interface ResourceHarness {
   must(code: number, method: string, path: string, body?: unknown, options?: Given): Promise<Loose>
   /** Builds the request that a handler receives, without sending it. */
   call(method: string, url: string, body?: unknown, options?: Given): ApiCall
-  watch(path: string): Promise<Watcher>
+  watch(path: string, given?: Given): Promise<Watcher>
   /** Runs virtual time until the promise settles, at most `virtualMs` (default 120 s). */
   until<T>(promise: Promise<T>, virtualMs?: number): Promise<T>
   pass(virtualMs: number): Promise<void>
@@ -186,9 +186,9 @@ export async function createResourceHarness(options: HarnessOptions = {}): Promi
       if (asked.code !== code) throw new Error(`${method} ${url}: ${asked.code}, not ${code}: ${JSON.stringify(asked.body).slice(0, 500)}`)
       return asked.body
     },
-    async watch(url) {
+    async watch(url, given) {
       const closing = new AbortController()
-      const answer = await until(resources.handler(callOf('GET', url, undefined, { signal: closing.signal })))
+      const answer = await until(resources.handler(callOf('GET', url, undefined, { ...given, signal: closing.signal })))
       if (answer.type !== 'watch') throw new Error(`no watch: ${answer.type}`)
       return watcherOf(answer.events, closing, until)
     },

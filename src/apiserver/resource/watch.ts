@@ -242,11 +242,12 @@ class Watch extends Feed<Batch> {
   }
 
   #isSharedVersion(): boolean {
-    const { kind, namespace, selection } = this.#settings
+    const { kind, namespace, selection, interest } = this.#settings
     if (selection.name !== undefined && (namespace !== '' || !kind.namespaced)) return false
+    // The previous watch may have had another interest, so the event that it received last need not pass this watch's filter.
     return this.#resourceCache.mayBeShared(
       this.#after,
-      kind.versions?.webhook ? undefined : (event) => this.#toWatchEvent(event) !== undefined,
+      kind.versions?.webhook || interest ? undefined : (event) => this.#toWatchEvent(event) !== undefined,
     )
   }
 
