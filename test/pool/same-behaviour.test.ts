@@ -54,7 +54,7 @@ const cases = {
     const failing = (predicate) => waitFor('cm/a', predicate, { timeoutMs: 100 }).catch((error) => error)
     t.equal((await failing(() => new Promise(() => {}))).code, 'WaitTimeout')
     t.equal((await failing(() => false)).code, 'WaitTimeout')
-    await until('the note', async () => /^The predicate threw: .*'y'/m.test((await failing(({ x }) => x.y)).message))
+    await until('the note', async () => /ms\nThe predicate threw: .*'y'/.test((await failing(({ x }) => x.y)).message))
   },
   async 'checkpoints, pods, nodes and the clock'(t, cluster) {
     await cluster.apply(pod)

@@ -77,7 +77,7 @@ export function createPods(connection: Connection, runtime: string, changed: (ui
         await work(editor, await connection.client.get(resource, name, { namespace, signal }))
       })
     } catch (error) {
-      throw await explainTimeout(connection, error, editor?.last, editor?.step)
+      throw await explainTimeout(connection, error, editor?.last, { note: editor?.step })
     }
   }
   return {

@@ -93,6 +93,6 @@ export async function waitForSelected(
     )
   } catch (error) {
     const [object, ...others] = last.objects ?? []
-    throw await explainTimeout(connection, error, object, last.note, others)
+    throw await explainTimeout(connection, error, object, { note: last.note, others })
   }
 }

@@ -54,7 +54,7 @@ export async function waitFor(
       }
     })
   } catch (error) {
-    throw await explainTimeout(connection, error, last, note)
+    throw await explainTimeout(connection, error, last, { checkFailure: note })
   }
 }
 
@@ -65,18 +65,24 @@ async function isMisspelled({ mapper }: Connection, ref: AnyRef, signal: AbortSi
   return (await mapper.byName(`${ref.kind}.${group}`, signal).catch(unlessMissing)) !== undefined
 }
 
-/**
- * Turns a timeout into a 'WaitTimeout' that explains the object, and any `others` that hold up the wait. Returns other errors unchanged.
- */
+interface TimeoutDetails {
+  /** Why the condition could not be checked. It precedes the explanation of the object, because the object may be healthy. */
+  readonly checkFailure?: string
+  /** What the wait still needed. It follows the explanation. */
+  readonly note?: string | undefined
+  /** Further objects that hold up the wait. */
+  readonly others?: readonly Unstructured[]
+}
+
+/** Turns a timeout into a 'WaitTimeout' that explains the object. Returns other errors unchanged. */
 export async function explainTimeout(
   connection: Connection,
   error: unknown,
   object: Unstructured | undefined,
-  note = '',
-  others: readonly Unstructured[] = [],
+  { checkFailure, note = '', others = [] }: TimeoutDetails = {},
 ): Promise<unknown> {
   if (codeOf(error) !== 'DeadlineExceeded') return error
-  const lines = [messageOf(error), object ? await describeObjects(connection, [object, ...others], note) : note]
+  const lines = [messageOf(error), checkFailure, object ? await describeObjects(connection, [object, ...others], note) : note]
   return new CodedError('WaitTimeout', lines.filter(Boolean).join('\n'), { details: { object } })
 }
 
