@@ -65,10 +65,11 @@ t.test('a watch from a revision that changed several watched objects gets 410, a
   const apart = await putTogether(store, 'default/one', 'kube-public/one')
   const shared = await putTogether(store, 'default/a', 'default/b')
   t.equal(await resumed(harness, configMaps, shared), 410)
-  t.strictSame(await resumed(harness, configMaps, apart), ['a', 'b'], 'a watcher that got only one event of the revision resumes')
+  t.strictSame(await resumed(harness, configMaps, apart), ['a', 'b'], 'a watch resumes if only one event of the revision matches it')
   t.equal(await resumed(harness, '/api/v1/configmaps', apart), 410)
   t.strictSame(await resumed(harness, configMaps, shared, '&fieldSelector=metadata.name=a'), [])
   t.strictSame(await resumed(harness, '/api/v1/secrets', shared), [], 'other resources are not affected')
+  // If the latest revision is shared, a list writes a filler key, so that it can return a revision from which a watch can start.
   const listed = versionOf(await harness.must(200, 'GET', configMaps))
   t.strictSame(await resumed(harness, configMaps, listed), [])
   t.equal(versionOf(await harness.must(200, 'GET', configMaps)), listed, 'a second list writes nothing')

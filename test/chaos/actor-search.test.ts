@@ -16,7 +16,7 @@ t.test('on a running cluster', { timeout }, async (t) => {
   const plans = (more?, scope?) => cluster.chaos.searchPlans({ ...base, ...more }, scope)
   const leftovers = async () => JSON.stringify([await cluster.client.list('namespaces'), await cluster.client.list('persistentvolumes')])
 
-  await t.test('a search defaults to actor faults only if the cluster has no workload and the scope expects none', async (t) => {
+  await t.test('without a workload, a search defaults to actor faults, unless it names a namespace or workload faults', async (t) => {
     const found = await plans()
     t.strictSame(typesOf(found), [...actorTypes].sort())
     t.ok(found.candidates.every(({ plan }) => plan.contention && plan.durationMs < 10_000))
@@ -57,7 +57,7 @@ t.test('on a running cluster', { timeout }, async (t) => {
     await cluster.client.delete('deployment/web')
   })
 
-  await t.test('with an application, actor faults are opt-in, and spare the actors that carry its traffic', { timeout }, async (t) => {
+  await t.test('with a workload, actor faults are opt-in, and probes spare the kubelets, proxies and DNS', { timeout }, async (t) => {
     await cluster.apply({
       apiVersion: 'v1',
       kind: 'Pod',

@@ -130,7 +130,10 @@ await playTests(
         events.push(`${type} ${object.metadata.name} app=${object.metadata.labels.app}`)
       t.same(events, ['MODIFIED in app=left', 'MODIFIED out app=in'])
     },
-    'a write counts as observed once its excluded result has left the cache': async (t, { hand, client, create }) => {
+    'a write that takes an object out of the interest is observed once the object has left the cache': async (
+      t,
+      { hand, client, create },
+    ) => {
       const before = await create(configMaps, { metadata: { name: 'mine', labels: { app: 'mine' } } })
       const informer = watchApps(t, hand, client, ['mine'])
       await informer.synced()

@@ -48,7 +48,7 @@ async function expectToGoOn(t, dataDir, days) {
   return cluster
 }
 
-t.test('the advance survives a kill, a restart, a restore and the loss of state.json', async (t) => {
+t.test('the advance survives a kill, a restart, a restore and the removal of its record from state.json', async (t) => {
   const folder = t.testdir()
   const [dataDir, restored, snapshot] = ['data', 'restored', 'snapshot'].map((name) => join(folder, name))
   const program = `
@@ -77,7 +77,7 @@ for (const [name, objects] of [
   ['a CronJob', [tick]],
   ['nothing but heartbeats', []],
 ])
-  t.test(`data with ${name} from an advance that was not recorded gives a warning, and its remedy works`, async (t) => {
+  t.test(`after an unrecorded advance, a start on data with ${name} warns, and the suggested command corrects the clock`, async (t) => {
     const dataDir = t.testdir()
     const { cluster: old } = await start(t, dataDir)
     await old.apply(objects)

@@ -23,7 +23,7 @@ t.test('the shortest failing run among all tests is the one that is shown and tr
   t.equal(shownTest([passed]), -1)
 })
 
-t.test("no output has the grader's own state or messages", async (t) => {
+t.test('the report, the states and the visible messages show the grader only in the replay schedule', async (t) => {
   for (const [lab, test, code = skeletonOf(lab)] of [
     ['raft-election', 'leaders fail'],
     ['raft-election', 'leaders fail', "export const raft = ({ actor }) => (actor('s1').cast('typo'), {})"],

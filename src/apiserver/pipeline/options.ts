@@ -43,7 +43,7 @@ export interface PipelineOptions {
   readonly streams: (target: ResourceTarget) => StreamHandler | undefined
   /** Recognizes requests that came to a node's kubelet port. */
   readonly kubeletPort: (incoming: HttpRequest) => RequestInfo | undefined
-  /** Absent unless the cluster has a pod network, which has the components' metrics ports. */
+  /** This is set only if the pod network relays the components' metrics ports to this server. */
   readonly metricsPorts?: Components | undefined
   readonly localKubelet: (node: string) => Kubelet
   /** Finds the extension API server for a path. */

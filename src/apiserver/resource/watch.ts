@@ -207,8 +207,9 @@ class Watch extends Feed<Batch> {
     }
   }
 
+  /** Schedules a bookmark, unless the watcher already knows that it has received the resource's latest change. */
   #confirm(): void {
-    // One revision can have several events, so a watcher that resumed from it cannot tell that it has them all.
+    // A revision can have several events, so resuming from #after only proves to the watcher that it has everything up to #after - 1.
     if (Math.max(this.#confirmed, this.#after - 1) >= this.#resourceCache.changedAt) return
     this.#due ??= 'bookmark'
     this.#wake?.()
@@ -241,10 +242,14 @@ class Watch extends Feed<Batch> {
     return this.#resourceCache.positionAfter(this.#after)
   }
 
+  /** Whether revision #after may have several events for this client, which may then have received only some of them. */
   #isSharedVersion(): boolean {
     const { kind, namespace, selection, interest } = this.#settings
+    // A watch of a single object has at most one event in each revision.
     if (selection.name !== undefined && (namespace !== '' || !kind.namespaced)) return false
-    // The previous watch may have had another interest, so the event that it received last need not pass this watch's filter.
+    // Normally, only the events that this watch would send are counted. All events of the revision are counted in two cases:
+    // - The kind has a conversion webhook, so the selectors cannot be evaluated yet.
+    // - The watch has an interest. The client may have changed it since its last watch, and so may have received other events.
     return this.#resourceCache.mayBeShared(
       this.#after,
       kind.versions?.webhook || interest ? undefined : (event) => this.#toWatchEvent(event) !== undefined,

@@ -11,7 +11,7 @@ import { removeAll } from './requests.js'
 
 const retryMs = 100
 
-/** Resolves with the namespace's name. If it rejects, it has tried to delete the namespace again. */
+/** Resolves with the namespace's name. If a step fails after the namespace was created, it tries to delete the namespace. */
 export async function createNamespace(client: Client): Promise<string> {
   // The pods never run, so the label exempts them from a stricter default Pod Security level.
   const labels = { 'pod-security.kubernetes.io/enforce': 'baseline' }

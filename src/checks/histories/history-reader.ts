@@ -107,7 +107,7 @@ export class HistoryReader {
     const problem = this.#size.add(text)
     if (problem) throw new Error(problem)
     if (parsed.kind === 'client') this.#takeEvent(parsed.event, line)
-    // In a history with marks, only the marks determine when the faults were.
+    // Once a mark has been read, Jepsen's own fault lines no longer change `lastFaultLine`.
     if (parsed.kind === 'jepsen-fault' && this.marks.length === 0) this.lastFaultLine = line
   }
 

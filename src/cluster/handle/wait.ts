@@ -58,7 +58,10 @@ export async function waitFor(
   }
 }
 
-/** An object's unknown type may have gone with its CRD, unless the server has the kind in another version or letter case. */
+/**
+ * Whether a type that the server does not know is a mistake. That is always so for a TYPE/NAME string. For an object, it is so only if the
+ * server has the kind in another version or letter case. Otherwise the type may have been deleted with its CRD.
+ */
 async function isMisspelled({ mapper }: Connection, ref: AnyRef, signal: AbortSignal): Promise<boolean> {
   if (typeof ref === 'string') return true
   const group = /^(.*)\//.exec(ref.apiVersion ?? '')?.[1] ?? ''

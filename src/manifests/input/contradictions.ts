@@ -164,7 +164,10 @@ const isJobThatNames = (job: KubeObject, name: string): boolean =>
 /** A cache for isUsed(). For each list of objects, it maps an object's identityOf() to the objects that refer to it. */
 const usersIn = new WeakMap<readonly KubeObject[], ReadonlyMap<string, readonly { readonly user: KubeObject }[]>>()
 
-/** Whether one of `objects` uses the candidate, through a reference field or as a custom resource whose spec contains its name. */
+/**
+ * Whether one of `objects` uses the candidate, through a reference field or as a custom resource whose spec contains its name. A Secret
+ * with registry credentials or a service account token always counts as used.
+ */
 function isUsed(candidate: KubeObject, objects: readonly KubeObject[]): boolean {
   if (isKind(candidate, 'Secret') && /docker|service-account/.test(String(candidate['type']))) return true
   const users =

@@ -1,6 +1,6 @@
 /**
- * The skimmer is a fast first pass over YAML. It must detect a text that exceeds a limit, and its rough value of a document (a "sketch")
- * must agree with the parser for every text that the parser accepts.
+ * The skimmer is a fast first pass over YAML. It must detect a text that exceeds a limit. It also builds a rough value of each document
+ * (a "sketch"). If it marks a sketch as exact and the parser accepts the text, the sketch must agree with the parser's value.
  */
 import { isDeepStrictEqual } from 'node:util'
 import fc from 'fast-check'

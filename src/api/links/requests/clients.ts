@@ -157,7 +157,7 @@ async function obstacleAtAll(
   return obstacles[0]
 }
 
-/** Whether the address comes from a ConfigMap that several workloads import with envFrom. This client may then not use that key. */
+/** Whether the address comes from a ConfigMap that several workloads import with envFrom. The key may then be meant for another one. */
 async function isShared(network: Network, client: PodGroup, { setting: { origin, path } }: Mention): Promise<boolean> {
   if (!origin || !path.includes('envFrom')) return false
   const groups = (await network.groups(client.object.namespace, 'hint')) ?? []

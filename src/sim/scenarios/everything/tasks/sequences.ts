@@ -123,8 +123,8 @@ async function newNamespace(step: Step, name: string, user: User): Promise<void>
 }
 
 /**
- * Creates a CRD, uses it and deletes it. The custom object is read several times, because an API server that a fault restarts may load the
- * object before the CRD.
+ * Creates a CRD, uses it and deletes it. An API server that a fault restarts may load the custom object before the CRD. The object is read
+ * several times, so that a read is more likely to reach such a server.
  */
 async function newKind(step: Step, name: string, user: User): Promise<void> {
   const group = `${name}.example.com`
