@@ -39,10 +39,14 @@ t.strictSame(
   [],
   'the index is complete',
 )
+/** Matches `docs/PAGE.md`, `docs/PAGE.md#anchor` and `"Title" in docs/PAGE.md`. */
+const reference = /(?:"(?<title>[^"\n]+)" in )?(?<![\w/])(?<page>docs\/[\w/-]+\.md)(?:#(?<anchor>[\w-]+))?/g
+const exists = ({ page, title, anchor = title && anchorOf(title) }) =>
+  existsSync(join(root, page)) && (!anchor || anchorsOf(join(root, page)).includes(anchor))
 t.strictSame(
-  pagesIn('src', '.ts')
-    .flatMap((file) => readFileSync(file, 'utf8').match(/(?<![\w/])docs\/[\w/-]+\.md/g) ?? [])
-    .filter((page) => !existsSync(join(root, page))),
+  [...pagesIn('src', '.ts'), ...pagesIn('src', '.tsx')]
+    .flatMap((file) => [...readFileSync(file, 'utf8').matchAll(reference)])
+    .flatMap(({ 0: text, groups }) => (exists(groups) ? [] : [text])),
   [],
-  'the pages that messages and comments name exist',
+  'the pages and sections that messages and comments name exist',
 )

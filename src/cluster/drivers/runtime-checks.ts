@@ -123,7 +123,7 @@ async function checkPacketFaults(runtimeSocket: string): Promise<Check> {
     if ((error as { cause?: Error }).cause?.name === 'TimeoutError')
       return { name, status: 'warning', message: timedOut('the trial of packet faults'), fix: timeoutAdvice }
     const message = `plans cannot delay, duplicate or corrupt packets: ${messageOf(error)}`
-    return { name, status: 'warning', message, fix: 'Correct either cause. See "Packet faults" in docs/guides/networking.md' }
+    return { name, status: 'warning', message, fix: 'Correct either cause. See docs/reference/pod-faults.md#the-packet-relay' }
   }
 }
 
