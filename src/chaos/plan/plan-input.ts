@@ -104,7 +104,7 @@ export interface ClientInput {
   readonly command: OneOrMore<string>
   /** Where it runs. Default: on the host. */
   readonly pod?: PodInput
-  /** The limit for its first successful operation, and for its exit once its stdin is closed. Default 60 s. */
+  /** The limit for its first successful write, and for its exit once its stdin is closed. Default 60 s. */
   readonly timeout?: Duration
 }
 

@@ -62,7 +62,7 @@ export interface PlanClient {
   readonly command: readonly string[]
   /** Where it runs. Default: on the host. */
   readonly pod?: PodRef
-  /** For its first successful operation, and for its exit once its stdin is closed. */
+  /** The limit for its first successful write, and for its exit once its stdin is closed. */
   readonly timeoutMs: number
 }
 
