@@ -150,7 +150,7 @@ test('signals, job control and exit codes are unchanged, and a restarted contain
       await eventually('it restarts', async () => (await statusOf('shell')).restartCount === 1)
       t.match(await statusOf('shell'), { lastState: { terminated: { exitCode: 7 } } })
       const log = () => client.logs('pod/app', { container: 'shell' })
-      await eventually('it logs', log)
+      await eventually('it logs a line', async () => (await log()).endsWith('\n'))
       const [year] = (await log()).split(' ')
       t.ok(year >= new Date().getFullYear() + 9, year)
       t.match(await log(), /No space left on device/)
