@@ -14,13 +14,13 @@ t.test('a lost response is an unknown outcome, and no history is illegal', { ski
   t.teardown(() => etcd.remove())
   const cluster = await startCluster(t, { runtime: 'sim', nodes: 1, apiServers: 2, store: { etcd: { endpoints: [etcd.url] } } })
   const { candidates, skipped } = await cluster.chaos.searchPlans({ name: 'p', duration: 1 })
-  t.match(skipped.join(), 'drop: it needs several replicas')
+  t.match(skipped.join(), "drop: it needs more replicas of Troupe's own store")
   const run = async (plan) => {
     const { verdict, contention } = await cluster.chaos.run(plan).result
     t.strictSame([...verdict.reasons, ...violationLines(contention)], [])
     return contention.contests.reduce((sum, { unknown }) => sum + unknown, 0)
   }
-  await run(candidates.find(({ title }) => title === 'kill the whole store').plan)
+  await run(candidates.find(({ title }) => title.startsWith('kill the whole store')).plan)
   const steps = [
     { at: '500ms', for: '2s', fault: { type: 'clog', from: 'store-proxy', to: 'apiserver' } },
     { at: '2s', fault: { type: 'kill', actors: 'store-proxy' } },
