@@ -56,7 +56,8 @@ async function startOpenSearch(t) {
     await exited
     rmSync(directory, { recursive: true, force: true })
   })
-  const address = await until('OpenSearch listens', () => child.exitCode ?? readFileSync(join(directory, 'logs/http.ports'), 'utf8').trim())
+  const writtenAddress = () => readFileSync(join(directory, 'logs/http.ports'), 'utf8').trim() || undefined
+  const address = await until('OpenSearch listens', () => child.exitCode ?? writtenAddress())
   if (child.exitCode !== null) throw new Error(`OpenSearch exited with ${address}`)
   return `http://${address}`
 }

@@ -66,5 +66,5 @@ await t.test('exec, logs and port-forward over HTTPS', { skip: noKubectl() }, as
   })
 
   await node.kill('kubelet-worker')
-  t.equal(await until('the restarted kubelet', () => client.logs('pod/p')), 'started\n')
+  t.equal(await until('the restarted kubelet', async () => (await client.logs('pod/p')) || undefined), 'started\n')
 })
