@@ -50,7 +50,7 @@ t.test('a member that votes twice is detected, and the run is shrunk', { timeout
   for (const spec of specs('store', 60).slice(10)) {
     const result = await run({ ...spec, mutants })
     // If the second vote is a candidate's, Raft's own assertion crashes the member before an invariant can see the vote.
-    if (!result.ok && !result.message.includes('must have voted for itself')) {
+    if (!result.ok && !result.crashes) {
       found = { spec: { ...spec, mutants }, result }
       break
     }
