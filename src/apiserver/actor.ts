@@ -104,6 +104,7 @@ export const apiServerActor: Behaviour<ApiServerProtocol, ApiServerConfig, ApiSe
     const resources = createResources({
       causes,
       afterResponses: ports.spareTime?.afterResponses,
+      afterStreams: listening?.afterStreams,
       context,
       registry,
       store: withEncryption(ports.store ?? withResetFence(createStoreClient(context, config.replicas)), config, ports, registry),

@@ -159,6 +159,8 @@ export interface ListenOptions {
 export interface Listening {
   readonly host: string
   readonly port: number
+  /** Resolves when the streamed responses have written the chunks that are ready. It does not wait for a client that is slow to read. */
+  readonly afterStreams: () => Promise<void>
   /** Stops accepting connections and ends streams. Other responses get `graceMs` to finish before their connections are closed. */
   close(graceMs: number): Promise<void>
 }

@@ -26,6 +26,7 @@ const benchmarks = [
   'node-cost',
   'api',
   'writes',
+  'watch-order',
   'why',
   'scheduling',
   'after-load',

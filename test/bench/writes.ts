@@ -11,6 +11,10 @@ import { configMap, pathOf } from './requests.js'
 
 const bench = 'writes'
 const [slices, sliceMs] = [60, 250]
+const loads = [
+  ...[1, 16, 64].map((count) => ({ count, watchers: 0 })),
+  ...[1, 16].flatMap((count) => [1, 50].map((watchers) => ({ count, watchers }))),
+]
 const path = pathOf('default')
 const baseline = process.env['TROUPE_BENCH_BASELINE']
 const entries = [new URL('../../src/index.js', import.meta.url), ...(baseline ? [pathToFileURL(`${baseline}/dist/src/index.js`)] : [])]
@@ -31,21 +35,26 @@ async function writesPerSecond(connections): Promise<number> {
 }
 
 /** Resolves with the rates of each cluster's slices. */
-async function measure(clusters, count: number): Promise<number[][]> {
+async function measure(clusters, count: number, watchers: number): Promise<number[][]> {
   const sides = []
-  for (const { kubeconfig } of clusters) sides.push({ connections: await connectAll(accessOf(kubeconfig), count, connectHttp2), rates: [] })
+  for (const { kubeconfig } of clusters) {
+    const connections = await connectAll(accessOf(kubeconfig), count, connectHttp2)
+    const watching = await connectAll(accessOf(kubeconfig), watchers, connectHttp2)
+    for (const connection of watching) await connection.watch(`${path}?watch=1`, () => {})
+    sides.push({ connections, watching, rates: [] })
+  }
   for (let slice = 0; slice < slices; slice++)
     for (const { connections, rates } of slice % 2 === 0 ? sides : sides.toReversed()) rates.push(await writesPerSecond(connections))
-  for (const connection of sides.flatMap(({ connections }) => connections)) connection.close()
+  for (const connection of sides.flatMap(({ connections, watching }) => [...connections, ...watching])) connection.close()
   return sides.map(({ rates }) => rates)
 }
 
 const clusters = await Promise.all(entries.map(async ({ href }) => (await import(href)).createCluster({ runtime: 'sim', fsync: true })))
 try {
-  await measure(clusters, 16)
-  for (const count of [1, 16, 64]) {
-    const [ours, theirs] = await measure(clusters, count)
-    const what = `writes with ${count} in flight`
+  await measure(clusters, 16, 1)
+  for (const { count, watchers } of loads) {
+    const [ours, theirs] = await measure(clusters, count, watchers)
+    const what = `writes with ${count} in flight${watchers > 0 ? `, watched by ${watchers}` : ''}`
     report({ bench, what, unit: '1/s' }, ours)
     if (theirs) reportRatio(bench, `${what} / the baseline's`, sum(ours) / sum(theirs))
   }

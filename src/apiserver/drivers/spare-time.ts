@@ -1,6 +1,7 @@
 /** Implements the SpareTime port with Node's event loop. */
 import { performance as eventLoop } from 'node:perf_hooks'
 import { setImmediate, setTimeout } from 'node:timers/promises'
+import { afterStreams } from '../../http/drivers/send-response.js'
 import type { SpareTime } from '../ports/spare-time.js'
 
 /** Steps begin after the thread has been idle for this long. A shorter pause is often a client between two requests. */
@@ -17,7 +18,10 @@ async function staysIdle(ms: number): Promise<boolean> {
 }
 
 export const spareTime: SpareTime = {
-  afterResponses: () => setImmediate(),
+  async afterResponses() {
+    await afterStreams()
+    await setImmediate()
+  },
   async runWhileIdle(steps, signal, countRequests) {
     for (let isIdle = false; ; ) {
       const requests = countRequests()

@@ -96,6 +96,8 @@ export interface Attempt {
   isCaughtUp: boolean
   /** The attempt must not be repeated: it has sent a write to the store, or passed the request on. */
   isFinal: boolean
+  /** The revision of its last write, if it has changed the store. */
+  committedRevision?: number
 }
 
 /** An object ready to be sent to a client, including its resourceVersion. */

@@ -1,6 +1,6 @@
 /** Schedules work that no client waits for. The simulator has no such port, because work takes no time there. */
 export interface SpareTime {
-  /** Resolves after the responses that are ready have been sent. */
+  /** Resolves after the responses that are ready, or wait only for their watch events, have been sent. */
   afterResponses(): Promise<void>
   /**
    * Advances `steps` while the thread has nothing else to do and `countRequests` stays the same. Resolves after the last step, or when

@@ -72,7 +72,9 @@ export function createCommitter({ store, watchCache }: { store: StoreClient; wat
       for (let attempt = 1; ; attempt++) {
         try {
           const result = await store.txn(transactionOf(write), { resolvesOutcome: true })
-          return result.succeeded ? { type: 'done', revision: result.revision } : refusal(write, result)
+          if (!result.succeeded) return refusal(write, result)
+          if (caller?.attempt) caller.attempt.committedRevision = result.revision
+          return { type: 'done', revision: result.revision }
         } catch (error) {
           if (!(error instanceof CodedError)) throw error
           if (error.code !== 'NotApplied' || attempt === attemptsMax || caller?.signal.aborted) throw failure(write, error)

@@ -62,6 +62,7 @@ import { createWatchCache, type WatchCache } from '../watch-cache/watch-cache.js
 import { createCommitter } from './commit.js'
 import { compactRegularly } from './compaction.js'
 import { withDistinctVersions } from './distinct-versions.js'
+import { withEventsFirst } from './events-first.js'
 import { expireEvents } from './expiry.js'
 import { withFencing } from './fencing.js'
 import { createHandler } from './handler.js'
@@ -102,6 +103,8 @@ export interface ResourcesOptions {
   readonly causes?: CauseHistory | undefined
   /** If absent, a cause is recorded before its write is acknowledged. */
   readonly afterResponses?: (() => Promise<void>) | undefined
+  /** See Listening. If absent, a write's response does not wait for the watches to send its events. */
+  readonly afterStreams?: (() => Promise<void>) | undefined
 }
 
 export interface Resources {
@@ -160,7 +163,7 @@ export function createResources(options: ResourcesOptions): Resources {
   }
   const setbacks = new Setbacks(scope.registry, scope.context.clock)
   return {
-    handler: createHandler(scope),
+    handler: withEventsFirst(createHandler(scope), scope.watchCache, options.afterStreams),
     why: createWhyHandler(scope, options.causes, setbacks),
     setbacks,
     failures,

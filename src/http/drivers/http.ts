@@ -17,7 +17,7 @@ import { toHttpRequest } from './http1-request.js'
 import { createHttp2Server, type Http2Server, type Respond } from './http2.js'
 import { ownTurn } from './own-turn.js'
 import { http1Writer } from './response-writer.js'
-import { discard, sendResponse, sendWhole } from './send-response.js'
+import { afterStreams, discard, sendResponse, sendWhole } from './send-response.js'
 import { tlsOptions } from './tls.js'
 import { createUpgrader } from './upgrade.js'
 
@@ -79,7 +79,7 @@ export const httpListener: Listener = {
     server.on('tlsClientError', () => {})
     const port = await bind(server, options)
     if (options.secondHost) acceptAlsoAt(server, options.secondHost, port, closing.signal)
-    return { host: options.host, port, close: closer(server, http2, closing) }
+    return { host: options.host, port, afterStreams, close: closer(server, http2, closing) }
   },
 }
 

@@ -121,7 +121,7 @@ function sendFeed(
   })
 }
 
-/** The watches woken in this tick. They send in one setImmediate, so the response to the write that woke them goes out first. */
+/** The watches woken in this tick. They send in one setImmediate, so that events that arrived together share a chunk. */
 const woken: (() => void)[] = []
 
 function deferSend(send: () => void): void {
@@ -129,6 +129,11 @@ function deferSend(send: () => void): void {
   setImmediate(() => {
     for (const one of woken.splice(0)) one()
   })
+}
+
+/** See Listening. The woken watches write in the next turn, and node:http2 passes their frames to the socket early in the turn after it. */
+export function afterStreams(): Promise<void> {
+  return new Promise((resolve) => setImmediate(() => setImmediate(resolve)))
 }
 
 async function sendStream(
