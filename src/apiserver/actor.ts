@@ -104,6 +104,7 @@ export const apiServerActor: Behaviour<ApiServerProtocol, ApiServerConfig, ApiSe
     const resources = createResources({
       causes,
       afterResponses: ports.spareTime?.afterResponses,
+      giveWay: ports.spareTime?.giveWay,
       afterStreams: listening?.afterStreams,
       context,
       registry,

@@ -2,19 +2,26 @@
 
 export function grouped<T, Key>(all: readonly T[], keyOf: (one: T) => Key): Map<Key, T[]> {
   const groups = new Map<Key, T[]>()
-  for (const one of all) {
-    const key = keyOf(one)
-    const group = groups.get(key)
-    if (group) group.push(one)
-    else groups.set(key, [one])
-  }
+  for (const one of all) addToGroup(groups, keyOf(one), one)
   return groups
+}
+
+export function addToGroup<T, Key>(groups: Map<Key, T[]>, key: Key, item: T): void {
+  const group = groups.get(key)
+  if (group) group.push(item)
+  else groups.set(key, [item])
 }
 
 export function tally<T>(values: readonly T[]): Map<T, number> {
   const counts = new Map<T, number>()
   for (const value of values) counts.set(value, (counts.get(value) ?? 0) + 1)
   return counts
+}
+
+/** Whether each value equals an earlier one. */
+export function repeats(values: readonly unknown[]): boolean[] {
+  const seen = new Set<unknown>()
+  return values.map((value) => seen.size === seen.add(value).size)
 }
 
 /** The first index in [from, to) for which `isPast` holds, or `to`. It must hold for all later ones. */

@@ -2,6 +2,7 @@
  * Unit tests of the API server's request pipeline, without sockets: path parsing, content negotiation, RBAC, impersonation and health
  * checks.
  */
+
 import t from 'tap'
 import type { KubeObject } from '../../src/api/meta/object.js'
 import { ApiError } from '../../src/api/meta/status.js'
@@ -9,10 +10,11 @@ import { builtinRegistry } from '../../src/api/registry.js'
 import { createImpersonation } from '../../src/apiserver/authn/impersonation.js'
 import { userOfSender } from '../../src/apiserver/authn/sender.js'
 import { bootstrapPolicy } from '../../src/apiserver/authz/bootstrap-policy.js'
+import { uncovered } from '../../src/apiserver/authz/coverage.js'
 import { createEscalationCheck } from '../../src/apiserver/authz/escalation.js'
 import { forbiddenRequest } from '../../src/apiserver/authz/forbidden.js'
 import { createAuthorizer } from '../../src/apiserver/authz/rbac.js'
-import { compactRules, ruleAllows, uncovered } from '../../src/apiserver/authz/rules.js'
+import { compactRules, ruleAllows } from '../../src/apiserver/authz/rules.js'
 import { deadlineOf } from '../../src/apiserver/pipeline/deadline.js'
 import type { User } from '../../src/apiserver/pipeline/request.js'
 import { requestInfo, resolve } from '../../src/apiserver/pipeline/router.js'

@@ -26,7 +26,7 @@ function client({ context, client: store }: StoreHarness) {
     if (!target) throw new Error(`${path} is nowhere`)
     const headers = method === 'PATCH' ? { 'content-type': 'application/merge-patch+json' } : {}
     const user = { name: 'system:admin', groups: ['system:masters'] }
-    return { target, method, path, query, headers, body: bytes, user, signal, warnings: [], upgradable: false }
+    return { target, method, path, query, headers, body: bytes, user, signal, warnings: new Set(), upgradable: false }
   }
   return {
     resources,

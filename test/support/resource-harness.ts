@@ -144,7 +144,7 @@ export function assembleResources(
       user: given.user ?? admin,
       sender: given.sender,
       signal: given.signal ?? new AbortController().signal,
-      warnings: [],
+      warnings: new Set(),
       waits: { queue: 0, mutating: 0, validating: 0 },
     }
   }
@@ -175,10 +175,10 @@ export async function createResourceHarness(options: HarnessOptions = {}): Promi
       try {
         call = callOf(method, url, body, given)
         const answer = await until(resources.handler(call))
-        return { ...bodyOf(answer), answer, warnings: call.warnings }
+        return { ...bodyOf(answer), answer, warnings: [...call.warnings] }
       } catch (error) {
         if (!(error instanceof ApiError)) throw error
-        return { code: error.status.code ?? 0, body: error.status as unknown as Loose, warnings: call?.warnings ?? [] }
+        return { code: error.status.code ?? 0, body: error.status as unknown as Loose, warnings: [...(call?.warnings ?? [])] }
       }
     },
     async must(code, method, url, body, given) {

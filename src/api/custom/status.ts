@@ -78,9 +78,8 @@ function acceptNames(
     name !== was && name !== undefined && used.has(name) ? [`${JSON.stringify(name)} is already in use`] : []
   if (!conflicts('PluralConflict', inUse(names.plural, before.plural, resources))) accepted.plural = names.plural
   if (!conflicts('SingularConflict', inUse(names.singular, before.singular, resources))) accepted.singular = names.singular
-  const short = (names.shortNames ?? [])
-    .filter((name) => !before.shortNames?.includes(name))
-    .flatMap((name) => inUse(name, undefined, resources))
+  const ownShortNames = new Set(before.shortNames)
+  const short = (names.shortNames ?? []).filter((name) => !ownShortNames.has(name)).flatMap((name) => inUse(name, undefined, resources))
   if (!conflicts('ShortNamesConflict', short)) accepted.shortNames = names.shortNames
   if (!conflicts('KindConflict', inUse(names.kind, before.kind, kinds))) accepted.kind = names.kind
   if (!conflicts('ListKindConflict', inUse(names.listKind, before.listKind, kinds))) accepted.listKind = names.listKind

@@ -1,8 +1,10 @@
 /** The registry strategy of custom resources (apiextensions-apiserver's pkg/registry/customresource). */
+
 import { minorOf } from '../../base/kubernetes-version.js'
 import { cloneJson, putAll } from '../../base/records.js'
 import type { Strategy } from '../kind.js'
 import type { KubeObject } from '../meta/object.js'
+import { tooLarge } from '../meta/status.js'
 import { formatValue } from '../patch/go-format.js'
 import { equalJson } from '../patch/json-patch.js'
 import type { CustomResourceDefinitionVersion } from '../types/apiextensions-v1.js'
@@ -14,7 +16,7 @@ import {
 } from '../validation/apiextensions/custom-resource.js'
 import { isQualifiedName } from '../validation/names.js'
 import { columnsOf } from './columns.js'
-import { fillDefaults } from './defaults.js'
+import { defaultedCharactersMax, fillDefaults } from './defaults.js'
 import { parseJsonPath } from './json-path.js'
 
 const statusResets = { status: ['metadata', 'spec'] }
@@ -26,7 +28,9 @@ export function strategyOf(version: CustomResourceDefinitionVersion, rules: Rule
   const constraints = { schema, scale: version.subresources?.scale, rules }
   return {
     precompile: rules?.precompile,
-    applyDefaults: (object) => fillDefaults(object, schema),
+    applyDefaults: (object) => {
+      if (!fillDefaults(object, schema)) throw tooLarge(`the schema's defaults add more than ${defaultedCharactersMax} bytes to the object`)
+    },
     prepareForCreate: (object) => {
       if (hasStatus) delete object.status
     },
@@ -73,7 +77,8 @@ const standardFinalizers: ReadonlySet<string> = new Set(['orphan', 'foregroundDe
 
 /** Returns warnings about the names of newly added finalizers. */
 function finalizerWarnings({ metadata }: KubeObject, old?: KubeObject): string[] {
-  const added = new Set(metadata.finalizers?.filter((name) => !old?.metadata.finalizers?.includes(name)))
+  const existing = new Set(old?.metadata.finalizers)
+  const added = new Set(metadata.finalizers?.filter((name) => !existing.has(name)))
   const at = (name: string): string => `metadata.finalizers: ${JSON.stringify(name)}`
   return [...added].sort().flatMap((name) => {
     const texts = isQualifiedName(name).map((text) => `${at(name)}: ${text}`)

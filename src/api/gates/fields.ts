@@ -73,9 +73,10 @@ export const podSpecFields: readonly GatedFields<PodSpec>[] = [
 
 /** A sidecar keeps its restartPolicy, which an older feature added. */
 function dropRestartRules(spec: PodSpec): void {
+  const initContainers = new Set(spec.initContainers)
   for (const container of allContainers(spec)) {
     delete container.restartPolicyRules
-    if (container.restartPolicy !== 'Always' || !spec.initContainers?.includes(container)) delete container.restartPolicy
+    if (container.restartPolicy !== 'Always' || !initContainers.has(container)) delete container.restartPolicy
   }
 }
 
@@ -88,10 +89,10 @@ function dropStopSignals(spec: PodSpec): void {
 
 /** Removes the whole volumes, and their mounts. */
 function dropImageVolumes(spec: PodSpec): void {
-  const names = (spec.volumes ?? []).filter(({ image }) => image).map(({ name }) => name)
+  const names = new Set(spec.volumes?.filter(({ image }) => image).map(({ name }) => name))
   spec.volumes = spec.volumes?.filter(({ image }) => !image)
   for (const container of allContainers(spec))
-    if (container.volumeMounts) container.volumeMounts = container.volumeMounts.filter(({ name }) => !names.includes(name))
+    if (container.volumeMounts) container.volumeMounts = container.volumeMounts.filter(({ name }) => !names.has(name))
 }
 
 function resetProcMounts(spec: PodSpec): void {

@@ -2,6 +2,7 @@
  * Helpers for status conditions of any kind (k8s.io/apimachinery/pkg/api/meta/conditions.go). The list is keyed by `type`, and
  * lastTransitionTime changes only when `status` does.
  */
+import { grouped } from '../../base/lists.js'
 
 /** The fields that the conditions of all kinds share. */
 export interface ConditionLike {
@@ -55,9 +56,11 @@ function sameCondition(a: ConditionLike, b: ConditionLike): boolean {
 
 /** Returns the types of the conditions that were added or removed, or whose status, reason or message changed. */
 export function changedConditions(before: readonly ConditionLike[] | undefined, after: readonly ConditionLike[] | undefined): string[] {
-  const types = [...new Set([...(before ?? []), ...(after ?? [])].map(({ type }) => type))]
-  return types.filter((type) => {
-    const [a, b] = [findCondition(before, type), findCondition(after, type)]
+  const oldByType = grouped(before ?? [], ({ type }) => type)
+  const newByType = grouped(after ?? [], ({ type }) => type)
+  return [...new Set([...oldByType.keys(), ...newByType.keys()])].filter((type) => {
+    const a = oldByType.get(type)?.[0]
+    const b = newByType.get(type)?.[0]
     if (a === undefined || b === undefined) return true
     return a.status !== b.status || (a.reason ?? '') !== (b.reason ?? '') || (a.message ?? '') !== (b.message ?? '')
   })

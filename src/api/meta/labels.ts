@@ -2,9 +2,11 @@
  * Parses and matches label selectors, both as text (`app=web,tier in (a,b),!canary`) and as LabelSelector objects. The grammar and error
  * messages follow k8s.io/apimachinery/pkg/labels and apis/meta/v1/helpers.go.
  */
+
 import { getOwn } from '../../base/records.js'
-import { type FieldError, type FieldPath, field, forbiddenField, invalid, required } from '../validation/field-path.js'
+import { errorsOf, type FieldError, type FieldPath, field, forbiddenField, invalid, required } from '../validation/field-path.js'
 import { isLabelValue, isQualifiedName } from '../validation/names.js'
+import { validateLabels } from '../validation/object-meta.js'
 import { SelectorError } from './fields.js'
 import type { LabelSelector } from './object.js'
 
@@ -98,14 +100,15 @@ export function labelsQuery(labels: Labels): LabelRequirement[] {
 }
 
 /** Validates a LabelSelector in a spec (ValidateLabelSelector). */
-export function validateLabelSelector(selector: Readonly<LabelSelector> | undefined, path: FieldPath): FieldError[] {
-  const errors: FieldError[] = []
-  for (const [key, value] of Object.entries(selector?.matchLabels ?? {})) {
-    errors.push(...isQualifiedName(key).map((text) => invalid(path.child('matchLabels'), key, text)))
-    errors.push(...isLabelValue(value).map((text) => invalid(path.child('matchLabels'), value, text)))
-  }
-  for (const [i, { key, operator, values = [] }] of (selector?.matchExpressions ?? []).entries()) {
+export function validateLabelSelector(
+  selector: Readonly<LabelSelector> | undefined,
+  path: FieldPath,
+  { allowInvalidValues = false } = {},
+): FieldError[] {
+  const labelErrors = validateLabels(selector?.matchLabels, path.child('matchLabels'))
+  const expressionErrors = errorsOf(selector?.matchExpressions ?? [], ({ key, operator, values = [] }, i) => {
     const at = path.child('matchExpressions').index(i)
+    const errors: FieldError[] = []
     if (operator === 'In' || operator === 'NotIn') {
       if (values.length === 0) errors.push(required(at.child('values'), "must be specified when `operator` is 'In' or 'NotIn'"))
     } else if (operator === 'Exists' || operator === 'DoesNotExist') {
@@ -113,10 +116,13 @@ export function validateLabelSelector(selector: Readonly<LabelSelector> | undefi
         errors.push(forbiddenField(at.child('values'), "may not be specified when `operator` is 'Exists' or 'DoesNotExist'"))
     } else errors.push(invalid(at.child('operator'), operator, 'not a valid selector operator'))
     errors.push(...isQualifiedName(key).map((text) => invalid(at.child('key'), key, text)))
-    for (const [j, value] of values.entries())
-      errors.push(...isLabelValue(value).map((text) => invalid(at.child('values').index(j), value, text)))
-  }
-  return errors
+    if (allowInvalidValues) return errors
+    return [
+      ...errors,
+      ...errorsOf(values, (value, j) => isLabelValue(value).map((text) => invalid(at.child('values').index(j), value, text))),
+    ]
+  })
+  return [...labelErrors, ...expressionErrors]
 }
 
 /** Builds a requirement. Throws a SelectorError that lists all its validation errors. */

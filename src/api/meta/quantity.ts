@@ -43,7 +43,8 @@ export class Quantity {
   /** Parses a string or JSON number. Throws QuantityError. */
   static parse(value: string | number): Quantity {
     const text = typeof value === 'number' ? String(value) : value
-    const match = /^([+-]?)0*([0-9]*)(?:\.([0-9]*))?([eEinumkKMGTP]*[-+]?[0-9]*)$/.exec(text)
+    // No two parts can match the same digits, so a long text does not backtrack.
+    const match = /^([+-]?)0*([1-9][0-9]*)?(?:\.([0-9]*))?((?:[eEinumkKMGTP]+[-+]?|[-+])[0-9]*)?$/.exec(text)
     if (text === '' || match === null) throw new QuantityError(formatError)
     const [, sign = '', whole = '', fraction = '', suffix = ''] = match
     if (whole === '' && fraction === '' && !/[0-9]/.test(text.slice(0, text.length - suffix.length))) return Quantity.#numberless(suffix)
@@ -181,16 +182,16 @@ export class Quantity {
   }
 
   #decimal(format: 'DecimalSI' | 'DecimalExponent'): string {
-    let { mantissa, exponent } = this
-    while (mantissa % 10n === 0n) {
-      mantissa /= 10n
-      exponent++
-    }
+    const digits = String(this.mantissa)
+    let significant = digits.length
+    while (digits[significant - 1] === '0') significant--
+    let mantissa = digits.slice(0, significant)
+    let exponent = this.exponent + digits.length - significant
     while (exponent % 3 !== 0) {
-      mantissa *= 10n
+      mantissa += '0'
       exponent--
     }
-    if (format === 'DecimalExponent') return exponent === 0 ? String(mantissa) : `${mantissa}e${exponent}`
+    if (format === 'DecimalExponent') return exponent === 0 ? mantissa : `${mantissa}e${exponent}`
     return `${mantissa}${suffixOfDecimal.get(exponent) ?? ''}`
   }
 }

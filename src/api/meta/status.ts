@@ -65,6 +65,8 @@ function detailsOf({ group, resource }: GroupResource, name: string): StatusDeta
   return { ...(name ? { name } : {}), ...(group ? { group } : {}), kind: resource }
 }
 
+export const tooLarge = (why: string): ApiError => new ApiError(413, 'RequestEntityTooLarge', `Request entity too large: ${why}`)
+
 export const badRequest = (message: string): ApiError => new ApiError(400, 'BadRequest', message)
 export const unauthorized = (): ApiError => new ApiError(401, 'Unauthorized', 'Unauthorized')
 export const forbidden = (resource: GroupResource, name: string, why: string, causes?: readonly StatusCause[]): ApiError =>

@@ -59,11 +59,11 @@ export function compareWithOwners(change: {
 }): Change {
   const { before, after, version, managed, filter, literally } = change
   const comparison = compareTyped(typeOf(version.schema), before, after, literally)
-  const comparisons = new Map([[version.apiVersion, filterComparison(comparison, filter)]])
+  const effects = new Map([[version.apiVersion, effectOf(comparison, filter)]])
   const [conflicts, removed] = [new Map<string, FieldSet>(), new Map<string, FieldSet>()]
   for (const [id, record] of managed) {
     if (id === change.writer) continue
-    let seen = comparisons.get(record.apiVersion)
+    let seen = effects.get(record.apiVersion)
     if (seen === undefined) {
       const [old, next] = [inVersion(before, version, record.apiVersion), inVersion(after, version, record.apiVersion)]
       if (old === undefined || next === undefined) {
@@ -71,17 +71,23 @@ export function compareWithOwners(change: {
         managed.delete(id)
         continue
       }
-      seen = filterComparison(
+      seen = effectOf(
         compareTyped(typeOf(next.schema), old.object, next.object, literally),
         version.resetsOnlyOwnVersion ? undefined : filter,
       )
-      comparisons.set(record.apiVersion, seen)
+      effects.set(record.apiVersion, seen)
     }
-    const taken = intersection(record.set, changedPaths(seen))
+    const taken = intersection(record.set, seen.changed)
     if (!isEmptySet(taken)) conflicts.set(id, taken)
-    if (!isEmptySet(seen.removed)) removed.set(id, seen.removed)
+    const lost = intersection(record.set, seen.removed)
+    if (!isEmptySet(lost)) removed.set(id, lost)
   }
   return { comparison, conflicts, removed }
+}
+
+function effectOf(comparison: Comparison, filter: FieldFilter | undefined): { readonly changed: FieldSet; readonly removed: FieldSet } {
+  const filtered = filterComparison(comparison, filter)
+  return { changed: changedPaths(filtered), removed: filtered.removed }
 }
 
 /** Removes conflicting and deleted fields from the managers, and drops managers that own nothing. */

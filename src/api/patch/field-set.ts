@@ -15,10 +15,17 @@ export interface FieldSet {
 /** The empty set. As a node, it is a member without children. */
 export const emptySet: FieldSet = Object.freeze({})
 
+/** V8 collects all of an object's keys to produce the first, so each set with more elements than this is examined only once. */
+const smallSetMax = 100
+const largeSets = new WeakSet<FieldSet>()
+
 /** Reports whether the set is empty or, for a node, whether it is a leaf member. */
 export function isEmptySet(set: FieldSet): boolean {
-  for (const _ in set) return false
-  return true
+  if (set === emptySet) return true
+  if (largeSets.has(set)) return false
+  const size = Object.keys(set).length
+  if (size > smallSetMax) largeSets.add(set)
+  return size === 0
 }
 
 /** Reports whether the path to this node is a member of the set. */
@@ -70,12 +77,20 @@ function unionNode(a: FieldSet, b: FieldSet): FieldSet {
   return union(a, b)
 }
 
+/** Joins the halves first. Adding the sets one by one would copy the growing result each time. */
+export function unionOfAll(sets: readonly FieldSet[]): FieldSet {
+  if (sets.length <= 1) return sets[0] ?? emptySet
+  const half = sets.length >> 1
+  return union(unionOfAll(sets.slice(0, half)), unionOfAll(sets.slice(half)))
+}
+
+/** Its cost depends only on the size of `a`. */
 export function intersection(a: FieldSet, b: FieldSet): FieldSet {
   const out: Record<string, FieldSet> = {}
-  const [small, large] = [b, a]
-  for (const element in small) {
-    const [left, right] = [large[element], small[element] as FieldSet]
-    if (element === '.' || left === undefined) continue
+  for (const element in a) {
+    const left = a[element] as FieldSet
+    const right = b[element]
+    if (element === '.' || right === undefined) continue
     const node = nodeOf(isMember(left) && isMember(right), intersection(left, right))
     if (node !== undefined) out[element] = node
   }
@@ -136,15 +151,15 @@ export class FieldSetBuilder {
     const last = path.length - 1
     for (let i = 0; i < last; i++) {
       const element = path[i] as string
-      let next = node[element] as Record<string, FieldSet> | undefined
+      let next = node[element]
       if (next === undefined) node[element] = next = {}
-      else if (isEmptySet(next)) next['.'] = emptySet
+      else if (next === emptySet) node[element] = next = { '.': emptySet }
       node = next as Record<string, Record<string, FieldSet>>
     }
     const element = path[last] as string
     const leaf = node[element]
-    if (leaf === undefined) node[element] = {}
-    else if (leaf['.'] === undefined && !isEmptySet(leaf)) leaf['.'] = emptySet
+    if (leaf === undefined) node[element] = emptySet
+    else if (leaf !== emptySet) leaf['.'] = emptySet
   }
 }
 

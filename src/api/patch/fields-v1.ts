@@ -1,7 +1,7 @@
 /** FieldsV1, the JSON form of a field set. It is validated and canonicalized on input, and sorted on output. */
 import { isRecord } from '../../base/records.js'
-import { emptySet, type FieldSet, isEmptySet } from './field-set.js'
-import { canonicalElement, compareElements } from './path-element.js'
+import { emptySet, type FieldSet } from './field-set.js'
+import { canonicalElement, sortElements } from './path-element.js'
 
 /** Decodes FieldsV1. Path elements are canonicalized, and those of unknown type are dropped. Throws SyntaxError. */
 export function decodeFieldsV1(fields: unknown): FieldSet {
@@ -33,27 +33,17 @@ function rebuild(fields: Record<string, unknown>): FieldSet {
 
 /** Returns the set with its elements in upstream's order, '.' first, or the same object if it is already sorted. */
 export function sortFieldSet(set: FieldSet): FieldSet {
-  return isSorted(set) ? set : sorted(set)
-}
-
-function isSorted(set: FieldSet): boolean {
-  let last: string | undefined
-  for (const element in set) {
-    if (last !== undefined && dotFirst(last, element) > 0) return false
-    if (!isSorted(set[element] as FieldSet)) return false
-    last = element
-  }
-  return true
-}
-
-function sorted(set: FieldSet): FieldSet {
-  if (isEmptySet(set)) return set
+  if (set === emptySet) return set
+  const elements = Object.keys(set)
+  const order = elements.length > 1 ? dotFirst(elements) : elements
+  const nodes = order.map((element) => sortFieldSet(set[element] as FieldSet))
+  if (order.every((element, i) => element === elements[i] && nodes[i] === set[element])) return set
   const out: Record<string, FieldSet> = {}
-  for (const element of Object.keys(set).sort(dotFirst)) out[element] = sortFieldSet(set[element] as FieldSet)
+  for (const [i, element] of order.entries()) out[element] = nodes[i] as FieldSet
   return out
 }
 
-function dotFirst(a: string, b: string): number {
-  if (a === '.') return -1
-  return b === '.' ? 1 : compareElements(a, b)
+function dotFirst(elements: readonly string[]): string[] {
+  const named = sortElements(elements.filter((element) => element !== '.'))
+  return named.length < elements.length ? ['.', ...named] : named
 }

@@ -3,12 +3,17 @@
  * allows negative indexes, and replace and test on absent fields. Clients rely on this, so it is kept. As upstream, a patch that fails to
  * apply gets a 422 that does not include the reason.
  */
+
 import { cloneJson, getOwn, isRecord, put } from '../../base/records.js'
-import { ApiError, badRequest } from '../meta/status.js'
+import { exactJson } from '../codec/exact-json.js'
+import { ApiError, badRequest, tooLarge } from '../meta/status.js'
+import { byteLength } from '../validation/names.js'
 import { jsonKindOf } from './go-format.js'
 
 /** The maximum number of operations in one patch. */
 export const jsonPatchOperationsMax = 10_000
+/** Each copy can double the document, so their total size has the limit of a request body (JSONPatchMaxCopyBytes). */
+const copiedBytesMax = 3 * 1024 * 1024
 
 /** Returns the 422 for a patch that cannot be applied. */
 export function patchRejected(): ApiError {
@@ -24,24 +29,29 @@ export class TestFailed extends Error {}
 type Json = unknown
 type Container = Json[] | Record<string, Json>
 
+/** A document that is being patched. */
+interface Draft {
+  root: Json
+  copiedBytes: number
+}
+
 /**
  * Returns the patched document without modifying the arguments. Throws ApiError: 400 if the patch is not a list of operations, 413 if it
  * has too many, and 422 if an operation fails, with the reason in `cause`.
  */
 export function applyJsonPatch(document: Json, patch: Json): Json {
   const operations = decodeOperations(patch)
-  // The root is kept in a holder so that the whole document can be replaced.
-  const holder: { root: Json } = { root: cloneJson(document) }
+  const draft: Draft = { root: cloneJson(document), copiedBytes: 0 }
   for (const operation of operations) {
     try {
-      apply(holder, operation)
+      apply(draft, operation)
     } catch (error) {
       if (!(error instanceof Rejected)) throw error
       const reason = error.message || reasonOf(operation)
       throw Object.assign(patchRejected(), { cause: operation['op'] === 'test' ? new TestFailed(reason) : new Error(reason) })
     }
   }
-  return holder.root
+  return draft.root
 }
 
 /** Returns the library's error message for a failed operation. */
@@ -69,29 +79,29 @@ function decodeOperations(patch: Json): Record<string, Json>[] {
   for (const operation of patch) if (!isRecord(operation)) throw decodeError(operation, 'handlers.jsonPatchOp')
   if (patch.length > jsonPatchOperationsMax) {
     const why = `The allowed maximum operations in a JSON patch is ${jsonPatchOperationsMax}, got ${patch.length}`
-    throw new ApiError(413, 'RequestEntityTooLarge', `Request entity too large: ${why}`)
+    throw tooLarge(why)
   }
   return patch as Record<string, Json>[]
 }
 
-function apply(holder: { root: Json }, operation: Record<string, Json>): void {
+function apply(draft: Draft, operation: Record<string, Json>): void {
   const path = (): string => text(operation['path'])
   switch (operation['op']) {
     case 'add':
-      return add(holder.root, path(), valueIn(operation))
+      return add(draft.root, path(), valueIn(operation))
     case 'remove':
-      return remove(holder.root, path())
+      return remove(draft.root, path())
     case 'replace':
-      return replace(holder, path(), valueIn(operation))
+      return replace(draft, path(), valueIn(operation))
     case 'move': {
-      const value = get(holder.root, text(operation['from']))
-      remove(holder.root, text(operation['from']))
-      return add(holder.root, path(), value ?? null)
+      const value = get(draft.root, text(operation['from']))
+      remove(draft.root, text(operation['from']))
+      return add(draft.root, path(), value ?? null)
     }
     case 'copy':
-      return add(holder.root, path(), cloneJson(get(holder.root, text(operation['from'])) ?? null))
+      return copy(draft, text(operation['from']), path())
     case 'test':
-      return test(holder.root, path(), valueIn(operation))
+      return test(draft.root, path(), valueIn(operation))
     default:
       throw new Rejected()
   }
@@ -142,6 +152,16 @@ function add(root: Json, path: string, value: Json): void {
   else container.splice(index(key, container.length + 1, container.length), 0, value)
 }
 
+function copy(draft: Draft, from: string, path: string): void {
+  const value = get(draft.root, from) ?? null
+  draft.copiedBytes += byteLength(exactJson(value))
+  if (draft.copiedBytes > copiedBytesMax)
+    throw new Rejected(
+      `Unable to complete the copy, the accumulated size increase of copy is ${draft.copiedBytes}, exceeding the limit ${copiedBytesMax}`,
+    )
+  add(draft.root, path, cloneJson(value))
+}
+
 function remove(root: Json, path: string): void {
   const { container, key } = locate(root, path)
   if (Array.isArray(container)) container.splice(index(key, container.length, container.length - 1), 1)
@@ -149,13 +169,13 @@ function remove(root: Json, path: string): void {
   else throw new Rejected(`error in remove for path: '${path}': Unable to remove nonexistent key: ${key}: missing value`)
 }
 
-function replace(holder: { root: Json }, path: string, value: Json): void {
+function replace(draft: Draft, path: string, value: Json): void {
   if (path === '') {
     if (!Array.isArray(value) && !isRecord(value)) throw new Rejected()
-    holder.root = value
+    draft.root = value
     return
   }
-  const { container, key } = locate(holder.root, path)
+  const { container, key } = locate(draft.root, path)
   if (Array.isArray(container)) container[index(key, container.length, container.length - 1)] = value
   else put(container, key, value)
 }

@@ -4,10 +4,11 @@
  * Upstream: apimachinery/pkg/util/managedfields/internal (managedfields.go, capmanagers.go and others).
  */
 
+import { defined } from '../../base/assert.js'
 import type { ManagedFieldsEntry, ObjectMeta } from '../meta/object.js'
 import { formatTime, normalizeTime } from '../meta/time.js'
 import type { ObjectSchema, TypeSchema } from '../schema/types.js'
-import { difference, emptySet, type FieldSet, isEmptySet, union } from './field-set.js'
+import { difference, emptySet, type FieldSet, isEmptySet, union, unionOfAll } from './field-set.js'
 import { decodeFieldsV1, sortFieldSet } from './fields-v1.js'
 import { childType, namedField, shapeOf, typeOf } from './typed-value.js'
 
@@ -142,8 +143,9 @@ export function capUpdateManagers(managed: Managed): void {
   updates.sort(([a, x], [b, y]) => compareStrings(x.time ?? epoch, y.time ?? epoch) || compareStrings(a, b))
   let left = updates.length
   const firstOfVersion = new Map<string, string>()
+  const setsOfBucket = new Map<string, FieldSet[]>()
   for (const [id, record] of updates) {
-    if (left <= updateManagersMax) return
+    if (left <= updateManagersMax) break
     const { apiVersion } = record
     const first = firstOfVersion.get(apiVersion)
     if (first === undefined) {
@@ -155,9 +157,13 @@ export function capUpdateManagers(managed: Managed): void {
     const before = managed.get(bucketId) ?? managed.get(first)
     if (!managed.has(bucketId)) managed.delete(first)
     managed.delete(id)
-    managed.set(bucketId, { ...bucket, time: record.time, set: union(record.set, before?.set ?? emptySet) })
+    managed.set(bucketId, { ...bucket, time: record.time })
+    const sets = setsOfBucket.get(bucketId) ?? [before?.set ?? emptySet]
+    sets.push(record.set)
+    setsOfBucket.set(bucketId, sets)
     left--
   }
+  for (const [id, sets] of setsOfBucket) managed.set(id, { ...defined(managed.get(id), 'a bucket has a record'), set: unionOfAll(sets) })
 }
 
 /**
@@ -165,8 +171,10 @@ export function capUpdateManagers(managed: Managed): void {
  * upstream, a change from atomic to granular needs no update.
  */
 export function reconcileWithSchema(managed: Managed, schemaOf: (apiVersion: string) => ObjectSchema | undefined): void {
+  const versions = new Set(Array.from(managed.values(), ({ apiVersion }) => apiVersion))
+  const schemas = new Map(Array.from(versions, (apiVersion) => [apiVersion, schemaOf(apiVersion)]))
   for (const [id, record] of managed) {
-    const schema = schemaOf(record.apiVersion)
+    const schema = schemas.get(record.apiVersion)
     if (schema === undefined) continue
     const set = reconcile(record.set, typeOf(schema))
     if (set !== record.set) managed.set(id, { ...record, set })

@@ -134,20 +134,16 @@ function parsePairs(element: string): [string, unknown][] {
 const ranks: Readonly<Record<string, number>> = { f: 0, k: 1, v: 2, i: 3 }
 
 /** Sorts fields by name, then keyed items key by key, then values, then indexes. */
-export function compareElements(a: string, b: string): number {
-  if (a.startsWith('f:') && b.startsWith('f:')) return a < b ? -1 : a > b ? 1 : 0
-  const rank = (ranks[a.charAt(0)] ?? 4) - (ranks[b.charAt(0)] ?? 4)
-  if (rank !== 0) return rank
-  switch (a.charAt(0)) {
-    case 'k':
-      return compareKeys(pairsOf(a), pairsOf(b))
-    case 'v':
-      return compareScalars(parseExact(a.slice(2)), parseExact(b.slice(2)))
-    case 'i':
-      return Number(a.slice(2)) - Number(b.slice(2))
-    default:
-      return a < b ? -1 : a > b ? 1 : 0
-  }
+export function sortElements(elements: readonly string[]): string[] {
+  if (elements.every((element) => element.startsWith('f:'))) return [...elements].sort()
+  const keyed = elements.map((element) => ({ element, rank: ranks[element.charAt(0)] ?? 4, keys: sortKeysOf(element) }))
+  return keyed.sort((a, b) => a.rank - b.rank || compareKeys(a.keys, b.keys)).map(({ element }) => element)
+}
+
+function sortKeysOf(element: string): readonly [string, unknown][] {
+  const kind = element.charAt(0)
+  if (kind === 'k') return pairsOf(element)
+  return [['', kind === 'v' || kind === 'i' ? parseExact(element.slice(2)) : element]]
 }
 
 function compareKeys(a: readonly [string, unknown][], b: readonly [string, unknown][]): number {
@@ -160,14 +156,15 @@ function compareKeys(a: readonly [string, unknown][], b: readonly [string, unkno
   }
 }
 
+const scalarRanks: Readonly<Record<string, number>> = { number: 0, bigint: 0, string: 1, boolean: 2 }
+
 /** Sorts numbers first, then strings, then booleans, then other values. */
 function compareScalars(a: unknown, b: unknown): number {
-  const types = ['number', 'string', 'boolean']
-  const isNumber = (value: unknown): value is number | bigint => typeof value === 'number' || typeof value === 'bigint'
-  const rank = (value: unknown): number => (isNumber(value) ? 0 : types.includes(typeof value) ? types.indexOf(typeof value) : 3)
-  if (rank(a) !== rank(b)) return rank(a) - rank(b)
-  if (isNumber(a) && isNumber(b)) return a < b ? -1 : a > b ? 1 : 0
-  const [left, right] = [String(a), String(b)]
+  const rank = scalarRanks[typeof a] ?? 3
+  const rankOrder = rank - (scalarRanks[typeof b] ?? 3)
+  if (rankOrder !== 0) return rankOrder
+  const left = rank === 0 ? (a as number) : String(a)
+  const right = rank === 0 ? (b as number) : String(b)
   return left < right ? -1 : left > right ? 1 : 0
 }
 

@@ -4,6 +4,7 @@
  * messages follow KEP-555, FieldManager.Apply in apimachinery/pkg/util/managedfields, and structured-merge-diff.
  */
 
+import type { Steps } from '../../base/steps.js'
 import { apiVersionOf, type KubeObject, parseApiVersion } from '../meta/object.js'
 import { ApiError, badRequest } from '../meta/status.js'
 import { formatTime } from '../meta/time.js'
@@ -57,7 +58,7 @@ export interface ApplyResult {
  * Performs an apply. Throws ApiError: 400 if the configuration has the wrong kind or contains managedFields, 409 for conflicts, and 500 if
  * it does not match the schema.
  */
-export function serverSideApply(options: ApplyOptions): ApplyResult {
+export function* serverSideApply(options: ApplyOptions): Steps<ApplyResult> {
   const { live, applied, apiVersion, schema, convert } = options
   checkKind(applied, apiVersion, schema)
   const managed = managedOf(live)
@@ -67,9 +68,12 @@ export function serverSideApply(options: ApplyOptions): ApplyResult {
     recordUnowned(managed, before, options)
     capUpdateManagers(managed)
   }
+  yield
   checkConfiguration(applied, schema)
   reconcileWithSchema(managed, (wanted) => (wanted === apiVersion ? schema : convert?.(before, wanted)?.schema))
-  const outcome = applyToLive(before, managed, options)
+  yield
+  const outcome = yield* applyToLive(before, managed, options)
+  yield
   const { object, changed } = options.manager === kubectlManager ? syncLastApplied(outcome, applied) : outcome
   return { object: { ...object, metadata: withManagedFields(object.metadata, encodeManaged(outcome.managed)) }, changed }
 }
@@ -89,9 +93,9 @@ function recordUnowned(managed: Managed, before: KubeObject, options: ApplyOptio
 }
 
 /** The configuration has been checked, so a list item without its key is the live object's. */
-function applyToLive(before: KubeObject, managed: Managed, options: ApplyOptions): Outcome {
+function* applyToLive(before: KubeObject, managed: Managed, options: ApplyOptions): Steps<Outcome> {
   try {
-    return applyWithLastApplied(before, managed, options)
+    return yield* applyWithLastApplied(before, managed, options)
   } catch (error) {
     if (!(error instanceof ItemError)) throw error
     const errors = typedErrors(typeOf(options.schema), before) ?? error.message
@@ -100,13 +104,13 @@ function applyToLive(before: KubeObject, managed: Managed, options: ApplyOptions
 }
 
 /** Applies, and throws on conflicts. For the manager `kubectl`, conflicts with its earlier client-side applies are ignored. */
-function applyWithLastApplied(before: KubeObject, managed: Managed, options: ApplyOptions): Outcome {
-  const outcome = applyOnce(before, new Map(managed), options, options.force)
+function* applyWithLastApplied(before: KubeObject, managed: Managed, options: ApplyOptions): Steps<Outcome> {
+  const outcome = yield* applyOnce(before, new Map(managed), options, options.force)
   if (!('conflicts' in outcome)) return outcome
   let { conflicts } = outcome
   if (options.manager === kubectlManager) {
     const rest = conflictsNotLastApplied(conflicts, before, options)
-    const forced = rest?.length === 0 ? applyOnce(before, new Map(managed), options, true) : undefined
+    const forced = rest?.length === 0 ? yield* applyOnce(before, new Map(managed), options, true) : undefined
     if (forced !== undefined && !('conflicts' in forced)) return forced
     conflicts = rest ?? conflicts
   }
@@ -119,16 +123,17 @@ interface Outcome {
   readonly changed: boolean
 }
 
-function applyOnce(
+function* applyOnce(
   before: KubeObject,
   managed: Managed,
   options: ApplyOptions,
   force: boolean,
-): Outcome | { readonly conflicts: readonly Conflict[] } {
+): Steps<Outcome | { readonly conflicts: readonly Conflict[] }> {
   const { applied, apiVersion, schema, now } = options
   const type = typeOf(schema)
   const filter = fieldFilter(options.resetFields)
   const merged = mergeTyped(type, before, applied) as KubeObject
+  yield
   const identity = {
     manager: options.manager || 'unknown',
     operation: 'Apply',
@@ -139,7 +144,9 @@ function applyOnce(
   const last = managed.get(id)
   const record: ManagerRecord = { ...identity, set: filterSet(typedSet(type, applied), filter) }
   managed.set(id, { ...record, time: last?.time })
-  const after = last === undefined ? merged : pruneApplied(merged, managed, last, options)
+  yield
+  const after = last === undefined ? merged : yield* pruneApplied(merged, managed, last, options)
+  yield
   const change = compareWithOwners({ before, after, version: options, managed, writer: id, filter, literally: true })
   if (!force && change.conflicts.size > 0) return { conflicts: conflictsOf(change.conflicts, managed) }
   takeFields(managed, change)

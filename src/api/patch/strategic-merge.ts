@@ -9,7 +9,7 @@ import { ApiError, badRequest } from '../meta/status.js'
 import type { FieldSchema, ObjectSchema, TypeSchema } from '../schema/types.js'
 import { formatValue } from './go-format.js'
 import { patchRejected } from './json-patch.js'
-import { type Fields, findByKey, noMergeKey, orderElements, partition, StrategicError, wrongType } from './strategic-order.js'
+import { type Fields, indexByKey, noMergeKey, orderElements, partition, StrategicError, wrongType } from './strategic-order.js'
 
 const directive = '$patch'
 const retainKeys = '$retainKeys'
@@ -189,7 +189,7 @@ function mergeList(current: unknown[], changes: unknown[], items: PatchSchema, m
   if (current.length === 0 && changes.length === 0) return current
   let [original, patch, merged] = [current, changes, [] as unknown[]]
   if (elementKind([current, changes]) !== 'object') {
-    if (deletion) return current.filter((item) => !changes.includes(item))
+    if (deletion) return partition(current, changes, undefined)[1]
     merged = [...new Set([...current, ...changes])]
   } else {
     if (mergeKey === undefined) throw new StrategicError(`cannot merge lists without merge key for ${goKindOf(items)}`)
@@ -219,7 +219,7 @@ function applySpecialElements(
   changes: readonly unknown[],
   mergeKey: string,
 ): { original: unknown[]; patch: unknown[] } {
-  let original = current
+  const deleted = new Set<unknown>()
   let replace = false
   const patch: unknown[] = []
   for (const item of changes) {
@@ -228,19 +228,21 @@ function applySpecialElements(
     else if (change[directive] === 'replace') replace = true
     else if (change[directive] === 'delete') {
       if (!Object.hasOwn(change, mergeKey)) throw noMergeKey(change, mergeKey)
-      original = original.filter((each) => asFields(each)[mergeKey] !== change[mergeKey])
+      deleted.add(change[mergeKey])
     } else if (change[directive] === 'merge') throw new StrategicError('merging lists cannot yet be specified in the patch')
     else throw new StrategicError(`unknown patch type: ${formatValue(change[directive])} in map: ${formatValue(change)}`)
   }
-  return replace ? { original: patch, patch: [] } : { original, patch }
+  if (replace) return { original: patch, patch: [] }
+  return { original: current.filter((item) => !deleted.has(asFields(item)[mergeKey])), patch }
 }
 
 function mergeElements(original: unknown[], patch: readonly unknown[], mergeKey: string, items: PatchSchema): unknown[] {
+  const indexes = indexByKey(original, mergeKey)
   for (const item of patch) {
     const change = asFields(item)
     if (!Object.hasOwn(change, mergeKey)) throw noMergeKey(change, mergeKey)
-    const at = findByKey(original, mergeKey, change[mergeKey])
-    if (at < 0) original.push(change)
+    const at = indexes.get(change[mergeKey])
+    if (at === undefined) indexes.set(change[mergeKey], original.push(change) - 1)
     else original[at] = mergeMap(asFields(original[at]), change, items)
   }
   return original

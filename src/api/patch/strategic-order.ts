@@ -26,21 +26,23 @@ export const noMergeKey = (item: Fields, key: string): StrategicError =>
 export const wrongType = (expected: unknown, actual: unknown): StrategicError =>
   new StrategicError(`expected a ${goTypeOf(expected)}, but received a ${goTypeOf(actual)}`)
 
-/** Returns the index of the first element whose `key` field has this value, or -1. */
-export function findByKey(list: readonly unknown[], key: string, value: unknown): number {
-  return list.findIndex((item, i) => {
+/** Maps each value of the merge key to the index of the first element that has it. */
+export function indexByKey(list: readonly unknown[], mergeKey: string): Map<unknown, number> {
+  const indexes = new Map<unknown, number>()
+  for (const [i, item] of list.entries()) {
     if (!isRecord(item)) throw new StrategicError(`value for key ${i} is not a map`)
-    return Object.hasOwn(item, key) && item[key] === value
-  })
+    if (Object.hasOwn(item, mergeKey) && !indexes.has(item[mergeKey])) indexes.set(item[mergeKey], i)
+  }
+  return indexes
 }
 
 /** Splits a list into the elements that are also in `by`, matched by merge key or value, and the others. */
 export function partition(list: readonly unknown[], by: readonly unknown[], mergeKey: string | undefined): [unknown[], unknown[]] {
   const listed: unknown[] = []
   const others: unknown[] = []
+  const named = mergeKey === undefined ? new Set(by) : indexByKey(by, mergeKey)
   for (const item of list) {
-    const found = mergeKey === undefined ? by.includes(item) : findByKey(by, mergeKey, keyOf(item, mergeKey)) >= 0
-    if (found) listed.push(item)
+    if (named.has(mergeKey === undefined ? item : keyOf(item, mergeKey))) listed.push(item)
     else others.push(item)
   }
   return [listed, others]

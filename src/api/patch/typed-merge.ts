@@ -59,12 +59,13 @@ function mergeItems(type: ListType, live: readonly unknown[], applied: readonly 
   for (const { element, value } of left) liveValues.set(element, liveValues.has(element) ? undefined : value)
   const wanted = new Set(right.map(({ element }) => element))
   const shared = right.map(({ element }) => element).filter((element) => liveValues.has(element))
+  let nextShared = 0
   const done = new Set<string>()
   const out: unknown[] = []
   const put = ({ element, value }: Item): void => {
     done.add(element)
     out.push(mergeTyped(type.items, liveValues.get(element), value))
-    if (shared[0] === element) shared.shift()
+    if (shared[nextShared] === element) nextShared++
   }
   let [i, j] = [0, 0]
   while (i < left.length || j < right.length) {
@@ -77,7 +78,7 @@ function mergeItems(type: ListType, live: readonly unknown[], applied: readonly 
         continue
       }
       // The configuration has this item at another position, so it is emitted there.
-      if (wanted.has(liveItem.element) && shared.length > 0 && shared[0] !== liveItem.element) {
+      if (wanted.has(liveItem.element) && nextShared < shared.length && shared[nextShared] !== liveItem.element) {
         i++
         continue
       }

@@ -1,4 +1,5 @@
 /** Computes the field set of a value from its schema, like structured-merge-diff's ToFieldSet. These are the fields that an apply owns. */
+import { tally } from '../../base/lists.js'
 import type { TypeSchema } from '../schema/types.js'
 import { emptySet, type FieldSet, FieldSetBuilder, isEmptySet } from './field-set.js'
 import { elementOfItem } from './path-element.js'
@@ -44,9 +45,10 @@ function collectItems(
   items: readonly unknown[],
 ): void {
   const elements = items.map((item) => elementOfItem(type, item))
+  const counts = tally(elements)
   for (const [i, element] of elements.entries()) {
     path.push(element)
-    if (elements.indexOf(element) === elements.lastIndexOf(element)) collect(builder, path, type.items, items[i])
+    if (counts.get(element) === 1) collect(builder, path, type.items, items[i])
     builder.insert(path)
     path.pop()
   }

@@ -122,5 +122,6 @@ function hasCondition({ status }: Pod, wanted: string): boolean {
 function readinessGates(pod: Pod): string {
   const gates = pod.spec?.readinessGates ?? []
   if (gates.length === 0) return '<none>'
-  return `${gates.filter(({ conditionType }) => hasCondition(pod, conditionType)).length}/${gates.length}`
+  const met = new Set(pod.status?.conditions?.filter(({ status }) => status === 'True').map(({ type }) => type))
+  return `${gates.filter(({ conditionType }) => met.has(conditionType)).length}/${gates.length}`
 }

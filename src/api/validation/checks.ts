@@ -4,10 +4,21 @@
  *
  * The error constructors are in field-path.ts and the string rules in names.ts.
  */
+import { repeats } from '../../base/lists.js'
 import { getOwn } from '../../base/records.js'
 import type { LabelSelector, ObjectMeta } from '../meta/object.js'
 import { Quantity } from '../meta/quantity.js'
-import { type FieldError, type FieldPath, field, forbiddenField, invalid, notSupported, required } from './field-path.js'
+import {
+  duplicate,
+  errorsOf,
+  type FieldError,
+  type FieldPath,
+  field,
+  forbiddenField,
+  invalid,
+  notSupported,
+  required,
+} from './field-path.js'
 import { isDns1123Label, isDns1123Subdomain, isInRange, isPortName, isPortNumber, isQualifiedName, type StringRule } from './names.js'
 import { fieldImmutable, type ObjectMetaOptions, validateObjectMeta } from './object-meta.js'
 
@@ -53,13 +64,19 @@ export function portOrName(port: number | string | undefined, path: FieldPath): 
 export const portNumber = (port: number | undefined, path: FieldPath): FieldError[] =>
   isPortNumber(port ?? 0).map((text) => invalid(path, port ?? 0, text))
 
-/** Applies the check to every item of a list. */
+/** Applies the check to the items of a list, as errorsOf() does. */
 export function each<T>(
   items: readonly T[] | undefined | null,
   path: FieldPath,
   check: (item: T, path: FieldPath, i: number) => FieldError[],
 ): FieldError[] {
-  return (items ?? []).flatMap((item, i) => check(item, path.index(i), i))
+  return errorsOf(items ?? [], (item, i) => check(item, path.index(i), i))
+}
+
+/** Reports each item that equals an earlier one. */
+export function duplicates(items: readonly unknown[], path: FieldPath): FieldError[] {
+  const isRepeat = repeats(items)
+  return each(items, path, (item, at, i) => (isRepeat[i] ? [duplicate(at, item)] : []))
 }
 
 /** Returns a map's entries sorted by key. Go iterates maps in random order, so sorting makes the error order deterministic. */

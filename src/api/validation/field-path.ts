@@ -86,18 +86,40 @@ export const tooLong = (path: FieldPath, bytesMax: number | bigint): FieldError 
 export const tooMany = (path: FieldPath, actual: number, max: number | bigint): FieldError =>
   error('FieldValueTooMany', path, `Too many: ${actual}: must have at most ${max} ${max === 1 ? 'item' : 'items'}`)
 
+/** Errors are collected until their text is this long. An object can have millions of them, and each can quote a whole list. */
+const errorCharactersMax = 256 * 1024
+
+const lengthOf = (errors: readonly FieldError[]): number => errors.reduce((sum, one) => sum + one.field.length + one.detail.length, 0)
+
+/** Like flatMap(), but checks no further items once the errors are too long to report. */
+export function errorsOf<T>(items: readonly T[], check: (item: T, i: number) => readonly FieldError[]): FieldError[] {
+  const errors: FieldError[] = []
+  let length = 0
+  for (let i = 0; i < items.length && length <= errorCharactersMax; i++) {
+    const found = check(items[i] as T, i)
+    for (const one of found) errors.push(one)
+    length += lengthOf(found)
+  }
+  return errors
+}
+
+/** The leading errors that a response reports. */
+export const reportedErrors = (errors: readonly FieldError[]): FieldError[] => errorsOf(errors, (one) => [one])
+
 /** Builds the 422 error for an invalid object (apierrors.NewInvalid). `errors` must not be empty. */
 export function invalidObject(
   { group: servedIn, kind: kindName }: { readonly group: string; readonly kind: string },
   name: string,
-  errors: readonly FieldError[],
+  found: readonly FieldError[],
 ): ApiError {
+  const errors = reportedErrors(found)
   // Upstream reports the Events of both groups under the core group.
   const kind = { group: servedIn === 'events.k8s.io' ? '' : servedIn, kind: kindName }
   const texts = [...new Set(errors.map(({ field: at, detail }) => `${at}: ${detail}`))]
   const list = texts.length === 1 ? (texts[0] as string) : `[${texts.join(', ')}]`
+  const more = errors.length > 1 && lengthOf(errors) > errorCharactersMax ? ' (further errors are omitted)' : ''
   const title = kind.group ? `${kind.kind}.${kind.group}` : kind.kind
-  return new ApiError(422, 'Invalid', `${title} ${quoted(name)} is invalid: ${list}`, {
+  return new ApiError(422, 'Invalid', `${title} ${quoted(name)} is invalid: ${list}${more}`, {
     ...(name ? { name } : {}),
     ...(kind.group ? { group: kind.group } : {}),
     ...(kind.kind ? { kind: kind.kind } : {}),

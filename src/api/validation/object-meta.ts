@@ -5,7 +5,7 @@
 import { exactJson } from '../codec/exact-json.js'
 import type { ManagedFieldsEntry, ObjectMeta, OwnerReference } from '../meta/object.js'
 import { parseApiVersion } from '../meta/object.js'
-import { type FieldError, type FieldPath, field, forbiddenField, invalid, required, tooLong } from './field-path.js'
+import { errorsOf, type FieldError, type FieldPath, field, forbiddenField, invalid, required, tooLong } from './field-path.js'
 import { byteLength, isDns1123Label, isLabelValue, isQualifiedName, type NameRule, nameRules } from './names.js'
 
 /** The limit on the total size of all annotation keys and values. */
@@ -17,41 +17,35 @@ const metadata = field('metadata')
 
 /** As upstream, errors in keys and values are reported on the map itself. */
 export function validateLabels(labels: Readonly<Record<string, string>> | undefined, path: FieldPath): FieldError[] {
-  const errors: FieldError[] = []
-  for (const [key, value] of Object.entries(labels ?? {})) {
-    for (const text of isQualifiedName(key)) errors.push(invalid(path, key, text))
-    for (const text of isLabelValue(value)) errors.push(invalid(path, value, text))
-  }
-  return errors
+  return errorsOf(Object.entries(labels ?? {}), ([key, value]) => [
+    ...isQualifiedName(key).map((text) => invalid(path, key, text)),
+    ...isLabelValue(value).map((text) => invalid(path, value, text)),
+  ])
 }
 
 /** Validates the keys and the total size. */
 export function validateAnnotations(annotations: Readonly<Record<string, string>> | undefined, path: FieldPath): FieldError[] {
-  const errors: FieldError[] = []
-  let size = 0
-  for (const [key, value] of Object.entries(annotations ?? {})) {
-    for (const text of isQualifiedName(key.toLowerCase())) errors.push(invalid(path, key, text))
-    size += byteLength(key) + byteLength(value)
-  }
+  const entries = Object.entries(annotations ?? {})
+  const errors = errorsOf(entries, ([key]) => isQualifiedName(key.toLowerCase()).map((text) => invalid(path, key, text)))
+  const size = entries.reduce((sum, [key, value]) => sum + byteLength(key) + byteLength(value), 0)
   if (size > annotationsBytesMax) errors.push(tooLong(path, annotationsBytesMax))
   return errors
 }
 
 /** Each reference must be complete and not an Event. At most one may be the controller. */
-function validateOwnerReferences(owners: readonly OwnerReference[] | undefined, path: FieldPath): FieldError[] {
-  const errors: FieldError[] = []
+function validateOwnerReferences(owners: readonly OwnerReference[] = [], path: FieldPath): FieldError[] {
   let controller: string | undefined
-  for (const owner of owners ?? []) {
-    errors.push(...validateOwnerReference(owner, path))
-    if (owner.controller !== true) continue
+  return errorsOf(owners, (owner) => {
+    const errors = validateOwnerReference(owner, path)
+    if (owner.controller !== true) return errors
     const name = `${owner.kind}/${owner.name}`
     if (controller === undefined) controller = name
     else {
       const message = `Only one reference can have Controller set to true. Found "true" in references for ${controller} and ${name}`
-      errors.push(invalid(path, (owners ?? []).map(inFieldOrder), message))
+      errors.push(invalid(path, owners.map(inFieldOrder), message))
     }
-  }
-  return errors
+    return errors
+  })
 }
 
 function validateOwnerReference(owner: OwnerReference, path: FieldPath): FieldError[] {
@@ -83,7 +77,7 @@ function inFieldOrder(owner: OwnerReference): OwnerReference {
 /** Finalizers must be qualified names. `orphan` and `foregroundDeletion` are mutually exclusive. */
 function validateFinalizers(finalizers: readonly string[] | undefined, path: FieldPath): FieldError[] {
   const list = finalizers ?? []
-  const errors = list.flatMap((finalizer) => isQualifiedName(finalizer).map((text) => invalid(path, finalizer, text)))
+  const errors = errorsOf(list, (finalizer) => isQualifiedName(finalizer).map((text) => invalid(path, finalizer, text)))
   if (list.includes('orphan') && list.includes('foregroundDeletion'))
     errors.push(invalid(path, list, 'finalizer foregroundDeletion and orphan cannot be both set'))
   return errors
@@ -92,15 +86,15 @@ function validateFinalizers(finalizers: readonly string[] | undefined, path: Fie
 /** A field manager's name has at most 128 bytes, all printable. */
 export function validateFieldManager(manager: string, path: FieldPath): FieldError[] {
   const errors = byteLength(manager) > managerLengthMax ? [tooLong(path, managerLengthMax)] : []
-  let position = 0
-  for (const character of manager) {
-    if (!/^[\p{L}\p{M}\p{N}\p{P}\p{S} ]$/u.test(character)) {
-      const code = (character.codePointAt(0) ?? 0).toString(16).toUpperCase().padStart(4, '0')
-      errors.push(invalid(path, manager, `invalid character U+${code} (at position ${position})`))
-    }
-    position += byteLength(character)
-  }
-  return errors
+  let end = 0
+  const unprintable = errorsOf([...manager], (character) => {
+    const position = end
+    end += byteLength(character)
+    if (/^[\p{L}\p{M}\p{N}\p{P}\p{S} ]$/u.test(character)) return []
+    const code = (character.codePointAt(0) ?? 0).toString(16).toUpperCase().padStart(4, '0')
+    return [invalid(path, manager, `invalid character U+${code} (at position ${position})`)]
+  })
+  return [...errors, ...unprintable]
 }
 
 function validateManagedFields(entries: readonly ManagedFieldsEntry[] | undefined, path: FieldPath): FieldError[] {

@@ -8,6 +8,8 @@ import { goJson } from './go-text.js'
 const contextLines = 3
 /** In inputs of at least this many lines, the block search ignores lines that make up more than 1% of the input. */
 const popularFrom = 200
+/** The search is quadratic, so it ends after this many steps. What it has not matched by then is shown as changed. */
+const stepsMax = 1_000_000
 
 /** A match: old lines [a, a+size) equal new lines [b, b+size). */
 interface Block {
@@ -23,7 +25,7 @@ interface Change {
   readonly b: readonly [from: number, to: number]
 }
 
-/** Returns '' if the values are equal. The worst-case time is proportional to the product of their line counts. */
+/** Returns '' if the values are equal. */
 export function unifiedDiff(old: unknown, now: unknown): string {
   const [a, b] = [linesOf(old), linesOf(now)]
   const changes = changesOf(a, b)
@@ -37,12 +39,13 @@ const linesOf = (value: unknown): string[] => goJson(value, 1).split('\n')
 
 function textOf(hunk: readonly Change[], a: readonly string[], b: readonly string[]): string {
   const [first, last] = [hunk[0], hunk.at(-1)]
-  const lines = [`@@ -${rangeText(first?.a[0] ?? 0, last?.a[1] ?? 0)} +${rangeText(first?.b[0] ?? 0, last?.b[1] ?? 0)} @@`]
-  for (const { equal, a: old, b: now } of hunk) {
-    if (equal) lines.push(...a.slice(...old).map((line) => ` ${line}`))
-    else lines.push(...a.slice(...old).map((line) => `-${line}`), ...b.slice(...now).map((line) => `+${line}`))
-  }
-  return lines.join('\n')
+  const header = `@@ -${rangeText(first?.a[0] ?? 0, last?.a[1] ?? 0)} +${rangeText(first?.b[0] ?? 0, last?.b[1] ?? 0)} @@`
+  const lines = hunk.flatMap(({ equal, a: old, b: now }) =>
+    equal
+      ? a.slice(...old).map((line) => ` ${line}`)
+      : [...a.slice(...old).map((line) => `-${line}`), ...b.slice(...now).map((line) => `+${line}`)],
+  )
+  return [header, ...lines].join('\n')
 }
 
 function rangeText(from: number, to: number): string {
@@ -91,8 +94,9 @@ function changesOf(a: readonly string[], b: readonly string[]): Change[] {
 function blocksOf(a: readonly string[], b: readonly string[]): Block[] {
   const lineIndexes = indexLines(b)
   const found: Block[] = []
+  const budget = { steps: stepsMax }
   const search = (aFrom: number, aTo: number, bFrom: number, bTo: number): void => {
-    const block = longestBlock(a, b, lineIndexes, [aFrom, aTo, bFrom, bTo])
+    const block = longestBlock(a, b, { lineIndexes, budget }, [aFrom, aTo, bFrom, bTo])
     if (block.size === 0) return
     if (aFrom < block.a && bFrom < block.b) search(aFrom, block.a, bFrom, block.b)
     const last = found.at(-1)
@@ -122,14 +126,16 @@ function indexLines(lines: readonly string[]): ReadonlyMap<string, readonly numb
 function longestBlock(
   a: readonly string[],
   b: readonly string[],
-  lineIndexes: ReadonlyMap<string, readonly number[]>,
+  { lineIndexes, budget }: { readonly lineIndexes: ReadonlyMap<string, readonly number[]>; readonly budget: { steps: number } },
   [aFrom, aTo, bFrom, bTo]: readonly [number, number, number, number],
 ): Block {
   let best: Block = { a: aFrom, b: bFrom, size: 0 }
   let lengths = new Map<number, number>()
-  for (let i = aFrom; i < aTo; i++) {
+  for (let i = aFrom; i < aTo && budget.steps > 0; i++) {
     const next = new Map<number, number>()
-    for (const j of lineIndexes.get(a[i] ?? '') ?? []) {
+    const candidates = lineIndexes.get(a[i] ?? '') ?? []
+    budget.steps -= 1 + candidates.length
+    for (const j of candidates) {
       if (j < bFrom) continue
       if (j >= bTo) break
       const size = (lengths.get(j - 1) ?? 0) + 1

@@ -40,7 +40,7 @@ export function withActorRestarts(next: Committer, parts: Parts): Committer {
       const { change } = write
       if (committed.type !== 'done' || change?.old?.metadata.namespace !== actorNamespace || !isUsersOwn(change.call)) return committed
       const { restarts, warning } = effectOf(change, change.old, parts.lookup)
-      if (warning) change.call.warnings.push(warning)
+      if (warning) change.call.warnings.add(warning)
       if (restarts) await restart(parts, change.call, restarts)
       return committed
     },
@@ -92,8 +92,8 @@ async function restart({ context, authorize }: Parts, { user, warnings }: ApiCal
     const isAdministrator = await retryWhenResolved(() => authorize({ user, verb: '*', group: '*', resource: '*' }))
     if (isAdministrator && user.name !== 'system:anonymous')
       await context.actor<ActorPodsProtocol>('cluster').call('restart', { subject }, { timeoutMs: restartTimeoutMs })
-    else warnings.push(`Troupe's ${subject} actor keeps running: only a cluster administrator can restart it`)
+    else warnings.add(`Troupe's ${subject} actor keeps running: only a cluster administrator can restart it`)
   } catch (error) {
-    warnings.push(`Troupe's ${subject} actor may not have been restarted: ${messageOf(error)}`)
+    warnings.add(`Troupe's ${subject} actor may not have been restarted: ${messageOf(error)}`)
   }
 }

@@ -5,6 +5,7 @@
 
 import type { KubeObject } from '../../api/meta/object.js'
 import { Quantity } from '../../api/meta/quantity.js'
+import { tooLarge } from '../../api/meta/status.js'
 import { type Amounts, amountsOf, podAmounts } from '../../api/quota/pod-amounts.js'
 import type { Container, LimitRange, LimitRangeItem, PersistentVolumeClaim, Pod } from '../../api/types/core-v1.js'
 import { getOwn } from '../../base/records.js'
@@ -14,6 +15,9 @@ import type { AdmissionContext, AdmissionPlugin } from './plugin.js'
 
 const ranges = { group: '', resource: 'limitranges' }
 const annotation = 'kubernetes.io/limit-ranger'
+/** Each container is checked against each bound, and gets each default. No store holds a Pod with more defaults than this. */
+const errorsMax = 1_000
+const defaultsMax = 400_000
 
 export const limitRanger: AdmissionPlugin = {
   name: 'LimitRanger',
@@ -52,6 +56,9 @@ function itemsOf(attributes: Attributes, context: AdmissionContext): LimitRangeI
 }
 
 function setDefaults(pod: Pod & KubeObject, item: LimitRangeItem): void {
+  const containers = (pod.spec?.containers?.length ?? 0) + (pod.spec?.initContainers?.length ?? 0)
+  const defaults = Object.keys(item.default ?? {}).length + Object.keys(item.defaultRequest ?? {}).length
+  if (containers * defaults > defaultsMax) throw tooLarge(`a LimitRange would set ${defaults} defaults on each of ${containers} containers`)
   const notes = [
     ...(pod.spec?.containers ?? []).flatMap((container) => setContainerDefaults(container, item, 'container')),
     ...(pod.spec?.initContainers ?? []).flatMap((container) => setContainerDefaults(container, item, 'init container')),
@@ -87,9 +94,13 @@ function podErrors({ spec }: Pod, item: LimitRangeItem): string[] {
   if (item.type === 'Pod') return errorsOf({ requests: podAmounts(spec, 'requests'), limits: podAmounts(spec, 'limits') }, item)
   if (item.type !== 'Container') return []
   const containers = [...spec.containers, ...(spec.initContainers ?? [])]
-  return containers.flatMap((container) =>
-    errorsOf({ requests: amountsOf(container, 'requests'), limits: amountsOf(container, 'limits') }, item),
-  )
+  let errors: string[] = []
+  for (const container of containers) {
+    const found = errorsOf({ requests: amountsOf(container, 'requests'), limits: amountsOf(container, 'limits') }, item)
+    if (found.length > 0) errors = errors.concat(found)
+    if (errors.length > errorsMax) break
+  }
+  return errors
 }
 
 function errorsOf(measured: Measured, { type, min = {}, max = {}, maxLimitRequestRatio = {} }: LimitRangeItem): string[] {

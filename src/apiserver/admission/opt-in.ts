@@ -109,9 +109,13 @@ export const extendedResourceToleration: AdmissionPlugin = {
     const spec = podSpecOf(attributes)
     if (!spec) return
     const requested = allContainers(spec).flatMap(({ resources }) => Object.keys(resources?.requests ?? {}))
-    for (const key of requested.filter(isExtendedResource).sort())
-      if (!spec.tolerations?.some((one) => one.key === key && one.operator === 'Exists' && one.effect === 'NoSchedule'))
-        spec.tolerations = [...(spec.tolerations ?? []), { key, operator: 'Exists', effect: 'NoSchedule' }]
+    const tolerations = spec.tolerations ?? []
+    const tolerated = new Set(
+      tolerations.filter(({ operator, effect }) => operator === 'Exists' && effect === 'NoSchedule').map(({ key }) => key),
+    )
+    const missing = [...new Set(requested)].filter((key) => isExtendedResource(key) && !tolerated.has(key)).sort()
+    if (missing.length > 0)
+      spec.tolerations = [...tolerations, ...missing.map((key) => ({ key, operator: 'Exists', effect: 'NoSchedule' }) as const)]
   },
 }
 
@@ -120,6 +124,7 @@ export const denyServiceExternalIps: AdmissionPlugin = {
   validate(attributes) {
     if (!isAbout(attributes, '', 'services')) return
     const [wanted, existing] = [attributes.object, attributes.old].map((service) => (service as Service | undefined)?.spec?.externalIPs)
-    if (wanted?.some((ip) => !existing?.includes(ip))) throw forbiddenBy(attributes, 'Use of external IPs is denied by admission control')
+    const allowed = new Set(existing)
+    if (wanted?.some((ip) => !allowed.has(ip))) throw forbiddenBy(attributes, 'Use of external IPs is denied by admission control')
   },
 }

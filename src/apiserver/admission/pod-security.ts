@@ -111,10 +111,11 @@ function isSignificant(object: KubeObject, before: KubeObject): boolean {
   const differ = (is: readonly Container[] = [], was: readonly Container[] = []): boolean =>
     is.length !== was.length || is.some(({ image }, i) => image !== was[i]?.image)
   const { ephemeralContainers: added = [] } = now
+  const oldImages = new Map(old.ephemeralContainers?.map(({ name, image }) => [name, image]))
   return (
     differ(now.containers, old.containers) ||
     differ(now.initContainers, old.initContainers) ||
-    added.some(({ name, image }) => old.ephemeralContainers?.find((one) => one.name === name)?.image !== image)
+    added.some(({ name, image }) => oldImages.get(name) !== image)
   )
 }
 

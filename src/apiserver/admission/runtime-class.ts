@@ -2,6 +2,7 @@
  * RuntimeClass: checks that a Pod's class exists, and applies its overhead and scheduling constraints (plugin/pkg/admission/runtimeclass).
  */
 
+import { canonicalJson } from '../../api/meta/equality.js'
 import type { KubeObject } from '../../api/meta/object.js'
 import { ApiError } from '../../api/meta/status.js'
 import type { Pod, PodSpec } from '../../api/types/core-v1.js'
@@ -65,6 +66,7 @@ function schedule(
       )
   }
   if (Object.keys(nodeSelector).length > 0) spec.nodeSelector = { ...spec.nodeSelector, ...nodeSelector }
-  for (const toleration of tolerations)
-    if (!spec.tolerations?.some((one) => sameData(one, toleration))) spec.tolerations = [...(spec.tolerations ?? []), cloneJson(toleration)]
+  const own = new Set(spec.tolerations?.map(canonicalJson))
+  const added = tolerations.filter((toleration) => !own.has(canonicalJson(toleration)))
+  if (added.length > 0) spec.tolerations = [...(spec.tolerations ?? []), ...cloneJson(added)]
 }

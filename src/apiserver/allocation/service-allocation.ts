@@ -14,6 +14,7 @@ import type { ServicePort, ServiceSpec } from '../../api/types/core-v1.js'
 import type { IPAddressSpec, ParentReference } from '../../api/types/networking-v1.js'
 import { type FieldPath, field, invalid, invalidObject } from '../../api/validation/field-path.js'
 import { withNamedStringEscaped } from '../../api/validation/named-strings.js'
+import { grouped } from '../../base/lists.js'
 import { cloneJson } from '../../base/records.js'
 import type { Context } from '../../kernel/context.js'
 import type { Compare, Operation } from '../../store/protocol.js'
@@ -240,12 +241,13 @@ class ServiceClaim {
 
   #nodePorts(service: ServiceSpec, held: readonly number[]): void {
     const ports = service.ports ?? []
+    const portsByNumber = grouped(ports, ({ port }) => port)
     const seen = new Set<string>()
     for (const [i, port] of ports.entries()) {
       if (!port.nodePort && !needsNodePorts(service)) continue
       if (port.nodePort) {
         if (!held.includes(port.nodePort)) this.#checkPort(port.nodePort, spec.child('ports').index(i).child('nodePort'))
-      } else port.nodePort = this.#twinOf(port, ports) ?? this.#pickPort('failed to allocate a nodePort')
+      } else port.nodePort = this.#twinOf(portsByNumber.get(port.port) ?? []) ?? this.#pickPort('failed to allocate a nodePort')
       const taken = `{${port.protocol} ${port.nodePort}}`
       if (this.#old && seen.has(taken)) throw new ApiError(500, '', `duplicate nodePort: ${taken}`)
       seen.add(taken)
@@ -253,9 +255,9 @@ class ServiceClaim {
   }
 
   /** In a new Service, ports with the same number and different protocols share a node port. */
-  #twinOf(port: ServicePort, ports: readonly ServicePort[]): number | undefined {
+  #twinOf(twins: readonly ServicePort[]): number | undefined {
     if (this.#old) return undefined
-    return ports.find((one) => one !== port && one.port === port.port && one.nodePort)?.nodePort
+    return twins.find(({ nodePort }) => nodePort)?.nodePort
   }
 
   #healthPort(service: ServiceSpec): void {

@@ -82,7 +82,8 @@ function inferFamilies(service: ServiceSpec, available: readonly Family[]): Fiel
   const errors: FieldError[] = []
   const families = [...(service.ipFamilies ?? [])]
   for (const [i, ip] of (service.clusterIPs ?? []).entries()) {
-    if (ip === 'None') break
+    // Validation refuses a third address.
+    if (ip === 'None' || errors.length > 1) break
     if (i < families.length) continue
     const family = ip.includes(':') ? 'IPv6' : 'IPv4'
     if (available.includes(family)) families.push(family)

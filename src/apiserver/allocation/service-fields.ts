@@ -52,12 +52,12 @@ export function carryOver(spec: ServiceSpec, old: ServiceSpec): void {
 
 /** A port without a nodePort inherits that of the old port with the same name, unless another port now uses it. */
 function carryPorts(spec: ServiceSpec, old: ServiceSpec): void {
-  const [is, was] = [spec, old].map(({ ports = [] }) => ports.flatMap(({ nodePort }) => nodePort || []))
-  const used = was?.filter((port) => is?.includes(port))
+  const used = new Set(spec.ports?.map(({ nodePort }) => nodePort))
+  const oldNodePorts = new Map(old.ports?.map(({ name = '', nodePort }) => [name, nodePort]))
   for (const port of spec.ports ?? []) {
     if (port.nodePort) continue
-    const before = old.ports?.findLast(({ name = '' }) => name === (port.name ?? ''))?.nodePort
-    if (before && !used?.includes(before)) port.nodePort = before
+    const before = oldNodePorts.get(port.name ?? '')
+    if (before && !used.has(before)) port.nodePort = before
   }
 }
 

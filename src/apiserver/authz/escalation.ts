@@ -10,8 +10,9 @@ import { mastersGroup } from '../authn/user.js'
 import type { User } from '../pipeline/request.js'
 import type { Lookup } from '../watch-cache/lookup.js'
 import type { Authorizer, PolicyRule } from './authorizer.js'
+import { uncovered } from './coverage.js'
 import { rbacGroup, rulesOfRole } from './policy.js'
-import { compactRule, compactRules, uncovered } from './rules.js'
+import { compactRule, compactRules } from './rules.js'
 
 /** A write to check. Writes to resources other than roles and bindings always pass. */
 interface Write {

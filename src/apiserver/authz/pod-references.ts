@@ -21,8 +21,8 @@ export function referencesOf<T>({ metadata, spec, status }: Pod & KubeObject, ma
   for (const list of [spec.initContainers, spec.containers, spec.ephemeralContainers])
     for (const container of list ?? []) visitEnvironment(container, visit)
   for (const volume of spec.volumes ?? []) visitVolume(volume, metadata.name ?? '', visit)
-  for (const { name, resourceClaimName } of spec.resourceClaims ?? [])
-    visit('resourceclaims', resourceClaimName ?? status?.resourceClaimStatuses?.find((one) => one.name === name)?.resourceClaimName)
+  const generated = new Map(status?.resourceClaimStatuses?.map(({ name, resourceClaimName }) => [name, resourceClaimName]))
+  for (const { name, resourceClaimName } of spec.resourceClaims ?? []) visit('resourceclaims', resourceClaimName ?? generated.get(name))
   visit('resourceclaims', status?.extendedResourceClaimStatus?.resourceClaimName)
   return found
 }

@@ -1,4 +1,4 @@
-/** Matches RBAC rules against requests and against other rules (component-helpers/auth/rbac). */
+/** Matches RBAC rules against requests, and formats them (component-helpers/auth/rbac). */
 import type { Attributes, PolicyRule } from './authorizer.js'
 
 const none: readonly string[] = []
@@ -13,18 +13,14 @@ export function ruleAllows(rule: PolicyRule, { verb, resource, path }: Attribute
   )
 }
 
-/** Returns the parts of `wanted` that `held` does not cover, as one rule per verb, group, resource and name (rbac validation.Covers). */
-export function uncovered(held: readonly PolicyRule[], wanted: readonly PolicyRule[]): PolicyRule[] {
-  return wanted.flatMap(breakDown).filter((subrule) => !held.some((rule) => covers(rule, subrule)))
-}
-
 /** Merges the verbs of rules that apply to the same resource (rbac validation.CompactRules). */
 export function compactRules(rules: readonly PolicyRule[]): PolicyRule[] {
-  const compact = new Map<string, PolicyRule>()
+  const compact = new Map<string, PolicyRule & { verbs: string[] }>()
   for (const rule of rules) {
     const key = JSON.stringify([rule.apiGroups, rule.resources, rule.resourceNames, rule.nonResourceURLs])
     const same = compact.get(key)
-    compact.set(key, same ? { ...same, verbs: [...same.verbs, ...rule.verbs] } : rule)
+    if (same) for (const verb of rule.verbs) same.verbs.push(verb)
+    else compact.set(key, { ...rule, verbs: [...rule.verbs] })
   }
   return [...compact.values()]
 }
@@ -43,7 +39,7 @@ export function compactRule({ verbs, apiGroups, resources, resourceNames, nonRes
   return `{${parts.join(', ')}}`
 }
 
-function matches(allowed: readonly string[], value: string): boolean {
+export function matches(allowed: readonly string[], value: string): boolean {
   return allowed.includes('*') || allowed.includes(value)
 }
 
@@ -56,35 +52,6 @@ function nameMatches(allowed: readonly string[], name: string): boolean {
   return allowed.length === 0 || allowed.includes(name)
 }
 
-function pathMatches(allowed: readonly string[], path: string): boolean {
+export function pathMatches(allowed: readonly string[], path: string): boolean {
   return allowed.some((one) => one === '*' || one === path || (one.endsWith('*') && path.startsWith(one.slice(0, -1))))
-}
-
-function breakDown(rule: PolicyRule): PolicyRule[] {
-  const subrule: PolicyRule[] = []
-  for (const group of rule.apiGroups ?? none)
-    for (const resource of rule.resources ?? none)
-      for (const verb of rule.verbs) {
-        const base = { apiGroups: [group], resources: [resource], verbs: [verb] }
-        if (!rule.resourceNames?.length) subrule.push(base)
-        else for (const name of rule.resourceNames) subrule.push({ ...base, resourceNames: [name] })
-      }
-  for (const url of rule.nonResourceURLs ?? none) for (const verb of rule.verbs) subrule.push({ nonResourceURLs: [url], verbs: [verb] })
-  return subrule
-}
-
-function covers(owner: PolicyRule, subrule: PolicyRule): boolean {
-  if (!subrule.verbs.every((verb) => matches(owner.verbs, verb))) return false
-  if (subrule.nonResourceURLs) return subrule.nonResourceURLs.every((url) => pathMatches(owner.nonResourceURLs ?? none, url))
-  return (
-    (subrule.apiGroups ?? none).every((group) => matches(owner.apiGroups ?? none, group)) &&
-    (subrule.resources ?? none).every((resource) => resourceCovered(owner.resources ?? none, resource)) &&
-    (!owner.resourceNames?.length || subrule.resourceNames?.every((name) => owner.resourceNames?.includes(name)) === true)
-  )
-}
-
-function resourceCovered(allowed: readonly string[], resource: string): boolean {
-  if (allowed.includes('*') || allowed.includes(resource)) return true
-  const slash = resource.indexOf('/')
-  return slash >= 0 && allowed.includes(`*${resource.slice(slash)}`)
 }

@@ -17,10 +17,27 @@ async function staysIdle(ms: number): Promise<boolean> {
   return eventLoop.eventLoopUtilization(before).active < activeMsMax
 }
 
+/** After a long step, other requests get a pause of this share of it: each of them needs several turns of the event loop. */
+const pauseShare = 0.1
+/** Resolves after the step of the latest caller of giveWay(), and the pause that follows it. */
+let lastStep: Promise<void> = Promise.resolve()
+
+async function pauseAfterStep(): Promise<void> {
+  const startedAt = eventLoop.now()
+  await setImmediate()
+  const pauseMs = (eventLoop.now() - startedAt) * pauseShare
+  if (pauseMs >= 1) await setTimeout(pauseMs)
+}
+
 export const spareTime: SpareTime = {
   async afterResponses() {
     await afterStreams()
     await setImmediate()
+  },
+  giveWay() {
+    const turn = lastStep.then(() => setImmediate())
+    lastStep = turn.then(pauseAfterStep)
+    return turn
   },
   async runWhileIdle(steps, signal, countRequests) {
     for (let isIdle = false; ; ) {

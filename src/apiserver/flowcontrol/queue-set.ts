@@ -48,13 +48,15 @@ interface Queue {
 
 /** The size of the hand cache. Dealing a hand costs more than the rest of a dispatch. */
 const handsMax = 4096
+const unusedQueuesShown = 1024
 /** The estimated duration of a request, charged until the actual one is known. */
 const expectedMs = 3
 
 export class QueueSet {
   readonly #clock: Clock
   #queuing: Queuing | undefined
-  #queues: Queue[] = []
+  /** By index. A level may have ten million queues, so each is created when a flow is first dealt it. */
+  #queues = new Map<number, Queue>()
   readonly #hands = new Map<string, readonly number[]>()
   #limit: number
   #virtual = 0
@@ -67,7 +69,6 @@ export class QueueSet {
     this.#clock = clock
     this.#limit = limit
     this.#queuing = queuing
-    this.#queues = emptyQueues(queuing?.queues ?? 0)
   }
 
   get limit(): number {
@@ -77,14 +78,14 @@ export class QueueSet {
   /** Applies a new configuration. If the number of queues changes, waiting requests are moved to the new queues. */
   configure(limit: number, queuing: Queuing | undefined): void {
     this.#limit = limit
-    const before = this.#queues
+    const isResized = this.#queuing?.queues !== queuing?.queues
     this.#queuing = queuing
     this.#hands.clear()
-    if (before.length !== (queuing?.queues ?? 0)) {
-      this.#queues = emptyQueues(queuing?.queues ?? 0)
-      const stranded = before.flatMap(({ waiting }) => waiting)
+    if (isResized) {
+      const stranded = [...this.#queues.values()].flatMap(({ waiting }) => waiting)
+      this.#queues = new Map()
       for (const one of stranded) {
-        const queue = this.#queues.length > 0 ? this.#choose(one.ticket) : undefined
+        const queue = this.#choose(one.ticket)
         if (queue) queue.waiting.push(one)
         else this.#leave(one, 'concurrency-limit')
       }
@@ -139,7 +140,7 @@ export class QueueSet {
         arrivedAt: this.#clock.now(),
         start: () => {
           done()
-          resolve(this.#seat(this.#queues[queue.index]))
+          resolve(this.#seat(this.#queues.get(queue.index)))
         },
         refuse: (why) => {
           done()
@@ -157,7 +158,7 @@ export class QueueSet {
   }
 
   #leave(one: Waiting, why: Refusal): void {
-    for (const queue of this.#queues) {
+    for (const queue of this.#queues.values()) {
       const at = queue.waiting.indexOf(one)
       if (at >= 0) queue.waiting.splice(at, 1)
     }
@@ -190,7 +191,8 @@ export class QueueSet {
   #dispatch(): void {
     while (this.executing < this.#limit && this.waiting > 0) {
       let best: Queue | undefined
-      for (const queue of this.#queues) if (queue.waiting.length > 0 && (!best || queue.next < best.next)) best = queue
+      for (const queue of this.#queues.values())
+        if (queue.waiting.length > 0 && (!best || (queue.next - best.next || queue.index - best.index) < 0)) best = queue
       const one = best?.waiting.shift()
       if (!best || !one) return
       this.waiting--
@@ -206,8 +208,9 @@ export class QueueSet {
     let best: Queue | undefined
     const load = ({ waiting, executing }: Queue): number => waiting.length * 1000 + executing
     for (const index of this.#handOf(ticket)) {
-      const queue = this.#queues[index]
-      if (queue && (!best || load(queue) < load(best))) best = queue
+      const queue = this.#queues.get(index) ?? emptyQueue(index)
+      this.#queues.set(index, queue)
+      if (!best || load(queue) < load(best)) best = queue
     }
     return best
   }
@@ -217,30 +220,32 @@ export class QueueSet {
     let hand = this.#hands.get(key)
     if (!hand) {
       if (this.#hands.size >= handsMax) this.#hands.clear()
-      this.#hands.set(key, (hand = dealHand(hash(key), this.#queues.length, this.#queuing?.handSize ?? 1)))
+      this.#hands.set(key, (hand = dealHand(hash(key), this.#queuing?.queues ?? 0, this.#queuing?.handSize ?? 1)))
     }
     return hand
   }
 
-  /** For the debug dumps. */
+  /** For the debug dumps: the first queues, and any others that have been used. */
   inspect(): readonly {
     readonly index: number
     readonly executing: number
     readonly next: number
     readonly waiting: readonly { readonly schema: string; readonly flow: string; readonly arrivedAt: number }[]
   }[] {
-    return this.#queues.map(({ index, executing, next, waiting }) => ({
-      index,
-      executing,
-      next,
-      waiting: waiting.map(({ ticket, arrivedAt }) => ({ schema: ticket.schema, flow: ticket.flow, arrivedAt })),
-    }))
+    const leading = Array.from({ length: Math.min(this.#queuing?.queues ?? 0, unusedQueuesShown) }, (_, index) => index)
+    const indexes = [...new Set([...leading, ...this.#queues.keys()])].sort((a, b) => a - b)
+    return indexes
+      .map((index) => this.#queues.get(index) ?? emptyQueue(index))
+      .map(({ index, executing, next, waiting }) => ({
+        index,
+        executing,
+        next,
+        waiting: waiting.map(({ ticket, arrivedAt }) => ({ schema: ticket.schema, flow: ticket.flow, arrivedAt })),
+      }))
   }
 }
 
-function emptyQueues(count: number): Queue[] {
-  return Array.from({ length: count }, (_, index) => ({ index, waiting: [], executing: 0, next: 0 }))
-}
+const emptyQueue = (index: number): Queue => ({ index, waiting: [], executing: 0, next: 0 })
 
 /** Deals `handSize` distinct cards from the deck, as determined by the hash (apiserver/pkg/util/shufflesharding/dealer.go). */
 export function dealHand(hash: bigint, deckSize: number, handSize: number): number[] {

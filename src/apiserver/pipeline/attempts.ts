@@ -148,7 +148,7 @@ async function attemptRequest(options: PipelineOptions, request: RequestContext,
     return finish(request.trace?.handled(result) ?? result, encoding, request, call.warnings)
   } catch (error) {
     // Error responses carry warnings too.
-    if (call.warnings.length > 0) headers.warning = warningHeaders(call.warnings)
+    if (call.warnings.size > 0) headers.warning = warningHeaders(call.warnings)
     throw error
   }
 }
@@ -179,7 +179,7 @@ function isUnknownGroup(info: RequestInfo, registry: Registry): boolean {
   return registry.findResource(info) === undefined && !registry.hasBuiltIn(info.group)
 }
 
-const noWarnings: readonly string[] = []
+const noWarnings: ReadonlySet<string> = new Set()
 
 async function callOf(
   { incoming, path, query, user, auditContext, waits, resetState }: RequestContext,

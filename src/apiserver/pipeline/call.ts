@@ -13,7 +13,7 @@ export class Call implements ApiCall {
   readonly query: URLSearchParams
   readonly body: Uint8Array
   readonly user: User
-  readonly warnings: string[] = []
+  readonly warnings = new Set<string>()
   readonly annotate: Annotate | undefined
   readonly waits: Waits | undefined
   readonly resetState: ResetState | undefined

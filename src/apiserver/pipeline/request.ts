@@ -73,7 +73,7 @@ export interface ApiCall {
   /** Aborted when the client disconnects or the deadline passes. */
   readonly signal: AbortSignal
   /** Handlers and admission plugins append the texts of Warning headers here. */
-  readonly warnings: string[]
+  readonly warnings: Set<string>
   /** Absent if the request is not audited. */
   readonly annotate?: Annotate | undefined
   /** Absent if the request's latency is not measured. */

@@ -28,10 +28,10 @@ export function finish(
   result: HandlerResult,
   encoding: Encoding,
   { incoming, headers, auditContext }: RequestContext,
-  warnings: readonly string[],
+  warnings: ReadonlySet<string>,
 ): HttpResponse {
   auditContext?.responded(result)
-  if (warnings.length > 0) headers.warning = warningHeaders(warnings)
+  if (warnings.size > 0) headers.warning = warningHeaders(warnings)
   switch (result.type) {
     case 'object':
       return wholeResponse(encodeObject(result, encoding), headers)

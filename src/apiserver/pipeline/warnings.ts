@@ -5,11 +5,11 @@ const totalCharactersMax = 4096
 const truncatedCharactersMax = 256
 
 /** One header for each distinct warning. If they exceed the total, each is truncated, and later ones are dropped once the total is reached again. */
-export function warningHeaders(warnings: readonly string[]): string[] {
+export function warningHeaders(warnings: ReadonlySet<string>): string[] {
   let kept: string[][] = []
   let total = 0
   let isTruncating = false
-  for (const warning of new Set(warnings)) {
+  for (const warning of warnings) {
     if (isTruncating && total >= totalCharactersMax) break
     if (warning === '') continue
     const characters = [...warning].slice(0, isTruncating ? truncatedCharactersMax : undefined)

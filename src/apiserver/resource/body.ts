@@ -35,7 +35,7 @@ export function readBody<T = unknown>(
   const custom = registry.findKind(target.gvk) !== undefined && !registry.schemas.findKind(target.gvk)
   if (format === 'protobuf' && custom) throw unsupportedMediaType(mediaTypes.slice(0, 2))
   const { object, warnings } = decodeBody(call.body, format, target, registry, validation)
-  for (const text of warnings) if (!call.warnings.includes(text)) call.warnings.push(text)
+  for (const text of warnings) call.warnings.add(text)
   return object as KubeObject & T
 }
 

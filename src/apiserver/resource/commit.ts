@@ -56,6 +56,13 @@ export type Committed =
   /** The object was unchanged, but the companion compares at these indexes failed. */
   | { readonly type: 'refused'; readonly failed: readonly number[] }
 
+/** The store found the transaction invalid, which nearly always means too large. */
+export class StoreRefusal extends ApiError {
+  constructor(message: string) {
+    super(500, '', message)
+  }
+}
+
 /** How often a write is sent, if each attempt is lost on its way. */
 const attemptsMax = 5
 
@@ -117,7 +124,9 @@ function holds({ target, is, value }: Compare, item: KeyValue | undefined): bool
 
 function failure({ resource, action }: Write, error: CodedError): ApiError {
   if (isUnknown(error.code)) return timeout('request did not complete within the allotted timeout', 0)
-  if (error.code === 'InvalidRequest') return new ApiError(500, '', `etcdserver: ${error.message}`)
+  if (error.code === 'InvalidRequest') return new StoreRefusal(error.message)
+  // The transaction does not even fit into a message to the store.
+  if (error.code === 'BadMessage') return new StoreRefusal('etcdserver: request is too large')
   if (error.code === 'NoSpace') return noSpace()
   return serverTimeout(resource, action, 1)
 }

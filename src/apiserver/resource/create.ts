@@ -3,6 +3,7 @@
  * then checks that the name is free, that the namespace still exists and that the allocated addresses and ports are still free. If one of
  * the last two checks fails, the whole attempt is repeated.
  */
+
 import type { Kind } from '../../api/kind.js'
 import type { KubeObject } from '../../api/meta/object.js'
 import { ApiError, alreadyExists, serverTimeout } from '../../api/meta/status.js'
@@ -12,6 +13,8 @@ import { StoredItem, serve } from '../watch-cache/stored-item.js'
 import { readBody } from './body.js'
 import { authorizeFields } from './field-authorization.js'
 import { keyOf } from './keys.js'
+import { commitShrinking } from './oversized.js'
+import { paceOf } from './pacing.js'
 import { dedupOwnerReferences, ensureNamespace, fillSystemFields, prepareForCreate, wipeSystemFields } from './prepare.js'
 import { present } from './present.js'
 import { resourceOf } from './read.js'
@@ -26,8 +29,6 @@ const generatedNamesMax = 8
 /** The limit on attempts, including those repeated because a companion compare failed. */
 const maxAttempts = 64
 
-const encoder = new TextEncoder()
-
 /** Handles POST. */
 export async function create(scope: RequestScope, call: ApiCall, target: ResourceTarget): Promise<HandlerResult> {
   const { kind } = target
@@ -39,7 +40,10 @@ export async function create(scope: RequestScope, call: ApiCall, target: Resourc
     ensureNamespace(object, target)
     return object
   }
+  const pace = paceOf(scope, call, target)
+  await pace?.()
   let decoded: KubeObject | undefined = decode()
+  await pace?.()
   const served = await createObject(scope, {
     call,
     target,
@@ -85,7 +89,9 @@ type Outcome =
 
 async function createOnce(scope: RequestScope, { call, target, dryRun, make }: CreateRequest): Promise<Outcome> {
   const { kind, namespace } = target
+  const pace = paceOf(scope, call, target)
   const object = await make()
+  await pace?.()
   wipeSystemFields(object)
   const attributes: Attributes = {
     operation: 'CREATE',
@@ -106,6 +112,7 @@ async function createOnce(scope: RequestScope, { call, target, dryRun, make }: C
   const claim = scope.allocation.claim(kind, object, undefined, dryRun)
   try {
     prepareForCreate(kind, object, { scope, warn: attributes.warn, denied })
+    await pace?.()
     await scope.admission.validate(attributes)
     const { name } = object.metadata
     const key = keyOf(kind, namespace, name)
@@ -118,19 +125,20 @@ async function createOnce(scope: RequestScope, { call, target, dryRun, make }: C
     }
     // Upstream's storage layer makes this check, so a dry run skips it.
     if (object.metadata.resourceVersion) throw new ApiError(500, '', 'resourceVersion should not be set on objects to be created')
-    const text = storedText(await scope.converter.toStorage(kind, object), resourceCache.form.schema)
-    const committed = await scope.committer.commit(
+    const stored = await scope.converter.toStorage(kind, object)
+    const { committed, text } = await commitShrinking(
+      scope.committer,
       {
         resource: resourceOf(kind),
         action: 'create',
         resourceCache,
         key,
         expected: 0,
-        value: encoder.encode(text),
         change: { call, kind, object },
         compare: [...attributes.companions.compare, ...(claim?.compare ?? [])],
         operations: [...attributes.companions.operations, ...(claim?.operations ?? [])],
       },
+      { object: stored, text: storedText(stored, resourceCache.form.schema) },
       call,
     )
     if (committed.type === 'conflict') return { type: 'taken', name, generated }

@@ -282,7 +282,8 @@ function setGarbageFinalizers(kind: Kind, object: KubeObject, options: DeleteOpt
   const foreground = wantsForeground(options, old)
   const kept = old.filter((name) => name !== 'orphan' && name !== 'foregroundDeletion')
   const finalizers = [...kept, ...(orphan ? ['orphan'] : []), ...(foreground ? ['foregroundDeletion'] : [])]
-  const changed = finalizers.length !== old.length || finalizers.some((name) => !old.includes(name))
+  const existing = new Set(old)
+  const changed = finalizers.length !== old.length || finalizers.some((name) => !existing.has(name))
   if (finalizers.length > 0) object.metadata.finalizers = finalizers
   else delete object.metadata.finalizers
   return changed

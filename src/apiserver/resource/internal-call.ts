@@ -14,7 +14,7 @@ export function internalCall({ signal, resets }: Pick<Context, 'signal' | 'reset
     user: { name: 'system:apiserver', groups: ['system:masters'] },
     signal,
     resetState: resets.state,
-    warnings: [],
+    warnings: new Set(),
   }
 }
 

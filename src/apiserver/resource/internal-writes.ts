@@ -1,10 +1,12 @@
 /** Writes that the server itself initiates. They use the normal update and delete paths, and do nothing if the object no longer exists. */
+
 import type { Kind } from '../../api/kind.js'
 import { type ConditionLike, setCondition } from '../../api/meta/conditions.js'
 import type { KubeObject } from '../../api/meta/object.js'
 import { ApiError, type GroupResource } from '../../api/meta/status.js'
 import { formatTime } from '../../api/meta/time.js'
 import { cloneJson } from '../../base/records.js'
+import { allSteps } from '../../base/steps.js'
 import type { ResourceTarget } from '../pipeline/request.js'
 import { deleteObject } from './delete.js'
 import { noDeleteOptions } from './delete-options.js'
@@ -53,7 +55,9 @@ export function writeCondition(scope: RequestScope, ref: ObjectRef, condition: C
     const tracked = { registry: scope.registry, kind, subresource: 'status', manager: applier ?? 'kube-apiserver', now }
     const status = { conditions: conditions.filter(({ type }) => type === condition.type) }
     const configuration = { apiVersion: old.apiVersion, kind: old.kind, status }
-    const { metadata } = applier ? applyWrite(tracked, { configuration, old, force: true }).object : trackWrite(tracked, object, old)
+    const { metadata } = applier
+      ? allSteps(applyWrite(tracked, { configuration, old, force: true })).object
+      : trackWrite(tracked, object, old)
     object.metadata.managedFields = metadata.managedFields
   }
   return changeObject(scope, ref, change, 'status')

@@ -17,8 +17,10 @@ import { printKind, printObject } from '../../api/patch/server-side-apply.js'
 import { applyStrategicMerge } from '../../api/patch/strategic-merge.js'
 import { minorOf, type Versioned } from '../../base/kubernetes-version.js'
 import { getOwn, isRecord } from '../../base/records.js'
+import type { Steps } from '../../base/steps.js'
 import type { ApiCall, HandlerResult, ResourceTarget } from '../pipeline/request.js'
 import { mediaTypeOf, unsupportedMediaType } from './body.js'
+import { pacedSteps, paceOf } from './pacing.js'
 import { decodePatched, type ParsedPatch, type PatchForm } from './patched-object.js'
 import type { UpdateRules } from './prepare.js'
 import { checkName } from './put.js'
@@ -48,7 +50,7 @@ export function patchTypeOf(call: ApiCall, custom: boolean): PatchType {
 }
 
 /** Applies a parsed patch to an object. Throws ApiError. */
-export type Patcher = (old: KubeObject) => KubeObject
+export type Patcher = (old: KubeObject) => Steps<KubeObject>
 
 /** Parses the patch once, for all attempts. Throws 400 if it is not JSON. */
 export function patcherOf(
@@ -72,7 +74,11 @@ export function patcherOf(
         return patch === null ? document : applyStrategicMerge(document, patch, target.schema)
     }
   }
-  return (old) => decodePatched(patched(old), old, reading)
+  return function* (old) {
+    const document = patched(old)
+    yield
+    return decodePatched(document, old, reading)
+  }
 }
 
 /**
@@ -131,7 +137,9 @@ export async function patch(scope: RequestScope, call: ApiCall, target: Resource
   const { kind } = target
   const type = patchTypeOf(call, scope.registry.schemas.findKind(kind) === undefined)
   const options = parseWriteOptions('PatchOptions', { query: call.query, headers: call.headers, apply: type === 'apply' })
-  const make = type === 'apply' ? applyTransform(scope, call, target, options) : patchTransform({ scope, call, target, options, type })
+  const pace = paceOf(scope, call, target)
+  await pace?.()
+  const transform = type === 'apply' ? applyTransform(scope, call, target, options) : patchTransform({ scope, call, target, options, type })
   const { served, created } = await updateObject(scope, {
     call,
     target,
@@ -139,10 +147,13 @@ export async function patch(scope: RequestScope, call: ApiCall, target: Resource
     rules,
     creates: type === 'apply' && !target.subresource,
     uidIsField: true,
-    make,
+    make: (old) => pacedSteps(transform(old), pace),
   })
   return { type: 'object', code: created ? 201 : 200, served, kind }
 }
+
+/** Builds the new object from the old one, if there is one. */
+type Transform = (old: KubeObject | undefined) => Steps<KubeObject>
 
 interface PatchRequest {
   readonly scope: RequestScope
@@ -152,15 +163,16 @@ interface PatchRequest {
   readonly type: PatchForm
 }
 
-function patchTransform({ scope, call, target, options, type }: PatchRequest): (old: KubeObject | undefined) => KubeObject {
+function patchTransform({ scope, call, target, options, type }: PatchRequest): Transform {
   const { kind, subresource } = target
   const { registry } = scope
   const patched = patcherOf(call, type, { target: { gvk: kind, schema: kind.schema }, registry, validation: options.fieldValidation })
-  return (old) => {
+  return function* (old) {
     if (!old) throw badRequest('a patch needs an object')
-    const object = patched(old)
+    const object = yield* patched(old)
     kind.strategy.applyDefaults?.(object)
     checkName(object, target)
+    yield
     const { context } = scope
     return trackWrite(
       { registry, kind, subresource: subresource?.name ?? '', manager: options.fieldManager, now: context.clock.now() },
@@ -170,15 +182,10 @@ function patchTransform({ scope, call, target, options, type }: PatchRequest): (
   }
 }
 
-function applyTransform(
-  scope: RequestScope,
-  call: ApiCall,
-  target: ResourceTarget,
-  options: WriteOptions,
-): (old: KubeObject | undefined) => KubeObject {
+function applyTransform(scope: RequestScope, call: ApiCall, target: ResourceTarget, options: WriteOptions): Transform {
   const { kind, subresource } = target
   const configuration = parseConfiguration(call, options.fieldValidation)
-  return (old) => {
+  return function* (old) {
     const tracked = {
       registry: scope.registry,
       kind,
@@ -186,7 +193,8 @@ function applyTransform(
       manager: options.fieldManager,
       now: scope.context.clock.now(),
     }
-    const { object: applied, changed } = applyWrite(tracked, { configuration, old, force: options.force })
+    const { object: applied, changed } = yield* applyWrite(tracked, { configuration, old, force: options.force })
+    yield
     const object = decodeApplied(applied, configuration as Partial<KubeObject>, target, scope)
     if (changed || !old) kind.strategy.applyDefaults?.(object)
     checkName(object, target)

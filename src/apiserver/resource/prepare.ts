@@ -12,7 +12,7 @@ import { dedupOwners } from '../../api/meta/owner-references.js'
 import { badRequest } from '../../api/meta/status.js'
 import { formatTime } from '../../api/meta/time.js'
 import type { Registry } from '../../api/registry.js'
-import { type FieldError, invalidObject } from '../../api/validation/field-path.js'
+import { type FieldError, invalidObject, reportedErrors } from '../../api/validation/field-path.js'
 import { withNamedStringEscaped } from '../../api/validation/named-strings.js'
 import { validateObjectMeta, validateObjectMetaUpdate } from '../../api/validation/object-meta.js'
 import { validateAs, warningAs } from '../../api/validation/older-releases.js'
@@ -192,7 +192,7 @@ export function prepareForUpdate(
 }
 
 function throwIfInvalid(kind: Kind, name: string, { registry }: StrategyScope, validate: () => readonly FieldError[]): void {
-  const errors = validateAs(registry.kubernetesVersion, kind.kind, validate)
+  const errors = validateAs(registry.kubernetesVersion, kind.kind, () => reportedErrors(validate()))
   if (errors.length > 0)
     throw invalidObject(
       kind,

@@ -1,8 +1,10 @@
 /** Handles PUT of an object, or of a subresource whose body is the whole object (status, approval, finalize, ...). */
+
 import type { KubeObject } from '../../api/meta/object.js'
 import { badRequest } from '../../api/meta/status.js'
 import type { ApiCall, HandlerResult, ResourceTarget } from '../pipeline/request.js'
 import { readBody } from './body.js'
+import { paceOf } from './pacing.js'
 import { dedupOwnerReferences, ensureNamespace, type UpdateRules } from './prepare.js'
 import { warnTo } from './request-attributes.js'
 import type { RequestScope } from './request-scope.js'
@@ -21,6 +23,7 @@ export async function put(scope: RequestScope, call: ApiCall, target: ResourceTa
     dedupOwnerReferences(object, warnTo(call))
     return object
   }
+  await paceOf(scope, call, target)?.()
   let decoded: KubeObject | undefined = decode()
   const { served, created } = await updateObject(scope, {
     call,

@@ -18,10 +18,10 @@ function common(call: ApiCall): Omit<RequestAttributes, 'options'> {
   return { user: call.user, warn: warnTo(call), annotate: call.annotate, caller: call, companions: { compare: [], operations: [] } }
 }
 
-/** Returns a function that adds a warning to the call, ignoring duplicates. */
+/** Returns a function that adds a warning to the call. */
 export function warnTo({ warnings }: Pick<ApiCall, 'warnings'>): (text: string) => void {
   return (text) => {
-    if (!warnings.includes(text)) warnings.push(text)
+    warnings.add(text)
   }
 }
 

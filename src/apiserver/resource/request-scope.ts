@@ -34,6 +34,8 @@ export interface RequestScope {
   readonly freeze: boolean
   /** Verifies signatures in objects. If absent, they are not verified. */
   readonly verify?: VerifySignature | undefined
+  /** See SpareTime. */
+  readonly giveWay?: (() => Promise<void>) | undefined
   /** The maximum lifetime of a service account token. Default: unlimited. */
   readonly tokenSecondsMax?: number | undefined
   /** The minimum duration of a watch without timeoutSeconds. Default: 1800. */

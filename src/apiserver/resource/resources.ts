@@ -103,6 +103,8 @@ export interface ResourcesOptions {
   readonly causes?: CauseHistory | undefined
   /** If absent, a cause is recorded before its write is acknowledged. */
   readonly afterResponses?: (() => Promise<void>) | undefined
+  /** See SpareTime. If absent, a large write runs without pauses. */
+  readonly giveWay?: (() => Promise<void>) | undefined
   /** See Listening. If absent, a write's response does not wait for the watches to send its events. */
   readonly afterStreams?: (() => Promise<void>) | undefined
 }
@@ -236,6 +238,7 @@ function createRequestScope(options: ResourcesOptions, failures: RecentFailures)
     allocation: allocationOf(options, watchCache, serviceCidrsOf(settings)),
     signToken: options.signToken,
     verify: options.verify,
+    giveWay: options.giveWay,
   }
 }
 

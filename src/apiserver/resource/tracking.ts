@@ -11,6 +11,7 @@ import { type ResetFields, trackUpdate } from '../../api/patch/track-update.js'
 import type { Registry } from '../../api/registry.js'
 import { minorOf } from '../../base/kubernetes-version.js'
 import { cloneJson, isRecord } from '../../base/records.js'
+import type { Steps } from '../../base/steps.js'
 import { conversionOf } from './conversion.js'
 
 /** The field manager and target of a write. */
@@ -40,7 +41,7 @@ export interface Applied {
  * Runs a server-side apply, including managedFields. If the result is `changed`, the caller must default it. Throws ApiError 400, 409 or
  * 500.
  */
-export function applyWrite(tracked: Tracked, { configuration, old, force }: Applied): ApplyResult {
+export function applyWrite(tracked: Tracked, { configuration, old, force }: Applied): Steps<ApplyResult> {
   if (!isRecord(configuration))
     throw badRequest(
       `error decoding YAML: error unmarshaling JSON: while decoding JSON: json: cannot unmarshal ${Array.isArray(configuration) ? 'array' : typeof configuration} into Go value of type map[string]interface {}`,

@@ -20,6 +20,8 @@ import { afterRemoval } from './delete.js'
 import { sameObject } from './equal.js'
 import { authorizeFields } from './field-authorization.js'
 import { keyOf, registryPrefix } from './keys.js'
+import { commitShrinking } from './oversized.js'
+import { paceOf } from './pacing.js'
 import { dedupOwnerReferences, ensureNamespace, prepareForUpdate, type UpdateRules } from './prepare.js'
 import { present } from './present.js'
 import { checkNameParameter, resourceOf } from './read.js'
@@ -30,7 +32,6 @@ import { storedText } from './wire-form.js'
 
 /** The limit on retries after conflicts. */
 const attemptsMax = 64
-const encoder = new TextEncoder()
 
 export interface UpdateRequest {
   readonly call: ApiCall
@@ -134,6 +135,8 @@ type Outcome =
 async function updateOnce(scope: RequestScope, request: UpdateRequest, item: StoredItem | undefined): Promise<Outcome> {
   const { call, target, dryRun, rules } = request
   const { kind } = target
+  const pace = paceOf(scope, call, target)
+  await pace?.()
   const old = item && present(kind, item).object
   if (!old) {
     if (!request.creates) throw notFound(resourceOf(kind), target.name)
@@ -147,7 +150,9 @@ async function updateOnce(scope: RequestScope, request: UpdateRequest, item: Sto
     const served = await createObject(scope, { call, target, dryRun, make })
     return { type: 'done', updated: { served, created: true } }
   }
+  await pace?.()
   const object = await request.make(old)
+  await pace?.()
   ensureNamespace(object, target)
   if (!request.uidIsField) checkUid(request, object, old)
   const attributes = attributesOf(request, object, old)
@@ -159,6 +164,7 @@ async function updateOnce(scope: RequestScope, request: UpdateRequest, item: Sto
   const claim = target.subresource ? undefined : scope.allocation.claim(kind, object, old, dryRun)
   try {
     prepareForUpdate(kind, rules, { object, old, scope, warn: attributes.warn, denied })
+    await pace?.()
     await scope.admission.validate({ ...attributes, object: request.admitted ? request.admitted(object) : object })
     return await write(scope, { request, object, item: item as StoredItem, attributes, claimed: claim ?? noCompanions })
   } finally {
@@ -189,23 +195,23 @@ async function write(scope: RequestScope, { request, object: validated, item, at
   if (dryRun) return { type: 'done', updated: { served: await dryRunResult(scope, target, object, item.revision), created: false } }
   const resourceCache = scope.watchCache.resource(kind)
   const converted = await scope.converter.toStorage(kind, object)
-  const text = storedText(withUntouchedPart(kind, target.subresource !== undefined, converted, item.object), resourceCache.form.schema)
-  if (!changes && text === item.text) return { type: 'same', item }
+  const stored = withUntouchedPart(kind, target.subresource !== undefined, converted, item.object)
+  const fullText = storedText(stored, resourceCache.form.schema)
+  if (!changes && fullText === item.text) return { type: 'same', item }
   const given = deletes ? scope.allocation.claim(kind, undefined, old) : undefined
-  const committed = await scope.committer.commit(
-    {
-      resource: resourceOf(kind),
-      action: 'update',
-      resourceCache,
-      key: item.key,
-      expected: item.revision,
-      value: deletes ? undefined : encoder.encode(text),
-      change: { call, kind, old, object },
-      compare: [...attributes.companions.compare, ...(given?.compare ?? claimed.compare)],
-      operations: given ? [...attributes.companions.operations, ...given.operations] : operations,
-    },
-    call,
-  )
+  const update = {
+    resource: resourceOf(kind),
+    action: 'update',
+    resourceCache,
+    key: item.key,
+    expected: item.revision,
+    change: { call, kind, old, object },
+    compare: [...attributes.companions.compare, ...(given?.compare ?? claimed.compare)],
+    operations: given ? [...attributes.companions.operations, ...given.operations] : operations,
+  }
+  const { committed, text } = deletes
+    ? { committed: await scope.committer.commit({ ...update, value: undefined }, call), text: fullText }
+    : await commitShrinking(scope.committer, update, { object: stored, text: fullText }, call)
   if (committed.type === 'conflict') return committed
   if (committed.type === 'refused') return { type: 'companion-conflict' }
   if (deletes) await afterRemoval(scope, call, target)

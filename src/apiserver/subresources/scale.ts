@@ -15,6 +15,7 @@ import type { Scale } from '../../api/types/autoscaling-v1.js'
 import { valueAt } from '../../api/validation/apiextensions/custom-resource.js'
 import { field, invalid, invalidObject } from '../../api/validation/field-path.js'
 import { cloneJson, put } from '../../base/records.js'
+import { allSteps } from '../../base/steps.js'
 import type { ApiCall, HandlerResult, ResourceTarget } from '../pipeline/request.js'
 import { readBody } from '../resource/body.js'
 import { parseConfiguration, patcherOf, patchTypeOf } from '../resource/patch.js'
@@ -99,7 +100,7 @@ function scalePatch(scope: RequestScope, call: ApiCall, target: ResourceTarget):
   const bodyTarget = { gvk: scaleGvk, schema: schemaOf(scope) }
   const decode = (value: unknown): KubeObject => {
     const { object, warnings } = decodeObject(value, bodyTarget, scope.registry, options.fieldValidation)
-    for (const text of warnings) if (!call.warnings.includes(text)) call.warnings.push(text)
+    for (const text of warnings) call.warnings.add(text)
     checkName(object, target)
     return object
   }
@@ -107,12 +108,12 @@ function scalePatch(scope: RequestScope, call: ApiCall, target: ResourceTarget):
     const configuration = parseConfiguration(call, options.fieldValidation)
     return {
       options,
-      make: (old) => decode(applyWrite({ ...trackedBy(scope, options) }, { configuration, old, force: options.force }).object),
+      make: (old) => decode(allSteps(applyWrite(trackedBy(scope, options), { configuration, old, force: options.force })).object),
     }
   }
   const patched = patcherOf(call, type, { target: bodyTarget, registry: scope.registry, validation: options.fieldValidation })
   const make = (old: KubeObject): KubeObject => {
-    const object = patched(old)
+    const object = allSteps(patched(old))
     checkName(object, target)
     return tracked(scope, options, object, old)
   }

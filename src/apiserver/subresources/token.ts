@@ -47,7 +47,7 @@ export async function token(scope: RequestScope, call: ApiCall, target: Resource
   const claims = claimsOf(scope, target, account, spec)
   const { tokenSecondsMax = Number.POSITIVE_INFINITY } = scope
   if (spec.expirationSeconds > tokenSecondsMax) {
-    call.warnings.push(`requested expiration of ${spec.expirationSeconds} seconds shortened to ${tokenSecondsMax} seconds`)
+    call.warnings.add(`requested expiration of ${spec.expirationSeconds} seconds shortened to ${tokenSecondsMax} seconds`)
     spec.expirationSeconds = tokenSecondsMax
   }
   const { token: text, expirationMs } = await signToken({ ...claims, expirationSeconds: spec.expirationSeconds })

@@ -5,9 +5,11 @@
 
 import { type Gates, isGateOn } from '../../api/gates/history.js'
 import { keepMetadata } from '../../api/kinds/carry-over.js'
+import { withTimestamps } from '../../api/kinds/certificates/certificate-signing-request.js'
 import type { KubeObject } from '../../api/meta/object.js'
 import { methodNotAllowed } from '../../api/meta/status.js'
 import { formatTime } from '../../api/meta/time.js'
+import type { CertificateSigningRequest } from '../../api/types/certificates-v1.js'
 import type { Container, Namespace, Pod, PodSpec } from '../../api/types/core-v1.js'
 import { validateCertificateSigningRequestApproval } from '../../api/validation/certificates/certificate-signing-request.js'
 import { each, kubeFinalizer } from '../../api/validation/checks.js'
@@ -77,30 +79,13 @@ export const approvalRules = (): UpdateRules => ({
   prepare: (object, old, context) => {
     const now = formatTime(context.now)
     onlyPart((target, sent) => {
-      const conditions = (sent.status as { conditions?: Condition[] } | undefined)?.conditions ?? []
-      const before = (old.status as { conditions?: Condition[] } | undefined)?.conditions ?? []
-      target.status = { ...(target.status as object | undefined), conditions: conditions.map((one) => withTimestamps(one, before, now)) }
+      const conditions = (sent.status as CertificateSigningRequest['status'])?.conditions ?? []
+      const before = (old.status as CertificateSigningRequest['status'])?.conditions ?? []
+      target.status = { ...(target.status as object | undefined), conditions: withTimestamps(conditions, before, now) }
     })(object, old, context)
   },
   validate: validateCertificateSigningRequestApproval,
 })
-
-interface Condition {
-  readonly type: string
-  readonly status: string
-  readonly lastUpdateTime?: string
-  readonly lastTransitionTime?: string
-  readonly [name: string]: unknown
-}
-
-function withTimestamps(condition: Condition, before: readonly Condition[], now: string): Condition {
-  const old = before.find(({ type }) => type === condition.type)
-  return {
-    ...condition,
-    lastUpdateTime: condition.lastUpdateTime ?? now,
-    lastTransitionTime: condition.lastTransitionTime ?? (old && old.status === condition.status ? (old.lastTransitionTime ?? now) : now),
-  }
-}
 
 /** Like onlyPart(), but also keeps the Pod's old metadata, such as its labels. */
 function onlyPodPart(write: WritePart): UpdateRules['prepare'] {

@@ -23,6 +23,7 @@ import { parentManagedFields, scaleManagedFields } from '../../../src/api/patch/
 import { type ApplyResult, serverSideApply } from '../../../src/api/patch/server-side-apply.js'
 import { trackUpdate } from '../../../src/api/patch/track-update.js'
 import { builtinRegistry } from '../../../src/api/registry.js'
+import { allSteps } from '../../../src/base/steps.js'
 import { createResourceHarness, patchHeaders } from '../../support/resource-harness.js'
 import { noReference, referenceLines } from '../reference.js'
 
@@ -44,16 +45,18 @@ function apply(
   options: { force?: boolean; now?: number; subresource?: string } = {},
 ): ApplyResult {
   const { force = false, now = second, subresource } = options
-  return serverSideApply({
-    ...common,
-    live,
-    applied,
-    manager,
-    force,
-    now,
-    subresource,
-    ...(subresource === 'status' ? { resetFields: ['spec'] } : {}),
-  })
+  return allSteps(
+    serverSideApply({
+      ...common,
+      live,
+      applied,
+      manager,
+      force,
+      now,
+      subresource,
+      ...(subresource === 'status' ? { resetFields: ['spec'] } : {}),
+    }),
+  )
 }
 function update(old: KubeObject | undefined, updated: KubeObject, manager: string, now = second, subresource?: string): KubeObject {
   const tracked = trackUpdate({

@@ -1,5 +1,6 @@
 /** CertificateSigningRequest: pkg/registry/certificates/certificates/strategy.go. Admission fills in the requester's identity. */
 
+import { grouped } from '../../../base/lists.js'
 import { cloneJson } from '../../../base/records.js'
 import type { Strategy, StrategyContext } from '../../kind.js'
 import { formatTime } from '../../meta/time.js'
@@ -38,19 +39,23 @@ function prepareForStatusUpdate(object: CertificateSigningRequest, old: Certific
     const kept = before.filter(({ type }) => type === decision)
     // Validation rejects an added or removed condition.
     if (kept.length !== conditions.filter(({ type }) => type === decision).length) continue
-    conditions = conditions.map((item) => (item.type === decision ? cloneJson(kept.shift() ?? item) : item))
+    const remaining = kept.values()
+    conditions = conditions.map((item) => (item.type === decision ? cloneJson(remaining.next().value ?? item) : item))
   }
-  if (conditions.length > 0) status.conditions = conditions.map((condition) => withTimestamps(condition, before, formatTime(now)))
+  if (conditions.length > 0) status.conditions = withTimestamps(conditions, before, formatTime(now))
   else delete status.conditions
 }
 
-/** Fills in a condition's lastUpdateTime and lastTransitionTime (populateConditionTimestamps). */
-function withTimestamps(
-  condition: CertificateSigningRequestCondition,
+/** Fills in each condition's lastUpdateTime and lastTransitionTime (populateConditionTimestamps). */
+export function withTimestamps(
+  conditions: readonly CertificateSigningRequestCondition[],
   before: readonly CertificateSigningRequestCondition[],
   now: string,
-): CertificateSigningRequestCondition {
-  const old = before.find(({ type }) => type === condition.type)
-  const lastTransitionTime = condition.lastTransitionTime ?? (old?.status === condition.status ? (old.lastTransitionTime ?? now) : now)
-  return { ...condition, lastUpdateTime: condition.lastUpdateTime ?? now, lastTransitionTime }
+): CertificateSigningRequestCondition[] {
+  const oldByType = grouped(before, ({ type }) => type)
+  return conditions.map((condition) => {
+    const old = oldByType.get(condition.type)?.[0]
+    const lastTransitionTime = condition.lastTransitionTime ?? (old?.status === condition.status ? (old.lastTransitionTime ?? now) : now)
+    return { ...condition, lastUpdateTime: condition.lastUpdateTime ?? now, lastTransitionTime }
+  })
 }

@@ -2,7 +2,9 @@
  * Defaults Pod-level resources (KEP-2837) from the containers, and computes the QoS class. Upstream: pkg/apis/core/v1/defaults.go,
  * component-helpers/resource and apis/core/helper/qos.
  */
+
 import { minorOf, type Versioned } from '../../../base/kubernetes-version.js'
+import { put } from '../../../base/records.js'
 import type { Container, PodSpec } from '../../types/core-v1.js'
 import { addResources, maxResources, quantityOf, type ResourceList } from './resource-list.js'
 
@@ -31,11 +33,13 @@ export function completePodResources(spec: PodSpec): void {
   if (!resources || !hasAmounts(resources)) return
   defaultPodResources(spec, { needsLimits: false })
   const total = aggregate(spec, 'limits')
+  const all = [...containers, ...initContainers]
   for (const [name, request] of Object.entries(resources.requests ?? {})) {
     const limit = total[name]
     if (limit === undefined || !isPodLevel(name) || resources.limits?.[name] !== undefined) continue
-    if ([...containers, ...initContainers].some((container) => container.resources?.limits?.[name] === undefined)) continue
-    resources.limits = { ...resources.limits, [name]: quantityOf(request).cmp(quantityOf(limit)) > 0 ? request : limit }
+    if (all.some((container) => container.resources?.limits?.[name] === undefined)) continue
+    resources.limits ??= {}
+    resources.limits[name] = quantityOf(request).cmp(quantityOf(limit)) > 0 ? request : limit
   }
 }
 
@@ -55,7 +59,9 @@ function aggregate({ containers, initContainers = [] }: PodSpec, which: 'request
   const sidecars: ResourceList = {}
   const starting: ResourceList = {}
   for (const { resources, restartPolicy } of initContainers) {
-    const needed: ResourceList = { ...sidecars }
+    // The sidecars' other resources have been counted already.
+    const needed: ResourceList = {}
+    for (const name of Object.keys(resources?.[which] ?? {})) if (Object.hasOwn(sidecars, name)) put(needed, name, sidecars[name] as string)
     addResources(needed, resources?.[which])
     if (restartPolicy === 'Always') {
       addResources(total, resources?.[which])

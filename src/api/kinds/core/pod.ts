@@ -1,6 +1,7 @@
 /** Pod: pkg/registry/core/pod/strategy.go and SetDefaults_Pod. The defaults that templates share are in pod-spec.ts. */
 
 import { minorOf } from '../../../base/kubernetes-version.js'
+import { grouped } from '../../../base/lists.js'
 import { cloneJson } from '../../../base/records.js'
 import { type Gates, isGateOn } from '../../gates/history.js'
 import type { Strategy, StrategyContext } from '../../kind.js'
@@ -146,11 +147,9 @@ function keepClaimStatuses(
 /** Preserves observedGeneration when a client that does not know the field writes the status. */
 function keepObservedGenerations(status: PodStatus, before: PodStatus | undefined): void {
   if (before?.observedGeneration) status.observedGeneration ||= before.observedGeneration
-  const known = new Map<string, (number | bigint)[]>()
-  for (const { type, observedGeneration } of before?.conditions ?? [])
-    known.set(type, [...(known.get(type) ?? []), observedGeneration ?? 0])
+  const known = grouped([...(before?.conditions ?? [])].reverse(), ({ type }) => type)
   for (const condition of status.conditions ?? []) {
-    const generation = known.get(condition.type)?.shift()
+    const generation = known.get(condition.type)?.pop()?.observedGeneration
     if (generation) condition.observedGeneration ||= generation
   }
 }

@@ -1,7 +1,11 @@
 /** Warnings for duplicate or conflicting container ports (pkg/api/pod/warnings.go). */
+import { addToGroup } from '../../../base/lists.js'
 import type { ContainerPort, PodSpec } from '../../types/core-v1.js'
 import type { FieldPath } from '../../validation/field-path.js'
 import { containersOf } from './containers.js'
+
+/** Every pair of ports with the same number is compared, and a response has room for a few dozen warnings. */
+const comparedMax = 100
 
 export function portWarnings(spec: PodSpec, path: FieldPath): string[] {
   const known = new Map<string, { readonly port: ContainerPort; readonly at: FieldPath }[]>()
@@ -12,11 +16,12 @@ export function portWarnings(spec: PodSpec, path: FieldPath): string[] {
       if (port.hostIP && !port.hostPort) texts.push(`${at}: hostIP set without hostPort: ${goText(port)}`)
       const key = `${port.containerPort}/${port.protocol}`
       const others = known.get(key) ?? []
+      if (others.length === comparedMax) continue
       for (const other of others) {
         const relation = relationOf(port, other.port)
         if (relation !== undefined) texts.push(`${at}: ${relation} port definition with ${other.at}`)
       }
-      known.set(key, [...others, { port, at }])
+      addToGroup(known, key, { port, at })
     }
   }
   return texts

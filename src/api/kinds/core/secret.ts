@@ -25,7 +25,8 @@ export const secretStrategy: Strategy<Secret> = {
 const encodeBase64 = (text: string): string => btoa(latin1(new TextEncoder().encode(text)))
 
 function applyDefaults(secret: Secret): void {
-  for (const [key, text] of Object.entries(secret.stringData ?? {})) secret.data = { ...secret.data, [key]: encodeBase64(text) }
+  const encoded = Object.entries(secret.stringData ?? {}).map(([key, text]) => [key, encodeBase64(text)])
+  if (encoded.length > 0) secret.data = { ...secret.data, ...Object.fromEntries(encoded) }
   delete secret.stringData
   secret.type ||= 'Opaque'
 }

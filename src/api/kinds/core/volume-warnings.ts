@@ -12,6 +12,9 @@ export function volumeWarnings(volumes: readonly Volume[], path: FieldPath): str
 }
 
 /** A file of a volume. In a projected volume, `source` says where it comes from. */
+/** The overlapping paths that are compared in pairs. */
+const suspectsMax = 200
+
 interface Item {
   readonly path?: string | undefined
   readonly source?: string
@@ -48,16 +51,29 @@ function itemsOf({ configMap, secret, downwardAPI, serviceAccountToken, clusterT
 
 /** One warning for each pair of items whose paths are equal, or of which one is below the other. */
 function overlaps(items: readonly Item[] | undefined, label: string): string[] {
-  const files = (items ?? []).flatMap(({ path, source }) => {
-    const trimmed = (path ?? '').replace(/\/+$/, '')
+  const files = (items ?? []).flatMap(({ path = '', source }) => {
+    const trimmed = path.replace(/(?<!\/)\/+$/, '')
     return trimmed ? [{ prefix: `${trimmed}/`, text: JSON.stringify(trimmed) + (source ? ` (${source})` : '') }] : []
   })
+  const overlapping = overlappingPrefixes(files.map(({ prefix }) => prefix))
+  const suspects = files.filter(({ prefix }) => overlapping.has(prefix)).slice(0, suspectsMax)
   const warnings: string[] = []
-  for (const [i, file] of files.entries())
-    for (const earlier of files.slice(0, i)) {
+  for (const [i, file] of suspects.entries())
+    for (const earlier of suspects.slice(0, i)) {
       if (warnings.length === overlapsMax) return warnings
       if (earlier.prefix.startsWith(file.prefix) || file.prefix.startsWith(earlier.prefix))
         warnings.push(`${label}: overlapping paths: ${file.text} with ${earlier.text}`)
     }
   return warnings
+}
+
+/** The prefixes that start another one, or start with one. Once sorted, those that start with a prefix follow it directly. */
+function overlappingPrefixes(prefixes: readonly string[]): Set<string> {
+  const overlapping = new Set<string>()
+  let outer: string | undefined
+  for (const prefix of [...prefixes].sort()) {
+    if (outer !== undefined && prefix.startsWith(outer)) overlapping.add(outer).add(prefix)
+    else outer = prefix
+  }
+  return overlapping
 }

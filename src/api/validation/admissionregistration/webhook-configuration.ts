@@ -2,6 +2,7 @@
  * Validates webhook configurations (pkg/apis/admissionregistration/validation). An update may keep values that older API versions allowed:
  * side effects, unknown review versions and duplicate names.
  */
+import { repeats } from '../../../base/lists.js'
 import type {
   MutatingWebhook,
   MutatingWebhookConfiguration,
@@ -96,9 +97,10 @@ function validateSideEffects(value: string | undefined, path: FieldPath, allowed
 function validateVersions(list: readonly string[] | undefined, path: FieldPath, { knownVersion }: ValidationOptions): FieldError[] {
   const known = reviewVersions.join(', ')
   if (!list?.length) return [required(path, `must specify one of ${known}`)]
+  const isRepeat = repeats(list)
   return [
     ...each(list, path, (version, at, i) => {
-      if (list.indexOf(version) < i) return [invalid(at, version, 'duplicate version')]
+      if (isRepeat[i]) return [invalid(at, version, 'duplicate version')]
       return isDns1035Label(version).map((text) => invalid(at, version, text))
     }),
     ...(knownVersion && !hasKnownVersion(list) ? [invalid(path, list, `must include at least one of ${known}`)] : []),

@@ -2,7 +2,10 @@
  * Pairs each value of an updated custom resource with its old value, for validation ratcheting: unchanged values are not validated again,
  * so a stricter schema does not block updates (apiserver's pkg/cel/common/equality.go, KEP-4008).
  */
+
+import { grouped } from '../../../base/lists.js'
 import { getOwn, isRecord } from '../../../base/records.js'
+import { exactJson } from '../../codec/exact-json.js'
 import { equalJson } from '../../patch/json-patch.js'
 import { additionalOf, itemsOf, type Schema } from './schema-parts.js'
 
@@ -13,6 +16,7 @@ export class Correlation {
   readonly value: unknown
   readonly old: unknown
   readonly #schema: Schema
+  #oldItems: ReadonlyMap<string, readonly unknown[]> | undefined
 
   constructor(value: unknown, old: unknown, schema: Schema) {
     this.value = value
@@ -39,8 +43,10 @@ export class Correlation {
     if (!items || this.#schema['x-kubernetes-list-type'] !== 'map' || !Array.isArray(this.value) || !Array.isArray(this.old))
       return undefined
     const keys = this.#schema['x-kubernetes-list-map-keys'] ?? []
+    const keyOf = (one: unknown): string => exactJson(keys.map((key) => ({ value: getOwn(fieldsOf(one), key) })))
+    this.#oldItems ??= grouped(this.old, keyOf)
     const item = fieldsOf(this.value[i])
-    const old: unknown = item && this.old.find((one) => keys.every((key) => getOwn(fieldsOf(one), key) === getOwn(item, key)))
+    const old = item && this.#oldItems.get(keyOf(item))?.[0]
     return old === undefined ? undefined : new Correlation(item, old, items)
   }
 }

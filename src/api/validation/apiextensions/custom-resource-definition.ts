@@ -2,6 +2,7 @@
  * Validates a CustomResourceDefinition's names, versions, schemas and conversion (apiextensions-apiserver's
  * pkg/apis/apiextensions/validation). An update enforces only the schema rules that the old schemas satisfied.
  */
+import { repeats } from '../../../base/lists.js'
 import type {
   CustomResourceConversion,
   CustomResourceDefinition,
@@ -9,7 +10,7 @@ import type {
   CustomResourceDefinitionSpec,
 } from '../../types/apiextensions-v1.js'
 import { each, immutable } from '../checks.js'
-import { type FieldError, type FieldPath, field, forbiddenField, invalid, notSupported, required } from '../field-path.js'
+import { errorsOf, type FieldError, type FieldPath, field, forbiddenField, invalid, notSupported, required } from '../field-path.js'
 import { isDns1035Label, isDns1123Subdomain } from '../names.js'
 import { validateWebhookClient } from '../webhook-client.js'
 import { validateApiApproval } from './approval.js'
@@ -177,8 +178,9 @@ function conversionErrors(
 
 function reviewVersionErrors(versions: readonly string[], path: FieldPath, known: boolean): FieldError[] {
   if (versions.length === 0) return [required(path)]
+  const isRepeat = repeats(versions)
   const errors = each(versions, path, (version, at, i) => {
-    if (versions.indexOf(version) < i) return [invalid(at, version, 'duplicate version')]
+    if (isRepeat[i]) return [invalid(at, version, 'duplicate version')]
     return isDns1035Label(version).map((text) => invalid(at, version, text))
   })
   if (!known || versions.some((version) => reviewVersions.includes(version))) return errors
@@ -194,15 +196,17 @@ function validateStoredVersions(object: CustomResourceDefinition): FieldError[] 
   const path = field('status', 'storedVersions')
   const versions = specOf(object).versions ?? []
   if (stored.length === 0) return [invalid(path, null, 'must have at least one stored version')]
+  const names = versions.map(({ name }) => name)
+  const isRepeat = repeats(names)
+  const declared = new Set(names)
+  const storedNames = new Set(stored)
   // A stored version accounts for only the first version with its name.
-  const missing = versions.filter(
-    ({ name, storage }, i) => storage && (!stored.includes(name) || versions.findIndex((one) => one.name === name) < i),
-  )
+  const missing = versions.filter(({ name, storage }, i) => storage && (!storedNames.has(name) || isRepeat[i]))
   return [
-    ...missing.map(({ name }) => invalid(path, stored, `must have the storage version ${name}`)),
+    ...errorsOf(missing, ({ name }) => [invalid(path, stored, `must have the storage version ${name}`)]),
     ...each(stored, path, (version, at) => {
       const lost = `was previously a storage version, and must remain in spec.versions until a storage migration ensures no data remains persisted in ${version} and removes ${version} from status.storedVersions`
-      return versions.some(({ name }) => name === version) ? [] : [invalid(at, version, `missing from spec.versions; ${version} ${lost}`)]
+      return declared.has(version) ? [] : [invalid(at, version, `missing from spec.versions; ${version} ${lost}`)]
     }),
   ]
 }

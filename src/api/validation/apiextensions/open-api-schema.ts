@@ -2,8 +2,9 @@
  * Validates a CRD's OpenAPI schema (ValidateCustomResourceDefinitionOpenAPISchema in apiextensions' validation.go). CEL rules are only
  * checked for presence here. src/api/cel/definition-rules.ts compiles them.
  */
+import { repeats } from '../../../base/lists.js'
 import { getOwn } from '../../../base/records.js'
-import { type FieldError, type FieldPath, forbiddenField, invalid, notSupported, required } from '../field-path.js'
+import { errorsOf, type FieldError, type FieldPath, forbiddenField, invalid, notSupported, required } from '../field-path.js'
 import { findField } from './field-json-path.js'
 import { additionalOf, dependencySchema, hasParts, itemsOf, propertiesOf, type Schema } from './schema-parts.js'
 
@@ -152,15 +153,19 @@ function validateMapKeys(schema: Schema, path: FieldPath): FieldError[] {
       ...errors,
       invalid(itemsPath.child('type'), items.schema.type ?? '', "must be object if parent array's x-kubernetes-list-type is map"),
     ]
-  for (const [i, key] of keys.entries()) {
-    const property = getOwn(items.schema.properties, key)
+  const { properties, type } = items.schema
+  const isRepeat = repeats(keys)
+  const keyErrors = errorsOf(keys, (key, i) => {
+    const property = getOwn(properties, key)
     const scalar = "must be a scalar type if parent array's x-kubernetes-list-type is map"
-    if (!property) errors.push(invalid(keysPath, keys, 'entries must all be names of item properties'))
+    const found: FieldError[] = []
+    if (!property) found.push(invalid(keysPath, keys, 'entries must all be names of item properties'))
     else if (property.type === 'array' || property.type === 'object')
-      errors.push(invalid(itemsPath.child('properties').key(key).child('type'), items.schema.type, scalar))
-    if (keys.indexOf(key) < i) errors.push(invalid(keysPath, keys, 'must not contain duplicate entries'))
-  }
-  return errors
+      found.push(invalid(itemsPath.child('properties').key(key).child('type'), type, scalar))
+    if (isRepeat[i]) found.push(invalid(keysPath, keys, 'must not contain duplicate entries'))
+    return found
+  })
+  return [...errors, ...keyErrors]
 }
 
 /** Map keys must be required or defaulted, and neither keys nor items may be nullable (validateMapListKeysMapSet). */
@@ -172,13 +177,14 @@ export function validateKeyRules(schema: Schema, path: FieldPath): FieldError[] 
   if (items.nullable)
     errors.push(forbiddenField(path.child('items', 'nullable'), `cannot be nullable when x-kubernetes-list-type is ${listType}`))
   if (listType === 'set') return errors
+  const requiredKeys = new Set(items.required)
   for (const key of schema['x-kubernetes-list-map-keys'] ?? []) {
     const property = getOwn(items.properties, key)
     const at = path.child('items', 'properties').key(key)
     const isKey = 'this property is in x-kubernetes-list-map-keys, so it'
     if (!property) continue
     const hasDefault = property.default !== undefined && property.default !== null
-    if (!items.required?.includes(key) && !hasDefault)
+    if (!requiredKeys.has(key) && !hasDefault)
       errors.push(required(at.child('default'), `${isKey} must have a default or be a required property`))
     if (property.nullable) errors.push(forbiddenField(at.child('nullable'), `${isKey} cannot be nullable`))
   }

@@ -4,11 +4,25 @@
  *
  * Names in messages are relative to the validated value, so that of the value itself is empty: ` in body must be of type ...`.
  */
+
+import { repeats } from '../../../base/lists.js'
 import { getOwn } from '../../../base/records.js'
 import { exactJson } from '../../codec/exact-json.js'
+import { canonicalJson } from '../../meta/equality.js'
 import { regexOf } from '../../regex.js'
 import { same } from '../checks.js'
-import { type FieldError, type FieldPath, field, invalid, notSupported, required, tooLong, tooMany, typeInvalid } from '../field-path.js'
+import {
+  errorsOf,
+  type FieldError,
+  type FieldPath,
+  field,
+  invalid,
+  notSupported,
+  required,
+  tooLong,
+  tooMany,
+  typeInvalid,
+} from '../field-path.js'
 import type { Correlation } from './correlation.js'
 import { hasFormat, knownFormat } from './formats.js'
 import { additionalOf, itemsOf, propertiesOf, type Schema } from './schema-parts.js'
@@ -112,9 +126,18 @@ function validateEnumeration(value: unknown, schema: Schema, location: Location)
   const allowed = schema.enum ?? []
   // A schema's enum numbers are doubles.
   const known = typeof value === 'bigint' ? Number(value) : value
-  if (allowed.some((item) => item !== null && sameJson(item, known))) return []
+  const isScalar = typeof known !== 'object'
+  if (isScalar ? scalarsOf(allowed).has(known) : allowed.some((item) => item !== null && sameJson(item, known))) return []
   const texts = allowed.map((item) => (typeof item === 'string' ? item : exactJson(item)))
   return [notSupported(pathOf(location), value, texts)]
+}
+
+const enumSets = new WeakMap<readonly unknown[], ReadonlySet<unknown>>()
+
+function scalarsOf(allowed: readonly unknown[]): ReadonlySet<unknown> {
+  const scalars = enumSets.get(allowed) ?? new Set(allowed)
+  enumSets.set(allowed, scalars)
+  return scalars
 }
 
 /** Compares JSON values, which must have the same type. */
@@ -188,19 +211,16 @@ function validateChildren(value: unknown, schema: Schema, location: Location): R
 
 function validateArray(values: readonly unknown[], schema: Schema, location: Location): Result {
   const items = itemsOf(schema)?.schema
-  const results = items
-    ? values.map((value, i) =>
-        validateRatcheting(value, items, { ...location, name: `${location.name}[${i}]`, correlation: location.correlation?.index(i) }),
-      )
-    : []
-  const errors = results.flatMap((result) => result.errors)
+  const { errors, matches } = validateAll(items ? values : [], (value, i) =>
+    validateRatcheting(value, items ?? {}, { ...location, name: `${location.name}[${i}]`, correlation: location.correlation?.index(i) }),
+  )
   const { minItems, maxItems } = schema
   if (minItems !== undefined && values.length < minItems)
     errors.push(bodyError(location, values.length, `should have at least ${minItems} items`))
   if (maxItems !== undefined && values.length > maxItems) errors.push(tooMany(pathOf(location), values.length, maxItems))
-  if (schema.uniqueItems && values.some((value, i) => values.findIndex((other) => sameJson(other, value)) < i))
+  if (schema.uniqueItems && repeats(values.map(canonicalJson)).includes(true))
     errors.push(bodyError(location, '', "shouldn't contain duplicates"))
-  return { errors, matches: 2 + sumOf(results) }
+  return { errors, matches: 2 + matches }
 }
 
 function validateObject(values: Readonly<Record<string, unknown>>, schema: Schema, location: Location): Result {
@@ -211,13 +231,13 @@ function validateObject(values: Readonly<Record<string, unknown>>, schema: Schem
     errors.push(bodyError(location, keys.length, `should have at least ${minProperties} properties`))
   if (maxProperties !== undefined && keys.length > maxProperties) errors.push(tooMany(pathOf(location), keys.length, maxProperties))
   const additional = additionalOf(schema)
-  const results: Result[] = []
-  for (const key of keys.filter((name) => !Object.hasOwn(properties, name)).sort()) {
-    if (additional?.schema)
-      results.push(validateRatcheting(getOwn(values, key), additional.schema, childLocation(location, key, `${location.name}.${key}`)))
-    else if (additional && !additional.allows)
-      errors.push(bodyError({ ...location, name: `${location.name}.${key}` }, '', 'is a forbidden property'))
-  }
+  const others = keys.filter((name) => !Object.hasOwn(properties, name)).sort()
+  const ofOthers = validateAll(others, (key) => {
+    const name = `${location.name}.${key}`
+    if (additional?.schema) return validateRatcheting(getOwn(values, key), additional.schema, childLocation(location, key, name))
+    return { errors: additional && !additional.allows ? [bodyError({ ...location, name }, '', 'is a forbidden property')] : [], matches: 0 }
+  })
+  const results = [ofOthers]
   for (const [name, property] of propertiesOf(schema))
     if (Object.hasOwn(values, name))
       results.push(
@@ -227,10 +247,20 @@ function validateObject(values: Readonly<Record<string, unknown>>, schema: Schem
           childLocation(location, name, location.name === '' ? name : `${location.name}.${name}`),
         ),
       )
-  errors.push(...results.flatMap((result) => result.errors))
+  errors.push(...errorsOf(results, (result) => result.errors))
   for (const name of schema.required ?? [])
     if (!Object.hasOwn(values, name)) errors.push(required(pathOf({ ...location, name: `${location.name}.${name}` })))
   return { errors, matches: 1 + sumOf(results) }
+}
+
+function validateAll<T>(items: readonly T[], validate: (item: T, i: number) => Result): Result {
+  let matches = 0
+  const errors = errorsOf(items, (item, i) => {
+    const result = validate(item, i)
+    matches += result.matches
+    return result.errors
+  })
+  return { errors, matches }
 }
 
 const sumOf = (results: readonly Result[]): number => results.reduce((sum, { matches }) => sum + matches, 0)

@@ -40,18 +40,18 @@ function serverErrors(server: ServerStorageVersion, path: FieldPath): FieldError
     const texts = isApiVersion(text)
     return texts.length === 0 ? [] : [invalid(at, text, texts.join(','))]
   }
-  const reads = (text: string): boolean => decodable?.includes(text) ?? false
+  const readable = new Set(decodable)
   const decodableAt = path.child('decodableVersions')
   return [
     ...dnsSubdomain(apiServerID, path.child('apiServerID')),
     ...version(encodingVersion, path.child('encodingVersion')),
     ...each(decodable, decodableAt, version),
-    ...(reads(encodingVersion)
+    ...(readable.has(encodingVersion)
       ? []
       : [invalid(decodableAt, decodable, `decodableVersions must include encodingVersion ${encodingVersion}`)]),
     ...each(servedVersions, path.child('servedVersions'), (text, at) => [
       ...version(text, at),
-      ...(reads(text)
+      ...(readable.has(text)
         ? []
         : [
             invalid(
@@ -85,9 +85,10 @@ function commonVersionErrors(
 
 /** As upstream, error paths index the status itself rather than status.conditions. */
 function conditionErrors(conditions: readonly StorageVersionCondition[], path: FieldPath): FieldError[] {
-  const types = conditions.map(({ type }) => type)
+  const lastIndexes = new Map<string, number>()
   return each(conditions, path, ({ type, status, reason, message }, at, i) => {
-    const before = types.slice(0, i).lastIndexOf(type)
+    const before = lastIndexes.get(type) ?? -1
+    lastIndexes.set(type, i)
     const twice = `the type of the condition is not unique, it also appears in conditions[${before}]`
     return [
       ...(before >= 0 ? [invalid(at.child('type'), type, twice)] : []),

@@ -90,9 +90,9 @@ function validateSpec(
 
 /** Returns the template with a volume for each claim template, as the Pods will have it. The controller replaces their host names. */
 function withClaims({ template, volumeClaimTemplates = [] }: Partial<StatefulSetSpec>): PodTemplateSpec {
-  const names = [...new Set(volumeClaimTemplates.map(({ metadata }) => metadata?.name ?? ''))]
-  const own = (template?.spec?.volumes ?? []).filter(({ name }) => !names.includes(name))
-  const volumes = [...names.map((name) => ({ name, persistentVolumeClaim: { claimName: name } })), ...own]
+  const names = new Set(volumeClaimTemplates.map(({ metadata }) => metadata?.name ?? ''))
+  const own = (template?.spec?.volumes ?? []).filter(({ name }) => !names.has(name))
+  const volumes = [...Array.from(names, (name) => ({ name, persistentVolumeClaim: { claimName: name } })), ...own]
   return { ...template, spec: { ...(template?.spec ?? { containers: [] }), volumes, hostname: undefined, subdomain: undefined } }
 }
 

@@ -1,4 +1,5 @@
 /** Parses a Job's lists of completion indexes, such as `1,3-5,7`. */
+import { bisect } from '../../../base/lists.js'
 
 /** An invalid index list. The message is upstream's. */
 export class IndexError extends Error {
@@ -47,7 +48,10 @@ export const indexCount = (text: string, completions: number): number =>
 export function commonIndex(a: string, b: string, completions: number): number | undefined {
   try {
     const [left, right] = [parseIndexes(a, completions), parseIndexes(b, completions)]
-    for (const x of left) for (const y of right) if (x.first <= y.last && y.first <= x.last) return Math.max(x.first, y.first)
+    for (const { first, last } of left) {
+      const next = right[bisect(0, right.length, (at) => (right[at] as Interval).last >= first)]
+      if (next && next.first <= last) return Math.max(first, next.first)
+    }
     return undefined
   } catch (error) {
     if (error instanceof IndexError) return undefined

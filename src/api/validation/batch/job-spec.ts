@@ -1,4 +1,5 @@
 /** Validates the JobSpec of a Job or a CronJob's template: counts, completion mode, and the failure and success policies. */
+import { repeats } from '../../../base/lists.js'
 import type { Gates } from '../../gates/history.js'
 import type { JobSpec, PodFailurePolicyOnExitCodesRequirement, PodFailurePolicyRule, SuccessPolicyRule } from '../../types/batch-v1.js'
 import type { PodTemplateSpec } from '../../types/core-v1.js'
@@ -164,10 +165,11 @@ function validateExitCodes(
   const values = given ?? []
   if (values.length === 0) errors.push(invalid(at, given, 'at least one value is required'))
   else if (values.length > exitCodesMax) errors.push(tooMany(at, values.length, exitCodesMax))
+  const isRepeat = repeats(values)
   errors.push(
     ...each(values, at, (value, itemPath, i) => [
       ...(operator === 'In' && value === 0 ? [invalid(itemPath, value, 'must not be 0 for the In operator')] : []),
-      ...(values.indexOf(value) < i ? [duplicate(itemPath, value)] : []),
+      ...(isRepeat[i] ? [duplicate(itemPath, value)] : []),
     ]),
   )
   return values.some((value, i) => i > 0 && (values[i - 1] ?? 0) > value) ? [...errors, invalid(at, values, 'must be ordered')] : errors

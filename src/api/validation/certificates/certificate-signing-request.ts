@@ -9,7 +9,7 @@ import { signatureProblem } from '../../../pki/verify/signature.js'
 import type { StrategyContext } from '../../kind.js'
 import type { ApiObject } from '../../meta/object.js'
 import type { CertificateSigningRequest, CertificateSigningRequestCondition } from '../../types/certificates-v1.js'
-import { each, oneOf, same, validateFullMetadata, validateKubeFinalizers } from '../checks.js'
+import { duplicates, each, oneOf, same, validateFullMetadata, validateKubeFinalizers } from '../checks.js'
 import { duplicate, type FieldError, type FieldPath, field, forbiddenField, invalid, required } from '../field-path.js'
 import { validateSignerName } from '../signer-name.js'
 import { unifiedDiff } from '../unified-diff.js'
@@ -71,9 +71,7 @@ function validateCsr(object: Csr, allowances: LegacyAllowances, certificateToo: 
   if (requestedUsages.length === 0) errors.push(required(path.child('usages')))
   if (!allowances.oldUsages) {
     errors.push(...each(requestedUsages, path.child('usages'), (usage, at) => oneOf(usage, at, usages)))
-    errors.push(
-      ...each(requestedUsages, path.child('usages'), (usage, at, i) => (requestedUsages.indexOf(usage) < i ? [duplicate(at, usage)] : [])),
-    )
+    errors.push(...duplicates(requestedUsages, path.child('usages')))
   }
   const signerAt = path.child('signerName')
   if (signer === legacySigner && !allowances.oldSigner)

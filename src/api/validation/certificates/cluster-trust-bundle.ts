@@ -1,5 +1,6 @@
 /** Validates ClusterTrustBundles, which must hold distinct CA certificates (pkg/apis/certificates/validation). */
 
+import { addToGroup } from '../../../base/lists.js'
 import { certificateOf } from '../../../pki/parse/certificate.js'
 import { unlessMalformed } from '../../../pki/parse/der-reader.js'
 import { pemBlocks } from '../../../pki/pem.js'
@@ -55,7 +56,7 @@ function bundleErrors(bundle: string): FieldError[] {
   if (errors.length > 0) return errors
   if (blocks.length === 0) return [invalidValue('at least one trust anchor must be provided')]
   const indexes = new Map<string, number[]>()
-  for (const [i, { bytes }] of blocks.entries()) indexes.set(String(bytes), [...(indexes.get(String(bytes)) ?? []), i])
+  for (const [i, { bytes }] of blocks.entries()) addToGroup(indexes, String(bytes), i)
   return [...indexes.values()].flatMap((found) =>
     found.length > 1 ? [invalidValue(`duplicate trust anchor (indices [${found.join(' ')}])`)] : [],
   )

@@ -34,10 +34,10 @@ export function validatePodAnnotations(
     errors.push(invalid(path.key(deletionCost), cost, 'must be a 32bit integer'))
   for (const [name, value] of entriesOf(annotations))
     if (name === podSeccomp || name.startsWith(containerSeccomp)) errors.push(...validateAnnotatedSeccomp(value, path.child(name)))
+  const containers = new Set(containersOf(spec).map(({ container }) => container.name))
   for (const [name, value] of entriesOf(annotations).filter(([key]) => key.startsWith(containerAppArmor))) {
     const container = name.slice(containerAppArmor.length)
-    if (!containersOf(spec).some((known) => known.container.name === container))
-      errors.push(invalid(path.key(name), container, 'container not found'))
+    if (!containers.has(container)) errors.push(invalid(path.key(name), container, 'container not found'))
     if (value !== '' && value !== 'runtime/default' && value !== 'unconfined' && !value.startsWith('localhost/'))
       errors.push(invalid(path.key(name), value, `invalid AppArmor profile name: ${JSON.stringify(value)}`))
   }

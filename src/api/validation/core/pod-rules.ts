@@ -2,6 +2,7 @@
  * Options that relax PodSpec validation. An update may keep a value that the old object had and that newer rules reject
  * (GetValidationOptionsFromPodSpecAndMeta).
  */
+import { tally } from '../../../base/lists.js'
 import { type Gates, isGateOn } from '../../gates/history.js'
 import { mergesSpreadKeys } from '../../kinds/core/pod-affinity.js'
 import { validateLabelSelector } from '../../meta/labels.js'
@@ -123,7 +124,8 @@ const selectorHasInvalidValues = (selector: LabelSelector | undefined): boolean 
 function overlaps(selector: LabelSelector | undefined, keys: readonly string[], merged: number): boolean {
   if (keys.length > 0 && !selector) return true
   const selected = [...Object.keys(selector?.matchLabels ?? {}), ...(selector?.matchExpressions ?? []).map(({ key }) => key)]
-  return keys.some((key) => selected.filter((other) => other === key).length > merged)
+  const counts = tally(selected)
+  return keys.some((key) => (counts.get(key) ?? 0) > merged)
 }
 
 const hasPartialPages = (resources: Readonly<Record<string, string>>): boolean =>

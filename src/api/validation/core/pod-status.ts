@@ -1,6 +1,7 @@
 /** Validates updates of a Pod's status. */
 
 import { minorOf } from '../../../base/kubernetes-version.js'
+import { grouped } from '../../../base/lists.js'
 import { type Gates, isGateOn } from '../../gates/history.js'
 import type {
   Container,
@@ -60,12 +61,8 @@ export function validatePodStatusUpdate(pod: Pod, old: Pod, _warn: unknown, gate
         validateContainerUser(user, at.child('user', 'linux'), gates, spec.os?.name),
       ),
     ),
-    ...each(current.containerStatuses, status.child('containerStatuses'), (item, at) =>
-      validateAllocatedResources(item, spec.containers, at),
-    ),
-    ...each(current.initContainerStatuses, status.child('initContainerStatuses'), (item, at) =>
-      validateAllocatedResources(item, spec.initContainers ?? [], at),
-    ),
+    ...validateAllocatedResources(current.containerStatuses, spec.containers, status.child('containerStatuses')),
+    ...validateAllocatedResources(current.initContainerStatuses, spec.initContainers, status.child('initContainerStatuses')),
     ...each(current.ephemeralContainerStatuses, status.child('ephemeralContainerStatuses'), ({ allocatedResourcesStatus: list }, at) =>
       list?.length ? [forbiddenField(at.child('allocatedResourcesStatus'), 'must not be specified in container status')] : [],
     ),
@@ -130,11 +127,13 @@ function validateStaysTerminated(
   path: FieldPath,
   allowed: (name: string, exitCode: number) => boolean,
 ): FieldError[] {
+  const unterminated = grouped(
+    (current ?? []).filter(({ state }) => !state?.terminated),
+    ({ name }) => name,
+  )
   return each(oldStatus, path, ({ name, state }, at) => {
     if (!state?.terminated || allowed(name, state.terminated.exitCode ?? 0)) return []
-    return (current ?? [])
-      .filter((now) => now.name === name && !now.state?.terminated)
-      .map(() => forbiddenField(at.child('state'), 'may not be transitioned to non-terminated state'))
+    return (unterminated.get(name) ?? []).map(() => forbiddenField(at.child('state'), 'may not be transitioned to non-terminated state'))
   })
 }
 
@@ -143,11 +142,11 @@ function validateClaimStatuses(
   { resourceClaims = [] }: PodSpec,
   path: FieldPath,
 ): FieldError[] {
+  const declared = new Set(resourceClaims.map(({ name }) => name))
   const seen = new Set<string>()
   return each(list, path, ({ name = '', resourceClaimName: claim }, at) => {
     const errors: FieldError[] = []
-    if (!resourceClaims.some((known) => known.name === name))
-      errors.push(invalid(at.child('name'), name, 'must match the name of an entry in `spec.resourceClaims`'))
+    if (!declared.has(name)) errors.push(invalid(at.child('name'), name, 'must match the name of an entry in `spec.resourceClaims`'))
     if (seen.has(name)) errors.push(duplicate(at.child('name'), name))
     seen.add(name)
     return claim === undefined ? errors : [...errors, ...dnsSubdomain(claim, at.child('name'))]
@@ -218,23 +217,26 @@ function validateContainerUser(user: ContainerStatus['user'], path: FieldPath, {
 }
 
 function validateAllocatedResources(
-  { name, allocatedResourcesStatus: list }: ContainerStatus,
-  containers: readonly Container[],
+  statuses: readonly ContainerStatus[] | undefined,
+  containers: readonly Container[] = [],
   path: FieldPath,
 ): FieldError[] {
-  const container = containers.find((known) => known.name === name)
-  return each(list, path.child('allocatedResourcesStatus'), (resource, at) => [
-    ...(container && !requestsResource(container, resource.name)
-      ? [invalid(at.child('name'), resource.name, notRequestedMessage(resource.name))]
-      : []),
-    ...validateHealth(resource, at.child('resources')),
-  ])
+  const requestsByContainer = new Map(containers.map((container) => [container.name, requestedBy(container)]))
+  return each(statuses, path, ({ name, allocatedResourcesStatus: list }, statusPath) =>
+    each(list, statusPath.child('allocatedResourcesStatus'), (resource, at) => [
+      ...(requestsByContainer.get(name)?.has(resource.name) === false
+        ? [invalid(at.child('name'), resource.name, notRequestedMessage(resource.name))]
+        : []),
+      ...validateHealth(resource, at.child('resources')),
+    ]),
+  )
 }
 
-const requestsResource = ({ resources }: Container, name: string): boolean =>
-  name.startsWith('claim:')
-    ? (resources?.claims ?? []).some((claim) => name === `claim:${claim.name}${claim.request ? `/${claim.request}` : ''}`)
-    : resources?.requests?.[name] !== undefined
+const requestedBy = ({ resources }: Container): Set<string> =>
+  new Set([
+    ...Object.keys(resources?.requests ?? {}),
+    ...(resources?.claims ?? []).map(({ name, request }) => `claim:${name}${request ? `/${request}` : ''}`),
+  ])
 
 const notRequestedMessage = (name: string): string =>
   name.startsWith('claim:')

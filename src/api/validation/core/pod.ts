@@ -144,10 +144,9 @@ function validateOnlyRemovedGates(
   { schedulingGates: previous = [] }: PodSpec,
   path: FieldPath,
 ): FieldError[] {
+  const known = new Set(previous.map(({ name }) => name))
   return each(value, path, ({ name }, at) =>
-    previous.some((gate) => gate.name === name)
-      ? []
-      : [forbiddenField(at.child('name'), `only deletion is allowed, but found new scheduling gate '${name}'`)],
+    known.has(name) ? [] : [forbiddenField(at.child('name'), `only deletion is allowed, but found new scheduling gate '${name}'`)],
   )
 }
 

@@ -2,7 +2,7 @@
 import { getOwn } from '../../../base/records.js'
 import type { ResourceQuota, ResourceQuotaSpec, ScopedResourceSelectorRequirement } from '../../types/core-v1.js'
 import { validateKubeFinalizers } from '../checks.js'
-import { type FieldError, type FieldPath, field, invalid, required } from '../field-path.js'
+import { errorsOf, type FieldError, type FieldPath, field, invalid, required } from '../field-path.js'
 import { fieldImmutable } from '../object-meta.js'
 import { isStandardQuotaResource, validateQuotaResourceName, validateResourceList } from './resources.js'
 
@@ -50,16 +50,21 @@ const isUnsupportedForScope = (scope: string, resource: string): boolean => {
   const supported = getOwn(scopeResources, scope)
   return supported !== undefined && isStandardQuotaResource(resource) && !supported.includes(resource)
 }
-const resourcesOf = ({ hard }: ResourceQuotaSpec): string[] => Object.keys(hard ?? {}).sort()
+
+/** Returns a function that lists the quota's resources that a scope does not support. */
+function unsupportedResources({ hard }: ResourceQuotaSpec): (scope: string) => readonly string[] {
+  const resources = Object.keys(hard ?? {}).sort()
+  const byScope = new Map(Object.keys(scopeResources).map((scope) => [scope, resources.filter((one) => isUnsupportedForScope(scope, one))]))
+  return (scope) => byScope.get(scope) ?? []
+}
 
 function validateScopes(spec: ResourceQuotaSpec, path: FieldPath): FieldError[] {
   const list = spec.scopes ?? []
+  const unsupported = unsupportedResources(spec)
   return [
-    ...list.flatMap((scope) => [
+    ...errorsOf(list, (scope) => [
       ...(getOwn(scopeResources, scope) ? [] : [invalid(path, list, 'unsupported scope')]),
-      ...resourcesOf(spec)
-        .filter((resource) => isUnsupportedForScope(scope, resource))
-        .map(() => invalid(path, list, 'unsupported scope applied to resource')),
+      ...errorsOf(unsupported(scope), () => [invalid(path, list, 'unsupported scope applied to resource')]),
     ]),
     ...validateConflicts(list, spec, path),
   ]
@@ -81,13 +86,12 @@ function validateSelector(spec: ResourceQuotaSpec, path: FieldPath): FieldError[
   const reported = {
     MatchExpressions: list.map(({ scopeName, operator, values }) => ({ ScopeName: scopeName, Operator: operator, Values: values ?? null })),
   }
-  const errors = list.flatMap((item) => {
+  const unsupported = unsupportedResources(spec)
+  const errors = errorsOf(list, (item) => {
     const scope = item.scopeName ?? ''
     return [
       ...(getOwn(scopeResources, scope) ? [] : [invalid(path.child('scopeName'), scope, 'unsupported scope')]),
-      ...resourcesOf(spec)
-        .filter((resource) => isUnsupportedForScope(scope, resource))
-        .map(() => invalid(path, reported, 'unsupported scope applied to resource')),
+      ...errorsOf(unsupported(scope), () => [invalid(path, reported, 'unsupported scope applied to resource')]),
       ...validateRequirement(item, path),
     ]
   })

@@ -2,12 +2,14 @@
  * Validates resource names and quantities in containers, Pods, quotas, limit ranges and Nodes (pkg/apis/core/helper and
  * validateResourceRequirements).
  */
+import { addToGroup } from '../../../base/lists.js'
 import { getOwn } from '../../../base/records.js'
 import { Quantity } from '../../meta/quantity.js'
 import type { ResourceClaim, ResourceRequirements } from '../../types/core-v1.js'
 import { type Check, dnsLabel, each, entriesOf, negativeError, quantityOf, validateString } from '../checks.js'
 import {
   duplicate,
+  errorsOf,
   type FieldError,
   type FieldPath,
   forbiddenField,
@@ -167,6 +169,7 @@ function validateRequestWithinLimit(name: string, value: string, limit: string |
 
 function validateClaimNames(claims: readonly ResourceClaim[] | undefined, known: ReadonlySet<string>, path: FieldPath): FieldError[] {
   const seen = new Set<string>()
+  const requestsSeen = new Map<string, string[]>()
   return each(claims, path, ({ name = '', request = '' }, at) => {
     if (name === '') return [required(at)]
     const errors: FieldError[] = []
@@ -175,7 +178,8 @@ function validateClaimNames(claims: readonly ResourceClaim[] | undefined, known:
     else {
       if (request) errors.push(...dnsLabel(request, at.child('request')))
       if (seen.has(key)) errors.push(duplicate(at, key))
-      else if (!request) for (const other of seen) if (other.startsWith(`${name}/`)) errors.push(duplicate(at, name))
+      else if (!request) errors.push(...errorsOf(requestsSeen.get(name) ?? [], () => [duplicate(at, name)]))
+      else addToGroup(requestsSeen, name, request)
       seen.add(key)
     }
     if (known.has(name)) return errors

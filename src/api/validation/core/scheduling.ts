@@ -1,4 +1,5 @@
 /** Validates the scheduling fields: affinity, tolerations, taints, topology spread constraints and scheduling gates. */
+import { repeats } from '../../../base/lists.js'
 import { mergesSpreadKeys } from '../../kinds/core/pod-affinity.js'
 import { validateLabelSelector } from '../../meta/labels.js'
 import type { LabelSelector } from '../../meta/object.js'
@@ -11,7 +12,7 @@ import type {
   Toleration,
   TopologySpreadConstraint,
 } from '../../types/core-v1.js'
-import { dnsLabel, each, oneOf, positive, qualifiedName, same } from '../checks.js'
+import { dnsLabel, each, oneOf, positive, qualifiedName } from '../checks.js'
 import { duplicate, type FieldError, type FieldPath, forbiddenField, invalid, notSupported, required } from '../field-path.js'
 import { isLabelValue } from '../names.js'
 import { validateNodeSelector, validateNodeSelectorTerm } from './node-selector.js'
@@ -56,19 +57,15 @@ function validateAffinityTerm(term: PodAffinityTerm, path: FieldPath, options: P
   const topologyKey = term.topologyKey ?? ''
   const at = path.child('topologyKey')
   return [
-    ...validateAffinitySelector(term.labelSelector, path.child('labelSelector'), options.allowInvalidSelectorValues),
-    ...validateAffinitySelector(term.namespaceSelector, path.child('namespaceSelector'), options.allowInvalidSelectorValues),
+    ...validateLabelSelector(term.labelSelector, path.child('labelSelector'), { allowInvalidValues: options.allowInvalidSelectorValues }),
+    ...validateLabelSelector(term.namespaceSelector, path.child('namespaceSelector'), {
+      allowInvalidValues: options.allowInvalidSelectorValues,
+    }),
     ...(term.namespaces ?? []).flatMap((name) => dnsLabel(name, path.child('namespace'))),
     ...validateLabelKeys(term, path),
     ...(topologyKey ? [] : [required(at, 'can not be empty')]),
     ...qualifiedName(topologyKey, at),
   ]
-}
-
-/** Validates a label selector, optionally ignoring invalid values in matchExpressions. */
-function validateAffinitySelector(selector: LabelSelector | undefined, path: FieldPath, allowInvalidValues: boolean): FieldError[] {
-  const errors = validateLabelSelector(selector, path)
-  return allowInvalidValues ? errors.filter(({ field }) => !/\.matchExpressions\[\d+\]\.values\[\d+\]$/.test(field)) : errors
 }
 
 interface LabelKeys {
@@ -91,15 +88,18 @@ function validateLabelKeys(
     else errors.push(...each(keys, path.child(name), qualifiedName))
   }
   const selected = new Set(Object.keys(selector?.matchLabels ?? {}))
+  const lastIndexes = new Map(matchLabelKeys.map((key, i) => [key, i]))
   for (const { key } of selector?.matchExpressions ?? []) {
-    if (matchLabelKeys.includes(key) && selected.has(key))
-      errors.push(invalid(path.index(matchLabelKeys.lastIndexOf(key)), key, 'exists in both matchLabelKeys and labelSelector'))
+    const index = lastIndexes.get(key)
+    if (index !== undefined && selected.has(key))
+      errors.push(invalid(path.index(index), key, 'exists in both matchLabelKeys and labelSelector'))
     selected.add(key)
   }
-  for (const [i, key] of matchLabelKeys.entries())
-    if (mismatchLabelKeys.includes(key))
-      errors.push(invalid(path.child('matchLabelKeys').index(i), key, 'exists in both matchLabelKeys and mismatchLabelKeys'))
-  return errors
+  const mismatched = new Set(mismatchLabelKeys)
+  const inBoth = each(matchLabelKeys, path.child('matchLabelKeys'), (key, at) =>
+    mismatched.has(key) ? [invalid(at, key, 'exists in both matchLabelKeys and mismatchLabelKeys')] : [],
+  )
+  return [...errors, ...inBoth]
 }
 
 export function validateTopologySpread(
@@ -109,15 +109,14 @@ export function validateTopologySpread(
 ): FieldError[] {
   // An object that the rule in force would reject is held to the other rule.
   const usesOlderRule = mergesSpreadKeys(options.gates) === options.allowOverlappingSpreadKeys
+  const pairs = (constraints ?? []).map(({ topologyKey, whenUnsatisfiable }) => JSON.stringify([topologyKey, whenUnsatisfiable]))
+  const isRepeatedLater = repeats(pairs.reverse()).reverse()
   return each(constraints, path, (constraint, at, i) => {
     const { topologyKey, whenUnsatisfiable: action, minDomains, nodeAffinityPolicy, nodeTaintsPolicy } = constraint
     const errors = positive(constraint.maxSkew, at.child('maxSkew'))
     if (!topologyKey) errors.push(required(at.child('topologyKey'), 'can not be empty'))
     errors.push(...oneOf(action, at.child('whenUnsatisfiable'), ['DoNotSchedule', 'ScheduleAnyway']))
-    const repeated = (constraints ?? [])
-      .slice(i + 1)
-      .some((other) => other.topologyKey === topologyKey && other.whenUnsatisfiable === action)
-    if (repeated) errors.push(duplicate(at.child('{topologyKey, whenUnsatisfiable}'), `{${topologyKey}, ${action}}`))
+    if (isRepeatedLater[i]) errors.push(duplicate(at.child('{topologyKey, whenUnsatisfiable}'), `{${topologyKey}, ${action}}`))
     if (minDomains !== undefined) {
       errors.push(...positive(minDomains, at.child('minDomains')))
       if (action !== 'DoNotSchedule')
@@ -171,16 +170,19 @@ export function validateTolerations(list: readonly Toleration[] | undefined, pat
   })
 }
 
+/** Equal for tolerations that differ only in tolerationSeconds. */
+export const tolerationIdentity = ({ key = '', operator = '', value = '', effect = '' }: Toleration): string =>
+  JSON.stringify([key, operator, value, effect])
+
 /** An update may only add tolerations or change their tolerationSeconds. */
 export function validateOnlyAddedTolerations(
   list: readonly Toleration[] | undefined,
   old: readonly Toleration[] | undefined,
   path: FieldPath,
 ): FieldError[] {
-  for (const before of old ?? []) {
-    if (!(list ?? []).some((toleration) => same({ ...before, tolerationSeconds: toleration.tolerationSeconds }, toleration)))
-      return [forbiddenField(path, 'existing toleration can not be modified except its tolerationSeconds')]
-  }
+  const kept = new Set(list?.map(tolerationIdentity))
+  if (old?.some((toleration) => !kept.has(tolerationIdentity(toleration))))
+    return [forbiddenField(path, 'existing toleration can not be modified except its tolerationSeconds')]
   return validateTolerations(list, path)
 }
 

@@ -1,5 +1,6 @@
 /** Validates a Service's clusterIPs and ipFamilies, and updates of them. */
 
+import { repeats } from '../../../base/lists.js'
 import type { Gates } from '../../gates/history.js'
 import type { ServiceSpec } from '../../types/core-v1.js'
 import { each, oneOf } from '../checks.js'
@@ -20,10 +21,11 @@ export function validateClusterIpFields(spec: ServiceSpec, old: ServiceSpec | un
   if (clusterIP && ips.length === 0) errors.push(required(clusterIpsPath))
   else if (clusterIP && ips[0] !== clusterIP) errors.push(invalid(clusterIpsPath, ips, 'first value must match `clusterIP`'))
   else if (!clusterIP && ips.length > 0) errors.push(invalid(clusterIpsPath, ips, 'must be empty when `clusterIP` is not specified'))
+  const isRepeat = repeats(families)
   errors.push(
     ...each(families, familiesPath, (family, at, i) => [
       ...oneOf(family, at, ['IPv4', 'IPv6']),
-      ...(families.indexOf(family) < i ? [duplicate(at, family)] : []),
+      ...(isRepeat[i] ? [duplicate(at, family)] : []),
     ]),
   )
   if (policy !== undefined) errors.push(...oneOf(policy, policyPath, ['PreferDualStack', 'RequireDualStack', 'SingleStack']))

@@ -1,6 +1,7 @@
 /** Diffs for the errors about immutable specs. As upstream, they compare the internal types. */
 
 import { minorOf } from '../../../base/kubernetes-version.js'
+import { exactJson } from '../../codec/exact-json.js'
 import type { Gates } from '../../gates/history.js'
 import { internalForm } from '../../schema/internal.js'
 import type { EphemeralContainer, PersistentVolumeClaimSpec, PersistentVolumeSpec, PodSpec } from '../../types/core-v1.js'
@@ -13,14 +14,23 @@ function podSpecForm(spec: PodSpec, { kubernetesVersion }: Gates): object {
   return minor < 35 ? form : { ...form, [minor < 36 ? 'WorkloadRef' : 'SchedulingGroup']: SchedulingGroup }
 }
 
+/** The internal types spell out every unset field, so their JSON can be a hundred times as long. */
+const comparedCharactersMax = 128 * 1024
+
+function diffOf<T>(previous: T, current: T, formOf: (value: T) => unknown): string {
+  if (exactJson([previous, current]).length > comparedCharactersMax)
+    return '(the old and new values are too large to show their difference)\n'
+  return unifiedDiff(formOf(previous), formOf(current))
+}
+
 export const podSpecDiff = (previous: PodSpec, current: PodSpec, gates: Gates = {}): string =>
-  unifiedDiff(podSpecForm(previous, gates), podSpecForm(current, gates))
+  diffOf(previous, current, (spec) => podSpecForm(spec, gates))
 
 export const claimSpecDiff = (previous: PersistentVolumeClaimSpec, current: PersistentVolumeClaimSpec): string =>
-  unifiedDiff(internalForm('PersistentVolumeClaimSpec', previous), internalForm('PersistentVolumeClaimSpec', current))
+  diffOf(previous, current, (spec) => internalForm('PersistentVolumeClaimSpec', spec))
 
 export const volumeSourceDiff = (previous: PersistentVolumeSpec, current: PersistentVolumeSpec): string =>
-  unifiedDiff(internalForm('PersistentVolumeSource', previous), internalForm('PersistentVolumeSource', current))
+  diffOf(previous, current, (spec) => internalForm('PersistentVolumeSource', spec))
 
 export const ephemeralContainerDiff = (previous: EphemeralContainer, current: EphemeralContainer): string =>
-  unifiedDiff(internalForm('EphemeralContainer', previous), internalForm('EphemeralContainer', current))
+  diffOf(previous, current, (container) => internalForm('EphemeralContainer', container))

@@ -17,6 +17,8 @@ export function validateVolumeMounts(
   volumes: KnownVolumes,
 ): FieldError[] {
   const taken = new Set<string>()
+  const deviceNames = new Set(devices.map(({ name }) => name))
+  const devicePaths = new Set(devices.map(({ devicePath }) => devicePath))
   // Upstream's error paths omit the item's index for subPath and the fields after it.
   return each(mounts, path, (mount, at) => {
     const { name = '', mountPath = '', subPath = '', subPathExpr = '', mountPropagation } = mount
@@ -26,9 +28,8 @@ export function validateVolumeMounts(
     if (!mountPath) errors.push(required(at.child('mountPath')))
     if (taken.has(mountPath)) errors.push(invalid(at.child('mountPath'), mountPath, 'must be unique'))
     taken.add(mountPath)
-    if (devices.some((device) => device.name === name))
-      errors.push(invalid(at.child('name'), name, 'must not already exist in volumeDevices'))
-    if (devices.some(({ devicePath }) => devicePath === mountPath))
+    if (deviceNames.has(name)) errors.push(invalid(at.child('name'), name, 'must not already exist in volumeDevices'))
+    if (devicePaths.has(mountPath))
       errors.push(invalid(at.child('mountPath'), mountPath, 'must not already exist as a path in volumeDevices'))
     if (subPath) errors.push(...validateLocalPath(subPath, path.child('subPath')))
     if (subPathExpr) {
@@ -64,6 +65,8 @@ export function validateVolumeDevices(
 ): FieldError[] {
   const names = new Set<string>()
   const paths = new Set<string>()
+  const mountNames = new Set(mounts.map(({ name }) => name))
+  const mountPaths = new Set(mounts.map(({ mountPath }) => mountPath))
   return each(devices, path, ({ name = '', devicePath = '' }, at) => {
     const volume = volumes.get(name)
     const errors: FieldError[] = []
@@ -76,8 +79,8 @@ export function validateVolumeDevices(
     if (paths.has(devicePath)) errors.push(invalid(at.child('devicePath'), devicePath, 'must be unique'))
     if (devicePath.split('/').includes('..')) errors.push(invalid(at.child('devicePath'), devicePath, "can not contain backsteps ('..')"))
     else paths.add(devicePath)
-    if (mounts.some((mount) => mount.name === name)) errors.push(invalid(at.child('name'), name, 'must not already exist in volumeMounts'))
-    if (mounts.some(({ mountPath }) => mountPath === devicePath))
+    if (mountNames.has(name)) errors.push(invalid(at.child('name'), name, 'must not already exist in volumeMounts'))
+    if (mountPaths.has(devicePath))
       errors.push(invalid(at.child('devicePath'), devicePath, 'must not already exist as a path in volumeMounts'))
     if (name) names.add(name)
     return errors

@@ -12,7 +12,7 @@ import type {
   QuobyteVolumeSource,
 } from '../../types/core-v1.js'
 import { type Check, dnsLabel, entriesOf, inRange, oneOf, validateString } from '../checks.js'
-import { type FieldError, type FieldPath, invalid, notSupported, required, tooLong } from '../field-path.js'
+import { errorsOf, type FieldError, type FieldPath, invalid, notSupported, required, tooLong } from '../field-path.js'
 import { byteLength, inclusiveRangeError, isDns1123Subdomain } from '../names.js'
 import { isAbsolute, validateNoBacksteps } from '../paths.js'
 
@@ -117,7 +117,7 @@ export function validateQuobyte({ registry = '', tenant = '', volume }: QuobyteV
   if (!registry) errors.push(required(path.child('registry'), pairs))
   else if (byteLength(tenant) >= 65)
     errors.push(required(path.child('tenant'), 'must be a UUID and may not exceed a length of 64 characters'))
-  else for (const pair of registry.split(',')) if (!isHostPort(pair)) errors.push(invalid(path.child('registry'), registry, pairs))
+  else errors.push(...errorsOf(registry.split(','), (pair) => (isHostPort(pair) ? [] : [invalid(path.child('registry'), registry, pairs)])))
   return volume ? errors : [...errors, required(path.child('volume'))]
 }
 

@@ -1,8 +1,9 @@
 /** Validates RuntimeClasses. The handler is immutable. */
+import { repeats } from '../../../base/lists.js'
 import type { RuntimeClass } from '../../types/node-v1.js'
-import { each, immutable, requiredString, same } from '../checks.js'
+import { each, immutable, requiredString } from '../checks.js'
 import { validateContainerResources } from '../core/resources.js'
-import { validateTolerations } from '../core/scheduling.js'
+import { tolerationIdentity, validateTolerations } from '../core/scheduling.js'
 import { duplicate, type FieldError, field } from '../field-path.js'
 import { isDns1123Label } from '../names.js'
 import { validateLabels } from '../object-meta.js'
@@ -10,6 +11,7 @@ import { validateLabels } from '../object-meta.js'
 export function validateRuntimeClass({ handler, overhead, scheduling }: RuntimeClass): FieldError[] {
   const at = field('scheduling', 'tolerations')
   const list = scheduling?.tolerations ?? []
+  const isRepeat = repeats(list.map(tolerationIdentity))
   return [
     ...requiredString(handler, field('handler'), isDns1123Label),
     ...(overhead ? validateContainerResources({ limits: overhead.podFixed }, field('overhead'), { claims: new Set() }) : []),
@@ -18,10 +20,7 @@ export function validateRuntimeClass({ handler, overhead, scheduling }: RuntimeC
     ...each(list, at, (item, itemPath, i) => {
       const { key = '', operator = '', value = '', effect = '', tolerationSeconds } = item
       const reported = { Key: key, Operator: operator, Value: value, Effect: effect, TolerationSeconds: tolerationSeconds ?? null }
-      const timeless = { ...item, tolerationSeconds: undefined }
-      return list.slice(0, i).some((other) => same({ ...other, tolerationSeconds: undefined }, timeless))
-        ? [duplicate(itemPath, reported)]
-        : []
+      return isRepeat[i] ? [duplicate(itemPath, reported)] : []
     }),
   ]
 }

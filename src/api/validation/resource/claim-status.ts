@@ -1,4 +1,5 @@
 /** Validates a ResourceClaim's status: the allocation, its consumers, and the device status that drivers report. */
+import { canonicalJson } from '../../meta/equality.js'
 import { internalForm, sameInternal } from '../../schema/internal.js'
 import type {
   AllocatedDeviceStatus,
@@ -10,7 +11,7 @@ import type {
   ResourceClaimConsumerReference,
   ResourceClaimStatus,
 } from '../../types/resource-v1.js'
-import { dnsLabel, requiredOneOf, requiredString, same, validateKubeFinalizers } from '../checks.js'
+import { dnsLabel, requiredOneOf, requiredString, validateKubeFinalizers } from '../checks.js'
 import { validateConditions } from '../conditions.js'
 import { validateNodeSelector } from '../core/node-selector.js'
 import { type FieldError, type FieldPath, field, forbiddenField, invalid, tooLong, tooMany } from '../field-path.js'
@@ -58,8 +59,9 @@ export function validateResourceClaimStatusUpdate(object: ResourceClaim, before:
       check: (device, itemPath) => validateDeviceStatus(device, itemPath, allocated),
     }),
   ]
+  const reservedBefore = new Set(previous.reservedFor?.map(canonicalJson))
   if (reservedFor.length > 0 && !allocation) errors.push(forbiddenField(at, 'may not be specified when `allocated` is not set'))
-  else if (object.metadata.deletionTimestamp && reservedFor.some((item) => !previous.reservedFor?.some((old) => same(item, old))))
+  else if (object.metadata.deletionTimestamp && reservedFor.some((item) => !reservedBefore.has(canonicalJson(item))))
     errors.push(forbiddenField(at, 'new entries may not be added while `deallocationRequested` or `deletionTimestamp` are set'))
   return allocation ? [...errors, ...validateAllocationResult(allocation, previous.allocation, known)] : errors
 }

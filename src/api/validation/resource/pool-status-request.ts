@@ -2,6 +2,7 @@
  * Validates ResourcePoolStatusRequests, whose status can be written once. Upstream validates most fields declaratively
  * (pkg/apis/resource/v1alpha3/zz_generated.validations.go), so the messages differ from those of other kinds.
  */
+import { repeats } from '../../../base/lists.js'
 import { internalForm } from '../../schema/internal.js'
 import type { Condition } from '../../types/meta-v1.js'
 import type {
@@ -12,7 +13,7 @@ import type {
 } from '../../types/resource-v1alpha3.js'
 import { each, requiredString, same, validateKubeFinalizers, validateString } from '../checks.js'
 import { validateConditions } from '../conditions.js'
-import { duplicate, type FieldError, type FieldPath, field, invalid, required, tooLong, tooMany } from '../field-path.js'
+import { duplicate, errorsOf, type FieldError, type FieldPath, field, invalid, required, tooLong, tooMany } from '../field-path.js'
 import { byteLength, isLongName, isLongNameOfAnyCase } from '../names.js'
 import { fieldImmutable } from '../object-meta.js'
 
@@ -63,7 +64,7 @@ const validateAtLeast = (min: number, value: number | bigint | undefined, path: 
   value !== undefined && value < min ? [invalid(path, value, `must be greater than or equal to ${min}`)] : []
 
 function validatePoolName(name: string, path: FieldPath): FieldError[] {
-  const parts = name.split('/').flatMap((part, i) => {
+  const parts = errorsOf(name.split('/'), (part, i) => {
     if (part === '') return [invalid(path, name, `segment ${i}: must not be empty`)]
     return isLongName(part).map((text) => invalid(path, part, `segment ${i}: ${text}`))
   })
@@ -90,8 +91,10 @@ function validateStatus(
   ]
 }
 
-const validateUniqueConditions = (list: readonly Condition[], path: FieldPath): FieldError[] =>
-  each(list, path, (condition, at, i) => (list.findIndex(({ type }) => type === condition.type) < i ? [duplicate(at, condition)] : []))
+function validateUniqueConditions(list: readonly Condition[], path: FieldPath): FieldError[] {
+  const isRepeat = repeats(list.map(({ type }) => type))
+  return each(list, path, (condition, at, i) => (isRepeat[i] ? [duplicate(at, condition)] : []))
+}
 
 const validatePoolStatus = (pool: PoolStatus, path: FieldPath): FieldError[] => [
   ...requiredString(pool.driver, path.child('driver'), isLongNameOfAnyCase),

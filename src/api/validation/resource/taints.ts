@@ -1,6 +1,7 @@
 /** Validates device taints and tolerations, and the binding conditions that a device must meet before a Pod is bound. */
+import { repeats } from '../../../base/lists.js'
 import type { DeviceTaint, DeviceToleration } from '../../types/resource-v1.js'
-import { oneOf, qualifiedName, requiredOneOf, validateString } from '../checks.js'
+import { duplicates, each, oneOf, qualifiedName, requiredOneOf, validateString } from '../checks.js'
 import { duplicate, type FieldError, type FieldPath, invalid } from '../field-path.js'
 import { isLabelValue } from '../names.js'
 import { validateSlice } from './sized.js'
@@ -36,17 +37,17 @@ export function validateBindingParameters(
   path: FieldPath,
 ): FieldError[] {
   const [conditionsPath, failurePath] = [path.child('bindingConditions'), path.child('bindingFailureConditions')]
+  const binding = new Set(conditions)
+  const isRepeatedFailure = repeats(failureConditions ?? [])
   const errors = [
     ...validateSlice(conditionsMax, conditions, conditionsPath, qualifiedName),
     ...validateSlice(conditionsMax, failureConditions, failurePath, qualifiedName),
+    ...duplicates(conditions ?? [], conditionsPath),
+    ...each(failureConditions, failurePath, (condition, at, i) => [
+      ...(isRepeatedFailure[i] ? [duplicate(at, condition)] : []),
+      ...(binding.has(condition) ? [invalid(at, condition, 'bindingFailureConditions must not overlap with bindingConditions')] : []),
+    ]),
   ]
-  for (const [i, condition] of (conditions ?? []).entries())
-    if (conditions?.indexOf(condition) !== i) errors.push(duplicate(conditionsPath.index(i), condition))
-  for (const [i, condition] of (failureConditions ?? []).entries()) {
-    if (failureConditions?.indexOf(condition) !== i) errors.push(duplicate(failurePath.index(i), condition))
-    if (conditions?.includes(condition))
-      errors.push(invalid(failurePath.index(i), condition, 'bindingFailureConditions must not overlap with bindingConditions'))
-  }
   if (!conditions?.length && failureConditions?.length)
     errors.push(invalid(conditionsPath, conditions, 'bindingConditions are required to use bindingFailureConditions'))
   if (!failureConditions?.length && conditions?.length)

@@ -16,7 +16,7 @@ import {
   validateString,
 } from '../checks.js'
 import { validateTopologySelectorTerm } from '../core/node-selector.js'
-import { duplicate, type FieldError, type FieldPath, field, forbiddenField, invalid, required, tooLong } from '../field-path.js'
+import { duplicate, errorsOf, type FieldError, type FieldPath, field, forbiddenField, invalid, required, tooLong } from '../field-path.js'
 import { byteLength, isQualifiedName } from '../names.js'
 import { fieldImmutable } from '../object-meta.js'
 
@@ -58,11 +58,12 @@ function validateParameters(given: Readonly<Record<string, string>> | undefined,
 function validateTopologies(terms: readonly TopologySelectorTerm[] | undefined, path: FieldPath): FieldError[] {
   const mapOf = ({ matchLabelExpressions: list }: TopologySelectorTerm): string =>
     JSON.stringify((list ?? []).map(({ key, values }) => [key, [...new Set(values ?? [])].sort()]).sort())
-  const seen = (terms ?? []).map(() => '[]')
+  const timesSeen = new Map([['[]', terms?.length ?? 0]])
   return each(terms, path, (term, at) => {
     const map = mapOf(term)
-    const repeated = seen.filter((other) => other === map).map(() => duplicate(at.child('matchLabelExpressions'), ''))
-    seen.push(map)
+    const times = timesSeen.get(map) ?? 0
+    const repeated = errorsOf(Array.from({ length: times }), () => [duplicate(at.child('matchLabelExpressions'), '')])
+    timesSeen.set(map, times + 1)
     return [...validateTopologySelectorTerm(term, at), ...repeated]
   })
 }
