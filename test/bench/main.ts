@@ -54,7 +54,7 @@ const benchmarks = [
   'edit-loop',
 ]
 /** These take hours, so they run only by name. */
-const longBenchmarks = ['hunt-mutants']
+const longBenchmarks = ['hunt-mutants', 'sizes']
 const hourMs = 3_600_000
 
 async function main(names: readonly string[], args: Record<string, readonly string[]>): Promise<number> {
