@@ -16,7 +16,7 @@ export interface Delivery {
   readonly list: TriggerSource['list']
   /** See InformerOptions. */
   readonly isOutput?: boolean | undefined
-  /** The object was listed only because a running reconcile asked the informer to cache more. It is not the cause of a later reconcile. */
+  /** A running reconcile asked for this list, to cache more. An object that it adds is not the cause of a later reconcile. */
   readonly isWidening?: boolean | undefined
   /** Replaces the object's resourceVersion, which is stale if a list revealed its deletion. */
   readonly at?: string | undefined

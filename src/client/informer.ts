@@ -23,7 +23,7 @@ export interface InformerHandler<T extends ApiObject> {
   delete?(object: T): void
 }
 
-export interface Informer<T extends ApiObject> extends Pick<Reflector, 'cover' | 'excludes'> {
+export interface Informer<T extends ApiObject> extends Pick<Reflector, 'excludes'> {
   readonly resource: ResourceType<T>
   readonly cache: Lister<T>
   /** The handler's `add` is also called for every object that is already cached. */
@@ -32,6 +32,13 @@ export interface Informer<T extends ApiObject> extends Pick<Reflector, 'cover' |
   /** Resolves when the first list is in the cache. */
   synced(): Promise<void>
   progress(): Progress
+  /**
+   * Adds a term to the interest of an informer that has synced. Returns undefined if the term is covered already.
+   *
+   * Once cover(term) has resolved, and for as long as the informer runs, the cache holds every object that the term includes, as of the
+   * informer's resourceVersion, and the handlers are called for every change to them in the cache.
+   */
+  cover(term: InterestTerm): Promise<void> | undefined
   /** Requests a relist. */
   refresh(): void
   /** Lists and watches until the context's signal is aborted. */
@@ -56,12 +63,18 @@ interface Arrival extends Partial<Pick<Delivery, 'list' | 'isWidening'>> {
   readonly isModified?: boolean
 }
 
+/** Where a list of objects came from. */
+interface ListOrigin extends Pick<Delivery, 'isWidening'> {
+  /** The objects that come from an earlier informer's cache. */
+  readonly trimmed?: ReadonlySet<ApiObject>
+}
+
 export interface InformerOptions<T extends ApiObject> {
   readonly select?: Pick<ListOptions, 'namespace' | 'labelSelector' | 'fieldSelector' | 'metadataOnly'>
   /**
-   * Limits the cache to the objects that these terms include. It is called before each list. Use cover() to add a term. An object that
-   * stops matching gets one last `update` and then leaves the cache. The objects of a dropped term may leave without any event.
-   * `trim` must keep the metadata that the terms read.
+   * Limits the cache to an interest, which only grows. This is called before each list, and returns terms to add to it. Call cover()
+   * before reading a term's objects. The cache may hold other objects too. An object that the interest stops including gets one last
+   * `update` and then leaves the cache, or gets a `delete` if a list reveals the change. `trim` must keep the metadata that the terms read.
    */
   readonly interest?: () => readonly InterestTerm[]
   readonly indexes?: Readonly<Record<string, IndexFunction<T>>>
@@ -123,23 +136,20 @@ export function createInformer<T extends ApiObject>(
       for (const handler of handlers) handler.delete?.(last ?? old)
     })
   }
-  function replace(items: readonly T[], at: string, trimmed?: ReadonlySet<T>): void {
+  function replace(items: readonly T[], at: string, { isWidening, trimmed }: ListOrigin): void {
     const list = listSeen === 0 ? 'start' : 'relist'
     resourceVersion = at
     listSeen = listsAsked
     const kept = new Set(items.map(keyOf))
     for (const object of cache.list()) if (!kept.has(keyOf(object))) remove(keyOf(object), undefined, list)
-    putChanged(items, { list }, trimmed)
-    for (const resolve of waiting.splice(0)) resolve()
-    options.onListed?.()
-  }
-  function putChanged(items: readonly T[], arrival: Arrival, trimmed?: ReadonlySet<T>): void {
     for (const object of items) {
       const known = cache.get(keyOf(object))?.metadata
       // Compare the uid too, because a restored store reuses resourceVersions.
       if (known?.resourceVersion !== object.metadata.resourceVersion || known?.uid !== object.metadata.uid)
-        put(object, { ...arrival, isTrimmed: trimmed?.has(object) })
+        put(object, { list, isWidening, isTrimmed: trimmed?.has(object) })
     }
+    for (const resolve of waiting.splice(0)) resolve()
+    options.onListed?.()
   }
   const reader: WatchReader<T> = {
     resource,
@@ -147,12 +157,12 @@ export function createInformer<T extends ApiObject>(
     ...(options.select ? { select: options.select } : {}),
     interest: options.interest,
     cached: () => cache.list(),
-    inherit: replace,
+    inherit: (items, at, trimmed) => replace(items, at, { trimmed }),
     sink: {
       listing() {
         listsAsked++
       },
-      replace,
+      replace: (items, at, isWidening) => replace(items, at, { isWidening }),
       apply(type, object, at) {
         resourceVersion = at
         if (type === 'DELETED') {
@@ -165,10 +175,6 @@ export function createInformer<T extends ApiObject>(
         if (!cache.get(keyOf(object))) return
         put(object)
         cache.delete(keyOf(object))
-      },
-      extend(items, includes) {
-        for (const object of cache.list()) if (!includes(object)) cache.delete(keyOf(object))
-        putChanged(items, { list: 'start', isWidening: true })
       },
       bookmark(at) {
         resourceVersion = at

@@ -56,16 +56,16 @@ class KeptWatch implements ReflectorSink<ApiObject> {
     if (!cached) return
     this.reader = undefined
     this.#trimmed = new Set(cached)
-    this.replace(cached, '')
+    this.#keep(cached)
   }
 
   listing(): void {
     this.reader?.sink.listing()
   }
 
-  replace(items: readonly ApiObject[], resourceVersion: string): void {
-    if (this.reader) this.reader.sink.replace(items, resourceVersion)
-    else this.#objects = new Map(items.map((object) => [keyOf(object), object]))
+  replace(items: readonly ApiObject[], resourceVersion: string, isWidening: boolean): void {
+    if (this.reader) this.reader.sink.replace(items, resourceVersion, isWidening)
+    else this.#keep(items)
   }
 
   apply(type: 'ADDED' | 'MODIFIED' | 'DELETED', object: ApiObject, resourceVersion: string): void {
@@ -83,9 +83,8 @@ class KeptWatch implements ReflectorSink<ApiObject> {
     else this.#objects.delete(keyOf(object))
   }
 
-  extend(items: readonly ApiObject[], includes: (object: ApiObject) => boolean): void {
-    if (this.reader) this.reader.sink.extend?.(items, includes)
-    else this.replace([...[...this.#objects.values()].filter(includes), ...items], '')
+  #keep(items: readonly ApiObject[]): void {
+    this.#objects = new Map(items.map((object) => [keyOf(object), object]))
   }
 }
 

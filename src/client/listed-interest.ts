@@ -1,8 +1,11 @@
 /**
  * An interest is the part of a collection that an informer needs, as a list of alternative terms (api/meta/interest.ts). This tracks the
  * interest that a reflector has listed, and the callers that wait for a list that covers a further term.
+ *
+ * The interest only grows. So a term that is covered once stays covered, whichever list is in progress or follows.
  */
 import { covers, type Interest, type InterestTerm, interestIn, termOf } from '../api/meta/interest.js'
+import { assert } from '../base/assert.js'
 import type { ApiObject } from './resources.js'
 
 export class ListedInterest {
@@ -10,7 +13,7 @@ export class ListedInterest {
   #current: Interest = []
   #waiting: { readonly term: InterestTerm; readonly resolve: () => void }[] = []
 
-  /** `wanted` returns the terms that are needed now. */
+  /** `wanted` returns terms to add to the next list, although no caller may have asked for them yet. */
   constructor(wanted: () => readonly InterestTerm[]) {
     this.#wanted = wanted
   }
@@ -23,7 +26,9 @@ export class ListedInterest {
     return this.#waiting.length > 0
   }
 
-  readonly includes = ({ metadata }: Pick<ApiObject, 'metadata'>): boolean => covers(this.#current, termOf(metadata))
+  includes({ metadata }: Pick<ApiObject, 'metadata'>): boolean {
+    return covers(this.#current, termOf(metadata))
+  }
 
   /** Resolves when an interest that covers the term has been listed. Returns undefined if the current interest already covers it. */
   covering(term: InterestTerm): Promise<void> | undefined {
@@ -31,9 +36,10 @@ export class ListedInterest {
     return new Promise((resolve) => this.#waiting.push({ term, resolve }))
   }
 
-  /** The interest to list next. */
+  /** The interest to list next. It includes the current one. */
   next(): Interest {
-    return interestIn([...this.#wanted(), ...this.#waiting.map(({ term }) => term)])
+    const awaited = this.#waiting.map(({ term }) => term)
+    return interestIn([...this.#wanted(), ...awaited, ...this.#current])
   }
 
   /**
@@ -41,6 +47,8 @@ export class ListedInterest {
    * cache before its next await.
    */
   listed(interest: Interest): void {
+    const keepsAllTerms = this.#current.every((term) => covers(interest, term))
+    assert(keepsAllTerms, 'an interest only grows')
     this.#current = interest
     for (const { term, resolve } of this.#waiting) if (covers(interest, term)) resolve()
     this.#waiting = this.#waiting.filter(({ term }) => !covers(interest, term))

@@ -11,8 +11,8 @@
  * discarded the changes after it, and causes a relist. Every failure is followed by a jittered backoff, because many clients fail at the
  * same moment.
  *
- * With an interest (api/meta/interest.ts), the sink holds only the objects that it includes. To cover a new term, the reflector stops its
- * watch, lists only that term's objects, and resumes the watch from its position with the wider interest.
+ * With an interest (listed-interest.ts), the sink holds only the objects that it includes. To cover a new term, the reflector stops its
+ * watch and lists again with a wider interest. A watch always has the interest of the list that it continues.
  */
 
 import { covers, type Interest, type InterestTerm, termOf } from '../api/meta/interest.js'
@@ -27,7 +27,7 @@ import type { Context } from '../kernel/context.js'
 import { type Backoff, createBackoff } from './backoff.js'
 import { type Client, interestOption, type ListOptions } from './client.js'
 import { ListedInterest } from './listed-interest.js'
-import { type ApiObject, compareResourceVersions, keyOf, type ResourceType } from './resources.js'
+import { type ApiObject, compareResourceVersions, type ResourceType } from './resources.js'
 import { isExpired, reasonOf } from './status-error.js'
 import { createStuckReport, type StuckReport } from './stuck-report.js'
 
@@ -43,21 +43,19 @@ const healthyWatchMs = 1_000
 export interface ReflectorSink<T extends ApiObject> {
   /** Called before each list request. */
   listing(): void
-  /** Replaces the contents with the complete collection at `resourceVersion`. */
-  replace(items: readonly T[], resourceVersion: string): void
+  /** Replaces the contents with the complete collection at `resourceVersion`. `isWidening` is set if cover() asked for the list. */
+  replace(items: readonly T[], resourceVersion: string, isWidening: boolean): void
   apply(type: 'ADDED' | 'MODIFIED' | 'DELETED', object: T, resourceVersion: string): void
   bookmark(resourceVersion: string): void
   /** Required with an interest. Called in place of apply() when the interest excludes the object's new version. */
   leave?(object: T, resourceVersion: string): void
-  /** Required with an interest. Called when it has changed: adds or updates `items`, and drops the objects that it no longer includes. */
-  extend?(items: readonly T[], includes: (object: T) => boolean): void
 }
 
 export interface ReflectorOptions<T extends ApiObject> {
   readonly client: Client
   readonly resource: ResourceType<T>
   readonly select?: Pick<ListOptions, 'namespace' | 'labelSelector' | 'fieldSelector' | 'metadataOnly'>
-  /** Returns the terms that are needed now. Called before each list. */
+  /** Returns terms to add to the interest. Called before each list. */
   readonly interest?: (() => readonly InterestTerm[]) | undefined
   readonly sink: ReflectorSink<T>
   readonly clock: Clock
@@ -78,7 +76,7 @@ export interface Reflector {
   relist(): void
   /** Returns the position, or '' before the first list. */
   position(): string
-  /** Resolves when the sink has the term's objects. Returns undefined if it has them already. */
+  /** Adds a term to the interest. Resolves when the sink has its objects. Returns undefined if it has them already. */
   cover(term: InterestTerm): Promise<void> | undefined
   /** Whether the interest that was listed last excludes this version of an object. */
   excludes(object: Pick<ApiObject, 'metadata'>): boolean
@@ -94,8 +92,6 @@ class ListWatcher<T extends ApiObject> implements Reflector {
   readonly #backoff: Backoff
   readonly #stuck: StuckReport
   readonly #interest: ListedInterest | undefined
-  /** The resourceVersion at which #extend() listed each key. Events up to that version are skipped, because the sink already has them. */
-  readonly #ahead = new Map<string, string>()
   #position = ''
   /** The sink has every event up to this revision. An event does not prove that of its own revision, which may have several. */
   #completeThrough = -1
@@ -129,12 +125,11 @@ class ListWatcher<T extends ApiObject> implements Reflector {
     actor?.resets.onPhase((phase) => phase !== 'running' && this.#forgetFailures(), signal)
     while (!signal.aborted)
       try {
-        if (this.#relistWanted) await this.#list()
-        else if (this.#interest?.isAwaited) await this.#extend(this.#interest)
+        if (this.#needsList) await this.#list()
         else await this.#watch()
       } catch (error) {
         if (signal.aborted) break
-        const wasInterrupted = this.#watching?.signal.aborted && (this.#relistWanted || this.#interest?.isAwaited)
+        const wasInterrupted = this.#watching?.signal.aborted && this.#needsList
         this.#watching = undefined
         if (wasInterrupted) continue
         this.#stuck.failed(error)
@@ -167,6 +162,10 @@ class ListWatcher<T extends ApiObject> implements Reflector {
     return this.#interest?.includes(object) === false
   }
 
+  get #needsList(): boolean {
+    return this.#relistWanted || this.#interest?.isAwaited === true
+  }
+
   /** A resource without a goal is not in the cluster's store: it is no longer served, or an extension server has it. */
   #tasks(goals: CacheGoals): Task[] {
     const { resource, clock } = this.#options
@@ -195,30 +194,18 @@ class ListWatcher<T extends ApiObject> implements Reflector {
     this.#relistWanted = false
     try {
       sink.listing()
+      const isWidening = this.#interest?.isAwaited === true
       const interest = this.#interest?.next()
       const { items, resourceVersion } = await this.#readPages(interest)
       if (interest) this.#interest?.listed(interest)
-      this.#ahead.clear()
       this.#position = resourceVersion
       this.#completeThrough = Number(resourceVersion) || 0
-      sink.replace(items, resourceVersion)
+      sink.replace(items, resourceVersion, isWidening)
     } catch (error) {
       // The list failed, so there is no position to watch from.
       this.#relistWanted = true
       throw error
     }
-  }
-
-  /** Lists the objects that the next interest adds. The position stays, because the other objects may have changed since. */
-  async #extend(interest: ListedInterest): Promise<void> {
-    const next = interest.next()
-    const { items, resourceVersion } = await this.#readPages(next.filter((term) => !covers(interest.current, term)))
-    // The store was restored, so the position means nothing.
-    if (compareResourceVersions(resourceVersion, this.#position) < 0) return this.relist()
-    interest.listed(next)
-    for (const [key, at] of this.#ahead) if (compareResourceVersions(at, this.#position) <= 0) this.#ahead.delete(key)
-    for (const item of items) this.#ahead.set(keyOf(item), resourceVersion)
-    this.#options.sink.extend?.(items, interest.includes)
   }
 
   async #readPages(interest: Interest | undefined): Promise<{ items: T[]; resourceVersion: string }> {
@@ -240,9 +227,7 @@ class ListWatcher<T extends ApiObject> implements Reflector {
 
   #apply(type: 'ADDED' | 'MODIFIED' | 'DELETED', object: T, resourceVersion: string): void {
     const { sink } = this.#options
-    const listedAt = this.#ahead.size > 0 && this.#ahead.get(keyOf(object))
-    if (listedAt && compareResourceVersions(resourceVersion, listedAt) <= 0) sink.bookmark(resourceVersion)
-    else if (type !== 'DELETED' && this.excludes(object)) sink.leave?.(object, resourceVersion)
+    if (type !== 'DELETED' && this.excludes(object)) sink.leave?.(object, resourceVersion)
     else sink.apply(type, object, resourceVersion)
   }
 

@@ -89,19 +89,17 @@ t.test('a watch from a revision that changed several watched objects gets 410, a
   restarted.stop()
 })
 
-t.test('a watch with an interest gets 410 from a shared revision, even if the interest includes only one of its objects', async (t) => {
+t.test('a watch with an interest gets 410 from a shared revision only if the interest includes several of its objects', async (t) => {
   const store = createLocalStore()
   const harness = await createResourceHarness({ store })
-  const shared = await putTogether(store, 'default/seen', 'kube-public/unseen')
-  const single = await putTogether(store, 'kube-public/alone')
-  await putTogether(store, 'kube-public/later')
-  // The informer may have received the first event, and then have dropped that namespace from its interest.
+  const one = await putTogether(store, 'default/excluded', 'kube-public/alone')
+  const two = await putTogether(store, 'kube-public/first', 'kube-public/second')
   const given = {
     sender: { role: 'controller', name: 'controller', incarnation: 1 },
     headers: { [interestHeader]: JSON.stringify([{ namespace: 'kube-public' }]) },
   }
-  t.equal(await resumed(harness, '/api/v1/configmaps', shared, '', given), 410)
-  t.strictSame(await resumed(harness, '/api/v1/configmaps', single, '', given), ['later'])
+  t.strictSame(await resumed(harness, '/api/v1/configmaps', one, '', given), ['first', 'second'])
+  t.equal(await resumed(harness, '/api/v1/configmaps', two, '', given), 410)
   harness.stop()
 })
 

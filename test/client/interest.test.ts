@@ -32,14 +32,11 @@ t.test('a term includes an object only if every field matches', async (t) => {
   t.notOk(covers([{ namespace: 'a' }], { labels: { app: 'web' } }), 'one namespace does not cover a term for all of them')
 })
 
-t.test('too many terms are widened to namespaces, and then to the cluster', async (t) => {
+t.test('too many terms lose their namespaces and labels', async (t) => {
   const terms = (namespaces) =>
     Array.from({ length: 999 }, (_, i) => ({ namespace: `n${i % namespaces}`, controller: '', labels: { i: `${i}` } }))
   t.same(interestIn(terms(1).slice(0, 3)), terms(1).slice(0, 3))
-  t.same(interestIn(terms(2)), [
-    { namespace: 'n0', controller: '' },
-    { namespace: 'n1', controller: '' },
-  ])
+  t.same(interestIn(terms(2)), [{ controller: '' }])
   t.same(interestIn(terms(999)), [{ controller: '' }])
 })
 

@@ -79,7 +79,7 @@ await playTests(t, 'selected pods', {
     }
     await client.patch(api.services, 'web', 'merge', { spec: { selector: { app: 'bare' } } }, { namespace })
     t.same(await backends(), ['01234', '01234'])
-    t.equal(await cached(hand, 'endpointslice'), 5, 'the pods of the old selector are dropped')
+    t.equal(await cached(hand, 'endpointslice'), 3 + 5, 'the pods of the old selector stay cached')
     await relabel(client, 'bare-1', 'gone')
     t.same(await backends(), ['0234', '0234'])
     await relabel(client, 'bare-1', 'bare')
@@ -103,5 +103,18 @@ await playTests(t, 'selected pods', {
     await create(api.pods, labelled('tracked', 'nobody', { finalizers: ['batch.kubernetes.io/job-tracking'] }))
     await quiet(hand)
     t.notOk((await get(api.pods, 'tracked')).metadata.finalizers)
+  },
+  'a controller with more than 500 pods lists them for one new selector, and then no more': async (t, { hand, create }) => {
+    const select = async (app) => {
+      await create(api.services, { metadata: { name: app }, spec: { selector: { app }, ports: [{ port: 80 }] } })
+      await quiet(hand)
+      const { caches } = await hand.supervisor.incarnation('endpointslice-controller').inspect()
+      return caches.find(({ resource }) => resource === 'pods').listsAsked
+    }
+    // No scheduler has this name, so the pods stay Pending.
+    for (let i = 0; i <= 500; i++)
+      await create(api.pods, { ...labelled(`many-${i}`, 'many'), spec: podOf('', {}, { schedulerName: 'none' }).spec })
+    const lists = await select('many')
+    t.same([await select('second'), await select('third'), await select('fourth')], [lists + 1, lists + 1, lists + 1])
   },
 })

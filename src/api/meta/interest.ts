@@ -17,7 +17,7 @@ export interface InterestTerm {
 /** Includes the objects that any of its terms includes. */
 export type Interest = readonly InterestTerm[]
 
-/** The maximum length of an interest as JSON. It bounds both the request header and the work for each object. */
+/** The maximum length of an interest as JSON. It bounds the request header, the work for each object and the number of terms. */
 const interestCharactersMax = 8_000
 
 /** The narrowest term that includes an object with this metadata. */
@@ -38,14 +38,14 @@ function implies(term: InterestTerm, { namespace, controller, labels, finalizers
   return finalizers?.every((one) => term.finalizers?.includes(one)) ?? true
 }
 
-/**
- * Returns an interest that includes all of `terms`. If it would exceed the length limit, it is widened: first the labels are dropped, then
- * the namespaces, and finally all fields.
- */
+/** A wider term, without the namespace and the labels. It is the same for all objects that a controller reconciles. */
+export function generalized({ namespace: _namespace, labels: _labels, ...rest }: InterestTerm): InterestTerm {
+  return rest
+}
+
+/** Returns an interest that includes all of `terms`. Above the length limit they are generalized, and if need be it includes everything. */
 export function interestIn(terms: readonly InterestTerm[]): Interest {
-  const inNamespaces = terms.map(({ labels: _, ...rest }) => rest)
-  const anywhere = inNamespaces.map(({ namespace: _, ...rest }) => rest)
-  return distinctIfFew(terms) ?? distinctIfFew(inNamespaces) ?? distinctIfFew(anywhere) ?? [{}]
+  return distinctIfFew(terms) ?? distinctIfFew(terms.map(generalized)) ?? [{}]
 }
 
 function distinctIfFew(terms: readonly InterestTerm[]): Interest | undefined {

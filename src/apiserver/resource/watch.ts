@@ -244,15 +244,13 @@ class Watch extends Feed<Batch> {
 
   /** Whether revision #after may have several events for this client, which may then have received only some of them. */
   #isSharedVersion(): boolean {
-    const { kind, namespace, selection, interest } = this.#settings
+    const { kind, namespace, selection } = this.#settings
     // A watch of a single object has at most one event in each revision.
     if (selection.name !== undefined && (namespace !== '' || !kind.namespaced)) return false
-    // Normally, only the events that this watch would send are counted. All events of the revision are counted in two cases:
-    // - The kind has a conversion webhook, so the selectors cannot be evaluated yet.
-    // - The watch has an interest. The client may have changed it since its last watch, and so may have received other events.
+    // Only the events that this watch would send are counted. With a conversion webhook all are, because selectors cannot be evaluated yet.
     return this.#resourceCache.mayBeShared(
       this.#after,
-      kind.versions?.webhook || interest ? undefined : (event) => this.#toWatchEvent(event) !== undefined,
+      kind.versions?.webhook ? undefined : (event) => this.#toWatchEvent(event) !== undefined,
     )
   }
 

@@ -1,11 +1,17 @@
-/** Pod informers that hold only the pods that a controller's objects own, select or may adopt, so that other workloads cost it nothing. */
-import type { InterestTerm } from '../../api/meta/interest.js'
+/**
+ * Pod informers that hold the pods that a controller's objects own, select or may adopt, so that other workloads cost it little. They can
+ * hold other pods too, such as those of a former selector, so a controller must filter what it reads.
+ */
+import { generalized, type InterestTerm } from '../../api/meta/interest.js'
 import type { Pod } from '../../api/types/core-v1.js'
 import type { LabelSelector } from '../../api/types/meta-v1.js'
 import type { Informer, InformerOptions } from '../../client/informer.js'
 import { type ApiObject, pods } from '../../client/resources.js'
 import type { ControllerKit } from './controller.js'
 import { claimIndexes } from './dependent-handler.js'
+
+/** Each new term lists all cached pods again. A cache with more pods than this generalizes its terms, so that no further list is needed. */
+const relistedPodsMax = 500
 
 export interface SelectedPods<O extends ApiObject> extends Informer<Pod> {
   /** Await this before reading the pods of `owner`. For a new owner, it resolves when they have been listed. Otherwise it is undefined. */
@@ -24,8 +30,12 @@ export function watchSelectedPods<O extends ApiObject>(
   termOf: (owner: O) => InterestTerm | undefined,
   { always = [], ...options }: Options,
 ): SelectedPods<O> {
-  const interest = (): InterestTerm[] => [...always, ...owners.cache.list().flatMap((owner) => termOf(owner) ?? [])]
-  const informer = kit.watch(pods, { ...options, interest })
+  const interest = (): InterestTerm[] => {
+    const terms = owners.cache.list().flatMap((owner) => termOf(owner) ?? [])
+    const isLarge = informer.cache.size > relistedPodsMax
+    return [...always, ...(isLarge ? terms.map(generalized) : terms)]
+  }
+  const informer: Informer<Pod> = kit.watch(pods, { ...options, interest })
   return {
     ...informer,
     listedFor(owner) {
