@@ -62,8 +62,9 @@ export const deploymentController: Controller = {
     caches.pods.addHandler({
       delete: podEnded,
       update: (old, pod) => {
-        // A relabelled pod leaves the cache after this update, so its deletion will not be seen.
-        if (isPodTerminal(pod) || caches.pods.excludes(pod)) podEnded(old)
+        // A rollout does not wait for a pod that its selector no longer matches.
+        const isRelabelled = !semanticallyEqual(old.metadata.labels, pod.metadata.labels)
+        if (isPodTerminal(pod) || isRelabelled) podEnded(old)
       },
     })
     return (key, kit) => reconcile(kit, caches, key)
@@ -91,6 +92,7 @@ async function reconcile(kit: ControllerKit, caches: Caches, key: string): Promi
     return undefined
   }
   if (isEmptySelector(deployment.spec?.selector)) return rejectEmptySelector(kit, caches, deployment)
+  const matches = matcherOf(deployment.spec?.selector)
   const replicaSets = await claim({
     client: kit.client,
     writes: kit.writes,
@@ -98,10 +100,11 @@ async function reconcile(kit: ControllerKit, caches: Caches, key: string): Promi
     ownerResource: deploymentsResource,
     informer: caches.replicaSets,
     candidates: claimable(caches.replicaSets.cache, deployment),
-    matches: matcherOf(deployment.spec?.selector),
+    matches,
   })
   await caches.pods.listedFor(deployment)
-  const hasRunningPods = (uid: string) => caches.pods.cache.byIndex('claim', uid).some((pod) => !isPodTerminal(pod))
+  const hasRunningPods = (uid: string) =>
+    caches.pods.cache.byIndex('claim', uid).some((pod) => matches(pod.metadata.labels) && !isPodTerminal(pod))
   const plan = planDeployment({ deployment, replicaSets, hasRunningPods, now: kit.now() })
   for (const action of plan.actions) await applyAction(kit, caches, deployment, action)
   await updateStatus(dueToDeadline(kit, deployment, plan.status), caches, deployment, plan)
