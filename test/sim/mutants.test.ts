@@ -154,7 +154,9 @@ t.test('the page shows the table', async (t) => {
 })
 
 const selected =
-  chosen === 'all' ? new Map(found.filter(({ seed }) => seed !== undefined).map((one) => [one, one.invariants ?? []])) : representatives()
+  chosen !== undefined
+    ? new Map(found.filter(({ seed }) => seed !== undefined).map((one) => [one, one.invariants ?? []]))
+    : representatives()
 const wanted = [...selected].filter(([{ mutant }]) => chosen === undefined || chosen === 'all' || chosen === mutant)
 
 t.test('each checker detects its planted bug', { timeout: 1_800_000 }, async (t) => {
@@ -184,6 +186,7 @@ function scriptsOf(): ReadonlyMap<string, readonly string[]> {
       .map((file) => join(directory, file)),
     'test/store/lying-disk.test.ts',
     'test/controllers/lagging-collector.test.ts',
+    'test/controllers/changing-selectors.test.ts',
   ]
   for (const path of paths) {
     const guards = /^(?: \* )?Guards against: (.*)$/m.exec(readFileSync(path, 'utf8'))?.[1] ?? ''

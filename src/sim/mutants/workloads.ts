@@ -16,6 +16,20 @@ export const controllerMutants = {
     about: "an informer's new list does not remove the objects that were deleted while it was not watching",
     patches: [{ file: 'src/client/informer.ts', find: '!kept.has(keyOf(object))', replace: 'false' }],
   },
+  'interest-narrows': {
+    about: 'an informer promises the pods of a selector while it is listing without that selector, so a Service loses its endpoints',
+    patches: [
+      { file: 'src/client/listed-interest.ts', within: 'next', find: 'this.#current', replace: '[]' },
+      { file: 'src/client/listed-interest.ts', find: 'this.#current.every($isKept)', replace: 'true' },
+      // The objects of a dropped term leave without an event, which would make the controller ask for the term again.
+      {
+        file: 'src/client/informer.ts',
+        find: 'remove($key, undefined, list)',
+        within: 'replace',
+        replace: 'isWidening && reflector.excludes(object) ? cache.delete($key) : $0',
+      },
+    ],
+  },
   'orphans-from-stale-graph': {
     about: 'the garbage collector orphans only the dependents that its caches show, so the others are deleted with their owner',
     patches: [{ file: 'src/controllers/garbage-collector/controller.ts', find: 'dependents.get(uid)', replace: 'undefined' }],

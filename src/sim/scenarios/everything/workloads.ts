@@ -13,7 +13,7 @@ import { lifecycleTasks } from './tasks/lifecycles.js'
 import { ownershipTasks } from './tasks/ownership.js'
 import { requestTasks } from './tasks/requests.js'
 import { sequenceTasks } from './tasks/sequences.js'
-import { serviceTasks } from './tasks/services.js'
+import { passingSelectors, serviceTasks } from './tasks/services.js'
 import { volumeTasks } from './tasks/volumes.js'
 
 export const deploymentName = 'front'
@@ -23,7 +23,7 @@ type Task = (user: User, plan: Plan) => Promise<void>
 /** `share` is the probability with which each task of a group is included in a run. */
 const taskGroups: readonly { readonly tasks: readonly Task[]; readonly share: number }[] = [
   { tasks: [...ownershipTasks, ...lifecycleTasks, ...serviceTasks, ...volumeTasks, ...sequenceTasks, ...requestTasks], share: 0.4 },
-  { tasks: [...workloadTasks, ...storageTasks, ...credentialTasks, ...clusterTasks], share: 0.25 },
+  { tasks: [...workloadTasks, ...storageTasks, ...credentialTasks, ...clusterTasks, passingSelectors], share: 0.25 },
 ]
 
 const userOf = (sim: ScenarioContext, clockFaultsMs = 0): User => new User(sim, sleep(sim.context.clock, clockFaultsMs))
