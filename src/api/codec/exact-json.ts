@@ -3,7 +3,7 @@
  * beyond 64 bits become the nearest double, as upstream. Only text with a long run of digits takes the slow path.
  */
 import { put } from '../../base/records.js'
-import { JsonSyntaxError, NumberLiteral, parseJson } from './json-text.js'
+import { JsonSyntaxError, jsonDepthMax, NumberLiteral, parseJson } from './json-text.js'
 
 /** Returns a copy with each NumberLiteral replaced by a number or bigint. */
 export function exact(value: unknown): unknown {
@@ -15,11 +15,14 @@ export function exact(value: unknown): unknown {
   return copy
 }
 
+/** A stored object is deeper than the request that wrote it, by its managedFields, its defaults and the list or event around it. */
+const storedDepthMax = 2 * jsonDepthMax
+
 /** Like JSON.parse(), but preserves large integers. Throws SyntaxError. */
 export function parseExact(text: string): unknown {
   if (!hasLongNumber(text)) return JSON.parse(text)
   try {
-    return exact(parseJson(text).value)
+    return exact(parseJson(text, storedDepthMax).value)
   } catch (error) {
     throw error instanceof JsonSyntaxError ? new SyntaxError(error.message) : error
   }

@@ -43,9 +43,9 @@ export class JsonSyntaxError extends Error {
 }
 
 /** Parses one JSON document; throws JsonSyntaxError. */
-export function parseJson(text: string): JsonText {
+export function parseJson(text: string, depthMax = jsonDepthMax): JsonText {
   const value = parseSimpleJson(text)
-  return value === undefined ? new Parser(text).document() : { value, repeated: new Map() }
+  return value === undefined ? new Parser(text, depthMax).document() : { value, repeated: new Map() }
 }
 
 /** Finds every number that would be a NumberLiteral and every \u escape, and now and then a string that looks like one. */
@@ -69,7 +69,7 @@ const mayBeTooDeep = (text: string): boolean => text.length > 2 * jsonDepthMax &
 
 /** Parses concatenated JSON values, as `jq` prints them. Throws JsonSyntaxError. */
 export function parseJsonStream(text: string): JsonText[] {
-  return new Parser(text).stream()
+  return new Parser(text, jsonDepthMax).stream()
 }
 
 /** Returns a copy with NumberLiterals converted and keys sorted, as Go encodes maps. */
@@ -96,12 +96,14 @@ const literals: readonly (readonly [string, unknown])[] = [
 
 class Parser {
   readonly #text: string
+  readonly #depthMax: number
   #repeated = new Map<object, [string, unknown][]>()
   #at = 0
   #depth = 0
 
-  constructor(text: string) {
+  constructor(text: string, depthMax: number) {
     this.#text = text
+    this.#depthMax = depthMax
   }
 
   document(): JsonText {
@@ -141,7 +143,7 @@ class Parser {
   }
 
   #deeper(): void {
-    if (++this.#depth > jsonDepthMax) throw this.#unexpected('exceeded max depth')
+    if (++this.#depth > this.#depthMax) throw this.#unexpected('exceeded max depth')
     this.#at++
     this.#skip()
   }

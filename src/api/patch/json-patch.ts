@@ -6,6 +6,7 @@
 
 import { cloneJson, getOwn, isRecord, put } from '../../base/records.js'
 import { exactJson } from '../codec/exact-json.js'
+import { jsonDepthMax } from '../codec/json-text.js'
 import { ApiError, badRequest, tooLarge } from '../meta/status.js'
 import { byteLength } from '../validation/names.js'
 import { jsonKindOf } from './go-format.js'
@@ -14,6 +15,8 @@ import { jsonKindOf } from './go-format.js'
 export const jsonPatchOperationsMax = 10_000
 /** Each copy can double the document, so their total size has the limit of a request body (JSONPatchMaxCopyBytes). */
 const copiedBytesMax = 3 * 1024 * 1024
+/** An insertion or removal shifts the rest of its list. This many shifts take up to a second. */
+const shiftedItemsMax = 50_000_000
 
 /** Returns the 422 for a patch that cannot be applied. */
 export function patchRejected(): ApiError {
@@ -33,15 +36,16 @@ type Container = Json[] | Record<string, Json>
 interface Draft {
   root: Json
   copiedBytes: number
+  shiftedItems: number
 }
 
 /**
- * Returns the patched document without modifying the arguments. Throws ApiError: 400 if the patch is not a list of operations, 413 if it
- * has too many, and 422 if an operation fails, with the reason in `cause`.
+ * Returns the patched document without modifying the arguments. Throws ApiError: 400 if the patch is not a list of operations or nests too deeply, 413 if it
+ * is too much work, and 422 if an operation fails, with the reason in `cause`.
  */
 export function applyJsonPatch(document: Json, patch: Json): Json {
   const operations = decodeOperations(patch)
-  const draft: Draft = { root: cloneJson(document), copiedBytes: 0 }
+  const draft: Draft = { root: cloneJson(document), copiedBytes: 0, shiftedItems: 0 }
   for (const operation of operations) {
     try {
       apply(draft, operation)
@@ -51,7 +55,15 @@ export function applyJsonPatch(document: Json, patch: Json): Json {
       throw Object.assign(patchRejected(), { cause: operation['op'] === 'test' ? new TestFailed(reason) : new Error(reason) })
     }
   }
+  checkDepth(draft.root)
   return draft.root
+}
+
+/** Each operation can add a value below the previous one, and so nest more deeply than a request body may. */
+function checkDepth(value: Json, depth = 1): void {
+  if (typeof value !== 'object' || value === null) return
+  if (depth > jsonDepthMax) throw badRequest(`the patched object is nested more than ${jsonDepthMax} levels deep`)
+  for (const inner of Object.values(value)) checkDepth(inner, depth + 1)
 }
 
 /** Returns the library's error message for a failed operation. */
@@ -88,15 +100,15 @@ function apply(draft: Draft, operation: Record<string, Json>): void {
   const path = (): string => text(operation['path'])
   switch (operation['op']) {
     case 'add':
-      return add(draft.root, path(), valueIn(operation))
+      return add(draft, path(), valueIn(operation))
     case 'remove':
-      return remove(draft.root, path())
+      return remove(draft, path())
     case 'replace':
       return replace(draft, path(), valueIn(operation))
     case 'move': {
       const value = get(draft.root, text(operation['from']))
-      remove(draft.root, text(operation['from']))
-      return add(draft.root, path(), value ?? null)
+      remove(draft, text(operation['from']))
+      return add(draft, path(), value ?? null)
     }
     case 'copy':
       return copy(draft, text(operation['from']), path())
@@ -145,26 +157,35 @@ function get(root: Json, path: string): Json {
   return child(container, key)
 }
 
-function add(root: Json, path: string, value: Json): void {
-  const { container, key } = locate(root, path)
+function add(draft: Draft, path: string, value: Json): void {
+  const { container, key } = locate(draft.root, path)
   if (!Array.isArray(container)) put(container, key, value)
   else if (key === '-') container.push(value)
-  else container.splice(index(key, container.length + 1, container.length), 0, value)
+  else splice(draft, container, index(key, container.length + 1, container.length), [value])
+}
+
+/** Inserts the one item of `inserted`, or removes an item if it is empty. */
+function splice(draft: Draft, list: Json[], at: number, inserted: [Json] | []): void {
+  draft.shiftedItems += list.length - at
+  if (draft.shiftedItems > shiftedItemsMax)
+    throw tooLarge(`the JSON patch shifts more than ${shiftedItemsMax} list items; replace the whole list instead`)
+  list.splice(at, 1 - inserted.length, ...inserted)
 }
 
 function copy(draft: Draft, from: string, path: string): void {
   const value = get(draft.root, from) ?? null
+  checkDepth(value)
   draft.copiedBytes += byteLength(exactJson(value))
   if (draft.copiedBytes > copiedBytesMax)
     throw new Rejected(
       `Unable to complete the copy, the accumulated size increase of copy is ${draft.copiedBytes}, exceeding the limit ${copiedBytesMax}`,
     )
-  add(draft.root, path, cloneJson(value))
+  add(draft, path, cloneJson(value))
 }
 
-function remove(root: Json, path: string): void {
-  const { container, key } = locate(root, path)
-  if (Array.isArray(container)) container.splice(index(key, container.length, container.length - 1), 1)
+function remove(draft: Draft, path: string): void {
+  const { container, key } = locate(draft.root, path)
+  if (Array.isArray(container)) splice(draft, container, index(key, container.length, container.length - 1), [])
   else if (Object.hasOwn(container, key)) delete container[key]
   else throw new Rejected(`error in remove for path: '${path}': Unable to remove nonexistent key: ${key}: missing value`)
 }

@@ -5,7 +5,7 @@
  * k8s.io/apimachinery/pkg/util/strategicpatch/patch.go.
  */
 import { cloneJson, getOwn, isRecord, put } from '../../base/records.js'
-import { ApiError, badRequest } from '../meta/status.js'
+import { ApiError, badRequest, tooLarge } from '../meta/status.js'
 import type { FieldSchema, ObjectSchema, TypeSchema } from '../schema/types.js'
 import { formatValue } from './go-format.js'
 import { patchRejected } from './json-patch.js'
@@ -19,9 +19,29 @@ const setOrder = '$setElementOrder'
 /** The schema of the value that is being merged: an object with fields, or a map or free-form value. */
 type PatchSchema = ObjectSchema | TypeSchema
 
+/** A patch that repeats a merge key merges into the same item again and again. Without repeats, no patch comes near this limit. */
+const mergedValuesMax = 3_000_000
+
+/** Counts the list items and map keys of the document that one patch has gone through. */
+class Work {
+  #values = 0
+
+  add(values: number): void {
+    this.#values += values
+    if (this.#values > mergedValuesMax) throw tooLarge('the patch repeats its merge keys too often')
+  }
+}
+
+/** How to merge one list. */
+interface ListMerge {
+  readonly items: PatchSchema
+  readonly field: FieldSchema | undefined
+  readonly work: Work
+}
+
 /**
  * Returns the patched document without modifying the arguments. It shares the unchanged parts with `document`. Throws ApiError: 400 for a
- * malformed directive, 422 for lists of lists, and 500 with upstream's message for other errors.
+ * malformed directive, 413 for too much work, 422 for lists of lists, and 500 with upstream's message for other errors.
  */
 export function applyStrategicMerge(document: unknown, patch: unknown, schema: ObjectSchema): unknown {
   if (!isRecord(patch))
@@ -29,7 +49,7 @@ export function applyStrategicMerge(document: unknown, patch: unknown, schema: O
       `json: cannot unmarshal ${Array.isArray(patch) ? 'array' : typeof patch} into Go value of type map[string]interface {}`,
     )
   try {
-    return mergeMap(isRecord(document) ? document : {}, cloneJson(patch), schema)
+    return mergeMap(isRecord(document) ? document : {}, cloneJson(patch), schema, new Work())
   } catch (error) {
     if (!(error instanceof StrategicError)) throw error
     if (error.kind === 'format') throw badRequest(error.message)
@@ -39,11 +59,12 @@ export function applyStrategicMerge(document: unknown, patch: unknown, schema: O
 }
 
 /** Returns a copy of `document` with `patch` merged in. May modify `patch`. */
-function mergeMap(document: Fields, patch: Fields, patchSchema: PatchSchema): Fields {
+function mergeMap(document: Fields, patch: Fields, patchSchema: PatchSchema, work: Work): Fields {
   if (Object.hasOwn(patch, directive)) return replaceOrDelete(patch)
   const original = { ...document }
+  work.add(Object.keys(original).length)
   applyRetainKeys(original, patch)
-  for (const key of Object.keys(patch)) if (key.startsWith(setOrder)) applyElementOrder(original, patch, key, patchSchema)
+  for (const key of Object.keys(patch)) if (key.startsWith(setOrder)) applyElementOrder(original, patch, key, { patchSchema, work })
   for (const [name, value] of Object.entries(patch)) {
     const deletion = name.startsWith(deleteList)
     const key = deletion ? afterSlash(name, deleteList, 'invalid patch format of primitive list') : name
@@ -55,15 +76,11 @@ function mergeMap(document: Fields, patch: Fields, patchSchema: PatchSchema): Fi
     if (current === undefined || kindOf(current) !== kindOf(value)) {
       if (!deletion) setFromPatch(original, key, value)
     } else if (Array.isArray(current) && Array.isArray(value)) {
-      const { field, items } = listAt(patchSchema, key)
-      put(
-        original,
-        key,
-        deletion || strategyOf(field) === 'merge' ? mergeList(current, value, items, field?.patchMergeKey, deletion) : value,
-      )
+      const list = { ...listAt(patchSchema, key), work }
+      put(original, key, deletion || strategyOf(list.field) === 'merge' ? mergeList(current, value, list, deletion) : value)
     } else if (isRecord(current) && isRecord(value)) {
       const { field, type } = mapAt(patchSchema, key)
-      put(original, key, strategyOf(field) === 'replace' ? value : mergeMap(current, value, type))
+      put(original, key, strategyOf(field) === 'replace' ? value : mergeMap(current, value, type, work))
     } else setFromPatch(original, key, value)
   }
   return original
@@ -128,7 +145,12 @@ function afterSlash(name: string, prefix: string, message: string): string {
 const badOrder = 'invalid patch format of setElementOrder list'
 
 /** Merges the list that a $setElementOrder directive names, and sorts it as the directive says. */
-function applyElementOrder(original: Fields, patch: Fields, directiveKey: string, patchSchema: PatchSchema): void {
+function applyElementOrder(
+  original: Fields,
+  patch: Fields,
+  directiveKey: string,
+  { patchSchema, work }: { readonly patchSchema: PatchSchema; readonly work: Work },
+): void {
   const order = patch[directiveKey]
   delete patch[directiveKey]
   if (!Array.isArray(order)) throw wrongType([], order)
@@ -140,22 +162,18 @@ function applyElementOrder(original: Fields, patch: Fields, directiveKey: string
   const mergeKey = field?.patchMergeKey
   checkOrder(changes ?? [], order, mergeKey)
   if (current === undefined && changes === undefined) return
-  const merged = mergeOrTake(current, changes, items, field)
+  work.add(current?.length ?? 0)
+  const merged = mergeOrTake(current, changes, { items, field, work })
   const [listed, others] = partition(merged, order, mergeKey)
   elementKind([current ?? [], changes ?? []])
   put(original, key, orderElements({ patch: listed, others, patchOrder: order, serverOrder: current ?? [], mergeKey }))
   delete patch[key]
 }
 
-function mergeOrTake(
-  current: unknown[] | undefined,
-  changes: unknown[] | undefined,
-  items: PatchSchema,
-  field: FieldSchema | undefined,
-): unknown[] {
+function mergeOrTake(current: unknown[] | undefined, changes: unknown[] | undefined, list: ListMerge): unknown[] {
   if (changes === undefined) return current ?? []
   if (current === undefined) return withoutDirectives(changes) as unknown[]
-  return strategyOf(field) === 'merge' ? mergeList(current, changes, items, field?.patchMergeKey, false) : changes
+  return strategyOf(list.field) === 'merge' ? mergeList(current, changes, list, false) : changes
 }
 
 /** Checks that the patch's items are in the same relative order as in $setElementOrder. */
@@ -185,16 +203,18 @@ function asFields(value: unknown): Fields {
   return value
 }
 
-function mergeList(current: unknown[], changes: unknown[], items: PatchSchema, mergeKey: string | undefined, deletion: boolean): unknown[] {
+function mergeList(current: unknown[], changes: unknown[], list: ListMerge, deletion: boolean): unknown[] {
+  const mergeKey = list.field?.patchMergeKey
+  list.work.add(current.length)
   if (current.length === 0 && changes.length === 0) return current
   let [original, patch, merged] = [current, changes, [] as unknown[]]
   if (elementKind([current, changes]) !== 'object') {
     if (deletion) return partition(current, changes, undefined)[1]
     merged = [...new Set([...current, ...changes])]
   } else {
-    if (mergeKey === undefined) throw new StrategicError(`cannot merge lists without merge key for ${goKindOf(items)}`)
+    if (mergeKey === undefined) throw new StrategicError(`cannot merge lists without merge key for ${goKindOf(list.items)}`)
     ;({ original, patch } = applySpecialElements(current, changes, mergeKey))
-    merged = mergeElements([...original], patch, mergeKey, items)
+    merged = mergeElements([...original], patch, mergeKey, list)
   }
   const [listed, others] = partition(merged, patch, mergeKey)
   return orderElements({ patch: listed, others, patchOrder: patch, serverOrder: original, mergeKey })
@@ -236,14 +256,14 @@ function applySpecialElements(
   return { original: current.filter((item) => !deleted.has(asFields(item)[mergeKey])), patch }
 }
 
-function mergeElements(original: unknown[], patch: readonly unknown[], mergeKey: string, items: PatchSchema): unknown[] {
+function mergeElements(original: unknown[], patch: readonly unknown[], mergeKey: string, { items, work }: ListMerge): unknown[] {
   const indexes = indexByKey(original, mergeKey)
   for (const item of patch) {
     const change = asFields(item)
     if (!Object.hasOwn(change, mergeKey)) throw noMergeKey(change, mergeKey)
     const at = indexes.get(change[mergeKey])
     if (at === undefined) indexes.set(change[mergeKey], original.push(change) - 1)
-    else original[at] = mergeMap(asFields(original[at]), change, items)
+    else original[at] = mergeMap(asFields(original[at]), change, items, work)
   }
   return original
 }

@@ -83,10 +83,16 @@ export function orderElements(lists: {
   return [...merged, ...others.slice(i), ...patch.slice(j)]
 }
 
-/** Sorts stably by rank. If an element has no rank, it compares as less in both directions, as in upstream's insertion sort. */
+const insertionSortedMax = 1_000
+
+/**
+ * Sorts stably by rank. If an element has no rank, it compares as less in both directions, as in upstream's insertion sort. That sort is
+ * quadratic, so in a long list such elements simply come first.
+ */
 function sortByRank(list: readonly unknown[], rank: (item: unknown) => number): unknown[] {
   const ranked = list.map((item) => ({ item, rank: rank(item) }))
-  if (ranked.every((each) => each.rank >= 0)) return ranked.sort((a, b) => a.rank - b.rank).map(({ item }) => item)
+  if (list.length > insertionSortedMax || ranked.every((each) => each.rank >= 0))
+    return ranked.sort((a, b) => a.rank - b.rank).map(({ item }) => item)
   const sorted: typeof ranked = []
   for (const each of ranked) {
     let at = sorted.length

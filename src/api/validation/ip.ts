@@ -125,8 +125,8 @@ export function formatCidr({ base, prefixBits }: Cidr): string {
 const leadingZeros = (text: string): boolean => /(^|[.:])0[0-9]+(\.|$)/.test(text.includes('.') ? text : '')
 
 /** Validates an address in a legacy field. The values in `validOld`, from the old object, are always accepted. */
-export function validateLegacyIp(path: FieldPath, value: string, validOld: readonly string[] = [], isStrict = true): FieldError[] {
-  if (validOld.includes(value)) return []
+export function validateLegacyIp(path: FieldPath, value: string, validOld?: ReadonlySet<string>, isStrict = true): FieldError[] {
+  if (validOld?.has(value)) return []
   const address = parseIp(value)
   if (address === undefined) return [invalid(path, value, 'must be a valid IP address, (e.g. 10.9.8.7 or 2001:db8::ffff)')]
   if (!isStrict) return []
@@ -144,8 +144,8 @@ export function validateIp(path: FieldPath, value: string): FieldError[] {
 }
 
 /** Validates a CIDR in a legacy field. */
-export function validateLegacyCidr(path: FieldPath, value: string, validOld: readonly string[] = [], isStrict = true): FieldError[] {
-  if (validOld.includes(value)) return []
+export function validateLegacyCidr(path: FieldPath, value: string, validOld?: ReadonlySet<string>, isStrict = true): FieldError[] {
+  if (validOld?.has(value)) return []
   const cidr = parseCidr(value)
   if (cidr === undefined) return [invalid(path, value, 'must be a valid CIDR value, (e.g. 10.9.8.0/24 or 2001:db8::/64)')]
   if (!isStrict) return []

@@ -12,6 +12,7 @@ import { unreachable } from '../../base/assert.js'
 import type { Clock } from '../../base/clock.js'
 import type { FollowedWatch } from '../metrics/requests.js'
 import type { HandlerResult, Served } from '../pipeline/request.js'
+import { isIndentable } from './indenting.js'
 import { listBytes } from './list-bytes.js'
 import { jsonParts, type ListText, listChunks, prettyParts, yamlParts } from './list-stream.js'
 import type { Negotiated } from './negotiation.js'
@@ -154,6 +155,8 @@ function withoutType(served: Served, prefix: string): string {
 }
 
 function finish(status: number, text: string, { format, pretty, toYaml }: DocumentEncoding): Encoded {
-  if (format === 'yaml') return { status, contentType: 'application/yaml', body: toYaml(parseExact(text)) }
-  return { status, contentType: 'application/json', body: pretty ? exactJson(parseExact(text), 2) : `${text}\n` }
+  const contentType = format === 'yaml' ? 'application/yaml' : 'application/json'
+  const document = format === 'yaml' || pretty ? parseExact(text) : undefined
+  if (document === undefined || !isIndentable(document)) return { status, contentType, body: `${text}\n` }
+  return { status, contentType, body: format === 'yaml' ? toYaml(document) : exactJson(document, 2) }
 }

@@ -1,10 +1,12 @@
 /** Large lists are encoded chunk by chunk as the client reads, so their size does not matter to the server's memory. */
+
 import { exactJson, parseExact } from '../../api/codec/exact-json.js'
 import { joinBytes } from '../../base/bytes.js'
 import type { Clock } from '../../base/clock.js'
 import type { Served } from '../pipeline/request.js'
 import { cacheLimits } from '../watch-cache/limits.js'
 import { createPacer } from '../watch-cache/pacer.js'
+import { isIndentable } from './indenting.js'
 
 /** A list in JSON. `head` ends with the opening bracket of its last member, the array. */
 export interface ListText {
@@ -31,15 +33,24 @@ export function prettyParts({ head, textOf }: ListText): ListParts {
   const empty = exactJson(parseExact(`${head}]}`), 2)
   return {
     head: empty.slice(0, empty.lastIndexOf(']')),
-    item: (item, i) => `${i === 0 ? '' : ','}\n${exactJson(parseExact(textOf(item)), 2)}`.replaceAll('\n', '\n    '),
+    item: (item, i) => `${i === 0 ? '' : ','}\n${prettyItem(textOf(item))}`.replaceAll('\n', '\n    '),
     tail: '\n  ]\n}',
   }
+}
+
+function prettyItem(text: string): string {
+  const object = parseExact(text)
+  return isIndentable(object) ? exactJson(object, 2) : text
 }
 
 export function yamlParts({ head, textOf }: ListText, toYaml: (value: unknown) => string): ListParts {
   const members = Object.entries(parseExact(`${head}]}`) as object)
   const array = members.pop()?.[0]
-  return { head: `${toYaml(Object.fromEntries(members))}${array}:\n`, item: (item) => toYaml([parseExact(textOf(item))]), tail: '' }
+  const yamlItem = (text: string): string => {
+    const object = parseExact(text)
+    return isIndentable(object) ? toYaml([object]) : `- ${text}\n`
+  }
+  return { head: `${toYaml(Object.fromEntries(members))}${array}:\n`, item: (item) => yamlItem(textOf(item)), tail: '' }
 }
 
 const encoder = new TextEncoder()

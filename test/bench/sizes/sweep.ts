@@ -3,9 +3,9 @@ import type { Checkpoint, Cluster } from '../../../src/index.js'
 import { until } from '../../support/cluster.js'
 import { ownUsage } from '../usage.js'
 import type { Measured, Server } from './server.js'
-import { type Place, type Site, smallValue, subresourceOf } from './sites.js'
-import { countsOf, familiesOf, type ItemAt, shortestItems, textUnits } from './values.js'
-import { collectionValues, firstWrite, laterWrites, sampleWrite, type Values, type Write } from './writes.js'
+import { type Place, type Site, smallValue } from './sites.js'
+import { countsOf, familiesOf, firstAccepted, type ItemAt, shortestItems, textUnits } from './values.js'
+import { collectionValues, dryRun, firstWrite, laterWrites, setUpOf, type Values, type Write } from './writes.js'
 
 /** The writes of one value, and what followed them. */
 export interface Round {
@@ -27,7 +27,6 @@ export const tenfoldBytes = 10 * smallBytes
 const settleMs = 2_000
 
 const isSuccess = ({ status }: Measured): boolean => status >= 200 && status < 300
-const setUpOf = (place: Place): Write[] => (subresourceOf(place) ? [sampleWrite(place)] : [])
 
 export class Sweep {
   readonly #cluster: Cluster
@@ -83,19 +82,14 @@ export class Sweep {
     yield await this.#measure('long texts', setUpOf(place), [...writes, firstWrite(place, textOf('a'))], [])
   }
 
-  /** Returns the first place and choice that the server accepts, or the very first if it accepts none. */
-  async #choose<T>(site: Site, choicesOf: (place: Place) => T[], valueFor: (place: Place, choice: T) => string) {
-    for (const place of site.places) {
+  #choose<T>(site: Site, choicesOf: (place: Place) => T[], valueFor: (place: Place, choice: T) => string) {
+    return firstAccepted(site, choicesOf, async (place, choice) => {
       const setUp = setUpOf(place)
       for (const write of setUp) await this.#server.send(write)
-      let found: T | undefined
-      for (const choice of choicesOf(place))
-        if (found === undefined && isSuccess(await this.#server.send(dryRun(firstWrite(place, valueFor(place, choice)))))) found = choice
+      const measured = await this.#server.send(dryRun(firstWrite(place, valueFor(place, choice))))
       if (setUp.length > 0) await this.#reset()
-      if (found !== undefined) return { place, choice: found }
-    }
-    const [place] = site.places
-    return { place, choice: choicesOf(place)[0] }
+      return isSuccess(measured)
+    })
   }
 
   #round(what: string, place: Place, values: Values): Promise<Round> {
@@ -144,5 +138,3 @@ export class Sweep {
     return crashes.map(({ actor, type, message }) => `${actor} ${type}: ${message.slice(0, 200)}`)
   }
 }
-
-const dryRun = (write: Write): Write => ({ ...write, url: `${write.url}?dryRun=All` })

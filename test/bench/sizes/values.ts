@@ -1,6 +1,6 @@
 /** The values of growing size that a field gets. A site has several families of them, and the server decides which one is valid. */
 import { isRecord } from '../../../src/base/records.js'
-import { type Place, smallValue } from './sites.js'
+import { type Place, type Site, smallValue } from './sites.js'
 
 /** Makes the item with an index. The item of a map is a pair of key and value. */
 export type ItemAt = (index: number) => unknown
@@ -67,3 +67,14 @@ export function countsOf({ steps }: Place): string[] {
 
 /** A long text repeats one of these, so that parsers and regular expressions meet their separators. */
 export const textUnits = ['a', '1', 'a.', 'a/', 'a-', '1,', ' ', '(', '$(']
+
+/** Returns the first place and choice that the server accepts, or the very first if it accepts none. */
+export async function firstAccepted<T>(
+  site: Site,
+  choicesOf: (place: Place) => T[],
+  accepts: (place: Place, choice: T) => Promise<boolean>,
+) {
+  for (const place of site.places) for (const choice of choicesOf(place)) if (await accepts(place, choice)) return { place, choice }
+  const [place] = site.places
+  return { place, choice: choicesOf(place)[0] }
+}

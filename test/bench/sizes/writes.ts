@@ -28,13 +28,17 @@ function bodyWith(place: Place, value: string, members = {}): string {
   return named(JSON.stringify(withMembers(place, { [keyOf(place)]: 'VALUE', ...members }))).replace('"VALUE"', () => value)
 }
 
-export const objectUrl = ({ sample }: Place): string => `${collectionOf(sample.kind)}/${named(sample.object.metadata.name)}`
+const objectUrl = ({ sample }: Place): string => `${collectionOf(sample.kind)}/${named(sample.object.metadata.name)}`
 const fieldUrl = (place: Place): string => [objectUrl(place), subresourceOf(place)].filter(Boolean).join('/')
 
-/** Creates the sample as it is, for a field that only a subresource writes. */
-export function sampleWrite({ sample }: Place): Write {
+function sampleWrite({ sample }: Place): Write {
   return { verb: 'create', method: 'POST', url: collectionOf(sample.kind), type: 'json', body: named(JSON.stringify(sample.object)) }
 }
+
+/** Creates the sample as it is, if only a subresource writes the field. */
+export const setUpOf = (place: Place): Write[] => (subresourceOf(place) ? [sampleWrite(place)] : [])
+
+export const dryRun = (write: Write): Write => ({ ...write, url: `${write.url}?dryRun=All` })
 
 /** The first write of a value: a create, or an update of a subresource. */
 export function firstWrite(place: Place, value: string): Write {

@@ -45,7 +45,7 @@ function validateSubset({ addresses, notReadyAddresses, ports }: EndpointSubset,
 }
 
 const validateAddress = ({ ip = '', hostname, nodeName }: EndpointAddress, at: FieldPath, gates: Gates): FieldError[] => [
-  ...validateLegacyIp(at.child('ip'), ip, [], hasStrictIps(gates)),
+  ...validateLegacyIp(at.child('ip'), ip, undefined, hasStrictIps(gates)),
   ...(hostname ? dnsLabel(hostname, at.child('hostname')) : []),
   ...(nodeName === undefined ? [] : dnsSubdomain(nodeName, at.child('nodeName'))),
   ...validateEndpointIp(ip, at.child('ip')),

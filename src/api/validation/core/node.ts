@@ -23,7 +23,7 @@ export function validateNode(object: Node, gates: Gates): FieldError[] {
     ...validateResources(object),
     ...(swap === undefined ? [] : positive(swap, field('metadata', 'nodeSwapStatus', 'capacity'))),
     ...validateDeclaredFeatures(status?.declaredFeatures ?? []),
-    ...each(cidrs, podCidrsPath, (cidr, at) => validateLegacyCidr(at, cidr, [], hasStrictIps(gates))),
+    ...each(cidrs, podCidrsPath, (cidr, at) => validateLegacyCidr(at, cidr, undefined, hasStrictIps(gates))),
     ...validateFamilies(cidrs),
   ]
 }

@@ -78,7 +78,7 @@ function validateNames(spec: PodSpec, path: FieldPath, gates: Gates): FieldError
     ...optionalString(spec.subdomain, at('subdomain'), isDns1123Label),
     ...validateTolerations(spec.tolerations, at('tolerations')),
     ...each(spec.hostAliases, at('hostAliases'), ({ ip, hostnames }, itemPath) => [
-      ...validateLegacyIp(itemPath.child('ip'), ip ?? '', [], hasStrictIps(gates)),
+      ...validateLegacyIp(itemPath.child('ip'), ip ?? '', undefined, hasStrictIps(gates)),
       ...each(hostnames, itemPath.child('hostnames'), dnsSubdomain),
     ]),
     ...optionalString(spec.priorityClassName, at('priorityClassName'), isDns1123Subdomain),
@@ -179,7 +179,7 @@ function validateDnsParts({ nameservers = [], searches = [], options }: PodDNSCo
   const errors: FieldError[] = []
   if (nameservers.length > nameserversMax)
     errors.push(invalid(servers, nameservers, `must not have more than ${nameserversMax} nameservers`))
-  errors.push(...each(nameservers, servers, (ip, at) => validateLegacyIp(at, ip, [], hasStrictIps(gates))))
+  errors.push(...each(nameservers, servers, (ip, at) => validateLegacyIp(at, ip, undefined, hasStrictIps(gates))))
   if (searches.length > searchPathsMax) errors.push(invalid(list, searches, `must not have more than ${searchPathsMax} search paths`))
   if (byteLength(searches.join(' ')) > searchListBytesMax)
     errors.push(invalid(list, searches, `must not have more than ${searchListBytesMax} characters (including spaces) in the search list`))

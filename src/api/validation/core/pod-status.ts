@@ -94,8 +94,10 @@ function validateNominatedNode(current: PodStatus, oldStatus: PodStatus, previou
 function validateStateTransitions(current: PodStatus, oldStatus: PodStatus, spec: PodSpec): FieldError[] {
   const mayRestart = (policy: string | undefined, exitCode: number): boolean =>
     policy === 'Always' || (policy === 'OnFailure' && exitCode !== 0)
+  const containers = new Map(spec.containers.map((container) => [container.name, container]))
+  const sidecars = new Set(spec.initContainers?.filter(({ restartPolicy }) => restartPolicy === 'Always').map(({ name }) => name))
   const main = (name: string, exitCode: number): boolean => {
-    const container = spec.containers.find((known) => known.name === name)
+    const container = containers.get(name)
     if (
       container?.restartPolicyRules?.some(
         ({ exitCodes }) => (exitCodes?.values ?? []).includes(exitCode) === (exitCodes?.operator === 'In'),
@@ -104,9 +106,7 @@ function validateStateTransitions(current: PodStatus, oldStatus: PodStatus, spec
       return true
     return mayRestart(container?.restartPolicy ?? spec.restartPolicy, exitCode)
   }
-  const init = (name: string, exitCode: number): boolean =>
-    mayRestart(spec.restartPolicy, exitCode) ||
-    (spec.initContainers ?? []).some((known) => known.name === name && known.restartPolicy === 'Always')
+  const init = (name: string, exitCode: number): boolean => mayRestart(spec.restartPolicy, exitCode) || sidecars.has(name)
   return [
     ...validateStaysTerminated(current.containerStatuses, oldStatus.containerStatuses, status.child('containerStatuses'), main),
     ...validateStaysTerminated(current.initContainerStatuses, oldStatus.initContainerStatuses, status.child('initContainerStatuses'), init),
@@ -191,7 +191,7 @@ type Addresses = readonly { readonly ip: string }[] | undefined
 
 /** Allows at most one address of each IP family. */
 function validateAddresses(list: Addresses, old: Addresses, path: FieldPath, gates: Gates): FieldError[] {
-  const known = (old ?? []).map(({ ip }) => ip)
+  const known = new Set((old ?? []).map(({ ip }) => ip))
   const errors = each(list, path, ({ ip }, at) => validateLegacyIp(at, ip ?? '', known, hasStrictIps(gates)))
   const families = (list ?? []).map(({ ip }) => parseIp(ip ?? '')?.family)
   if (families.length < 2 || (families.length === 2 && new Set(families).size === 2)) return errors

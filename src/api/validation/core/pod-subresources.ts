@@ -1,12 +1,13 @@
 /** Validates updates of a Pod's ephemeralcontainers and resize subresources. */
 
+import { grouped } from '../../../base/lists.js'
 import { cloneJson } from '../../../base/records.js'
 import { type Gates, isGateOn } from '../../gates/history.js'
 import { qosClassOf } from '../../kinds/core/pod-resources.js'
 import { sameInternal } from '../../schema/internal.js'
 import type { Container, EphemeralContainer, Pod, PodSpec, ResourceRequirements } from '../../types/core-v1.js'
 import { each, same } from '../checks.js'
-import { type FieldError, type FieldPath, field, forbiddenField, invalid } from '../field-path.js'
+import { errorsOf, type FieldError, type FieldPath, field, forbiddenField, invalid } from '../field-path.js'
 import { validatePodUpdateCommon } from './pod.js'
 import { validatePodAnnotationsUpdate } from './pod-annotations.js'
 import { ephemeralContainerDiff } from './spec-diff.js'
@@ -20,8 +21,9 @@ export function validateEphemeralContainersUpdate(pod: Pod, old: Pod, _warn: unk
   if (isStatic(old)) return [forbiddenField(field('[]'), 'static pods do not support ephemeral containers')]
   const { errors, rules } = validatePodUpdateCommon(pod, old, gates)
   const path = specPath.child('ephemeralContainers')
+  const containers = grouped(specOf(pod).ephemeralContainers ?? [], ({ name }) => name)
   const kept = (previous: EphemeralContainer): FieldError[] => {
-    const current = specOf(pod).ephemeralContainers?.find(({ name }) => name === previous.name)
+    const current = containers.get(previous.name)?.[0]
     const container = `existing ephemeral containers ${JSON.stringify(previous.name)}`
     if (!current) return [forbiddenField(path, `${container} may not be removed\n`)]
     return sameInternal('EphemeralContainer', current, previous)
@@ -31,7 +33,7 @@ export function validateEphemeralContainersUpdate(pod: Pod, old: Pod, _warn: unk
   return [
     ...errors,
     ...validatePodAnnotationsUpdate(pod, old, field('metadata', 'annotations'), rules),
-    ...(specOf(old).ephemeralContainers ?? []).flatMap(kept),
+    ...errorsOf(specOf(old).ephemeralContainers ?? [], kept),
   ]
 }
 

@@ -30,7 +30,7 @@ export function validateClusterIpFields(spec: ServiceSpec, old: ServiceSpec | un
   )
   if (policy !== undefined) errors.push(...oneOf(policy, policyPath, ['PreferDualStack', 'RequireDualStack', 'SingleStack']))
   const fieldErrors = each(ips, clusterIpsPath, (ip, at, i) => {
-    if (i > 0 || ip !== 'None') return validateLegacyIp(at, ip, old?.clusterIPs ?? [], hasStrictIps(gates))
+    if (i > 0 || ip !== 'None') return validateLegacyIp(at, ip, new Set(old?.clusterIPs), hasStrictIps(gates))
     return ips.length > 1 ? [invalid(clusterIpsPath, ips, "'None' must be the first and only value")] : []
   })
   errors.push(...fieldErrors)

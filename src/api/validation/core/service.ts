@@ -14,7 +14,7 @@ import {
   validateKubeFinalizers,
   validateString,
 } from '../checks.js'
-import { duplicate, type FieldError, type FieldPath, field, forbiddenField, invalid, required } from '../field-path.js'
+import { duplicate, errorsOf, type FieldError, type FieldPath, field, forbiddenField, invalid, required } from '../field-path.js'
 import { parseIp, validateLegacyCidr, validateLegacyIp } from '../ip.js'
 import { isDns1123Subdomain } from '../names.js'
 import { validateLabels } from '../object-meta.js'
@@ -52,7 +52,7 @@ export function validateServiceStatusUpdate(object: Service, old: Service, _warn
   const ingress = status?.loadBalancer?.ingress ?? []
   if (ingress.length > 0 && spec?.type !== 'LoadBalancer')
     return [...validateKubeFinalizers(object.metadata), forbiddenField(path, "may only be used when `spec.type` is 'LoadBalancer'")]
-  const known = (old.status?.loadBalancer?.ingress ?? []).flatMap(({ ip }) => ip ?? [])
+  const known = new Set((old.status?.loadBalancer?.ingress ?? []).flatMap(({ ip }) => ip ?? []))
   const errors = each(ingress, path, ({ ip, ipMode, hostname }, at) => {
     const found = ip ? validateLegacyIp(at.child('ip'), ip, known, hasStrictIps(gates)) : []
     if (ip && ipMode === undefined) found.push(required(at.child('ipMode'), 'must be specified when `ip` is set'))
@@ -74,6 +74,7 @@ const needsHealthCheck = ({ type, externalTrafficPolicy }: ServiceSpec): boolean
 function validateServiceFields(object: Service, before: Service | undefined, gates: Gates): FieldError[] {
   const spec = specOf(object)
   const old = before && specOf(before)
+  const oldExternalIps = new Set(old?.externalIPs)
   return [
     ...validateTopologyAnnotations(object),
     ...validateFieldsForType(spec),
@@ -82,7 +83,7 @@ function validateServiceFields(object: Service, before: Service | undefined, gat
     ...validateSessionAffinity(spec, specPath),
     ...validateClusterIpFields(spec, old, gates),
     ...each(spec.externalIPs, specPath.child('externalIPs'), (ip, at) => {
-      const fieldErrors = validateLegacyIp(at, ip, old?.externalIPs ?? [], hasStrictIps(gates))
+      const fieldErrors = validateLegacyIp(at, ip, oldExternalIps, hasStrictIps(gates))
       return fieldErrors.length > 0 ? fieldErrors : validateEndpointIp(ip, at)
     }),
     ...requiredOneOf(spec.type, specPath.child('type'), ['ClusterIP', 'ExternalName', 'LoadBalancer', 'NodePort']),
@@ -186,7 +187,7 @@ function validateSourceRanges(object: Service, old: Service | undefined, gates: 
     type === 'LoadBalancer' ? [] : [forbiddenField(at, "may only be used when `type` is 'LoadBalancer'")]
   if (ranges.length > 0) {
     const at = specPath.child('LoadBalancerSourceRanges')
-    const known = ((old && specOf(old).loadBalancerSourceRanges) ?? []).map((range) => range.trim())
+    const known = new Set(((old && specOf(old).loadBalancerSourceRanges) ?? []).map((range) => range.trim()))
     return [
       ...wrongType(at),
       ...each(ranges, at, (range, itemPath) => validateLegacyCidr(itemPath, range.trim(), known, hasStrictIps(gates))),
@@ -195,7 +196,10 @@ function validateSourceRanges(object: Service, old: Service | undefined, gates: 
   if (annotation === undefined) return []
   const at = annotationsPath.key(rangesAnnotation)
   if (annotation.trim() === '' || old?.metadata.annotations?.[rangesAnnotation] === annotation) return wrongType(at)
-  return [...wrongType(at), ...annotation.split(',').flatMap((range) => validateLegacyCidr(at, range.trim(), [], hasStrictIps(gates)))]
+  return [
+    ...wrongType(at),
+    ...errorsOf(annotation.split(','), (range) => validateLegacyCidr(at, range.trim(), undefined, hasStrictIps(gates))),
+  ]
 }
 
 function validateLoadBalancerClass({ type, loadBalancerClass: name }: ServiceSpec, old: ServiceSpec | undefined): FieldError[] {

@@ -80,7 +80,7 @@ function validateEndpoint(endpoint: Endpoint, path: FieldPath, type: string, gat
 function validateAddress(text: string, at: FieldPath, list: FieldPath, type: string, gates: Gates): FieldError[] {
   if (type === 'FQDN') return validateFqdn(text, at)
   if (type !== 'IPv4' && type !== 'IPv6') return []
-  const fieldErrors = validateLegacyIp(at, text, [], hasStrictIps(gates))
+  const fieldErrors = validateLegacyIp(at, text, undefined, hasStrictIps(gates))
   if (fieldErrors.length > 0) return fieldErrors
   const family = type === 'IPv4' ? 4 : 6
   const errors = parseIp(text)?.family === family ? [] : [invalid(list, text, `must be an ${type} address`)]

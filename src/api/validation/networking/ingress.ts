@@ -72,7 +72,7 @@ export function validateIngressUpdate(object: Ingress, old: Ingress, _warn: unkn
 
 export function validateIngressStatusUpdate(object: Ingress, old: Ingress, _warn: unknown, gates: Gates): FieldError[] {
   const addresses = (item: Ingress) => item.status?.loadBalancer?.ingress
-  const known = (addresses(old) ?? []).flatMap(({ ip }) => ip ?? [])
+  const known = new Set((addresses(old) ?? []).flatMap(({ ip }) => ip ?? []))
   return [
     ...validateKubeFinalizers(object.metadata),
     ...each(addresses(object), field('status', 'loadBalancer', 'ingress'), ({ ip, hostname }, at) => [

@@ -14,14 +14,14 @@ const specOf = (object: NetworkPolicy): Partial<NetworkPolicySpec> => object.spe
 
 export const validateNetworkPolicy = (object: NetworkPolicy, gates: Gates): FieldError[] => [
   ...validateKubeFinalizers(object.metadata),
-  ...validateSpec(specOf(object), field('spec'), [], gates),
+  ...validateSpec(specOf(object), field('spec'), new Set(), gates),
 ]
 
 /** CIDRs from the old object remain valid anywhere in the new one. */
 export function validateNetworkPolicyUpdate(object: NetworkPolicy, old: NetworkPolicy, _warn: unknown, gates: Gates): FieldError[] {
   const { ingress = [], egress = [] } = specOf(old)
   const peers = [...ingress.flatMap(({ from }) => from ?? []), ...egress.flatMap(({ to }) => to ?? [])]
-  const known = peers.flatMap(({ ipBlock }) => (ipBlock ? [ipBlock.cidr, ...(ipBlock.except ?? [])] : []))
+  const known = new Set(peers.flatMap(({ ipBlock }) => (ipBlock ? [ipBlock.cidr, ...(ipBlock.except ?? [])] : [])))
   const meta = minorOf(gates.kubernetesVersion) < 36 ? validateFullMetadata(object.metadata, { namespaced: true }) : []
   return [...meta, ...validateKubeFinalizers(object.metadata), ...validateSpec(specOf(object), field('spec'), known, gates)]
 }
@@ -29,7 +29,7 @@ export function validateNetworkPolicyUpdate(object: NetworkPolicy, old: NetworkP
 function validateSpec(
   { podSelector, ingress, egress, policyTypes: types = [] }: Partial<NetworkPolicySpec>,
   path: FieldPath,
-  known: readonly string[],
+  known: ReadonlySet<string>,
   gates: Gates,
 ): FieldError[] {
   const rule = (
@@ -76,7 +76,7 @@ function validatePort({ protocol, port: given, endPort }: NetworkPolicyPort, pat
 function validatePeer(
   { podSelector, namespaceSelector, ipBlock: block }: NetworkPolicyPeer,
   path: FieldPath,
-  known: readonly string[],
+  known: ReadonlySet<string>,
   gates: Gates,
 ): FieldError[] {
   const errors = [
@@ -90,7 +90,7 @@ function validatePeer(
     : errors
 }
 
-function validateIpBlock({ cidr = '', except }: IPBlock, path: FieldPath, known: readonly string[], gates: Gates): FieldError[] {
+function validateIpBlock({ cidr = '', except }: IPBlock, path: FieldPath, known: ReadonlySet<string>, gates: Gates): FieldError[] {
   const at = path.child('cidr')
   if (cidr === '') return [required(at)]
   const errors = validateLegacyCidr(at, cidr, known, hasStrictIps(gates))
