@@ -14,6 +14,9 @@ const gzipLevel = 1
 const chunksPerTurn = 16
 const pack = promisify(gzip)
 
+/** The number of responses that this thread is streaming. */
+let openStreams = 0
+
 /** Writes any response but an upgrade. A stream runs until it ends, the client disconnects or `closing` is aborted. */
 export async function sendResponse(
   incoming: HttpRequest,
@@ -26,9 +29,12 @@ export async function sendResponse(
       return shouldCompress(incoming, response) ? sendCompressed(writer, response) : sendWhole(writer, response)
     case 'stream': {
       const output = response.isCompressible && listsGzip(incoming) ? compressing(writer) : writer
-      return response.chunks instanceof Feed
-        ? sendFeed(incoming, output, { ...response, chunks: response.chunks }, closing)
-        : sendStream(incoming, output, response, closing)
+      const sending =
+        response.chunks instanceof Feed
+          ? sendFeed(incoming, output, { ...response, chunks: response.chunks }, closing)
+          : sendStream(incoming, output, response, closing)
+      openStreams++
+      return sending.finally(() => openStreams--)
     }
     case 'cut':
       return writer.cut()
@@ -132,8 +138,8 @@ function deferSend(send: () => void): void {
 }
 
 /** See Listening. The woken watches write in the next turn, and node:http2 passes their frames to the socket early in the turn after it. */
-export function afterStreams(): Promise<void> {
-  return new Promise((resolve) => setImmediate(() => setImmediate(resolve)))
+export async function afterStreams(): Promise<void> {
+  if (openStreams > 0) await new Promise((resolve) => setImmediate(() => setImmediate(resolve)))
 }
 
 async function sendStream(
