@@ -59,6 +59,8 @@ export interface ActorSystem {
   readonly secrets: SecretValues
   readonly nodeControl: LiveNodes
   readonly control: ControlEndpoint
+  /** Undefined without the system add-on. */
+  readonly actorPods: ActorPods | undefined
   close(): Promise<void>
 }
 
@@ -185,6 +187,7 @@ export async function createActorSystem(config: ActorSystemConfig): Promise<Acto
     secrets,
     nodeControl,
     control,
+    actorPods,
     close,
   }
 }

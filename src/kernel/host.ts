@@ -66,6 +66,12 @@ export interface ExitReason {
   readonly culprit?: Culprit
 }
 
+/** Whether an exit is a failure that no kill or injected fault explains. A kill has a stack if the actor threw while it stopped. */
+export function isUnexpected({ type, injected, stack }: ExitReason): boolean {
+  if (injected || type === 'shutdown') return false
+  return type !== 'killed' || Boolean(stack)
+}
+
 /** The shutdown timeout after Context.finish(). */
 export const finishMs = 5_000
 

@@ -52,11 +52,15 @@ t.test('kills and faults are not recorded as crashes, and a bug is', async (t) =
 
   await hitBug(cluster, 'store-2')
   t.match(cluster.crashes(), [{ actor: 'store-2', type: 'crashed', at: Number, stack: /^TypeError/ }], 'a disk fault excuses no TypeError')
+  await cluster.reset()
+  const actorLines = /Actors with problems:\n((?: {2}.*\n?)*)/.exec(await cluster.diagnostics())?.[1]
+  t.match(actorLines, /^ {2}store-2 running, \d+ restarts; crashed: .*\n?$/, 'a reset dismisses the kills and faults, but not the crash')
   await restarted(cluster, 'store-2', () => cluster.kill('store-2'))
+  await cluster.reset()
   t.match(
     await cluster.diagnostics(),
     /^Crashes that no kill or fault caused:\n {2}store-2 crashed: .*\n +at /,
-    'a later exit hides nothing',
+    'a later exit and a reset hide nothing',
   )
   await cluster.stop()
   t.equal(cluster.crashes().length, 1, 'the record outlives the cluster')

@@ -303,3 +303,76 @@ t.test('contradictory trees are rejected', async (t) => {
   refused({ ...simple, children: [{ ...(simple.children[0] as SupervisorSpec), children: [worker('a')] }] })
   refused(tree([], { degradedRetry: { ...quick, maxMs: 1 } }))
 })
+
+const slowBackoff = { minMs: 0, maxMs: hourMs, jitter: 0, resetAfterMs: hourMs }
+const strict = (more: Partial<SupervisorSpec>): SupervisorSpec =>
+  tree([tree([worker('a'), worker('b')], { name: 'low', periodMs: hourMs, onGiveUp: 'degrade', degradedRetry: noRetry, ...more })])
+const recentOf = (harness: KernelHarness) => harness.supervisor.workers().map(({ recent }) => [recent.restarts, recent.lastExit?.type])
+
+inBothModes(
+  t,
+  'clearBackoff() starts the delays and the intensity again',
+  strict({ intensity: 3, backoff: slowBackoff }),
+  {},
+  async (t, harness) => {
+    for (let series = 0; series < 2; series++) {
+      for (let kills = 0; kills < 3; kills++) {
+        await harness.kill('a')
+        await running(harness)
+      }
+      harness.supervisor.clearBackoff()
+    }
+    t.strictSame(
+      eventsOf(harness, 'restarting').map(({ delayMs }) => delayMs),
+      [0, 10, 20, 0, 10, 20],
+    )
+  },
+)
+
+for (const [state, limits] of [
+  ['backing-off', { backoff: noRetry }],
+  ['degraded', { intensity: 0 }],
+] as const)
+  inBothModes(
+    t,
+    `dismissKills() restarts a killed worker that is ${state}, but not a crashed one`,
+    strict(limits),
+    {},
+    async (t, harness) => {
+      await harness.kill('a')
+      await t.rejects(harness.echo('b').call('fail', {}))
+      await harness.until('both are down', () => states(harness)['a'] === state && states(harness)['b'] === state)
+      harness.supervisor.dismissKills()
+      await harness.until('a is back', () => states(harness)['a'] === 'running')
+      t.equal(states(harness)['b'], state)
+      t.strictSame(recentOf(harness), [
+        [0, undefined],
+        [0, 'crashed'],
+      ])
+      await harness.supervisor.restart('b')
+      t.equal(harness.supervisor.tree().state, 'running', 'a is not on probation')
+      t.strictSame(incarnations(harness), [2, 2])
+    },
+  )
+
+t.test('dismissKills() keeps a missed start deadline', async (t) => {
+  const late = worker('late', { startMs: 100 }, { config: { initTakesMs: hourMs } })
+  await inSim(tree([late], { backoff: noRetry }), { unstarted: true }, async (harness) => {
+    void harness.supervisor.start()
+    await harness.until('it is killed', () => states(harness)['late'] === 'backing-off')
+    harness.supervisor.dismissKills()
+    t.equal(states(harness)['late'], 'backing-off')
+    t.strictSame(recentOf(harness), [[0, 'killed']])
+  })
+})
+
+inBothModes(t, 'a child can be added as stopped, and put in its place', tree([worker('a'), worker('c')]), {}, async (t, harness) => {
+  const { supervisor } = harness
+  supervisor.addStoppedChild('root', tree([worker('b')], { name: 'group' }))
+  supervisor.sortChildren('root', ['group', 'c'])
+  t.strictSame(supervisor.names(), ['a', 'b', 'c'])
+  t.strictSame(states(harness), { root: 'running', a: 'running', group: 'stopped', b: 'stopped', c: 'running' })
+  t.throws(() => supervisor.addStoppedChild('root', worker('b')), { code: 'InvalidChildSpec' })
+  await supervisor.restart('group')
+  t.match(states(harness), { group: 'running', b: 'running' })
+})

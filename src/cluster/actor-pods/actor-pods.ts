@@ -97,6 +97,14 @@ export class ActorPods {
     await Promise.all(workers.filter((worker) => !isServing(worker)).map((worker) => this.#kill(worker)))
   }
 
+  /** Drops the kills that are still delayed. */
+  cancelRestarts(): void {
+    if (this.#doomed.size === 0) return
+    this.#delay?.cancel()
+    this.#doomed.clear()
+    this.#notify()
+  }
+
   logs(params: LogsParams, stream: Stream<never, { readonly bytes: Uint8Array }>): Promise<void> {
     const { journal, context } = this.#parts
     const actors = this.#workersOf(params.container).map((worker) => {

@@ -1,5 +1,6 @@
 /** The data behind `troupe ps`: the supervision tree, combined with each actor's health report. */
 import { CodedError } from '../../base/errors.js'
+import type { ExitReason } from '../../kernel/host.js'
 import { type ChildState, isAlive, type Supervisor, type TreeNode } from '../../kernel/supervision/supervisor.js'
 
 export interface ActorInfo {
@@ -77,10 +78,12 @@ async function describe(node: TreeNode, path: readonly string[], supervisor: Sup
     ...(health?.problems ? { problems: health.problems } : {}),
     ...(usage ? { load: usage.eventLoopUtilization, externalBytes: usage.externalBytes } : {}),
     ...(node.degraded ? { degraded: node.degraded } : {}),
-    ...(node.lastExit ? { lastExit: `${node.lastExit.type}: ${node.lastExit.message}` } : {}),
+    ...(node.lastExit ? { lastExit: describeExit(node.lastExit) } : {}),
     ...(details === undefined || details === null ? {} : { details }),
   }
 }
+
+export const describeExit = ({ type, message }: ExitReason): string => `${type}: ${message}`
 
 /** Proxies and controllers always have these fields. Without a thread they serve no address and hold no cache. */
 function dormantDetails({ role, name }: TreeNode): unknown {

@@ -1,6 +1,7 @@
 /** The crashes that no kill or injected fault caused. A restart recovers from them, so only this record shows that they happened. */
 import { refusedStatusOf } from '../../base/crash-report.js'
 import type { LogRecord } from '../../base/log.js'
+import { isUnexpected } from '../../kernel/host.js'
 import type { SupervisionEvent } from '../../kernel/supervision/supervisor.js'
 import { appendToCrashLog } from './drivers/crash-log.js'
 
@@ -24,10 +25,10 @@ export class Crashes {
 
   /** Records the event if it is such a crash. */
   observe({ type, name, at, reason }: SupervisionEvent): void {
-    if (type !== 'ended' || !reason || reason.injected || reason.type === 'shutdown') return
-    if (reason.type === 'killed' && !reason.stack) return
+    if (type !== 'ended' || !reason || !isUnexpected(reason)) return
     const { message, stack } = reason
-    this.add({ actor: name, at, type: reason.type === 'killed' ? 'crashed' : reason.type, message, ...(stack ? { stack } : {}) })
+    const crashType = reason.type === 'hung' || reason.type === 'out-of-memory' ? reason.type : 'crashed'
+    this.add({ actor: name, at, type: crashType, message, ...(stack ? { stack } : {}) })
   }
 
   /** Records a refused status, but not the retries of its write. */

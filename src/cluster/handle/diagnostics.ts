@@ -14,7 +14,7 @@ import { answerLines, gistOf, type Once, replicaSuffix, statedOnce } from '../..
 import { participants } from '../../client/barrier.js'
 import { deployments, events, nodes, pods } from '../../client/resources.js'
 import type { Supervisor } from '../../kernel/supervision/supervisor.js'
-import { describeActors } from './actor-info.js'
+import { describeActors, describeExit } from './actor-info.js'
 import type { Connection } from './connection.js'
 import type { ActorCrash } from './crashes.js'
 import { isReady } from './is-ready.js'
@@ -147,12 +147,7 @@ export async function describeCluster(
     (error: unknown): Answers => ({ answers: [], remarks: [shownLine(connection, messageOf(error))] }),
   )
   const text = await report(connection, asked, {
-    'Actors with problems': async () =>
-      (await describeActors(supervisor))
-        .filter(({ state, lastExit = 'shutdown', problems }) => state !== 'running' || !lastExit.startsWith('shutdown') || problems)
-        .map(({ name, state, restarts, lastExit = [], problems = [] }) =>
-          [`${name} ${state}, ${restarts} restarts`, lastExit, problems].flat().join('; '),
-        ),
+    'Actors with problems': () => actorLines(supervisor),
     'Refused requests': quoted((signal) => failureLines(connection, servers, 'request', signal)),
     'Failed webhook calls': quoted((signal) => failureLines(connection, servers, 'webhook', signal)),
     'Nodes that are not ready': async (signal) =>
@@ -169,6 +164,17 @@ export async function describeCluster(
     [secrets.mask(describeCrashes(crashes)), text].filter(Boolean).join('\n') ||
     'All actors, nodes and pods are healthy, and there are no events.'
   )
+}
+
+/** Leaves out the kills and restarts that a reset has dismissed. */
+async function actorLines(supervisor: Supervisor): Promise<string[]> {
+  const recent = new Map(supervisor.workers().map((worker) => [worker.spec.start.name, worker.recent]))
+  return (await describeActors(supervisor)).flatMap(({ name, state, problems = [] }) => {
+    const { restarts = 0, lastExit } = recent.get(name) ?? {}
+    const hasFailed = lastExit !== undefined && lastExit.type !== 'shutdown'
+    if (state === 'running' && !hasFailed && problems.length === 0) return []
+    return [`${name} ${state}, ${restarts} restarts`, ...(lastExit ? [describeExit(lastExit)] : []), ...problems].join('; ')
+  })
 }
 
 const unreadyContainers = ({ status }: Pod) =>

@@ -1,5 +1,6 @@
 /** The actors and containers of nodes that are added, stopped and removed while the cluster runs. nodes.ts handles the Node objects. */
 
+import { assert } from '../../base/assert.js'
 import { CodedError, codeOf } from '../../base/errors.js'
 import { createLimiter } from '../../base/limiter.js'
 import { networkSocketOf } from '../../base/network-socket.js'
@@ -121,7 +122,7 @@ export class NodePool {
     if (!known && !isKwok(node)) await this.#save()
     await this.onChange()
     if (this.#hasActors(node.name)) await supervisor.restart(actorsOf(node.name))
-    else await supervisor.startChild('nodes', isKwok(node) ? this.#kwokSpecOf(node) : this.#specOf(node))
+    else await supervisor.startChild('nodes', this.#specOf(node))
   }
 
   /** Kills the node's containers, empties its memory and stops its actors. Returns the number of volumes whose power was cut. */
@@ -168,10 +169,26 @@ export class NodePool {
       if (node?.number !== number || node.kubelet !== kubelet) await this.remove(name)
       else if (!node.running) await this.stop(name)
     }
-    const missing = wanted.filter(({ name }) => !this.#nodes.has(name))
-    for (const node of missing) this.#nodes.set(node.name, { ...node, running: false })
-    if (missing.length > 0) await this.#save().then(this.onChange)
+    if (wanted.some(({ name }) => !this.#nodes.has(name))) await this.#addMissing(wanted)
     return wanted.filter(({ name, running }) => running && !this.get(name).running).map(({ name }) => name)
+  }
+
+  /**
+   * Adds the missing nodes as stopped ones. They get their actors and their place in the order back, because both show: the system add-on
+   * puts the control plane's pods on the first node that has a kubelet, even a stopped one.
+   */
+  async #addMissing(wanted: readonly PoolNode[]): Promise<void> {
+    const { supervisor } = this.#cluster
+    const missing = wanted.filter(({ name }) => !this.#nodes.has(name))
+    const all = wanted.map((node) => this.#nodes.get(node.name) ?? { ...node, running: false })
+    assert(all.length === this.#nodes.size + missing.length, 'the pool has no node that is not wanted')
+    this.#nodes.clear()
+    for (const node of all) this.#nodes.set(node.name, node)
+    for (const node of missing) supervisor.addStoppedChild('nodes', this.#specOf(node))
+    const order = all.map(({ name }) => actorsOf(name))
+    supervisor.sortChildren('nodes', order)
+    await this.#save()
+    await this.onChange()
   }
 
   /** The nodes of the `nodes` option that are not in the pool. */
@@ -186,8 +203,12 @@ export class NodePool {
     return this.#cluster.supervisor.names().includes(`kubelet-${name}`)
   }
 
+  #specOf(node: PoolNode): SupervisorSpec {
+    return isKwok(node) ? this.#kwokSpecOf(node) : this.#ordinarySpecOf(node)
+  }
+
   /** The node's subtree in the topology of a cluster that had started with it. */
-  #specOf({ name, number, kubelet }: PoolNode): SupervisorSpec {
+  #ordinarySpecOf({ name, number, kubelet }: PoolNode): SupervisorSpec {
     const { environment, options } = this.#cluster
     const node = { ...this.settingsOf(number), name }
     // Placement depends on how many nodes there are.

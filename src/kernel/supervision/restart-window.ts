@@ -24,6 +24,8 @@ export function createRestartWindow({ intensity, periodMs }: { readonly intensit
 export interface BackoffCounter {
   /** Returns the delay before restarting a child that ran for `ranMs`. */
   next(ranMs: number): number
+  /** Makes the next delay the first of a series. */
+  reset(): void
 }
 
 export function createBackoff({ minMs, maxMs, jitter, resetAfterMs }: Backoff, random: Random): BackoffCounter {
@@ -35,6 +37,9 @@ export function createBackoff({ minMs, maxMs, jitter, resetAfterMs }: Backoff, r
       const base = failures === 0 ? minMs : Math.min(maxMs, Math.max(minMs, 10) * 2 ** (failures - 1))
       failures++
       return Math.round(base * (1 + jitter * random.float()))
+    },
+    reset() {
+      failures = 0
     },
   }
 }

@@ -8,6 +8,7 @@
  * - Beyond the intensity, with 'escalate', it stops all children and reports a failure to its parent.
  * - Beyond the intensity, with 'degrade', it runs a plan after the retry backoff. The child recovers once it has run for one period.
  */
+import { assert } from '../../base/assert.js'
 import { type Clock, sleep, type Timer } from '../../base/clock.js'
 import type { ExitReason } from '../host.js'
 import { type ChildSpec, degradedRetry, nameOf, type SupervisorSpec } from './child-spec.js'
@@ -305,6 +306,33 @@ export class SupervisorNode implements ChildNode {
     this.#recovered(entry)
   }
 
+  /** See Supervisor. */
+  clearBackoff(): void {
+    this.#window = createRestartWindow(this.spec)
+    for (const { node, backoff, retry } of this.entries) {
+      backoff.reset()
+      retry.reset()
+      if (node instanceof SupervisorNode) node.clearBackoff()
+    }
+  }
+
+  /** See Supervisor. */
+  dismissKills(): void {
+    for (const entry of this.entries) {
+      const { node } = entry
+      if (node instanceof SupervisorNode) node.dismissKills()
+      else if (!node.hasFailedByItself) this.#dismissKillsOf(entry, node)
+    }
+  }
+
+  #dismissKillsOf(entry: Entry, worker: WorkerNode): void {
+    entry.probation?.cancel()
+    this.#recovered(entry)
+    const isRestartPending = worker.state === 'backing-off' || worker.state === 'degraded'
+    if (isRestartPending && this.isUp) void this.#runPlan([entry], 0, 'backing-off')
+    worker.dismissExits()
+  }
+
   async stopChild(entry: Entry): Promise<void> {
     entry.held = true
     entry.degraded = undefined
@@ -316,6 +344,22 @@ export class SupervisorNode implements ChildNode {
     const entry = this.#add(spec, true)
     if (!this.#isDown) await this.#runPlan([entry], 0, 'waiting')
     return entry
+  }
+
+  /** Adds a child as if stopChild() had stopped it. */
+  addStoppedChild(spec: ChildSpec): void {
+    const entry = this.#add(spec, true)
+    entry.held = true
+    markStopped(entry.node)
+    this.#emit({ type: 'stopped', name: nameOf(spec) })
+  }
+
+  /** Puts the named children into the order of `names`, after all others. */
+  sortChildren(names: readonly string[]): void {
+    assert(this.spec.strategy === 'one-for-one', 'no restart depends on the order of the children')
+    const ranks = new Map(names.map((name, rank) => [name, rank]))
+    const rankOf = ({ node }: Entry): number => ranks.get(nameOf(node.spec)) ?? -1
+    this.entries.sort((a, b) => rankOf(a) - rankOf(b))
   }
 
   async removeChild(entry: Entry): Promise<void> {
@@ -349,6 +393,11 @@ export class SupervisorNode implements ChildNode {
       children,
     }
   }
+}
+
+function markStopped(node: WorkerNode | SupervisorNode): void {
+  node.state = 'stopped'
+  if (node instanceof SupervisorNode) for (const entry of node.entries) markStopped(entry.node)
 }
 
 /** Reports the stopped nodes of a degraded subtree as degraded. */

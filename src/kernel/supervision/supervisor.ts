@@ -17,7 +17,9 @@ import { WorkerNode } from './worker-node.js'
 export type { ChildState, SupervisionEvent, TreeNode } from './node.js'
 
 /** A live view of a worker. */
-export type SupervisedWorker = Readonly<Pick<WorkerNode, 'spec' | 'state' | 'incarnation'>>
+export type SupervisedWorker = Readonly<Pick<WorkerNode, 'spec' | 'state' | 'incarnation' | 'recent' | 'hasFailedByItself'>>
+
+type NewChild = ChildSpec | { readonly name: string; readonly config: unknown }
 
 export interface Supervisor {
   /**
@@ -34,6 +36,13 @@ export interface Supervisor {
   activate(name: string): Promise<void>
   /** Kills a worker, dormant or not, and resolves when it is dead. Returns undefined when there is no such worker. */
   kill(name: string, message: string): Promise<void> | undefined
+  /** Makes the restarts so far count neither towards a later backoff nor towards the restart intensity. */
+  clearBackoff(): void
+  /**
+   * Ends the effects of kills and injected faults: a pending restart begins now, a degraded worker has recovered, and a worker's `recent`
+   * is empty again. A worker that has failed by itself is left as it is.
+   */
+  dismissKills(): void
   /** Stops a worker or supervisor and keeps it stopped until restart(). Throws 'NoSuchActor'. */
   stopChild(name: string): Promise<void>
   /** Returns the names of all workers. */
@@ -48,7 +57,11 @@ export interface Supervisor {
    * Appends a child to a running supervisor and resolves when the child is ready. A simple-one-for-one supervisor takes only a name and a
    * config. Throws 'NoSuchActor', 'InvalidChildSpec' or 'StartFailed'.
    */
-  startChild(supervisor: string, child: ChildSpec | { readonly name: string; readonly config: unknown }): Promise<void>
+  startChild(supervisor: string, child: NewChild): Promise<void>
+  /** Appends a child that stays stopped until restart(). Throws 'NoSuchActor' or 'InvalidChildSpec'. */
+  addStoppedChild(supervisor: string, child: ChildSpec): void
+  /** Puts the named children of a one-for-one supervisor into this order, after its other children. Throws 'NoSuchActor'. */
+  sortChildren(supervisor: string, names: readonly string[]): void
   /** Stops a child and removes it from the tree. Throws 'NoSuchActor'. */
   removeChild(name: string): Promise<void>
 }
@@ -81,6 +94,8 @@ export function createSupervisor(
     incarnation: (name) => worker(name)?.incarnation,
     activate: async (name) => worker(name)?.activate(),
     kill: (name, message) => worker(name)?.kill(message),
+    clearBackoff: () => root.clearBackoff(),
+    dismissKills: () => root.dismissKills(),
     async stopChild(name) {
       const { supervisor, entry } = pathTo(root, name)?.at(-1) ?? noSuchActor('stop', name)
       await supervisor.stopChild(entry)
@@ -89,6 +104,11 @@ export function createSupervisor(
     workers: () => workersOf(root),
     restart: (name) => restart(root, name),
     startChild: (name, child) => startChild(root, name, child),
+    addStoppedChild(name, child) {
+      const parent = supervisorNamed(root, name, 'add a child to')
+      parent.addStoppedChild(checkedChild(root, parent, child))
+    },
+    sortChildren: (name, names) => supervisorNamed(root, name, 'sort the children of').sortChildren(names),
     async removeChild(name) {
       const { supervisor, entry } = pathTo(root, name)?.at(-1) ?? noSuchActor('remove', name)
       await supervisor.removeChild(entry)
@@ -166,23 +186,30 @@ async function restart(root: SupervisorNode, name: string): Promise<void> {
   if (node.state !== 'running') throw new CodedError('StartFailed', `Cannot restart "${name}": "${nameOf(node.spec)}" is ${node.state}`)
 }
 
-async function startChild(
-  root: SupervisorNode,
-  name: string,
-  child: ChildSpec | { readonly name: string; readonly config: unknown },
-): Promise<void> {
+function supervisorNamed(root: SupervisorNode, name: string, action: string): SupervisorNode {
   const found = name === root.spec.name ? root : pathTo(root, name)?.at(-1)?.entry.node
-  if (!(found instanceof SupervisorNode)) throw new CodedError('NoSuchActor', `Cannot start a child of "${name}": no such supervisor`)
-  const spec = 'type' in child ? child : fromTemplate(found.spec, child)
-  if (found.spec.template && 'type' in child)
-    throw new CodedError('InvalidChildSpec', `Cannot start "${nameOf(child)}": children of "${name}" are made from its template`)
+  if (!(found instanceof SupervisorNode)) throw new CodedError('NoSuchActor', `Cannot ${action} "${name}": no such supervisor`)
+  return found
+}
+
+async function startChild(root: SupervisorNode, name: string, child: NewChild): Promise<void> {
+  const parent = supervisorNamed(root, name, 'start a child of')
+  const spec = checkedChild(root, parent, child)
+  const { node } = await parent.addChild(spec)
+  if (node.state !== 'running') throw new CodedError('StartFailed', `Cannot start "${nameOf(spec)}": it is ${node.state}`)
+}
+
+/** Returns the spec of a new child. Throws 'InvalidChildSpec'. */
+function checkedChild(root: SupervisorNode, { spec: parent }: SupervisorNode, child: NewChild): ChildSpec {
+  const spec = 'type' in child ? child : fromTemplate(parent, child)
+  if (parent.template && 'type' in child)
+    throw new CodedError('InvalidChildSpec', `Cannot start "${nameOf(child)}": children of "${parent.name}" are made from its template`)
   // Validate the child in its place in the tree: its names must be free, and a significant child needs auto-shutdown.
   const taken = (candidate: string) => candidate === root.spec.name || pathTo(root, candidate) !== undefined
-  const { template: _, ...rest } = found.spec
+  const { template: _, ...rest } = parent
   checkTree({ ...rest, strategy: 'one-for-one', name: ' ', children: [spec] })
   if (namesIn(spec).some(taken)) throw new CodedError('InvalidChildSpec', `Cannot start "${nameOf(spec)}": a name of it is taken`)
-  const { node } = await found.addChild(spec)
-  if (node.state !== 'running') throw new CodedError('StartFailed', `Cannot start "${nameOf(spec)}": it is ${node.state}`)
+  return spec
 }
 
 function namesIn(spec: ChildSpec): string[] {

@@ -7,7 +7,7 @@
  * dormant ─activate→ activating ─ready→ active ─release→ releasing ─exit→ dormant (or activating, if activated meanwhile)
  */
 import { assert } from '../../base/assert.js'
-import type { ExitReason, Incarnation } from '../host.js'
+import { type ExitReason, type Incarnation, isUnexpected } from '../host.js'
 import type { WorkerSpec } from './child-spec.js'
 import { type ChildNode, type ChildState, isLive, type SupervisionEvent, type TreeEnvironment, type TreeNode } from './node.js'
 
@@ -23,6 +23,10 @@ export class WorkerNode implements ChildNode {
   state: ChildState = 'waiting'
   /** Whether it should have a thread while it is 'running'. */
   isWanted: boolean
+  /** Its restarts and its last exit since dismissExits(). */
+  recent: { readonly restarts: number; readonly lastExit?: ExitReason } = { restarts: 0 }
+  /** Whether its last exit was an unexpected crash or a missed start deadline. */
+  hasFailedByItself = false
   #starts = 0
   #startedAt = 0
   #isReleasing = false
@@ -55,6 +59,7 @@ export class WorkerNode implements ChildNode {
       this.#settleReady = resolve
     })
     const ready = this.#ready
+    if (this.#starts > 0) this.recent = { ...this.recent, restarts: this.recent.restarts + 1 }
     this.#starts++
     this.#startedAt = this.#environment.clock.monotonic()
     this.incarnation = undefined
@@ -77,7 +82,11 @@ export class WorkerNode implements ChildNode {
     const { start, startMs } = this.spec
     const incarnation = host.start(start, request)
     this.incarnation = incarnation
-    const onStartTimeout = () => incarnation.kill('killed', `not ready within ${startMs} ms`)
+    let isLate = false
+    const onStartTimeout = (): void => {
+      isLate = true
+      incarnation.kill('killed', `not ready within ${startMs} ms`)
+    }
     const startTimer = incarnation.deadline?.(startMs, onStartTimeout) ?? clock.after(startMs, onStartTimeout)
     incarnation.ready.then(
       () => {
@@ -90,11 +99,11 @@ export class WorkerNode implements ChildNode {
     )
     void incarnation.exit.then((exit) => {
       startTimer.cancel()
-      this.#exited(exit)
+      this.#exited(exit, isLate)
     })
   }
 
-  #exited(exit: ExitReason): void {
+  #exited(exit: ExitReason, isLate: boolean): void {
     const wasReleased = this.#isReleasing && exit.type === 'shutdown' && this.state === 'running'
     this.#isReleasing = false
     if (wasReleased) {
@@ -103,6 +112,8 @@ export class WorkerNode implements ChildNode {
     }
     this.#emit('ended', exit)
     this.#lastExit = exit
+    this.recent = { ...this.recent, lastExit: exit }
+    this.hasFailedByItself = isLate || isUnexpected(exit)
     if (this.state === 'stopping') return
     this.state = exit.type === 'shutdown' ? 'stopped' : 'failed'
     this.#ended(exit, this.#environment.clock.monotonic() - this.#startedAt)
@@ -130,6 +141,11 @@ export class WorkerNode implements ChildNode {
     const { incarnation } = this
     incarnation?.kill('killed', message)
     await incarnation?.exit
+  }
+
+  dismissExits(): void {
+    assert(!this.hasFailedByItself, 'only kills, injected faults and stops are dismissed')
+    this.recent = { restarts: 0 }
   }
 
   settle(): void {

@@ -15,6 +15,7 @@ import type { CallOptions } from '../options.js'
 import { hasFaults, namingBusyActors, patienceOf, restingKinds, trySettling } from '../settle.js'
 import type { Checkpoint } from '../types.js'
 import { watchUntil } from '../wait.js'
+import { hasRecentExits, undoKills } from './kills.js'
 import { askKubelets } from './kubelet-reports.js'
 import { Phases } from './phases.js'
 import { Reset, type ResetParts, type Saved as SavedWith } from './reset.js'
@@ -97,6 +98,8 @@ export class Checkpoints {
     return connection.exclusive('take a checkpoint', options, async (signal) => {
       const rest = await trySettling(cluster, connection, { caller: 'checkpoint()', kinds: restingKinds(cluster), signal })
       const saved = await this.#save(rest, signal)
+      // The first test after a checkpoint must get the same restart delays as those after a reset.
+      cluster.supervisor.clearBackoff()
       const checkpoint = Object.freeze({ resourceVersion: String(saved.revision) })
       this.#saved.set(checkpoint, saved)
       return checkpoint
@@ -117,7 +120,8 @@ export class Checkpoints {
   async #isUntouched(saved: Saved, signal: AbortSignal): Promise<boolean> {
     const { cluster, keyspace, phases, pool } = this.#parts
     const isQuiet = !hasFaults(cluster) && this.#faults.ids().length === 0 && semanticallyEqual(pool.list(), saved.nodes)
-    if (saved !== this.#current || !saved.isSettled || !isQuiet || (await keyspace.revision(signal)) !== saved.revision) return false
+    if (saved !== this.#current || !saved.isSettled || !isQuiet || hasRecentExits(cluster)) return false
+    if ((await keyspace.revision(signal)) !== saved.revision) return false
     if ((await askKubelets(this.#target, saved.snapshot, signal)).lost.size > 0) return false
     if ((await phases.fence(signal)) !== saved.revision + 1) return false
     saved.revision++
@@ -142,9 +146,13 @@ export class Checkpoints {
         await this.#faults.healAllBut(saved.faults)
         onStep('ending chaos plans')
         await cluster.chaosRuns.aroundReset(async () => {
+          onStep('restarting actors')
+          await undoKills(cluster, signal)
           const parts = { ...this.#parts, cluster: this.#target }
           if (!isUntouched) await this.#parts.pool.exclusive(() => new Reset(parts, saved, { signal, onStep, onBusy }).run())
         })
+        // The reset itself stops and starts nodes, and an injected hang can end its actor only now.
+        await undoKills(cluster, signal)
         this.#current = saved
       }),
     )

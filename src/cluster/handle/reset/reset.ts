@@ -221,20 +221,27 @@ export class Reset<Node extends ResetNode> {
     for (const [key, item] of current) if (isEndpointsKey(key) && snapshot.has(key)) snapshot.set(key, item)
   }
 
+  /** Whether the actors are known to have had no work left at the checkpoint. Only then do their own writes count as differences. */
+  #wasAtRest(): boolean {
+    const { snapshot, isSettled, nodes } = this.#saved
+    const hasEncryptedPods = [...snapshot].some(([key, item]) => key.startsWith(prefixes.pods) && !decode(item))
+    // A kubelet registers a deleted Node again with its next status update.
+    const hasUnregisteredNode = nodes.some(({ name, running }) => running && !snapshot.has(prefixes.nodes + name))
+    return isSettled && !this.#parts.cluster.isHub && !hasEncryptedPods && !hasUnregisteredNode
+  }
+
   /** Throws 'ResetIncomplete'. */
   async #verify(changed: readonly Changed[]): Promise<void> {
     if (changed.length === 0) return
     const { cluster } = this.#parts
     const { context, supervisor } = cluster
-    const { snapshot, isSettled, clockOffsetMs } = this.#saved
+    const { clockOffsetMs } = this.#saved
     const params = { keys: changed.map(({ key }) => key) }
     const servers = participants(supervisor, isServer).map(({ spec }) => context.actor<ApiServerProtocol>(spec.start.name))
     const writers = await Promise.all(
       servers.map((server) => server.call('writers', params, { signal: this.#call.signal }).catch(() => [])),
     )
-    // The actors' own writes count as differences only if they had no work left at the checkpoint. That is unknown if the cluster had not
-    // settled, follows a federation's members, or has pods that cannot be decoded.
-    const wasAtRest = isSettled && !cluster.isHub && ![...snapshot].some(([key, item]) => key.startsWith(prefixes.pods) && !decode(item))
+    const wasAtRest = this.#wasAtRest()
     const differences = changed.flatMap((one, i) => {
       const own = writers.flatMap((known) => known[i] ?? [])
       return own.length > 0 && !wasAtRest ? [] : differenceOf(one, own)
