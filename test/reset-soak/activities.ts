@@ -1,4 +1,4 @@
-/** The work that a reset interrupts. Activities never disturb node-1, so that new pods can always be scheduled. */
+/** The work that a reset interrupts. Only an activity that has its round alone disturbs node-1, so that new pods can always be scheduled. */
 import type { Random } from '../../src/base/random.js'
 import type { Cluster } from '../../src/index.js'
 import { createRequest } from '../support/certificate-request.js'
@@ -25,6 +25,8 @@ interface Activity {
   readonly app?: string
   /** The node whose pods it can end. */
   readonly node?: string
+  /** It has a round to itself, because it would make other activities fail. It can end any pod. */
+  readonly isAlone?: boolean
   /** Chosen less often, because it is slow. */
   readonly isRare?: boolean
   /** Steps that wait for a controller. They finish before any activity of the round starts. */
@@ -157,6 +159,17 @@ const onNodes: Activity[] = [
   },
   { name: 'cordon a node', actors: ['node-lifecycle'], start: patch('node/node-2', { spec: { unschedulable: true } }) },
   { name: 'stop a node', actors: ['node-lifecycle'], node: 'node-2', isRare: true, start: ({ nodes }) => nodes.stop('node-2') },
+  { name: 'remove a node', actors: ['daemonset'], node: 'node-2', isRare: true, start: ({ nodes }) => nodes.remove('node-2') },
+  { name: 'remove the first node', actors: ['system-addon'], isAlone: true, start: ({ nodes }) => nodes.remove('node-1') },
+  {
+    name: 'replace all nodes',
+    actors: ['kubelet', 'system-addon'],
+    isAlone: true,
+    async start({ nodes }) {
+      for (const { name } of nodes.list()) await nodes.remove(name)
+      await nodes.add({ name: 'node-2' })
+    },
+  },
   { name: 'add a node', actors: ['kubelet', 'daemonset'], isRare: true, start: ({ nodes }) => nodes.add({ name: 'added' }) },
   {
     name: 'node out of service',
@@ -395,6 +408,54 @@ const onConfiguration: Activity[] = [
   },
 ]
 
+const onAddons: Activity[] = [
+  { name: 'new load balancer', actors: ['cloud-controller-manager'], start: create(service('public', { type: 'LoadBalancer' })) },
+  {
+    name: 'provision a disk',
+    actors: ['cloud-controller-manager'],
+    start: create(
+      claim('troupe-disk'),
+      pod('stateful', { volumes: [{ name: 'data', persistentVolumeClaim: { claimName: 'troupe-disk' } }] }),
+    ),
+  },
+  {
+    name: 'delete an instance',
+    actors: ['cloud-controller-manager'],
+    node: 'node-2',
+    isRare: true,
+    start: ({ cloud }) => cloud.deleteInstance('node-2'),
+  },
+  {
+    name: 'new ingress',
+    actors: ['ingress'],
+    start: create(
+      object('networking.k8s.io/v1', 'Ingress', 'site', { spec: { defaultBackend: { service: { name: 'web', port: { number: 80 } } } } }),
+    ),
+  },
+  { name: 'read metrics', actors: [], start: ({ client }) => client.raw('/apis/metrics.k8s.io/v1beta1/pods') },
+  {
+    name: "delete the scheduler's pod",
+    actors: ['system-addon'],
+    start: remove('pod/kube-scheduler-node-1', { namespace: 'kube-system' }),
+  },
+]
+
+/** Kills one to three times in a row, so that the reset can meet a restart that is pending. */
+const kill =
+  (...roles: string[]): Activity['start'] =>
+  async (cluster, random) => {
+    const { name } = random.pick((await cluster.actors()).filter(({ role }) => roles.includes(role)))
+    for (let kills = random.between(1, 3); kills > 0; kills--) await cluster.kill(name)
+  }
+
+const onActors: Activity[] = [
+  { name: 'kill a controller', actors: [], start: kill('controller') },
+  { name: 'kill the scheduler, the activator or a proxy', actors: [], start: kill('scheduler', 'activator', 'proxy') },
+  { name: 'kill an add-on', actors: [], isAlone: true, start: kill('addon') },
+  { name: 'kill a kubelet', actors: [], isAlone: true, start: kill('kubelet') },
+  { name: 'kill the API server or a store replica', actors: [], isAlone: true, start: kill('apiserver', 'store-replica') },
+]
+
 export const activities = [
   ...onCheckpointWorkloads,
   ...onNodes,
@@ -402,4 +463,6 @@ export const activities = [
   ...onVolumesAndDevices,
   ...onCredentials,
   ...onConfiguration,
+  ...onAddons,
+  ...onActors,
 ]

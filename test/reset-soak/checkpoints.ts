@@ -1,4 +1,5 @@
 /** The soak's cluster, and its checkpoints with the objects that each must restore. */
+import { addonCatalog } from '../../src/addons/catalog.js'
 import { until } from '../support/until.js'
 import { differences, listEverything } from './compare.js'
 import { createBaseWorkloads, createLaterWorkloads } from './objects.js'
@@ -6,10 +7,11 @@ import { createBaseWorkloads, createLaterWorkloads } from './objects.js'
 const gates = { 'feature-gates': 'ClusterTrustBundle=true,GenericWorkload=true,StorageVersionMigrator=true' }
 const apis = ['certificates.k8s.io/v1beta1', 'scheduling.k8s.io/v1alpha2', 'storagemigration.k8s.io/v1beta1']
 
-/** Turns on the optional controllers. */
+/** Turns on the optional controllers and every add-on. */
 export const soakOptions = {
   nodes: 2,
   runtime: 'sim',
+  addons: addonCatalog.map(({ name }) => name),
   kubeApiServer: { ...gates, 'runtime-config': apis.map((api) => `${api}=true`).join() },
   kubeControllerManager: { ...gates, 'allocate-node-cidrs': true },
 }

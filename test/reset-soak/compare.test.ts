@@ -30,6 +30,16 @@ const differingKeys = (actual, disturbed = ['default/web']) => differences(listi
 t.strictSame(differingKeys(listing(2)), [], 'a disturbed pod may run again')
 t.strictSame(differingKeys(listing(2), []), keys, 'another pod may not')
 
+function actorPod(uid, status) {
+  const spec = { containers: [{ image: 'troupe.local/actors/scheduler' }] }
+  const containerStatuses = [{ ready: true, restartCount: 0, ...status }]
+  return new Map([['pod', { kind: 'Pod', metadata: { uid }, spec, status: { containerStatuses } }]])
+}
+const countDifferences = (actual) => differences(actorPod('a'), actual).length
+t.equal(countDifferences(actorPod('a', { restartCount: 1 })), 0, "an actor's pod may show more restarts")
+t.equal(countDifferences(actorPod('a', { ready: false })), 1, 'but must be ready')
+t.equal(countDifferences(actorPod('b')), 1, 'and keep its UID')
+
 for (const [what, key, change] of [
   ['phase', podKey, ({ status }) => (status.phase = 'Pending')],
   ['readiness', podKey, ({ status }) => (status.containerStatuses[0].ready = false)],

@@ -1,9 +1,11 @@
 /** Lists a cluster through its API, and compares two listings. It shares no code with reset(). */
 import { isDeepStrictEqual } from 'node:util'
 
-/** Every object of every listable resource, by a key such as 'apps/v1 Deployment default/web'. */
+/** Every object of every listable resource but the metrics add-on's readings, by a key such as 'apps/v1 Deployment default/web'. */
 export async function listEverything({ client }) {
-  const resources = (await client.apiResources()).filter(({ verbs }) => verbs.includes('list'))
+  const resources = (await client.apiResources()).filter(
+    ({ apiVersion, verbs }) => verbs.includes('list') && !apiVersion.startsWith('metrics.k8s.io/'),
+  )
   const lists = resources.map(async ({ apiVersion, kind, name }) => {
     const { items } = await client.raw(`/${apiVersion === 'v1' ? 'api' : 'apis'}/${apiVersion}/${name}`)
     return items.map((item) => [`${apiVersion} ${kind} ${nameOf(item.metadata)}`, { ...item, kind }])
@@ -27,6 +29,10 @@ export function fieldDifferences(expected, actual, path = '') {
 /** Replaces the values of the named fields, at any depth. A field that disappears is still a difference. */
 const mask = (value, names) => JSON.parse(JSON.stringify(value), (key, field) => (names.includes(key) ? '*' : field))
 const fieldsOfOneRun = ['startTime', 'startedAt', 'finishedAt', 'lastTransitionTime', 'podIP', 'podIPs', 'containerID']
+
+/** A reset keeps the restart counts of actors, which the system add-on's pods show. */
+const fieldsOfActorRuns = ['restartCount', 'lastState', 'containerID', 'startedAt', 'lastTransitionTime']
+const showsActor = ({ kind, spec }) => kind === 'Pod' && spec?.containers[0].image.startsWith('troupe.local/actors/')
 
 /** The arrays in which an Endpoints or EndpointSlice lists pods. */
 const endpointLists = ({ endpoints, subsets }) =>
@@ -55,6 +61,8 @@ function normalize(original, pods, disturbed) {
   const { kind, metadata } = object
   const mayHaveRunAgain = kind === 'Pod' && pods.has(nameOf(metadata))
   delete metadata.resourceVersion
+  if (showsActor(object))
+    return { ...object, metadata: { ...metadata, managedFields: '*' }, status: mask(object.status, fieldsOfActorRuns) }
   if (mayHaveRunAgain || ['Lease', 'Node', 'HorizontalPodAutoscaler'].includes(kind)) delete metadata.managedFields
   if (mayHaveRunAgain && disturbed.includes(nameOf(metadata)))
     return { ...object, metadata: { ...metadata, uid: '*' }, status: mask(object.status, fieldsOfOneRun) }

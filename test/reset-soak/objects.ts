@@ -61,8 +61,10 @@ export const namespaceWithQuota = (namespace, pods, replicas) => [
 
 const isReady = ({ status }) => Boolean(status.conditions?.some(({ type, status }) => type === 'Ready' && status === 'True'))
 
+const workloadPods = { allNamespaces: true, fieldSelector: 'metadata.namespace!=kube-system' }
+
 const untilPodsReady = ({ client }, count) =>
-  until(`${count} pods are Ready`, async () => (await client.list('pods', { allNamespaces: true })).filter(isReady).length === count)
+  until(`${count} pods are Ready`, async () => (await client.list('pods', workloadPods)).filter(isReady).length === count)
 
 /** Nothing here writes periodically, so there is no HorizontalPodAutoscaler or CronJob. */
 export async function createBaseWorkloads(cluster) {

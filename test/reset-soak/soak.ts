@@ -10,11 +10,15 @@ const delayMsMax = 150
 /** One could delete what the other needs. Such pairs never share a round, so every failed request is an error. */
 const conflict = (a, b) => a === b || (a.app && a.app === b.app) || (a.node && (b.app || b.node)) || (b.node && a.app)
 
+/** They have the first rounds, so that even a short soak removes nodes and kills actors. */
+const opening = activities.filter(({ isAlone }) => isAlone)
+
 function chooseActivities(random, hasWorkloads) {
   const chosen = []
   for (const count = random.between(2, 4); chosen.length < count; ) {
     const next = random.pick(activities)
     if ((next.app && !hasWorkloads) || (next.isRare && random.chance(0.5))) continue
+    if (next.isAlone) return [next]
     if (!chosen.some((other) => conflict(next, other))) chosen.push(next)
   }
   return chosen
@@ -40,7 +44,8 @@ async function startActivities(cluster, chosen, seed) {
 }
 
 function disturbedPods(objects, chosen, isEveryPod) {
-  const isHit = ({ metadata, spec }) => chosen.some(({ app, node }) => app === metadata.labels.app || node === spec.nodeName)
+  const isHit = ({ metadata, spec }) =>
+    chosen.some(({ app, node, isAlone }) => isAlone || (app && app === metadata.labels.app) || node === spec.nodeName)
   return [...objects.values()]
     .filter((object) => object.kind === 'Pod' && (isEveryPod || isHit(object)))
     .map(({ metadata }) => nameOf(metadata))
@@ -65,6 +70,7 @@ async function resetAndCompare(cluster, target, disturbed, shouldSettle) {
     const began = performance.now()
     await cluster.reset(target.checkpoint)
     result.resetMs = performance.now() - began
+    for (const { name, state } of await cluster.actors()) if (state !== 'running') result.problems.push(`after reset: ${name} is ${state}`)
     let objects = await compare('after reset')
     if (shouldSettle) {
       await cluster.settled?.()
@@ -84,7 +90,7 @@ export async function* soak(cluster, { seed, resets }) {
   let current = checkpoints.later
   let hasFailed = false
   for (let round = 1; round <= resets; round++) {
-    const chosen = chooseActivities(random, current !== checkpoints.initial)
+    const chosen = round <= opening.length ? [opening[round - 1]] : chooseActivities(random, current !== checkpoints.initial)
     const target = chooseCheckpoint(random, current, checkpoints)
     // Most work is over within tens of milliseconds, so short delays are more frequent.
     const delayMs = Math.round(random.float() ** 2 * delayMsMax)
