@@ -9,7 +9,7 @@ import { defaultKubernetesVersion } from '../../../src/base/kubernetes-version.j
 import { isRecord } from '../../../src/base/records.js'
 import { hasSubresource, type Sample, samplesOf, subresourceFields } from '../../oracle/seeded/samples.js'
 
-export type Form = 'list' | 'map' | 'count' | 'text'
+type Form = 'list' | 'map' | 'count' | 'text'
 
 /** One step from the object to a field. */
 export interface Step {
