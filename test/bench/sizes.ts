@@ -14,9 +14,8 @@ interface Result {
   readonly round: Round
 }
 
-/** etcd and upstream refuse an object that is too large for the store with 500, and report these faults of an apply with 500 too. */
-const isFault = ({ status, write, message }: Measured): boolean =>
-  status === 0 || (status >= 500 && !/request is too large/.test(message) && !(write.verb.endsWith('apply') && /^failed to /.test(message)))
+/** Upstream refuses some requests with a 500 that has no reason, such as an object that is too large for the store. */
+const isFault = ({ status, reason }: Measured): boolean => status === 0 || (status >= 500 && reason !== undefined)
 
 const faultsOf = ({ crashes, measured }: Round): string[] => [
   ...crashes,

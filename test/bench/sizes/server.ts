@@ -8,6 +8,7 @@ export interface Measured {
   readonly write: Write
   /** 0 without a response. */
   readonly status: number
+  readonly reason: string | undefined
   readonly message: string
   readonly ms: number
   readonly cpuMs: number
@@ -39,7 +40,14 @@ export class Server {
       .request(method, url, body, { 'content-type': `application/${type}` })
       .catch((error) => ({ status: 0, body: { message: error.message } }))
     const message = String(response.body?.message ?? '').slice(0, 200)
-    return { write, status: response.status, message, ms: performance.now() - startedAt, cpuMs: this.#cpuMs() - cpuBefore }
+    return {
+      write,
+      status: response.status,
+      reason: response.body?.reason || undefined,
+      message,
+      ms: performance.now() - startedAt,
+      cpuMs: this.#cpuMs() - cpuBefore,
+    }
   }
 
   /** The longest time that the second client has waited for a response since the last call. */

@@ -136,6 +136,8 @@ export class Sweep {
     const crashes = this.#cluster.crashes().slice(this.#crashesSeen)
     this.#crashesSeen += crashes.length
     // A controller may be unable to continue from a status that the sweep made up. That ends no actor.
-    return crashes.filter(({ type }) => type !== 'status-refused').map(({ actor, type, message }) => `${actor} ${type}: ${message.slice(0, 200)}`)
+    return crashes
+      .filter(({ type }) => type !== 'status-refused')
+      .map(({ actor, type, message }) => `${actor} ${type}: ${message.slice(0, 200)}`)
   }
 }
