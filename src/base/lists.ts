@@ -47,3 +47,22 @@ export function keepRecent<T>(entries: Map<string, T>, key: string, value: T, si
   entries.set(key, value)
   if (entries.size > sizeMax) entries.delete(entries.keys().next().value ?? '')
 }
+
+/** Math.min() for a list of any length. A call with spread arguments throws beyond about 100,000 of them. */
+export function minOf(values: Iterable<number>): number {
+  let least = Number.POSITIVE_INFINITY
+  for (const value of values) least = Math.min(least, value)
+  return least
+}
+
+/** Math.max() for a list of any length. */
+export function maxOf(values: Iterable<number>): number {
+  let most = Number.NEGATIVE_INFINITY
+  for (const value of values) most = Math.max(most, value)
+  return most
+}
+
+/** push() for any number of items. */
+export function pushAll<T>(list: T[], items: Iterable<T>): void {
+  for (const item of items) list.push(item)
+}

@@ -8,6 +8,7 @@ import { atSite, keyOfType, nameOf, sitesOf, textBeside } from '../api/links/sit
 import { links } from '../api/links/table/catalog.js'
 import { typeOf, viewOf } from '../api/links/walk.js'
 import type { KubeObject } from '../api/meta/object.js'
+import { grouped } from '../base/lists.js'
 import { identityOf } from './objects.js'
 import type { FieldPath } from './types.js'
 
@@ -70,6 +71,7 @@ const rehearsed = links.filter(isRehearsed)
 export function needsOf(workload: KubeObject): Need[] {
   const required = referencesIn(workload, rehearsed).filter(({ link, site }) => atSite(link.effect, site) === 'blocks')
   const keys = required.filter(({ link }) => link.by === 'key')
+  const keysByField = grouped(keys, ({ site, target }) => `${identityOf(target)} ${holderOf(site)}`)
   const isForAdmission = ({ link }: Reference): number => Number(link.neededFor === 'admission')
   return required
     .filter(({ link }) => link.by === 'name')
@@ -77,7 +79,7 @@ export function needsOf(workload: KubeObject): Need[] {
     .map((reference) => {
       const { site, target } = reference
       const field = isForAdmission(reference) ? site.path : site.path.slice(0, -1)
-      const own = keys.filter((key) => identityOf(key.target) === identityOf(target) && field.every((step, i) => key.site.path[i] === step))
+      const own = keysByField.get(`${identityOf(target)} ${field}`) ?? []
       return {
         object: { ...target, ...standIns.get(keyOfType(typeOf(target)))?.(site) },
         keys: new Map(own.map((key) => [String(key.site.value), key.site.path])),
@@ -85,3 +87,6 @@ export function needsOf(workload: KubeObject): Need[] {
       }
     })
 }
+
+/** The field that holds a key and the name of its object: the parent of `key`, or of `items[].key`. */
+const holderOf = ({ path }: Site): FieldPath => path.slice(0, path.at(-3) === 'items' ? -3 : -1)

@@ -34,3 +34,14 @@ t.test('a load balancer uses the source ranges annotation unless the field is se
   t.equal(portWith(' '), 80)
   t.equal(portWith('10.0.0.0/8', { loadBalancerSourceRanges: ['127.0.0.0/8'] }), 80)
 })
+
+t.test('an Ingress with 60,000 paths is routed, and its repeated path is reported', async (t) => {
+  const large = ingress('large', '/p0')
+  for (let i = 0; i < 60_000; i++) large.spec.rules[0].http.paths.push({ path: `/p${i}`, pathType: 'Prefix', backend: web })
+  const table = new RoutingTable([large], { checkBackend() {} })
+  t.equal(table.match('a.test', '/p59999/x')?.path, '/p59999')
+  t.strictSame(
+    table.problems.get('default/large')?.map(({ message }) => message),
+    ['a.test/p0 is already served by Ingress default/large'],
+  )
+})

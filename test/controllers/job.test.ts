@@ -5,7 +5,7 @@ import { formatTime } from '../../src/api/meta/time.js'
 import type { Job } from '../../src/api/types/batch-v1.js'
 import type { Transport } from '../../src/client/transport.js'
 import { jobController } from '../../src/controllers/job/controller.js'
-import { formatIndexes, parseIndexes } from '../../src/controllers/job/intervals.js'
+import { IndexSet } from '../../src/controllers/job/intervals.js'
 import { podFor } from '../../src/controllers/job/pods.js'
 import { planJob } from '../../src/controllers/job/reconcile.js'
 import { type ControllerHarness, createControllerHarness } from '../support/controller-harness.js'
@@ -76,10 +76,14 @@ t.test('parses and formats index intervals', (t) => {
     ['0-2', [0, 1, 2]],
     ['0-2,4,6,7', [0, 1, 2, 4, 6, 7]],
   ] as const) {
-    t.strictSame([...parseIndexes(text, 10)], indexes)
-    t.equal(formatIndexes(new Set(indexes)), text)
+    const parsed = IndexSet.parse(text, 10)
+    t.strictSame(
+      [...Array(10).keys()].filter((index) => parsed.has(index)),
+      indexes,
+    )
+    t.equal(String(IndexSet.empty.with(indexes)), text)
   }
-  t.strictSame([...parseIndexes('3-9', 5)], [3, 4], 'indexes beyond the completions are dropped')
+  t.equal(String(IndexSet.parse('3-9', 5)), '3,4', 'indexes beyond the completions are dropped')
   t.end()
 })
 

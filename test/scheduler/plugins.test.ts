@@ -1,9 +1,9 @@
 /** Table tests of the in-tree plugins' filters, scores and queueing hints. */
 import t from 'tap'
 import { Quantity } from '../../src/api/meta/quantity.js'
+import { tolerates } from '../../src/api/meta/tolerations.js'
 import { podInfoOf } from '../../src/api/scheduling/pod-info.js'
 import { podRequests } from '../../src/api/scheduling/resources.js'
-import { tolerates } from '../../src/api/scheduling/taints.js'
 import type { Node, Pod } from '../../src/api/types/core-v1.js'
 import { createRandom } from '../../src/base/random.js'
 import { createCycle, feasibleNodesToFind } from '../../src/scheduler/cycle.js'

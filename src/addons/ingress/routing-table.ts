@@ -55,6 +55,8 @@ export class RoutingTable {
   readonly #routes = new Map<string, Route[]>()
   /** A host without a usable Secret has an entry without a value. */
   readonly #certificates = new Map<string, KeyPair | undefined>()
+  /** The same routes by host, type and path. */
+  readonly #served = new Map<string, Route>()
   readonly #references: References
 
   /** In a conflict, the older Ingress wins. */
@@ -139,15 +141,20 @@ export class RoutingTable {
   #addRoute(ingress: Ingress, host: string, route: Route): void {
     const routes = this.#routes.get(host) ?? []
     this.#routes.set(host, routes)
-    const older = routes.find(({ type, path }) => type === route.type && path === route.path)
+    const key = JSON.stringify([host, route.type, route.path])
+    const older = this.#served.get(key)
+    this.#served.set(key, older ?? route)
     if (older) this.#warn(ingress, 'RuleConflict', `${host || '*'}${route.path || '/'} is already served by Ingress ${older.ingress}`)
     else routes.push(route)
   }
 
   #addCertificates(ingress: Ingress, ruleHosts: readonly string[]): void {
+    const givenToAll = new Set<KeyPair['certificate'] | undefined>()
     for (const { hosts, secretName } of ingress.spec?.tls ?? []) {
       const load = (name: string) => this.#references.keyPair(ingress.metadata.namespace ?? '', name)
       const pair = secretName ? this.#attempt(ingress, 'InvalidTLSSecret', () => load(secretName)) : undefined
+      if (!hosts?.length && givenToAll.has(pair?.certificate)) continue
+      if (!hosts?.length) givenToAll.add(pair?.certificate)
       for (const host of hosts?.length ? hosts : ruleHosts) {
         const older = this.#certificates.get(host)
         if (!older) this.#certificates.set(host, pair)

@@ -96,5 +96,9 @@ function selectorOf(devices: readonly AllocatedDevice[], node: string): NodeSele
 function addNew(known: NodeSelectorRequirement[], more: readonly NodeSelectorRequirement[] = []): void {
   const textOf = ({ key, operator, values = [] }: NodeSelectorRequirement): string =>
     JSON.stringify([key, operator, [...new Set(values)].sort()])
-  for (const one of more) if (!known.some((other) => textOf(other) === textOf(one))) known.push(one)
+  const texts = new Set(known.map(textOf))
+  for (const one of more) {
+    if (!texts.has(textOf(one))) known.push(one)
+    texts.add(textOf(one))
+  }
 }

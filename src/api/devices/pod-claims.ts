@@ -3,6 +3,8 @@
  * gate DRAWorkloadResourceClaims. With it, a pod shares any claim that its PodGroup declares identically, and that claim is created and
  * reserved for the group.
  */
+
+import { findNamed } from '../../base/memo.js'
 import type { Pod, PodResourceClaim } from '../types/core-v1.js'
 import type { ResourceClaim, ResourceClaimConsumerReference } from '../types/resource-v1.js'
 import type { PodGroup } from '../types/scheduling-v1alpha2.js'
@@ -15,7 +17,7 @@ const scheduling = 'scheduling.k8s.io'
  */
 export function claimNameOf({ metadata, status }: Pod, claim: PodResourceClaim): { readonly name?: string | undefined } | string {
   if (claim.resourceClaimName !== undefined) return { name: claim.resourceClaimName }
-  const generated = status?.resourceClaimStatuses?.find(({ name }) => name === claim.name)
+  const generated = findNamed(status?.resourceClaimStatuses, claim.name)
   return generated ? { name: generated.resourceClaimName } : `pod "${metadata.namespace}/${metadata.name}": ResourceClaim not created yet`
 }
 

@@ -25,6 +25,8 @@ export interface LinkView {
    * `blocks` only if there is evidence of a mistake, and not merely because its target is absent.
    */
   readonly isPartial?: boolean
+  /** Returns how many of a field's `count` occurrences in the object to follow. Default: all. */
+  sitesToFollow?(object: ApiObject, count: number): number
 }
 
 /** One occurrence of a link's field in an object. */

@@ -1,4 +1,6 @@
 /** Finds the existing objects, keys, ports or labels that the author of a broken link may have meant. */
+
+import { memoized } from '../../base/memo.js'
 import { distance, isMisspelling, wordsOf } from '../../base/nearest.js'
 import { getOwn } from '../../base/records.js'
 import type { ObjectName } from '../causes/explanation.js'
@@ -7,6 +9,8 @@ import type { Candidate, LinkView, Member, Type } from './link.js'
 import { keyOfType, nameOf, typeOfKey } from './sites.js'
 
 const candidatesMax = 3
+/** Each broken reference is compared with this many of a ConfigMap's keys, a container's variables and the like. */
+const comparedMembersMax = 500
 /** Longer names are not compared, because computing the edit distance takes quadratic time. */
 const comparedLengthMax = 320
 
@@ -82,13 +86,18 @@ export function isClusterScoped(view: LinkView, { group, kind }: Type): boolean 
 
 /** Returns a candidate for a key, port or part that `object` lacks: the most similar member, or else a list of the existing members. */
 export function nearestMembers(object: ObjectName, wanted: Member, members: readonly Member[]): Candidate[] {
-  const names = [...new Set(members.filter((one) => typeof one === typeof wanted).map(String))]
+  const all = distinctMembers(members)
+  const names = all
+    .slice(0, comparedMembersMax)
+    .filter((one) => typeof one === typeof wanted)
+    .map(String)
   const [similar] = typeof wanted === 'string' ? nearestNames(wanted, names) : []
   if (similar) return [{ object, differs: 'member', text: `the nearest is ${similar.name}`, isClose: similar.isClose }]
-  const all = [...new Set(members)]
   const shown = `${all.slice(0, 5).join(', ')}${all.length > 5 ? ` and ${all.length - 5} more` : ''}`
   return all.length > 0 ? [{ object, differs: 'member', text: `it has ${shown}`, isClose: false }] : []
 }
+
+const distinctMembers = memoized((members: readonly Member[]): Member[] => [...new Set(members)])
 
 export interface Labelled {
   readonly object: ObjectName

@@ -100,14 +100,18 @@ async function resolveMember(view: LinkView, link: MemberLink, site: Site, scope
   return [{ ...base, state: 'broken', problem, nearest: nearestMembers(wanted, member, members) }]
 }
 
+/** One text can name thousands of variables. Only the first ones get a suggestion. */
+const hintedPartsMax = 10
+
 async function resolveParts(view: LinkView, link: PartLink, site: Site): Promise<Resolution[]> {
   const named = link.named?.(site) ?? (isMember(site.value) ? [site.value] : [])
   const parts = named.length > 0 ? await link.parts(site, view) : []
-  return named.map((part): Resolution => {
+  const declared = new Set(parts)
+  return named.map((part, i): Resolution => {
     const base = { value: String(part), wanted: site.source, targets: [] }
-    if (!parts || parts.includes(part)) return { ...base, state: parts ? 'ok' : 'unknown' }
+    if (!parts || declared.has(part)) return { ...base, state: parts ? 'ok' : 'unknown' }
     const problem = `names the ${link.noun} ${part}, which ${link.lack ?? 'is not declared'}`
-    return { ...base, state: 'broken', problem, nearest: nearestMembers(site.source, part, parts) }
+    return { ...base, state: 'broken', problem, nearest: i < hintedPartsMax ? nearestMembers(site.source, part, parts) : [] }
   })
 }
 

@@ -4,7 +4,7 @@ import { formatPath } from '../causes/changes.js'
 import type { ObjectName } from '../causes/explanation.js'
 import type { ApiObject } from '../meta/object.js'
 import type { PodSpec } from '../types/core-v1.js'
-import type { FieldPath, Link, PerSite, Site, Type } from './link.js'
+import type { FieldPath, Link, LinkView, PerSite, Site, Type } from './link.js'
 
 const inTemplate = ['spec', 'template']
 
@@ -59,13 +59,14 @@ export const fieldText = (path: FieldPath): string =>
 
 export const atSite = <T>(value: PerSite<T>, site: Site): T => (typeof value === 'function' ? (value as (site: Site) => T)(site) : value)
 
-export function sitesOf(link: Link, source: ObjectName, object: ApiObject): Site[] {
+export function sitesOf(link: Link, source: ObjectName, object: ApiObject, view?: LinkView): Site[] {
   const root = rootOf(link, keyOfType(source))
   if (!root) return []
   const pod = link.from === 'pods' ? (valueAt(object, root) as PodSpec) : undefined
   let paths = [root]
   for (const step of link.path.replaceAll('[]', '.[]').split('.')) paths = paths.flatMap((path) => below(object, path, step))
   return paths
+    .slice(0, view?.sitesToFollow?.(object, paths.length))
     .map((path): Site => ({ object, source, path, pod, value: valueAt(object, path), beside: (other) => beside(object, path, other) }))
     .filter((site) => site.value !== '' && (link.when?.(site) ?? true))
 }

@@ -12,7 +12,7 @@ export async function linksFrom(view: LinkView, type: Type, object: ApiObject, r
   const source = nameOf(type, object)
   const found: ResolvedLink[] = []
   for (const link of rows)
-    for (const site of sitesOf(link, source, object))
+    for (const site of sitesOf(link, source, object, view))
       for (const one of await resolveSite(view, link, site))
         found.push({ ...one, link, source, path: site.path, field: fieldText(site.path), effect: one.effect ?? atSite(link.effect, site) })
   return found
@@ -31,7 +31,8 @@ export async function linksTo(view: LinkView, target: ObjectName): Promise<Resol
     const own = isClusterScoped(view, type) ? '' : target.namespace
     for (const object of (await view.list(type, '', 'hint')) ?? (await view.list(type, own, 'hint')) ?? []) {
       const reaching = !own || object.metadata.namespace === own ? rows : rows.filter((link) => link.by === 'custom' || 'namespace' in link)
-      found.push(...(await linksFrom(view, type, object, reaching)).filter(({ wanted, targets }) => [wanted, ...targets].some(isTarget)))
+      const outgoing = await linksFrom(view, type, object, reaching)
+      for (const link of outgoing) if ([link.wanted, ...link.targets].some(isTarget)) found.push(link)
     }
   }
   return found

@@ -8,10 +8,14 @@ export function aggregatedRules(role: ClusterRole, all: readonly ClusterRole[]):
   const others = all
     .filter(({ metadata }) => metadata.name !== role.metadata.name)
     .sort((a, b) => (a.metadata.name < b.metadata.name ? -1 : 1))
+  const unselected = new Set(others)
   for (const selector of role.aggregationRule?.clusterRoleSelectors ?? []) {
     const query = labelSelectorQuery(selector)
-    for (const other of others)
-      if (matchesLabels(query, other.metadata.labels)) for (const rule of other.rules ?? []) rules.set(canonicalJson(rule), rule)
+    for (const other of unselected) {
+      if (!matchesLabels(query, other.metadata.labels)) continue
+      unselected.delete(other)
+      for (const rule of other.rules ?? []) rules.set(canonicalJson(rule), rule)
+    }
   }
   return [...rules.values()]
 }

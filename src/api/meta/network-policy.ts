@@ -1,4 +1,7 @@
 /** Reads NetworkPolicies. The proxy, which enforces them, and `troupe why`, which explains them, share this code so that they agree. */
+
+import { grouped } from '../../base/lists.js'
+import { memoized } from '../../base/memo.js'
 import type { ContainerPort, Pod } from '../types/core-v1.js'
 import type { NetworkPolicy, NetworkPolicyPeer, NetworkPolicyPort } from '../types/networking-v1.js'
 
@@ -24,4 +27,6 @@ export const declaredPorts = ({ spec }: Pod): ContainerPort[] =>
 
 /** Resolves a policy's named port to the port numbers that it has in a destination pod. */
 export const numbersOfPort = (pod: Pod, name: string, protocol: string): number[] =>
-  declaredPorts(pod).flatMap((port) => (port.name === name && (port.protocol ?? 'TCP') === protocol ? port.containerPort : []))
+  (portsByName(pod).get(`${name}/${protocol}`) ?? []).map(({ containerPort }) => containerPort)
+
+const portsByName = memoized((pod: Pod) => grouped(declaredPorts(pod), ({ name = '', protocol = 'TCP' }) => `${name}/${protocol}`))

@@ -1,4 +1,7 @@
 /** Matches a toleration against a taint (component-helpers scheduling/corev1). */
+
+import { grouped, minOf } from '../../base/lists.js'
+import { memoized } from '../../base/memo.js'
 import type { Taint, Toleration } from '../types/core-v1.js'
 
 export function tolerates({ key, operator = 'Equal', value = '', effect }: Toleration, taint: Taint): boolean {
@@ -19,4 +22,22 @@ export function tolerates({ key, operator = 'Equal', value = '', effect }: Toler
     default:
       return false
   }
+}
+
+/** Up to this many tolerations, a search is cheaper than an index. */
+const unindexedMax = 16
+
+const scopeOf = (key = '', effect = ''): string => `${key}:${effect}`
+const byScope = memoized((tolerations: readonly Toleration[]) =>
+  grouped([...tolerations.entries()], ([, { key, effect }]) => scopeOf(key, effect)),
+)
+
+/** Returns the first toleration that matches the taint. Of a long list, it reads only those whose key and effect can match. */
+export function tolerationOf(tolerations: readonly Toleration[] | undefined, taint: Taint): Toleration | undefined {
+  if (!tolerations || tolerations.length <= unindexedMax) return tolerations?.find((one) => tolerates(one, taint))
+  const { key, effect } = taint
+  const scopes = [scopeOf(key, effect), scopeOf(key, ''), scopeOf('', effect), scopeOf('', '')]
+  const index = byScope(tolerations)
+  const positions = scopes.flatMap((scope) => index.get(scope)?.find(([, one]) => tolerates(one, taint))?.[0] ?? [])
+  return tolerations[minOf(positions)]
 }

@@ -1,15 +1,18 @@
 /**
  * Builds a container's environment from values, references and Service variables, expanded as upstream does (pkg/kubelet/kubelet_pods.go
- * makeEnvironmentVariables, third_party/forked/golang/expansion, pkg/kubelet/envvars). An unresolvable reference throws an error that
+ * makeEnvironmentVariables, pkg/kubelet/envvars). An unresolvable reference throws an error that
  * becomes the CreateContainerConfigError message.
  */
 
 import { bytesOfBase64 } from '../../base/bytes.js'
 import { messageOf } from '../../base/errors.js'
+import { findNamed } from '../../base/memo.js'
 import { getOwn } from '../../base/records.js'
 import { Quantity } from '../meta/quantity.js'
 import type { ConfigMap, Container, EnvVarSource, FileKeySelector, Pod, Secret, Service } from '../types/core-v1.js'
+import { ConfigError } from './config-error.js'
 import { envFileValue } from './env-file.js'
+import { Expansion } from './expansion.js'
 
 export interface EnvironmentSources {
   readonly pod: Pod
@@ -25,26 +28,30 @@ export interface EnvironmentSources {
   readonly volumeFile?: ((volume: string, path: string) => Promise<string | null>) | undefined
 }
 
-/** Thrown when the configuration of a container cannot be resolved; the message is shown to users. */
-export class ConfigError extends Error {
-  override readonly name = 'ConfigError'
-}
-
 /** Returns the variables in the order in which they are first set. A later value overrides an earlier one. */
-export async function environmentOf(container: Container, sources: EnvironmentSources): Promise<{ name: string; value: string }[]> {
+export async function environmentOf(
+  container: Container,
+  sources: EnvironmentSources,
+  expansion = new Expansion(),
+): Promise<{ name: string; value: string }[]> {
   const { pod } = sources
   const result = new Map<string, string>()
+  const add = (name: string, value: string): void => {
+    expansion.countVariable(name, value)
+    result.set(name, value)
+  }
   const serviceVariables = serviceEnvironment(
     sources.services,
     pod.metadata.namespace ?? '',
     sources.masterNamespace,
     pod.spec?.enableServiceLinks ?? true,
   )
-  for (const from of container.envFrom ?? []) await addFrom(from, sources, result)
+  for (const from of container.envFrom ?? []) await addFrom(from, sources, add)
   const known = new Map([...serviceVariables, ...result])
   for (const { name, value, valueFrom } of container.env ?? []) {
-    const resolved = valueFrom ? await referenceValue(valueFrom, container, sources) : expand(value ?? '', known)
+    const resolved = valueFrom ? await referenceValue(valueFrom, container, sources) : expansion.expand(value ?? '', known)
     if (resolved === undefined) continue
+    if (valueFrom) expansion.countVariable(name, resolved)
     result.set(name, resolved)
     known.set(name, resolved)
   }
@@ -55,19 +62,19 @@ export async function environmentOf(container: Container, sources: EnvironmentSo
 async function addFrom(
   from: NonNullable<Container['envFrom']>[number],
   sources: EnvironmentSources,
-  result: Map<string, string>,
+  add: (name: string, value: string) => void,
 ): Promise<void> {
   const { configMapRef, secretRef, prefix = '' } = from
   const namespace = sources.pod.metadata.namespace ?? ''
   if (configMapRef) {
     const found = await sources.configMap(configMapRef.name ?? '')
     if (!found && !configMapRef.optional) throw new ConfigError(`configmap "${configMapRef.name}" not found`)
-    for (const [key, value] of Object.entries(found?.data ?? {})) result.set(prefix + key, value)
+    for (const [key, value] of Object.entries(found?.data ?? {})) add(prefix + key, value)
   }
   if (secretRef) {
     const found = await sources.secret(secretRef.name ?? '')
     if (!found && !secretRef.optional) throw new ConfigError(`secret "${secretRef.name}" not found`)
-    for (const [key, value] of Object.entries(found?.data ?? {})) result.set(prefix + key, decodeText(value))
+    for (const [key, value] of Object.entries(found?.data ?? {})) add(prefix + key, decodeText(value))
   }
   if (!configMapRef && !secretRef) throw new ConfigError(`envFrom of namespace ${namespace} names no source`)
 }
@@ -175,14 +182,7 @@ export function resourceValue(
 }
 
 function findContainer(pod: Pod, name: string): Container | undefined {
-  return [...(pod.spec?.containers ?? []), ...(pod.spec?.initContainers ?? [])].find((container) => container.name === name)
-}
-
-/** Replaces $(NAME) with its value, if defined, and $$ with a dollar sign. */
-export function expand(text: string, values: ReadonlyMap<string, string>): string {
-  return text.replace(/\$(\$|\(([^)]*)\))/g, (whole, what: string, name: string | undefined) =>
-    what === '$' ? '$' : (values.get(name ?? '') ?? whole),
-  )
+  return findNamed(pod.spec?.containers, name) ?? findNamed(pod.spec?.initContainers, name)
 }
 
 /** Docker-link style variables of the services a pod may see (pkg/kubelet/envvars/envvars.go). */

@@ -1,4 +1,6 @@
 /** Computes a pod's effective requests or limits (PodRequests and PodLimits in k8s.io/component-helpers/resource). */
+
+import { findNamed } from '../../base/memo.js'
 import { Quantity } from '../meta/quantity.js'
 import type { Container, ContainerStatus, PodSpec, PodStatus } from '../types/core-v1.js'
 
@@ -50,7 +52,7 @@ export function podTotal<T>(spec: PodSpec, options: TotalOptions<T>): Map<string
     return list === 'requests' ? merge(held, parse(actual?.allocatedResources), larger) : held
   }
   const amountsOf = (container: Container, mayResize: boolean): Map<string, T> => {
-    const own = resized(container.resources?.[list], mayResize ? statuses.find(({ name }) => name === container.name) : undefined)
+    const own = resized(container.resources?.[list], mayResize ? findNamed(statuses, container.name) : undefined)
     return defaultsOf ? merge(own, parse(defaultsOf(container)), (set) => set) : own
   }
 
@@ -62,7 +64,10 @@ export function podTotal<T>(spec: PodSpec, options: TotalOptions<T>): Map<string
     const isSidecar = container.restartPolicy === 'Always'
     const own = amountsOf(container, isSidecar || resizes?.of === 'all')
     if (isSidecar) merge(total, own, add)
-    merge(peak, merge(isSidecar ? sidecars : new Map(sidecars), own, add), larger)
+    // Only this container's resources can reach a new peak.
+    const running = [...own].map(([name, amount]) => [name, sidecars.has(name) ? add(sidecars.get(name) as T, amount) : amount] as const)
+    if (isSidecar) merge(sidecars, own, add)
+    merge(peak, running, larger)
   }
   merge(total, peak, larger)
 

@@ -1,4 +1,6 @@
 /** The host ports that pods use, and conflicts between them (framework/types.go HostPortInfo). */
+
+import { memoized } from '../../base/memo.js'
 import type { PodSpec } from '../types/core-v1.js'
 
 export interface HostPort {
@@ -19,7 +21,17 @@ export function hostPortsOf(spec: PodSpec | undefined): HostPort[] {
   return ports
 }
 
-/** Reports whether two host ports conflict on one node. 0.0.0.0 conflicts with every address. */
-export function portsCollide(a: HostPort, b: HostPort): boolean {
-  return a.port === b.port && a.protocol === b.protocol && (a.ip === b.ip || a.ip === anyAddress || b.ip === anyAddress)
+/** Reports whether a used port has the same number and protocol, and the same address unless either has the wildcard. */
+export function isPortTaken(used: readonly HostPort[], wanted: HostPort): boolean {
+  if (used.length === 0) return false
+  const addresses = addressesByPort(used).get(portKey(wanted))
+  return addresses !== undefined && (wanted.ip === anyAddress || addresses.has(anyAddress) || addresses.has(wanted.ip))
 }
+
+const portKey = ({ port, protocol }: HostPort): string => `${port}/${protocol}`
+
+const addressesByPort = memoized((ports: readonly HostPort[]): ReadonlyMap<string, ReadonlySet<string>> => {
+  const addresses = new Map<string, Set<string>>()
+  for (const one of ports) addresses.set(portKey(one), (addresses.get(portKey(one)) ?? new Set<string>()).add(one.ip))
+  return addresses
+})

@@ -2,28 +2,16 @@
  * Taint and toleration helpers for the NodeUnschedulable, TaintToleration and PodTopologySpread plugins
  * (k8s.io/component-helpers/scheduling/corev1/helpers.go).
  */
+
+import { tolerationOf } from '../meta/tolerations.js'
 import type { Taint, Toleration } from '../types/core-v1.js'
 
 /** The taint of a cordoned node. */
 export const unschedulableTaint: Taint = { key: 'node.kubernetes.io/unschedulable', effect: 'NoSchedule' }
 
-export function tolerates({ key = '', operator = '', value = '', effect = '' }: Toleration, taint: Taint): boolean {
-  if (effect !== '' && effect !== taint.effect) return false
-  if (key !== '' && key !== taint.key) return false
-  switch (operator) {
-    case '':
-    case 'Equal':
-      return value === (taint.value ?? '')
-    case 'Exists':
-      return true
-    default:
-      return false
-  }
-}
-
 /** Returns the first NoSchedule or NoExecute taint that is not tolerated. */
 export function untoleratedTaint(taints: readonly Taint[] | undefined, tolerations: readonly Toleration[] | undefined): Taint | undefined {
   return (taints ?? []).find(
-    (taint) => (taint.effect === 'NoSchedule' || taint.effect === 'NoExecute') && !(tolerations ?? []).some((one) => tolerates(one, taint)),
+    (taint) => (taint.effect === 'NoSchedule' || taint.effect === 'NoExecute') && !tolerationOf(tolerations, taint),
   )
 }

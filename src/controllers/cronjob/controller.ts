@@ -129,9 +129,11 @@ async function deleteJob(sync: SyncState, job: Job): Promise<boolean> {
 /** Removes finished and missing Jobs from the active list, updates lastSuccessfulTime, and warns about unexpected Jobs. */
 function syncActiveJobs(sync: SyncState, jobs: readonly Job[]): void {
   const { kit, cronJob } = sync
+  const known = new Set(sync.active.map(({ uid }) => uid))
+  const ended = new Set<string | undefined>()
   for (const job of jobs) {
     const { uid, name } = job.metadata
-    const isKnown = sync.active.some((one) => one.uid === uid)
+    const isKnown = known.has(uid)
     const end = finishedCondition(job)
     if (!end) {
       if (!isKnown && !job.metadata.deletionTimestamp)
@@ -139,17 +141,16 @@ function syncActiveJobs(sync: SyncState, jobs: readonly Job[]): void {
       continue
     }
     if (isKnown) {
-      sync.active = sync.active.filter((one) => one.uid !== uid)
+      ended.add(uid)
       kit.events.event(cronJob, 'Normal', 'SawCompletedJob', `Saw completed job: ${name}, condition: ${end.type}`)
     }
     const completed = end.type === 'Complete' ? job.status?.completionTime : undefined
     if (completed && (parseTime(completed) ?? 0) > (parseTime(sync.lastSuccessfulTime) ?? 0)) sync.lastSuccessfulTime = completed
   }
+  const existing = new Set(jobs.map(({ metadata }) => metadata.uid))
   for (const { uid, name } of sync.active)
-    if (!jobs.some(({ metadata }) => metadata.uid === uid)) {
-      sync.active = sync.active.filter((one) => one.uid !== uid)
-      kit.events.event(cronJob, 'Normal', 'MissingJob', `Active job went missing: ${name}`)
-    }
+    if (!existing.has(uid)) kit.events.event(cronJob, 'Normal', 'MissingJob', `Active job went missing: ${name}`)
+  sync.active = sync.active.filter(({ uid }) => existing.has(uid) && !ended.has(uid))
 }
 
 async function startScheduledJob(sync: SyncState): Promise<ReconcileResult | undefined> {

@@ -6,6 +6,7 @@
 import { semanticallyEqual } from '../../api/meta/equality.js'
 import type { ControllerRevision, DaemonSet, DaemonSetStatus } from '../../api/types/apps-v1.js'
 import type { Node, Pod } from '../../api/types/core-v1.js'
+import { minOf } from '../../base/lists.js'
 import { because } from '../../client/causes.js'
 import type { Informer } from '../../client/informer.js'
 import { controllerRevisions, daemonSets as daemonSetsResource, keyOf, nodes as nodesResource } from '../../client/resources.js'
@@ -139,7 +140,7 @@ async function reconcile(kit: ControllerKit, state: State, key: string): Promise
   const waits = pods.flatMap((pod) => availableInMs(pod, set.spec?.minReadySeconds ?? 0, observed.now) || [])
   if (plan.requeueAfterMs !== undefined) waits.push(plan.requeueAfterMs)
   await pace(kit, pods.length + observed.nodes.length)
-  return waits.length > 0 ? { requeueAfterMs: Math.min(...waits) + 1 } : undefined
+  return waits.length > 0 ? { requeueAfterMs: minOf(waits) + 1 } : undefined
 }
 
 function failureKey({ metadata, status }: DaemonSet, node: string): string {

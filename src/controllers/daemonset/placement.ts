@@ -4,9 +4,10 @@
  */
 
 import { matchesRequiredNodeAffinity } from '../../api/meta/node-selector.js'
-import { tolerates } from '../../api/meta/tolerations.js'
+import { tolerationOf } from '../../api/meta/tolerations.js'
 import type { DaemonSet } from '../../api/types/apps-v1.js'
 import type { Affinity, Node, Pod, PodSpec, Toleration } from '../../api/types/core-v1.js'
+import { memoized } from '../../base/memo.js'
 import { controllerReference } from '../framework/ownership.js'
 import { podFromTemplate } from '../framework/pods.js'
 import { revisionLabel } from '../framework/revisions.js'
@@ -33,6 +34,8 @@ function tolerationsOf({ tolerations = [], hostNetwork }: PodSpec): Toleration[]
   return [...tolerations.filter((one) => !isReplaced(one)), ...added]
 }
 
+const tolerationsOfTemplate = memoized(tolerationsOf)
+
 /** Reports whether a pod should start on the node, and whether an existing pod may keep running there. */
 export function nodeShouldRunPod({ spec }: DaemonSet, node: Node): { start: boolean; stay: boolean } {
   const template: PodSpec = spec?.template.spec ?? { containers: [] }
@@ -40,8 +43,8 @@ export function nodeShouldRunPod({ spec }: DaemonSet, node: Node): { start: bool
   if ((template.nodeName && template.nodeName !== node.metadata.name) || !matchesRequiredNodeAffinity(pod, node))
     return { start: false, stay: false }
   if (!node.spec?.taints?.length) return { start: true, stay: true }
-  const tolerations = tolerationsOf(template)
-  const untolerated = node.spec.taints.filter((taint) => !tolerations.some((one) => tolerates(one, taint)))
+  const tolerations = tolerationsOfTemplate(template)
+  const untolerated = node.spec.taints.filter((taint) => !tolerationOf(tolerations, taint))
   const evicts = untolerated.some(({ effect }) => effect === 'NoExecute')
   return { start: !evicts && !untolerated.some(({ effect }) => effect === 'NoSchedule'), stay: !evicts }
 }

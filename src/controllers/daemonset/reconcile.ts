@@ -7,6 +7,7 @@ import { scaledValue } from '../../api/meta/int-or-string.js'
 import { isPodTerminal } from '../../api/pods/phase.js'
 import type { DaemonSet, DaemonSetStatus } from '../../api/types/apps-v1.js'
 import type { Node, Pod } from '../../api/types/core-v1.js'
+import { minOf } from '../../base/lists.js'
 import { isPodAvailable, isPodReady } from '../framework/pods.js'
 import { revisionLabel } from '../framework/revisions.js'
 import { isUpToDate, nodeOf, nodeShouldRunPod } from './placement.js'
@@ -49,7 +50,7 @@ export function planDaemonSet(observed: Observed): Plan {
   const known = new Set(observed.nodes.map(({ metadata }) => metadata.name))
   for (const [node, pods] of byNode) if (!known.has(node)) draft.remove.push(...pods.filter(({ spec }) => !spec?.nodeName))
   const { create, remove, ended, waits } = draft
-  const again = waits.length > 0 ? { requeueAfterMs: Math.min(...waits) } : {}
+  const again = waits.length > 0 ? { requeueAfterMs: minOf(waits) } : {}
   if (create.length + remove.length > 0 || observed.set.spec?.updateStrategy?.type === 'OnDelete')
     return { create, remove, ended, ...again }
   return { ...rollingUpdate(observed, byNode), ended: [], ...again }

@@ -111,6 +111,8 @@ export function annotateReplicas(deployment: Deployment, replicaSet: ReplicaSet)
 function withRevision(history: string | undefined, revision: string): string {
   const revisions = history ? history.split(',') : []
   revisions.push(revision)
-  while (revisions.length > 1 && revisions.join(',').length > revisionHistoryCharactersMax) revisions.shift()
-  return revisions.join(',')
+  let length = revisions.join(',').length
+  let dropped = 0
+  while (dropped < revisions.length - 1 && length > revisionHistoryCharactersMax) length -= (revisions[dropped++]?.length ?? 0) + 1
+  return revisions.slice(dropped).join(',')
 }

@@ -4,8 +4,9 @@ import { formatTime, parseTime } from '../../api/meta/time.js'
 import type { Deployment, DeploymentCondition, DeploymentStatus, ReplicaSet } from '../../api/types/apps-v1.js'
 import { maxUnavailableOf, replicasOf, totalAvailable, totalReplicas } from './rollout.js'
 
+const int32Max = 2 ** 31 - 1
 /** As upstream, a progressDeadlineSeconds of math.MaxInt32 means no deadline. */
-const noDeadline = 2 ** 31 - 1
+const noDeadline = int32Max
 
 export function conditionOf(status: DeploymentStatus | undefined, type: string): DeploymentCondition | undefined {
   return status?.conditions?.find((condition) => condition.type === type)
@@ -53,7 +54,8 @@ export function baseStatus(
     updatedReplicas: newSet?.status?.replicas ?? 0,
     readyReplicas: sum(all, ({ readyReplicas }) => readyReplicas),
     availableReplicas: available,
-    unavailableReplicas: Math.max(0, totalReplicas(all) - available),
+    // With a surge, the sum can exceed the field's range.
+    unavailableReplicas: Math.min(int32Max, Math.max(0, totalReplicas(all) - available)),
     terminatingReplicas: sum(all, ({ terminatingReplicas }) => terminatingReplicas),
     ...(collisionCount === undefined ? {} : { collisionCount }),
     conditions: withCondition(conditions, availability),

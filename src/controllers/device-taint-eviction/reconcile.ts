@@ -13,6 +13,7 @@ import type {
   ResourceSlice,
 } from '../../api/types/resource-v1.js'
 import type { DeviceTaintRule } from '../../api/types/resource-v1alpha3.js'
+import { minOf } from '../../base/lists.js'
 
 export interface Observed {
   /** Looks up a claim by `namespace/name`. */
@@ -48,7 +49,7 @@ export function deviceEviction(pod: Pod, observed: Observed): Eviction | undefin
     return (claim.status?.allocation?.devices?.results ?? []).flatMap((result) => reasonsIn(result, observed))
   })
   if (reasons.length === 0) return undefined
-  return { at: Math.min(...reasons.map(({ at }) => at)), rules: [...new Set(reasons.flatMap(({ rule }) => rule ?? []))] }
+  return { at: minOf(reasons.map(({ at }) => at)), rules: [...new Set(reasons.flatMap(({ rule }) => rule ?? []))] }
 }
 
 function reasonsIn(result: DeviceRequestAllocationResult, observed: Observed): Reason[] {
@@ -75,7 +76,7 @@ export function currentDevices(slices: readonly ResourceSlice[]): readonly Devic
 function evictionTimeOf({ tolerations = [] }: DeviceRequestAllocationResult, taint: DeviceTaint): number | undefined {
   if (taint.effect !== 'NoExecute') return undefined
   const seconds = tolerations.filter((one) => one.effect === 'NoExecute' && toleratesDeviceTaint(one, taint)).map(secondsOf)
-  const toleratedSeconds = seconds.length === 0 ? 0 : Math.min(...seconds)
+  const toleratedSeconds = seconds.length === 0 ? 0 : minOf(seconds)
   return seconds.includes(Number.POSITIVE_INFINITY) ? undefined : (parseTime(taint.timeAdded) ?? 0) + toleratedSeconds * 1000
 }
 

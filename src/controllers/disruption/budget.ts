@@ -7,6 +7,7 @@ import { isTerminalPhase } from '../../api/pods/phase.js'
 import type { Pod } from '../../api/types/core-v1.js'
 import type { Condition } from '../../api/types/meta-v1.js'
 import type { PodDisruptionBudget, PodDisruptionBudgetStatus } from '../../api/types/policy-v1.js'
+import { minOf } from '../../base/lists.js'
 import { isPodReady } from '../framework/pods.js'
 
 /** An evicted pod that gets no deletion timestamp within this time counts as healthy again. */
@@ -70,7 +71,7 @@ export function computeStatus(
       now,
     ),
     lingering: live.filter((pod) => (leftMs(pod) ?? 0) < 0),
-    ...(waits.length > 0 ? { requeueAfterMs: Math.min(...waits) + 1 } : {}),
+    ...(waits.length > 0 ? { requeueAfterMs: minOf(waits) + 1 } : {}),
   }
 }
 

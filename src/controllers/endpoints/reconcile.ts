@@ -1,5 +1,5 @@
 /** A pure function that computes the subsets of a Service's Endpoints (pkg/controller/endpoint). */
-import { targetPortOf } from '../../api/meta/service-ports.js'
+import { oncePerNamedPorts, targetPortOf } from '../../api/meta/service-ports.js'
 import type { EndpointAddress, EndpointPort, EndpointSubset, Pod, Service } from '../../api/types/core-v1.js'
 import { isPodReady } from '../framework/pods.js'
 import { endpointHostname, isEndpointPod, isHeadless, isIpv6, podIps } from '../framework/service-endpoints.js'
@@ -16,10 +16,11 @@ export interface EndpointsPlan {
 /** `pods` are the pods that the Service selects. */
 export function planEndpoints(service: Service, pods: readonly Pod[]): EndpointsPlan {
   const publishNotReady = service.spec?.publishNotReadyAddresses === true
+  const portsOfPod = oncePerNamedPorts((pod) => portsOf(service, pod))
   const ofPods = pods.flatMap((pod) => {
     const address = addressOf(service, pod)
     if (!address || !isEndpointPod(pod, publishNotReady)) return []
-    const ports = portsOf(service, pod)
+    const ports = portsOfPod(pod)
     if (ports.length === 0 && (!isHeadless(service) || service.spec?.ports?.length)) return []
     return publishNotReady || isPodReady(pod) ? subsetOf([address], [], ports) : subsetOf([], [address], ports)
   })

@@ -7,7 +7,7 @@ import { isNamespaceTerminating } from '../../client/status-error.js'
 import { type Controller, type ControllerKit, enqueueSelf } from '../framework/controller.js'
 import { createDependent, deleteDependent } from '../framework/dependents.js'
 import { endpointSliceMirroringDefinition } from './definition.js'
-import { addressesMax, type MirrorPlan, managedBy, managedByLabel, planMirror, serviceNameLabel } from './reconcile.js'
+import { addressesMax, type MirrorPlan, managedBy, managedByLabel, planMirror, serviceNameLabel, totalAddressesMax } from './reconcile.js'
 
 const skipLabel = 'endpointslice.kubernetes.io/skip-mirror'
 const leaderAnnotation = 'control-plane.alpha.kubernetes.io/leader'
@@ -61,7 +61,11 @@ function isMirrored({ metadata }: Endpoints): boolean {
   return metadata.labels?.[skipLabel] !== 'true' && metadata.annotations?.[leaderAnnotation] === undefined
 }
 
-function warn({ events }: ControllerKit, source: Endpoints, { invalid, skipped }: MirrorPlan): void {
+function warn({ events }: ControllerKit, source: Endpoints, { invalid, skipped, isTooLarge }: MirrorPlan): void {
+  if (isTooLarge) {
+    const message = `Not mirrored: the EndpointSlices would have more than ${totalAddressesMax} addresses, because subsets share ports`
+    events.event(source, 'Warning', 'TooManyAddressesToMirror', message)
+  }
   if (invalid > 0)
     events.event(source, 'Warning', 'InvalidIPAddress', `Skipped ${invalid} invalid IP addresses when mirroring to EndpointSlices`)
   if (skipped > 0) {

@@ -6,14 +6,17 @@ import { canonicalJson, semanticallyEqual } from '../../api/meta/equality.js'
 import type { EndpointAddress, EndpointSubset, Endpoints } from '../../api/types/core-v1.js'
 import type { Endpoint, EndpointPort, EndpointSlice } from '../../api/types/discovery-v1.js'
 import { formatIp, parseIp } from '../../api/validation/ip.js'
+import { grouped } from '../../base/lists.js'
 import { controllerReference } from '../framework/ownership.js'
-import { repackSubsets } from '../framework/subsets.js'
+import { repackedAddressCount, repackSubsets } from '../framework/subsets.js'
 
 export const managedByLabel = 'endpointslice.kubernetes.io/managed-by'
 export const serviceNameLabel = 'kubernetes.io/service-name'
 export const managedBy = 'endpointslicemirroring-controller.k8s.io'
 /** --mirroring-max-endpoints-per-subset */
 export const addressesMax = 1000
+/** More than fit in one object. Only subsets that share ports can exceed it, because their addresses are repeated for each port. */
+export const totalAddressesMax = 200_000
 /** Annotations that describe the Endpoints object itself and are not mirrored. */
 const ownAnnotations = ['endpoints.kubernetes.io/last-change-trigger-time', 'kubectl.kubernetes.io/last-applied-configuration']
 
@@ -25,6 +28,8 @@ export interface MirrorPlan {
   readonly invalid: number
   /** The number of addresses skipped because their subset exceeds `addressesMax`. */
   readonly skipped: number
+  /** The Endpoints exceed `totalAddressesMax`, so their slices stay as they are. */
+  readonly isTooLarge?: boolean
 }
 
 interface Group {
@@ -35,24 +40,30 @@ interface Group {
 
 /** `slices` are the existing mirrors of `source`. */
 export function planMirror(source: Endpoints, slices: readonly EndpointSlice[]): MirrorPlan {
+  if (repackedAddressCount(source.subsets ?? []) > totalAddressesMax)
+    return { create: [], update: [], remove: [], invalid: 0, skipped: 0, isTooLarge: true }
   const { groups, invalid, skipped } = wantedGroups(repackSubsets(source.subsets ?? []))
+  const metadata = sliceMetadata(source)
+  const missing: EndpointSlice[] = []
   const create: EndpointSlice[] = []
   const update: EndpointSlice[] = []
   const unused = new Set(slices)
+  const byGroup = grouped(slices, (one) => groupKey(one.addressType, one.ports ?? []))
   for (const [key, group] of groups) {
-    const slice = slices.find((one) => groupKey(one.addressType, one.ports ?? []) === key)
-    const wanted = sliceOf(source, group)
-    if (!slice) create.push(wanted)
+    const slice = byGroup.get(key)?.[0]
+    const wanted = sliceOf(metadata, group)
+    if (!slice) missing.push(wanted)
     else if (!isUpToDate(slice, wanted)) update.push(updated(slice, wanted))
     if (slice) unused.delete(slice)
   }
   // Reuse a slice that would be deleted, so that watchers see an update instead of a gap.
-  for (const wanted of [...create]) {
-    const old = [...unused].find(({ addressType }) => addressType === wanted.addressType)
-    if (!old) continue
-    unused.delete(old)
-    create.splice(create.indexOf(wanted), 1)
-    update.push(updated(old, wanted))
+  const spare = grouped([...unused].reverse(), ({ addressType }) => addressType)
+  for (const wanted of missing) {
+    const old = spare.get(wanted.addressType)?.pop()
+    if (old) {
+      unused.delete(old)
+      update.push(updated(old, wanted))
+    } else create.push(wanted)
   }
   return { create, update, remove: [...unused], invalid, skipped }
 }
@@ -68,6 +79,7 @@ function wantedGroups(subsets: readonly EndpointSubset[]): { groups: Map<string,
       protocol,
       ...(appProtocol ? { appProtocol } : {}),
     }))
+    const keys = { IPv4: groupKey('IPv4', ports), IPv6: groupKey('IPv6', ports) }
     let taken = 0
     const take = (address: EndpointAddress, ready: boolean): void => {
       const ip = parseIp(address.ip)
@@ -76,7 +88,7 @@ function wantedGroups(subsets: readonly EndpointSubset[]): { groups: Map<string,
       else {
         taken++
         const addressType = ip.family === 4 ? 'IPv4' : 'IPv6'
-        const key = groupKey(addressType, ports)
+        const key = keys[addressType]
         const group = groups.get(key) ?? { ports, addressType, endpoints: new Map<string, Endpoint>() }
         groups.set(key, group)
         const endpoint = endpointOf(address, formatIp(ip), ready)
@@ -106,23 +118,20 @@ function groupKey(addressType: string, ports: readonly EndpointPort[]): string {
   return [addressType, ...texts.sort()].join()
 }
 
-function sliceOf(source: Endpoints, { ports, addressType, endpoints }: Group): EndpointSlice {
+function sliceMetadata(source: Endpoints): EndpointSlice['metadata'] {
   const { name, namespace, labels, annotations = {} } = source.metadata
   return {
-    apiVersion: 'discovery.k8s.io/v1',
-    kind: 'EndpointSlice',
-    metadata: {
-      name: '',
-      generateName: `${name}-`,
-      namespace,
-      labels: { ...labels, [serviceNameLabel]: name, [managedByLabel]: managedBy },
-      annotations: Object.fromEntries(Object.entries(annotations).filter(([key]) => !ownAnnotations.includes(key))),
-      ownerReferences: [controllerReference(source)],
-    },
-    addressType,
-    ports,
-    endpoints: [...endpoints.values()],
+    name: '',
+    generateName: `${name}-`,
+    namespace,
+    labels: { ...labels, [serviceNameLabel]: name, [managedByLabel]: managedBy },
+    annotations: Object.fromEntries(Object.entries(annotations).filter(([key]) => !ownAnnotations.includes(key))),
+    ownerReferences: [controllerReference(source)],
   }
+}
+
+function sliceOf(metadata: EndpointSlice['metadata'], { ports, addressType, endpoints }: Group): EndpointSlice {
+  return { apiVersion: 'discovery.k8s.io/v1', kind: 'EndpointSlice', metadata, addressType, ports, endpoints: [...endpoints.values()] }
 }
 
 function isUpToDate(slice: EndpointSlice, wanted: EndpointSlice): boolean {

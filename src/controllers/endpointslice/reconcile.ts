@@ -7,10 +7,11 @@
  */
 
 import { semanticallyEqual } from '../../api/meta/equality.js'
-import { targetPortOf } from '../../api/meta/service-ports.js'
+import { oncePerNamedPorts, targetPortOf } from '../../api/meta/service-ports.js'
 import type { Node, Pod, Service } from '../../api/types/core-v1.js'
 import type { Endpoint, EndpointPort, EndpointSlice } from '../../api/types/discovery-v1.js'
 import { zoneLabel } from '../../base/cluster-names.js'
+import { grouped } from '../../base/lists.js'
 import { controllerReference } from '../framework/ownership.js'
 import { isPodReady } from '../framework/pods.js'
 import { endpointHostname, isEndpointPod, isHeadless, isIpv6, podIps } from '../framework/service-endpoints.js'
@@ -68,8 +69,9 @@ export function planSlices(observed: ObservedService): SlicePlan {
     )
     if (groups.size === 0) groups.set('', { ports: [], endpoints: new Map() })
     const unused = new Set(existing)
+    const byPorts = grouped(existing, ({ ports }) => portsKey(ports ?? []))
     for (const [key, group] of groups) {
-      const ofGroup = existing.filter((slice) => portsKey(slice.ports ?? []) === key)
+      const ofGroup = byPorts.get(key) ?? []
       for (const slice of ofGroup) unused.delete(slice)
       const plan = planGroup({ service, type, endpointsMax }, group, ofGroup)
       for (const slice of plan.create) {
@@ -103,15 +105,18 @@ export function lacksNode({ service, nodeOf }: ObservedService, pod: Pod): boole
 function groupByPorts(observed: ObservedService, type: AddressType): Map<string, PortGroup> {
   const { service, pods, nodeOf } = observed
   const groups = new Map<string, PortGroup>()
-  for (const pod of pods) {
-    const addresses = podIps(pod).filter((ip) => isIpv6(ip) === (type === 'IPv6'))
-    if (!isEndpointPod(pod, true) || addresses.length === 0 || lacksNode(observed, pod)) continue
+  const groupOf = oncePerNamedPorts((pod) => {
     const ports = portsOf(service, pod)
     const key = portsKey(ports)
     const group = groups.get(key) ?? { ports, endpoints: new Map<string, Endpoint>() }
     groups.set(key, group)
+    return group
+  })
+  for (const pod of pods) {
+    const addresses = podIps(pod).filter((ip) => isIpv6(ip) === (type === 'IPv6'))
+    if (!isEndpointPod(pod, true) || addresses.length === 0 || lacksNode(observed, pod)) continue
     const endpoint = endpointOf(service, pod, addresses, nodeOf(pod.spec?.nodeName ?? ''))
-    group.endpoints.set(endpointKey(endpoint), endpoint)
+    groupOf(pod).endpoints.set(endpointKey(endpoint), endpoint)
   }
   return groups
 }

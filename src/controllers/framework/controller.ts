@@ -10,7 +10,7 @@
  */
 
 import { InvariantError } from '../../base/assert.js'
-import type { TimerPurpose } from '../../base/clock.js'
+import { asWork, sleep, type TimerPurpose } from '../../base/clock.js'
 import { CodedError, messageOf } from '../../base/errors.js'
 import { bugFieldOf } from '../../base/programming-error.js'
 import { createQueueMetrics } from '../../base/queue-metrics.js'
@@ -108,6 +108,8 @@ export interface ControllerOptions {
 
 /** Delay before retrying a key whose last write is not in the cache yet, unless an event enqueues it sooner. */
 const staleRetryMs = 250
+/** One large object can queue thousands of keys whose reconciles wait for nothing. The actor's messages get a turn after this many. */
+const reconcilesPerTurn = 200
 
 /** Runs `controller` until the context's signal aborts. Returns the actor's `inspect` function. */
 export function runController(
@@ -154,6 +156,8 @@ export function runController(
   const stop = () => queue.shutDown()
   context.signal.addEventListener('abort', stop, { once: true })
 
+  let backlogReconciles = 0
+  let pause: Promise<void> | undefined
   async function runWorker(): Promise<void> {
     for (let key = await queue.next(); key !== undefined; key = await queue.next()) {
       const done = idle.begin()
@@ -163,7 +167,14 @@ export function runController(
         queue.done(key)
         done()
       }
+      backlogReconciles = queue.size > 0 ? backlogReconciles + 1 : 0
+      if (backlogReconciles >= reconcilesPerTurn) await (pause ??= endTurn())
     }
+  }
+  async function endTurn(): Promise<void> {
+    await sleep(context.clock, 0, undefined, asWork('reconciling'))
+    backlogReconciles = 0
+    pause = undefined
   }
   async function processKey(key: string): Promise<void> {
     const seen = polled.begin(key)

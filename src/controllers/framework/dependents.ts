@@ -3,6 +3,8 @@
  * retries with the same random name, which identifies the write. Deletes have a UID precondition, which makes them safe to retry.
  * An outcome that is still unknown after the retries forces a relist (client/consistency.ts).
  */
+
+import { exactJson } from '../../api/codec/exact-json.js'
 import { sleep } from '../../base/clock.js'
 import { CodedError } from '../../base/errors.js'
 import type { DeleteOptions } from '../../client/client.js'
@@ -117,4 +119,15 @@ export async function slowStart(count: number, make: (ordinal: number) => Promis
 /** Returns an error that makes the worker retry the key after an expected, temporary condition. */
 export function tryAgain(why: string): CodedError {
   return new CodedError('TryAgain', why)
+}
+
+/** The most pods to create or delete in one reconcile (BurstReplicas, MaxPodCreateDeletePerSync). */
+export const burstPodsMax = 500
+const burstBytesMax = 8 * 2 ** 20
+
+/** Returns how many of `missing` pods one reconcile may create from this spec. They are in memory together, so large ones get fewer. */
+export function burstOf(missing: number, spec: object | undefined): number {
+  if (missing <= 1) return missing
+  const fitting = Math.ceil(burstBytesMax / exactJson(spec ?? {}).length)
+  return Math.min(missing, burstPodsMax, fitting)
 }

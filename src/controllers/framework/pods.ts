@@ -4,6 +4,7 @@ import { parseTime } from '../../api/meta/time.js'
 import { isPodTerminal } from '../../api/pods/phase.js'
 import type { ContainerStatus, Pod, PodCondition, PodTemplateSpec } from '../../api/types/core-v1.js'
 import type { OwnerReference } from '../../api/types/meta-v1.js'
+import { findNamed } from '../../base/memo.js'
 import { cloneJson } from '../../base/records.js'
 import type { ControllerSettings } from './settings.js'
 
@@ -65,7 +66,7 @@ export function podFromTemplate(template: PodTemplateSpec, namespace: string, pr
 
 /** Statuses of the init containers that keep running beside the main containers. */
 export function sidecarStatuses({ spec, status }: Pod): ContainerStatus[] {
-  const isSidecar = (name: string) => spec?.initContainers?.some((one) => one.name === name && one.restartPolicy === 'Always')
+  const isSidecar = (name: string) => findNamed(spec?.initContainers, name)?.restartPolicy === 'Always'
   return (status?.initContainerStatuses ?? []).filter(({ name }) => isSidecar(name))
 }
 

@@ -10,6 +10,7 @@ import type { ReplicaSetStatus } from '../../api/types/apps-v1.js'
 import type { Pod } from '../../api/types/core-v1.js'
 import type { LabelSelector } from '../../api/types/meta-v1.js'
 import { messageOf } from '../../base/errors.js'
+import { minOf } from '../../base/lists.js'
 import { because } from '../../client/causes.js'
 import type { Informer } from '../../client/informer.js'
 import { keyOf, type ResourceType } from '../../client/resources.js'
@@ -164,5 +165,5 @@ function requeueForAvailability({ spec, status }: Replicated, pods: readonly Pod
   const minReadySeconds = spec?.minReadySeconds ?? 0
   if (minReadySeconds === 0 || (status?.availableReplicas ?? 0) === (status?.readyReplicas ?? 0)) return undefined
   const waits = pods.map((pod) => availableInMs(pod, minReadySeconds, now) ?? 0).filter((ms) => ms > 0)
-  return waits.length > 0 ? { requeueAfterMs: Math.min(...waits) + 1 } : undefined
+  return waits.length > 0 ? { requeueAfterMs: minOf(waits) + 1 } : undefined
 }

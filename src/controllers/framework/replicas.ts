@@ -8,12 +8,11 @@ import { formatTime, parseTime } from '../../api/meta/time.js'
 import type { ReplicaSetCondition, ReplicaSetStatus } from '../../api/types/apps-v1.js'
 import type { ContainerStatus, Pod, PodTemplateSpec } from '../../api/types/core-v1.js'
 import type { ApiObject } from '../../client/resources.js'
+import { burstOf, burstPodsMax } from './dependents.js'
 import { availabilityTime, isPodActive, isPodAvailable, isPodReady, isPodTerminating, podCondition, sidecarStatuses } from './pods.js'
 import { matcherOf } from './selector.js'
 import type { ControllerSettings } from './settings.js'
 
-/** The most pods to create or delete in one reconcile (replica_set.go BurstReplicas). */
-const burstReplicas = 500
 const deletionCostAnnotation = 'controller.kubernetes.io/pod-deletion-cost'
 
 /** The fields that ReplicaSets and ReplicationControllers have in common. */
@@ -40,8 +39,8 @@ export function planReplicas(
 ): ReplicaPlan {
   const active = pods.filter(isPodActive)
   const surplus = active.length - (replicaSet.spec?.replicas ?? 1)
-  if (surplus <= 0) return { create: Math.min(Math.abs(surplus), burstReplicas), remove: [] }
-  const count = Math.min(surplus, burstReplicas)
+  if (surplus <= 0) return { create: burstOf(Math.abs(surplus), replicaSet.spec), remove: [] }
+  const count = Math.min(surplus, burstPodsMax)
   return { create: 0, remove: count < active.length ? rankForDeletion(active, related, now, gates).slice(0, count) : active }
 }
 

@@ -7,6 +7,7 @@ import type { InterestTerm } from '../../api/meta/interest.js'
 import { parseTime } from '../../api/meta/time.js'
 import { isPodTerminal } from '../../api/pods/phase.js'
 import type { Container, Pod, Service } from '../../api/types/core-v1.js'
+import { maxOf } from '../../base/lists.js'
 import type { Informer, InformerHandler } from '../../client/informer.js'
 import { keyOf } from '../../client/resources.js'
 import type { WorkQueue } from '../../client/workqueue.js'
@@ -62,7 +63,7 @@ export function lastTriggerTime(service: Service, pods: readonly Pod[]): number 
     parseTime(service.metadata.creationTimestamp),
     ...pods.map((pod) => parseTime(podCondition(pod, 'Ready')?.lastTransitionTime)),
   ].filter((time) => time !== undefined)
-  return times.length > 0 ? Math.max(...times) : undefined
+  return times.length > 0 ? maxOf(times) : undefined
 }
 
 /**

@@ -1,10 +1,14 @@
 /** The canonical form of the subsets of an Endpoints object (pkg/api/v1/endpoints RepackSubsets). */
 import type { EndpointAddress, EndpointPort, EndpointSubset } from '../../api/types/core-v1.js'
+import { grouped } from '../../base/lists.js'
 
-/** A port, or none for a subset without ports, and whether each address is ready on it. */
-interface PortUsers {
-  readonly port: EndpointPort | undefined
-  readonly isReady: Map<string, boolean>
+/** Subsets that have one array of ports in common, as those of a workload's replicas do. */
+type Listing = readonly EndpointSubset[]
+
+/** Ports that are listed by the same subsets, by a key that orders them. A subset without ports counts as one undefined port. */
+interface PortGroup {
+  readonly ports: [key: string, port: EndpointPort | undefined][]
+  readonly listings: readonly Listing[]
 }
 
 /**
@@ -13,28 +17,58 @@ interface PortUsers {
  */
 export function repackSubsets(subsets: readonly EndpointSubset[]): EndpointSubset[] {
   const known = new Map<string, EndpointAddress>()
-  const byPort = new Map<string, PortUsers>()
-  for (const { addresses = [], notReadyAddresses = [], ports } of subsets)
-    for (const port of ports?.length ? ports : [undefined])
-      for (const [i, address] of [...addresses, ...notReadyAddresses].entries()) {
-        const portKey = port ? [port.name, port.port, port.protocol, port.appProtocol].join(' ') : ''
-        const users = byPort.get(portKey) ?? { port, isReady: new Map<string, boolean>() }
-        byPort.set(portKey, users)
-        const key = `${address.ip} ${address.targetRef?.uid ?? ''}`
-        if (!known.has(key)) known.set(key, address)
-        // An address that is listed both ways is not ready.
-        users.isReady.set(key, i < addresses.length && users.isReady.get(key) !== false)
-      }
-  const packed = new Map<string, EndpointSubset>()
-  for (const [, { port, isReady }] of [...byPort].sort(byKey)) {
-    const users = [...isReady].sort(byKey)
+  for (const address of subsets.flatMap(addressesOf)) if (!known.has(addressKey(address))) known.set(addressKey(address), address)
+  const served = groupPorts(subsets).map(({ ports, listings }) => ({ ports, users: readinessIn(listings.flat()) }))
+  const packed: [string, EndpointSubset][] = []
+  for (const alike of grouped(served, ({ users }) => users.join()).values()) {
+    const users = alike[0]?.users ?? []
     const those = (ready: boolean): EndpointAddress[] => users.flatMap(([key, is]) => (is === ready && known.get(key)) || [])
-    const key = users.join()
-    const subset = packed.get(key) ?? subsetOf(those(true), those(false))
-    packed.set(key, port ? { ...subset, ports: [...(subset.ports ?? []), port] } : subset)
+    const keyed = alike.flatMap(({ ports }) => ports).sort(byKey)
+    const ports = keyed.flatMap(([, port]) => port ?? [])
+    packed.push([keyed[0]?.[0] ?? '', subsetOf(those(true), those(false), ports)])
   }
-  return [...packed.values()]
+  return packed.sort(byKey).map(([, subset]) => subset)
 }
+
+/** Returns how many addresses repackSubsets() would read. It can be the product of the ports and the addresses, if subsets share ports. */
+export function repackedAddressCount(subsets: readonly EndpointSubset[]): number {
+  let count = 0
+  for (const { listings } of groupPorts(subsets))
+    for (const { addresses = [], notReadyAddresses = [] } of listings.flat()) count += addresses.length + notReadyAddresses.length
+  return count
+}
+
+/** Groups the ports first, so that the addresses are read once for each group and not once for each port. */
+function groupPorts(subsets: readonly EndpointSubset[]): PortGroup[] {
+  const inUse = subsets.filter((subset) => addressesOf(subset).length > 0)
+  const listings = [...grouped(inUse, ({ ports }) => ports).values()]
+  const byPort = new Map<string, { port: EndpointPort | undefined; positions: Set<number> }>()
+  for (const [position, listing] of listings.entries()) {
+    const ports = listing[0]?.ports
+    for (const port of ports?.length ? ports : [undefined]) {
+      const key = port ? [port.name, port.port, port.protocol, port.appProtocol].join(' ') : ''
+      const entry = byPort.get(key) ?? { port, positions: new Set<number>() }
+      entry.positions.add(position)
+      byPort.set(key, entry)
+    }
+  }
+  const groups = grouped([...byPort], ([, { positions }]) => [...positions].join())
+  return [...groups.values()].map((group) => ({
+    ports: group.map(([key, { port }]) => [key, port]),
+    listings: [...(group[0]?.[1].positions ?? [])].map((position) => listings[position] ?? []),
+  }))
+}
+
+/** Returns the keys of the addresses in order, each with whether it is ready. An address that is listed both ways is not. */
+function readinessIn(subsets: readonly EndpointSubset[]): [string, boolean][] {
+  const isReady = new Map<string, boolean>()
+  for (const { addresses = [] } of subsets) for (const address of addresses) isReady.set(addressKey(address), true)
+  for (const { notReadyAddresses = [] } of subsets) for (const address of notReadyAddresses) isReady.set(addressKey(address), false)
+  return [...isReady].sort(byKey)
+}
+
+const addressesOf = ({ addresses = [], notReadyAddresses = [] }: EndpointSubset): EndpointAddress[] => [...addresses, ...notReadyAddresses]
+const addressKey = ({ ip, targetRef }: EndpointAddress): string => `${ip} ${targetRef?.uid ?? ''}`
 
 /** Leaves out an empty list, as the API server does. */
 export function subsetOf(addresses: EndpointAddress[], notReadyAddresses: EndpointAddress[], ports?: EndpointPort[]): EndpointSubset {

@@ -301,14 +301,12 @@ async function attemptToDelete(kit: ControllerKit, state: State, uid: string): P
   switch (decision.type) {
     case 'keep':
       return undefined
-    case 'disown':
-      await setOwners(
-        kit,
-        resource,
-        live,
-        (live.metadata.ownerReferences ?? []).filter((one) => !decision.uids.includes(one.uid)),
-      )
+    case 'disown': {
+      const leaving = new Set(decision.uids)
+      const staying = (live.metadata.ownerReferences ?? []).filter((one) => !leaving.has(one.uid))
+      await setOwners(kit, resource, live, staying)
       return undefined
+    }
     case 'delete': {
       let latest = live
       if (decision.unblock)

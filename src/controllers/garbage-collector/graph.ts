@@ -11,6 +11,7 @@
  */
 import type { OwnerReference } from '../../api/types/meta-v1.js'
 import { assert } from '../../base/assert.js'
+import { pushAll } from '../../base/lists.js'
 import type { ApiObject } from '../../client/resources.js'
 
 export const foregroundFinalizer = 'foregroundDeletion'
@@ -115,18 +116,19 @@ export function createGraph(): Graph {
       node.virtual = false
       node.missing = false
       node.identity = identity
-      const removed = node.owners.filter((one) => !owners.some(({ uid: other }) => other === one.uid))
-      const added = owners.filter((one) => !node.owners.some(({ uid: other }) => other === one.uid))
-      const unblocked = node.owners.filter(
-        (one) => one.blockOwnerDeletion && !owners.some((other) => other.uid === one.uid && other.blockOwnerDeletion),
-      )
+      const before = uidsOf(node.owners)
+      const after = uidsOf(owners)
+      const blocked = uidsOf(owners.filter((one) => one.blockOwnerDeletion))
+      const removed = node.owners.filter((one) => !after.has(one.uid))
+      const added = owners.filter((one) => !before.has(one.uid))
+      const unblocked = node.owners.filter((one) => one.blockOwnerDeletion && !blocked.has(one.uid))
       for (const { uid: owner } of unblocked) if (nodes.get(owner)?.deletingDependents) items.push({ type: 'delete', uid: owner })
       unlink(node, removed)
-      items.push(...link(node, added))
+      pushAll(items, link(node, added))
       // A new dependent of an owner in foreground deletion must be deleted too.
       if (added.some(({ uid: owner }) => nodes.get(owner)?.deletingDependents)) items.push({ type: 'delete', uid })
       node.owners = owners
-      items.push(...transitions(node, object))
+      pushAll(items, transitions(node, object))
       return items
     },
     remove(uid) {
@@ -196,3 +198,5 @@ export function checkGraph(graph: Graph): void {
     assert(!node.virtual || node.dependents.size > 0, `the virtual node ${node.identity.name} has a dependent`)
   }
 }
+
+const uidsOf = (owners: readonly OwnerReference[]): Set<string> => new Set(owners.map(({ uid }) => uid))

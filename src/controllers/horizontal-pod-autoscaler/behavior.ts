@@ -3,6 +3,7 @@
  * spec.behavior limits the rate of change (pkg/controller/podautoscaler/horizontal.go normalizeDesiredReplicas).
  */
 import type { HorizontalPodAutoscalerSpec, HPAScalingRules } from '../../api/types/autoscaling-v2.js'
+import { maxOf, minOf } from '../../base/lists.js'
 
 const downscaleWindowDefaultMs = 300_000
 /** The maximum of stabilizationWindowSeconds, so older proposals are never needed. */
@@ -32,7 +33,7 @@ export function withScaleEvent(
 ): ScaleHistory {
   if (!behavior) return history
   const { policies = [] } = (by > 0 ? behavior.scaleUp : behavior.scaleDown) ?? {}
-  const longestMs = 1000 * Math.max(0, ...policies.map(({ periodSeconds }) => periodSeconds))
+  const longestMs = 1000 * Math.max(0, maxOf(policies.map(({ periodSeconds }) => periodSeconds)))
   const outdated = history.changes.findLastIndex((old) => Math.sign(old.by) === Math.sign(by) && old.at < now - longestMs)
   const event = { at: now, by }
   return { ...history, changes: outdated < 0 ? [...history.changes, event] : history.changes.with(outdated, event) }
@@ -95,9 +96,9 @@ function stabilize(
   ]
   const windowMs = (rules: HPAScalingRules | undefined, otherwise: number) =>
     rules?.stabilizationWindowSeconds === undefined ? otherwise : rules.stabilizationWindowSeconds * 1000
-  const most = Math.max(...within(windowMs(behavior?.scaleDown, downscaleWindowMs)))
+  const most = maxOf(within(windowMs(behavior?.scaleDown, downscaleWindowMs)))
   if (!behavior) return most
-  const least = Math.min(...within(windowMs(behavior.scaleUp, 0)))
+  const least = minOf(within(windowMs(behavior.scaleUp, 0)))
   return Math.min(Math.max(current, least), most)
 }
 
@@ -132,7 +133,7 @@ function boundOf(rules: HPAScalingRules | undefined, { changes }: ScaleHistory, 
   })
   if (bounds.length === 0) return direction > 0 ? Number.POSITIVE_INFINITY : 0
   // Max selects the policy that allows the largest change, in either direction.
-  return (selectPolicy === 'Max') === direction > 0 ? Math.max(...bounds) : Math.min(...bounds)
+  return (selectPolicy === 'Max') === direction > 0 ? maxOf(bounds) : minOf(bounds)
 }
 
 /** After the clock is set back, older entries lie in the future. They must not hold the scale until then. */

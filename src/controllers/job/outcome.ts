@@ -6,7 +6,7 @@
 import { formatTime, parseTime } from '../../api/meta/time.js'
 import type { Job, JobCondition } from '../../api/types/batch-v1.js'
 import type { Pod } from '../../api/types/core-v1.js'
-import { parseIndexes } from './intervals.js'
+import { IndexSet } from './intervals.js'
 import { completionsOf, failureCountOf, indexOf, isIndexed, matchFailurePolicy } from './pods.js'
 import type { Tally } from './tally.js'
 
@@ -27,22 +27,22 @@ export function isFinished(job: Job): boolean {
  * Returns the failed indexes, or undefined unless the Job has backoffLimitPerIndex. An index fails when a pod fails after using up the
  * limit, or when a pod matches a FailIndex rule.
  */
-export function failedIndexesOf(job: Job, tally: Tally): Set<number> | undefined {
+export function failedIndexesOf(job: Job, tally: Tally): IndexSet | undefined {
   const limit = job.spec?.backoffLimitPerIndex
   if (limit === undefined || !isIndexed(job)) return undefined
   const completions = completionsOf(job) ?? 0
-  const failed = parseIndexes(job.status?.failedIndexes, completions)
+  const failed: number[] = []
   for (const pod of tally.newFailed) {
     const index = indexOf(pod, completions)
     if (index === undefined || tally.completedIndexes.has(index)) continue
     const match = matchFailurePolicy(job, pod)
-    if (match?.action === 'FailIndex' || (match?.action !== 'Ignore' && failureCountOf(pod) >= limit)) failed.add(index)
+    if (match?.action === 'FailIndex' || (match?.action !== 'Ignore' && failureCountOf(pod) >= limit)) failed.push(index)
   }
-  return failed
+  return IndexSet.parse(job.status?.failedIndexes, completions).with(failed)
 }
 
 /** Returns the Job's FailureTarget or SuccessCriteriaMet condition, if it should have one. An existing condition is final. */
-export function outcomeOf(job: Job, tally: Tally, failedIndexes: ReadonlySet<number> | undefined, now: number): JobCondition | undefined {
+export function outcomeOf(job: Job, tally: Tally, failedIndexes: IndexSet | undefined, now: number): JobCondition | undefined {
   const existing = findCondition(job, 'FailureTarget') ?? findCondition(job, 'SuccessCriteriaMet')
   if (existing) return existing
   const failure = failureOf(job, tally, now) ?? failureOfIndexes(job, tally, failedIndexes)
@@ -84,7 +84,7 @@ export function deadlineMs({ spec, status }: Job, now: number): number | undefin
   return started + Number(spec.activeDeadlineSeconds) * 1000 - now
 }
 
-function failureOfIndexes({ spec }: Job, tally: Tally, failed: ReadonlySet<number> | undefined): Cause | undefined {
+function failureOfIndexes({ spec }: Job, tally: Tally, failed: IndexSet | undefined): Cause | undefined {
   if (!failed) return undefined
   if (spec?.maxFailedIndexes !== undefined && failed.size > spec.maxFailedIndexes)
     return ['MaxFailedIndexesExceeded', 'Job has exceeded the specified maximal number of failed indexes']
@@ -106,13 +106,13 @@ function successOf(job: Job, tally: Tally): Cause | undefined {
 }
 
 /** Returns the position of the first successPolicy rule that `completed` satisfies. */
-function matchSuccessPolicy(job: Job, completed: ReadonlySet<number>): number | undefined {
+function matchSuccessPolicy(job: Job, completed: IndexSet): number | undefined {
   if (!isIndexed(job) || completed.size === 0) return undefined
   const completions = completionsOf(job) ?? 0
   const at = (job.spec?.successPolicy?.rules ?? []).findIndex(({ succeededIndexes, succeededCount }) => {
     if (succeededIndexes === undefined) return succeededCount !== undefined && completed.size >= succeededCount
-    const wanted = parseIndexes(succeededIndexes, completions)
-    const met = [...wanted].filter((index) => completed.has(index)).length
+    const wanted = IndexSet.parse(succeededIndexes, completions)
+    const met = wanted.countShared(completed)
     return wanted.size > 0 && met >= Math.min(wanted.size, succeededCount ?? wanted.size)
   })
   return at < 0 ? undefined : at

@@ -3,6 +3,7 @@
 import { parseTime } from '../../api/meta/time.js'
 import type { Job, PodFailurePolicyRule } from '../../api/types/batch-v1.js'
 import type { Container, ContainerStatus, Pod } from '../../api/types/core-v1.js'
+import { maxOf } from '../../base/lists.js'
 import { controllerReference } from '../framework/ownership.js'
 import { podCondition, podFromTemplate, sidecarStatuses } from '../framework/pods.js'
 
@@ -59,7 +60,7 @@ export function isPodFailed(pod: Pod, job: Job): boolean {
 export function finishedAt(pod: Pod, now: number): number {
   const { metadata, status } = pod
   const exits = [...(status?.containerStatuses ?? []), ...sidecarStatuses(pod)].map(({ state }) => parseTime(state?.terminated?.finishedAt))
-  if (exits.length > 0 && exits.every((time) => time !== undefined)) return Math.max(...exits)
+  if (exits.length > 0 && exits.every((time) => time !== undefined)) return maxOf(exits)
   const ready = podCondition(pod, 'Ready')
   const unreadySince = ready?.status === 'False' ? parseTime(ready.lastTransitionTime) : undefined
   if (unreadySince !== undefined) return unreadySince

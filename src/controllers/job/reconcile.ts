@@ -11,9 +11,11 @@ import { formatTime, parseTime } from '../../api/meta/time.js'
 import { isPodTerminal } from '../../api/pods/phase.js'
 import type { Job, JobCondition, JobStatus } from '../../api/types/batch-v1.js'
 import type { Pod } from '../../api/types/core-v1.js'
+import { maxOf, minOf } from '../../base/lists.js'
+import { burstOf, burstPodsMax } from '../framework/dependents.js'
 import { isPodActive, isPodTerminating } from '../framework/pods.js'
 import { sortForDeletion } from '../framework/replicas.js'
-import { formatIndexes, parseIndexes } from './intervals.js'
+import { IndexSet } from './intervals.js'
 import { deadlineMs, failedIndexesOf, findCondition, jobCondition, outcomeOf } from './outcome.js'
 import {
   completionsOf,
@@ -31,8 +33,6 @@ import {
 } from './pods.js'
 import { type Tally, tallyPods } from './tally.js'
 
-/** The most pods to create or delete in one step (MaxPodCreateDeletePerSync). */
-const podsPerStepMax = 500
 /** The most UIDs in uncountedTerminatedPods, which bounds the size of the status (MaxUncountedPods). */
 const uncountedUidsMax = 500
 const backoffMsMin = 10_000
@@ -97,7 +97,7 @@ export function planJob(observed: ObservedJob): JobPlan {
     ready: tally.ready,
     terminating: tally.terminating.length,
     ...counting.status,
-    ...(failedIndexes ? { failedIndexes: formatIndexes(failedIndexes) } : {}),
+    ...(failedIndexes ? { failedIndexes: String(failedIndexes) } : {}),
     conditions,
     ...(complete ? { completionTime: job.status?.completionTime ?? formatTime(completedAt) } : {}),
   }
@@ -110,7 +110,7 @@ export function planJob(observed: ObservedJob): JobPlan {
     release: counting.release,
     record,
     events,
-    ...(waits.length > 0 ? { requeueAfterMs: Math.max(1, Math.min(...waits)) } : {}),
+    ...(waits.length > 0 ? { requeueAfterMs: Math.max(1, minOf(waits)) } : {}),
   }
 }
 
@@ -172,7 +172,7 @@ function countPods(
   tally: Tally,
   pods: readonly Pod[],
   outcome: JobCondition | undefined,
-  failedIndexes: ReadonlySet<number> | undefined,
+  failedIndexes: IndexSet | undefined,
   isDeleting: boolean,
 ): Counting {
   const indexed = isIndexed(job)
@@ -180,7 +180,7 @@ function countPods(
   const uidsFailed = [...tally.uncountedFailed]
   const recorded = new Set([...uidsSucceeded, ...uidsFailed])
   const delayed = failedIndexes && !outcome && !isDeleting ? heldForReplacement(job, tally, failedIndexes) : new Set<Pod>()
-  const completedNow = indexed ? parseIndexes(job.status?.completedIndexes, completionsOf(job) ?? 0) : new Set<number>()
+  const newIndexes: number[] = []
   const succeeded = new Set(tally.newSucceeded)
   const release: Pod[] = []
   for (const pod of pods.filter(isTracked)) {
@@ -190,7 +190,7 @@ function countPods(
     else if (succeeded.has(pod)) {
       const index = indexOf(pod, completionsOf(job))
       if (!indexed) uidsSucceeded.push(uid)
-      else if (index !== undefined) completedNow.add(index)
+      else if (index !== undefined) newIndexes.push(index)
       release.push(pod)
     } else if (!isCountable(pod, job)) {
       if (isDeleting || !isPodActive(pod)) release.push(pod)
@@ -199,6 +199,7 @@ function countPods(
       release.push(pod)
     } else if (isDeleting || (outcome && isPodTerminating(pod))) release.push(pod)
   }
+  const completedNow = IndexSet.parse(job.status?.completedIndexes, completionsOf(job) ?? 0).with(newIndexes)
   const uncounted = {
     ...(uidsSucceeded.length > 0 ? { succeeded: uidsSucceeded } : {}),
     ...(uidsFailed.length > 0 ? { failed: uidsFailed } : {}),
@@ -207,7 +208,7 @@ function countPods(
     status: {
       succeeded: indexed ? completedNow.size : tally.countedSucceeded,
       failed: tally.countedFailed,
-      ...(indexed ? { completedIndexes: formatIndexes(completedNow) || undefined } : {}),
+      ...(indexed ? { completedIndexes: String(completedNow) || undefined } : {}),
       uncountedTerminatedPods: uncounted,
     },
     release,
@@ -219,7 +220,7 @@ function countPods(
  * With backoffLimitPerIndex, an index's failure count is stored on its pods. The last failed pod of an index therefore keeps its finalizer
  * until a replacement carries the count.
  */
-function heldForReplacement(job: Job, tally: Tally, failedIndexes: ReadonlySet<number>): Set<Pod> {
+function heldForReplacement(job: Job, tally: Tally, failedIndexes: IndexSet): Set<Pod> {
   const completions = completionsOf(job)
   const running = new Set(tally.active.map((pod) => indexOf(pod, completions)))
   const last = lastFailures(job, tally)
@@ -248,13 +249,7 @@ interface Scale {
 }
 const noChange: Scale = { create: [], remove: [] }
 
-function scaleJob(
-  job: Job,
-  tally: Tally,
-  failedIndexes: ReadonlySet<number> | undefined,
-  { now }: ObservedJob,
-  record: FailureRecord,
-): Scale {
+function scaleJob(job: Job, tally: Tally, failedIndexes: IndexSet | undefined, { now }: ObservedJob, record: FailureRecord): Scale {
   const { active } = tally
   if (job.spec?.suspend) return { ...noChange, remove: active }
   const parallelism = job.spec?.parallelism ?? 1
@@ -265,16 +260,16 @@ function scaleJob(
   const stray = new Set(isIndexed(job) ? strayPods(sortForDeletion(active).reverse(), tally, failedIndexes, completions ?? 0) : [])
   const surplus = active.length - stray.size - want
   const excess = surplus > 0 ? sortForDeletion(active.filter((pod) => !stray.has(pod))).slice(0, surplus) : []
-  const remove = [...stray, ...excess].slice(0, podsPerStepMax)
+  const remove = [...stray, ...excess].slice(0, burstPodsMax)
   if (remove.length > 0) return { create: [], remove }
-  const missing = Math.min(podsPerStepMax, want - active.length - (replacesOnlyFailed(job) ? tally.terminating.length : 0))
+  const missing = burstOf(want - active.length - (replacesOnlyFailed(job) ? tally.terminating.length : 0), job.spec)
   if (missing <= 0) return noChange
   if (failedIndexes) return createPerIndex(job, tally, failedIndexes, missing, now)
   const waitMs = record.failures > 0 ? record.lastAt + backoffMs(record.failures) - now : 0
   if (waitMs > 0) return { ...noChange, waitMs }
   if (!isIndexed(job)) return { create: Array.from({ length: missing }, () => ({})), remove: [] }
   const create: PodRequest[] = []
-  for (const index of pendingIndexes(job, tally, new Set())) {
+  for (const index of pendingIndexes(job, tally, IndexSet.empty)) {
     if (create.length === missing) break
     create.push({ index })
   }
@@ -286,7 +281,7 @@ function backoffMs(failures: number): number {
 }
 
 /** Returns the pods of an Indexed Job whose index is invalid, finished, or already used by an earlier pod in `active`. */
-function strayPods(active: readonly Pod[], tally: Tally, failedIndexes: ReadonlySet<number> | undefined, completions: number): Pod[] {
+function strayPods(active: readonly Pod[], tally: Tally, failedIndexes: IndexSet | undefined, completions: number): Pod[] {
   const seen = new Set<number>()
   return active.filter((pod) => {
     const index = indexOf(pod, completions)
@@ -296,16 +291,19 @@ function strayPods(active: readonly Pod[], tally: Tally, failedIndexes: Readonly
   })
 }
 
-function* pendingIndexes(job: Job, tally: Tally, failed: ReadonlySet<number>): Generator<number> {
+function* pendingIndexes(job: Job, tally: Tally, failed: IndexSet): Generator<number> {
   const completions = completionsOf(job) ?? 0
   const taken = new Set(tally.active.map((pod) => indexOf(pod, completions)))
   if (replacesOnlyFailed(job)) for (const pod of tally.terminating) taken.add(indexOf(pod, completions))
-  for (let index = 0; index < completions; index++)
-    if (!taken.has(index) && !tally.completedIndexes.has(index) && !failed.has(index)) yield index
+  for (let index = 0; index < completions; ) {
+    const unfinished = failed.nextAbsent(tally.completedIndexes.nextAbsent(index))
+    if (unfinished === index && !taken.has(index)) yield index
+    index = Math.max(unfinished, index + 1)
+  }
 }
 
 /** Plans pods for pending indexes, with a separate backoff for each index. */
-function createPerIndex(job: Job, tally: Tally, failed: ReadonlySet<number>, missing: number, now: number): Scale {
+function createPerIndex(job: Job, tally: Tally, failed: IndexSet, missing: number, now: number): Scale {
   const last = lastFailures(job, tally)
   const create: PodRequest[] = []
   const waits: number[] = []
@@ -323,12 +321,12 @@ function createPerIndex(job: Job, tally: Tally, failed: ReadonlySet<number>, mis
     if (wait > 0) waits.push(wait)
     else create.push({ index, failures, ignoredFailures })
   }
-  return { create, remove: [], ...(waits.length > 0 ? { waitMs: Math.min(...waits) } : {}) }
+  return { create, remove: [], ...(waits.length > 0 ? { waitMs: minOf(waits) } : {}) }
 }
 
 function nextRecord(record: FailureRecord | undefined, tally: Tally, now: number): FailureRecord {
-  const lastSuccess = Math.max(0, ...tally.newSucceeded.map((pod) => finishedAt(pod, now)))
+  const lastSuccess = Math.max(0, maxOf(tally.newSucceeded.map((pod) => finishedAt(pod, now))))
   const failures = tally.newFailed.map((pod) => finishedAt(pod, now)).filter((at) => at > lastSuccess)
   const before = lastSuccess > (record?.lastAt ?? 0) ? 0 : (record?.failures ?? 0)
-  return { failures: before + failures.length, lastAt: Math.max(record?.lastAt ?? 0, ...failures) }
+  return { failures: before + failures.length, lastAt: Math.max(record?.lastAt ?? 0, maxOf(failures)) }
 }

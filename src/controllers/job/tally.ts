@@ -13,7 +13,7 @@
 import type { Job } from '../../api/types/batch-v1.js'
 import type { Pod } from '../../api/types/core-v1.js'
 import { isPodActive, isPodReady, isPodTerminating } from '../framework/pods.js'
-import { parseIndexes } from './intervals.js'
+import { IndexSet } from './intervals.js'
 import { completionsOf, indexOf, isCountable, isIndexed, isPodFailed, isTracked, matchFailurePolicy } from './pods.js'
 
 export interface Tally {
@@ -35,7 +35,7 @@ export interface Tally {
   readonly succeeded: number
   readonly failed: number
   /** Empty unless the Job is Indexed. */
-  readonly completedIndexes: ReadonlySet<number>
+  readonly completedIndexes: IndexSet
 }
 
 export function tallyPods(job: Job, pods: readonly Pod[]): Tally {
@@ -51,12 +51,8 @@ export function tallyPods(job: Job, pods: readonly Pod[]): Tally {
 
   const completions = completionsOf(job) ?? 0
   const indexed = isIndexed(job)
-  const completedIndexes = indexed ? parseIndexes(status.completedIndexes, completions) : new Set<number>()
-  if (indexed)
-    for (const pod of newSucceeded) {
-      const index = indexOf(pod, completions)
-      if (index !== undefined) completedIndexes.add(index)
-    }
+  const newIndexes = newSucceeded.flatMap((pod) => indexOf(pod, completions) ?? [])
+  const completedIndexes = indexed ? IndexSet.parse(status.completedIndexes, completions).with(newIndexes) : IndexSet.empty
   const uncountedSucceeded = uidsSucceeded.filter((uid) => trackedUids.has(uid))
   const uncountedFailed = uidsFailed.filter((uid) => trackedUids.has(uid))
   const countedSucceeded = indexed ? completedIndexes.size : (status.succeeded ?? 0) + uidsSucceeded.length - uncountedSucceeded.length

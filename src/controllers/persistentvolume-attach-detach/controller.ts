@@ -8,6 +8,7 @@
 
 import type { Node, PersistentVolume, Pod } from '../../api/types/core-v1.js'
 import { attachmentName, type CsiVolumeId, parseUniqueVolumeName } from '../../api/volumes/attachment.js'
+import { findNamed, memoized } from '../../base/memo.js'
 import { nodes, volumeAttachments } from '../../client/resources.js'
 import type { Controller, ControllerKit, ReconcileResult } from '../framework/controller.js'
 import { VolumeCaches } from './caches.js'
@@ -32,6 +33,8 @@ export const attachDetachController: Controller = {
     }
   },
 }
+
+const volumesInUse = memoized(({ status }: Node) => new Set(status?.volumesInUse))
 
 class VolumeReconciler {
   readonly #kit: ControllerKit
@@ -79,11 +82,11 @@ class VolumeReconciler {
 
   #timeUntilDetach(name: string): number {
     const node = this.#caches.nodes.cache.get(name)
-    if (!node?.status?.volumesInUse?.includes(this.#key) || node.spec?.taints?.some(({ key }) => key === outOfServiceTaint)) return 0
+    if (!node || !volumesInUse(node).has(this.#key) || node.spec?.taints?.some(({ key }) => key === outOfServiceTaint)) return 0
     const now = this.#kit.context.clock.monotonic()
     const since = this.#unwantedSince.get(name) ?? now
     this.#unwantedSince.set(name, since)
-    const isReady = node.status.conditions?.some(({ type, status }) => type === 'Ready' && status === 'True')
+    const isReady = node.status?.conditions?.some(({ type, status }) => type === 'Ready' && status === 'True')
     return isReady || this.#kit.settings.disableForceDetach ? Infinity : since + maxWaitForUnmountMs - now
   }
 
@@ -128,10 +131,10 @@ class VolumeReconciler {
   /** Updates status.volumesAttached of exactly this version of the Node. Returns whether it had to. */
   async #report(node: Node | undefined, isAttached: boolean): Promise<boolean> {
     const current = node?.status?.volumesAttached ?? []
-    if (!node || current.some(({ name }) => name === this.#key) === isAttached) return false
+    if (!node || (findNamed(current, this.#key) !== undefined) === isAttached) return false
     const volumesAttached = isAttached
       ? [...current, { name: this.#key, devicePath: '' }]
-      : current.filter(({ name }) => name !== this.#key)
+      : current.filter(({ name }) => name !== this.#key && !this.#isLeftOver(node, name))
     const { name, resourceVersion } = node.metadata
     const patch = { metadata: { resourceVersion }, status: { volumesAttached } }
     this.#kit.writes.wrote(
@@ -140,6 +143,13 @@ class VolumeReconciler {
       await this.#kit.client.patch(nodes, name, 'merge', patch, { subresource: 'status' }),
     )
     return true
+  }
+
+  /** The Node lists a volume that is neither attached nor in use. All of those go in one write, since a write for each costs the whole list. */
+  #isLeftOver(node: Node, key: string): boolean {
+    const id = parseUniqueVolumeName(key)
+    if (!id || volumesInUse(node).has(key)) return false
+    return this.#caches.attachments.cache.get(attachmentName(id, node.metadata.name)) === undefined
   }
 
   #warn(pod: Pod, message: string): void {

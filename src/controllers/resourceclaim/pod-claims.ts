@@ -6,6 +6,7 @@ import type { Pod, PodResourceClaim } from '../../api/types/core-v1.js'
 import type { ResourceClaim } from '../../api/types/resource-v1.js'
 import type { PodGroup } from '../../api/types/scheduling-v1alpha2.js'
 import { CodedError } from '../../base/errors.js'
+import { findNamed } from '../../base/memo.js'
 import type { Informer } from '../../client/informer.js'
 import { keyOf, pods as podsResource, resourceClaims } from '../../client/resources.js'
 import type { ControllerKit } from '../framework/controller.js'
@@ -28,7 +29,7 @@ export const isPodDone = (pod: Pod): boolean => isPodTerminal(pod) || (pod.metad
 
 /** Returns the name of the ResourceClaim for an entry of spec.resourceClaims, or undefined if it is not created yet or not needed. */
 function nameOf({ status }: Pick<Pod, 'status'> | PodGroup, { name, resourceClaimName }: PodResourceClaim): string | undefined {
-  return resourceClaimName ?? status?.resourceClaimStatuses?.find((one) => one.name === name)?.resourceClaimName
+  return resourceClaimName ?? findNamed(status?.resourceClaimStatuses, name)?.resourceClaimName
 }
 
 /** Returns the names of the owner's known claims, including the one that the scheduler creates for extended resources. */
@@ -77,7 +78,7 @@ async function ensureClaim(
 ): Promise<string | undefined> {
   const { name, resourceClaimTemplateName: templateName } = wanted
   if (templateName === undefined) return undefined
-  const entry = pod.status?.resourceClaimStatuses?.find((one) => one.name === name)
+  const entry = findNamed(pod.status?.resourceClaimStatuses, name)
   // A status entry without a claim name means that no claim is needed.
   if (entry && !entry.resourceClaimName) return undefined
   const known = entry && context.claims.cache.get(`${pod.metadata.namespace}/${entry.resourceClaimName}`)

@@ -14,6 +14,8 @@ import { add } from '../../api/quota/pod-amounts.js'
 import { isInScopes, quotaUsage } from '../../api/quota/usage.js'
 import type { PersistentVolumeClaimSpec, PersistentVolumeClaimStatus, PodSpec, ResourceQuota } from '../../api/types/core-v1.js'
 import { asCheck } from '../../base/clock.js'
+import { memoized } from '../../base/memo.js'
+import { getOwn } from '../../base/records.js'
 import { discover } from '../../client/discovery.js'
 import { byNamespace } from '../../client/indexer.js'
 import { createInformer, type Informer } from '../../client/informer.js'
@@ -93,14 +95,19 @@ async function reconcile(kit: ControllerKit, state: State, key: string): Promise
   let mayRelease = false
   // Neither a change to the quota's usage nor the start of a pod's deletion queues the quota.
   const polls: ResourceType[] = [resourceQuotas]
+  let discovery: Promise<Countable> | undefined
+  const discoverOnce = () => (discovery ??= countableResources(kit))
   for (const [resource, names] of byResource(Object.keys(hard))) {
-    const served = await monitor(kit, state, resource)
+    const served = await monitor(kit, state, resource, discoverOnce)
     const items = served && (await kit.client.list(served, { namespace, metadataOnly: !isMeasured(resource) }).catch(ignoreNotFound))?.items
     if (!items) {
       stopMonitor(state, nameOf(resource))
       unserved = true
       // The last known usage stays. Without one, admission refuses the resource's objects until it is counted.
-      for (const [one, amount] of Object.entries(quota.status?.used ?? {})) if (names.includes(one)) used[one] = amount
+      for (const one of names) {
+        const amount = getOwn(quota.status?.used, one)
+        if (amount !== undefined) used[one] = amount
+      }
       continue
     }
     listed += items.length
@@ -145,13 +152,17 @@ function totalOf(kit: ControllerKit, quota: ResourceQuota, resource: GroupResour
 }
 
 /** Starts watching the resource if needed, and returns it as discovered. Returns undefined if it is not served. */
-async function monitor(kit: ControllerKit, state: State, wanted: GroupResource): Promise<ResourceType | undefined> {
+async function monitor(
+  kit: ControllerKit,
+  state: State,
+  wanted: GroupResource,
+  countable: () => Promise<Countable>,
+): Promise<ResourceType | undefined> {
   const name = nameOf(wanted)
   if (state.redefined.delete(name)) stopMonitor(state, name)
   const known = state.monitors.get(name)
   if (known) return known.resource
-  const { resources } = await discover(kit.client)
-  const resource = resources.find((one) => nameOf(one) === name && one.namespaced && countedVerbs.every((verb) => one.verbs.includes(verb)))
+  const resource = (await countable()).get(name)
   const meanwhile = state.monitors.get(name)
   if (!resource || meanwhile) return meanwhile?.resource
   const stop = new AbortController()
@@ -195,11 +206,21 @@ function enqueueAffected({ queue }: ControllerKit, { quotas }: State, resource: 
   for (const quota of quotas.cache.byIndex('namespace', namespace)) if (countsResource(quota, nameOf(resource))) queue.add(keyOf(quota))
 }
 
-function countsResource({ spec }: ResourceQuota, resource: string): boolean {
-  return Object.keys(spec?.hard ?? {}).some((name) => {
-    const counted = countedFor(name)
-    return counted !== undefined && nameOf(counted) === resource
-  })
+function countsResource(quota: ResourceQuota, resource: string): boolean {
+  return countedResources(quota).has(resource)
+}
+
+const countedResources = memoized(
+  ({ spec }: ResourceQuota) => new Set([...byResource(Object.keys(spec?.hard ?? {}))].map(([resource]) => nameOf(resource))),
+)
+
+/** The served resources that a quota can count, by nameOf(). */
+type Countable = ReadonlyMap<string, ResourceType>
+
+async function countableResources({ client }: ControllerKit): Promise<Countable> {
+  const { resources } = await discover(client)
+  const countable = resources.filter(({ namespaced, verbs }) => namespaced && countedVerbs.every((verb) => verbs.includes(verb)))
+  return new Map(countable.map((one) => [nameOf(one), one]))
 }
 
 function stopIdleMonitors(state: State): void {

@@ -4,6 +4,7 @@
  */
 import type { StatefulSet } from '../../api/types/apps-v1.js'
 import type { PersistentVolumeClaim, Pod, PodTemplateSpec, Volume } from '../../api/types/core-v1.js'
+import { findNamed } from '../../base/memo.js'
 import { cloneJson } from '../../base/records.js'
 import { controllerReference } from '../framework/ownership.js'
 import { podFromTemplate } from '../framework/pods.js'
@@ -63,31 +64,42 @@ function identityLabels(podName: string, ordinal: number): Record<string, string
   return { [podNameLabel]: podName, [podIndexLabel]: String(ordinal) }
 }
 
-/** Builds the claims for an ordinal, each with the name of its volume. */
-export function claimsFor({ metadata, spec }: StatefulSet, ordinal: number): { volume: string; claim: PersistentVolumeClaim }[] {
+interface ClaimSlot {
+  /** Its name is also that of the pod's volume. */
+  readonly template: PersistentVolumeClaim
+  readonly claimName: string
+}
+
+/** Returns the names of an ordinal's claims, each with its template. */
+export function claimsFor({ metadata, spec }: StatefulSet, ordinal: number): ClaimSlot[] {
   return (spec?.volumeClaimTemplates ?? []).map((template) => ({
-    volume: template.metadata.name,
-    claim: {
-      apiVersion: 'v1',
-      kind: 'PersistentVolumeClaim',
-      metadata: {
-        ...template.metadata,
-        name: `${template.metadata.name}-${metadata.name}-${ordinal}`,
-        ...(metadata.namespace ? { namespace: metadata.namespace } : {}),
-        labels: { ...template.metadata.labels, ...spec?.selector.matchLabels },
-      },
-      ...(template.spec ? { spec: cloneJson(template.spec) } : {}),
-    },
+    template,
+    claimName: `${template.metadata.name}-${metadata.name}-${ordinal}`,
   }))
+}
+
+/** Builds a claim from its template. */
+export function claimFor({ metadata, spec }: StatefulSet, { template, claimName }: ClaimSlot): PersistentVolumeClaim {
+  return {
+    apiVersion: 'v1',
+    kind: 'PersistentVolumeClaim',
+    metadata: {
+      ...template.metadata,
+      name: claimName,
+      ...(metadata.namespace ? { namespace: metadata.namespace } : {}),
+      labels: { ...template.metadata.labels, ...spec?.selector.matchLabels },
+    },
+    ...(template.spec ? { spec: cloneJson(template.spec) } : {}),
+  }
 }
 
 /** Returns one volume for each claim, followed by the pod's own volumes that no claim overrides. */
 function volumesFor(set: StatefulSet, ordinal: number, own: readonly Volume[] = []): Volume[] {
-  const claimed = claimsFor(set, ordinal).map(({ volume, claim }) => ({
-    name: volume,
-    persistentVolumeClaim: { claimName: claim.metadata.name },
+  const claimed = claimsFor(set, ordinal).map(({ template, claimName }) => ({
+    name: template.metadata.name,
+    persistentVolumeClaim: { claimName },
   }))
-  return [...claimed, ...own.filter(({ name }) => !claimed.some((other) => other.name === name))]
+  return [...claimed, ...own.filter(({ name }) => !findNamed(claimed, name))]
 }
 
 /** Returns a strategic merge patch that restores the pod's identity labels and volumes, or undefined if they are correct. */
@@ -95,8 +107,8 @@ export function identityPatch(set: StatefulSet, pod: Pod, ordinal: number): obje
   const { name, uid, labels } = pod.metadata
   const labelled = labels?.[podNameLabel] === name
   const volumes = volumesFor(set, ordinal, pod.spec?.volumes)
-  const stored = claimsFor(set, ordinal).every(({ volume, claim }) =>
-    pod.spec?.volumes?.some((one) => one.name === volume && one.persistentVolumeClaim?.claimName === claim.metadata.name),
+  const stored = claimsFor(set, ordinal).every(
+    ({ template, claimName }) => findNamed(pod.spec?.volumes, template.metadata.name)?.persistentVolumeClaim?.claimName === claimName,
   )
   if (labelled && stored) return undefined
   return {

@@ -11,7 +11,7 @@ import { isAlreadyExists } from '../../client/status-error.js'
 import type { ControllerKit } from '../framework/controller.js'
 import { createDependent, deleteDependent, slowStart } from '../framework/dependents.js'
 import type { SelectedPods } from '../framework/selected-pods.js'
-import { claimsFor, identityPatch } from './identity.js'
+import { claimFor, claimsFor, identityPatch } from './identity.js'
 import type { Step } from './reconcile.js'
 import { hasOtherController, ownersToSet } from './retention.js'
 
@@ -86,7 +86,8 @@ const spelled = ({ settings }: ControllerKit, verb: Verb): string => (minorOf(se
 /** Creates the pod's missing claims. Throws one error that lists every claim that is terminating or could not be created. */
 async function createClaims(kit: ControllerKit, { claims }: Caches, set: StatefulSet, pod: Pod, ordinal: number): Promise<void> {
   const failures: string[] = []
-  for (const { claim } of claimsFor(set, ordinal)) {
+  for (const slot of claimsFor(set, ordinal)) {
+    const claim = claimFor(set, slot)
     const { name } = claim.metadata
     const existing = claims.cache.get(keyOf(claim))
     if (existing?.metadata.deletionTimestamp) failures.push(`pvc ${name} is being deleted`)
@@ -111,8 +112,8 @@ async function createClaims(kit: ControllerKit, { claims }: Caches, set: Statefu
 
 /** Updates the owner references of the pod's claims to match the retention policy. */
 async function setOwners(kit: ControllerKit, { claims }: Caches, set: StatefulSet, pod: Pod, ordinal: number): Promise<void> {
-  for (const { claim } of claimsFor(set, ordinal)) {
-    const existing = claims.cache.get(keyOf(claim))
+  for (const { claimName } of claimsFor(set, ordinal)) {
+    const existing = claims.cache.get(`${set.metadata.namespace}/${claimName}`)
     const ownerReferences = existing && ownersToSet(existing, set, pod)
     if (!existing || !ownerReferences) continue
     const { name } = existing.metadata

@@ -1,8 +1,9 @@
 /** Pure functions that decide whether and when NoExecute taints evict a pod (pkg/controller/tainteviction). */
 
 import { parseTime } from '../../api/meta/time.js'
-import { tolerates } from '../../api/meta/tolerations.js'
+import { tolerationOf } from '../../api/meta/tolerations.js'
 import type { Pod, Taint } from '../../api/types/core-v1.js'
+import { maxOf, minOf } from '../../base/lists.js'
 import { podCondition } from '../framework/pods.js'
 
 export const disruption = { reason: 'DeletionByTaintManager', message: 'Taint manager: deleting due to NoExecute taint' }
@@ -17,22 +18,22 @@ export function evictionTime(pod: Pod, taints: readonly Taint[], firstSeen: (tai
   if (noExecute.length === 0) return undefined
   const tolerations = pod.spec?.tolerations ?? []
   // Only the first toleration that matches a taint counts.
-  const used = noExecute.map((taint) => tolerations.find((toleration) => tolerates(toleration, taint)))
+  const used = noExecute.map((taint) => tolerationOf(tolerations, taint))
   if (used.includes(undefined)) return 0
   const seconds = used.flatMap((one) => (one?.tolerationSeconds === undefined ? [] : [Number(one.tolerationSeconds)]))
   if (seconds.length === 0) return undefined
   const since = Math.max(
     parseTime(pod.metadata.creationTimestamp) ?? 0,
     parseTime(podCondition(pod, 'PodScheduled')?.lastTransitionTime) ?? 0,
-    ...noExecute.map((taint) => parseTime(taint.timeAdded) ?? firstSeen(taint)),
+    maxOf(noExecute.map((taint) => parseTime(taint.timeAdded) ?? firstSeen(taint))),
   )
-  return since + Math.max(0, Math.min(...seconds)) * 1000
+  return since + Math.max(0, minOf(seconds)) * 1000
 }
 
 /** The taint that would evict the pod first if it were the only one. */
 export function evictingTaint(pod: Pod, taints: readonly Taint[], firstSeen: (taint: Taint) => number): Taint | undefined {
   const times = taints.map((taint) => evictionTime(pod, [taint], firstSeen) ?? Number.POSITIVE_INFINITY)
-  return taints[times.indexOf(Math.min(...times))]
+  return taints[times.indexOf(minOf(times))]
 }
 
 export interface Eviction {

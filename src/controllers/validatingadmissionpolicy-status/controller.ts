@@ -8,6 +8,7 @@ import { apiVersionOf, type GroupVersionKind } from '../../api/meta/object.js'
 import type { ValidatingAdmissionPolicy, ValidatingAdmissionPolicySpec } from '../../api/types/admissionregistration-v1.js'
 import { minorOf } from '../../base/kubernetes-version.js'
 import type { Client } from '../../client/client.js'
+import { discover } from '../../client/discovery.js'
 import { validatingAdmissionPolicies } from '../../client/resources.js'
 import { isNotFound } from '../../client/status-error.js'
 import { type Controller, type ControllerKit, enqueueSelf } from '../framework/controller.js'
@@ -82,18 +83,15 @@ async function read<T>(client: Client, path: string): Promise<T | undefined> {
 /** Returns the kinds that the policy matches, sorted, and at most `kindsMax`. Wildcards are skipped. */
 async function kindsOf({ matchConstraints }: ValidatingAdmissionPolicySpec, client: Client): Promise<GroupVersionKind[]> {
   const found = new Map<string, GroupVersionKind>()
+  const { allVersions } = await discover(client)
   for (const { apiGroups = [], apiVersions = [], resources = [] } of matchConstraints?.resourceRules ?? []) {
     if ([...apiGroups, ...apiVersions].some((one) => one.includes('*'))) continue
-    const wanted = new Set(resources.filter((one) => !/[*/]/.test(one)))
-    for (const group of apiGroups)
-      for (const version of wanted.size > 0 ? apiVersions : []) {
-        const served = await read<{ readonly resources?: readonly { readonly name: string; readonly kind: string }[] }>(
-          client,
-          pathOf({ group, version }),
-        )
-        for (const { name: resource, kind } of served?.resources ?? [])
-          if (wanted.has(resource)) found.set(`${apiVersionOf({ group, version })} ${kind}`, { group, version, kind })
-      }
+    const groups = new Set(apiGroups)
+    const versions = new Set(apiVersions)
+    const wanted = new Set(resources)
+    for (const { group, version, resource, kind } of allVersions)
+      if (groups.has(group) && versions.has(version) && wanted.has(resource))
+        found.set(`${apiVersionOf({ group, version })} ${kind}`, { group, version, kind })
   }
   const order = (a: string, b: string): number => (a < b ? -1 : a > b ? 1 : 0)
   return [...found.values()]

@@ -3,7 +3,8 @@
  * or room on a node, and are the same on every runtime.
  */
 import type { KubeObject } from '../../api/meta/object.js'
-import { ConfigError, type EnvironmentSources, environmentOf } from '../../api/pods/environment.js'
+import { ConfigError } from '../../api/pods/config-error.js'
+import { type EnvironmentSources, environmentOf } from '../../api/pods/environment.js'
 import type { Container } from '../../api/types/core-v1.js'
 import { codeOf } from '../../base/errors.js'
 import type { Unstructured } from '../../cluster/handle/kinds.js'

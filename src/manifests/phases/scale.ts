@@ -3,6 +3,7 @@
  * that scaling down leaves skewed. A problem at a size that the manifests do not ask for is only a note.
  */
 import type { KubeObject } from '../../api/meta/object.js'
+import { maxOf } from '../../base/lists.js'
 import { describeObject } from '../../checks/invariants/cluster-state.js'
 import { checkSkew, mustSpread, skewOf } from '../checks/skew.js'
 import { diagnose } from '../checks/stuck.js'
@@ -85,7 +86,7 @@ async function autoscale(run: Rehearsal, workload: KubeObject): Promise<void> {
 function scaleDownStride({ spec }: Autoscaler, replicas: number): number {
   const policies = spec.behavior?.scaleDown?.policies ?? []
   if (policies.length === 0) return Number.POSITIVE_INFINITY
-  return Math.max(...policies.map(({ type, value }) => (type === 'Pods' ? value : Math.ceil((value * replicas) / 100))))
+  return maxOf(policies.map(({ type, value }) => (type === 'Pods' ? value : Math.ceil((value * replicas) / 100))))
 }
 
 /** Scales a workload up and back, as `kubectl scale` does. If it is still evenly spread then, it is also halved. */

@@ -58,32 +58,54 @@ function podTargets(namespace: string, label: string): Target[] | undefined {
 function serviceTargets(source: ZoneSource, service: Service, below: readonly string[]): Target[] {
   const { metadata, spec = {} } = service
   const host = hostOf(service)
-  const endpoints = (): Target[] => source.slices(metadata.namespace ?? '', metadata.name).flatMap(endpointTargets)
+  const endpoints = (): Listing[] => source.slices(metadata.namespace ?? '', metadata.name).map(endpointListing)
   if (spec.type === 'ExternalName') {
     const address = spec.externalName ?? ''
     return below.length === 0 && address && !canonicalAddress(address) ? [{ host, address }] : []
   }
-  if (below.length === 1) return endpoints().filter((target) => target.host === `${below[0]}.${host}`)
+  if (below.length === 1) {
+    const isNamed = (target: Target): boolean => target.host === `${below[0]}.${host}`
+    return withPorts(endpoints().map(({ targets, ports }) => ({ targets: targets.filter(isNamed), ports })))
+  }
   const { clusterIP = 'None', clusterIPs = [clusterIP] } = spec
-  const all = clusterIP === 'None' ? endpoints() : clusterIPs.flatMap((address) => withPorts({ host, address }, spec.ports))
+  const all = clusterIP === 'None' ? endpoints() : [{ targets: clusterIPs.map((address) => ({ host, address })), ports: spec.ports ?? [] }]
   const [protocol, name] = below.map((label) => label.replace(/^_/, ''))
-  return all.filter(({ port }) => (!name || port?.name === name) && (!protocol || port?.protocol?.toLowerCase() === protocol))
+  if (!name && !protocol) return withPorts(all)
+  const matches = (port: Port): boolean => (!name || port.name === name) && (!protocol || port.protocol?.toLowerCase() === protocol)
+  const matching = all.map(({ targets, ports }) => ({ targets, ports: ports.filter(matches) }))
+  return withPorts(matching.filter(({ ports }) => ports.length > 0))
 }
 
 const hostOf = ({ metadata }: Service): string => `${metadata.name}.${metadata.namespace}.svc`
 
-const withPorts = (target: Target, ports: readonly Port[] | undefined): Target[] =>
-  ports?.length ? ports.map((port) => ({ ...target, port })) : [target]
+/** Addresses that each have all of these ports. */
+interface Listing {
+  readonly targets: readonly Target[]
+  readonly ports: readonly Port[]
+}
+
+/** More SRV records than a DNS message can hold. */
+const recordsMax = 4096
+
+/** Returns a target for each port of each address. Once there are too many for a response, each address keeps only its first port. */
+function withPorts(listings: readonly Listing[]): Target[] {
+  const all: Target[] = []
+  for (const { targets, ports } of listings)
+    for (const target of targets) {
+      if (ports.length === 0) all.push(target)
+      for (const port of ports.slice(0, Math.max(1, recordsMax - all.length))) all.push({ ...target, port })
+    }
+  return all
+}
 
 /** Returns the targets of a slice's ready endpoints. With publishNotReadyAddresses, the EndpointSlice controller marks all as ready. */
-function endpointTargets({ metadata, endpoints, ports }: EndpointSlice): Target[] {
+function endpointListing({ metadata, endpoints, ports }: EndpointSlice): Listing {
   const service = metadata.labels?.[serviceNameLabel]
   const ready = service ? (endpoints ?? []).filter(({ conditions }) => conditions?.ready ?? true) : []
-  return ready.flatMap(({ addresses, hostname }) =>
-    addresses.flatMap((address) =>
-      withPorts({ host: `${hostname || labelOf(address)}.${service}.${metadata.namespace}.svc`, address }, ports),
-    ),
+  const targets = ready.flatMap(({ addresses, hostname }) =>
+    addresses.map((address) => ({ host: `${hostname || labelOf(address)}.${service}.${metadata.namespace}.svc`, address })),
   )
+  return { targets, ports: ports ?? [] }
 }
 
 /** Turns an address into a DNS label, such as `10-0-0-1`. A label may not end in a dash, so `fd00::` becomes `fd00--0`. */
@@ -93,6 +115,6 @@ const labelOf = (address: string): string => address.toLowerCase().replace(/:$/,
 export function hostsAt(source: ZoneSource, address: string): string[] {
   const services = source.servicesAt(address)
   if (services.length > 0) return services.map(hostOf)
-  const endpoints = source.slicesAt(address).flatMap(endpointTargets)
+  const endpoints = source.slicesAt(address).flatMap((slice) => endpointListing(slice).targets)
   return endpoints.filter((target) => canonicalAddress(target.address) === address).map(({ host }) => host)
 }

@@ -6,7 +6,7 @@
  */
 
 import { isActorPod } from '../../api/pods/actor-pods.js'
-import { ConfigError } from '../../api/pods/environment.js'
+import { ConfigError } from '../../api/pods/config-error.js'
 import type { Pod, Service } from '../../api/types/core-v1.js'
 import { asCheck, asHeartbeat, asWork, sleep, type TimerPurpose } from '../../base/clock.js'
 import { CodedError, messageOf } from '../../base/errors.js'

@@ -5,8 +5,10 @@
 
 import { matchesRequiredNodeAffinity } from '../../api/meta/node-selector.js'
 import { Quantity } from '../../api/meta/quantity.js'
+import { tolerationOf } from '../../api/meta/tolerations.js'
 import { safeSysctls } from '../../api/pod-security/baseline.js'
-import type { Node, Pod, Taint } from '../../api/types/core-v1.js'
+import { hostPortsOf, isPortTaken } from '../../api/scheduling/host-ports.js'
+import type { Node, Pod } from '../../api/types/core-v1.js'
 import type { PortMapping } from '../runtime/runtime.js'
 import type { KubeletConfig } from './config.js'
 import { podRequests } from './pod-resources.js'
@@ -42,10 +44,10 @@ export function admitPod(
     )
   const shortage = shortageOf(pod, others, allocatable)
   if (shortage) return rejection(`OutOf${shortage.name}`, shortage.message)
-  if (node.spec?.taints?.some((taint) => taint.effect === 'NoExecute' && !toleratesTaint(pod, taint)))
+  if (node.spec?.taints?.some((taint) => taint.effect === 'NoExecute' && !tolerationOf(pod.spec?.tolerations, taint)))
     return rejection('TaintToleration', "Predicate TaintToleration failed: node(s) had taints that the pod didn't tolerate")
-  const taken = new Set(others.flatMap(hostPorts))
-  if (hostPorts(pod).some((port) => conflicts(port, taken)))
+  const taken = others.flatMap(({ spec }) => hostPortsOf(spec))
+  if (hostPortsOf(pod.spec).some((port) => isPortTaken(taken, port)))
     return rejection('NodePorts', "Predicate NodePorts failed: node(s) didn't have free ports for the requested pod ports")
   return undefined
 }
@@ -57,11 +59,12 @@ function shortageOf(
   allocatable: Readonly<Record<string, string>>,
 ): { readonly name: string; readonly message: string } | undefined {
   const requests = podRequests(pod)
+  const held = Object.keys(requests).length > 0 ? others.map((other) => podRequests(other)) : []
   for (const name of Object.keys(requests).sort()) {
     const capacity = Quantity.tryParse(allocatable[name]) ?? Quantity.zero
     const requested = requests[name] ?? Quantity.zero
     if (requested.isZero() || (name.includes('/') && allocatable[name] === undefined)) continue
-    const used = others.reduce((sum, other) => sum.add(podRequests(other)[name] ?? Quantity.zero), Quantity.zero)
+    const used = held.reduce((sum, amounts) => sum.add(amounts[name] ?? Quantity.zero), Quantity.zero)
     if (used.add(requested).cmp(capacity) <= 0) continue
     const amounts = `requested: ${formatAmount(name, requested)}, used: ${formatAmount(name, used)}, capacity: ${formatAmount(name, capacity)}`
     return { name, message: `Node didn't have enough resource: ${name}, ${amounts}` }
@@ -106,21 +109,4 @@ export function portMappings({ spec }: Pod): PortMapping[] {
     .flatMap(({ containerPort, hostPort, hostIP = '', protocol = 'TCP' }) =>
       hostPort ? [{ protocol: protocol as PortMapping['protocol'], containerPort, hostPort, hostIp: hostIP }] : [],
     )
-}
-
-function hostPorts(pod: Pod): string[] {
-  return portMappings(pod).map(({ protocol, hostPort, hostIp }) => `${protocol}/${hostPort}/${hostIp || '0.0.0.0'}`)
-}
-
-export function toleratesTaint({ spec }: Pod, taint: Taint): boolean {
-  return (spec?.tolerations ?? []).some(
-    ({ key, effect, operator, value = '' }) =>
-      (!key || key === taint.key) && (!effect || effect === taint.effect) && (operator === 'Exists' || value === (taint.value ?? '')),
-  )
-}
-
-function conflicts(port: string, taken: ReadonlySet<string>): boolean {
-  const [protocol, number, ip] = port.split('/')
-  if (ip !== '0.0.0.0') return taken.has(port) || taken.has(`${protocol}/${number}/0.0.0.0`)
-  return [...taken].some((other) => other.startsWith(`${protocol}/${number}/`))
 }

@@ -5,6 +5,7 @@ import { messageOf } from '../../base/errors.js'
 import { nodes, persistentVolumeClaims, persistentVolumes } from '../../client/resources.js'
 import type { KubeletParts } from './parts.js'
 import type { PodState } from './pod-state.js'
+import { usesOf } from './volume-uses.js'
 
 /** A failure to set up a volume. Its message is the whole text of the event. */
 export class VolumeError extends Error {
@@ -21,22 +22,17 @@ export class VolumeError extends Error {
   }
 }
 
-function usesOf({ spec }: Pod, volume: string): { mounted: boolean; mapped: boolean; read: boolean } {
-  const containers = [...(spec?.initContainers ?? []), ...(spec?.containers ?? []), ...(spec?.ephemeralContainers ?? [])]
-  return {
-    mounted: containers.some(({ volumeMounts }) => volumeMounts?.some(({ name }) => name === volume)),
-    mapped: containers.some(({ volumeDevices }) => volumeDevices?.some(({ name }) => name === volume)),
-    read: containers.some(({ env }) => env?.some(({ valueFrom }) => valueFrom?.fileKeyRef?.volumeName === volume)),
-  }
-}
-
 /**
  * The volumes that a container uses. The others are not set up, and cannot hold the pod back. Simulated pods are often written without
  * mounts, so all their volumes count.
  */
 export function usedVolumes({ config }: KubeletParts, pod: Pod): Volume[] {
   const usesAll = config.runtime === 'sim' && !config.skipsUnusedVolumes
-  return (pod.spec?.volumes ?? []).filter(({ name }) => usesAll || Object.values(usesOf(pod, name)).includes(true))
+  const isUsed = ({ name }: Volume): boolean => {
+    const { mountedBy, isMapped, isRead } = usesOf(pod, name)
+    return mountedBy.length > 0 || isMapped || isRead
+  }
+  return (pod.spec?.volumes ?? []).filter((volume) => usesAll || isUsed(volume))
 }
 
 function claimNameOf({ metadata }: Pod, { name, persistentVolumeClaim, ephemeral }: Volume): string | undefined {
@@ -92,9 +88,9 @@ async function lookUp({ objects }: KubeletParts, pod: Pod, volume: Volume, name:
     throw unusable(
       `found PV object ${volumeName} but its pv.Spec.ClaimRef.UID ${claimRef?.uid ?? ''} does not point to claim.UID ${claim.metadata.uid}`,
     )
-  const { mounted, mapped } = usesOf(pod, volume.name)
+  const { mountedBy, isMapped } = usesOf(pod, volume.name)
   const isBlock = volumeMode === 'Block'
-  if (isBlock ? mounted : mapped)
+  if (isBlock ? mountedBy.length > 0 : isMapped)
     throw new Error(`volume ${volume.name} has volumeMode ${volumeMode}, but is specified in ${isBlock ? 'volumeMounts' : 'volumeDevices'}`)
   return persistent
 }

@@ -1,16 +1,20 @@
 /** Builds the runtime's ContainerConfig from a container spec: command, environment, mounts and security. */
 
 import { isHook } from '../../api/meta/release-hooks.js'
-import { ConfigError, type EnvironmentSources, environmentOf, expand } from '../../api/pods/environment.js'
+import { ConfigError } from '../../api/pods/config-error.js'
+import { type EnvironmentSources, environmentOf } from '../../api/pods/environment.js'
+import { Expansion, referencesIn } from '../../api/pods/expansion.js'
 import type { Container, Pod, VolumeMount } from '../../api/types/core-v1.js'
+import { findNamed } from '../../base/memo.js'
 import { networkEnvironment } from '../network/loopback.js'
 import type { ContainerConfig, ContainerSecurity, Mount, PulledImage, RuntimeInfo, SecurityProfile } from '../runtime/runtime.js'
 import { type KubeletConfig, logLimitsOf, runsContainers } from './config.js'
 import { oomScoreAdjust } from './oom-score.js'
 import { hasFeature } from './pod-fields.js'
 import { runtimeResources, withPodLimits } from './pod-resources.js'
-import { containerSpec, formatPod, type PodState } from './pod-state.js'
+import { formatPod, type PodState } from './pod-state.js'
 import { allocatedPod } from './resize.js'
+import { usesOf } from './volume-uses.js'
 import type { MountedVolume } from './volumes.js'
 
 export interface ContainerParts {
@@ -45,7 +49,8 @@ export async function containerConfig(state: PodState, container: Container, par
   const { pod } = state
   const security = securityOf(pod, container, parts)
   checkNonRoot(pod, container, security, parts.image.user)
-  const declared = await environmentOf(container, parts.sources)
+  const expansion = new Expansion(state.containers.length)
+  const declared = await environmentOf(container, parts.sources, expansion)
   const given = new Set(declared.map(({ name }) => name))
   const implicit = runsContainers(parts.config) ? (parts.deviceEnv ?? []) : networkEnvironment(parts.sources.podIp)
   const env = [...declared, ...implicit.filter(({ name }) => !given.has(name))]
@@ -55,12 +60,12 @@ export async function containerConfig(state: PodState, container: Container, par
     attempt: parts.attempt,
     image: container.image ?? '',
     imageId: parts.image.id,
-    command: (container.command ?? []).map((text) => expand(text, values)),
-    args: (container.args ?? []).map((text) => expand(text, values)),
+    command: (container.command ?? []).map((text) => expansion.expand(text, values)),
+    args: (container.args ?? []).map((text) => expansion.expand(text, values)),
     ...(container.workingDir ? { workingDir: container.workingDir } : {}),
     env,
     mounts: (container.volumeMounts ?? []).map((mount) => ({
-      ...mountOf(mount, container, parts, values),
+      ...mountOf(mount, container, parts, subPathOf(mount, values, expansion)),
       ...ownershipOf(state, mount.name, parts),
     })),
     ...devicesOf(container, parts),
@@ -91,8 +96,8 @@ export function messageSourceOf(
 
 /** True for regular init containers, and for the main containers of Jobs and of the hook pods of Helm and Argo CD. */
 function runsToCompletion({ metadata, spec }: Pod, { name, restartPolicy }: Container): boolean {
-  if (spec?.initContainers?.some((each) => each.name === name)) return restartPolicy !== 'Always'
-  if ((restartPolicy ?? spec?.restartPolicy) === 'Always' || !spec?.containers.some((each) => each.name === name)) return false
+  if (findNamed(spec?.initContainers, name)) return restartPolicy !== 'Always'
+  if ((restartPolicy ?? spec?.restartPolicy) === 'Always' || !findNamed(spec?.containers, name)) return false
   return metadata.ownerReferences?.some(({ kind }) => kind === 'Job') || isHook({ metadata })
 }
 
@@ -102,10 +107,9 @@ function volumeOf(volume: string, container: Container, { volumes }: ContainerPa
   return location
 }
 
-function mountOf(mount: VolumeMount, container: Container, parts: ContainerParts, values: ReadonlyMap<string, string>): Mount {
+function mountOf(mount: VolumeMount, container: Container, parts: ContainerParts, subPath: string | undefined): Mount {
   const { mountPath, mountPropagation: propagation, recursiveReadOnly = 'Disabled' } = mount
   const { hostPath, onNode, image, readOnly, generated, isEmptyDir } = volumeOf(mount.name, container, parts)
-  const subPath = subPathOf(mount, values)
   const propagates = propagation === 'HostToContainer' || propagation === 'Bidirectional'
   return {
     hostPath,
@@ -120,10 +124,10 @@ function mountOf(mount: VolumeMount, container: Container, parts: ContainerParts
   }
 }
 
-function subPathOf({ subPath, subPathExpr }: VolumeMount, values: ReadonlyMap<string, string>): string | undefined {
-  const missing = [...(subPathExpr ?? '').matchAll(/\$\$|\$\(([^)]*)\)/g)].flatMap(([, name]) => (name && !values.get(name) ? [name] : []))
+function subPathOf({ subPath, subPathExpr }: VolumeMount, values: ReadonlyMap<string, string>, expansion: Expansion): string | undefined {
+  const missing = referencesIn(subPathExpr ?? '').filter((name) => !values.get(name))
   if (missing.length) throw new ConfigError(`missing value for ${missing.join(', ')}`)
-  const path = subPathExpr ? expand(subPathExpr, values) : subPath
+  const path = subPathExpr ? expansion.expand(subPathExpr, values) : subPath
   if (path?.startsWith('/')) throw new ConfigError(`error SubPath \`${path}\` must not be an absolute path`)
   if (path?.split('/').includes('..')) throw new ConfigError(`unable to provision SubPath \`${path}\`: must not contain '..'`)
   return path
@@ -134,7 +138,7 @@ function ownershipOf({ pod, containers }: PodState, volume: string, { volumes, i
   const { fsGroup, fsGroupChangePolicy } = pod.spec?.securityContext ?? {}
   const { managed, shared, generated = false } = volumes.get(volume) ?? {}
   if (fsGroup === undefined || !managed || !hasFeature(info, 'users')) return {}
-  const wasUsed = containers.some(({ id, name }) => id && containerSpec(pod, name)?.volumeMounts?.some((mount) => mount.name === volume))
+  const wasUsed = usesOf(pod, volume).mountedBy.some((name) => findNamed(containers, name)?.id)
   if (wasUsed && !generated) return {}
   const changePolicy = shared || fsGroupChangePolicy === 'OnRootMismatch' ? 'OnRootMismatch' : 'Always'
   return { ownership: { fsGroup, changePolicy, readOnly: generated } }
@@ -150,7 +154,7 @@ function devicesOf(container: Container, parts: ContainerParts): Pick<ContainerC
 }
 
 function targetOf({ pod, containers }: PodState, { name }: Container, info: RuntimeInfo): Pick<ContainerConfig, 'targetContainerId'> {
-  const target = pod.spec?.ephemeralContainers?.find((each) => each.name === name)?.targetContainerName
+  const target = findNamed(pod.spec?.ephemeralContainers, name)?.targetContainerName
   if (!target || !hasFeature(info, 'sharedProcessNamespace')) return {}
   const id = containers.find((record) => record.name === target && record.phase === 'running')?.id
   if (!id) throw new ConfigError(`unable to find target container ${target}`)

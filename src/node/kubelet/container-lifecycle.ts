@@ -2,6 +2,8 @@
  * The per-container part of the pod state machine: how a ContainerRecord changes when the container starts, fails, is probed or exits.
  * pod-lifecycle.ts derives the consequences for the pod.
  */
+
+import { findNamed } from '../../base/memo.js'
 import {
   type ContainerRecord,
   containerSpec,
@@ -28,17 +30,23 @@ export const retryDelayMs = (failures: number): number => (failures <= 5 ? backo
 const pullErrorShownMs = 1_000
 
 /** Events about one container. */
-export type ContainerEvent = Extract<
-  PodEvent,
-  { type: 'container-created' | 'container-started' | 'container-failed' | 'container-exited' | 'hook-done' | 'hook-failed' | 'probe' }
->
+const containerEventTypes = [
+  'container-created',
+  'container-started',
+  'container-failed',
+  'container-exited',
+  'hook-done',
+  'hook-failed',
+  'probe',
+] as const
+
+export type ContainerEvent = Extract<PodEvent, { type: (typeof containerEventTypes)[number] }>
+
+export const isContainerEvent = (event: PodEvent): event is ContainerEvent => containerEventTypes.some((type) => type === event.type)
 
 /** Applies a container event to its record, and appends the resulting actions. */
 export function applyToContainer(state: PodState, event: ContainerEvent, now: number, actions: PodAction[]): void {
-  const record =
-    event.type === 'container-exited'
-      ? state.containers.find(({ id }) => id === event.id)
-      : state.containers.find(({ name }) => name === event.name)
+  const record = findNamed(state.containers, event.name)
   if (!record) return
   switch (event.type) {
     case 'container-created':
@@ -64,7 +72,7 @@ export function applyToContainer(state: PodState, event: ContainerEvent, now: nu
       return
     case 'container-exited':
       // Ignore a repeated report of the previous run, which the runtime lists until the next run exists.
-      if (record.last?.containerId === event.id) return
+      if (record.id !== event.id || record.last?.containerId === event.id) return
       if (record.restartAnyway && !record.exit && !state.ending) checkBackoff(state, record, now, actions)
       return markExited(record, event.exit)
     case 'hook-done':
@@ -99,9 +107,6 @@ export function killContainer(
   // A terminating pod stays ready until it is gone, because its Service may still need it (KEP-1669).
   if (restart) record.ready = false
   actions.push({ type: 'event', level: 'Normal', reason: 'Killing', message, container: record.name })
-  // If a probe failure and pod termination both stop the container in one step, the later action wins.
-  const earlier = actions.findIndex((action) => action.type === 'stop-container' && action.name === record.name)
-  if (earlier >= 0) actions.splice(earlier, 1)
   actions.push({ type: 'stop-container', name: record.name, id: record.id ?? '', graceMs, runPreStop: true, isUrgent: state.discarded })
 }
 

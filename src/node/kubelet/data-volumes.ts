@@ -6,17 +6,18 @@ import type { PersistentVolume, Pod, Volume } from '../../api/types/core-v1.js'
 import { cloudDiskDriver } from '../../api/volumes/attachment.js'
 import { isPowerLossVolume } from '../../api/volumes/power-loss.js'
 import { provisionedPath } from '../../api/volumes/provisioned.js'
+import { findNamed } from '../../base/memo.js'
 import type { KubeletParts } from './parts.js'
 import { type PodState, podReference } from './pod-state.js'
+import { usesOf } from './volume-uses.js'
 import type { MountedVolume, VolumeContent } from './volumes.js'
 
-function hasRunWith({ spec, status }: Pod, volume: string): boolean {
-  const users = [...(spec?.initContainers ?? []), ...(spec?.containers ?? [])].filter(({ volumeMounts }) =>
-    volumeMounts?.some(({ name }) => name === volume),
-  )
-  return [...(status?.initContainerStatuses ?? []), ...(status?.containerStatuses ?? [])].some(
-    ({ name, containerID, lastState }) => (containerID || lastState?.terminated) && users.some((user) => user.name === name),
-  )
+function hasRunWith(pod: Pod, volume: string): boolean {
+  const { initContainerStatuses, containerStatuses } = pod.status ?? {}
+  return usesOf(pod, volume).mountedBy.some((name) => {
+    const status = findNamed(initContainerStatuses, name) ?? findNamed(containerStatuses, name)
+    return status?.containerID || status?.lastState?.terminated
+  })
 }
 
 /** Calls `mount` with the volume's path replaced by the current location of its files, and records an event if the two differ. */

@@ -2,9 +2,11 @@
  * The eviction manager (pkg/kubelet/eviction). It evicts pods that exceed their local storage limits and, where thresholds are
  * configured, one pod at a time while the node or its machine is short of memory or disk space.
  */
+
+import { tolerationOf } from '../../api/meta/tolerations.js'
 import type { Node, Pod } from '../../api/types/core-v1.js'
 import type { RuntimeInfo } from '../runtime/runtime.js'
-import { type Rejection, toleratesTaint } from './admission.js'
+import type { Rejection } from './admission.js'
 import { capacityOf, evictionSignals, reservedOf, thresholdOf } from './allocatable.js'
 import type { KubeletConfig } from './config.js'
 import type { KubeletParts } from './parts.js'
@@ -80,7 +82,7 @@ export function createEvictionManager(parts: KubeletParts): EvictionManager {
       if (!conditions.length || isCritical(pod) || resets.state.phase === 'restored') return undefined
       const copes =
         (pod.status?.qosClass ?? qosClassOf(pod)) !== 'BestEffort' ||
-        toleratesTaint(pod, { key: 'node.kubernetes.io/memory-pressure', effect: 'NoSchedule' })
+        tolerationOf(pod.spec?.tolerations, { key: 'node.kubernetes.io/memory-pressure', effect: 'NoSchedule' }) !== undefined
       if (copes && !conditions.includes('DiskPressure')) return undefined
       return { reason: 'Evicted', message: `Pod was rejected: The node had condition: [${conditions.join(' ')}]. ` }
     },

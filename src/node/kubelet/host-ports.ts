@@ -2,6 +2,7 @@
 import type { ContainerPort, Pod } from '../../api/types/core-v1.js'
 import { asHeartbeat, sleep } from '../../base/clock.js'
 import { messageOf } from '../../base/errors.js'
+import { grouped } from '../../base/lists.js'
 import type { EventRecorder } from '../../client/events.js'
 import type { Context } from '../../kernel/context.js'
 import { createBalancer } from '../network/balancer.js'
@@ -31,8 +32,10 @@ export interface HostPorts {
 
 interface PodForwards {
   readonly pod: Pod
-  readonly forwards: Forward[]
+  readonly forwards: Set<Forward>
 }
+
+type Problems = ReadonlyMap<Forward, readonly ForwardProblem[]>
 
 /** A hostPort without a hostIP is also served here, as users of a local cluster expect. */
 const loopback = '127.0.0.1'
@@ -72,6 +75,8 @@ function mappedHostPorts(network: NetworkClient, recorder: EventRecorder): HostP
 function forwardedHostPorts({ context, node, nodeIp, forwarder, prober, recorder }: HostPortsOptions): HostPorts {
   const { clock, signal } = context
   const pods = new Map<string, PodForwards>()
+  let lastUpdate: Promise<unknown> = Promise.resolve()
+  let nextUpdate: Promise<Problems> | undefined
   const balancer = createBalancer(context.random.fork('host-ports'))
 
   /** Polls until the container port accepts connections. Returns false if the pod is removed first. */
@@ -98,17 +103,25 @@ function forwardedHostPorts({ context, node, nodeIp, forwarder, prober, recorder
         affinitySeconds: 0,
       }),
     )
-    forwards.push(...own)
-    for (const problem of await apply()) if (own.includes(problem.forward)) reportBindFailure(opened, problem, hostIP)
+    for (const forward of own) forwards.add(forward)
+    const problems = await apply()
+    for (const problem of own.flatMap((forward) => problems.get(forward) ?? [])) reportBindFailure(opened, problem, hostIP)
   }
   const addressesOf = (hostIP: string | undefined): string[] => (isAnyAddress(hostIP) ? [...new Set([nodeIp, loopback])] : [hostIP ?? ''])
-  const apply = () =>
-    forwarder.apply(
-      [...pods.values()].flatMap(({ forwards }) => forwards),
-      balancer,
-    )
+  /** The ports that become ready during one update of the forwarder share the next one. */
+  function apply(): Promise<Problems> {
+    nextUpdate ??= lastUpdate.then(update, update)
+    lastUpdate = nextUpdate
+    return nextUpdate
+  }
+
+  async function update(): Promise<Problems> {
+    nextUpdate = undefined
+    const all = [...pods.values()].flatMap(({ forwards }) => [...forwards])
+    return grouped(await forwarder.apply(all, balancer), ({ forward }) => forward)
+  }
   function reportBindFailure({ pod, forwards }: PodForwards, { forward, code, message }: ForwardProblem, hostIP: string | undefined): void {
-    forwards.splice(forwards.indexOf(forward), 1)
+    forwards.delete(forward)
     // EADDRINUSE is expected if the pod's own program listens on all addresses, or if another node on this machine already has the loopback
     // port.
     const isServed =
@@ -121,7 +134,7 @@ function forwardedHostPorts({ context, node, nodeIp, forwarder, prober, recorder
       const uid = pod.metadata.uid ?? ''
       const ports = hostPortsOf(pod)
       if (!ports.length || pods.has(uid) || pod.spec?.hostNetwork) return
-      const opened: PodForwards = { pod, forwards: [] }
+      const opened: PodForwards = { pod, forwards: new Set() }
       pods.set(uid, opened)
       for (const port of ports)
         if (port.protocol !== 'SCTP')

@@ -1,5 +1,7 @@
 /** Makes the kernel's OOM killer prefer BestEffort pods, then Burstable ones with small requests (pkg/kubelet/qos). */
 import type { Container, Pod } from '../../api/types/core-v1.js'
+import { minOf } from '../../base/lists.js'
+import { findNamed, memoized } from '../../base/memo.js'
 import { bytesOf, podRequests } from './pod-resources.js'
 import { qosClassOf } from './status.js'
 
@@ -11,15 +13,17 @@ export function oomScoreAdjust(pod: Pod, container: Container, capacityBytes: nu
   if (qosClass === 'BestEffort') return 1000
   const { containers = [], initContainers = [] } = pod.spec ?? {}
   // A sidecar is at least as safe as the smallest container that it serves.
-  const isSidecar = initContainers.some(({ name, restartPolicy }) => name === container.name && restartPolicy === 'Always')
-  const own = Math.max(memoryRequest(container), isSidecar ? Math.min(...containers.map(memoryRequest)) : 0)
+  const isSidecar = findNamed(initContainers, container.name)?.restartPolicy === 'Always'
+  const own = Math.max(memoryRequest(container), isSidecar ? leastMemory(containers) : 0)
   const share = Math.floor(unclaimedMemory(pod) / (containers.length + initContainers.length))
   return Math.min(Math.max(1000 - Math.floor((1000 * (own + share)) / capacityBytes), 3), 999)
 }
 
 /** The part of the pod-level memory request that no container requests. */
-function unclaimedMemory(pod: Pod): number {
+const unclaimedMemory = memoized((pod: Pod): number => {
   if (!pod.spec || !memoryRequest(pod.spec)) return 0
   const claimed = podRequests({ ...pod, spec: { ...pod.spec, resources: {}, overhead: {} } })['memory']
   return memoryRequest(pod.spec) - Number(claimed?.value() ?? 0)
-}
+})
+
+const leastMemory = memoized((containers: readonly Container[]): number => minOf(containers.map(memoryRequest)))

@@ -2,11 +2,13 @@
 
 import { isGateOn } from '../../api/gates/history.js'
 import { inRelease } from '../../api/meta/promoted.js'
-import { ConfigError, type EnvironmentSources } from '../../api/pods/environment.js'
+import { ConfigError } from '../../api/pods/config-error.js'
+import type { EnvironmentSources } from '../../api/pods/environment.js'
 import type { Container, PersistentVolume, Pod, Service, SleepAction, Volume } from '../../api/types/core-v1.js'
-import { asCheck, sleep } from '../../base/clock.js'
+import { asCheck, asWork, sleep } from '../../base/clock.js'
 import { codeOf, messageOf } from '../../base/errors.js'
 import { minorOf } from '../../base/kubernetes-version.js'
+import { findNamed, lookupBy } from '../../base/memo.js'
 import { clusterTrustBundles, configMaps, endpoints, keyOf, secrets } from '../../client/resources.js'
 import { podLogsOf } from '../runtime/node-layout.js'
 import type { ContainerConfig, PulledImage, Runtime, Container as RuntimeContainer, RuntimeInfo } from '../runtime/runtime.js'
@@ -23,21 +25,24 @@ import { setUpLocal } from './local-volumes.js'
 import { linkLog } from './log-links.js'
 import type { KubeletParts } from './parts.js'
 import { describeUnsupported, hasFeature, unsupportedFields } from './pod-fields.js'
-import { containerReference, containerSpec, isStaticPod, type PodAction, type PodEvent, type PodState, podReference } from './pod-state.js'
+import {
+  containerReference,
+  containerSpec,
+  isStaticPod,
+  type PodAction,
+  type PodEvent,
+  type PodState,
+  podReference,
+  withRole,
+} from './pod-state.js'
 import { markAsMemory } from './power-off.js'
 import { runHandler } from './probes.js'
 import { allocatedPod, allocatedSpec } from './resize.js'
 import { widenSandbox } from './resize-actions.js'
 import { observeMount, volumePluginOf } from './timings.js'
 import { formerVolumePath, ownVolumeDirectory, showInPodDirectory, volumePath } from './volume-layout.js'
-import {
-  type MountedVolume,
-  nestedMountPoints,
-  persistentContent,
-  type VolumeContent,
-  type VolumeSources,
-  volumeContent,
-} from './volumes.js'
+import { nestedMountPoints } from './volume-uses.js'
+import { type MountedVolume, persistentContent, type VolumeContent, type VolumeSources, volumeContent } from './volumes.js'
 
 /** The resources that a pod worker holds for its pod. */
 export interface PodSetup {
@@ -57,6 +62,8 @@ export interface PodSetup {
 
 /** However short the grace period, a container gets this long between the stop signal and SIGKILL. */
 const stopMinimumMs = 2_000
+/** Setting up a volume may wait for nothing, so the kubelet's other work gets a turn after this many. */
+const volumesPerTurn = 50
 
 export function podDirectory({ config }: KubeletParts, { pod }: PodState): string {
   return `${config.directory}/pods/${pod.metadata.uid ?? ''}`
@@ -112,7 +119,9 @@ export async function setUpVolumes(
   if (!volumes.length) return
   const sources = sourcesOf(parts, state, setup)
   const failures: VolumeError[] = []
-  for (const volume of volumes) {
+  for (const [done, volume] of volumes.entries()) {
+    if (done > 0 && done % volumesPerTurn === 0)
+      await sleep(parts.context.clock, 0, setup.removed, asWork(`setting up the volumes of pod ${keyOf(state.pod)}`))
     let persistent: PersistentVolume | undefined
     const startedAt = parts.context.steadyClock.monotonic()
     try {
@@ -173,6 +182,8 @@ async function mountVolume(
     )
   return { hostPath, isEmptyDir: true, mounted: inMemory, managed: true }
 }
+
+const withPreStop = lookupBy(({ lifecycle }: Container) => lifecycle?.preStop !== undefined)
 
 type StartAction = Extract<PodAction, { type: 'start-container' }>
 
@@ -368,11 +379,13 @@ export async function stopContainer(
   { name, id, graceMs, runPreStop, isUrgent }: Extract<PodAction, { type: 'stop-container' }>,
 ): Promise<void> {
   const { clock } = parts.context
-  const sidecars = state.ending ? state.containers.filter(({ role }) => role === 'sidecar') : []
+  const sidecars = state.ending ? withRole(state.containers, 'sidecar') : []
   const runsHooks = runPreStop && graceMs > 0
   // Sidecars are signalled last, but their preStop hooks start together with the other containers' (KEP-753).
-  if (runsHooks)
-    for (const each of sidecars) if (each.phase === 'running' && each.id) void preStop(parts, state, setup, each.name, each.id, graceMs)
+  for (const hooked of runsHooks && state.ending ? withPreStop(state.pod.spec?.initContainers, true) : []) {
+    const sidecar = findNamed(sidecars, hooked.name)
+    if (sidecar?.phase === 'running' && sidecar.id) void preStop(parts, state, setup, sidecar.name, sidecar.id, graceMs)
+  }
   const hook = runsHooks ? preStop(parts, state, setup, name, id, graceMs) : undefined
   const deadline = clock.monotonic() + graceMs
   if (hook)
@@ -381,8 +394,9 @@ export async function stopContainer(
       void hook.finally(() => timer.cancel()).then(resolve)
     })
   // The container can end during its hook, and a pod that a reset restores takes over its id.
-  if (hook && state.containers.some((each) => each.id === id && each.phase === 'exited')) return
-  const hasWaited = hook !== undefined || sidecars.some((each) => each.name === name)
+  const record = findNamed(state.containers, name)
+  if (hook && record?.id === id && record.phase === 'exited') return
+  const hasWaited = hook !== undefined || findNamed(sidecars, name) !== undefined
   await parts.runtime.stopContainer(
     id,
     Math.max(isUrgent && !hasWaited ? 0 : stopMinimumMs, hasWaited ? deadline - clock.monotonic() : graceMs),

@@ -7,6 +7,8 @@ import { Quantity } from '../../api/meta/quantity.js'
 import { parseTime } from '../../api/meta/time.js'
 import { isTerminalPhase } from '../../api/pods/phase.js'
 import type { ContainerStatus, ResourceRequirements } from '../../api/types/core-v1.js'
+import { grouped } from '../../base/lists.js'
+import { findNamed } from '../../base/memo.js'
 import type { AddressPool } from '../network/ipam.js'
 import type { Container, RuntimeState } from '../runtime/runtime.js'
 import { updateReadiness } from './container-lifecycle.js'
@@ -37,13 +39,11 @@ export function adopt(state: PodState, found: RuntimeState, addresses: AddressPo
     ...(status?.containerStatuses ?? []),
     ...(status?.ephemeralContainerStatuses ?? []),
   ]
+  const own = found.containers.filter(({ podUid }) => podUid === uid)
+  const runsByName = grouped(own, ({ name }) => name)
   for (const record of state.containers) {
-    const runs = found.containers.filter(({ podUid, name }) => podUid === uid && name === record.name).sort((a, b) => a.attempt - b.attempt)
-    adoptContainer(
-      record,
-      runs,
-      before.find(({ name }) => name === record.name),
-    )
+    const runs = (runsByName.get(record.name) ?? []).sort((a, b) => a.attempt - b.attempt)
+    adoptContainer(record, runs, findNamed(before, record.name))
     record.inherited = state.actual
     // The previous kubelet may have died before it reported this container's start.
     if (record.phase === 'running') updateReadiness(state, record)

@@ -10,7 +10,7 @@
 import { apiVersionOf } from '../../api/meta/object.js'
 import { inRelease } from '../../api/meta/promoted.js'
 import { parseTime } from '../../api/meta/time.js'
-import { ConfigError } from '../../api/pods/environment.js'
+import { ConfigError } from '../../api/pods/config-error.js'
 import type { PodCertificateRequest } from '../../api/types/certificates-v1beta1.js'
 import type { Pod, PodCertificateProjection } from '../../api/types/core-v1.js'
 import type { Versioned } from '../../base/kubernetes-version.js'

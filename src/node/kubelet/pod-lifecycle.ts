@@ -24,6 +24,7 @@ import {
   applyToContainer,
   backoff,
   backoffEvent,
+  type ContainerEvent,
   graceOf,
   killContainer,
   markExited,
@@ -43,6 +44,7 @@ import {
   type PodState,
   recordsOf,
   type Termination,
+  withRole,
 } from './pod-state.js'
 import { applyResize, detectResize, syncResize } from './resize.js'
 
@@ -51,8 +53,27 @@ export function advance(state: PodState, event: PodEvent, now: number): PodActio
   const actions: PodAction[] = []
   apply(state, event, now, actions)
   decide(state, now, actions)
+  const needed = withoutRepeatedStops(actions)
+  checkInvariants(state, needed)
+  return needed
+}
+
+/**
+ * Records one container's event at a cost that does not depend on the other containers, and returns the actions on that container. The
+ * caller must call advance() later, which decides what follows from all recorded events.
+ */
+export function recordEvent(state: PodState, event: ContainerEvent, now: number): PodAction[] {
+  const actions: PodAction[] = []
+  applyToContainer(state, event, now, actions)
   checkInvariants(state, actions)
   return actions
+}
+
+/** If a probe failure and pod termination both stop a container in one step, the later action wins. */
+function withoutRepeatedStops(actions: readonly PodAction[]): PodAction[] {
+  const lastStops = new Map<string, PodAction>()
+  for (const action of actions) if (action.type === 'stop-container') lastStops.set(action.name, action)
+  return actions.filter((action) => action.type !== 'stop-container' || lastStops.get(action.name) === action)
 }
 
 function apply(state: PodState, event: PodEvent, now: number, actions: PodAction[]): void {
@@ -302,8 +323,9 @@ function decide(state: PodState, now: number, actions: PodAction[]): void {
   if (!ensureVolumesAndSandbox(state, now, actions)) return
   if (!isComplete(state)) {
     if (restartAll(state, now, actions)) return
+    const isSidecarAwaited = awaitsSidecar(state)
     for (const record of state.containers)
-      if (record.exit && willRestart(state, record) && !(record.role === 'main' && awaitsSidecar(state)))
+      if (record.exit && willRestart(state, record) && !(record.role === 'main' && isSidecarAwaited))
         queueRestart(state, record, record.exit, now, actions)
     return startContainers(state, now, actions)
   }
@@ -397,27 +419,32 @@ function queueRestart(state: PodState, record: ContainerRecord, exit: Terminatio
 }
 
 function startContainers(state: PodState, now: number, actions: PodAction[]): void {
-  for (const record of state.containers) if (record.role === 'ephemeral') startIfDue(state, record, now, actions)
+  let room = startsMax(state) - state.containers.filter(({ phase }) => phase === 'starting').length
+  const startInTurn = (record: ContainerRecord): void => {
+    if (room <= 0 || record.phase !== 'waiting') return
+    if (startIfDue(state, record, now, actions)) room--
+  }
+  for (const record of withRole(state.containers, 'ephemeral')) startInTurn(record)
   if (!state.initialized) {
     for (const record of state.containers) {
       if (record.role !== 'init' && record.role !== 'sidecar') continue
-      startIfDue(state, record, now, actions)
+      startInTurn(record)
       const done =
         record.role === 'init' ? record.phase === 'exited' && record.exit?.code === 0 : record.phase === 'running' && record.started
       if (!done) return
     }
     state.initialized = true
   }
+  const isSidecarAwaited = awaitsSidecar(state)
   for (const record of state.containers) {
-    if (record.role !== 'sidecar' && (record.role !== 'main' || awaitsSidecar(state))) continue
-    startIfDue(state, record, now, actions)
+    if (record.role !== 'sidecar' && (record.role !== 'main' || isSidecarAwaited)) continue
+    startInTurn(record)
     // A postStart hook holds back the containers listed after it. Service meshes rely on that to start their proxy first.
     if (record.hookPending || (record.phase === 'starting' && containerSpec(state.pod, record.name)?.lifecycle?.postStart)) return
   }
 }
 
-function startIfDue(state: PodState, record: ContainerRecord, now: number, actions: PodAction[]): void {
-  if (record.phase !== 'waiting') return
+function startIfDue(state: PodState, record: ContainerRecord, now: number, actions: PodAction[]): boolean {
   if (record.pullBackoffShownAt) {
     if (now >= record.pullBackoffShownAt) {
       record.pullBackoffShownAt = 0
@@ -435,7 +462,7 @@ function startIfDue(state: PodState, record: ContainerRecord, now: number, actio
       actions.push({ type: 'event', level: 'Warning', reason: 'Failed', message: 'Error: ImagePullBackOff', container: record.name })
     } else actions.push({ type: 'wake', at: record.pullBackoffShownAt })
   }
-  if (record.retryAt > now) return void actions.push({ type: 'wake', at: record.retryAt })
+  if (record.retryAt > now) return wake(actions, record.retryAt)
   record.phase = 'starting'
   record.actual = record.allocated
   record.inherited = state.allocated
@@ -445,7 +472,11 @@ function startIfDue(state: PodState, record: ContainerRecord, now: number, actio
   record.started = false
   record.ready = false
   actions.push({ type: 'start-container', name: record.name, attempt: record.restartCount })
+  return true
 }
+
+/** How many containers may be starting at once. A share of a large pod keeps the number of rounds constant. */
+const startsMax = ({ containers }: PodState): number => Math.max(100, Math.ceil(containers.length / 20))
 
 /** Stops the containers of a terminating pod, then cleans up. A deleted pod's API object is removed last. */
 function terminate(state: PodState, now: number, actions: PodAction[]): void {

@@ -3,6 +3,7 @@
  * can read them directly.
  */
 import type { Container, EphemeralContainer, Pod, ResourceRequirements } from '../../api/types/core-v1.js'
+import { findNamed, lookupBy } from '../../base/memo.js'
 import type { ContainerUser } from '../runtime/runtime.js'
 
 /** main: spec.containers. sidecar: an init container with restartPolicy Always (KEP-753). */
@@ -111,7 +112,7 @@ export interface PodState {
   sandboxAttempt: number
   sandboxRetryAt: number
   ip?: string | undefined
-  containers: ContainerRecord[]
+  containers: readonly ContainerRecord[]
   /** Set while the spec's resources differ from the allocated ones. Has the spec's generation and the admission result. */
   resize?: { readonly generation: number; readonly refusal?: ResizeRefusal; readonly retryAt: number; isAdmitting: boolean }
   /** Pod-level resources: those that the node has admitted, and those that the sandbox has. */
@@ -182,7 +183,7 @@ export type PodEvent =
       readonly message: string
       readonly exit?: Termination
     }
-  | { readonly type: 'container-exited'; readonly id: string; readonly exit: Termination }
+  | { readonly type: 'container-exited'; readonly name: string; readonly id: string; readonly exit: Termination }
   | { readonly type: 'hook-done'; readonly name: string; readonly id: string }
   | { readonly type: 'hook-failed'; readonly name: string; readonly id: string; readonly message: string }
   | {
@@ -272,7 +273,7 @@ export function recordsOf(pod: Pod, known: readonly ContainerRecord[]): Containe
   const make =
     (role: ContainerRole) =>
     ({ name, image, resources }: Container | EphemeralContainer): ContainerRecord =>
-      known.find((record) => record.name === name) ?? {
+      findNamed(known, name) ?? {
         name,
         role,
         phase: 'waiting',
@@ -302,8 +303,11 @@ export function recordsOf(pod: Pod, known: readonly ContainerRecord[]): Containe
 /** Finds an init, main or ephemeral container's spec by name. */
 export function containerSpec(pod: Pod, name: string): Container | undefined {
   const { initContainers = [], containers = [], ephemeralContainers = [] } = pod.spec ?? {}
-  return [...initContainers, ...containers, ...(ephemeralContainers as Container[])].find((container) => container.name === name)
+  return findNamed(containers, name) ?? findNamed(initContainers, name) ?? findNamed(ephemeralContainers as Container[], name)
 }
+
+/** Returns the records that have this role, in order. */
+export const withRole = lookupBy(({ role }: ContainerRecord) => role)
 
 /** Formats a pod as `name_namespace(uid)` for messages (format.Pod). */
 export function formatPod({ metadata }: Pod): string {
@@ -324,7 +328,7 @@ export function podReference({ metadata }: Pod) {
 
 /** The ObjectReference of a container's events. */
 export function containerReference({ pod, containers }: PodState, name: string) {
-  const role = containers.find((record) => record.name === name)?.role
+  const role = findNamed(containers, name)?.role
   const list = role === 'main' ? 'containers' : role === 'ephemeral' ? 'ephemeralContainers' : 'initContainers'
   return { ...podReference(pod), fieldPath: `spec.${list}{${name}}` }
 }

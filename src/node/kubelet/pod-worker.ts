@@ -9,18 +9,20 @@ import type { Pod, PodStatus } from '../../api/types/core-v1.js'
 import { unreachable } from '../../base/assert.js'
 import { asTimer, sleep, type Timer } from '../../base/clock.js'
 import { CodedError, messageOf } from '../../base/errors.js'
+import { findNamed } from '../../base/memo.js'
 import { keyOf } from '../../client/resources.js'
 import type { Task } from '../../kernel/activity.js'
 import type { Container, RuntimeInfo, RuntimeState } from '../runtime/runtime.js'
 import { AttachLimitError } from './attachments.js'
 import { VolumeError } from './claims.js'
 import { followClockSteps, inKubeletTime } from './clock-step.js'
+import { isContainerEvent } from './container-lifecycle.js'
 import { reservedClaims } from './dra/reserved-claims.js'
 import type { KubeletParts } from './parts.js'
 import { cleanUp, type PodSetup, removePodRemains, setUpVolumes, startContainer, stopContainer, untilEnding } from './pod-actions.js'
 import { adopt } from './pod-adoption.js'
 import { hasFeature } from './pod-fields.js'
-import { advance, repeatInitContainers } from './pod-lifecycle.js'
+import { advance, recordEvent, repeatInitContainers } from './pod-lifecycle.js'
 import { createPodProbes, type PodProbes } from './pod-probes.js'
 import {
   containerReference,
@@ -50,6 +52,11 @@ export interface PodWorkerOptions {
   readonly forgotten: () => void
 }
 
+/** A step reads every container. So in a larger pod, the containers' events are collected for a time that follows the step's cost. */
+const unbatchedContainersMax = 50
+const batchMsMin = 100
+const batchMsPerContainer = 0.05
+
 const containerTypes = { main: 'container', init: 'init_container', sidecar: 'init_container', ephemeral: 'ephemeral_container' } as const
 
 export class PodWorker {
@@ -67,6 +74,8 @@ export class PodWorker {
   /** The last status that was computed. */
   #status: PodStatus
   #timer: Timer | undefined
+  /** The step that follows the recorded events of a large pod. */
+  #nextStep: Timer | undefined
   /** The earliest 'wake' action of the current step. */
   #wakeAt = Number.POSITIVE_INFINITY
   #stopped = false
@@ -125,6 +134,13 @@ export class PodWorker {
     if (this.#stopped) return
     this.#adjustDeadlines()
     const now = this.#parts.context.clock.now()
+    if (this.state.containers.length > unbatchedContainersMax && isContainerEvent(event)) {
+      for (const action of recordEvent(this.state, event, now)) this.#execute(action)
+      this.#scheduleStep()
+      return
+    }
+    this.#nextStep?.cancel()
+    this.#nextStep = undefined
     const actions = advance(this.state, event, now)
     this.#wakeAt = Number.POSITIVE_INFINITY
     // Push the status before the actions run, because 'delete-object' waits for the last status to be sent.
@@ -158,15 +174,15 @@ export class PodWorker {
   /** Processes one container's state from the runtime. */
   observe(container: Container): void {
     const { context, runtime } = this.#parts
-    const record = this.state.containers.find(({ id }) => id === container.id)
-    if (!record || record.exit || record.last?.containerId === container.id) return
+    const record = findNamed(this.state.containers, container.name)
+    if (record?.id !== container.id || record.exit || record.last?.containerId === container.id) return
     record.user = container.user
     if (container.state.type !== 'exited' || container.state.reason === 'StartError') return
     const { type: _, ...exit } = inKubeletTime(container.state, runtime, context.clock)
     context.metrics
       .counter('kubelet_terminated_containers_total', 'Cumulative number of container terminations.')
       .add(1, { container_type: containerTypes[record.role], exit_code: String(exit.code), reason: exit.reason })
-    this.dispatch({ type: 'container-exited', id: container.id, exit: { ...exit, containerId: container.id } })
+    this.dispatch({ type: 'container-exited', name: record.name, id: container.id, exit: { ...exit, containerId: container.id } })
   }
 
   /** Changes a simulated container at a test's request. Returns false if it is not running, or for readiness not started. */
@@ -232,6 +248,7 @@ export class PodWorker {
   stop(): void {
     this.#stopped = true
     this.#timer?.cancel()
+    this.#nextStep?.cancel()
     this.#probes.stop()
   }
 
@@ -251,6 +268,14 @@ export class PodWorker {
     if (this.#wakeAt === Number.POSITIVE_INFINITY) return
     const purpose = asTimer(`the back-off or deadline of pod ${keyOf(this.state.pod)}`)
     this.#timer = this.#parts.context.clock.after(Math.max(1, this.#wakeAt - now), () => this.dispatch({ type: 'timer' }), purpose)
+  }
+
+  #scheduleStep(): void {
+    const { pod, containers } = this.state
+    const step = (): void => this.dispatch({ type: 'timer' })
+    const purpose = { kind: 'container', what: `updating pod ${keyOf(pod)}` } as const
+    const delayMs = Math.max(batchMsMin, containers.length * batchMsPerContainer)
+    this.#nextStep ??= this.#parts.context.clock.after(delayMs, step, purpose)
   }
 
   #execute(action: PodAction): void {
@@ -397,8 +422,8 @@ export class PodWorker {
     for (const { id, name } of this.#halfStarted) if (name === action.name) await this.#parts.runtime.removeContainer(id)
     // An ephemeral container can be the first to use a volume.
     const { volumeMounts = [], volumeDevices = [] } = containerSpec(this.state.pod, action.name) ?? {}
-    const missing = [...volumeMounts, ...volumeDevices].map(({ name }) => name).filter((name) => !this.#setup.volumes.has(name))
-    const volumes = this.state.pod.spec?.volumes?.filter(({ name }) => missing.includes(name)) ?? []
+    const missing = new Set([...volumeMounts, ...volumeDevices].map(({ name }) => name).filter((name) => !this.#setup.volumes.has(name)))
+    const volumes = this.state.pod.spec?.volumes?.filter(({ name }) => missing.has(name)) ?? []
     if (volumes.length > 0) await setUpVolumes(this.#parts, this.state, this.#setup, volumes)
     return startContainer(this.#parts, this.state, this.#setup, action, (event) => this.dispatch(event))
   }
@@ -410,6 +435,7 @@ export class PodWorker {
     const now = this.#parts.context.clock.now()
     return {
       type: 'container-exited',
+      name: record.name,
       id,
       exit: { code: 137, reason: 'ContainerStatusUnknown', message, startedAt: record.startedAt ?? now, finishedAt: now, containerId: id },
     }

@@ -4,7 +4,7 @@
  */
 
 import { type Gates, isGateOn } from '../../api/gates/history.js'
-import { expand } from '../../api/pods/environment.js'
+import { Expansion } from '../../api/pods/expansion.js'
 import type { Container, LifecycleHandler, Pod, Probe } from '../../api/types/core-v1.js'
 import { asCheck, asHeartbeat, asTimer, type Clock, type Timer } from '../../base/clock.js'
 import { messageOf } from '../../base/errors.js'
@@ -69,8 +69,9 @@ async function attemptProbe(probe: Probe, target: ProbeTarget, ports: ProbePorts
   const timeoutMs = (probe.timeoutSeconds ?? 1) * 1000
   if (probe.exec) {
     const literals = new Map(target.container.env?.map(({ name, value = '' }) => [name, value]))
+    const expansion = new Expansion()
     return runExec(
-      (probe.exec.command ?? []).map((text) => expand(text, literals)),
+      (probe.exec.command ?? []).map((text) => expansion.expand(text, literals)),
       timeoutMs,
       target,
       ports,

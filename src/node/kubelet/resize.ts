@@ -7,6 +7,7 @@
 
 import { Quantity } from '../../api/meta/quantity.js'
 import type { Container, Pod, PodCondition, ResourceRequirements } from '../../api/types/core-v1.js'
+import { findNamed } from '../../base/memo.js'
 import { backoff, graceOf, killContainer } from './container-lifecycle.js'
 import { withPodLimits } from './pod-resources.js'
 import { type ContainerRecord, containerSpec, type PodAction, type PodEvent, type PodState } from './pod-state.js'
@@ -19,7 +20,7 @@ type Resizable = (typeof resizable)[number]
 /** Returns a container's spec with its allocated resources. */
 export function allocatedSpec(state: PodState, name: string): Container | undefined {
   const spec = containerSpec(state.pod, name)
-  const record = state.containers.find((each) => each.name === name)
+  const record = findNamed(state.containers, name)
   if (!spec || !record) return spec
   const { resources: _, ...rest } = spec
   return record.allocated ? { ...rest, resources: record.allocated } : rest
@@ -44,12 +45,14 @@ export function allocatedPod(state: PodState): Pod {
 
 /** Starts or cancels a resize, depending on whether the spec's resources differ from the allocated ones. */
 export function detectResize(state: PodState): void {
-  const changed = state.containers.filter(
-    ({ name, role, allocated }) => role !== 'ephemeral' && !sameResources(containerSpec(state.pod, name)?.resources, allocated),
+  const changed = new Set(
+    state.containers.filter(
+      ({ name, role, allocated }) => role !== 'ephemeral' && !sameResources(containerSpec(state.pod, name)?.resources, allocated),
+    ),
   )
   // Equal amounts may be written differently, so take the spec's text.
-  for (const record of state.containers) if (!changed.includes(record)) record.allocated = containerSpec(state.pod, record.name)?.resources
-  if (!changed.length && sameResources(state.pod.spec?.resources, state.allocated)) delete state.resize
+  for (const record of state.containers) if (!changed.has(record)) record.allocated = containerSpec(state.pod, record.name)?.resources
+  if (changed.size === 0 && sameResources(state.pod.spec?.resources, state.allocated)) delete state.resize
   else if (state.resize?.generation !== state.pod.metadata.generation)
     state.resize = { generation: state.pod.metadata.generation ?? 0, retryAt: 0, isAdmitting: false }
 }
@@ -67,7 +70,7 @@ export function applyResize(state: PodState, event: ResizeEvent, now: number, ac
     return void recordEvent('Normal', 'ResizeCompleted', `Pod resize completed: ${describe(state)}`)
   }
   if (event.type === 'container-resized') {
-    const record = state.containers.find(({ name }) => name === event.name)
+    const record = findNamed(state.containers, event.name)
     if (!record || record.id !== event.id) return
     record.resizing = false
     record.resizeError = event.message

@@ -7,7 +7,7 @@
 import { exactJson } from '../../api/codec/exact-json.js'
 import { semanticallyEqual } from '../../api/meta/equality.js'
 import type { Pod, PodStatus } from '../../api/types/core-v1.js'
-import { asWork, sleep, type Timer } from '../../base/clock.js'
+import { asTimer, asWork, sleep, type Timer } from '../../base/clock.js'
 import { messageOf } from '../../base/errors.js'
 import { versionOf, withCause } from '../../client/causes.js'
 import type { Client } from '../../client/client.js'
@@ -26,6 +26,9 @@ export interface StatusSync {
 
 /** A new pod's ContainerCreating status is held back this long, so that a quick start costs one write instead of three. */
 const creatingDelayMs = 500
+/** The size of a pod's spec and status from which a failed write is repeated only at upstream's period. */
+const largeCharacters = 256 * 1024
+const largeRetryMs = 10_000
 
 export function createStatusSync(
   { context, client, config }: Pick<KubeletParts, 'context' | 'client' | 'config'>,
@@ -73,10 +76,20 @@ export function createStatusSync(
           continue
         }
         pending ??= status
+        if (exactJson([pod().spec, status]).length > largeCharacters) {
+          postpone(error)
+          break
+        }
         await sleep(context.clock, 200, removed, asWork(describe())).catch(() => {})
       }
     }
     running = undefined
+  }
+  /** A pod with thousands of containers outgrows the store's limit for an object. Its status must not hold up its deletion. */
+  function postpone(error: unknown): void {
+    context.log.warn('Cannot report the status of a large pod; retrying', { pod: keyOf(pod()), error: messageOf(error) })
+    delay?.cancel()
+    delay = context.clock.after(largeRetryMs, flush, asTimer(describe()))
   }
   function flush(): void {
     delay?.cancel()

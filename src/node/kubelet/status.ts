@@ -6,6 +6,7 @@
 
 import { formatTime } from '../../api/meta/time.js'
 import type { ContainerState, ContainerStatus, Pod, PodCondition, PodStatus } from '../../api/types/core-v1.js'
+import { lookupBy, memoized } from '../../base/memo.js'
 import { qualifiedImage } from '../runtime/images.js'
 import { willRestart } from './container-lifecycle.js'
 import { podTotals } from './pod-resources.js'
@@ -14,6 +15,7 @@ import { allocatedPod, observedGenerationOf, resizeConditions } from './resize.j
 
 /** The termination messages of a pod's containers share this size equally. */
 const messageBytesMax = 12 * 1024
+const ofType = lookupBy(({ type }: PodCondition) => type)
 
 const byName = (a: ContainerStatus, b: ContainerStatus): number => (a.name < b.name ? -1 : 1)
 const containerIdOf = ({ runtimeScheme = 'troupe' }: PodState, id: string): string => `${runtimeScheme}://${id}`
@@ -134,18 +136,24 @@ function stateOf(state: PodState, record: ContainerRecord): ContainerState {
     return { waiting: { reason: record.waiting.reason, ...(record.waiting.message ? { message: record.waiting.message } : {}) } }
   // While the next run is starting, show the previous run's termination.
   if (record.last && record.phase === 'starting') return { terminated: terminatedState(state, record.last) }
-  const hasInit = state.containers.some(({ role }) => role === 'init' || role === 'sidecar')
+  // Init containers and sidecars come first.
+  const hasInit = state.containers[0]?.role === 'init' || state.containers[0]?.role === 'sidecar'
   return { waiting: { reason: hasInit ? 'PodInitializing' : 'ContainerCreating' } }
 }
 
 /** Whether the pod had come as far as this container when it ended. The first init container is always due. */
 function wasDue({ containers, initialized, ending }: PodState, record: ContainerRecord): boolean {
   if (record.role === 'ephemeral') return false
-  if (record.role === 'main')
-    return initialized && (!ending?.awaitedSidecar || containers.some((one) => one.role === 'main' && hasRun(one)))
-  const index = containers.indexOf(record)
-  return index === 0 || containers.slice(index).some(({ role, exit, last }) => (role === 'init' || role === 'sidecar') && (exit ?? last))
+  if (record.role === 'main') return initialized && (!ending?.awaitedSidecar || progressOf(containers).hasMainRun)
+  return progressOf(containers).reached.has(record)
 }
+
+/** For the records of one status, which do not change. `reached` has the first container, and all up to the last init container that ended. */
+const progressOf = memoized((containers: readonly ContainerRecord[]) => {
+  const lastEnded = containers.findLastIndex(({ role, exit, last }) => (role === 'init' || role === 'sidecar') && (exit ?? last))
+  const reached = new Set(containers.slice(0, Math.max(0, lastEnded) + 1))
+  return { reached, hasMainRun: containers.some((one) => one.role === 'main' && hasRun(one)) }
+})
 
 function truncated(text: string, bytesMax: number): string {
   const bytes = new TextEncoder().encode(text)
@@ -247,7 +255,7 @@ function readiness(state: PodState, phase: string, terminalReason: string): Cond
 
 function gates(pod: Pod): ConditionValue {
   const messages = (pod.spec?.readinessGates ?? []).flatMap(({ conditionType }) => {
-    const condition = pod.status?.conditions?.find(({ type }) => type === conditionType)
+    const condition = ofType(pod.status?.conditions, conditionType)[0]
     if (!condition) return [`corresponding condition of pod readiness gate "${conditionType}" does not exist.`]
     return condition.status === 'True' ? [] : [`the status of pod readiness gate "${conditionType}" is not "True", but ${condition.status}`]
   })

@@ -3,7 +3,7 @@
  * (pkg/kubelet/clustertrustbundle).
  */
 import { labelSelectorQuery, matchesLabels } from '../../api/meta/labels.js'
-import { ConfigError } from '../../api/pods/environment.js'
+import { ConfigError } from '../../api/pods/config-error.js'
 import type { ClusterTrustBundle } from '../../api/types/certificates-v1beta1.js'
 import type { ClusterTrustBundleProjection } from '../../api/types/core-v1.js'
 import { pemOfDer } from '../../pki/der.js'

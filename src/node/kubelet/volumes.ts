@@ -4,7 +4,8 @@
  */
 
 import { Quantity } from '../../api/meta/quantity.js'
-import { ConfigError, fieldValue, resourceValue } from '../../api/pods/environment.js'
+import { ConfigError } from '../../api/pods/config-error.js'
+import { fieldValue, resourceValue } from '../../api/pods/environment.js'
 import type { ClusterTrustBundle } from '../../api/types/certificates-v1beta1.js'
 import type { ConfigMap, KeyToPath, PersistentVolume, Pod, PodCertificateProjection, Secret, Volume } from '../../api/types/core-v1.js'
 import { type CsiVolumeId, cloudDiskDriver } from '../../api/volumes/attachment.js'
@@ -252,28 +253,35 @@ function keyedFiles(data: ReadonlyMap<string, Uint8Array>, { items, optional }: 
 type DownwardItem = NonNullable<NonNullable<Volume['downwardAPI']>['items']>[number]
 
 function downwardFiles(items: readonly DownwardItem[], mode: number, sources: VolumeSources): VolumeFile[] {
+  // Many items can name one large field.
+  const encoded = new Map<string, Uint8Array>()
+  const fieldBytes = (path: string): Uint8Array => {
+    const bytes = encoded.get(path) ?? encoder.encode(fieldValue(path, sources))
+    encoded.set(path, bytes)
+    return bytes
+  }
   return items.map((item) => {
     const ref = item.resourceFieldRef
     const container = containerSpec(sources.pod, ref?.containerName ?? '')
-    const text = item.fieldRef
-      ? fieldValue(item.fieldRef.fieldPath, sources)
-      : ref
-        ? resourceValue(ref.resource, ref.divisor, container, sources.allocatable)
-        : ''
-    return { path: item.path, bytes: encoder.encode(text), mode: item.mode ?? mode }
+    const amount = ref ? resourceValue(ref.resource, ref.divisor, container, sources.allocatable) : ''
+    const bytes = item.fieldRef ? fieldBytes(item.fieldRef.fieldPath) : encoder.encode(amount)
+    return { path: item.path, bytes, mode: item.mode ?? mode }
   })
 }
 
 async function projectedFiles({ name, projected }: Volume, sources: VolumeSources): Promise<VolumeFile[]> {
   const mode = projected?.defaultMode ?? 0o644
-  const files: VolumeFile[] = []
+  const files = new Map<string, VolumeFile>()
+  const add = (more: readonly VolumeFile[]): void => {
+    for (const file of more) files.set(file.path, file)
+  }
   for (const [i, source] of (projected?.sources ?? []).entries()) {
-    if (source.configMap) files.push(...(await configMapFiles(source.configMap, mode, sources)))
-    if (source.secret) files.push(...(await secretFiles(source.secret, mode, sources)))
-    if (source.downwardAPI) files.push(...downwardFiles(source.downwardAPI.items ?? [], mode, sources))
+    if (source.configMap) add(await configMapFiles(source.configMap, mode, sources))
+    if (source.secret) add(await secretFiles(source.secret, mode, sources))
+    if (source.downwardAPI) add(downwardFiles(source.downwardAPI.items ?? [], mode, sources))
     if (source.clusterTrustBundle) {
       const anchors = trustAnchors(source.clusterTrustBundle, await sources.trustBundles())
-      files.push({ path: source.clusterTrustBundle.path, bytes: encoder.encode(anchors), ...credentialAccess(sources.pod, mode) })
+      add([{ path: source.clusterTrustBundle.path, bytes: encoder.encode(anchors), ...credentialAccess(sources.pod, mode) }])
     }
     if (source.podCertificate) {
       const { key, certificates } = await sources.podCertificate(`${name}/${i}`, source.podCertificate)
@@ -283,16 +291,16 @@ async function projectedFiles({ name, projected }: Volume, sources: VolumeSource
         [keyPath, key],
         [certificateChainPath, certificates],
       ] as const)
-        if (path) files.push({ path, bytes: encoder.encode(text), ...credentialAccess(sources.pod, mode) })
+        if (path) add([{ path, bytes: encoder.encode(text), ...credentialAccess(sources.pod, mode) }])
     }
     if (source.serviceAccountToken) {
       const { path, audience, expirationSeconds } = source.serviceAccountToken
       const token = await sources.token({ audience, expirationSeconds: expirationSeconds ?? 3600 })
-      files.push({ path, bytes: encoder.encode(token), ...credentialAccess(sources.pod, mode) })
+      add([{ path, bytes: encoder.encode(token), ...credentialAccess(sources.pod, mode) }])
     }
   }
   // Of two sources with the same path, the later one wins.
-  return [...new Map(files.map((file) => [file.path, file])).values()]
+  return [...files.values()]
 }
 
 /** Credentials are private when the pod has an fsGroup or all its containers run as one user (upstream's FsUserFrom). */
@@ -302,15 +310,4 @@ function credentialAccess({ spec }: Pod, mode: number): Pick<VolumeFile, 'mode' 
   const users = new Set(containers.map(({ securityContext }) => securityContext?.runAsUser ?? runAsUser))
   const [user] = users.size === 1 ? users : []
   return user === undefined && fsGroup === undefined ? { mode } : { mode: 0o644, owner: user ?? 0 }
-}
-
-/** The paths, relative to this volume, at which containers mount other volumes. */
-export function nestedMountPoints({ spec }: Pod, volume: string): string[] {
-  return [...(spec?.initContainers ?? []), ...(spec?.containers ?? [])].flatMap(({ volumeMounts = [] }) =>
-    volumeMounts
-      .filter(({ name, subPath, subPathExpr }) => name === volume && !subPath && !subPathExpr)
-      .map(({ mountPath }) => mountPath.replace(/\/?$/, '/'))
-      .flatMap((root) => volumeMounts.flatMap(({ mountPath }) => (mountPath.startsWith(root) ? [mountPath.slice(root.length)] : [])))
-      .filter((path) => path && !path.split('/').some((part) => part.startsWith('..'))),
-  )
 }

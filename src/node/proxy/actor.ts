@@ -30,6 +30,7 @@ import { keepRoutes, type WriteRoutes } from '../network/routes.js'
 import type { ProxyConfig } from './config.js'
 import { ProxyMetrics } from './metrics.js'
 import { startNftablesProxy } from './nftables-proxy.js'
+import { createSizeReporter } from './oversized.js'
 import { forwardingTable, nodeRanges } from './rules.js'
 
 export interface ProxyPorts {
@@ -68,6 +69,7 @@ export const proxyActor: Behaviour<NoProtocol, ProxyConfig, ProxyPorts> = {
     const forwarder = ports.forwarder(config, context)
     const balancer = createBalancer(context.random.fork('balancer'))
     const recorder = createEventRecorder({ context, client, component: 'kube-proxy', host: config.node })
+    const reportOversized = createSizeReporter(recorder)
     const serviceInformer = createInformer<Service>(context, client, services, {
       trim({ spec }) {
         if (!isGateOn('AllowServiceExternalIPs', config)) delete spec?.externalIPs
@@ -105,6 +107,7 @@ export const proxyActor: Behaviour<NoProtocol, ProxyConfig, ProxyPorts> = {
       if (!informers.every((informer) => informer.hasSynced())) return schedule(batchMs)
       const applied = metrics.beginSync()
       balancer.setNodes(nodeRanges(nodeInformer.cache.list()), config.node)
+      reportOversized(serviceInformer.cache.list(), sliceInformer.cache.list())
       const table = forwardingTable({
         services: serviceInformer.cache.list(),
         slices: sliceInformer.cache.list(),

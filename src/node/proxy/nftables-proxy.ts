@@ -24,6 +24,7 @@ import {
 import type { Context } from '../../kernel/context.js'
 import type { HostNetworkConfig, NodeAddresses, NodeRules, RuleSink } from '../network/protocol.js'
 import { ProxyMetrics } from './metrics.js'
+import { createSizeReporter } from './oversized.js'
 import { policyRules } from './policy-table.js'
 import { serviceRules } from './service-table.js'
 
@@ -46,6 +47,7 @@ const retryMs = 500
 export function startNftablesProxy(options: NftablesProxyOptions): { inspect(): Record<string, unknown>; terminate(): void } {
   const { context, client, network, node } = options
   const recorder = createEventRecorder({ context, client, component: 'kube-proxy', host: node.name })
+  const reportOversized = createSizeReporter(recorder)
   let changed = () => {}
   const metrics = new ProxyMetrics(context)
   const failedSyncs = context.metrics
@@ -66,6 +68,7 @@ export function startNftablesProxy(options: NftablesProxyOptions): { inspect(): 
     const applied = metrics.beginSync()
     const rules = hasBeenUp && cluster.rules()
     if (!rules) return
+    reportOversized(cluster.services.list(), cluster.slices.list())
     const failures = await network.request('rules', rules)
     applied()
     syncs++
@@ -139,5 +142,5 @@ function followCluster({ context, client, node, dnsIp, host }: NftablesProxyOpti
       }),
     }
   }
-  return { services: serviceCache, rules }
+  return { services: serviceCache, slices, rules }
 }

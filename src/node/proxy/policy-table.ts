@@ -97,7 +97,12 @@ function dropUnknownPods(table: NftTable, { podCidr, policies, pods, node }: Pol
   return [`${own} ${podCidr} ${own} != @known-pods drop`]
 }
 
-/** One nftables rule for each pair of peer and port. An empty list of either matches everything. */
+const pairsMax = 64
+
+/**
+ * One nftables rule for each pair of peer and port. An empty list of either matches everything. Beyond `pairsMax`, each peer jumps to a
+ * chain of the ports instead.
+ */
 function allowRules(table: NftTable, input: PolicyInput, policy: NetworkPolicy, direction: Direction): string[] {
   const peerMatch = (peer: NetworkPolicyPeer) =>
     peer.ipBlock
@@ -106,7 +111,11 @@ function allowRules(table: NftTable, input: PolicyInput, policy: NetworkPolicy, 
   return rulesOf(policy, direction.type).flatMap(({ peers, ports }) => {
     const byPeer = peers.length > 0 ? peers.flatMap(peerMatch) : ['']
     const byPort = ports.length > 0 ? ports.map((port) => portMatch(table, input, port)) : ['']
-    return byPeer.flatMap((peer) => byPort.map((port) => `${peer} ${port} accept`.trim()))
+    if (byPeer.length * byPort.length <= pairsMax) return byPeer.flatMap((peer) => byPort.map((port) => `${peer} ${port} accept`.trim()))
+    const rules = byPort.map((port) => `${port} accept`.trim())
+    const chain = `allow-ports-${shortHash(rules.join())}`
+    table.chains[chain] = { rules }
+    return byPeer.map((peer) => `${peer} jump ${chain}`.trim())
   })
 }
 

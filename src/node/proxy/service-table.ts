@@ -2,6 +2,7 @@
 import { loadBalancerHostPort } from '../../api/meta/host-ports.js'
 import type { Service, ServicePort } from '../../api/types/core-v1.js'
 import type { EndpointSlice } from '../../api/types/discovery-v1.js'
+import { memoized } from '../../base/memo.js'
 import type { Target } from '../network/forward.js'
 import { canonicalCidr, canonicalIPv4 } from '../network/ipam.js'
 import { markForMasquerade, type NftChain, type NftTable, protocolNumber } from '../network/nftables.js'
@@ -31,6 +32,9 @@ interface Frontend {
   readonly local: readonly Target[]
   readonly serving: readonly Target[]
 }
+
+/** All addresses of a port share one list. */
+const addressesOf = memoized((targets: readonly Target[]): string[] => targets.map(({ ip, port }) => `${ip}:${port}`))
 
 const loopback = '127.0.0.1'
 const destination = 'ip daddr . meta l4proto . th dport'
@@ -139,11 +143,12 @@ class TableBuilder {
 
     for (const ip of externalIPs) this.#route(frontend, ip, port.port, chain, targets)
     const hostPort = loadBalancerHostPort(service, port.port)
+    const guarded = balancerIPs.length > 0 ? this.#firewall(frontend, chain) : chain
     for (const ip of balancerIPs) {
       // Services that share a loopback address differ in their host ports.
       const at = ip.startsWith('127.') ? (hostPort ?? port.port) : port.port
-      this.#route(frontend, ip, at, this.#firewall(frontend, chain), targets)
-      if (at !== port.port) this.#fallbacks.push(() => this.#route(frontend, ip, port.port, this.#firewall(frontend, chain), targets))
+      this.#route(frontend, ip, at, guarded, targets)
+      if (at !== port.port) this.#fallbacks.push(() => this.#route(frontend, ip, port.port, guarded, targets))
       if (ip.startsWith('127.') && hostPort && targets.length > 0)
         this.#publish(frontend, { host: ip, port: at, servicePort: port.port, target: { node: this.#node.name, host: ip, port: at } })
     }
@@ -173,7 +178,7 @@ class TableBuilder {
     if (key in this.#frontends && ip !== frontend.clusterIP) return
     this.#frontends[key] = `goto ${chain}`
     if (targets.length === 0) this.#noEndpoints[key] = frontend.cluster.length > 0 ? 'drop' : 'goto refuse'
-    if (frontend.port.protocol === 'UDP') this.udp[`${ip}:${port}`] = frontend.serving.map((target) => `${target.ip}:${target.port}`)
+    if (frontend.port.protocol === 'UDP') this.udp[`${ip}:${port}`] = addressesOf(frontend.serving)
   }
 
   /** The chain that picks an endpoint: the first of n with probability 1/n, the next with 1/(n-1), and so on. */

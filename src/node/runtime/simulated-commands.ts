@@ -19,6 +19,9 @@ interface Command {
   isLiteral: boolean
 }
 
+/** A longer script counts as an unknown program. Splitting one with unclosed quotes takes quadratic time. */
+const scriptCharactersMax = 16 * 1024
+
 const secondsPerUnit = new Map(Object.entries({ s: 1, m: 60, h: 3600, d: 86_400 }))
 
 /**
@@ -87,7 +90,7 @@ const unquoted = (word: string): string =>
 function commandsOf(argv: readonly string[]): Command[] {
   const next = (words: string[] = []): Command => ({ words, file: standardOutput, appends: true, isLiteral: true })
   const script = scriptOf(argv)
-  if (script === undefined) return [next([...argv])]
+  if (script === undefined || script.length > scriptCharactersMax) return [next([...argv])]
   let command = next()
   const commands = [command]
   for (const [text, descriptor, arrow, target = ''] of script.matchAll(token)) {

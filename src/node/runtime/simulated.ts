@@ -46,6 +46,7 @@ interface Run {
   readonly id: string
   readonly sandbox: Sandbox
   readonly config: Pick<ContainerConfig, 'name' | 'attempt' | 'image' | 'logPath' | 'labels' | 'terminationMessagePolicy'>
+  readonly imageId: string
   readonly createdAt: number
   readonly plan: ContainerPlan
   state: ContainerState
@@ -217,6 +218,7 @@ class SimulatedNode {
       id: this.#newId(),
       sandbox,
       config: { name, attempt, image, logPath, labels, terminationMessagePolicy },
+      imageId: qualifiedImage(image),
       createdAt: this.#clock.now(),
       plan: planContainer(this.#guesses ? config : { ...config, image: '', command: [], args: [] }, this.#random, this.#durations),
       state: { type: 'created' },
@@ -246,7 +248,16 @@ class SimulatedNode {
     this.machine.sandboxes.set(sandbox.id, sandbox)
     for (const { id, startedAt, config } of containers) {
       const plan = planContainer({ ...config, runsToCompletion: false }, this.#random, this.#durations)
-      const run: Run = { id, sandbox, config, createdAt: startedAt, plan, state: { type: 'created' }, waiting: [] }
+      const run: Run = {
+        id,
+        sandbox,
+        config,
+        imageId: qualifiedImage(config.image),
+        createdAt: startedAt,
+        plan,
+        state: { type: 'created' },
+        waiting: [],
+      }
       this.machine.runs.set(id, run)
       this.#begin(run, startedAt)
     }
@@ -415,7 +426,7 @@ function silentSession({ state }: Run): Session {
   }
 }
 
-function describe({ id, sandbox, config, createdAt, state }: Run): Container {
+function describe({ id, sandbox, config, imageId, createdAt, state }: Run): Container {
   return {
     id,
     sandboxId: sandbox.id,
@@ -423,7 +434,7 @@ function describe({ id, sandbox, config, createdAt, state }: Run): Container {
     name: config.name,
     attempt: config.attempt,
     image: config.image,
-    imageId: qualifiedImage(config.image),
+    imageId,
     createdAt,
     logPath: config.logPath,
     labels: config.labels,

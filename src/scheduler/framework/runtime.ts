@@ -6,6 +6,7 @@
 import type { NodeInfo, NodeView } from '../../api/scheduling/node-info.js'
 import type { PodInfo } from '../../api/scheduling/pod-info.js'
 import { assert, InvariantError } from '../../base/assert.js'
+import { pushAll } from '../../base/lists.js'
 import type { CycleState } from './cycle-state.js'
 import type { ClusterEvent } from './events.js'
 import {
@@ -198,7 +199,7 @@ export class Framework {
       const one = plugin.postFilter?.(state, pod, statuses)
       if (!one) continue
       if (!isRejected(one.status) || one.status.code === 'UnschedulableAndUnresolvable') return one
-      reasons.push(...one.status.reasons)
+      pushAll(reasons, one.status.reasons)
       if (one.nominatedNode !== undefined) result ??= one
     }
     return {

@@ -1,5 +1,5 @@
 /** NodePorts rejects a node on which one of the pod's host ports is in use (plugins/nodeports). */
-import { hostPortsOf, portsCollide } from '../../api/scheduling/host-ports.js'
+import { hostPortsOf, isPortTaken } from '../../api/scheduling/host-ports.js'
 import type { PluginFactory } from '../framework/plugin.js'
 import { skip, success, unschedulable } from '../framework/status.js'
 
@@ -12,12 +12,10 @@ export const nodePorts: PluginFactory = () => ({
       type: 'AssignedPod',
       actions: ['Delete'],
       hint: ({ hostPorts }, event) =>
-        event.type === 'AssignedPod' &&
-        hostPortsOf(event.old?.spec).some((freed) => hostPorts.some((wanted) => portsCollide(freed, wanted))),
+        event.type === 'AssignedPod' && hostPortsOf(event.old?.spec).some((freed) => isPortTaken(hostPorts, freed)),
     },
     { type: 'Node', actions: ['Add'] },
   ],
   preFilter: (_state, { hostPorts }) => ({ status: hostPorts.length === 0 ? skip : success }),
-  filter: (_state, { hostPorts }, node) =>
-    hostPorts.some((wanted) => node.hostPorts.some((used) => portsCollide(wanted, used))) ? portsInUse : success,
+  filter: (_state, { hostPorts }, node) => (hostPorts.some((wanted) => isPortTaken(node.hostPorts, wanted)) ? portsInUse : success),
 })

@@ -1,7 +1,8 @@
 /** NodeUnschedulable rejects cordoned nodes, unless the pod tolerates the unschedulable taint (plugins/nodeunschedulable). */
 
+import { tolerationOf } from '../../api/meta/tolerations.js'
 import type { PodInfo } from '../../api/scheduling/pod-info.js'
-import { tolerates, unschedulableTaint } from '../../api/scheduling/taints.js'
+import { unschedulableTaint } from '../../api/scheduling/taints.js'
 import type { Node } from '../../api/types/core-v1.js'
 import type { PluginFactory } from '../framework/plugin.js'
 import { success, unresolvable } from '../framework/status.js'
@@ -22,5 +23,5 @@ export const nodeUnschedulable: PluginFactory = () => ({
 })
 
 function admits(node: Node, { pod }: PodInfo): boolean {
-  return !node.spec?.unschedulable || (pod.spec?.tolerations ?? []).some((one) => tolerates(one, unschedulableTaint))
+  return !node.spec?.unschedulable || tolerationOf(pod.spec?.tolerations, unschedulableTaint) !== undefined
 }

@@ -2,6 +2,7 @@
 
 import { isGateOn } from '../../api/gates/history.js'
 import { classOfClaim } from '../../api/volumes/matching.js'
+import { findNamed } from '../../base/memo.js'
 import type { Handle, PluginFactory } from '../framework/plugin.js'
 import { skip, success, unschedulable } from '../framework/status.js'
 
@@ -23,8 +24,8 @@ export const nodeVolumeLimits: PluginFactory = (handle) => ({
     if (missing) return unschedulable(`${missing} CSI driver is not installed on the node`)
     for (const { name: driver, allocatable } of handle.csiNode(node.name)?.spec.drivers ?? []) {
       if (allocatable?.count === undefined) continue
-      const inUse = volumesOf(handle, driver, [...node.claimUsers.keys()])
-      const added = volumesOf(handle, driver, pod.claims).filter((id) => !inUse.includes(id))
+      const inUse = new Set(volumesOf(handle, driver, [...node.claimUsers.keys()]))
+      const added = volumesOf(handle, driver, pod.claims).filter((id) => !inUse.has(id))
       if (added.length === 0) continue
       // A volume stays attached for a while after its pod is gone.
       const attached = handle
@@ -42,7 +43,7 @@ function missingDriver(handle: Handle, claims: readonly string[], node: string):
   const installed = handle.csiNode(node)?.spec.drivers ?? []
   return claims
     .flatMap((key) => driverOf(handle, key) ?? [])
-    .find((driver) => handle.csiDriver(driver)?.spec.preventPodSchedulingIfMissing && !installed.some(({ name }) => name === driver))
+    .find((driver) => handle.csiDriver(driver)?.spec.preventPodSchedulingIfMissing && !findNamed(installed, driver))
 }
 
 function driverOf(handle: Handle, key: string): string | undefined {

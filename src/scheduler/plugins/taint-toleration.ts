@@ -3,8 +3,9 @@
  * taint (plugins/tainttoleration).
  */
 
+import { tolerationOf } from '../../api/meta/tolerations.js'
 import type { PodInfo } from '../../api/scheduling/pod-info.js'
-import { tolerates, untoleratedTaint } from '../../api/scheduling/taints.js'
+import { untoleratedTaint } from '../../api/scheduling/taints.js'
 import type { Node, Taint, Toleration } from '../../api/types/core-v1.js'
 import type { StateKey } from '../framework/cycle-state.js'
 import { normalizeScores } from '../framework/normalize.js'
@@ -37,7 +38,7 @@ export const taintToleration: PluginFactory = () => ({
   score(state, _pod, { node }) {
     if (!node.spec?.taints) return 0
     const tolerations = state.read(softTolerations) ?? []
-    const soft = (taint: Taint) => taint.effect === 'PreferNoSchedule' && !tolerations.some((one) => tolerates(one, taint))
+    const soft = (taint: Taint) => taint.effect === 'PreferNoSchedule' && !tolerationOf(tolerations, taint)
     return node.spec.taints.filter(soft).length
   },
   normalizeScores: (_state, _pod, scores) => normalizeScores(scores, { reverse: true }),

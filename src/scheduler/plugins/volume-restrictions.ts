@@ -2,6 +2,7 @@
 
 import type { PodInfo } from '../../api/scheduling/pod-info.js'
 import type { Volume } from '../../api/types/core-v1.js'
+import { tally } from '../../base/lists.js'
 import type { StateKey } from '../framework/cycle-state.js'
 import type { PluginFactory } from '../framework/plugin.js'
 import { skip, success, unschedulable } from '../framework/status.js'
@@ -17,7 +18,8 @@ interface Disk {
 }
 
 interface Restrictions {
-  readonly disks: readonly Disk[]
+  /** Whether the pod only reads each of its disks, by id. */
+  readonly disks: ReadonlyMap<string, boolean>
   readonly exclusiveClaims: readonly string[]
   /** Uses of `exclusiveClaims` by other pods. */
   users: number
@@ -33,9 +35,10 @@ export const volumeRestrictions: PluginFactory = (handle) => ({
     { type: 'PersistentVolumeClaim', actions: ['Add'] },
   ],
   preFilter(state, pod, { nodes }) {
-    const disks = disksOf(pod)
+    const disks = new Map<string, boolean>()
+    for (const { id, readOnly = false } of disksOf(pod)) disks.set(id, readOnly && disks.get(id) !== false)
     const exclusiveClaims = pod.claims.filter((key) => handle.persistentVolumeClaim(key)?.spec?.accessModes?.includes('ReadWriteOncePod'))
-    if (disks.length + exclusiveClaims.length === 0) return { status: skip }
+    if (disks.size + exclusiveClaims.length === 0) return { status: skip }
     let users = 0
     for (const key of exclusiveClaims) for (const { claimUsers } of nodes) users += claimUsers.get(key) ?? 0
     state.write(restrictionsKey, { disks, exclusiveClaims, users })
@@ -44,16 +47,17 @@ export const volumeRestrictions: PluginFactory = (handle) => ({
   addPod: (state, _pod, other) => countUser(state.read(restrictionsKey), other, 1),
   removePod: (state, _pod, other) => countUser(state.read(restrictionsKey), other, -1),
   filter(state, _pod, { pods }) {
-    const { disks = [], users = 0 } = state.read(restrictionsKey) ?? {}
-    const conflicts = (used: Disk) => disks.some(({ id, readOnly }) => id === used.id && !(readOnly && used.readOnly))
-    if (disks.length > 0 && [...pods.values()].flatMap(disksOf).some(conflicts)) return diskConflict
+    const { disks, users = 0 } = state.read(restrictionsKey) ?? {}
+    const conflicts = (used: Disk) => disks?.has(used.id) && !(disks.get(used.id) && used.readOnly)
+    if (disks?.size && [...pods.values()].flatMap(disksOf).some(conflicts)) return diskConflict
     return users > 0 ? claimConflict : success
   },
 })
 
 function countUser(restrictions: Restrictions | undefined, { claims }: PodInfo, change: 1 | -1): void {
-  if (restrictions)
-    for (const key of restrictions.exclusiveClaims) restrictions.users += change * claims.filter((one) => one === key).length
+  if (!restrictions) return
+  const uses = tally(claims)
+  for (const key of restrictions.exclusiveClaims) restrictions.users += change * (uses.get(key) ?? 0)
 }
 
 function disksOf({ pod }: PodInfo): Disk[] {

@@ -1,8 +1,13 @@
 /** Tests the functions that follow references between objects (links) and report the broken ones, on plain objects without a cluster. */
 import t from 'tap'
+import { findBlockers } from '../../../src/api/causes/blockers/find.js'
 import { blockerLines } from '../../../src/api/causes/format.js'
+import { mentionsOf } from '../../../src/api/links/requests/mentions.js'
+import { Network } from '../../../src/api/links/requests/network.js'
+import { nameOf } from '../../../src/api/links/sites.js'
 import { links as table } from '../../../src/api/links/table/catalog.js'
 import { describeLink, isReportable, linksFrom, linksTo, typeOf, viewOf } from '../../../src/api/links/walk.js'
+import { many, readAtMost } from '../../support/many.js'
 import type { Loose } from '../../support/resource-harness.js'
 
 const object = (apiVersion: string, kind: string, name: string, rest: Loose = {}, metadata: Loose = {}): Loose => ({
@@ -221,4 +226,44 @@ t.test('a note beside a cause is printed under its own heading', async (t) => {
     blockerLines({ object: name, stuck: true, blockers }).map(({ text }) => text),
     ['Stuck:', 'Service web is wrong', 'Note:', 'Service web may be wrong'],
   )
+})
+
+t.test('the mounts are not searched for each volume', async (t) => {
+  const volumes = many(200, (i) => ({ name: `v${i}`, configMap: { name: i === 199 ? 'absent' : 'files' } }))
+  const volumeMounts = readAtMost(
+    20,
+    volumes.map(({ name }) => ({ name, mountPath: `/${name}` })),
+  )
+  const found = await problems(pod({ volumeMounts }, { volumes }), configMap('files'))
+  t.strictSame(found, ['blocks: spec.volumes[199].configMap.name names ConfigMap absent, which does not exist, so a new pod cannot start'])
+})
+
+t.test('variables that double at each step do not hide the addresses of another container', async (t) => {
+  const env = many(60, (i) => ({ name: `V${i}`, value: i === 0 ? 'x' : `$(V${i - 1})$(V${i - 1})` }))
+  const containers = [
+    { name: 'a', env },
+    { name: 'b', env: [{ name: 'DB_URL', value: 'http://db.a.svc:80' }] },
+  ]
+  const workload = pod({}, { containers })
+  const mentions = await mentionsOf(Network.of(viewOf([workload])), { object: nameOf(typeOf(workload), workload), workload })
+  t.strictSame(
+    mentions.map(({ host }) => host),
+    ['db.a.svc'],
+  )
+})
+
+t.test('why follows a part of the references of a large object, and says so', async (t) => {
+  const env = many(20_000, (i) => ({ name: `V${i}`, valueFrom: { configMapKeyRef: { name: `absent-${i}`, key: 'k' } } }))
+  const large = deployment('web', {}, { env })
+  const skipped = new Set<string>()
+  const view = {
+    ...viewOf([large]),
+    nowMs: 0,
+    types: () => [],
+    writes: async () => undefined,
+    skip: (why: string) => void skipped.add(why),
+  }
+  const blockers = await findBlockers(view, { object: nameOf(typeOf(large), large) }, large)
+  t.match(blockers.at(-1), { reason: 'MissingSource', blockers: [{ object: { name: 'absent-0' } }] })
+  t.match([...skipped], [/^Deployment web is large, so only \d\d references of each field were followed$/])
 })

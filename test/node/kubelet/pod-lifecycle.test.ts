@@ -38,6 +38,7 @@ function drive(spec: Loose, metadata: Loose = {}) {
       const record = state.containers.find((each) => each.name === name)
       return step({
         type: 'container-exited',
+        name,
         id: record?.id ?? '',
         exit: { code, reason: code ? 'Error' : 'Completed', message: '', startedAt: now, finishedAt: now, containerId: record?.id ?? '' },
       })
@@ -490,7 +491,7 @@ t.test('statuses are sorted by name, share 12 KiB of messages, and show no readi
   pod.prepare()
   for (const name of ['a', 'e']) pod.run(name)
   const exit = { code: 1, reason: 'Error', message: 'x'.repeat(4096), startedAt: 1, finishedAt: 1, containerId: 'a-1' }
-  pod.step({ type: 'container-exited', id: 'a-1', exit })
+  pod.step({ type: 'container-exited', name: 'a', id: 'a-1', exit })
   const { containerStatuses, ephemeralContainerStatuses } = pod.status()
   t.equal(containerStatuses.map(({ name }) => name).join(), 'a,b,c')
   t.equal(containerStatuses[0].state.terminated.message.length, 3072)
@@ -708,6 +709,7 @@ function runRandomPod(random: Random): boolean {
       else if (action.type === 'stop-container')
         pending.push({
           type: 'container-exited',
+          name: action.name,
           id: action.id,
           exit: { code: 137, reason: 'Error', message: '', startedAt: 0, finishedAt: pod.now, containerId: action.id },
         })
@@ -737,6 +739,7 @@ function randomEvent(state: PodState, random: Random): PodEvent {
     case 0:
       return {
         type: 'container-exited',
+        name: record.name,
         id,
         exit: { code: random.pick([0, 1, 137]), reason: 'Error', message: '', startedAt: 0, finishedAt: epoch, containerId: id },
       }

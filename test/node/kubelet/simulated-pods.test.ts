@@ -12,6 +12,7 @@ import {
 } from '../../../src/node/runtime/simulated.js'
 import { planCommand } from '../../../src/node/runtime/simulated-commands.js'
 import { createControllerHarness, writeWithStatus } from '../../support/controller-harness.js'
+import { many } from '../../support/many.js'
 import type { Loose } from '../../support/resource-harness.js'
 
 async function simulate(
@@ -306,4 +307,55 @@ t.test('planCommand derives the run time and exit code from the command', async 
   const servers = [['--events-addr=http://events.example./'], ['--flag=/etc/hostname'], ['/app/echo'], ['/data/'], [''], ['echo server']]
   for (const argv of servers) t.equal(planCommand(argv).runMs, undefined, JSON.stringify(argv))
   t.hasStrict(planCommand(['echo', 'a;', 'exit', '1']), { runMs: 1, code: 0 }, 'arguments are not a script')
+})
+
+const remove = (harness: ReturnType<typeof createControllerHarness>, name: string) =>
+  harness.api.transport.request({ method: 'DELETE', path: `/api/v1/namespaces/default/pods/${name}` })
+
+t.test('a pod with 120 containers starts and stops with few status writes', async (t) => {
+  const history = await simulate(1, async (harness, start, machine) => {
+    await start()
+    await harness.api.put('pods', pod('wide', { containers: many(120, (i) => ({ name: `c${i}`, image: 'nginx' })) }))
+    await harness.until('it runs', () => phases(harness, 'Running').length === 1)
+    t.equal(phases(harness, 'Running')[0]?.status.containerStatuses.filter(({ ready }) => ready).length, 120)
+    t.equal(machine.runs.size, 120)
+    void remove(harness, 'wide')
+    await harness.until('it is gone', () => harness.api.all('pods').length === 0)
+  })
+  const writes = history.filter((line) => line.includes(' pods wide ')).length
+  t.ok(writes < 40, `${writes} writes`)
+})
+
+t.test('a large pod whose status cannot be stored is still deleted', async (t) => {
+  await simulate(1, async (harness, start, machine) => {
+    const { transport } = harness.api
+    const send = transport.request.bind(transport)
+    let refusals = 0
+    transport.request = async (request, ...rest) => {
+      if (!request.path.endsWith('/pods/large/status')) return send(request, ...rest)
+      refusals++
+      throw new Error('etcdserver: request is too large')
+    }
+    await start()
+    await harness.api.put('pods', pod('large', { containers: [{ name: 'c', image: 'nginx', args: ['x'.repeat(300_000)] }] }))
+    await harness.run(30_000)
+    t.equal(machine.runs.size, 1)
+    t.ok(refusals > 1 && refusals < 10, `${refusals} attempts in 30 s`)
+    void remove(harness, 'large')
+    await harness.until('it is gone', () => harness.api.all('pods').length === 0)
+  })
+})
+
+t.test('variables that double at each step are a configuration error', async (t) => {
+  await simulate(1, async (harness, start) => {
+    await start()
+    const env = many(60, (i) => ({ name: `V${i}`, value: i === 0 ? 'x' : `$(V${i - 1})$(V${i - 1})` }))
+    await harness.api.put('pods', pod('doubling', { containers: [{ name: 'c', image: 'nginx', env }] }))
+    const waiting = (): Loose => harness.api.all('pods')[0]?.status?.containerStatuses?.[0].state.waiting
+    await harness.until('it is refused', () => waiting()?.message !== undefined)
+    t.strictSame(waiting(), {
+      reason: 'CreateContainerConfigError',
+      message: "the container's environment and arguments expand to more than 6291456 characters",
+    })
+  })
 })

@@ -1,4 +1,8 @@
 /** Finds what an object waits for, and what those objects wait for in turn, from the cluster's present state. */
+
+import { pushAll } from '../../../base/lists.js'
+import { memoized } from '../../../base/memo.js'
+import { exactJson } from '../../codec/exact-json.js'
 import { objectText } from '../../links/resolve.js'
 import { fieldText } from '../../links/sites.js'
 import type { ApiObject } from '../../meta/object.js'
@@ -21,6 +25,9 @@ const examinedMax = 200
 /** The blockers listed for the object in question, and below each blocker. */
 const ownMax = 20
 const shownMax = 5
+/** Following one reference can read the whole object. So their number for one field, times the object's size, is limited. */
+const siteCharactersMax = 50_000_000
+const sitesAlwaysFollowed = 20
 
 /** A question about a field is answered only with the fights over it. */
 export async function findBlockers(
@@ -31,6 +38,7 @@ export async function findBlockers(
   let examined = 0
   const inquiryAt = (path: readonly string[]): Inquiry => ({
     ...view,
+    sitesToFollow: (object, count) => sitesToFollow(view, object, count),
     checked: (what) => (path.length === 1 ? view.checked?.(what) : undefined),
     follow: async (type, next) => (await examine(named(type, next), next, path)).filter(({ isRoutine }) => !isRoutine),
   })
@@ -46,7 +54,7 @@ export async function findBlockers(
     inquiry.checked(isTerminating ? 'its deletion' : (subjects[`${name.group}/${name.kind}`] ?? 'its status'))
     const found: Finding[] = []
     for (const rule of isTerminating ? [terminationRule] : rulesFor(name, isAsked))
-      found.push(...(await rule(inquiry, target as never, name)))
+      pushAll(found, await rule(inquiry, target as never, name))
     const linked = isTerminating ? found : await withLinks(inquiry, target, name, found, isAsked)
     return isAsked ? withRefusedWrites(inquiry, linked) : linked
   }
@@ -60,6 +68,15 @@ export async function findBlockers(
     view.skip('only the command, the library and the dashboard examine components and faults')
   if (waits.length + fights.length > ownMax) view.skip(`only the first ${ownMax} blockers are listed`)
   return Promise.all([...waits, ...fights].slice(0, ownMax).map((finding) => toBlocker(view, finding)))
+}
+
+const sizeOf = memoized((object: ApiObject): number => exactJson(object).length)
+
+function sitesToFollow(view: ClusterView, object: ApiObject, count: number): number {
+  if (count <= sitesAlwaysFollowed) return count
+  const most = Math.max(sitesAlwaysFollowed, Math.floor(siteCharactersMax / sizeOf(object)))
+  if (count > most) view.skip(`${object.kind} ${object.metadata.name} is large, so only ${most} references of each field were followed`)
+  return Math.min(count, most)
 }
 
 /** The notes about an object that is gone. */

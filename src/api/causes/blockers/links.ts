@@ -69,6 +69,7 @@ export async function withLinks(
   const known = flatten(cited).flatMap(({ cites, describes }) => cites ?? describes ?? [])
   const added: Finding[] = []
   for (const link of broken.filter(isReportable).sort((a, b) => Number(b.effect === 'blocks') - Number(a.effect === 'blocks'))) {
+    if (added.length === brokenLinksMax) break
     if (known.some((one) => isSameFault(one, link)) || (pod && isDecoy(pod, link))) continue
     known.push(link)
     added.push(brokenLink(link, link.effect === 'blocks' && (pod ? holdsUp(pod, link) : !isInTemplate(link))))
@@ -147,3 +148,5 @@ function summaryOf(links: readonly ResolvedLink[]): string[] {
 }
 
 const namesMax = 10
+/** Far more than an explanation lists. */
+const brokenLinksMax = 1000

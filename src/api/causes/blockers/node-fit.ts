@@ -1,7 +1,7 @@
 /** What keeps a pod off one node, whatever runs on the others: labels, taints, host ports and resources. */
 import { matchesRequiredNodeAffinity } from '../../meta/node-selector.js'
 import { Quantity } from '../../meta/quantity.js'
-import { portsCollide } from '../../scheduling/host-ports.js'
+import { isPortTaken } from '../../scheduling/host-ports.js'
 import type { NodeView } from '../../scheduling/node-info.js'
 import type { PodInfo } from '../../scheduling/pod-info.js'
 import { unschedulableTaint, untoleratedTaint } from '../../scheduling/taints.js'
@@ -60,7 +60,7 @@ export const isExtended = (resource: string): boolean => resource.includes('/')
 export function capacityObstacles(pod: PodInfo, node: NodeView, mayLack: (resource: string) => boolean): Obstacle[] {
   const ports = pod.hostPorts.flatMap((wanted) =>
     [...node.pods.values()]
-      .filter(({ hostPorts }) => hostPorts.some((used) => portsCollide(wanted, used)))
+      .filter(({ hostPorts }) => isPortTaken(hostPorts, wanted))
       .map((other) => heldBy(other, 'HostPort', `holds hostPort ${wanted.port}/${wanted.protocol} on ${node.name}`, [node])),
   )
   const resources = [...pod.requests.keys(), 'pods'].filter((resource) => node.allocatable.get(resource) || !mayLack(resource))

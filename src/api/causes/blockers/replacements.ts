@@ -1,9 +1,9 @@
 /** Why a workload's pods are replaced without end. Such pods are short-lived, so the template and Events are examined too. */
 
 import { conditionIs } from '../../meta/conditions.js'
+import { tolerationOf } from '../../meta/tolerations.js'
 import { NodeInfo } from '../../scheduling/node-info.js'
 import { podInfoOf } from '../../scheduling/pod-info.js'
-import { tolerates } from '../../scheduling/taints.js'
 import type { DaemonSet, ReplicaSet } from '../../types/apps-v1.js'
 import type { Event, Node, Pod, PodSpec } from '../../types/core-v1.js'
 import type { ObjectName } from '../explanation.js'
@@ -90,7 +90,7 @@ export async function evictingTaints(inquiry: Inquiry, { spec }: Pod): Promise<F
   if (typeof node !== 'object') return []
   return (node.spec?.taints ?? []).flatMap((taint) => {
     if (taint.effect !== 'NoExecute' || outageTaints.includes(taint.key)) return []
-    const toleration = spec?.tolerations?.find((one) => tolerates(one, taint))
+    const toleration = tolerationOf(spec?.tolerations, taint)
     if (toleration && toleration.tolerationSeconds === undefined) return []
     const finding = tainted(node, taint)
     const limit = toleration ? `tolerated for only ${toleration.tolerationSeconds} s` : 'not tolerated'

@@ -1,7 +1,11 @@
 /** Collects the addresses in a pod's variables, arguments and ConfigMaps. It reads no Secret. */
+
+import { grouped } from '../../../base/lists.js'
+import { lookupBy } from '../../../base/memo.js'
 import { getOwn } from '../../../base/records.js'
-import { expand } from '../../pods/environment.js'
-import type { ConfigMap, Container, PodSpec } from '../../types/core-v1.js'
+import { ConfigError } from '../../pods/config-error.js'
+import { Expansion } from '../../pods/expansion.js'
+import type { ConfigMap, Container, KeyToPath, PodSpec } from '../../types/core-v1.js'
 import type { FieldPath } from '../link.js'
 import { keyOfType, templatePaths, valueAt } from '../sites.js'
 import { type Address, addressesIn, isHostKey } from './addresses.js'
@@ -35,11 +39,17 @@ export function mentionsOf(network: Network, { object, workload }: Workload): Pr
     const spec = (valueAt(workload, root) ?? {}) as PodSpec
     const read = configMapReader(network, object.namespace)
     const sets: Setting[][] = []
+    const count = (spec.initContainers?.length ?? 0) + (spec.containers?.length ?? 0)
     for (const list of ['initContainers', 'containers'] as const)
-      for (const [i, container] of (spec[list] ?? []).entries()) {
-        const variables = await variablesOf(container, [...root, list, i], read, object.namespace)
-        sets.push([...variables.values()], argumentsOf(container, [...root, list, i], variables))
-      }
+      for (const [i, container] of (spec[list] ?? []).entries())
+        try {
+          const expansion = new Expansion(count)
+          const variables = await variablesOf(container, [...root, list, i], read, object.namespace, expansion)
+          sets.push([...variables.values()], argumentsOf(container, [...root, list, i], variables, expansion))
+        } catch (error) {
+          // The container cannot be created, so it connects to nothing.
+          if (!(error instanceof ConfigError)) throw error
+        }
     const files = await filesOf(spec, root, read)
     const all = [...sets.flat(), ...files]
     const hasNumber = (port: number): boolean => all.some(({ value }) => new RegExp(`(?<![\\w:.])${port}(?!\\w)`).test(value))
@@ -48,30 +58,41 @@ export function mentionsOf(network: Network, { object, workload }: Workload): Pr
   })
 }
 
-/** Returns each key of a ConfigMap as a setting. */
-type ConfigMapReader = (name: string | undefined, path: FieldPath) => Promise<Setting[]>
+/** Returns the given keys of a ConfigMap as settings, or else all of its keys. */
+type ConfigMapReader = (name: string | undefined, path: FieldPath, keys?: readonly string[]) => Promise<Setting[]>
 
 const configMapReader =
   ({ view }: Network, namespace: string): ConfigMapReader =>
-  async (name, path) => {
+  async (name, path, keys) => {
     const object = { group: '', kind: 'ConfigMap', namespace, name: name ?? '' }
     const found = name ? await view.get<ConfigMap>(object) : 'absent'
-    const entries = Object.entries(typeof found === 'object' ? (found.data ?? {}) : {})
-    return entries.map(([key, value]) => ({ key, value: String(value), path, origin: { object, path: ['data', key] } }))
+    const data = typeof found === 'object' ? (found.data ?? {}) : {}
+    const present = keys?.filter((key) => Object.hasOwn(data, key)) ?? Object.keys(data)
+    return present.map((key) => ({ key, value: String(data[key]), path, origin: { object, path: ['data', key] } }))
   }
 
 /** Returns a container's variables by name. A later definition replaces an earlier definition, even if the later value is unknown. */
-async function variablesOf(container: Container, at: FieldPath, read: ConfigMapReader, namespace: string): Promise<Map<string, Setting>> {
+async function variablesOf(
+  container: Container,
+  at: FieldPath,
+  read: ConfigMapReader,
+  namespace: string,
+  expansion: Expansion,
+): Promise<Map<string, Setting>> {
   const variables = new Map<string, Setting>()
   for (const [i, { configMapRef, prefix }] of (container.envFrom ?? []).entries())
-    for (const one of await read(configMapRef?.name, [...at, 'envFrom', i, 'configMapRef']))
-      variables.set((prefix ?? '') + one.key, { ...one, key: (prefix ?? '') + one.key })
+    for (const one of await read(configMapRef?.name, [...at, 'envFrom', i, 'configMapRef'])) {
+      const key = (prefix ?? '') + one.key
+      expansion.countVariable(key, one.value)
+      variables.set(key, { ...one, key })
+    }
   const values = valuesOf(variables)
   for (const [i, { name: key, value, valueFrom }] of (container.env ?? []).entries()) {
     const { configMapKeyRef: reference, fieldRef } = valueFrom ?? {}
     const path = [...at, 'env', i, ...(valueFrom ? ['valueFrom'] : ['value'])]
-    const stored = (await read(reference?.name, path)).find((one) => one.key === reference?.key)
-    const text = !valueFrom ? expand(String(value ?? ''), values) : fieldRef?.fieldPath === 'metadata.namespace' ? namespace : '*'
+    const [stored] = reference ? await read(reference.name, path, [reference.key]) : []
+    if (stored) expansion.countVariable(key, stored.value)
+    const text = !valueFrom ? expansion.expand(String(value ?? ''), values) : fieldRef?.fieldPath === 'metadata.namespace' ? namespace : '*'
     variables.set(key, { value: text, path, ...stored, key })
     values.set(key, stored?.value ?? text)
   }
@@ -82,29 +103,32 @@ const valuesOf = (variables: ReadonlyMap<string, Setting>): Map<string, string> 
   new Map([...variables].map(([key, { value }]) => [key, value]))
 
 /** Returns the command and arguments as settings. The key of each is its flag, taken from `--flag=value` or the previous argument. */
-function argumentsOf(container: Container, at: FieldPath, variables: ReadonlyMap<string, Setting>): Setting[] {
+function argumentsOf(container: Container, at: FieldPath, variables: ReadonlyMap<string, Setting>, expansion: Expansion): Setting[] {
   const values = valuesOf(variables)
   return (['command', 'args'] as const).flatMap((list) =>
     (container[list] ?? []).map((argument, i, all) => {
-      const [, flag, value = ''] = /^(?:(-[\w.-]+)=)?(.*)$/s.exec(expand(String(argument), values)) ?? []
+      const [, flag, value = ''] = /^(?:(-[\w.-]+)=)?(.*)$/s.exec(expansion.expand(String(argument), values)) ?? []
       const before = /^-[\w.-]+$/.test(all[i - 1] ?? '') && !value.startsWith('-') ? all[i - 1] : undefined
       return { key: flag ?? before ?? '', value, path: [...at, list, i] }
     }),
   )
 }
 
+const itemsWithKey = lookupBy(({ key }: KeyToPath) => key)
+
 async function filesOf(spec: PodSpec, root: FieldPath, read: ConfigMapReader): Promise<Setting[]> {
   const mounts = [...(spec.initContainers ?? []), ...(spec.containers ?? [])].flatMap(({ volumeMounts }) => volumeMounts ?? [])
+  const mountsByVolume = grouped(mounts, ({ name }) => name)
   const files: Setting[] = []
   for (const [i, { name, configMap, projected }] of (spec.volumes ?? []).entries()) {
-    const used = mounts.filter((mount) => mount.name === name)
+    const used = mountsByVolume.get(name) ?? []
     const sources = [
       { source: configMap, path: ['configMap'] },
       ...(projected?.sources ?? []).map((one, j) => ({ source: one.configMap, path: ['projected', 'sources', j, 'configMap'] })),
     ]
     for (const { source, path } of sources)
       for (const file of used.length > 0 ? await read(source?.name, [...root, 'volumes', i, ...path]) : []) {
-        const fileName = source?.items?.length ? source.items.find(({ key }) => key === file.key)?.path : file.key
+        const fileName = source?.items?.length ? itemsWithKey(source.items, file.key)[0]?.path : file.key
         if (fileName && used.some(({ subPath }) => !subPath || `${fileName}/`.startsWith(`${subPath.replace(/\/$/, '')}/`)))
           files.push(file)
       }

@@ -1,8 +1,10 @@
 /** The link from one port of a Service to the port of its pods or endpoints. */
+
+import { memoized } from '../../../base/memo.js'
 import type { ObjectName } from '../../causes/explanation.js'
 import { declaredPorts } from '../../meta/network-policy.js'
 import { targetPortOf } from '../../meta/service-ports.js'
-import type { Endpoints, Probe, Service, ServicePort } from '../../types/core-v1.js'
+import type { Endpoints, Pod, Probe, Service, ServicePort } from '../../types/core-v1.js'
 import type { EndpointSlice } from '../../types/discovery-v1.js'
 import type { Candidate, LinkView, Resolution, Site } from '../link.js'
 import { nearestNames } from '../nearest.js'
@@ -44,8 +46,11 @@ const atTarget = ({ source, path }: Site): NonNullable<Problem['fault']> => ({ o
 
 /** Whether any Service targets this port number of the pods. */
 async function isReached(network: Network, group: PodGroup, number: number): Promise<boolean> {
-  return (await network.servicesOf(group)).some(({ spec }) => spec?.ports?.some((one) => targetPortOf(group.pod, one) === number))
+  return (await network.servicesOf(group)).some((service) => targetsOn(group.pod)(service).has(number))
 }
+
+/** The ports of a pod that a Service targets. */
+const targetsOn = memoized((pod: Pod) => memoized(({ spec }: Service) => new Set(spec?.ports?.map((one) => targetPortOf(pod, one)))))
 
 async function unknownName(network: Network, site: Site, port: ServicePort, backends: readonly PodGroup[]): Promise<Problem> {
   const declared = backends.flatMap((group) => declaredPorts(group.pod).map((one) => ({ ...one, group })))

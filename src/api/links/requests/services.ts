@@ -92,11 +92,11 @@ async function isMeantFor(network: Network, service: Service, group: PodGroup): 
   const hasOtherPorts = ports.length > 0 && declaredPorts(group.pod).length > 0 && !ports.some((port) => declares(group, port))
   const isNamesake = stemOf(group.object.name) === stemOf(service.metadata.name) && !hasOtherPorts
   if (isBatch(group) || !(isNamesake || (ports.length > 0 && ports.every((port) => declares(group, port))))) return false
-  const targets = ports.map((port) => targetPortOf(group.pod, port))
+  const targets = new Set(ports.map((port) => targetPortOf(group.pod, port)))
   const rivals = (await network.servicesOf(group)).filter((other) => isHeadless(other) === isHeadless(service))
   // Every pod misses a one-label selector by just one label, so such a near miss is no evidence.
   if (!isNamesake && Object.keys(service.spec?.selector ?? {}).length === 1) return false
-  return isNamesake || !rivals.some(({ spec }) => spec?.ports?.some((port) => targets.includes(targetPortOf(group.pod, port))))
+  return isNamesake || !rivals.some(({ spec }) => spec?.ports?.some((port) => targets.has(targetPortOf(group.pod, port))))
 }
 
 /** Whether the selector's missing label may be set at run time, as operators do with role=primary. Labels such as `app` are not. */

@@ -1,4 +1,7 @@
 /** The links from a pod to ConfigMaps and Secrets, to their keys, and to the files and variables that come from them. */
+
+import { pushAll } from '../../../base/lists.js'
+import { memoized } from '../../../base/memo.js'
 import { rootCaConfigMap } from '../../meta/controller-defaults.js'
 import type { Effect, Link, LinkView, Site } from '../link.js'
 import { listAt, textsOf, valueAt } from '../sites.js'
@@ -7,6 +10,11 @@ import { containerAt, eachContainer, isMounted, isVolumeKept } from './pod-parts
 /** The keys of a ConfigMap or a Secret. A manifest can also have `stringData`. */
 export const keysOf = (object: unknown): string[] =>
   ['data', 'binaryData', 'stringData'].flatMap((field) => Object.keys(valueAt(object, [field]) ?? {}))
+
+const storedKeysOf = memoized((object: object): string[] => keysOf(object))
+
+/** Many sources can name one large ConfigMap. Beyond this many files or variables, they count as unknown. */
+const partsMax = 10_000
 
 const sources = [
   { kind: 'ConfigMap', field: 'configMap', nameInVolume: 'name' },
@@ -33,7 +41,7 @@ function linksToSource({ kind, field, nameInVolume }: (typeof sources)[number]):
       path: `${path}.items[].key`,
       by: 'key',
       of: `../${name}`,
-      members: keysOf,
+      members: storedKeysOf,
       when: (site) => isVolumeKept(site) && site.beside(`../${name}`) !== rootCaConfigMap.name,
       effect: (site) => ofVolume(site, '../optional'),
       neededFor: 'volumes',
@@ -46,7 +54,7 @@ function linksToSource({ kind, field, nameInVolume }: (typeof sources)[number]):
     ...inVolume(`volumes[].projected.sources[].${field}`, 'name'),
     { ...inVariable, path: `${eachContainer}.envFrom[].${field}Ref.name`, by: 'name' },
     { ...inVariable, path: `${keyRef}.name`, by: 'name' },
-    { ...inVariable, path: `${keyRef}.key`, by: 'key', of: 'name', members: keysOf },
+    { ...inVariable, path: `${keyRef}.key`, by: 'key', of: 'name', members: storedKeysOf },
   ]
 }
 
@@ -56,7 +64,7 @@ export const sourceLinks: readonly Link[] = sources.flatMap(linksToSource)
 /** Returns the keys of the named ConfigMap or Secret, or undefined if it is missing or may not be read. */
 async function keysIn(view: LinkView, { source }: Site, kind: string, name: unknown): Promise<string[] | undefined> {
   const found = await view.get({ group: '', kind, namespace: source.namespace, name: String(name) })
-  return typeof found === 'object' ? keysOf(found) : undefined
+  return typeof found === 'object' ? storedKeysOf(found) : undefined
 }
 
 /** The files and directories of a mount's volume. Undefined unless they all come from ConfigMaps and Secrets that can be read. */
@@ -71,10 +79,14 @@ async function filesOf(site: Site, view: LinkView): Promise<string[] | undefined
     const name = valueAt(holder, [source.field, holder === volume ? source.nameInVolume : 'name'])
     const own = items.length > 0 ? items : await keysIn(view, site, source.kind, name)
     if (!own) return undefined
-    files.push(...own)
+    pushAll(files, own)
+    if (files.length > partsMax) return undefined
   }
-  return files.flatMap((file) => stepsOf(file).map((_, i, steps) => steps.slice(0, i + 1).join('/')))
+  return files.flatMap((file) => withFolders(stepsOf(file).join('/')))
 }
+
+/** The path and each folder above it, from the top. */
+const withFolders = (path: string): string[] => [...`${path}/`.matchAll(/\//g)].map(({ index }) => path.slice(0, index))
 
 const stepsOf = (path: string): string[] => path.split('/').filter((step) => step !== '' && step !== '.')
 
@@ -88,7 +100,8 @@ async function variablesAt(site: Site, view: LinkView): Promise<string[] | undef
       const name = valueAt(entry, [`${field}Ref`, 'name'])
       const keys = name ? await keysIn(view, site, kind, name) : []
       if (!keys) return undefined
-      names.push(...keys.map((key) => `${valueAt(entry, ['prefix']) ?? ''}${key}`))
+      for (const key of keys) names.push(`${valueAt(entry, ['prefix']) ?? ''}${key}`)
+      if (names.length > partsMax) return undefined
     }
   return names
 }

@@ -1,4 +1,6 @@
 /** The containers and volumes around a link in a pod spec. The spec need not be valid. */
+
+import { memoized } from '../../../base/memo.js'
 import type { Site } from '../link.js'
 import { listAt, textsOf, valueAt } from '../sites.js'
 
@@ -28,5 +30,9 @@ const isVolumeAmong = (site: Site, names: readonly string[]): boolean => names.s
 export const isVolumeKept = (site: Site): boolean => !isVolumeAmong(site, claimTemplateNames(site))
 
 /** Whether a container mounts the site's volume. The kubelet sets up only mounted volumes. */
-export const isMounted = (site: Site): boolean =>
-  containersOf(site).some((container) => isVolumeAmong(site, textsOf(listAt(container, 'volumeMounts'), 'name')))
+export const isMounted = (site: Site): boolean => site.pod !== undefined && mountedNames(site.pod).has(valueAt(volumeAt(site), ['name']))
+
+const mountedNames = memoized((pod: object): ReadonlySet<unknown> => {
+  const containers = containerLists.flatMap((list) => listAt(pod, list))
+  return new Set(containers.flatMap((container) => textsOf(listAt(container, 'volumeMounts'), 'name')))
+})

@@ -3,7 +3,7 @@
  * kubelet does not allocate the same devices again.
  */
 import { isGateOn } from '../../../api/gates/history.js'
-import { ConfigError } from '../../../api/pods/environment.js'
+import { ConfigError } from '../../../api/pods/config-error.js'
 import type { ContainerStatus, Pod, PodStatus } from '../../../api/types/core-v1.js'
 import { messageOf } from '../../../base/errors.js'
 import { createLimiter } from '../../../base/limiter.js'
