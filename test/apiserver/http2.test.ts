@@ -280,9 +280,9 @@ test('a client that resets requests faster than they finish is disconnected', as
   t.ok(sent > 8 && sent < 100, `after ${sent} requests`)
 })
 
-test('warnings are deduplicated, and truncated beyond 4,096 characters', async (t) => {
-  const lengths = (warnings: string[]) => warningHeaders(warnings).map((header) => header.length - '299 - ""'.length)
-  t.strictSame(warningHeaders(['a "b"', '', 'a "b"']), ['299 - "a \\"b\\""'])
+test('warnings are quoted, and truncated beyond 4,096 characters', async (t) => {
+  const lengths = (warnings: string[]) => warningHeaders(new Set(warnings)).map((header) => header.length - '299 - ""'.length)
+  t.strictSame(warningHeaders(new Set(['a "b"', ''])), ['299 - "a \\"b\\""'])
   t.strictSame(lengths(['x'.repeat(4_096)]), [4_096])
   t.strictSame(lengths(['x'.repeat(4_096), 'y']), [256, 1])
   t.strictSame(lengths(Array.from({ length: 500 }, (_, i) => String(i).padEnd(1_000))), Array(16).fill(256))

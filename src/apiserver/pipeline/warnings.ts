@@ -4,7 +4,7 @@ import { latin1 } from '../../base/bytes.js'
 const totalCharactersMax = 4096
 const truncatedCharactersMax = 256
 
-/** One header for each distinct warning. If they exceed the total, each is truncated, and later ones are dropped once the total is reached again. */
+/** One header for each warning. If they exceed the total, each is truncated, and later ones are dropped once the total is reached again. */
 export function warningHeaders(warnings: ReadonlySet<string>): string[] {
   let kept: string[][] = []
   let total = 0

@@ -67,7 +67,7 @@ t.test('addresses are parsed and printed canonically', async (t) => {
 
 t.test('a legacy field keeps an existing non-standard address with a warning, and rejects a new one', async (t) => {
   const path = field('spec', 'ip')
-  t.strictSame(formatErrors(ip.validateLegacyIp(path, '010.0.0.1', ['010.0.0.1'])), [])
+  t.strictSame(formatErrors(ip.validateLegacyIp(path, '010.0.0.1', new Set(['010.0.0.1']))), [])
   t.strictSame(formatErrors(ip.validateLegacyIp(path, '010.0.0.1')), ['spec.ip: Invalid value: "010.0.0.1": must not have leading 0s'])
   t.strictSame(formatErrors(ip.validateLegacyIp(path, '::FFFF')), [], 'a legacy field need not be canonical')
   t.strictSame(ip.warningsForIp(path, '010.0.0.1'), ['spec.ip: non-standard IP address "010.0.0.1" is invalid: use "10.0.0.1"'])
