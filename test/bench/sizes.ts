@@ -17,17 +17,21 @@ interface Result {
 /** Upstream refuses some requests with a 500 that has no reason, such as an object that is too large for the store. */
 const isFault = ({ status, reason }: Measured): boolean => status === 0 || (status >= 500 && reason !== undefined)
 
-const faultsOf = ({ crashes, measured }: Round): string[] => [
-  ...crashes,
-  ...measured.filter(isFault).map(({ write, status, message }) => `${write.verb}: ${status} ${message}`),
-]
+/** Upstream reports a mistake in these fields as an internal error. */
+const refusedAsInternal = /\.(healthCheckNodePort|runtimeClassName) /
+
+function faultsOf({ title, round }: Result): string[] {
+  const failed = round.measured.filter(isFault).filter(({ status }) => status !== 500 || !refusedAsInternal.test(title))
+  return [...round.crashes, ...failed.map(({ write, status, message }) => `${write.verb}: ${status} ${message}`)]
+}
+
 const slowestOf = ({ measured }: Round): Measured => measured.reduce((a, b) => (b.cpuMs > a.cpuMs ? b : a))
 
 function print({ title, round }: Result): void {
   const writes = round.measured.map(({ status, cpuMs }) => `${status}:${Math.round(cpuMs)}`).join(' ')
   const totals = `${Math.round(round.cpuMs)} ms of CPU, longest wait ${Math.round(round.longestWaitMs)} ms`
   process.stderr.write(`${title} | ${round.what} | ${writes} | ${totals}\n`)
-  for (const fault of faultsOf(round)) process.stderr.write(`FAULT ${title} | ${round.what} | ${fault}\n`)
+  for (const fault of faultsOf({ title, round })) process.stderr.write(`FAULT ${title} | ${round.what} | ${fault}\n`)
 }
 
 /** The CPU time for a byte of the largest accepted value, relative to that of the tenfold value. */
@@ -78,7 +82,7 @@ for (const site of sitesOf(samples)) {
   const rounds = await Array.fromAsync(sweep.rounds(site))
   for (const round of rounds) print({ title, round })
   const worst = rounds.reduce((a, b) => (slowestOf(b).cpuMs > slowestOf(a).cpuMs ? b : a))
-  faults += rounds.flatMap(faultsOf).length
+  faults += rounds.flatMap((round) => faultsOf({ title, round })).length
   figures.cpuMs.push(slowestOf(worst).cpuMs)
   figures.longestWaitMs.push(Math.max(...rounds.map(({ longestWaitMs }) => longestWaitMs)))
   figures.growth.push(...growthOf(rounds))
