@@ -201,3 +201,13 @@ t.test('long quantities and index lists are read in one pass', async (t) => {
   t.equal(commonIndex(indexes(0), indexes(1), 1e9), undefined)
   t.equal(commonIndex(`${indexes(0)},300000-300005`, `${indexes(1)},300003-300009`, 1e9), 300_003)
 })
+
+t.test('a quantity is refused if it, or its canonical form, has over 1,024 characters', async (t) => {
+  const h = await start()
+  const create = (code: number, name: string, pods: string) =>
+    h.must(code, 'POST', `${core}/resourcequotas`, { metadata: { name }, spec: { hard: { pods } } })
+  const longest = '9'.repeat(1024)
+  t.equal((await create(201, 'longest', longest)).spec.hard.pods, longest)
+  t.match((await create(400, 'longer', `${longest}9`)).message, 'a quantity must not have more than 1024 characters')
+  t.match((await create(400, 'grows', `${'9'.repeat(1022)}e5`)).message, 'a quantity must not have more than 1024 characters')
+})

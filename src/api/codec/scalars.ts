@@ -10,14 +10,24 @@ export class ScalarError extends Error {
   override readonly name = 'ScalarError'
 }
 
+/** Arithmetic on a number costs more than in proportion to its digits, and every reader of an object repeats it. */
+const quantityCharactersMax = 1024
+
 /** Returns the canonical form of a quantity: '1000m' becomes '1'. */
 export function canonicalQuantity(text: string): string {
   try {
-    return Quantity.parse(text.trim()).toString()
+    const quantity = Quantity.parse(withinQuantityLimit(text.trim()))
+    // The canonical form can be longer, and must be accepted when a client sends the object back.
+    return withinQuantityLimit(quantity.toString())
   } catch (error) {
     if (error instanceof QuantityError) throw new ScalarError(error.message)
     throw error
   }
+}
+
+function withinQuantityLimit(text: string): string {
+  if (text.length > quantityCharactersMax) throw new ScalarError(`a quantity must not have more than ${quantityCharactersMax} characters`)
+  return text
 }
 
 /**
