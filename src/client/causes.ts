@@ -46,35 +46,43 @@ export const ranks = {
   request: 10,
 } as const
 
-let delivery: Delivery | undefined
+/** One event can queue thousands of keys, so its objects are compared only for the first. */
+interface Handling {
+  readonly event: Delivery
+  isRelabelled?: boolean
+}
+
+let handling: Handling | undefined
 let reading: { read?: ObjectVersion } | undefined
 
 /** Runs an informer's handlers. */
 export function deliver(event: Delivery, handle: () => void): void {
-  const outer = delivery
-  delivery = event
+  const outer = handling
+  handling = { event }
   try {
     handle()
   } finally {
-    delivery = outer
+    handling = outer
   }
 }
 
 /** The event that is being delivered, as the trigger of `key`. Undefined outside an informer's handler. */
 export function currentTrigger(key: string): RankedTrigger | undefined {
-  if (!delivery) return undefined
-  const { resource, change, object, list, at } = delivery
+  if (!handling) return undefined
+  const { resource, change, object, list, at } = handling.event
   const source: TriggerSource = { ...versionOf(resource, object), change, ...(list && { list }), ...(at && { resourceVersion: at }) }
-  return { trigger: { type: list ? 'list' : 'event', source }, rank: rankOf(delivery, keyOf(object) === key) }
+  return { trigger: { type: list ? 'list' : 'event', source }, rank: rankOf(handling, keyOf(object) === key) }
 }
 
-function rankOf({ change, object, old, isOutput, isWidening }: Delivery, isOwn: boolean): number {
+function rankOf(current: Handling, isOwn: boolean): number {
+  const { change, object, old, isOutput, isWidening } = current.event
   const { metadata } = object
   const isDeletion = change === 'deleted' || (old && metadata.deletionTimestamp !== old.metadata.deletionTimestamp)
   if (isDeletion) return isOwn ? ranks.request : ranks.otherDeletion
   if (isWidening && !old) return ranks.poll
   if (isOutput) return ranks.output
-  if (old && isRelabelled(old, object)) return isOwn ? ranks.ownLabels : ranks.otherLabels
+  current.isRelabelled ??= old !== undefined && isRelabelled(old, object)
+  if (current.isRelabelled) return isOwn ? ranks.ownLabels : ranks.otherLabels
   if (!old || metadata.generation !== old.metadata.generation) return isOwn ? ranks.request : ranks.otherSpec
   return isOwn ? ranks.ownStatus : ranks.otherStatus
 }

@@ -66,6 +66,8 @@ function createRateLimiter(clock: Clock, options: WorkQueueOptions): (earlierFai
 export function createWorkQueue(clock: Clock, options: WorkQueueOptions = {}): WorkQueue {
   const { metrics } = options
   const waiting = new Set<string>()
+  // A new iterator would skip every deleted entry again. This one never ends, because it is advanced only while a key waits.
+  const oldestFirst = waiting.values()
   const processing = new Set<string>()
   const causes = new QueueCauses(clock)
   const postponed = new Map<string, Timer>()
@@ -138,11 +140,10 @@ export function createWorkQueue(clock: Clock, options: WorkQueueOptions = {}): W
     failures: (key) => failures.get(key) ?? 0,
     next() {
       if (isShutDown) return Promise.resolve(undefined)
-      for (const key of waiting) {
-        waiting.delete(key)
-        return Promise.resolve(take(key))
-      }
-      return new Promise((resolve) => takers.push(resolve))
+      if (waiting.size === 0) return new Promise((resolve) => takers.push(resolve))
+      const key = oldestFirst.next().value as string
+      waiting.delete(key)
+      return Promise.resolve(take(key))
     },
     done(key) {
       assert(processing.delete(key), `the key "${key}" was with a worker`)

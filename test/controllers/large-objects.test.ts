@@ -1,6 +1,9 @@
 /** Tests that the controllers' work follows an object's size, and never a count in it or the product of two of its lists. */
 import t from 'tap'
 import { aggregatedRules } from '../../src/api/meta/aggregated-rules.js'
+import { deliver, ranks } from '../../src/client/causes.js'
+import { nodes } from '../../src/client/resources.js'
+import { createWorkQueue } from '../../src/client/workqueue.js'
 import { nodeShouldRunPod } from '../../src/controllers/daemonset/placement.js'
 import { planDeployment } from '../../src/controllers/deployment/reconcile.js'
 import { planEndpoints } from '../../src/controllers/endpoints/reconcile.js'
@@ -221,4 +224,16 @@ t.test('the volumes that a Node lists by mistake are removed in one write', asyn
   harness.start(attachDetachController)
   await harness.run(10_000)
   t.strictSame(writes, [[volumesAttached[7]]])
+})
+
+t.test('a relabelled object that queues many keys is compared with its old version once', async (t) => {
+  const queue = createWorkQueue(createControllerHarness(1).clock)
+  const keys = many(200, String)
+  const node = (labels: Loose): Loose => ({ metadata: { name: 'n', labels }, status: { volumesInUse: readAtMost(2, keys) } })
+  const event = { resource: nodes, change: 'modified', old: node({ a: '1' }), object: node({ a: '2' }), list: undefined } as const
+  deliver(event, () => {
+    for (const key of keys) queue.add(key)
+  })
+  const first = await queue.next()
+  t.strictSame([first, queue.triggerOf(first)?.rank, queue.size], ['0', ranks.otherLabels, 199])
 })

@@ -8,29 +8,34 @@ import { secrets } from '../../client/resources.js'
 import { credentialsFor } from '../../images/credentials.js'
 import { parseImage } from '../runtime/images.js'
 import type { PulledImage } from '../runtime/runtime.js'
+import { abandonmentCheck } from './abandonment.js'
 import type { KubeletParts } from './parts.js'
-import { podReference } from './pod-state.js'
+import { type PodState, podReference } from './pod-state.js'
 
 type ImageSpec = Pick<Container, 'image' | 'imagePullPolicy' | 'command'>
-type RecordEvent = (reason: string, message: string) => void
 
-export async function ensureImage(parts: KubeletParts, pod: Pod, spec: ImageSpec, record: RecordEvent): Promise<PulledImage> {
-  const found = await findOrPull(parts, pod, spec, record)
+interface Pull {
+  readonly pod: Pod
+  /** The result of readPullSecrets(). */
+  readonly configs: readonly string[]
+  readonly record: (reason: string, message: string) => void
+}
+
+export async function ensureImage(parts: KubeletParts, spec: ImageSpec, pull: Pull): Promise<PulledImage> {
+  const found = await findOrPull(parts, spec, pull)
   if (found.isUnverified) {
     const message = `Image "${spec.image}" was imported with --trust-digest, so its digest is not verified. The pod uses ${found.id}`
-    parts.recorder.event(podReference(pod), 'Warning', 'ImageDigestUnverified', message)
+    parts.recorder.event(podReference(pull.pod), 'Warning', 'ImageDigestUnverified', message)
   }
   return found
 }
 
 async function findOrPull(
   parts: KubeletParts,
-  pod: Pod,
   { image = '', imagePullPolicy, command = [] }: ImageSpec,
-  record: RecordEvent,
+  { configs, record }: Pull,
 ): Promise<PulledImage> {
   const { runtime, context } = parts
-  const configs = await dockerConfigs(parts, pod)
   const name = parseImage(image)
   if (!name)
     throw new CodedError(
@@ -69,11 +74,14 @@ function ignoreAbsent(error: unknown): undefined {
 }
 
 /** The texts of the pod's imagePullSecrets. A missing secret is reported, and the pull goes ahead without it. */
-async function dockerConfigs({ objects, recorder }: KubeletParts, pod: Pod): Promise<string[]> {
+export async function readPullSecrets({ objects, recorder }: KubeletParts, state: PodState): Promise<string[]> {
+  const { pod } = state
+  const checkAbandonment = abandonmentCheck(() => state.ending !== undefined)
   const texts: string[] = []
   const missing: string[] = []
-  for (const { name } of pod.spec?.imagePullSecrets ?? []) {
+  for (const name of new Set(pod.spec?.imagePullSecrets?.map(({ name }) => name))) {
     if (!name) continue
+    checkAbandonment()
     const secret = await objects.get(secrets, pod.metadata.namespace ?? '', name).catch(() => undefined)
     const encoded = secret?.data?.['.dockerconfigjson'] ?? secret?.data?.['.dockercfg']
     if (encoded === undefined) missing.push(name)

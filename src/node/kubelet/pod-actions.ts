@@ -4,7 +4,7 @@ import { isGateOn } from '../../api/gates/history.js'
 import { inRelease } from '../../api/meta/promoted.js'
 import { ConfigError } from '../../api/pods/config-error.js'
 import type { EnvironmentSources } from '../../api/pods/environment.js'
-import type { Container, PersistentVolume, Pod, Service, SleepAction, Volume } from '../../api/types/core-v1.js'
+import type { Container, PersistentVolume, Service, SleepAction, Volume } from '../../api/types/core-v1.js'
 import { asCheck, asWork, sleep } from '../../base/clock.js'
 import { codeOf, messageOf } from '../../base/errors.js'
 import { minorOf } from '../../base/kubernetes-version.js'
@@ -12,6 +12,7 @@ import { findNamed, lookupBy } from '../../base/memo.js'
 import { clusterTrustBundles, configMaps, endpoints, keyOf, secrets } from '../../client/resources.js'
 import { podLogsOf } from '../runtime/node-layout.js'
 import type { ContainerConfig, PulledImage, Runtime, Container as RuntimeContainer, RuntimeInfo } from '../runtime/runtime.js'
+import { abandonmentCheck } from './abandonment.js'
 import { AttachLimitError } from './attachments.js'
 import { annotatedGroup, boundVolume, usedVolumes, VolumeError } from './claims.js'
 import { briefWaitMs, runsContainers, skipsWaits } from './config.js'
@@ -19,7 +20,7 @@ import { type ContainerParts, containerConfig } from './container-config.js'
 import { mountInPlace } from './data-volumes.js'
 import { variablesOf } from './device-plugins/container-edits.js'
 import { locateOnNode, setUpHostPath, withMountedProfile } from './host-paths.js'
-import { ensureImage } from './image-pull.js'
+import { ensureImage, readPullSecrets } from './image-pull.js'
 import { refuseFailedPod } from './injected-faults.js'
 import { setUpLocal } from './local-volumes.js'
 import { linkLog } from './log-links.js'
@@ -56,6 +57,8 @@ export interface PodSetup {
   readonly onEnding: Set<() => void>
   /** The preStop hook of each container's last run, by container name. A hook runs once, however often the stop is repeated. */
   readonly preStops: Map<string, { readonly id: string; readonly done: Promise<void> }>
+  /** The reading of the pod's imagePullSecrets, which the containers that start meanwhile share. */
+  pullSecrets?: Promise<string[]> | undefined
   /** Aborted when the pod has left the node. */
   readonly removed: AbortSignal
 }
@@ -79,7 +82,12 @@ export function logPath(parts: KubeletParts, state: PodState, container: string,
   return `${logDirectory(parts, state)}/${container}/${attempt}.log`
 }
 
-function sourcesOf(parts: KubeletParts, state: PodState, { volumes, arrivedAt }: PodSetup): VolumeSources & EnvironmentSources {
+function sourcesOf(
+  parts: KubeletParts,
+  state: PodState,
+  { volumes, arrivedAt }: PodSetup,
+  checkAbandonment: () => void,
+): VolumeSources & EnvironmentSources {
   const pod = allocatedPod(state)
   const { readVolumeFile } = parts.runtime
   const namespace = pod.metadata.namespace ?? ''
@@ -92,12 +100,16 @@ function sourcesOf(parts: KubeletParts, state: PodState, { volumes, arrivedAt }:
     allocatable: { ...parts.node().status?.allocatable, ...state.allocated?.limits },
     volumeFile: readVolumeFile && ((volume, path) => readVolumeFile(volumes.get(volume)?.hostPath ?? '', path)),
     async configMap(name) {
+      checkAbandonment()
       if (name !== 'kube-root-ca.crt') return parts.objects.get(configMaps, namespace, name, arrivedAt)
       // Nearly every pod mounts the root CA. It hardly ever changes, and a simulated pod cannot read it.
       if (parts.config.runtime !== 'sim') return parts.objects.get(configMaps, namespace, name)
       return { apiVersion: 'v1', kind: 'ConfigMap', metadata: { name }, data: { 'ca.crt': '' } }
     },
-    secret: (name) => parts.objects.get(secrets, namespace, name, arrivedAt),
+    async secret(name) {
+      checkAbandonment()
+      return parts.objects.get(secrets, namespace, name, arrivedAt)
+    },
     attached: (volume) => parts.attachments.acquire(state, volume),
     async trustBundles() {
       const bundles = await parts.objects.list(inRelease(clusterTrustBundles, parts.config))
@@ -117,11 +129,14 @@ export async function setUpVolumes(
   volumes: readonly Volume[] = usedVolumes(parts, state.pod),
 ): Promise<void> {
   if (!volumes.length) return
-  const sources = sourcesOf(parts, state, setup)
+  // The containers of a terminating pod still need their volumes refreshed.
+  const checkAbandonment = abandonmentCheck(() => state.ending !== undefined && state.volumes !== 'ready')
+  const sources = sourcesOf(parts, state, setup, checkAbandonment)
   const failures: VolumeError[] = []
   for (const [done, volume] of volumes.entries()) {
     if (done > 0 && done % volumesPerTurn === 0)
       await sleep(parts.context.clock, 0, setup.removed, asWork(`setting up the volumes of pod ${keyOf(state.pod)}`))
+    checkAbandonment()
     let persistent: PersistentVolume | undefined
     const startedAt = parts.context.steadyClock.monotonic()
     try {
@@ -208,7 +223,7 @@ export async function startContainer(
   if (refusal) return failed('CreateContainerConfigError', new Error(refusal))
   let image: PulledImage | undefined
   try {
-    image = state.ending ? undefined : await untilEnding(setup, pullImages(parts, state.pod, setup, spec, recordEvent))
+    image = state.ending ? undefined : await untilEnding(setup, pullImages(parts, state, setup, spec, recordEvent))
   } catch (error) {
     const code = codeOf(error)
     return failed(
@@ -221,7 +236,8 @@ export async function startContainer(
   for (const warning of image.warnings ?? []) parts.recorder.event(containerReference(state, name), 'Warning', 'ImageIncomplete', warning)
   let id: string
   try {
-    const sources = { ...sourcesOf(parts, state, setup), services: await reachableServices(parts, info) }
+    const checkAbandonment = abandonmentCheck(() => state.ending !== undefined)
+    const sources = { ...sourcesOf(parts, state, setup, checkAbandonment), services: await reachableServices(parts, info) }
     const given = {
       attempt,
       logPath: logPath(parts, state, name, attempt),
@@ -328,15 +344,17 @@ function checkFields({ config, recorder }: KubeletParts, state: PodState, name: 
 /** Pulls the container's image, which it returns, and those of its image volumes. */
 async function pullImages(
   parts: KubeletParts,
-  pod: Pod,
-  { volumes }: PodSetup,
+  state: PodState,
+  setup: PodSetup,
   spec: Container,
   record: (reason: string, message: string) => void,
 ): Promise<PulledImage> {
-  const pulled = await ensureImage(parts, pod, spec, record)
+  setup.pullSecrets ??= readPullSecrets(parts, state).finally(() => (setup.pullSecrets = undefined))
+  const pull = { pod: state.pod, configs: await setup.pullSecrets, record }
+  const pulled = await ensureImage(parts, spec, pull)
   for (const { name } of spec.volumeMounts ?? []) {
-    const image = volumes.get(name)?.image
-    if (image) await ensureImage(parts, pod, { image: image.name, imagePullPolicy: image.pullPolicy }, record)
+    const image = setup.volumes.get(name)?.image
+    if (image) await ensureImage(parts, { image: image.name, imagePullPolicy: image.pullPolicy }, pull)
   }
   return pulled
 }

@@ -121,15 +121,7 @@ export class Sweep {
 
   /** A reset fails while a crashed actor is starting again. */
   async #reset(): Promise<void> {
-    await until(
-      'the cluster is reset',
-      () =>
-        this.#cluster.reset(this.#checkpoint).then(
-          () => true,
-          () => false,
-        ),
-      120_000,
-    )
+    await until('the cluster is reset', () => this.#cluster.reset(this.#checkpoint).then(() => true))
   }
 
   #newCrashes(): string[] {

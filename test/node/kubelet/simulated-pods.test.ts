@@ -359,3 +359,27 @@ t.test('variables that double at each step are a configuration error', async (t)
     })
   })
 })
+
+for (const [what, specOf] of Object.entries({
+  'pull secrets': (names: string[]) => ({ imagePullSecrets: names.map((name) => ({ name })) }),
+  volumes: (names: string[]) => ({ volumes: names.map((name) => ({ name, secret: { secretName: name, optional: true } })) }),
+  variables: (names: string[]) => ({
+    containers: [{ name: 'c', image: 'nginx', envFrom: names.map((name) => ({ secretRef: { name, optional: true } })) }],
+  }),
+}))
+  t.test(`a deleted pod's remaining ${what} are not read`, async (t) => {
+    await simulate(1, async (harness, start) => {
+      const { transport } = harness.api
+      const send = transport.request.bind(transport)
+      let reads = 0
+      transport.request = async (request, ...rest) => {
+        if (request.path.includes('/secrets/') && ++reads === 200) void remove(harness, 'wide')
+        return send(request, ...rest)
+      }
+      await start()
+      await harness.api.put('pods', pod('wide', specOf(many(2000, (i) => `s${i}`))))
+      await harness.until('it is gone', () => reads >= 200 && harness.api.all('pods').length === 0)
+      await harness.run(60_000)
+      t.ok(reads < 1000, `${reads} reads`)
+    })
+  })
