@@ -1,6 +1,6 @@
 /** Validates domain-prefixed names such as `example.com/path`. */
 import { entriesOf } from './checks.js'
-import { type FieldError, type FieldPath, invalid, required, tooLong } from './field-path.js'
+import { errorsOf, type FieldError, type FieldPath, invalid, required, tooLong } from './field-path.js'
 import { byteLength, isDns1123Subdomain, isHttpPath, isQualifiedName } from './names.js'
 import { annotationsBytesMax } from './object-meta.js'
 
@@ -23,7 +23,7 @@ export function validateDomainPrefixedPath(value: string, path: FieldPath): Fiel
 export function validateUserAnnotations(annotations: Readonly<Record<string, string>> | undefined, path: FieldPath): FieldError[] {
   const entries = entriesOf(annotations)
   const size = entries.reduce((sum, [key, value]) => sum + byteLength(key) + byteLength(value), 0)
-  const errors = entries.flatMap(([key]) => validateDomainPrefixedKey(key.toLowerCase(), path))
+  const errors = errorsOf(entries, ([key]) => validateDomainPrefixedKey(key.toLowerCase(), path))
   return size > annotationsBytesMax ? [...errors, tooLong(path, annotationsBytesMax)] : errors
 }
 

@@ -95,11 +95,12 @@ const lengthOf = (errors: readonly FieldError[]): number => errors.reduce((sum, 
 export function errorsOf<T>(items: readonly T[], check: (item: T, i: number) => readonly FieldError[]): FieldError[] {
   const errors: FieldError[] = []
   let length = 0
-  for (let i = 0; i < items.length && length <= errorCharactersMax; i++) {
-    const found = check(items[i] as T, i)
-    for (const one of found) errors.push(one)
-    length += lengthOf(found)
-  }
+  for (let i = 0; i < items.length && length <= errorCharactersMax; i++)
+    for (const one of check(items[i] as T, i)) {
+      if (length > errorCharactersMax) break
+      errors.push(one)
+      length += one.field.length + one.detail.length
+    }
   return errors
 }
 

@@ -98,7 +98,7 @@ export function validateFieldManager(manager: string, path: FieldPath): FieldErr
 }
 
 function validateManagedFields(entries: readonly ManagedFieldsEntry[] | undefined, path: FieldPath): FieldError[] {
-  return (entries ?? []).flatMap((entry, i) => {
+  return errorsOf(entries ?? [], (entry, i) => {
     const at = path.index(i)
     const errors: FieldError[] = []
     if (entry.operation !== 'Apply' && entry.operation !== 'Update')

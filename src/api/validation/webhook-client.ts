@@ -4,7 +4,7 @@
  */
 import type { ServiceReference, WebhookClientConfig } from '../types/admissionregistration-v1.js'
 import { requiredString } from './checks.js'
-import { type FieldError, type FieldPath, invalid, required } from './field-path.js'
+import { errorsOf, type FieldError, type FieldPath, invalid, required } from './field-path.js'
 import { isDns1123Subdomain, isPortNumber } from './names.js'
 
 const urlForm = '; desired format: https://host[/path]'
@@ -83,7 +83,7 @@ function validateServicePath(urlPath: string, path: FieldPath): FieldError[] {
   const steps = urlPath.slice(1).replace(/\/$/, '').split('/')
   return [
     ...(urlPath.startsWith('/') ? [] : [invalid(path, urlPath, "must start with a '/'")]),
-    ...steps.flatMap((step, i) => {
+    ...errorsOf(steps, (step, i) => {
       if (!step) return [invalid(path, urlPath, `segment[${i}] may not be empty`)]
       return isDns1123Subdomain(step).map((text) => invalid(path, urlPath, `segment[${i}]: ${text}`))
     }),

@@ -1,4 +1,5 @@
 /** Validates admission policies and their bindings (pkg/apis/admissionregistration/validation). Their CEL expressions must compile. */
+import { repeats } from '../../../base/lists.js'
 import { type Compiled, condition } from '../../cel/admission.js'
 import {
   type CompiledVariables,
@@ -25,7 +26,7 @@ import type {
 } from '../../types/admissionregistration-v1.js'
 import { each, oneOf, qualifiedName, requiredOneOf, requiredString, validateString } from '../checks.js'
 import { validateConditions } from '../conditions.js'
-import { duplicate, type FieldError, type FieldPath, field, forbiddenField, invalid, required } from '../field-path.js'
+import { duplicate, errorsOf, type FieldError, type FieldPath, field, forbiddenField, invalid, required } from '../field-path.js'
 import { byteLength, isDns1035Label, isDns1123Subdomain, isPathSegmentName } from '../names.js'
 import {
   compilationErrors,
@@ -87,13 +88,12 @@ export function validateValidatingAdmissionPolicy(object: ValidatingAdmissionPol
   const at = path.child('auditAnnotations')
   errors.push(...each(spec.validations, path.child('validations'), (item, at) => validateValidation(item, at, variables)))
   if (many) errors.push(invalid(at, annotations, `must not have more than ${maxAuditAnnotations} auditAnnotations`))
-  const seen = new Set<string>()
-  for (const [i, annotation] of annotations.entries()) {
-    errors.push(...validateAuditAnnotation(annotation, at.index(i), object.metadata.name ?? '', variables))
-    if (seen.has(annotation.key)) errors.push(duplicate(at.index(i).child('key'), annotation.key))
-    seen.add(annotation.key)
-  }
-  return errors
+  const isRepeat = repeats(annotations.map(({ key }) => key))
+  const annotationErrors = each(annotations, at, (annotation, itemAt, i) => [
+    ...validateAuditAnnotation(annotation, itemAt, object.metadata.name ?? '', variables),
+    ...(isRepeat[i] ? [duplicate(itemAt.child('key'), annotation.key)] : []),
+  ])
+  return [...errors, ...annotationErrors]
 }
 
 export const validateValidatingAdmissionPolicyStatusUpdate = (object: ValidatingAdmissionPolicy): FieldError[] => [
@@ -154,8 +154,8 @@ function validateCommonSpec(
 
 /** Rejects the DELETE operation, which has no object to mutate. As upstream, the error path has no rule index. */
 const validateMutatingOperations = (match: MatchResources | undefined, path: FieldPath): FieldError[] =>
-  (match?.resourceRules ?? []).flatMap(({ operations }) =>
-    (operations ?? []).flatMap((operation) =>
+  errorsOf(match?.resourceRules ?? [], ({ operations }) =>
+    errorsOf(operations ?? [], (operation) =>
       oneOf(operation, path.child('resourceRules', 'operations'), ['*', 'CONNECT', 'CREATE', 'UPDATE']),
     ),
   )

@@ -45,22 +45,23 @@ export function validateRuleWithOperations(rule: RuleWithOperations, path: Field
 /** Validates a rule's resources and subresources. No entry may be covered by a wildcard entry. */
 function validateResources(list: readonly string[], path: FieldPath): FieldError[] {
   if (list.length === 0) return [required(path)]
-  const errors: FieldError[] = []
   const [wholeResources, wholeSubresources] = [new Set<string>(), new Set<string>()]
   let namesPlain = false
-  for (const [i, name] of list.entries()) {
-    if (!name) errors.push(required(path.index(i)))
+  const errors = each(list, path, (name, at) => {
+    if (!name) return [required(at)]
     const slash = name.indexOf('/')
-    if (!name || slash < 0) {
-      if (name) namesPlain = name !== '*'
-      continue
+    if (slash < 0) {
+      namesPlain = name !== '*'
+      return []
     }
     const [resource, sub] = [name.slice(0, slash), name.slice(slash + 1)]
-    if (wholeResources.has(resource)) errors.push(invalid(path.index(i), name, `if '${resource}/*' is present, must not specify ${name}`))
-    if (wholeSubresources.has(sub)) errors.push(invalid(path.index(i), name, `if '*/${sub}' is present, must not specify ${name}`))
+    const covered: FieldError[] = []
+    if (wholeResources.has(resource)) covered.push(invalid(at, name, `if '${resource}/*' is present, must not specify ${name}`))
+    if (wholeSubresources.has(sub)) covered.push(invalid(at, name, `if '*/${sub}' is present, must not specify ${name}`))
     if (sub === '*') wholeResources.add(resource)
     if (resource === '*') wholeSubresources.add(sub)
-  }
+    return covered
+  })
   if (list.length > 1 && list.includes('*/*')) errors.push(invalid(path, list, "if '*/*' is present, must not specify other resources"))
   if (list.includes('*') && namesPlain)
     errors.push(invalid(path, list, "if '*' is present, must not specify other resources without subresources"))

@@ -88,11 +88,12 @@ export function definitionVersions(
         'schema' in shared || !schema?.openAPIV3Schema ? [required(here.child('schema', 'openAPIV3Schema'))] : [],
       ),
     )
-  for (const [i, version] of versions.entries()) {
+  const contentErrors = each(versions, at, (version, here) => {
     const rest = Object.fromEntries(contentNames.filter((name) => !(name in shared)).map((name) => [name, version[name]])) as Content
     const status = (shared.subresources ?? version.subresources)?.status !== undefined
-    own.push(...versionErrors(version, at.index(i)), ...validateContent(rest, at.index(i), 'schema', status, options))
-  }
+    return [...versionErrors(version, here), ...validateContent(rest, here, 'schema', status, options)]
+  })
+  own.push(...contentErrors)
   const names = versions.map(({ name }) => name)
   if (new Set(names).size < names.length)
     own.push(invalid(at, internalVersions(spec.versions, shared), 'must contain unique version names'))

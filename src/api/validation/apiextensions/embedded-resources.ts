@@ -4,7 +4,7 @@
  */
 import { isRecord } from '../../../base/records.js'
 import type { ObjectMeta } from '../../meta/object.js'
-import { type FieldError, type FieldPath, invalid, required } from '../field-path.js'
+import { errorsOf, type FieldError, type FieldPath, invalid, required } from '../field-path.js'
 import { isDns1035Label } from '../names.js'
 import { validateObjectMeta } from '../object-meta.js'
 import { additionalOf, itemsOf, type Schema } from './schema-parts.js'
@@ -16,14 +16,14 @@ export function embeddedErrors(value: unknown, schema: Schema | undefined, path:
   if (!schema) return []
   if (Array.isArray(value)) {
     const items = itemsOf(schema)?.schema
-    return items ? value.flatMap((item, i) => embeddedErrors(item, items, path.index(i))) : []
+    return items ? errorsOf(value, (item, i) => embeddedErrors(item, items, path.index(i))) : []
   }
   if (!isRecord(value)) return []
   const additional = additionalOf(schema)?.schema
   const { properties = {} } = schema
   return [
     ...(schema['x-kubernetes-embedded-resource'] ? resourceErrors(value, path) : []),
-    ...Object.entries(value).flatMap(([name, member]) => {
+    ...errorsOf(Object.entries(value), ([name, member]) => {
       if (Object.hasOwn(properties, name)) return embeddedErrors(member, properties[name], path.child(name))
       return additional ? embeddedErrors(member, additional, path.key(name)) : []
     }),

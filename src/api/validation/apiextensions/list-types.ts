@@ -1,7 +1,7 @@
 /** Checks that lists of type set or map have no duplicates (apiextensions-apiserver's pkg/apiserver/schema/listtype). */
 import { isRecord } from '../../../base/records.js'
 import { exactJson } from '../../codec/exact-json.js'
-import { duplicate, type FieldError, type FieldPath, invalid } from '../field-path.js'
+import { duplicate, errorsOf, type FieldError, type FieldPath, invalid } from '../field-path.js'
 import { additionalOf, itemsOf, type Schema } from './schema-parts.js'
 
 /** Reports each duplicated set item or map key once, recursively. */
@@ -9,12 +9,12 @@ export function listTypeErrors(value: unknown, schema: Schema | undefined, path:
   if (!schema) return []
   if (Array.isArray(value)) {
     const items = itemsOf(schema)?.schema
-    return [...ownErrors(value, schema, path), ...(items ? value.flatMap((item, i) => listTypeErrors(item, items, path.index(i))) : [])]
+    return [...ownErrors(value, schema, path), ...(items ? errorsOf(value, (item, i) => listTypeErrors(item, items, path.index(i))) : [])]
   }
   if (!isRecord(value)) return []
   const additional = additionalOf(schema)?.schema
   const { properties = {} } = schema
-  return Object.entries(value).flatMap(([name, member]) => {
+  return errorsOf(Object.entries(value), ([name, member]) => {
     if (Object.hasOwn(properties, name)) return listTypeErrors(member, properties[name], path.child(name))
     return additional ? listTypeErrors(member, additional, path.key(name)) : []
   })

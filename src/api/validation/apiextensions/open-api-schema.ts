@@ -4,6 +4,7 @@
  */
 import { repeats } from '../../../base/lists.js'
 import { getOwn } from '../../../base/records.js'
+import { each } from '../checks.js'
 import { errorsOf, type FieldError, type FieldPath, forbiddenField, invalid, notSupported, required } from '../field-path.js'
 import { findField } from './field-json-path.js'
 import { additionalOf, dependencySchema, hasParts, itemsOf, propertiesOf, type Schema } from './schema-parts.js'
@@ -71,27 +72,36 @@ const metaFields = ['metadata', 'kind', 'apiVersion']
 function validateParts(schema: Schema, path: FieldPath, position: Position, options: SchemaValidationOptions): FieldError[] {
   const errors: FieldError[] = []
   const inner = { ...position, root: false }
-  const add = (part: Schema | undefined, at: FieldPath, where: Position = inner): void => {
-    if (part) errors.push(...validateSchemaNode(part, at, where, options))
+  const check = (part: Schema | undefined, at: FieldPath, where: Position = inner): FieldError[] =>
+    part ? validateSchemaNode(part, at, where, options) : []
+  const checkList = (parts: readonly Schema[] | undefined, name: string): FieldError[] =>
+    each(parts, path.child(name), (part, at) => check(part, at))
+  const checkProperty = ([name, property]: [string, Schema]): FieldError[] => {
+    const isMeta = (position.root || schema['x-kubernetes-embedded-resource']) && metaFields.includes(name)
+    const where = isMeta ? { ...inner, inMeta: true, ...(position.root ? { noDefaults: `in top-level ${name}` } : {}) } : inner
+    return check(property, path.child('properties').key(name), where)
   }
   const additional = additionalOf(schema)
   const at = path.child('additionalProperties')
   if (additional && propertiesOf(schema).length > 0 && (!additional.allows || additional.schema))
     errors.push(forbiddenField(at, 'additionalProperties and properties are mutual exclusive'))
-  add(additional?.schema, at, position.inMeta ? { ...inner, noDefaults: 'inside additionalProperties applying to object metadata' } : inner)
-  for (const [name, property] of propertiesOf(schema)) {
-    const isMeta = (position.root || schema['x-kubernetes-embedded-resource']) && metaFields.includes(name)
-    const where = isMeta ? { ...inner, inMeta: true, ...(position.root ? { noDefaults: `in top-level ${name}` } : {}) } : inner
-    add(property, path.child('properties').key(name), where)
-  }
-  add(schema.not, path.child('not'))
-  for (const name of ['allOf', 'oneOf', 'anyOf'] as const)
-    for (const [i, part] of (schema[name] ?? []).entries()) add(part, path.child(name).index(i))
-  for (const [name, part] of Object.entries(schema.definitions ?? {})) add(part, path.child('definitions').key(name))
   const items = itemsOf(schema)
-  add(items?.schema, path.child('items'))
-  for (const [i, part] of (items?.schemas ?? []).entries()) add(part, path.child('items').index(i))
-  for (const [name, part] of Object.entries(schema.dependencies ?? {})) add(dependencySchema(part), path.child('dependencies').key(name))
+  errors.push(
+    ...check(
+      additional?.schema,
+      at,
+      position.inMeta ? { ...inner, noDefaults: 'inside additionalProperties applying to object metadata' } : inner,
+    ),
+    ...errorsOf(propertiesOf(schema), checkProperty),
+    ...check(schema.not, path.child('not')),
+    ...(['allOf', 'oneOf', 'anyOf'] as const).flatMap((name) => checkList(schema[name], name)),
+    ...errorsOf(Object.entries(schema.definitions ?? {}), ([name, part]) => check(part, path.child('definitions').key(name))),
+    ...check(items?.schema, path.child('items')),
+    ...checkList(items?.schemas, 'items'),
+    ...errorsOf(Object.entries(schema.dependencies ?? {}), ([name, part]) =>
+      check(dependencySchema(part), path.child('dependencies').key(name)),
+    ),
+  )
   return errors
 }
 
@@ -194,7 +204,7 @@ export function validateKeyRules(schema: Schema, path: FieldPath): FieldError[] 
 const hasNewlines = (text: string): boolean => /[\n\r]/.test(text)
 
 function validateRules(schema: Schema, path: FieldPath): FieldError[] {
-  return (schema['x-kubernetes-validations'] ?? []).flatMap((rule, i) => {
+  return errorsOf(schema['x-kubernetes-validations'] ?? [], (rule, i) => {
     const at = path.child('x-kubernetes-validations').index(i)
     const { message = '', messageExpression = '', reason, fieldPath = '' } = rule
     const [expression, text] = [(rule.rule ?? '').trim(), message.trim()]

@@ -3,7 +3,7 @@
  * pkg/apiserver/schema/{defaulting,pruning}). CEL rules are not evaluated here.
  */
 import { getOwn } from '../../../base/records.js'
-import { type FieldError, type FieldPath, invalid } from '../field-path.js'
+import { errorsOf, type FieldError, type FieldPath, invalid } from '../field-path.js'
 import { additionalOf, itemsOf, propertiesOf, type Schema } from './schema-parts.js'
 import { validateSchemaValue } from './schema-value.js'
 
@@ -25,16 +25,10 @@ function validateDefaults(schema: Schema, path: FieldPath, aroundMeta: boolean, 
   }
   const items = itemsOf(schema)?.schema
   if (items) errors.push(...validateDefaults(items, path.child('items'), inMeta, prunedOnly))
-  for (const [name, property] of propertiesOf(schema))
-    errors.push(
-      ...validateDefaults(
-        property,
-        path.child('properties').key(name),
-        inMeta || (isResource && resourceFields.includes(name)),
-        prunedOnly,
-      ),
-    )
-  return errors
+  const propertyErrors = errorsOf(propertiesOf(schema), ([name, property]) =>
+    validateDefaults(property, path.child('properties').key(name), inMeta || (isResource && resourceFields.includes(name)), prunedOnly),
+  )
+  return [...errors, ...propertyErrors]
 }
 
 /** Whether pruning would remove anything from the value. */

@@ -5,7 +5,7 @@
  * Names in messages are relative to the validated value, so that of the value itself is empty: ` in body must be of type ...`.
  */
 
-import { repeats } from '../../../base/lists.js'
+import { pushAll, repeats } from '../../../base/lists.js'
 import { getOwn } from '../../../base/records.js'
 import { exactJson } from '../../codec/exact-json.js'
 import { canonicalJson } from '../../meta/equality.js'
@@ -248,8 +248,8 @@ function validateObject(values: Readonly<Record<string, unknown>>, schema: Schem
         ),
       )
   errors.push(...errorsOf(results, (result) => result.errors))
-  for (const name of schema.required ?? [])
-    if (!Object.hasOwn(values, name)) errors.push(required(pathOf({ ...location, name: `${location.name}.${name}` })))
+  const missing = (schema.required ?? []).filter((name) => !Object.hasOwn(values, name))
+  errors.push(...errorsOf(missing, (name) => [required(pathOf({ ...location, name: `${location.name}.${name}` }))]))
   return { errors, matches: 1 + sumOf(results) }
 }
 
@@ -287,7 +287,7 @@ function validateCombinators(value: unknown, { anyOf = [], oneOf = [], allOf = [
   }
   if (allOf.length > 0) {
     const results = allOf.map((schema) => validateValue(value, schema, location))
-    parts.push(...results)
+    pushAll(parts, results)
     const good = results.filter((result) => result.errors.length === 0).length
     if (good < results.length)
       parts.push({
@@ -297,5 +297,5 @@ function validateCombinators(value: unknown, { anyOf = [], oneOf = [], allOf = [
   }
   if (not && validateValue(value, not, location).errors.length === 0)
     parts.push({ errors: [rootError(location, `${name} must not validate the schema (not)`)], matches: 0 })
-  return { errors: [...errors, ...parts.flatMap((part) => part.errors)], matches: 1 + sumOf(parts) }
+  return { errors: [...errors, ...errorsOf(parts, (part) => part.errors)], matches: 1 + sumOf(parts) }
 }

@@ -6,7 +6,7 @@
 import { getOwn } from '../../../base/records.js'
 import { regexOf } from '../../regex.js'
 import { same } from '../checks.js'
-import { type FieldError, type FieldPath, forbiddenField, invalid, required } from '../field-path.js'
+import { errorsOf, type FieldError, type FieldPath, forbiddenField, invalid, required } from '../field-path.js'
 import { additionalOf, itemsOf, propertiesOf, type Schema, someSchema } from './schema-parts.js'
 
 type Level = 'root' | 'items' | 'field'
@@ -47,8 +47,9 @@ function validateInvariants(schema: Schema, level: Level, path: FieldPath): Fiel
   const additional = additionalOf(schema)
   const errors = schema.type === 'array' && !items ? [required(path.child('items'), 'must be specified')] : []
   if (items) errors.push(...validateInvariants(items, 'items', path.child('items')))
-  for (const [name, property] of propertiesOf(schema))
-    errors.push(...validateInvariants(property, 'field', path.child('properties').key(name)))
+  errors.push(
+    ...errorsOf(propertiesOf(schema), ([name, property]) => validateInvariants(property, 'field', path.child('properties').key(name))),
+  )
   if (additional && level === 'root') errors.push(forbiddenField(path.child('additionalProperties'), 'must not be used at the root'))
   if (additional?.schema) errors.push(...validateInvariants(additional.schema, 'field', path.child('additionalProperties')))
   return errors.concat(
@@ -128,7 +129,7 @@ const hasValueRules = ({ anyOf, allOf, oneOf, not, pattern }: Schema): boolean =
 
 function validateValueRules(schema: Schema, skipAnyOf: boolean, skipFirst: boolean, path: FieldPath): FieldError[] {
   const list = (name: 'anyOf' | 'allOf' | 'oneOf'): FieldError[] =>
-    (schema[name] ?? []).flatMap((part, i) =>
+    errorsOf(schema[name] ?? [], (part, i) =>
       validateNestedRules(part, name === 'allOf' && i === 0 && skipFirst, path.child(name).index(i)),
     )
   const errors = [...(skipAnyOf ? [] : list('anyOf')), ...list('allOf'), ...list('oneOf')]
@@ -160,8 +161,9 @@ function validateNestedRules(schema: Schema, skipAnyOf: boolean, path: FieldPath
   const additional = additionalOf(schema)
   const errors = validateValueRules(schema, skipAnyOf, false, path)
   if (items) errors.push(...validateNestedRules(items, false, path.child('items')))
-  for (const [name, property] of propertiesOf(schema))
-    errors.push(...validateNestedRules(property, false, path.child('properties').key(name)))
+  errors.push(
+    ...errorsOf(propertiesOf(schema), ([name, property]) => validateNestedRules(property, false, path.child('properties').key(name))),
+  )
   if (additional?.allows) errors.push(forbiddenField(path.child('additionalProperties'), 'must be undefined to be structural'))
   for (const [name, what] of forbidden)
     if (isSet(schema[name], what)) errors.push(forbiddenField(path.child(name), `must be ${what} to be structural`))
@@ -179,8 +181,7 @@ function isSet(value: unknown, what: string): boolean {
 function validateCompleteness(part: Schema, whole: Schema, wholePath: FieldPath, partPath: FieldPath): FieldError[] {
   const errors = part.not ? validateNestedCompleteness(part.not, whole, wholePath, partPath.child('not')) : []
   for (const name of ['allOf', 'anyOf', 'oneOf'] as const)
-    for (const [i, alternative] of (part[name] ?? []).entries())
-      errors.push(...validateNestedCompleteness(alternative, whole, wholePath, partPath.child(name).index(i)))
+    errors.push(...errorsOf(part[name] ?? [], (one, i) => validateNestedCompleteness(one, whole, wholePath, partPath.child(name).index(i))))
   return errors
 }
 
@@ -189,9 +190,9 @@ function validateNestedCompleteness(part: Schema, whole: Schema | undefined, who
   const errors = validateCompleteness(part, whole, wholePath, partPath)
   const items = itemsOf(part)?.schema
   if (items) errors.push(...validateNestedCompleteness(items, itemsOf(whole)?.schema, wholePath.child('items'), partPath.child('items')))
-  for (const [name, property] of propertiesOf(part)) {
+  const propertyErrors = errorsOf(propertiesOf(part), ([name, property]) => {
     const at = (path: FieldPath): FieldPath => path.child('properties').key(name)
-    errors.push(...validateNestedCompleteness(property, getOwn(whole.properties, name), at(wholePath), at(partPath)))
-  }
-  return errors
+    return validateNestedCompleteness(property, getOwn(whole.properties, name), at(wholePath), at(partPath))
+  })
+  return [...errors, ...propertyErrors]
 }

@@ -6,7 +6,7 @@ import { unlessMalformed } from '../../../pki/parse/der-reader.js'
 import { pemBlocks } from '../../../pki/pem.js'
 import type { ClusterTrustBundle } from '../../types/certificates-v1beta1.js'
 import { immutable, validateFullMetadata, validateKubeFinalizers } from '../checks.js'
-import { type FieldError, field, invalid, tooLong } from '../field-path.js'
+import { errorsOf, type FieldError, field, invalid, tooLong } from '../field-path.js'
 import { byteLength, type NameRule } from '../names.js'
 import { isClusterTrustBundleName, validateSignerName } from '../signer-name.js'
 
@@ -46,7 +46,7 @@ function bundleErrors(bundle: string): FieldError[] {
   if (byteLength(bundle) > bundleBytesMax) return [tooLong(path, bundleBytesMax)]
   const invalidValue = (text: string): FieldError => invalid(path, '<value omitted>', text)
   const blocks = pemBlocks(bundle)
-  const errors = blocks.flatMap(({ type, hasHeaders, bytes }, i) => {
+  const errors = errorsOf(blocks, ({ type, hasHeaders, bytes }, i) => {
     if (type !== 'CERTIFICATE') return [invalidValue(`entry ${i} has bad block type: ${type}`)]
     if (hasHeaders) return [invalidValue(`entry ${i} has PEM block headers`)]
     const isAuthority = isCaCertificate(bytes)

@@ -12,7 +12,7 @@ import { parseTime } from '../../meta/time.js'
 import type { PodCertificateRequest } from '../../types/certificates-v1beta1.js'
 import { each, same, validateKubeFinalizers } from '../checks.js'
 import { validateConditions } from '../conditions.js'
-import { type FieldError, field, invalid, invalidWithoutValue, notSupported, required, tooLong } from '../field-path.js'
+import { errorsOf, type FieldError, field, invalid, invalidWithoutValue, notSupported, required, tooLong } from '../field-path.js'
 import { byteLength } from '../names.js'
 import { specOf } from './pod-certificate-request.js'
 
@@ -105,7 +105,7 @@ function keyOf(request: PodCertificateRequest): Uint8Array {
 }
 
 function nameErrors({ dnsNames, emailAddresses }: Certificate): FieldError[] {
-  const errors = dnsNames.flatMap((name) => [
+  const errors = errorsOf(dnsNames, (name) => [
     ...(name === '' ? [invalid(chainAt, name, 'leaf certificate should not contain empty DNSName')] : []),
     ...(name.includes('..') ? [invalid(chainAt, name, "leaf certificate's DNSName should not contain '..'")] : []),
     ...(/^\.|\.$/.test(name) ? [invalid(chainAt, name, "leaf certificate's DNSName should not start or end with '.'")] : []),

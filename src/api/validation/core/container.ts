@@ -8,7 +8,17 @@ import type {
   PodSpec,
 } from '../../types/core-v1.js'
 import { each, oneOf, portNumber, requiredOneOf, requiredString, validateString } from '../checks.js'
-import { duplicate, type FieldError, type FieldPath, forbiddenField, invalid, notFoundValue, required, tooLong } from '../field-path.js'
+import {
+  duplicate,
+  errorsOf,
+  type FieldError,
+  type FieldPath,
+  forbiddenField,
+  invalid,
+  notFoundValue,
+  required,
+  tooLong,
+} from '../field-path.js'
 import { isDns1123Label, isPortName } from '../names.js'
 import { validateEnvFrom, validateEnvVars } from './env.js'
 import { validateLifecycle, validateProbes } from './handlers.js'
@@ -172,7 +182,7 @@ function validateResizePolicy(
   podPolicy: string | undefined,
 ): FieldError[] {
   const seen = new Set<string>()
-  return (list ?? []).flatMap(({ resourceName: name = '', restartPolicy: policy = '' }, i) => {
+  return errorsOf(list ?? [], ({ resourceName: name = '', restartPolicy: policy = '' }, i) => {
     const errors = seen.has(name) ? [duplicate(path.index(i), name)] : []
     seen.add(name)
     errors.push(...requiredOneOf(name, path, ['cpu', 'memory']), ...requiredOneOf(policy, path, ['NotRequired', 'RestartContainer']))

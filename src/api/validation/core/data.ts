@@ -6,7 +6,7 @@ import { exact } from '../../codec/exact-json.js'
 import { JsonSyntaxError, parseJson } from '../../codec/json-text.js'
 import type { ConfigMap, Secret } from '../../types/core-v1.js'
 import { entriesOf, immutable, same, validateFullMetadata, validateKubeFinalizers, validateString } from '../checks.js'
-import { type FieldError, type FieldPath, field, forbiddenField, invalid, required, tooLong } from '../field-path.js'
+import { errorsOf, type FieldError, type FieldPath, field, forbiddenField, invalid, required, tooLong } from '../field-path.js'
 import { byteLength, isConfigMapKey } from '../names.js'
 
 const bytesMax = 1024 * 1024
@@ -15,7 +15,7 @@ type Data = Readonly<Record<string, string>> | undefined
 /** Returns the number of bytes that base64 text decodes to. */
 const decodedLength = (text: string): number => Math.floor((text.replace(/[=\s]+/g, '').length * 3) / 4)
 const validateKeys = (data: Data, path: FieldPath): FieldError[] =>
-  entriesOf(data).flatMap(([key]) => validateString(key, path.key(key), isConfigMapKey))
+  errorsOf(entriesOf(data), ([key]) => validateString(key, path.key(key), isConfigMapKey))
 const total = (data: Data, length: (text: string) => number): number =>
   Object.values(data ?? {}).reduce((sum, text) => sum + length(text), 0)
 
@@ -25,7 +25,7 @@ export const validateConfigMap = (object: ConfigMap): FieldError[] => [
 ]
 
 function validateConfigMapData({ data, binaryData }: ConfigMap): FieldError[] {
-  const errors = entriesOf(data).flatMap(([key]) => {
+  const errors = errorsOf(entriesOf(data), ([key]) => {
     const at = field('data').key(key)
     return [
       ...validateString(key, at, isConfigMapKey),

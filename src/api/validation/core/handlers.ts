@@ -1,7 +1,7 @@
 /** Validates a container's probes and lifecycle hooks. */
 import type { HTTPGetAction, Lifecycle, LifecycleHandler, PodSpec, Probe } from '../../types/core-v1.js'
 import { nonNegative, oneOf, portNumber, portOrName, type UnionValidators, validateString, validateUnion } from '../checks.js'
-import { type FieldError, type FieldPath, forbiddenField, invalid, required } from '../field-path.js'
+import { errorsOf, type FieldError, type FieldPath, forbiddenField, invalid, required } from '../field-path.js'
 import { isHttpHeaderName } from '../names.js'
 
 type Handler = Pick<Probe & LifecycleHandler, 'exec' | 'httpGet' | 'tcpSocket' | 'grpc' | 'sleep'>
@@ -30,7 +30,7 @@ function validateHttpGet({ path: target, port, scheme, httpHeaders }: HTTPGetAct
     ...(target ? [] : [required(path.child('path'))]),
     ...portOrName(port, path.child('port')),
     ...oneOf(scheme, path.child('scheme'), ['HTTP', 'HTTPS']),
-    ...(httpHeaders ?? []).flatMap(({ name = '' }) => validateString(name, path.child('httpHeaders'), isHttpHeaderName)),
+    ...errorsOf(httpHeaders ?? [], ({ name = '' }) => validateString(name, path.child('httpHeaders'), isHttpHeaderName)),
   ]
 }
 

@@ -3,7 +3,7 @@ import { getOwn } from '../../../base/records.js'
 import { Quantity } from '../../meta/quantity.js'
 import type { LimitRange, LimitRangeItem } from '../../types/core-v1.js'
 import { each, entriesOf, quantityOf, validateKubeFinalizers, validateString } from '../checks.js'
-import { duplicate, type FieldError, type FieldPath, field, forbiddenField, invalid, required } from '../field-path.js'
+import { duplicate, errorsOf, type FieldError, type FieldPath, field, forbiddenField, invalid, required } from '../field-path.js'
 import { isQualifiedName } from '../names.js'
 import { isOvercommitAllowed, validateContainerResourceName, validateResourceName } from './resources.js'
 
@@ -16,7 +16,7 @@ export function validateLimitRange(object: LimitRange): FieldError[] {
       const errors = validateLimitType(type, at.child('type'))
       if (types.has(type)) errors.push(duplicate(at.child('type'), type))
       types.add(type)
-      return [...errors, ...validateResourceNames(limit, at), ...names(limit).flatMap((name) => validateBounds(limit, name, at))]
+      return [...errors, ...validateResourceNames(limit, at), ...errorsOf(names(limit), (name) => validateBounds(limit, name, at))]
     }),
   ]
 }
@@ -42,7 +42,7 @@ function validateResourceNames(limit: LimitRangeItem, path: FieldPath): FieldErr
     if (limit.type === 'PersistentVolumeClaim' && part === 'maxLimitRequestRatio' && !limit.min?.['storage'] && !limit.max?.['storage'])
       errors.push(required(path.child('limits'), 'either minimum or maximum storage value is required, but neither was provided'))
     if (partsOf(limit).includes(part))
-      return [...errors, ...entriesOf(list).flatMap(([resource]) => name(resource, path.child(part).key(resource)))]
+      return [...errors, ...errorsOf(entriesOf(list), ([resource]) => name(resource, path.child(part).key(resource)))]
     return Object.keys(list ?? {}).length > 0 ? [forbiddenField(path.child(part), "may not be specified when `type` is 'Pod'")] : []
   })
 }

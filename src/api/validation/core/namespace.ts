@@ -1,14 +1,14 @@
 /** Validates Namespaces. */
 import type { Namespace } from '../../types/core-v1.js'
 import { kubeFinalizer, qualifiedName, validateKubeFinalizers } from '../checks.js'
-import { type FieldError, type FieldPath, field, invalid } from '../field-path.js'
+import { errorsOf, type FieldError, type FieldPath, field, invalid } from '../field-path.js'
 
 const path = field('spec', 'finalizers')
 const validateFinalizer = (name: string, at: FieldPath): FieldError[] => [...qualifiedName(name, at), ...kubeFinalizer(name, at)]
 
 export const validateNamespace = (object: Namespace): FieldError[] => [
   ...validateKubeFinalizers(object.metadata),
-  ...(object.spec?.finalizers ?? []).flatMap((name) => validateFinalizer(name, path)),
+  ...errorsOf(object.spec?.finalizers ?? [], (name) => validateFinalizer(name, path)),
 ]
 
 export const validateNamespaceUpdate = (object: Namespace): FieldError[] => [

@@ -1,6 +1,6 @@
 /** Validates node selectors (the node affinity of Pods and volumes) and topology selectors (a StorageClass's allowedTopologies). */
 import type { NodeSelector, NodeSelectorRequirement, NodeSelectorTerm, TopologySelectorTerm } from '../../types/core-v1.js'
-import { dnsSubdomain, each, qualifiedName, validateString } from '../checks.js'
+import { dnsSubdomain, duplicates, each, qualifiedName, validateString } from '../checks.js'
 import { duplicate, type FieldError, type FieldPath, forbiddenField, invalid, required } from '../field-path.js'
 import { isLabelValue } from '../names.js'
 
@@ -60,12 +60,7 @@ export const hasInvalidLabelValues = (selector: NodeSelector | undefined): boole
 export function validateTopologySelectorTerm({ matchLabelExpressions }: TopologySelectorTerm, path: FieldPath): FieldError[] {
   const keys = new Set<string>()
   return each(matchLabelExpressions, path.child('matchLabelExpressions'), ({ key = '', values = [] }, at) => {
-    const seen = new Set<string>()
-    const errors = values.length === 0 ? [required(at.child('values'))] : []
-    for (const [i, value] of values.entries()) {
-      if (seen.has(value)) errors.push(duplicate(at.child('values').index(i), value))
-      seen.add(value)
-    }
+    const errors = values.length === 0 ? [required(at.child('values'))] : duplicates(values, at.child('values'))
     errors.push(...qualifiedName(key, at.child('key')))
     if (keys.has(key)) errors.push(duplicate(at.child('key'), key))
     keys.add(key)

@@ -3,7 +3,17 @@
 import type { Gates } from '../../gates/history.js'
 import type { Node, NodeConfigSource } from '../../types/core-v1.js'
 import { each, entriesOf, positive, requiredString, same, validateKubeFinalizers } from '../checks.js'
-import { duplicate, type FieldError, type FieldPath, field, forbiddenField, internalError, invalid, required } from '../field-path.js'
+import {
+  duplicate,
+  errorsOf,
+  type FieldError,
+  type FieldPath,
+  field,
+  forbiddenField,
+  internalError,
+  invalid,
+  required,
+} from '../field-path.js'
 import { parseCidr, validateLegacyCidr } from '../ip.js'
 import { byteLength, isConfigMapKey, isDns1123Label, isDns1123Subdomain } from '../names.js'
 import { validateObjectMeta } from '../object-meta.js'
@@ -31,7 +41,7 @@ export function validateNode(object: Node, gates: Gates): FieldError[] {
 /** Feature names must be sorted and unique. An ordering error is reported on the later entry. */
 function validateDeclaredFeatures(names: readonly string[]): FieldError[] {
   const path = field('status', 'declaredFeatures')
-  return names.flatMap((name, i) => {
+  return errorsOf(names, (name, i) => {
     const next = names[i + 1]
     const errors = featureName(name).map((message) =>
       invalid(path.index(i), name, `invalid feature name ${JSON.stringify(name)}: ${message}`),
@@ -68,7 +78,7 @@ function validateFamilies(cidrs: readonly string[]): FieldError[] {
 
 function validateResources({ status }: Node): FieldError[] {
   return (['capacity', 'allocatable'] as const).flatMap((part) =>
-    entriesOf(status?.[part]).flatMap(([name, value]) => validateResourceQuantity(name, value, field('status', part, name))),
+    errorsOf(entriesOf(status?.[part]), ([name, value]) => validateResourceQuantity(name, value, field('status', part, name))),
   )
 }
 

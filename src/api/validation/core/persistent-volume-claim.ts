@@ -16,7 +16,7 @@ import {
   validateFullMetadata,
   validateKubeFinalizers,
 } from '../checks.js'
-import { type FieldError, type FieldPath, field, forbiddenField, invalid, notSupported, required } from '../field-path.js'
+import { errorsOf, type FieldError, type FieldPath, field, forbiddenField, invalid, notSupported, required } from '../field-path.js'
 import { isDns1123Subdomain, isQualifiedName } from '../names.js'
 import { fieldImmutable } from '../object-meta.js'
 import { validateTemplateMeta } from '../template-meta.js'
@@ -28,7 +28,7 @@ export const volumeModes = ['Block', 'Filesystem']
 
 /** Errors are reported on the list, not on its items. */
 export function validateAccessModes(given: readonly string[] | undefined, path: FieldPath): FieldError[] {
-  const errors = (given ?? []).flatMap((mode) => oneOf(mode, path, modes))
+  const errors = errorsOf(given ?? [], (mode) => oneOf(mode, path, modes))
   const others = (given ?? []).some((mode) => mode !== 'ReadWriteOncePod' && modes.includes(mode))
   if (others && given?.includes('ReadWriteOncePod'))
     errors.push(forbiddenField(path, 'may not use ReadWriteOncePod with other access modes'))
@@ -199,19 +199,20 @@ export function validatePersistentVolumeClaimStatusUpdate(object: PersistentVolu
   const { spec, status } = object
   const errors = validateKubeFinalizers(object.metadata)
   if (!spec?.accessModes?.length) errors.push(required(field('Spec', 'accessModes')))
-  for (const [name, value] of entriesOf(status?.capacity))
-    errors.push(...validateBasicQuantity(value, field('status', 'capacity').key(name)))
+  const capacityErrors = errorsOf(entriesOf(status?.capacity), ([name, value]) =>
+    validateBasicQuantity(value, field('status', 'capacity').key(name)),
+  )
   const statuses = field('status', 'allocatedResourceStatuses')
-  for (const [name, value] of entriesOf(status?.allocatedResourceStatuses)) {
-    errors.push(...validateClaimResource(name, statuses))
-    if (!resizeStatuses.includes(value)) errors.push(notSupported(statuses, name, resizeStatuses))
-  }
+  const statusErrors = errorsOf(entriesOf(status?.allocatedResourceStatuses), ([name, value]) => [
+    ...validateClaimResource(name, statuses),
+    ...(resizeStatuses.includes(value) ? [] : [notSupported(statuses, name, resizeStatuses)]),
+  ])
   const allocated = field('status', 'allocatedResources')
-  for (const [name, value] of entriesOf(status?.allocatedResources)) {
-    const fieldErrors = [...validateClaimResource(name, allocated)]
-    errors.push(...(fieldErrors.length > 0 ? fieldErrors : validateBasicQuantity(value, allocated.key(name))))
-  }
-  return errors
+  const allocatedErrors = errorsOf(entriesOf(status?.allocatedResources), ([name, value]) => {
+    const nameErrors = validateClaimResource(name, allocated)
+    return nameErrors.length > 0 ? nameErrors : validateBasicQuantity(value, allocated.key(name))
+  })
+  return [...errors, ...capacityErrors, ...statusErrors, ...allocatedErrors]
 }
 
 function validateClaimResource(name: string, path: FieldPath): FieldError[] {

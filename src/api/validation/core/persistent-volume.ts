@@ -25,7 +25,7 @@ import {
   validateKubeFinalizers,
   validateUnion,
 } from '../checks.js'
-import { type FieldError, type FieldPath, field, forbiddenField, invalid, notSupported, required } from '../field-path.js'
+import { errorsOf, type FieldError, type FieldPath, field, forbiddenField, invalid, notSupported, required } from '../field-path.js'
 import { isDns1123Subdomain } from '../names.js'
 import { fieldImmutable } from '../object-meta.js'
 import { cleanPath, validateNoBacksteps } from '../paths.js'
@@ -104,7 +104,7 @@ function validateCapacity(given: PersistentVolumeSpec['capacity'], path: FieldPa
     ...(entries.length === 1 && given?.['storage'] !== undefined
       ? []
       : [notSupported(path, given ? Object.fromEntries(entries) : null, ['storage'])]),
-    ...entries.flatMap(([name, value]) => [
+    ...errorsOf(entries, ([name, value]) => [
       ...validateBasicQuantity(value, path.key(name)),
       ...(quantityOf(value).sign() > 0 ? [] : [invalid(path.key(name), value, 'must be greater than zero')]),
     ]),

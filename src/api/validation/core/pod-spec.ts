@@ -7,7 +7,17 @@ import type { Gates } from '../../gates/history.js'
 import type { ObjectMeta } from '../../meta/object.js'
 import type { PodDNSConfig, PodSpec, PodTemplateSpec } from '../../types/core-v1.js'
 import { dnsLabel, dnsSubdomain, each, inRange, optionalString, qualifiedName, requiredOneOf, validateString } from '../checks.js'
-import { duplicate, type FieldError, type FieldPath, forbiddenField, invalid, notFoundValue, required, tooLong } from '../field-path.js'
+import {
+  duplicate,
+  errorsOf,
+  type FieldError,
+  type FieldPath,
+  forbiddenField,
+  invalid,
+  notFoundValue,
+  required,
+  tooLong,
+} from '../field-path.js'
 import { validateLegacyIp } from '../ip.js'
 import { byteLength, isDns1123Label, isDns1123Subdomain, isDns1123SubdomainWithUnderscore } from '../names.js'
 import { validateAnnotations, validateLabels } from '../object-meta.js'
@@ -220,7 +230,7 @@ function validateHostnameOverride({ hostnameOverride: name, setHostnameAsFQDN, h
 /** An environment variable's fileKeyRef must refer to an emptyDir volume. */
 function validateFileKeyVolumes(spec: PodSpec, path: FieldPath): FieldError[] {
   const known = new Map((spec.volumes ?? []).map((volume) => [volume.name, volume]))
-  return containersOf(spec).flatMap(({ container, list, i }) =>
+  return errorsOf(containersOf(spec), ({ container, list, i }) =>
     each(container.env, path.child(list).index(i).child('env'), ({ valueFrom }, at) => {
       if (!valueFrom?.fileKeyRef) return []
       const name = valueFrom.fileKeyRef.volumeName ?? ''

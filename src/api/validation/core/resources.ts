@@ -92,7 +92,7 @@ export const validateResourceList = (
   path: FieldPath,
   name: Check<string>,
 ): FieldError[] =>
-  entriesOf(list).flatMap(([resource, value]) => [
+  errorsOf(entriesOf(list), ([resource, value]) => [
     ...name(resource, path.key(resource)),
     ...validateResourceQuantity(resource, value, path.key(resource)),
   ])
@@ -132,26 +132,26 @@ function validateRequirements(
   name: Check<string>,
   { claims, allowIndivisibleHugePages }: ResourceValidationOptions,
 ): FieldError[] {
-  const errors: FieldError[] = []
   const { limits = {}, requests = {} } = resources
   const [limitsPath, requestsPath] = [path.child('limits'), path.child('requests')]
-  for (const [resource, value] of entriesOf(limits)) {
+  const limitErrors = errorsOf(entriesOf(limits), ([resource, value]) => {
     const at = limitsPath.key(resource)
-    errors.push(
+    return [
       ...name(resource, at),
       ...validateResourceQuantity(resource, value, at),
       ...(allowIndivisibleHugePages ? [] : validateHugePages(resource, value, at)),
-    )
-  }
-  for (const [resource, value] of entriesOf(requests)) {
+    ]
+  })
+  const requestErrors = errorsOf(entriesOf(requests), ([resource, value]) => {
     const at = requestsPath.key(resource)
-    errors.push(
+    return [
       ...name(resource, at),
       ...validateResourceQuantity(resource, value, at),
       ...validateRequestWithinLimit(resource, value, getOwn(limits, resource), path),
-    )
-    if (!allowIndivisibleHugePages) errors.push(...validateHugePages(resource, value, at))
-  }
+      ...(allowIndivisibleHugePages ? [] : validateHugePages(resource, value, at)),
+    ]
+  })
+  const errors = [...limitErrors, ...requestErrors]
   const names = [...Object.keys(limits), ...Object.keys(requests)]
   if (names.some(isHugePages) && !names.includes('cpu') && !names.includes('memory'))
     errors.push(forbiddenField(path, 'HugePages require cpu or memory'))

@@ -13,7 +13,7 @@ import type {
   TopologySpreadConstraint,
 } from '../../types/core-v1.js'
 import { dnsLabel, each, oneOf, positive, qualifiedName } from '../checks.js'
-import { duplicate, type FieldError, type FieldPath, forbiddenField, invalid, notSupported, required } from '../field-path.js'
+import { duplicate, errorsOf, type FieldError, type FieldPath, forbiddenField, invalid, notSupported, required } from '../field-path.js'
 import { isLabelValue } from '../names.js'
 import { validateNodeSelector, validateNodeSelectorTerm } from './node-selector.js'
 import type { PodValidationOptions } from './pod-rules.js'
@@ -61,7 +61,7 @@ function validateAffinityTerm(term: PodAffinityTerm, path: FieldPath, options: P
     ...validateLabelSelector(term.namespaceSelector, path.child('namespaceSelector'), {
       allowInvalidValues: options.allowInvalidSelectorValues,
     }),
-    ...(term.namespaces ?? []).flatMap((name) => dnsLabel(name, path.child('namespace'))),
+    ...errorsOf(term.namespaces ?? [], (name) => dnsLabel(name, path.child('namespace'))),
     ...validateLabelKeys(term, path),
     ...(topologyKey ? [] : [required(at, 'can not be empty')]),
     ...qualifiedName(topologyKey, at),

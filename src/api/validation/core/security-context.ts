@@ -9,7 +9,7 @@ import type {
   WindowsSecurityContextOptions,
 } from '../../types/core-v1.js'
 import { each, inRange, oneOf } from '../checks.js'
-import { duplicate, type FieldError, type FieldPath, invalid, notSupported, required, tooLong } from '../field-path.js'
+import { duplicate, errorsOf, type FieldError, type FieldPath, invalid, notSupported, required, tooLong } from '../field-path.js'
 import { byteLength, isDns1123Subdomain } from '../names.js'
 import { validateLocalPath } from '../paths.js'
 
@@ -33,11 +33,12 @@ export function validateSecurityContext(context: SecurityContext | undefined, pa
   if (allowPrivilegeEscalation === false) {
     if (privileged)
       errors.push(invalid(path, goSecurityContext(context), 'cannot set `allowPrivilegeEscalation` to false and `privileged` to true'))
-    for (const added of capabilities?.add ?? [])
-      if (added === 'CAP_SYS_ADMIN')
-        errors.push(
-          invalid(path, goSecurityContext(context), 'cannot set `allowPrivilegeEscalation` to false and `capabilities.Add` CAP_SYS_ADMIN'),
-        )
+    const message = 'cannot set `allowPrivilegeEscalation` to false and `capabilities.Add` CAP_SYS_ADMIN'
+    errors.push(
+      ...errorsOf(capabilities?.add ?? [], (added) =>
+        added === 'CAP_SYS_ADMIN' ? [invalid(path, goSecurityContext(context), message)] : [],
+      ),
+    )
   }
   return [
     ...errors,

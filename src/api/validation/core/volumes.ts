@@ -29,7 +29,7 @@ import {
   validateUnion,
 } from '../checks.js'
 import { validateUserAnnotations } from '../domain-path.js'
-import { duplicate, type FieldError, type FieldPath, forbiddenField, invalid, required } from '../field-path.js'
+import { duplicate, errorsOf, type FieldError, type FieldPath, forbiddenField, invalid, required } from '../field-path.js'
 import { isDns1123Label, isDns1123Subdomain } from '../names.js'
 import { validateLocalPath, validateUnreservedPath } from '../paths.js'
 import { isClusterTrustBundleName, isKubernetesSigner, signerOfBundle, validateSignerName } from '../signer-name.js'
@@ -208,7 +208,7 @@ function validateEphemeral(
 /** Upstream reports all errors on the source itself, without an item index. */
 const validateDownwardApi = ({ defaultMode, items }: DownwardAPIVolumeSource, path: FieldPath): FieldError[] => [
   ...validateFileMode(defaultMode, path.child('defaultMode')),
-  ...(items ?? []).flatMap((file) => validateDownwardApiFile(file, path)),
+  ...errorsOf(items ?? [], (file) => validateDownwardApiFile(file, path)),
 ]
 
 function validateDownwardApiFile(
@@ -255,8 +255,12 @@ function validateProjections(list: readonly VolumeProjection[] | undefined, path
         ]),
       )
     }
-    for (const file of source.downwardAPI?.items ?? [])
-      errors.push(...validateDownwardApiFile(file, at.child('downwardAPI')), ...paths.take(file.path, file.path))
+    errors.push(
+      ...errorsOf(source.downwardAPI?.items ?? [], (file) => [
+        ...validateDownwardApiFile(file, at.child('downwardAPI')),
+        ...paths.take(file.path, file.path),
+      ]),
+    )
     const { serviceAccountToken: token, clusterTrustBundle: bundle, podCertificate: certificate } = source
     if (token) errors.push(...validateTokenProjection(token, at.child('serviceAccountToken'), path, options))
     if (bundle) errors.push(...validateBundleProjection(bundle, at.child('clusterTrustBundle')), ...paths.take(bundle.path, bundle.path))

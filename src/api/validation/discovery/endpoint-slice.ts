@@ -16,7 +16,7 @@ import {
   validateString,
 } from '../checks.js'
 import { validateEndpointIp } from '../core/endpoints.js'
-import { duplicate, type FieldError, type FieldPath, field, forbiddenField, invalid, required, tooMany } from '../field-path.js'
+import { duplicate, errorsOf, type FieldError, type FieldPath, field, forbiddenField, invalid, required, tooMany } from '../field-path.js'
 import { parseIp, validateLegacyIp } from '../ip.js'
 import { isDns1123Label, isDns1123Subdomain, isLabelValue } from '../names.js'
 import { validateLabels } from '../object-meta.js'
@@ -95,7 +95,7 @@ function validateFqdn(text: string, at: FieldPath): FieldError[] {
   if (messages.length > 0) return [invalid(at, name, messages.join(','))]
   const labels = name.split('.')
   if (labels.length < 2) return [invalid(at, name, 'should be a domain with at least two segments separated by dots')]
-  return labels.flatMap((label) => isDns1123Label(label).map((message) => invalid(at, label, message)))
+  return errorsOf(labels, (label) => isDns1123Label(label).map((message) => invalid(at, label, message)))
 }
 
 function validateHintList(

@@ -2,7 +2,7 @@
 import type { Quantity } from '../../meta/quantity.js'
 import type { CapacityRequestPolicy, CapacityRequestPolicyRange, DeviceCapacity } from '../../types/resource-v1.js'
 import { quantityOf } from '../checks.js'
-import { type FieldError, type FieldPath, forbiddenField, invalid, required } from '../field-path.js'
+import { errorsOf, type FieldError, type FieldPath, forbiddenField, invalid, required } from '../field-path.js'
 import { validateSet } from './sized.js'
 
 const optionsMax = 10
@@ -29,10 +29,9 @@ function validateRequestPolicy(policy: CapacityRequestPolicy, capacity: Quantity
 
 function validateValidValues(defaultValue: Quantity, capacity: Quantity, values: readonly string[], path: FieldPath): FieldError[] {
   const options = values.map(quantityOf)
-  const errors: FieldError[] = []
-  for (const [i, option] of options.entries())
-    if ((options[i - 1]?.cmp(option) ?? 0) > 0)
-      errors.push(invalid(path.index(i), String(option), 'values must be sorted in ascending order'))
+  const errors = errorsOf(options, (option, i) =>
+    (options[i - 1]?.cmp(option) ?? 0) > 0 ? [invalid(path.index(i), String(option), 'values must be sorted in ascending order')] : [],
+  )
   const tooLarge = `option is larger than capacity value: ${capacity}`
   errors.push(
     ...validateSet(optionsMax, options, path, {

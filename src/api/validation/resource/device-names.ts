@@ -1,7 +1,7 @@
 /** Validates the names that DRA uses: drivers, pools, requests, attributes, capacities and share IDs. */
 import { type Check, dnsLabel, dnsSubdomain, validateString } from '../checks.js'
 import { validateCsiDriverName } from '../core/volume-sources.js'
-import { type FieldError, type FieldPath, invalid, required, tooLong } from '../field-path.js'
+import { errorsOf, type FieldError, type FieldPath, invalid, required, tooLong } from '../field-path.js'
 import { byteLength, isCIdentifier } from '../names.js'
 
 const poolNameBytesMax = 253
@@ -17,7 +17,7 @@ export function validatePoolName(name: string | undefined, path: FieldPath): Fie
   if (!name) return [required(path)]
   return [
     ...(byteLength(name) > poolNameBytesMax ? [tooLong(path, poolNameBytesMax)] : []),
-    ...name.split('/').flatMap((part) => dnsSubdomain(part, path)),
+    ...errorsOf(name.split('/'), (part) => dnsSubdomain(part, path)),
   ]
 }
 

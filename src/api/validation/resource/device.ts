@@ -13,7 +13,7 @@ import type {
 import { dnsLabel, dnsSubdomain, each, entriesOf, quantityOf, requiredString, same } from '../checks.js'
 import { validateNodeSelector } from '../core/node-selector.js'
 import { isNativeResource } from '../core/resources.js'
-import { type FieldError, type FieldPath, invalid, notFoundValue, required, tooLong } from '../field-path.js'
+import { errorsOf, type FieldError, type FieldPath, invalid, notFoundValue, required, tooLong } from '../field-path.js'
 import { byteLength, isDns1123Label } from '../names.js'
 import { validateDeviceCapacity } from './device-capacity.js'
 import { qualifiedBytesMax, validateQualifiedName } from './device-names.js'
@@ -55,7 +55,7 @@ export function validateDevice(
     }),
     ...(perDeviceNodeSelection ? validateNodeSelection(device, path) : validateNoNodeSelection(device, path)),
     ...validateBindingParameters(device, path),
-    ...entriesOf(mappings).flatMap(([resource, mapping]) =>
+    ...errorsOf(entriesOf(mappings), ([resource, mapping]) =>
       validateAllocatable(resource, mapping, capacity, path.child('nodeAllocatableResourceMappings').key(resource)),
     ),
   ]

@@ -3,7 +3,7 @@
  * oversized collection gets only that error, and its items are not validated.
  */
 import { type Check, each, entriesOf } from '../checks.js'
-import { duplicate, type FieldError, type FieldPath, tooMany } from '../field-path.js'
+import { duplicate, errorsOf, type FieldError, type FieldPath, tooMany } from '../field-path.js'
 
 /** Validates each item of a list of at most `max` items. */
 export function validateSlice<T>(max: number, items: readonly T[] | undefined, path: FieldPath, check: Check<T>): FieldError[] {
@@ -43,7 +43,7 @@ export function validateMap<T>(
 ): FieldError[] {
   const entries = entriesOf(map)
   if (entries.length > max) return [tooMany(path, entries.length, max)]
-  return entries.flatMap(([key, value]) => {
+  return errorsOf(entries, ([key, value]) => {
     const at = path.key(shortened(key, keyBytesMax))
     return [...checkKey(key, reportsOnKey ? at : path), ...check(value, at)]
   })

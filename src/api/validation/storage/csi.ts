@@ -1,4 +1,5 @@
 /** Validates CSIDrivers, CSINodes and CSIStorageCapacities. */
+import { repeats } from '../../../base/lists.js'
 import { type Gates, isGateOn } from '../../gates/history.js'
 import { validateLabelSelector } from '../../meta/labels.js'
 import type { CSIDriver, CSIDriverSpec, CSINode, CSINodeDriver, CSIStorageCapacity } from '../../types/storage-v1.js'
@@ -17,7 +18,7 @@ import {
   validateKubeFinalizers,
 } from '../checks.js'
 import { validateCsiDriverName } from '../core/volume-sources.js'
-import { duplicate, type FieldError, type FieldPath, field, invalid, required } from '../field-path.js'
+import { duplicate, errorsOf, type FieldError, type FieldPath, field, invalid, required } from '../field-path.js'
 import { byteLength } from '../names.js'
 import { fieldImmutable } from '../object-meta.js'
 
@@ -66,7 +67,7 @@ function validateDriver(spec: Partial<CSIDriverSpec>, path: FieldPath, gates: Ga
         errors.push(invalid(fieldPath, expirationSeconds, 'may not specify a duration larger than 2^32 seconds'))
       return errors
     }),
-    ...(modes ?? []).flatMap((mode) => oneOf(mode, path.child('volumeLifecycleModes'), ['Persistent', 'Ephemeral'])),
+    ...errorsOf(modes ?? [], (mode) => oneOf(mode, path.child('volumeLifecycleModes'), ['Persistent', 'Ephemeral'])),
     ...(seLinuxMount === undefined && isGateOn('SELinuxMountReadWriteOncePod', gates) ? [required(path.child('seLinuxMount'))] : []),
     ...(seconds !== undefined && seconds < updateSecondsMin
       ? [invalid(path.child('nodeAllocatableUpdatePeriodSeconds'), seconds, `must be greater than or equal to ${updateSecondsMin} seconds`)]
@@ -102,14 +103,13 @@ function validateNodeDrivers(list: readonly CSINodeDriver[]): FieldError[] {
     errors.push(...nonNegative(allocatable?.count, at.child('allocatable', 'count')))
     if (names.has(name)) errors.push(duplicate(at.child('name'), name))
     names.add(name)
-    const keys = new Set<string>()
-    for (const key of topologyKeys ?? []) {
-      if (key === '') errors.push(required(at))
-      if (keys.has(key)) errors.push(duplicate(at, key))
-      keys.add(key)
-      errors.push(...qualifiedName(key, at))
-    }
-    return errors
+    const isRepeat = repeats(topologyKeys ?? [])
+    const keyErrors = errorsOf(topologyKeys ?? [], (key, i) => [
+      ...(key === '' ? [required(at)] : []),
+      ...(isRepeat[i] ? [duplicate(at, key)] : []),
+      ...qualifiedName(key, at),
+    ])
+    return [...errors, ...keyErrors]
   })
 }
 
