@@ -1,6 +1,8 @@
 /** A write costs no more than in proportion to its size, and a small request cannot grow without bound. */
 import t from 'tap'
+import { encodeProtobuf } from '../../src/api/codec/protobuf.js'
 import { Quantity } from '../../src/api/meta/quantity.js'
+import { builtinRegistry } from '../../src/api/registry.js'
 import { commonIndex } from '../../src/api/validation/batch/indexes.js'
 import { unifiedDiff } from '../../src/api/validation/unified-diff.js'
 import { uncovered } from '../../src/apiserver/authz/coverage.js'
@@ -98,9 +100,16 @@ t.test('a patch that is far more work than its size is refused', async (t) => {
 t.test('the errors of an invalid object are cut off', async (t) => {
   const h = await start()
   const owners = many((i) => ({ apiVersion: 'v1', kind: 'A', name: 'a', uid: `${i}`, controller: true }))
+  const securityContext = { allowPrivilegeEscalation: false, capabilities: { add: many(() => 'CAP_SYS_ADMIN', 5_000) } }
   for (const [what, url, object] of [
     ['many errors', 'pods', pod({ containers: [{ ...app, env: many(() => ({}), 20_000) }] })],
     ['errors that each quote the list', 'configmaps', { metadata: { name: 'a', ownerReferences: owners } }],
+    [
+      'more errors than a call has arguments',
+      'persistentvolumeclaims',
+      { metadata: { name: 'a' }, spec: { accessModes: many(() => '', 200_000) } },
+    ],
+    ['errors that each quote the context', 'pods', pod({ containers: [{ ...app, securityContext }] })],
     ['invalid scopes', 'resourcequotas', { metadata: { name: 'a' }, spec: { scopes: many((i) => `a${i}`) } }],
   ]) {
     const { code, body } = await h.ask('POST', `${core}/${url}`, object)
@@ -210,4 +219,27 @@ t.test('a quantity is refused if it, or its canonical form, has over 1,024 chara
   t.equal((await create(201, 'longest', longest)).spec.hard.pods, longest)
   t.match((await create(400, 'longer', `${longest}9`)).message, 'a quantity must not have more than 1024 characters')
   t.match((await create(400, 'grows', `${'9'.repeat(1022)}e5`)).message, 'a quantity must not have more than 1024 characters')
+})
+
+function createAsProtobuf(h, kind: string, object) {
+  const { plural, schema } = builtinRegistry().findKind({ group: '', version: 'v1', kind })
+  const body = encodeProtobuf(object, schema, { apiVersion: 'v1', kind })
+  return h.ask('POST', `${core}/${plural}`, body, { headers: { 'content-type': 'application/vnd.kubernetes.protobuf' } })
+}
+
+t.test('a quantity in protobuf is read like one in JSON', async (t) => {
+  const h = await start()
+  const create = (pods: string) => createAsProtobuf(h, 'ResourceQuota', { metadata: { generateName: 'a' }, spec: { hard: { pods } } })
+  t.equal((await create('2000m')).body.spec.hard.pods, '2')
+  t.match((await create('many')).body, { code: 400, message: /quantities must match the regular expression/ })
+  t.match((await create('9'.repeat(1025))).body, { code: 400, message: /more than 1024 characters/ })
+})
+
+t.test('an object with over 200,000 nested objects is refused, in JSON and in protobuf', async (t) => {
+  const h = await start()
+  const account = (secrets: number) => ({ metadata: { generateName: 'a' }, secrets: many(() => ({}), secrets) })
+  const refusal = { code: 400, message: /the object must not contain more than 200000 nested objects$/ }
+  t.match((await h.ask('POST', `${core}/serviceaccounts`, account(200_000))).body, refusal)
+  t.match((await createAsProtobuf(h, 'ServiceAccount', account(200_000))).body, refusal)
+  t.equal((await h.ask('POST', `${core}/serviceaccounts?dryRun=All`, account(199_000))).code, 201)
 })

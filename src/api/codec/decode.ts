@@ -13,6 +13,7 @@ import { goTypeOf } from './go-names.js'
 import { NumberLiteral, wholeNumber } from './json-text.js'
 import { assemble, layoutOf, zeroElement } from './layout.js'
 import { canonicalBase64, canonicalQuantity, canonicalTime, ScalarError } from './scalars.js'
+import { StructCount, tooManyStructs } from './struct-count.js'
 
 /** A value does not match its schema. The message is Go's. */
 export class DecodeError extends Error {
@@ -46,7 +47,7 @@ const none: Repeated = new Map()
 
 /** Decodes a parsed document. `repeated` comes from parseJson(). Throws DecodeError. */
 export function decodeValue(value: unknown, schema: ObjectSchema, repeated: Repeated = none): DecodeResult {
-  const decoder = new Decoder(repeated)
+  const decoder = new Decoder(repeated, new StructCount())
   const object = decoder.object(value, { type: 'object', object: schema }) as Record<string, unknown> | undefined
   decoder.finish()
   return { object: object ?? assemble([], layoutOf(schema)), strict: decoder.strict }
@@ -58,13 +59,15 @@ class Decoder {
   readonly strict: string[] = []
   #saved: TypeMismatch | undefined
   readonly #repeated: Repeated
+  readonly #structs: StructCount
   /** Go's error context: the struct that is being decoded, and the field path to it. */
   #struct = ''
   readonly #fields: string[] = []
   /** The current position in the input: field names, map keys and list indexes. */
   readonly #path: (string | number)[] = []
 
-  constructor(repeated: Repeated) {
+  constructor(repeated: Repeated, structs: StructCount) {
+    this.#structs = structs
     this.#repeated = repeated
   }
 
@@ -98,6 +101,7 @@ class Decoder {
   }
 
   object(value: unknown, type: Extract<TypeSchema, { type: 'object' }>): unknown {
+    if (!this.#structs.add()) throw new DecodeError(tooManyStructs)
     if (value === null) return undefined
     if (typeof value !== 'object' || Array.isArray(value) || value instanceof NumberLiteral) return this.#mismatch(value, type)
     const layout = layoutOf(type.object)
@@ -242,7 +246,7 @@ class Decoder {
     if (value === null) return undefined
     if (type.object === undefined) return exact(value)
     try {
-      return opaqueSchema(value, type.form, type.object, this.#repeated)
+      return opaqueSchema(value, type.form, type.object, () => new Decoder(this.#repeated, this.#structs))
     } catch (error) {
       if (error instanceof DecodeError && error.mismatch?.what && error.mismatch.goType)
         throw this.#fatal(error.mismatch.what, error.mismatch.goType)
@@ -295,9 +299,9 @@ function describe(value: unknown): string {
  * Decodes JSONSchemaPropsOrBool and similar unions, which have custom unmarshalers. Their content is decoded without strict checks, and the
  * first type mismatch is fatal (apiextensions/v1 marshal.go).
  */
-function opaqueSchema(value: unknown, form: string | undefined, object: ObjectSchema, repeated: Repeated): unknown {
+function opaqueSchema(value: unknown, form: string | undefined, object: ObjectSchema, newDecoder: () => Decoder): unknown {
   const schema = (member: unknown): unknown => {
-    const inner = new Decoder(repeated)
+    const inner = newDecoder()
     const decoded = inner.object(member, { type: 'object', object })
     inner.finish()
     return decoded ?? {}

@@ -5,6 +5,7 @@ import { toBase64 } from '../../base/bytes.js'
 import { formatMicroTime, formatTime, parseTime } from '../meta/time.js'
 import type { TypeSchema } from '../schema/types.js'
 import { exactJson, parseExact } from './exact-json.js'
+import { canonicalQuantity } from './scalars.js'
 
 /** The bytes are not a valid message of the expected type. */
 export class ProtobufError extends Error {
@@ -54,7 +55,7 @@ function readString(reader: protobuf.Reader, format: string | undefined): unknow
     case 'byte':
       return toBase64(reader.bytes())
     case 'quantity':
-      return readFields(reader, (number) => (number === 1 ? reader.string() : undefined)).get(1) || '0'
+      return canonicalQuantity(String(readFields(reader, (number) => (number === 1 ? reader.string() : undefined)).get(1) || '0'))
     case 'int-or-string': {
       const found = readFields(reader, (number) =>
         number === 1 ? Number(reader.int64()) : number === 2 ? reader.int32() : number === 3 ? reader.string() : undefined,

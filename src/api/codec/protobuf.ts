@@ -12,6 +12,8 @@ import type { FieldSchema, ObjectSchema, TypeSchema } from '../schema/types.js'
 import { assemble, layoutOf, zeroElement, zeroOf } from './layout.js'
 import { envelopeOf, protobufMagic, type TypeMeta } from './protobuf-frames.js'
 import { ProtobufError, readScalar, writeScalar } from './protobuf-scalars.js'
+import { ScalarError } from './scalars.js'
+import { StructCount, tooManyStructs } from './struct-count.js'
 
 export { ProtobufError } from './protobuf-scalars.js'
 
@@ -86,7 +88,7 @@ export const decodeProtobuf = {
   /** Decodes an envelope's `raw` into the same form as decodeValue() returns. */
   message(bytes: Uint8Array, schema: ObjectSchema): Record<string, unknown> {
     return guarded(() => {
-      const reader = protobuf.Reader.create(bytes)
+      const reader = Object.assign(protobuf.Reader.create(bytes), { structs: new StructCount() })
       return readObject(reader, reader.len, schema, 0)
     })
   },
@@ -97,7 +99,7 @@ function guarded<T>(read: () => T): T {
     return read()
   } catch (error) {
     if (error instanceof RangeError) throw new ProtobufError('unexpected EOF')
-    if (error instanceof SyntaxError) throw new ProtobufError(error.message)
+    if (error instanceof SyntaxError || error instanceof ScalarError) throw new ProtobufError(error.message)
     // Only protobufjs's reader throws plain Errors here, for malformed bytes.
     if (error instanceof Error && Object.getPrototypeOf(error) === Error.prototype) throw new ProtobufError(gogoMessage(error.message))
     throw error
@@ -123,14 +125,17 @@ function eachField(reader: protobuf.Reader, end: number, take: (number: number) 
 /** The maximum nesting depth of messages. */
 const depthMax = 1_000
 
-function readObject(reader: protobuf.Reader, end: number, schema: ObjectSchema, depth: number): Record<string, unknown> {
+type ObjectReader = protobuf.Reader & { readonly structs: StructCount }
+
+function readObject(reader: ObjectReader, end: number, schema: ObjectSchema, depth: number): Record<string, unknown> {
   if (depth > depthMax) throw new ProtobufError('exceeded max depth')
+  if (!reader.structs.add()) throw new ProtobufError(tooManyStructs)
   const values: unknown[] = []
   readSlots(reader, end, slotsOf(schema), values, depth)
   return assemble(values, layoutOf(schema))
 }
 
-function readSlots(reader: protobuf.Reader, end: number, slots: Slots, values: unknown[], depth: number): void {
+function readSlots(reader: ObjectReader, end: number, slots: Slots, values: unknown[], depth: number): void {
   eachField(reader, end, (number) => {
     const slot = slots.get(number)
     if (!slot) return false
@@ -144,7 +149,7 @@ function readSlots(reader: protobuf.Reader, end: number, slots: Slots, values: u
 }
 
 /** Reads one occurrence of a field. Each occurrence of a list or map field adds to `before`. */
-function readField(reader: protobuf.Reader, type: TypeSchema, before: unknown, depth: number): unknown {
+function readField(reader: ObjectReader, type: TypeSchema, before: unknown, depth: number): unknown {
   switch (type.type) {
     case 'list':
       if (type.wrapped) return readWrapped(reader, type, depth)
@@ -169,7 +174,7 @@ function readField(reader: protobuf.Reader, type: TypeSchema, before: unknown, d
   }
 }
 
-function readWrapped(reader: protobuf.Reader, type: Extract<TypeSchema, { type: 'list' }>, depth: number): unknown[] {
+function readWrapped(reader: ObjectReader, type: Extract<TypeSchema, { type: 'list' }>, depth: number): unknown[] {
   const items: unknown[] = []
   eachField(reader, reader.uint32() + reader.pos, (number) => {
     if (number !== 1) return false
@@ -179,14 +184,14 @@ function readWrapped(reader: protobuf.Reader, type: Extract<TypeSchema, { type: 
   return items
 }
 
-function readOne(reader: protobuf.Reader, type: TypeSchema, depth: number): unknown {
+function readOne(reader: ObjectReader, type: TypeSchema, depth: number): unknown {
   if (type.type === 'object') return readObject(reader, reader.uint32() + reader.pos, type.object, depth + 1)
   if (type.type === 'any' && type.object) return readSchemaOr(reader, type.form, type.object, depth)
   return readScalar(reader, type)
 }
 
 /** JSONSchemaPropsOrArray {schema, jSONSchemas}, OrBool {allows, schema}, OrStringArray {schema, property}. */
-function readSchemaOr(reader: protobuf.Reader, form: string | undefined, object: ObjectSchema, depth: number): unknown {
+function readSchemaOr(reader: ObjectReader, form: string | undefined, object: ObjectSchema, depth: number): unknown {
   const list: unknown[] = []
   let schema: unknown
   let allows = false
