@@ -2,6 +2,7 @@ import t from 'tap'
 import { routeRequest } from '../../src/addons/ingress/router.js'
 import { RoutingTable } from '../../src/addons/ingress/routing-table.js'
 import { loadBalancerHostPort } from '../../src/api/meta/host-ports.js'
+import { countScans, itemCount, scansMax } from '../support/scans.js'
 
 const web = { service: { name: 'web', port: { number: 80 } } }
 const regex = { 'nginx.ingress.kubernetes.io/use-regex': 'true' }
@@ -35,11 +36,12 @@ t.test('a load balancer uses the source ranges annotation unless the field is se
   t.equal(portWith('10.0.0.0/8', { loadBalancerSourceRanges: ['127.0.0.0/8'] }), 80)
 })
 
-t.test('an Ingress with 60,000 paths is routed, and its repeated path is reported', async (t) => {
+t.test('the paths of an Ingress are not searched for each path, and a repeated one is reported', async (t) => {
   const large = ingress('large', '/p0')
-  for (let i = 0; i < 60_000; i++) large.spec.rules[0].http.paths.push({ path: `/p${i}`, pathType: 'Prefix', backend: web })
-  const table = new RoutingTable([large], { checkBackend() {} })
-  t.equal(table.match('a.test', '/p59999/x')?.path, '/p59999')
+  for (let i = 0; i < itemCount; i++) large.spec.rules[0].http.paths.push({ path: `/p${i}`, pathType: 'Prefix', backend: web })
+  const { result: table, scans } = await countScans(() => new RoutingTable([large], { checkBackend() {} }))
+  t.ok(scans <= scansMax, `${scans} searches`)
+  t.equal(table.match('a.test', '/p499/x')?.path, '/p499')
   t.strictSame(
     table.problems.get('default/large')?.map(({ message }) => message),
     ['a.test/p0 is already served by Ingress default/large'],

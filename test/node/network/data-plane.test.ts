@@ -20,6 +20,7 @@ import { openRouter } from '../../../src/node/network/drivers/router.js'
 import { policyRules } from '../../../src/node/proxy/policy-table.js'
 import { serviceRules } from '../../../src/node/proxy/service-table.js'
 import { certifyLocalhost } from '../../../src/node/runtime/drivers/process/agnhost/localhost.js'
+import { many } from '../../support/many.js'
 import { enterOwnNetwork } from '../../support/own-network.js'
 
 const outside = '198.51.100.1'
@@ -309,6 +310,8 @@ t.test('ingress policies', async (t) => {
     ipBlock: [{ from: [{ ipBlock: { cidr: '0.0.0.0/0', except: [nodes[0].podCidr] } }, { ipBlock: { cidr: '::/0' } }] }, [c, 80], [a, 80]],
     'named port': [{ ports: [{ port: 'admin' }] }, [a, 81], [a, 80]],
     'port range': [{ ports: [{ port: 70, endPort: 80 }, { protocol: 'UDP' }] }, [a, 80], [a, 81]],
+    'a chain of ports': [{ from: [{ podSelector: {} }], ports: many(80, (i) => ({ port: i + 1 })) }, [a, 80], [a, 81]],
+    'another chain of ports': [{ from: [{ podSelector: {} }], ports: many(80, (i) => ({ port: i + 2 })) }, [a, 81], [c, 81]],
   }
   for (const [name, [rule, allowed, denied]] of Object.entries(cases)) {
     await allow(rule)
