@@ -301,6 +301,14 @@ export const cases: Readonly<Record<string, Case>> = {
         (s) => job(s, { succeeded: 2, completedIndexes: '0,0-1' }, { completions: 4, completionMode: 'Indexed' }),
         /an index is completed twice: 0,0-1/,
       ],
+      'one of two billion indexes lost': [
+        (s) => {
+          const spec = { completions: 2_000_000_000, completionMode: 'Indexed' }
+          job(s, { succeeded: 1_999_999_999, completedIndexes: '0-1999999998' }, spec)
+          job(s, { succeeded: 1_999_999_999, completedIndexes: '0-6,8-1999999999' }, spec)
+        },
+        /index 7 is no longer marked completed/,
+      ],
       'an index from nowhere': [
         (s) => job(s, { succeeded: 1, completedIndexes: '7' }, { completions: 4, completionMode: 'Indexed' }),
         /completed index 7 is out of range for 4 completions/,

@@ -6,6 +6,7 @@
 import { conditionIs } from '../../../api/meta/conditions.js'
 import { controllerOf } from '../../../api/meta/owner-references.js'
 import type { Job } from '../../../api/types/batch-v1.js'
+import { bisect } from '../../../base/lists.js'
 import { describeObject, uidOf } from '../cluster-state.js'
 import type { Invariant } from '../invariant.js'
 import { ofKind } from '../kinds.js'
@@ -57,25 +58,51 @@ function wrongs(job: Job, before: Job | undefined, justified: number): string[] 
 
 function wrongIndexes(job: Job, before: Job | undefined): string[] {
   const found: string[] = []
-  const indexes = indexesIn(job.status?.completedIndexes)
-  const unique = new Set(indexes)
+  const listed = rangesIn(job.status?.completedIndexes)
+  const unique = merged(listed)
+  const count = sizeOf(unique)
   const completions = job.spec?.completions ?? 0
-  if (unique.size < indexes.length) found.push(`an index is completed twice: ${job.status?.completedIndexes}`)
-  const outside = indexes.find((index) => index >= completions)
-  if (outside !== undefined) found.push(`completed index ${outside} is out of range for ${completions} completions`)
-  if (unique.size !== (job.status?.succeeded ?? 0))
-    found.push(`${job.status?.succeeded ?? 0} succeeded, but ${unique.size} indexes are completed`)
-  const lost = indexesIn(before?.status?.completedIndexes).find((index) => !unique.has(index))
+  if (count < sizeOf(listed)) found.push(`an index is completed twice: ${job.status?.completedIndexes}`)
+  const outside = listed.find(({ high }) => high >= completions)
+  if (outside) found.push(`completed index ${Math.max(outside.low, completions)} is out of range for ${completions} completions`)
+  if (count !== (job.status?.succeeded ?? 0)) found.push(`${job.status?.succeeded ?? 0} succeeded, but ${count} indexes are completed`)
+  const [lost] = rangesIn(before?.status?.completedIndexes).flatMap((range) => firstMissing(range, unique) ?? [])
   // An elastic Job that was scaled down drops the indexes that are out of range (KEP-3715).
   if (lost !== undefined && lost < completions) found.push(`index ${lost} is no longer marked completed`)
   return found
 }
 
-/** Expands an index list such as `0-2,5`. */
-function indexesIn(text: string | undefined): number[] {
+/** Both ends are included. A range is never expanded, because it can have billions of indexes. */
+interface Range {
+  low: number
+  high: number
+}
+
+/** Reads an index list such as `0-2,5`. */
+function rangesIn(text: string | undefined): Range[] {
   if (!text) return []
   return text.split(',').flatMap((part) => {
     const [low = 0, high = low] = part.split('-').map(Number)
-    return Array.from({ length: high - low + 1 }, (_, at) => low + at)
+    return low <= high ? { low, high } : []
   })
+}
+
+/** The same indexes in ascending ranges, with a gap between any two. */
+function merged(ranges: readonly Range[]): Range[] {
+  const result: Range[] = []
+  for (const { low, high } of ranges.toSorted((a, b) => a.low - b.low)) {
+    const last = result.at(-1)
+    if (last && low <= last.high + 1) last.high = Math.max(last.high, high)
+    else result.push({ low, high })
+  }
+  return result
+}
+
+const sizeOf = (ranges: readonly Range[]): number => ranges.reduce((sum, { low, high }) => sum + high - low + 1, 0)
+
+/** The lowest index of the range that the merged ranges lack. */
+function firstMissing({ low, high }: Range, present: readonly Range[]): number | undefined {
+  const covering = present[bisect(0, present.length, (at) => (present[at] as Range).high >= low)]
+  if (!covering || covering.low > low) return low
+  return covering.high < high ? covering.high + 1 : undefined
 }
