@@ -270,7 +270,7 @@ interface Delayed {
   readonly next: Promise<Delayed> | undefined
 }
 
-function discovery(registry: Registry, { path, headers }: ApiRequest): unknown {
+export function discovery(registry: Registry, { path, headers }: ApiRequest): unknown {
   const isAggregated = headers?.accept?.includes('APIGroupDiscoveryList')
   if (path === '/api') return isAggregated ? aggregatedDiscovery(registry, 'api') : apiVersions(registry, '')
   if (path === '/apis') return isAggregated ? aggregatedDiscovery(registry, 'apis') : apiGroupList(registry)

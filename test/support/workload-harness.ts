@@ -11,11 +11,13 @@ import { silentLogger } from '../../src/base/log.js'
 import { createMetrics } from '../../src/base/metrics.js'
 import { type Client, createClient } from '../../src/client/client.js'
 import { namespaces, serviceAccounts } from '../../src/client/resources.js'
+import type { ApiRequest } from '../../src/client/transport.js'
 import type { ControllerName } from '../../src/controllers/catalog.js'
 import { runController } from '../../src/controllers/framework/controller.js'
 import type { ControllerSettings } from '../../src/controllers/framework/settings.js'
 import { loadController } from '../../src/controllers/loader.js'
 import type { Context } from '../../src/kernel/context.js'
+import { discovery } from './api-fixture.js'
 import { type NodesOptions, startFakeNodes } from './fake-nodes.js'
 import { createResourceHarness, type ResourceHarness } from './resource-harness.js'
 import { transportTo } from './resource-transport.js'
@@ -70,7 +72,7 @@ export async function withWorkload(options: WorkloadOptions, script: (workload: 
       spawn: (_label, run) => void run().catch(crash),
       crash,
     }
-    const transport = transportTo(harness, context.self, ({ path }) => options.elsewhere?.(path) ?? publishedAt(harness, path))
+    const transport = transportTo(harness, context.self, (request) => options.elsewhere?.(request.path) ?? publishedAt(harness, request))
     return { context, client: createClient({ transport, clock: context.clock, userAgent: name }) }
   }
   const controllers = await Promise.all(options.controllers.map(loadController))
@@ -109,11 +111,9 @@ export async function withWorkload(options: WorkloadOptions, script: (workload: 
   }
 }
 
-/** Returns the discovery document or the OpenAPI v3 schemas of a group version, if `path` requests one. */
-function publishedAt({ registry }: ResourceHarness, path: string): unknown {
+/** Returns a discovery document or the OpenAPI v3 schemas of a group version, if the request is for one. */
+function publishedAt({ registry }: ResourceHarness, request: ApiRequest): unknown {
+  const { path } = request
   if (path.startsWith('/openapi/v3/')) return openApiV3(registry, path.slice('/openapi/v3/'.length), { descriptions: new Map() })
-  const [, group = '', version] = /^\/(?:api|apis\/([^/]+))\/([^/?]+)$/.exec(path) ?? []
-  if (!version) return undefined
-  const kinds = [...registry.kinds()].filter((kind) => kind.group === group && kind.version === version)
-  return { resources: kinds.map(({ plural, kind }) => ({ name: plural, kind })) }
+  return discovery(registry, request)
 }
