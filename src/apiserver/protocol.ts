@@ -43,8 +43,7 @@ export interface ApiResponse {
 
 /** One frame of a streamed response: first the head, then bytes. A watch event is split only if it exceeds a frame. */
 export type ApiFrame =
-  | { readonly head: { readonly status: number; readonly headers: Readonly<Record<string, string>> } }
-  | { readonly bytes: Uint8Array }
+  { readonly head: { readonly status: number; readonly headers: Readonly<Record<string, string>> } } | { readonly bytes: Uint8Array }
 
 /** What one server knows about the writes to the store. Heartbeats do not count as writes of Troupe's actors. */
 export interface WriteProgress {

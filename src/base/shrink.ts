@@ -22,7 +22,7 @@ export async function shrink<T>(
   const stillFails = async (some: readonly T[]): Promise<boolean> => trials++ < trialsMax && (await fails(some))
   // The failure may need none of the items.
   if (smallest.length > 0 && (await stillFails([]))) return []
-  for (let parts = 2; smallest.length > 1 && trials < trialsMax; ) {
+  for (let parts = 2; smallest.length > 1 && trials < trialsMax;) {
     const size = Math.ceil(smallest.length / parts)
     let smaller: T[] | undefined
     for (let at = 0; at < smallest.length && !smaller; at += size) {

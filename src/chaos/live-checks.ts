@@ -167,7 +167,7 @@ class LiveMonitor implements ClusterMonitor {
   }
 
   async awaitProbation(signal?: AbortSignal): Promise<Violation[]> {
-    for (let pods = this.#health.probation(); pods.length > 0; ) {
+    for (let pods = this.#health.probation(); pods.length > 0;) {
       await sleep(this.#clock, 100, signal)
       await this.#catchUp()
       const states = pods.map(({ state }) => state())

@@ -51,7 +51,7 @@ export class ProbeRunner {
     const { name, everyMs, strict, successThreshold = 1 } = this.probe
     const deadline = new Deadline(meter, limitMs)
     let isExtended = false
-    for (let passes = 0, retryMs = firstRetryMs; ; ) {
+    for (let passes = 0, retryMs = firstRetryMs; ;) {
       const result = await this.#check(phase, signal)
       const { outcome, found } = result
       if (outcome === 'cancelled') return undefined
@@ -87,7 +87,7 @@ export class ProbeRunner {
     const stop = new AbortController()
     const ended = AbortSignal.any([signal, stop.signal])
     const pending = new Set<Promise<void>>()
-    for (let slot = 0; !phase.signal.aborted && slot * everyMs < phase.limitMs; ) {
+    for (let slot = 0; !phase.signal.aborted && slot * everyMs < phase.limitMs;) {
       const record = time.start(slot * everyMs)
       const checking = this.#check('during', ended).then((result) => {
         pending.delete(checking)

@@ -160,7 +160,7 @@ class Barrier {
   async run(): Promise<BarrierResult> {
     const { supervisor } = this.#parts
     const { includes, onBusy } = this.#options
-    for (let before = await this.#progress(this.#options.revision); ; ) {
+    for (let before = await this.#progress(this.#options.revision); ;) {
       const asked = new Map(participants(supervisor, includes).map((worker) => [worker, worker.incarnation]))
       const answers = await this.#pass([...asked.keys()], before.goals)
       const after = this.#silent.length > 0 ? before : await this.#progress(Math.max(before.revision, before.lastOwnWrite?.revision ?? 0))

@@ -214,7 +214,7 @@ class ListWatcher<T extends ApiObject> implements Reflector {
     const namespace = interest?.every((term) => term.namespace === interest[0]?.namespace) && interest[0]?.namespace
     const options = { ...(namespace && { namespace }), ...select, [interestOption]: interest, limit: pageItems, signal }
     const items: T[] = []
-    for (let token = ''; ; ) {
+    for (let token = ''; ;) {
       const page = await client.list(resource, token ? { ...options, continue: token } : options)
       for (const item of page.items) {
         delete item.metadata.managedFields

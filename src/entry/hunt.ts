@@ -117,7 +117,7 @@ async function huntWithin(given: Settings, clock: Clock, budget: Budget): Promis
     wholeFingerprint: fingerprintOf(whole, contents),
     choices: [...choices, ...notes],
   }
-  for (let search: SearchOptions = first; ; )
+  for (let search: SearchOptions = first; ;)
     try {
       return await runSearch(search, inputs, digests)
     } catch (error) {

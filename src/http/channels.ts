@@ -25,8 +25,7 @@ export interface ChannelSession {
 const closeChannel = 255
 
 type Received =
-  | { readonly type: 'data'; readonly channel: number; readonly bytes: Uint8Array }
-  | { readonly type: 'close'; readonly channel: number }
+  { readonly type: 'data'; readonly channel: number; readonly bytes: Uint8Array } | { readonly type: 'close'; readonly channel: number }
 
 /** Negotiates a subprotocol and accepts the WebSocket. Throws ApiError 400 or 403. */
 export function acceptChannels(session: ChannelSession, protocols: readonly string[], incoming: HttpRequest): HttpResponse {

@@ -11,8 +11,7 @@ const protocols = ['v4.channel.k8s.io', 'v3.channel.k8s.io', 'v2.channel.k8s.io'
 const channels = ['stdin', 'stdout', 'stderr', 'error', 'resize']
 
 type Received =
-  | { readonly type: 'data'; readonly channel: number; readonly bytes: Uint8Array }
-  | { readonly type: 'close'; readonly channel: number }
+  { readonly type: 'data'; readonly channel: number; readonly bytes: Uint8Array } | { readonly type: 'close'; readonly channel: number }
 
 /** The session starts when the client has opened a stream of each of `streamTypes`. */
 export function acceptSpdyChannels(

@@ -4,16 +4,7 @@ export const errorCodes = [500, 503, 429] as const
 
 /** A fault and the position at which it is injected. `change` numbers the workload's changes from 1, and 0 is the operator's start. */
 export type Point =
-  | WritePoint
-  | ErrorPoint
-  | LagPoint
-  | EarlyPoint
-  | StalePoint
-  | MissedPoint
-  | DriftPoint
-  | ChangePoint
-  | SlowPoint
-  | StaleReadPoint
+  WritePoint | ErrorPoint | LagPoint | EarlyPoint | StalePoint | MissedPoint | DriftPoint | ChangePoint | SlowPoint | StaleReadPoint
 
 /** One request of the operator. */
 export interface RequestPosition {

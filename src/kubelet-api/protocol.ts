@@ -79,5 +79,4 @@ export function kubeletName(node: string): string {
 }
 
 export type StreamTarget =
-  | (ExecParams & { readonly type: 'exec' | 'attach' })
-  | (PodName & { readonly type: 'portForward'; readonly ports: readonly number[] })
+  (ExecParams & { readonly type: 'exec' | 'attach' }) | (PodName & { readonly type: 'portForward'; readonly ports: readonly number[] })

@@ -24,7 +24,7 @@ const unlessMissing = (error: unknown): undefined => {
 export async function regularTargetOf(path: string): Promise<string | undefined> {
   // This also rejects a loop of links.
   if ((await stat(path).catch(unlessMissing))?.isFile() === false) return undefined
-  for (let at = path; ; ) {
+  for (let at = path; ;) {
     at = join(await realpath(dirname(at)), basename(at))
     if (/^\/(dev|proc\/.+)\/fd\//.test(at)) return undefined
     const link = await readlink(at).catch(() => undefined)
@@ -62,7 +62,7 @@ async function overwrite(target: string, text: string, mode: number): Promise<vo
   const bytes = Buffer.from(text)
   const file = await open(target, 'r+')
   const write = async (from: number, to: number): Promise<void> => {
-    for (let at = from; at < to; ) at += (await file.write(bytes, at, to - at, at)).bytesWritten
+    for (let at = from; at < to;) at += (await file.write(bytes, at, to - at, at)).bytesWritten
   }
   try {
     const old = await file.stat()

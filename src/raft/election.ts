@@ -76,7 +76,7 @@ export function learnCommit(state: RaftState, remote: { commit: number; commitTe
 /** A member with a committed but unapplied configuration change might count the wrong voters. */
 function hasUnappliedConfigChange(state: RaftState): boolean {
   const { log } = state
-  for (let low = log.applied + 1; low <= log.committed; ) {
+  for (let low = log.applied + 1; low <= log.committed;) {
     const page = log.slice(low, log.committed + 1, 1024 * 1024) ?? []
     if (page.some((entry) => entry.type === 'config')) return true
     if (page.length === 0) return false

@@ -191,7 +191,7 @@ function lose(file: File, random: Random): void {
   const kept = file.synced + (random.chance(0.4) ? 0 : random.between(0, unsynced))
   const bytes = file.bytes.slice(0, kept)
   if (random.chance(0.5))
-    for (let at = file.synced; at < kept; ) {
+    for (let at = file.synced; at < kept;) {
       const end = Math.min(kept, (Math.floor(at / sectorBytes) + 1) * sectorBytes)
       if (random.chance(0.4)) bytes.fill(0, at, end)
       at = end

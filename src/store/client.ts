@@ -80,7 +80,7 @@ export function createStoreClient(context: Context, replicas: readonly string[])
     isRetryable: (code: string | undefined) => boolean,
   ): Promise<T> {
     const end = context.clock.monotonic() + timeoutMs
-    for (let failures = 0; ; ) {
+    for (let failures = 0; ;) {
       const replica = selector.current
       try {
         const sentAt = context.clock.monotonic()
@@ -168,7 +168,7 @@ async function* resumableWatch(
     throw error
   }
   const options = { credit: bounds.watchCreditItems, ...(signal ? { signal } : {}) }
-  for (let opened = false; !signal?.aborted; ) {
+  for (let opened = false; !signal?.aborted;) {
     const replica = selector.current
     const { ref, detector } = replica
     let alive = false

@@ -61,7 +61,7 @@ export function* snapshotFrames(marker: SnapshotMarker, blocks: Iterable<Uint8Ar
 
 /** Reads a stored snapshot in chunks, from byte offset `begin`. Throws code 'FileNotFound'. */
 export async function* snapshotChunks(disk: Disk, index: number, begin = 0): AsyncGenerator<Uint8Array, void, void> {
-  for (let offset = begin; ; ) {
+  for (let offset = begin; ;) {
     const chunk = await disk.read(snapshotName(index), offset, chunkBytes)
     if (chunk.length === 0) return
     yield chunk
@@ -162,7 +162,7 @@ export function createSnapshotReceiver(wanted?: Pick<SnapshotMarker, 'index' | '
       return received
     },
     chunk(bytes) {
-      for (let rest = bytes; rest.length > 0; ) {
+      for (let rest = bytes; rest.length > 0;) {
         const size = held === 0 ? sizeOfFrame(rest) : Number.POSITIVE_INFINITY
         if (size > rest.length) rest = rest.subarray(collect(rest))
         else {

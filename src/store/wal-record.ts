@@ -149,7 +149,7 @@ function isZeros(bytes: Uint8Array, from: number): boolean {
 
 /** Whether the part of [from, to) in some sector is all zeros, as when a crash kept that sector from being written. */
 function hasZeroSector(bytes: Uint8Array, from: number, to: number): boolean {
-  for (let start = from; start < to; ) {
+  for (let start = from; start < to;) {
     const end = Math.min(to, (Math.floor(start / sectorBytes) + 1) * sectorBytes)
     if (bytes.subarray(start, end).every((byte) => byte === 0)) return true
     start = end

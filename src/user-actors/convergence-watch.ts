@@ -93,7 +93,7 @@ export class ConvergenceWatch {
     states.liftTimeLimit()
     this.#seen = startConvergence(clock.monotonic() + hiddenMs)
     this.#steps = 0
-    for (let busyPolls = 0, changes = states.changes; ; ) {
+    for (let busyPolls = 0, changes = states.changes; ;) {
       const before = this.#steps
       await sleep(clock, pollMs)
       const [now, steps, unmet] = [clock.monotonic(), this.#steps, states.unmet()]

@@ -130,7 +130,7 @@ t.test('two API servers on one store see each other’s writes at once and never
     const made = await Promise.all(servers.map(({ ask }, i) => ask('POST', '/api/v1/namespaces/default/services', service(`s-${i}`))))
     t.same(made.map(({ code }) => code).sort(), [201, 422], 'only one Service gets the node port')
     const count = async ({ ask }: (typeof servers)[number]) => {
-      for (let done = 0; done < 5; ) {
+      for (let done = 0; done < 5;) {
         const { body } = await ask('GET', `${configMaps}/n-0`)
         const { code } = await ask('PUT', `${configMaps}/n-0`, { ...body, data: { n: String(Number(body.data.n) + 1) } })
         if (code === 200) done++

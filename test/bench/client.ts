@@ -77,7 +77,7 @@ class Chunks {
   }
 
   take(bytes: Buffer): void {
-    for (let at = 0; at < bytes.length; ) {
+    for (let at = 0; at < bytes.length;) {
       if (this.#left > 0) {
         const end = Math.min(bytes.length, at + this.#left)
         const piece = bytes.subarray(at, Math.min(end, at + this.#left - lineEndBytes))
@@ -244,7 +244,7 @@ class Incoming implements Answer {
 
 function joined(chunked: Buffer): Buffer {
   const parts: Buffer[] = []
-  for (let at = 0; ; ) {
+  for (let at = 0; ;) {
     const line = chunked.indexOf(newline, at)
     const size = Number.parseInt(chunked.toString('latin1', at, line), 16)
     if (size === 0) return Buffer.concat(parts)

@@ -100,7 +100,7 @@ async function measure({ endpoints, cpuNs }: Measurable, { clients, mix, watcher
   let next = 0
   await Promise.all(
     Array.from({ length: clients }, async (_, client) => {
-      for (let asked = performance.now(); asked < end; ) {
+      for (let asked = performance.now(); asked < end;) {
         const i = next++
         // A single client rotates through all members.
         await (connections[(clients === 1 ? i : client) % count] as LoadClient).call(mix(i))

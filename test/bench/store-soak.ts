@@ -94,7 +94,7 @@ async function calm(store: EtcdThreads, random: Random, isWritten: boolean): Pro
   for (const endpoint of [...store.endpoints, ...store.endpoints]) {
     const one = grpcStore([endpoint], random)
     const txn: TxnParams = { compare: [], success: [...writes, { type: 'range', key: 'calm' }], failure: [] }
-    for (revision = 0; revision === 0; )
+    for (revision = 0; revision === 0;)
       revision = await one.txn(txn).then(
         (result) => result.revision,
         () => sleep(100).then(() => 0),

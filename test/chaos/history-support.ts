@@ -92,7 +92,7 @@ export function generate({ model, write }, seed, { operations, workers = 3, read
     else if (type === 'ok' || (type === 'info' && random.chance(0.5))) return perform(event)
     return null
   }
-  for (let n = 1; n < operations || open.size > 0; ) {
+  for (let n = 1; n < operations || open.size > 0;) {
     if (delayed.length > 0 && random.chance(0.15)) perform(delayed.shift())
     const process = random.below(workers)
     const pending = open.get(process)

@@ -113,7 +113,7 @@ export class ModelServer {
 
   async *#watch({ resourceVersion, signal, [interestOption]: interest }: WatchRequest): AsyncGenerator<object> {
     const breaksAtStart = this.#breaks
-    for (let position = Number(resourceVersion); ; ) {
+    for (let position = Number(resourceVersion); ;) {
       if (this.#breaks !== breaksAtStart) throw new Error('connection lost')
       if (position < this.#compacted) throw expired()
       if (position === this.revision) {

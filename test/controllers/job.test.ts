@@ -361,7 +361,7 @@ for (const [name, spec] of [
 ] as const)
   t.test(`${name} counts each pod once, whichever write the controller crashes at`, async (t) => {
     let writes = 0
-    for (let crashed = true; crashed; )
+    for (let crashed = true; crashed;)
       for (const applied of [true, false]) {
         if (applied) writes++
         const result = await countAcrossCrash(spec, writes, applied)

@@ -179,7 +179,7 @@ t.test("every response matches etcd's", { skip: noTool('etcd') }, async (t) => {
     if (differences > 0) return
     await Promise.all(
       watched.map(async ({ stream, events }) => {
-        for (let last = 0; last < revision; ) {
+        for (let last = 0; last < revision;) {
           const response = await stream.next()
           for (const event of response.events) events.push(JSON.stringify(plain(event)))
           last = response.events.at(-1)?.kv?.mod_revision ?? last

@@ -19,7 +19,7 @@ await run(
   'webpack@5',
   'jest@30',
   'jest-environment-jsdom@30',
-  'vitest@3',
+  'vitest@5',
   'jsdom@26',
   'happy-dom@20',
 )

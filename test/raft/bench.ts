@@ -17,7 +17,7 @@ interface Member {
 
 function settle(members: readonly Member[]): void {
   const queue: Message[] = []
-  for (let progressed = true; progressed; ) {
+  for (let progressed = true; progressed;) {
     progressed = false
     for (const { node, disk } of members) {
       while (node.hasReady()) {

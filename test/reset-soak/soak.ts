@@ -15,7 +15,7 @@ const opening = activities.filter(({ isAlone }) => isAlone)
 
 function chooseActivities(random, hasWorkloads) {
   const chosen = []
-  for (const count = random.between(2, 4); chosen.length < count; ) {
+  for (const count = random.between(2, 4); chosen.length < count;) {
     const next = random.pick(activities)
     if ((next.app && !hasWorkloads) || (next.isRare && random.chance(0.5))) continue
     if (next.isAlone) return [next]

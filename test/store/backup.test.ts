@@ -154,7 +154,7 @@ t.test('troupe store works on a running cluster and on its files', async (t) => 
   t.match(await troupe('store', 'members', 'remove', status.leader, '--name', 'keep'), { code: 0, stderr: /was removed/ })
   t.match(await troupe('store', 'status', '--name', 'keep'), { code: 9, stdout: /removed/ })
   t.match(await troupe('store', 'members', 'add', status.leader, '--name', 'keep'), { code: 0, stderr: /was added as a learner/ })
-  for (let voters = 0; voters < 3; ) {
+  for (let voters = 0; voters < 3;) {
     const { stdout } = await troupe('store', 'members', '--name', 'keep', '--json')
     voters = (JSON.parse(stdout || '[]') as { role: string }[]).filter(({ role }) => role === 'voter').length
   }

@@ -26,7 +26,7 @@ async function writeLog(directory: string): Promise<void> {
   const { wal } = await openWal(disk, { replica: 1, member: 1 })
   const out = new ByteWriter(64 * 1024)
   let index = 0
-  for (let at = 0; at < keys; ) {
+  for (let at = 0; at < keys;) {
     const records: WalRecord[] = []
     for (let i = 0; i < 20 && at < keys; i++) {
       encodeBatchId(out, { replica: 1, life: 1, number: ++index })

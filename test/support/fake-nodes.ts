@@ -62,7 +62,7 @@ export async function startFakeNodes({ context, client }: NodesActor, options: N
   const look = async (key: string): Promise<void> => {
     if (busy.has(key)) return
     busy.add(key)
-    for (let seen = ''; ; ) {
+    for (let seen = ''; ;) {
       await sleep(context.clock, stepMs, context.signal)
       const pod = informer.cache.get(key)
       if (!pod || pod.metadata.resourceVersion === seen) break

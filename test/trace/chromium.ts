@@ -73,7 +73,7 @@ export async function openPage(url: string, { width = 1500, height = 900 } = {})
     if (exceptionDetails) throw new Error(`${expression}: ${JSON.stringify(exceptionDetails)}`)
     return (result as { value: T }).value
   }
-  for (let there = false; !there; ) {
+  for (let there = false; !there;) {
     // The load event may belong to the initial blank page.
     const loaded = devTools.next('Page.loadEventFired')
     await send('Page.navigate', { url })

@@ -27,7 +27,7 @@ t.test('API Chunking, server should return chunks of results for list calls: eac
   await manyTemplates(harness, total)
   const names: string[] = []
   let first: string | undefined
-  for (let token = ''; ; ) {
+  for (let token = ''; ;) {
     const { items, metadata } = await harness.must(200, 'GET', `${templates}?limit=${limit}${token && `&continue=${token}`}`)
     t.ok(items.length <= limit)
     first ??= metadata.resourceVersion

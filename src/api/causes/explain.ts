@@ -115,7 +115,7 @@ function lastChange(of: ObjectWrites, revision: number, path: string, exists: bo
 function* chainTo(last: Write): Walk<{ steps: CauseStep[]; cut?: ChainCut }> {
   const known = new Map([[historyKey(last.of.object), last.of]])
   const steps: CauseStep[] = []
-  for (let write = last; ; ) {
+  for (let write = last; ;) {
     const { of, record } = write
     const cause = steps.length + 1 < stepsMax ? yield* causeOf(write, known) : tooLong
     if (!cause || isCut(cause)) return { steps: [...steps, stepOf(of.object, record)].reverse(), ...(cause && { cut: cause }) }

@@ -20,7 +20,7 @@ export class ObjectWrites {
 
   /** The latest write up to `revision` that passes `test`, or the creation. It never skips a write that is missing. */
   search(revision: number, test: (record: WriteRecord) => boolean = () => true): WriteRecord | ChainCut {
-    for (let at = revision; ; ) {
+    for (let at = revision; ;) {
       const record = this.#byRevision.get(at)
       if (!record) return this.missing(at)
       if (record.previous === 0 || test(record)) return record

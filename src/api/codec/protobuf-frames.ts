@@ -84,7 +84,7 @@ export function watchFrame(type: string, body: Uint8Array): Uint8Array {
 /** Splits a chunk of watch frames into events, without their length prefixes. */
 export function* unframed(frames: Uint8Array): Generator<Uint8Array> {
   const lengths = new DataView(frames.buffer, frames.byteOffset, frames.byteLength)
-  for (let at = 0; at < frames.length; ) {
+  for (let at = 0; at < frames.length;) {
     const end = at + 4 + lengths.getUint32(at)
     yield frames.subarray(at + 4, end)
     at = end

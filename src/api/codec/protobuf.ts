@@ -25,8 +25,7 @@ export interface Envelope {
 
 /** The meaning of a field number: a field, or a nested message of inlined fields. */
 type Slot =
-  | { readonly type: 'field'; readonly field: FieldSchema; readonly position: number }
-  | { readonly type: 'inlined'; readonly slots: Slots }
+  { readonly type: 'field'; readonly field: FieldSchema; readonly position: number } | { readonly type: 'inlined'; readonly slots: Slots }
 type Slots = Map<number, Slot>
 
 const slotsOfSchemas = new WeakMap<ObjectSchema, Slots>()

@@ -113,7 +113,7 @@ export class Cursor {
 
   /** Moves over the rest of the line, and over the next lines that are empty or start right of `column`. It counts no token. */
   skipLinesRightOf(column: number): void {
-    for (this.at = this.#endOfLine(this.at); this.at < this.text.length; ) {
+    for (this.at = this.#endOfLine(this.at); this.at < this.text.length;) {
       const start = this.#endOfSpaces(this.at + 1)
       if (this.#codeAt(start) !== lineFeed && start - (this.at + 1) <= column) return
       this.at = this.#endOfLine(start)
@@ -128,7 +128,7 @@ export class Cursor {
 
   #endOfSpaces(from: number): number {
     let end = from
-    for (let code = this.#codeAt(end); code === space || code === tab; ) code = this.#codeAt(++end)
+    for (let code = this.#codeAt(end); code === space || code === tab;) code = this.#codeAt(++end)
     return end
   }
 

@@ -161,7 +161,7 @@ class Skimmer {
     if (this.#propertyLine === cursor.lineStart) return this.#giveUp()
     const mapping = wanted && {}
     this.#descend()
-    for (let key = firstKey; cursor.next !== ''; ) {
+    for (let key = firstKey; cursor.next !== '';) {
       cursor.skipToken()
       this.#addField(mapping, key, wanted, this.#block(column, fieldsOf(wanted, key), true))
       if (cursor.column !== column) break

@@ -109,7 +109,7 @@ function* lexemesOf({ text, rules }: YamlSource, parser: ParserState): Generator
         isKubectl && scalar !== '' && lexer.flowLevel > 0
           ? ahead({ buffer: text, pos: parser.offset + scalar.length }, /\s*:(?=[,\]}])/y)
           : ''
-      for (const length = scalar.length + colon.length; scalar.length < length; ) scalar += lexemes.next().value
+      for (const length = scalar.length + colon.length; scalar.length < length;) scalar += lexemes.next().value
       yield* [CST.SCALAR, scalar]
       continue
     }

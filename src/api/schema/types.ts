@@ -7,13 +7,7 @@ import type { JSONSchemaProps } from '../types/apiextensions-v1.js'
 
 /** The free-form types that have their own OpenAPI definition, named by its last component. */
 export type OpaqueForm =
-  | 'RawExtension'
-  | 'FieldsV1'
-  | 'Patch'
-  | 'JSON'
-  | 'JSONSchemaPropsOrArray'
-  | 'JSONSchemaPropsOrBool'
-  | 'JSONSchemaPropsOrStringArray'
+  'RawExtension' | 'FieldsV1' | 'Patch' | 'JSON' | 'JSONSchemaPropsOrArray' | 'JSONSchemaPropsOrBool' | 'JSONSchemaPropsOrStringArray'
 
 /** The name of a named Go type, as error messages print it, such as `v1.ResourceList`. */
 interface GoNamed {

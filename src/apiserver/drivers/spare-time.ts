@@ -40,7 +40,7 @@ export const spareTime: SpareTime = {
     return turn
   },
   async runWhileIdle(steps, signal, countRequests) {
-    for (let isIdle = false; ; ) {
+    for (let isIdle = false; ;) {
       const requests = countRequests()
       if (isIdle && (await steps.next()).done) return
       // Let the callbacks that the step has queued run first, so that they do not make the thread look busy.

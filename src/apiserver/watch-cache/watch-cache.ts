@@ -220,7 +220,7 @@ class StoreWatchCache implements WatchCache {
     const { signal } = this.#context
     const items: Listed[] = []
     const end = prefixEnd(registryPrefix)
-    for (let key = registryPrefix; ; ) {
+    for (let key = registryPrefix; ;) {
       const page = await this.#store.range({ key, end, revision, limit: listPageKeys, skipCount: true }, { signal, onePage: true })
       for (const item of page.items) items.push(this.#listed(item))
       const last = page.items.at(-1)

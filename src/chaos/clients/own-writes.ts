@@ -69,7 +69,7 @@ async function identityOf(cluster: FaultTarget, { pod }: PlanClient): Promise<(u
 /** The object's last few writes, as far as the API server remembers them. */
 async function writesUpTo(cluster: FaultTarget, object: string, resourceVersion: string | undefined): Promise<CauseStep[]> {
   const writes: CauseStep[] = []
-  for (let version = Number(resourceVersion); writes.length < writesSampled; ) {
+  for (let version = Number(resourceVersion); writes.length < writesSampled;) {
     const [explanation] = await explainSuspects(cluster, [{ object, questions: [{ resourceVersion: String(version) }] }])
     const write = explanation?.steps.at(-1)
     if (!write) break

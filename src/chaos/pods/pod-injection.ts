@@ -101,7 +101,7 @@ export class PodInjection {
   async #poll(signal: AbortSignal): Promise<never> {
     const { clock } = this.#cluster
     const sinceMs = clock.monotonic()
-    for (let spentMs = 0; ; ) {
+    for (let spentMs = 0; ;) {
       await sleep(clock, Math.max(pollMsMin, 10 * spentMs, (clock.monotonic() - sinceMs) / 10), signal)
       const began = clock.monotonic()
       // heal() reports a lasting failure.

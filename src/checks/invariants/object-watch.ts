@@ -18,8 +18,7 @@ export interface ObjectVersion {
 
 /** A watch event. A BOOKMARK has only a resourceVersion. */
 export type ObjectWatchEvent =
-  | ({ readonly type: 'ADDED' | 'MODIFIED' | 'DELETED' } & ObjectVersion)
-  | { readonly type: 'BOOKMARK'; readonly resourceVersion: string }
+  ({ readonly type: 'ADDED' | 'MODIFIED' | 'DELETED' } & ObjectVersion) | { readonly type: 'BOOKMARK'; readonly resourceVersion: string }
 
 interface ObjectWatchRequest {
   /** Such as `pods` or `deployments.apps`. */

@@ -87,7 +87,7 @@ function readAtMost(path: string, maxMiB: number): Buffer {
   try {
     const buffer = Buffer.allocUnsafe(2 ** 16)
     const chunks: Buffer[] = []
-    for (let total = 0; total <= maxMiB * 2 ** 20; ) {
+    for (let total = 0; total <= maxMiB * 2 ** 20;) {
       const count = readSync(file, buffer)
       if (count === 0) return Buffer.concat(chunks)
       chunks.push(Buffer.from(buffer.subarray(0, count)))

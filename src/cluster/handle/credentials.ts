@@ -8,8 +8,7 @@ import type { Unstructured } from './kinds.js'
 
 /** `{ user, groups? }`, or `{ serviceAccount, namespace? }` with the NAME or NAMESPACE/NAME of an existing ServiceAccount. */
 export type Identity =
-  | { readonly user: string; readonly groups?: readonly string[] }
-  | { readonly serviceAccount: string; readonly namespace?: string }
+  { readonly user: string; readonly groups?: readonly string[] } | { readonly serviceAccount: string; readonly namespace?: string }
 
 /** Ten years, so that advancing the clock does not expire the token. */
 const tokenSeconds = 10 * 365 * 24 * 3_600

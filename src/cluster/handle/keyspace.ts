@@ -90,7 +90,7 @@ export class Keyspace {
   /** Reads all pages. `count` is the number of keys before filtering. */
   async #range(query: Omit<RangeParams, 'key'>, signal: AbortSignal): Promise<{ revision: number; count: number; items: KeyValue[] }> {
     const items: KeyValue[] = []
-    for (let key = '/registry/', revision = query.revision ?? 0, count = 0; ; ) {
+    for (let key = '/registry/', revision = query.revision ?? 0, count = 0; ;) {
       const params = { ...query, key, end: '/registry0', revision, limit: pageKeys, skipCount: count > 0 }
       const page = await this.#retry((replica, options) => replica.call('range', params, options), signal)
       revision ||= page.revision

@@ -26,7 +26,7 @@ export async function listAll<T extends ApiObject>(
 ): Promise<ListResult<T>> {
   const most = limit > 0 ? limit : Number.POSITIVE_INFINITY
   const items: T[] = []
-  for (let next = ''; ; ) {
+  for (let next = ''; ;) {
     const page = await client.list(resource, { ...selection, limit: Math.min(pageItems, most - items.length), continue: next })
     for (const item of page.items) items.push(item)
     next = page.continue

@@ -51,7 +51,7 @@ export class SecretWatch {
   /** Resolves when every Secret that was written before the call is known. It tries until the signal is aborted. */
   async catchUp(signal: AbortSignal): Promise<void> {
     const { clock } = this.#connection
-    for (let goal = Number.POSITIVE_INFINITY; this.#revision < goal; ) {
+    for (let goal = Number.POSITIVE_INFINITY; this.#revision < goal;) {
       signal.throwIfAborted()
       const turn = this.#turn
       try {

@@ -295,7 +295,7 @@ function* pendingIndexes(job: Job, tally: Tally, failed: IndexSet): Generator<nu
   const completions = completionsOf(job) ?? 0
   const taken = new Set(tally.active.map((pod) => indexOf(pod, completions)))
   if (replacesOnlyFailed(job)) for (const pod of tally.terminating) taken.add(indexOf(pod, completions))
-  for (let index = 0; index < completions; ) {
+  for (let index = 0; index < completions;) {
     const unfinished = failed.nextAbsent(tally.completedIndexes.nextAbsent(index))
     if (unfinished === index && !taken.has(index)) yield index
     index = Math.max(unfinished, index + 1)

@@ -106,7 +106,7 @@ export class ArchiveFiles {
 
   async #readHeaders(path: string, size: number): Promise<void> {
     if (size > this.#options.maxBytes) throw tooLarge('the archive', this.#options.maxBytes)
-    for (let next = 0; next < size; ) {
+    for (let next = 0; next < size;) {
       const start = next
       next = size
       await readTar(bytesOf({ path, start, size: size - start }, smallFileBytes), async (header) => {

@@ -4,6 +4,7 @@ import https from 'node:https'
 import { BlockList, isIP } from 'node:net'
 import type { Duplex } from 'node:stream'
 import { connect as connectTls } from 'node:tls'
+import type { HttpsProxyAgent } from 'https-proxy-agent'
 import { CodedError } from '../../base/errors.js'
 import { asNewConnection } from '../../base/new-connection.js'
 import type { HostEntry } from '../hosts.js'
@@ -19,6 +20,8 @@ export interface Connection {
   readonly isLocal: boolean
   readonly proxy?: URL
 }
+
+type ProxyAgent = http.Agent & Pick<HttpsProxyAgent<string>, 'connect'>
 
 /** Node gives up on each of a name's addresses but the last after 250 ms, which is less than a handshake on a slow link. */
 const socketOptions = { autoSelectFamilyAttemptTimeout: 4_000 }
@@ -39,7 +42,7 @@ export async function connectionTo(url: URL, settings: Settings, entry: HostEntr
   const options = { ...(await trust(url, entry)), rejectUnauthorized: !isLocal && !entry?.skipVerify && !isListedInsecure(url, settings) }
   if (proxy) {
     const Agent = isTls ? (await import('https-proxy-agent')).HttpsProxyAgent : (await import('http-proxy-agent')).HttpProxyAgent
-    const agent = new Agent(proxy, { ...socketOptions, ...(await trust(proxy)), signal })
+    const agent: ProxyAgent = new Agent(proxy, { ...socketOptions, ...(await trust(proxy)), signal })
     const connect = agent.connect.bind(agent)
     agent.connect = async (...request) => asNewConnection(await connect(...request))
     return { options: { ...options, agent }, isLocal: false, proxy }

@@ -88,7 +88,7 @@ async function* sparsePieces(header: TarHeader, content: Chunks): AsyncGenerator
   for (let index = 0; index < map.length; index += 2) {
     const [start = 0, length = 0] = map.slice(index, index + 2)
     if (start < position || start + length > size) throw invalid()
-    for (position = start; position < start + length; ) {
+    for (position = start; position < start + length;) {
       const bytes = await take(start + length - position)
       yield { position, bytes }
       position += bytes.length

@@ -15,7 +15,7 @@ export const nativeZstd: ((chunks: Chunks) => Chunks) | undefined =
 /** A decoder stops at the end of a frame and drops the rest of its input, so the next one starts there. */
 async function* decodeFrames(chunks: Chunks, createDecoder: () => Decoder): Chunks {
   const input = chunks[Symbol.asyncIterator]()
-  for (let rest: Uint8Array | undefined = (await input.next()).value; rest !== undefined; ) {
+  for (let rest: Uint8Array | undefined = (await input.next()).value; rest !== undefined;) {
     const decoder = createDecoder()
     const feeding: Promise<Uint8Array | undefined> = feed(decoder, rest, input)
     feeding.catch((error: Error) => decoder.destroy(error))

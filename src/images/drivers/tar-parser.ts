@@ -77,7 +77,7 @@ export function adjustParser(extract: unknown): void {
 function paxRecords(text: string): Record<string, string> {
   const records: Record<string, string> = Object.create(null)
   const sparseMap: string[] = []
-  for (let rest = text; rest !== ''; ) {
+  for (let rest = text; rest !== '';) {
     const length = Number.parseInt(rest, 10)
     const [, key, value = ''] = /^\d+ ([^=]+)=(.*)\n$/s.exec(rest.slice(0, length)) ?? []
     if (key === undefined || length > rest.length) throw new Error('Invalid PAX record')

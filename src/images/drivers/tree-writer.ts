@@ -71,7 +71,7 @@ export class TreeWriter {
     try {
       for await (const { position, bytes } of pieces) {
         if (bytes.length === 0) ftruncateSync(fd, position)
-        for (let done = 0; done < bytes.length; ) done += writeSync(fd, bytes, done, bytes.length - done, position + done)
+        for (let done = 0; done < bytes.length;) done += writeSync(fd, bytes, done, bytes.length - done, position + done)
         this.info.bytes += bytes.length
       }
     } finally {

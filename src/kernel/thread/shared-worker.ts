@@ -38,5 +38,4 @@ export type ToSharedWorker =
   | { readonly type: 'end'; readonly id: number }
 
 export type FromSharedWorker =
-  | { readonly type: 'loaded'; readonly entry: string }
-  | { readonly type: 'over'; readonly id: number; readonly code: number }
+  { readonly type: 'loaded'; readonly entry: string } | { readonly type: 'over'; readonly id: number; readonly code: number }

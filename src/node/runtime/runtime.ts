@@ -200,8 +200,7 @@ export interface VolumeOwnership {
 
 /** A seccomp or AppArmor profile. `localhostRef` is the absolute path of a seccomp profile, or the name of an AppArmor one. */
 export type SecurityProfile =
-  | { readonly type: 'RuntimeDefault' | 'Unconfined' }
-  | { readonly type: 'Localhost'; readonly localhostRef: string }
+  { readonly type: 'RuntimeDefault' | 'Unconfined' } | { readonly type: 'Localhost'; readonly localhostRef: string }
 
 /** The options of a tmpfs, for an emptyDir volume with medium Memory. */
 export interface MemoryOptions {

@@ -27,22 +27,9 @@ export type ClusterEvent =
   | { readonly type: 'ResourceSlice' | 'DeviceClass'; readonly action: 'Add' | 'Update' }
 
 export type StorageKind =
-  | 'PersistentVolumeClaim'
-  | 'PersistentVolume'
-  | 'StorageClass'
-  | 'CSINode'
-  | 'CSIDriver'
-  | 'CSIStorageCapacity'
-  | 'VolumeAttachment'
+  'PersistentVolumeClaim' | 'PersistentVolume' | 'StorageClass' | 'CSINode' | 'CSIDriver' | 'CSIStorageCapacity' | 'VolumeAttachment'
 export type NodeAction =
-  | 'Add'
-  | 'Delete'
-  | 'UpdateAllocatable'
-  | 'UpdateLabel'
-  | 'UpdateTaint'
-  | 'UpdateCondition'
-  | 'UpdateAnnotation'
-  | 'UpdateDeclaredFeature'
+  'Add' | 'Delete' | 'UpdateAllocatable' | 'UpdateLabel' | 'UpdateTaint' | 'UpdateCondition' | 'UpdateAnnotation' | 'UpdateDeclaredFeature'
 export type PodAction =
   | 'Add'
   | 'Delete'

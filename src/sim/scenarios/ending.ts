@@ -62,7 +62,7 @@ export class Ending {
   async awaitRest(hasUserCode: boolean): Promise<Obligation[]> {
     const { context, supervisor } = this.#sim
     const watch = new TimerWatch()
-    for (let [idleAt, restedAt] = [this.#now, this.#now]; ; ) {
+    for (let [idleAt, restedAt] = [this.#now, this.#now]; ;) {
       const { busy, timers } = await barrier({ context, clock: context.clock, supervisor }, { kinds: everyTask, patienceMs: horizonMs })
       const [now, changedAt] = [this.#now, this.#history.last.atMs]
       const watched = watch.update(timers, now, changedAt)

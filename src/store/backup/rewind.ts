@@ -23,7 +23,7 @@ export function stateAt(state: StoreState, revision: number): StoreState {
     firstWrite - 1,
     history.gaps.filter(({ next }) => next <= revision),
   )
-  for (let after: string | undefined, more = true; more; ) {
+  for (let after: string | undefined, more = true; more;) {
     const { items, last } = keyspace.baseAfter(after, firstWrite, keysPerScan)
     for (const item of items) earlier.restore(item)
     after = last

@@ -82,7 +82,7 @@ function utf8Units(point: number): string {
 /** Decodes valid UTF-8 sequences, and escapes every other byte. */
 function escaped(bytes: Uint8Array): string {
   let out = ''
-  for (let at = 0; at < bytes.length; ) {
+  for (let at = 0; at < bytes.length;) {
     const length = sequenceLength(bytes, at)
     out += length === 0 ? String.fromCharCode(0xdc00 + (bytes[at] as number)) : decoder.decode(bytes.subarray(at, at + length))
     at += length || 1

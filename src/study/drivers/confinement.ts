@@ -148,7 +148,7 @@ export async function sharedFiles(
   const lab = isPath(nameOrFile) ? realpathSync(nameOrFile) : nameOrFile
   const paths = [code, ...[code, ...(isPath(lab) ? [lab] : [])].flatMap((path) => [...moduleFiles(path), ...packageFolders(path)])]
   const unusable = (why: string) => new CodedError('FileUnusable', `Cannot grade ${submissions} with each submission confined: ${why}`)
-  for (const countMax = paths.length + labFilesMax; ; ) {
+  for (const countMax = paths.length + labFilesMax; ;) {
     const around = paths.find((path) => contains(path, realpathSync(submissions)))
     if (around) throw unusable(`it is inside ${around}, which the grader reads. Move it.`)
     const { lab: loaded, denied, error, checked } = await runConfined(paths, { type: 'lab', file: lab })

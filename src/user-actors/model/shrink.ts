@@ -70,7 +70,7 @@ export async function shrinkRun(model: Model, failed: Position): Promise<{ reado
     }
   }
   const bestIds = (): string[] => idsTo(best).slice(0, lengthOf(best))
-  for (let before: Position | undefined; !before || compare(best, before) < 0; ) {
+  for (let before: Position | undefined; !before || compare(best, before) < 0;) {
     before = best
     if (best.steps > shortStepsMax) await shrinkRounds(() => routineIdsTo(best), replay)
     await shrink(bestIds(), replay, { trialsMax })

@@ -14,7 +14,7 @@ export function extractValues(message: string | undefined): ExtractedValues {
   const line = (message ?? '').split('\n')[0] ?? ''
   const values: string[] = []
   let text = ''
-  for (let i = 0; i < line.length; ) {
+  for (let i = 0; i < line.length;) {
     const value = /(?:value|Not found): /y
     value.lastIndex = i
     if (!value.test(line)) {

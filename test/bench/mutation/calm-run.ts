@@ -68,7 +68,7 @@ async function followSteps(cluster, operator, url: string, expected: readonly st
   async function stateAtRest(wanted: string | undefined): Promise<string | undefined> {
     let last: string | undefined
     // The run of the unchanged operator has no expected state to wait for, so it waits longer between its reads.
-    for (const deadline = Date.now() + stepLimitMs; Date.now() < deadline && operator.exitCode === null; ) {
+    for (const deadline = Date.now() + stepLimitMs; Date.now() < deadline && operator.exitCode === null;) {
       await sleep(wanted ? quietMs : 4 * quietMs)
       const state = await readState(cluster, url)
       const now = JSON.stringify([state, errors])

@@ -2,8 +2,7 @@
 import type { Model } from '../../../src/checks/invariants/model.js'
 
 export type KeyValueInput =
-  | { readonly type: 'get'; readonly key: string }
-  | { readonly type: 'put' | 'append'; readonly key: string; readonly value: string }
+  { readonly type: 'get'; readonly key: string } | { readonly type: 'put' | 'append'; readonly key: string; readonly value: string }
 
 /** The value for a get, and null for a put or an append. */
 export type KeyValueOutput = string | null

@@ -23,7 +23,7 @@ export function sequenceNamed(name: string): Sequence {
   const random = createRandom(name)
   const isPossible = ({ needsProgram }: Trait | Step) => !(isSimulated && needsProgram)
   const traits = [restartPolicy(random)]
-  for (const length = random.between(3, 5); traits.length < length; ) traits.push(...[random.pick(traitKinds)(random)].filter(isPossible))
+  for (const length = random.between(3, 5); traits.length < length;) traits.push(...[random.pick(traitKinds)(random)].filter(isPossible))
   const invited = traits.flatMap(({ invites }) => (invites && random.chance(0.8) ? stepKinds[invites.step](random, invites) : []))
   const free = Array.from({ length: random.between(0, 2) }, () => stepKinds[random.pick(freeSteps)](random, {}))
   const steps = [...random.shuffle(invited), ...free].filter(isPossible).slice(0, 3)

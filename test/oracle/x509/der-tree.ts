@@ -19,7 +19,7 @@ export const treeOf = (der: Uint8Array): DerNode => nodesOf(der)[0]
 /** Parses consecutive DER elements. Returns an empty list unless the bytes are a whole number of elements. */
 function nodesOf(der: Uint8Array): DerNode[] {
   const nodes: DerNode[] = []
-  for (let at = 0; at < der.length; ) {
+  for (let at = 0; at < der.length;) {
     const [tag, first = 0] = [der[at], der[at + 1]]
     const start = at + 2 + Math.max(0, first - 0x80)
     const length = first < 0x80 ? first : der.subarray(at + 2, start).reduce((sum, byte) => sum * 256 + byte, 0)

@@ -209,7 +209,7 @@ export class Environment {
   }
 
   #stabilize(members: readonly Member[]): undefined {
-    for (let progressed = true; progressed; ) {
+    for (let progressed = true; progressed;) {
       progressed = false
       const each = (what: string, due: (member: Member) => boolean, action: (member: Member) => void): void => {
         for (const member of members) {

@@ -15,7 +15,7 @@ export function findField(path: string, root: Schema, keys: boolean): FoundField
   const tokens = path.match(/'(?:[^']|(?<=\\)')*'|[.[\]]|[^.[\]]+/g) ?? []
   const names: string[] = []
   let schema: Schema | undefined = root
-  for (let i = 0; i < tokens.length; ) {
+  for (let i = 0; i < tokens.length;) {
     const token = tokens[i++] ?? ''
     if (token !== '.' && token !== '[') return `expected [ or . but got: ${token}`
     if (token === '[' && !keys) return 'array notation is not allowed'

@@ -151,9 +151,7 @@ const otherMethods: Signatures<Omit<Cluster, keyof TestApi>> = {
 
 /** Such as 'reset' or 'clock.advance'. */
 export type MethodName =
-  | keyof typeof testMethods
-  | keyof typeof otherMethods
-  | { [Name in Group]: `${Name}.${keyof (typeof groups)[Name] & string}` }[Group]
+  keyof typeof testMethods | keyof typeof otherMethods | { [Name in Group]: `${Name}.${keyof (typeof groups)[Name] & string}` }[Group]
 
 /** The option names of a method's argument. Undefined if the method checks that argument itself. */
 export function optionNamesOf(method: MethodName, argument: number): string[] | undefined {

@@ -25,7 +25,7 @@ export function unfinishedWork(saved: Snapshot, current: Snapshot): (object: Uns
   const [before, after] = [byUid(saved), byUid(current)]
   function rootOf(object: Unstructured): string | undefined {
     const seen = new Set<string | undefined>()
-    for (let uid = object.metadata.uid; ; ) {
+    for (let uid = object.metadata.uid; ;) {
       const owners = (before.get(uid) ?? after.get(uid))?.metadata.ownerReferences
       const owner = owners?.find(({ controller }) => controller) ?? owners?.[0]
       if (!owner || seen.has(uid)) return uid

@@ -40,7 +40,7 @@ export async function readTable<T>(
   convert: (row: TableRow, columns: readonly Column[]) => T,
 ) {
   const rows: T[] = []
-  for (let next = ''; ; ) {
+  for (let next = ''; ;) {
     const query = new URLSearchParams({ limit: '500', continue: next })
     const page = (await client.raw({ method: 'GET', path: `${path}?${query}`, headers }, { signal })) as Table
     const columns = (page.columnDefinitions ?? [{ name: 'Name' }]).map(({ name, priority = 0 }) => ({ name, priority }))

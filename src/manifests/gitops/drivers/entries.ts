@@ -114,7 +114,7 @@ export function repositoryRootOf(paths: readonly string[], deployers: readonly K
   const gitRoot = gitRootOf(first)
   const outermost = gitRoot ?? (isWithin(resolve(), first) ? resolve() : first)
   const candidates = [first]
-  for (let folder = first; folder !== outermost; ) candidates.push((folder = dirname(folder)))
+  for (let folder = first; folder !== outermost;) candidates.push((folder = dirname(folder)))
   const wanted = deployers.flatMap(pathsOf).filter((path) => /\w/.test(path))
   const scores = candidates.map(
     (folder) => wanted.filter((path) => isWithin(folder, join(folder, path)) && existsSync(join(folder, path))).length,

@@ -86,7 +86,7 @@ function resourcesIn({ repository, folder, source }: SourceFolder): string[] {
     const nameFrom = (base: string): string => relative(base, path).replaceAll(sep, '/')
     const own = textAt(source, 'spec', 'ignore')
     const rules: [string, string | string[]][] = own ? [[repository.root, own]] : []
-    for (let base = path; base !== repository.root; ) {
+    for (let base = path; base !== repository.root;) {
       base = dirname(base)
       const file = join(base, '.sourceignore')
       if (repository.hasFile(file)) rules.push([base, repository.readText(file)])

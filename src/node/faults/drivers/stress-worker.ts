@@ -28,6 +28,6 @@ for (let left = amount; kind === 'memory' && left > 0; left -= chunkBytes) {
 }
 while (kind === 'cpu') {
   const busyMs = (periodMs * amount) / 100
-  for (const end = performance.now() + busyMs; performance.now() < end; ) reportUse()
+  for (const end = performance.now() + busyMs; performance.now() < end;) reportUse()
   await sleep(periodMs - busyMs)
 }

@@ -97,7 +97,7 @@ async function startOfTail(fd: number, size: number, lines: number): Promise<num
   if (lines <= 0) return size
   const buffer = Buffer.alloc(chunkBytes)
   let found = 0
-  for (let end = size; end > 0; ) {
+  for (let end = size; end > 0;) {
     const start = Math.max(0, end - chunkBytes)
     const { bytesRead } = await readAt(fd, buffer, 0, end - start, start)
     for (let i = bytesRead - 1; i >= 0; i--) {

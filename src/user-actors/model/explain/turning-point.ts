@@ -31,7 +31,7 @@ export async function findTurningPoint(model: Model, failed: Position): Promise<
   }
   const continuations = Math.max(tries.finalMin, Math.min(tries.finalMax, Math.floor((workMax * work.finalShare) / failed.steps)))
   // Bisect between `open`, a step from which some continuation did not fail, and `lost`, a step from which all that were tried failed.
-  for (let open = -1; !isSpent(); ) {
+  for (let open = -1; !isSpent();) {
     let lost = failed.steps
     while (lost - open > 1) {
       const middle = Math.floor((open + lost) / 2)

@@ -46,7 +46,7 @@ export class Threads {
 
   /** Repeats until it finds nothing new, because a thread can start another before it is attached. */
   attachContainer(first: number): void {
-    for (let before = -1; before !== this.#all.size; ) {
+    for (let before = -1; before !== this.#all.size;) {
       before = this.#all.size
       for (const tid of containerThreads(first)) if (!this.#all.has(tid)) this.attach(tid)
     }
