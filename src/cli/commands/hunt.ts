@@ -146,7 +146,7 @@ function timeLeft(ms: number): string {
   return minutes < 60 ? `${minutes} min` : `${Math.floor(minutes / 60)} h ${minutes % 60} min`
 }
 
-export function progressLine({ phase, done, of, findings, description, step, remainingMs }: HuntProgress): string {
+function progressLine({ phase, done, of, findings, description, step, remainingMs }: HuntProgress): string {
   const left = remainingMs === undefined ? '' : remainingMs > 0 ? `, about ${timeLeft(remainingMs)} left` : ', finishing'
   return `${phase} ${done + 1}/${of}${findings > 0 ? `, ${findings} found` : ''}${left}: ${step ?? description}`
 }

@@ -40,7 +40,7 @@ export const certificateCleanerController: Controller = {
 }
 
 /** Returns the time at which to delete the CSR, in milliseconds since the epoch. */
-export function cleaningTime({ metadata, status }: CertificateSigningRequest): number {
+function cleaningTime({ metadata, status }: CertificateSigningRequest): number {
   const { certificate, conditions = [] } = status ?? {}
   const created = parseTime(metadata.creationTimestamp) ?? Number.POSITIVE_INFINITY
   if (conditions.length === 0) return created + pendingTtlMs

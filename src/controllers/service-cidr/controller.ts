@@ -65,7 +65,7 @@ async function finalize(
 }
 
 /** Reports whether every allocated IP in the range is also in another range. */
-export function canDelete(range: ServiceCIDR, ranges: readonly ServiceCIDR[], addresses: readonly IPAddress[]): boolean {
+function canDelete(range: ServiceCIDR, ranges: readonly ServiceCIDR[], addresses: readonly IPAddress[]): boolean {
   const networks = (one: ServiceCIDR): Cidr[] => (one.spec?.cidrs ?? []).flatMap((text) => parseCidr(text) ?? [])
   const own = networks(range)
   const others = ranges.filter(({ metadata }) => metadata.name !== range.metadata.name).flatMap(networks)

@@ -7,8 +7,6 @@ import { keepServer, type RuntimeServer, type ServerProcess } from '../keep-serv
 import { killMarked } from '../stragglers.js'
 import type { ServerOptions } from './server.js'
 
-export type { RuntimeServer }
-
 /** Resolves when the server listens; rejects when its first start fails. */
 export function startRuntimeServer(options: ServerOptions & Pick<ServerProcess, 'onEvent' | 'onCrash'>): Promise<RuntimeServer> {
   return keepServer({ ...options, spawn: () => spawnServer(options), cleanUp: () => void killMarked(`${options.cluster}/`) })
