@@ -19,7 +19,7 @@ jobs:
     runs-on: ubuntu-24.04
     timeout-minutes: 330
     container:
-      image: node:20-bookworm
+      image: node:26-bookworm
       # The tests create namespaces, cgroups and overlay mounts. An overlay cannot be written to the container's own overlay.
       options: --privileged --init --cgroupns=host
       volumes:
@@ -50,7 +50,7 @@ jobs:
       fail-fast: false
       matrix:
         os: [macos-15, windows-2025]
-        node: [20, 24]
+        node: [20, 26]
     runs-on: ${{ matrix.os }}
     timeout-minutes: 30
     steps:

@@ -133,11 +133,11 @@ const containerOptions = {
   }),
   /** An older name of the cluster's option `publish`. */
   publish: option(texts),
-  /** The image on which the container's image is built. Default: Node 24 on Debian 12. */
+  /** The image on which the container's image is built. Default: Node 26 on Debian 12. */
   baseImage: option(text, {
     range: where(string, 'the name of an image', (name) => /^\w\S*$/.test(name)),
     flag: '--base-image <image>',
-    help: "With --in: base of the container's image (default: node:24-bookworm-slim)",
+    help: "With --in: base of the container's image (default: node:26-bookworm-slim)",
   }),
 }
 

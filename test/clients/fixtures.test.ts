@@ -50,11 +50,11 @@ t.test('pytest', needs('python3', '-c', 'import ensurepip'), async (t) => {
 
 const coordinates = (text) => text.replace(/(.+):(.+):(.+)/, '<groupId>$1</groupId><artifactId>$2</artifactId><version>$3</version>')
 const pomOf = (dependencies) => `<project><modelVersion>4.0.0</modelVersion>${coordinates('example:example:1')}
-  <properties><maven.compiler.release>17</maven.compiler.release></properties>
-  <dependencies>${[...dependencies, 'org.junit.jupiter:junit-jupiter:5.14.2'].map((one) => `<dependency>${coordinates(one)}</dependency>`).join('')}</dependencies>
+  <properties><maven.compiler.release>25</maven.compiler.release></properties>
+  <dependencies>${[...dependencies, 'org.junit.jupiter:junit-jupiter:6.1.3'].map((one) => `<dependency>${coordinates(one)}</dependency>`).join('')}</dependencies>
   <build><plugins>
-    <plugin>${coordinates('org.apache.maven.plugins:maven-compiler-plugin:3.13.0')}</plugin>
-    <plugin>${coordinates('org.apache.maven.plugins:maven-surefire-plugin:3.5.2')}</plugin>
+    <plugin>${coordinates('org.apache.maven.plugins:maven-compiler-plugin:3.16.0')}</plugin>
+    <plugin>${coordinates('org.apache.maven.plugins:maven-surefire-plugin:3.6.1')}</plugin>
   </plugins></build></project>`
 
 t.test('JUnit', needs('mvn', '--version'), async (t) => {

@@ -24,7 +24,7 @@ const timeout = 1_200_000
 t.setTimeout(timeout)
 const go = process.env.TROUPE_GO ?? 'go'
 const inModule = { cwd: join(operators, 'witness'), env: { ...process.env, CGO_ENABLED: '0' } }
-const skip = spawnSync(go, ['list', '-m'], inModule).status !== 0 && 'Go 1.26 or newer is missing: https://go.dev/dl'
+const skip = spawnSync(go, ['list', '-m'], inModule).status !== 0 && 'Go 1.27 or newer is missing: https://go.dev/dl'
 
 async function buildWitness(dir: string): Promise<string> {
   const program = join(dir, 'witness')

@@ -11,7 +11,7 @@ export interface GoOutcome extends Outcome {
 const go = process.env['TROUPE_GO'] ?? 'go'
 const source = join(import.meta.dirname, '../../../../test/oracle/x509/reference.go')
 
-export const noGo = 'Go 1.26 or newer is missing: install it, or set TROUPE_GO'
+export const noGo = 'Go 1.27 or newer is missing: install it, or set TROUPE_GO'
 
 /** Returns Go's version, or undefined if Go is missing or older than 1.26, which has other X.509 rules. */
 export function goVersion(): string | undefined {
