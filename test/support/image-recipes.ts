@@ -20,10 +20,10 @@ const symlink = (name: string, linkname: string): Entry => ({ name, type: 'symli
 const script = (name: string, body: string): Entry => ({ name, mode: 0o755, content: `#!/bin/sh\nset -e\n${body}\n` })
 const copy = (file: string): Entry => ({ name: file.slice(1), content: readFileSync(file), mode: statSync(file).mode & 0o777 })
 
-/** The programs and the shared libraries that they load, at their paths on this machine. */
+/** The programs and the shared libraries that they load, at their paths on this machine, with the cache through which it finds them. */
 export function withLibraries(...programs: string[]): Entry[] {
   const libraries = spawnSync('ldd', programs, { encoding: 'utf8' }).stdout.match(/\/\S+(?= \(0x)/g) ?? []
-  return [...new Set([...programs, ...libraries])].map(copy)
+  return [...new Set([...programs, ...libraries, '/etc/ld.so.cache'])].map(copy)
 }
 
 function copyTree(root: string): Entry[] {

@@ -10,20 +10,20 @@ export interface GoOutcome extends Outcome {
 
 const go = process.env['TROUPE_GO'] ?? 'go'
 const source = join(import.meta.dirname, '../../../../test/oracle/x509/reference.go')
+/** Kubernetes 1.36 is built with Go 1.26, and other releases have other X.509 rules. Go downloads this toolchain if it has to. */
+const env = { ...process.env, GOTOOLCHAIN: 'go1.26.8', CGO_ENABLED: '0', GODEBUG: '' }
 
-export const noGo = 'Go 1.27 or newer is missing: install it, or set TROUPE_GO'
+export const noGo = `Go is missing, or cannot download ${env.GOTOOLCHAIN}: install it, or set TROUPE_GO`
 
-/** Returns Go's version, or undefined if Go is missing or older than 1.26, which has other X.509 rules. */
+/** Returns the toolchain's version, or undefined if it is missing. */
 export function goVersion(): string | undefined {
-  const [version, minor] = /go1\.(\d+)\S*/.exec(spawnSync(go, ['version'], { encoding: 'utf8' }).stdout ?? '') ?? []
-  return Number(minor) >= 26 ? version : undefined
+  return /go1\.\S+/.exec(spawnSync(go, ['version'], { encoding: 'utf8', env }).stdout ?? '')?.[0]
 }
 
 export function goOutcomes(inputs: readonly Input[]): GoOutcome[] {
   const lines = inputs.map(({ sent, roots, request, host, now }) =>
     JSON.stringify({ sent: sent.map(toBase64), roots: roots.map(toBase64), request: request && toBase64(request), host, now }),
   )
-  const env = { ...process.env, CGO_ENABLED: '0', GODEBUG: '' }
   const output = execFileSync(go, ['run', source], { input: lines.join('\n'), encoding: 'utf8', env, maxBuffer: 2 ** 28 })
   return output
     .trim()
