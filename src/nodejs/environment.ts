@@ -42,9 +42,10 @@ export function requireUnbundled(): void {
   if (isWebpack || !packageFile()?.pathname.endsWith('/dist/src/kernel/thread/bundle-entry.cjs')) throw bundledError()
 }
 
-/** Throws 'NodeRequired' if a test environment has replaced the global AbortSignal with one that Node does not accept. */
+/** Throws 'NodeRequired' if a test environment has replaced the global Uint8Array or AbortSignal with one that Node does not use. */
 export function requireNodeGlobals(): void {
   if (!('document' in globalThis)) return
+  if (!(Buffer.alloc(0) instanceof Uint8Array)) throw browserError()
   try {
     process.getBuiltinModule('node:events').setMaxListeners(0, new AbortController().signal)
   } catch {
