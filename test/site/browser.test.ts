@@ -77,7 +77,7 @@ t.test('the site of the manual works in Chromium', { skip: withoutChromium }, as
 
   await page.getByRole('button', { name: 'Search' }).click()
   await page.getByRole('searchbox').fill('ClusterClock')
-  await page.locator('.VPLocalSearchBox a[href$="#clusterclock"]').click()
+  await page.locator('.VPLocalSearchBox a.result[href$="#clusterclock"]').click()
   await heading(/^ClusterClock/)
   t.equal(page.url(), `${url}docs/reference/library/clock.html#clusterclock`, 'search leads to the section')
 
