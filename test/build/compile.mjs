@@ -9,6 +9,7 @@ import { mustReplace } from './replacement.mjs'
 import { lastBuild, outputVersionOf } from './stamp.mjs'
 
 const etcdClientSource = existing('src/etcd/drivers/client.ts')
+const tapSource = 'test/support/tap.ts'
 
 export async function transpile(source, typeScript) {
   const target = outputOf(source)
@@ -27,6 +28,7 @@ export async function transpile(source, typeScript) {
   })
   let text = code
   if (source === etcdClientSource) text = mustReplace(text, '"@grpc/grpc-js"', `"./${basename(grpcBundle)}"`, source)
+  if (source !== tapSource) text = text.replace(/^(import .+ from )"tap"/m, `$1"./${relative(dirname(target), outputOf(tapSource))}"`)
   if (usesRealTime && code.includes('__realTime.'))
     text += `import { realTime as __realTime } from "./${relative(dirname(target), outputOf(realTimeSource))}";\n`
   return { code: text, map }
