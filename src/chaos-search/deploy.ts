@@ -31,7 +31,7 @@ export interface DeployLimits extends RolloutOptions {
 /** Resolves with a warning if an operator has not finished in time. An error of the wait has `details.diagnostics`. */
 export async function deploy(cluster: Cluster, objects: readonly Unstructured[], options: DeployLimits): Promise<string | undefined> {
   const limits = callOptionsOf(options)
-  const applied = await cluster.apply(objects, limits)
+  const applied = objects.length > 0 ? await cluster.apply(objects, limits) : []
   const recorder = recordDiagnostics(cluster)
   for (const object of applied) recorder.observe(object as KubeObject)
   try {

@@ -14,6 +14,7 @@ import { retryAfterMs } from '../base/retry-after.js'
 import { type ApiObject, pathOf, type ResourceType } from './resources.js'
 import { apiErrorOf, unexpectedResponse } from './status-error.js'
 import type { ApiRequest, ApiResponse, Transport } from './transport.js'
+import { warningsIn } from './warnings.js'
 import { decodeWatch, type WatchEvent } from './watch-stream.js'
 
 /** The key under which causes.ts adds a write's cause to its options. */
@@ -168,6 +169,10 @@ export interface ClientConfig {
   readonly userAgent: string
   /** The field manager of writes that name none, if it is not the user agent. */
   readonly fieldManager?: string | undefined
+  /** 'Strict' makes the server refuse a write with an unknown or repeated field. By default it drops the field with a warning. */
+  readonly fieldValidation?: 'Strict'
+  /** Receives each warning of each response. */
+  readonly onWarning?: (text: string) => void
 }
 
 /**
@@ -182,6 +187,7 @@ export function createClient(config: ClientConfig): Client {
   const writeQuery = ({ fieldManager = config.fieldManager, dryRun }: WriteOptions): Record<string, string> => ({
     ...(fieldManager ? { fieldManager } : {}),
     ...(dryRun ? { dryRun: 'All' } : {}),
+    ...(config.fieldValidation ? { fieldValidation: config.fieldValidation } : {}),
   })
   return {
     get: (resource, name, options = {}) =>
@@ -305,16 +311,20 @@ interface Requester {
   open: Transport['open']
 }
 
-function createRequester({ transport, clock, userAgent }: ClientConfig): Requester {
+function createRequester({ transport, clock, userAgent, onWarning }: ClientConfig): Requester {
   const headers = { accept: 'application/json', 'user-agent': userAgent }
 
+  function withWarningsReported<R extends Pick<ApiResponse, 'headers'>>(response: R): R {
+    if (onWarning) for (const text of warningsIn(response.headers)) onWarning(text)
+    return response
+  }
   async function send(request: ApiRequest, options: CallOptions = {}): Promise<ApiResponse> {
     const { cause: _given, ...sent } = { ...request, headers: { ...headers, ...request.headers } }
     const cause = (options as { [causeOption]?: Cause })[causeOption]
     for (let retries = 0; ; retries++) {
       const response = await transport.request(cause ? { ...sent, cause } : sent, callOptions(options))
       const wait = response.status === 429 || response.status >= 500 ? retryAfterMs(response.headers, clock.now()) : undefined
-      if (wait === undefined || retries === retriesMax) return response
+      if (wait === undefined || retries === retriesMax) return withWarningsReported(response)
       await sleep(clock, wait, options.signal, asWork(`retrying ${request.method} ${request.path}`))
     }
   }
@@ -329,7 +339,12 @@ function createRequester({ transport, clock, userAgent }: ClientConfig): Request
     return decodeResponse(await send(body === undefined ? request : { ...request, body: encoder.encode(exactJson(body)) }, options)) as R
   }
 
-  return { send, json, open: (request, options) => transport.open({ ...request, headers: { ...headers, ...request.headers } }, options) }
+  const open: Transport['open'] = (request, options) => {
+    const opening = transport.open({ ...request, headers: { ...headers, ...request.headers } }, options)
+    return onWarning ? opening.then(withWarningsReported) : opening
+  }
+
+  return { send, json, open }
 }
 
 function callOptions({ signal, timeoutMs }: CallOptions): { signal?: AbortSignal; timeoutMs?: number } {

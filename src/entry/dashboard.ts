@@ -2,7 +2,7 @@
 import '../nodejs/guard-unbundled.js'
 import { onAbort } from '../base/abort.js'
 import { CodedError, messageOf } from '../base/errors.js'
-import { signal as abortSignal } from '../base/schema.js'
+import { signal as abortSignal, anything } from '../base/schema.js'
 import { internals } from '../cluster/cluster.js'
 import type { Cluster } from '../cluster/types.js'
 import { Credentials } from '../dashboard/drivers/access.js'
@@ -35,11 +35,10 @@ export interface Dashboard extends AsyncDisposable {
 
 /** Serves a cluster's dashboard. Rejects with 'InvalidOption', 'NotRunning', 'Aborted', 'PortInUse' or 'StartFailed'. */
 export async function startDashboard(cluster: Cluster, options: DashboardOptions = {}): Promise<Dashboard> {
-  const { port = 0, signal: callerSignal, ...unknown } = options
+  const { port = 0, signal: callerSignal } = options
   const parts = internals.get(cluster)
   if (!parts) throw failure('InvalidOption', 'the first argument must be a cluster from createCluster()')
-  for (const name of Object.keys(unknown)) throw failure('InvalidOption', `unknown option "${name}"`)
-  checkTypes({ signal: callerSignal }, { signal: abortSignal }, { action: 'start the dashboard' })
+  checkTypes(options, { port: anything, signal: abortSignal }, { action: 'start the dashboard' })
   if (!Number.isInteger(port) || port < 0 || port > 65_535) throw failure('InvalidOption', 'port must be an integer from 0 to 65535')
 
   const closing = new AbortController()

@@ -17,6 +17,7 @@ import {
   strings,
   where,
 } from '../base/schema.js'
+import { describeUnknownOption } from '../base/unknown-option.js'
 import { isShard, shardFormat } from '../checks/search/shard.js'
 import type { Unstructured } from '../cluster/handle/kinds.js'
 import { type HuntOptions, harms, huntFaults } from './types.js'
@@ -119,7 +120,11 @@ const schema = object<Record<keyof HuntOptions, Schema<unknown>>>({
 
 export const invalidOption = (problem: string): CodedError => new CodedError('InvalidOption', `Cannot start the hunt: ${problem}`)
 const errorFor = (problem: Problem): CodedError =>
-  invalidOption(problem.type === 'unknown-field' ? `unknown option "${problem.name}"` : `${formatPath(problem.path)} ${problem.message}`)
+  invalidOption(
+    problem.type === 'unknown-field'
+      ? describeUnknownOption(problem.path, problem.known)
+      : `${formatPath(problem.path)} ${problem.message}`,
+  )
 
 export function resolveSettings(options: HuntOptions): Settings {
   const given = Object.fromEntries(Object.entries({ ...options }).filter(([, value]) => value !== undefined))

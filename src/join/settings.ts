@@ -7,6 +7,7 @@ import { isDns1123Subdomain, isLabelValue } from '../api/validation/names.js'
 import { CodedError } from '../base/errors.js'
 import { defaultKubernetesVersion, type KubernetesVersion, kubernetesVersions } from '../base/kubernetes-version.js'
 import { anyArray, callback, custom, formatPath, integer, object, parse, type Schema, string, where } from '../base/schema.js'
+import { describeUnknownOption } from '../base/unknown-option.js'
 import type { KubeletSettings } from '../config/kubelet-settings.js'
 import type { JoinOptions, NodeOptions } from './types.js'
 
@@ -74,12 +75,11 @@ const schema = object<Record<keyof JoinOptions, Schema<unknown>>>({
 
 /** Messages never repeat the value, which may be a secret. */
 export function checkJoinOptions(options: JoinOptions): void {
-  parse(schema, options, (problem) =>
-    invalid(
-      formatPath(problem.path) || 'options',
-      problem.type === 'unknown-field' ? `is not an option; there are ${problem.known.join(', ')}` : problem.message,
-    ),
-  )
+  parse(schema, options, (problem) => {
+    const option = formatPath(problem.path) || 'options'
+    if (problem.type !== 'unknown-field') return invalid(option, problem.message)
+    return new CodedError('InvalidOption', describeUnknownOption(problem.path, problem.known), { details: { option } })
+  })
   if (options.token && !options.caCertHash) throw invalid('caCertHash', '(--ca-cert-hash) is required with a token')
 }
 

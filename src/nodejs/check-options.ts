@@ -1,8 +1,8 @@
 /** Checks the options of library calls at run time, because JavaScript callers have no compiler. */
 import { CodedError } from '../base/errors.js'
-import { nearest } from '../base/nearest.js'
 import { isRecord } from '../base/records.js'
 import { formatPath, object, type Path, type Problem, parse, type Schema } from '../base/schema.js'
+import { describeUnknownOption } from '../base/unknown-option.js'
 
 /** A schema for every option in `Options`. The compiler reports an option that has none. */
 export type OptionSchemas<Options> = Readonly<Record<keyof Options, Schema<unknown>>>
@@ -10,32 +10,29 @@ export type OptionSchemas<Options> = Readonly<Record<keyof Options, Schema<unkno
 interface Context {
   /** Completes "Cannot ...". */
   readonly action: string
-  /** Names the call in a warning. */
-  readonly call?: string
 }
 
-/** Throws InvalidOption for a value of the wrong type, and emits a process warning for an unknown name. */
+/** Throws InvalidOption for a value of the wrong type, and for an unknown name. */
 export function checkTypes(options: unknown, schemas: OptionSchemas<unknown>, context: Context): void {
   parse(object(schemas), options, (problem) => errorFor(problem, context))
 }
 
-function errorFor(problem: Problem, context: Context): CodedError | undefined {
+function errorFor(problem: Problem, context: Context): CodedError {
   const { path, value } = problem
   if (problem.type === 'rule') return invalid(context, path, problem.message)
   if (problem.type === 'mismatch') return invalid(context, path, `is ${describe(value)}, it ${problem.message}`)
-  // With only a warning, the call would do what the caller meant to prevent.
-  if (/^dry[-_]?run$/i.test(problem.name) && value)
-    return invalid(context, path, problem.known.includes('dryRun') ? 'must be spelled dryRun' : 'is not supported, so nothing was done')
-  warnUnknown(context, path.slice(0, -1), problem.name, problem.known)
-  return undefined
+  return new CodedError('InvalidOption', `Cannot ${context.action}: ${describeUnknownOption(path, problem.known)}`, {
+    details: { option: formatPath(path) },
+  })
 }
 
 /** Checks the options argument of a call. An option that is null counts as not set. */
 export function checkCall<Options>(call: string, options: Options | undefined, fields: OptionSchemas<Options>): void {
+  const context = { action: `call ${call}` }
   if (isRecord(options)) {
     const given = Object.entries(options).filter(([, value]) => value !== undefined && value !== null)
-    checkTypes(Object.fromEntries(given), fields, { action: `call ${call}`, call })
-  } else if (options !== undefined && options !== null) warn(`The options of ${call} are ignored: ${describe(options)} is not an object.`)
+    checkTypes(Object.fromEntries(given), fields, context)
+  } else if (options !== undefined && options !== null) checkTypes(options, fields, context)
 }
 
 type Arguments<Given> = { readonly [I in keyof Given]-?: OptionSchemas<NonNullable<Given[I]>> | 'value' }
@@ -86,12 +83,3 @@ function describe(value: unknown): string {
   if (Array.isArray(value)) return `an array of ${[...new Set(value.map((item) => `${typeof item}s`))].join(' and ') || 'length 0'}`
   return isRecord(value) ? 'an object' : String(value)
 }
-
-function warnUnknown({ call }: Context, path: Path, name: string, known: readonly string[]): void {
-  const byLowerCase = new Map(known.map((one) => [one.toLowerCase(), one]))
-  const near = byLowerCase.get(nearest(name.toLowerCase(), [...byLowerCase.keys()]) ?? '')
-  const hint = near ? `Did you mean "${formatPath([...path, near])}"?` : `Valid options: ${known.join(', ') || 'none'}.`
-  warn(`Unknown option "${formatPath([...path, name])}"${call ? ` of ${call}` : ''} is ignored. ${hint}`)
-}
-
-const warn = (message: string): void => process.emitWarning(message, 'TroupeWarning', 'TROUPE_UNKNOWN_OPTION')

@@ -15,6 +15,7 @@ import { createActorTransport } from '../client/transport-actor.js'
 import { createWorkQueue } from '../client/workqueue.js'
 import type { Context } from '../kernel/context.js'
 import type { Enter, OwnActor, RejectionScope } from './own-actor.js'
+import { checkOptionNames, withCheckedOptionNames } from './user-client.js'
 
 /** Identifies the object to reconcile, which may have been deleted. */
 export interface ReconcileRequest {
@@ -74,17 +75,19 @@ export interface ControllerProgress {
   current?: string | undefined
   /** The keys whose last reconcile failed or has not returned, each with a description. */
   unfinished: Record<string, string>
+  /** The API's distinct warnings to all incarnations. */
+  readonly warnings: string[]
 }
 
 export function ownControllerActor(name: string, controller: OwnController, rejectionScope: RejectionScope): OwnActor {
-  let progress: ControllerProgress = { reconciles: 0, succeeded: 0, unfinished: {} }
+  let progress: ControllerProgress = { reconciles: 0, succeeded: 0, unfinished: {}, warnings: [] }
   return {
     name,
     behaviour: {
       role,
       init(context) {
         // Use a new object, because a killed incarnation's reconcile keeps running and updates the old one.
-        progress = { reconciles: progress.reconciles, succeeded: progress.succeeded, unfinished: Object.create(null) }
+        progress = { ...progress, current: undefined, unfinished: Object.create(null) }
         const work = run(context, controller, progress, rejectionScope(context.signal, context.crash))
         return { inspect: () => ({ waiting: work.size, ...progress }), terminate: () => work.shutDown() }
       },
@@ -94,7 +97,11 @@ export function ownControllerActor(name: string, controller: OwnController, reje
 
 function run(context: Context, { watches, owns = [], reads = [], reconcile }: OwnController, progress: ControllerProgress, enter: Enter) {
   const { name } = context.self
-  const client = createClient({ transport: createActorTransport(context), clock: context.clock, userAgent: name })
+  const onWarning = (text: string): void => {
+    if (!progress.warnings.includes(text)) progress.warnings.push(text)
+  }
+  const transport = createActorTransport(context)
+  const client = createClient({ transport, clock: context.clock, userAgent: name, fieldValidation: 'Strict', onWarning })
   const cached: Client = { ...client, list: (resource, options) => client.list(resource, { ...options, resourceVersion: '0' }) }
   const queue = createWorkQueue(context.clock)
   context.activity.declare(queue.tasks, context.signal)
@@ -125,7 +132,9 @@ function run(context: Context, { watches, owns = [], reads = [], reconcile }: Ow
       progress.current = key
       progress.unfinished[key] ??= 'has not returned'
       try {
-        const result = await enter(() => startReconcile(client, queue, key, (own) => reconcile(own, request, cache)))
+        const result = await enter(() =>
+          startReconcile(client, queue, key, (own) => reconcile(withCheckedOptionNames(own), request, cache)),
+        )
         progress.succeeded++
         delete progress.unfinished[key]
         queue.forget(key)
@@ -161,8 +170,10 @@ function createReader(name: string, informers: ReadonlyMap<string, Informer<ApiO
     },
     list<T extends ApiObject>(
       resource: ResourceType<T>,
-      { namespace, labels = {} }: { readonly namespace?: string; readonly labels?: Readonly<Record<string, string>> } = {},
+      options: { readonly namespace?: string; readonly labels?: Readonly<Record<string, string>> } = {},
     ) {
+      checkOptionNames('cache.list()', options, ['namespace', 'labels'])
+      const { namespace, labels = {} } = options
       const wanted = Object.entries(labels)
       return cacheOf(resource)
         .list()

@@ -38,6 +38,7 @@ export async function reportControllers(sim: ScenarioContext, names: readonly st
   for (const name of names) {
     const progress = await progressOf(sim, name)
     reporter.measured(progress ? mustHaveWorked(name, progress) : unmeasured(`Controller "${name}" was not running at the end`))
+    for (const text of progress?.warnings ?? []) sim.warn(`Controller "${name}": ${text}`)
     for (const [key, state] of Object.entries(progress?.unfinished ?? {}).slice(0, keysMax)) {
       sim.warn(`Controller "${name}": the reconcile of ${key} ${state}`)
       reporter.measured(outOfScope(`the unfinished work of controller "${name}" on ${key}`))

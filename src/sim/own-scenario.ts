@@ -11,14 +11,17 @@ import { isRecord } from '../base/records.js'
 import { anything, callback, custom, formatPath, integer, object, oneOf, orOff, type Problem, parse, type Schema } from '../base/schema.js'
 import type { Invariant } from '../checks/invariants/invariant.js'
 import type { EndStateMask } from '../checks/invariants/kubernetes/same-end-state.js'
+import { createClient } from '../client/client.js'
 import { type ExpectedCrash, expectedCrashesSchema } from './crash-watch.js'
 import { type RejectionScope, reportingTimers } from './own-actor.js'
 import { type OwnController, ownControllerActor } from './own-controller.js'
 import { countEvaluations } from './own-invariant.js'
 import { awaitControllers, reportControllers } from './own-progress.js'
 import type { ScenarioContext } from './public-context.js'
+import type { ScenarioContext as FullScenarioContext } from './scenario-context.js'
 import { runChecked } from './scenarios/checkers.js'
 import type { Scenario } from './scenarios/scenario.js'
+import { checkOptionNames, withCheckedOptionNames } from './user-client.js'
 
 /** A user-defined scenario, for `troupe sim --scenario-file` and the functions of `troupe/sim`. */
 export interface OwnScenario {
@@ -105,7 +108,7 @@ export function ownScenario(value: unknown, where = 'the scenario', rejectionSco
       const names = Object.keys(controllers)
       const counted = allInvariants.map(countEvaluations)
       await runChecked(sim, options, {
-        work: () => enter(async () => workload(sim)),
+        work: () => enter(async () => workload(userContextOf(sim))),
         converged: () => awaitControllers(sim, names, options),
         faultsMs,
         workload: false,
@@ -114,6 +117,29 @@ export function ownScenario(value: unknown, where = 'the scenario', rejectionSco
         hasUserCode: true,
       }).finally(() => reportControllers(sim, names, options))
       for (const obligation of counted.flatMap((one) => one.obligations())) options.reporter.measured(obligation)
+    },
+  }
+}
+
+/** The context for a user's `run`, whose calls refuse unknown options and fields, and add the API's warnings to the result. */
+function userContextOf(sim: FullScenarioContext): ScenarioContext {
+  const { context, faultTarget, warn } = sim
+  const { transport } = faultTarget
+  const client = createClient({ transport, clock: context.clock, userAgent: 'scenario', fieldValidation: 'Strict', onWarning: warn })
+  return {
+    ...sim,
+    client: withCheckedOptionNames(client),
+    async why(object, options) {
+      checkOptionNames('sim.why()', options, ['namespace', 'field', 'resourceVersion', 'timeoutMs', 'signal'])
+      return sim.why(object, options)
+    },
+    async until(what, check, ...rest: unknown[]) {
+      checkOptionNames('sim.until()', rest[0], [])
+      return sim.until(what, check)
+    },
+    async settled(...rest: unknown[]) {
+      checkOptionNames('sim.settled()', rest.find(isRecord), [])
+      return sim.settled()
     },
   }
 }

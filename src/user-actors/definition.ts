@@ -22,6 +22,7 @@ import {
   where,
   wholeNumber,
 } from '../base/schema.js'
+import { describeUnknownOption } from '../base/unknown-option.js'
 import type { SupervisorSpec } from '../kernel/supervision/child-spec.js'
 import { expectedCrashesSchema } from '../sim/crash-watch.js'
 import { type TracePresentation, userRole } from '../trace/event.js'
@@ -60,10 +61,7 @@ export function check(what: string, value: unknown, schema: Schema<unknown>): vo
 export function checkOptions(caller: string, options: object, schemas: FieldSchemas): void {
   parse(object(schemas), options, (problem) =>
     problem.type === 'unknown-field'
-      ? new CodedError(
-          'InvalidOption',
-          `${caller}: unknown option "${formatPath(problem.path)}"; valid options: ${problem.known.join(', ')}`,
-        )
+      ? new CodedError('InvalidOption', `${caller}: ${describeUnknownOption(problem.path, problem.known)}`)
       : invalid(`${caller}: ${formatPath(problem.path) || 'the options'}`, problem),
   )
 }

@@ -30,14 +30,9 @@ t.test('an error names the file and the cause', async (t) => {
     'large.yaml': ' '.repeat(2 ** 20 + 1),
   })
   const path = (name: string) => join(dir, `${name}.yaml`)
-  const warnings = t.capture(process, 'emitWarning')
-  t.same(await readManifests(path('empty')), [])
-  t.same(await summary([path('empty'), configMap('a')]), { a: {} })
-  t.same(
-    warnings.args().map(([message]) => message),
-    [`"${path('empty')}" is empty, or contains no Kubernetes object`],
-    'an empty file gets a warning, but not beside others',
-  )
+  await t.rejects(readManifests(path('empty')), { code: 'InvalidManifest', message: /empty.yaml": it is empty, or contains no Kubernetes/ })
+  await t.rejects(readManifests('# nothing\n---\n'), { code: 'InvalidManifest', message: /the manifest text: it is empty/ })
+  t.same(await summary([path('empty'), configMap('a')]), { a: {} }, 'as in kubectl, an empty file may be beside others')
   await t.rejects(readManifests(path('nameless')), { message: /nameless.yaml": metadata.name has no value/ })
   await t.rejects(readManifests(path('number')), { message: /number.yaml": metadata.name .* is 2024; put it in quotes/ })
   await t.rejects(readDocument(path('empty')), { code: 'FileUnusable', message: /empty.yaml": the file is empty/ })

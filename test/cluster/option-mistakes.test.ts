@@ -8,19 +8,15 @@ import { createCluster, createStore } from '../../src/index.js'
 
 const signal = AbortSignal.abort()
 
-t.test('an unknown option gets a warning, and the start goes on', async (t) => {
-  const warnings = t.capture(process, 'emitWarning')
-  const options = { node: 1, datadir: 'x', backup: { directory: 'x', interval: 5 }, onLog: null, port: undefined, signal }
-  await t.rejects(createCluster(options), { code: 'Aborted' })
-  await t.rejects(createStore({ apiServers: 1, signal }), { code: 'Aborted' })
-  const calls = warnings.args()
-  t.equal(calls.length, 4)
-  t.match(calls, [
-    ['Unknown option "node" is ignored. Did you mean "nodes"?', 'TroupeWarning', 'TROUPE_UNKNOWN_OPTION'],
-    [/Did you mean "dataDir"/],
-    [/Did you mean "backup.intervalMs"/],
-    [/"apiServers" is ignored. Valid options: name, replicas/],
-  ])
+t.test('an unknown option is refused, with the nearest right one', async (t) => {
+  for (const [options, message] of [
+    [{ node: 1 }, 'Cannot start a cluster: unknown option "node"; did you mean "nodes"?'],
+    [{ datadir: 'x' }, 'did you mean "dataDir"?'],
+    [{ backup: { directory: 'x', interval: 5 } }, 'unknown option "backup.interval"; did you mean "backup.intervalMs"?'],
+  ] as const)
+    await t.rejects(createCluster({ signal, ...options }), { code: 'InvalidOption', message })
+  await t.rejects(createStore({ apiServers: 1, signal }), { code: 'InvalidOption', message: /"apiServers"; valid options: name, replicas/ })
+  await t.rejects(createCluster({ onLog: null, port: undefined, signal }), { code: 'Aborted' })
 })
 
 t.test('a value of the wrong type is a coded error that names the option', async (t) => {

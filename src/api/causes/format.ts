@@ -1,4 +1,6 @@
 /** Formats an Explanation as text. */
+
+import { refuseUnknownOptions } from '../../base/unknown-option.js'
 import type { Blocker, CauseStep, Explanation, FieldChange, ObjectName } from './explanation.js'
 
 /** One line of an explanation. A line without `who` is a remark, such as where the chain is cut. */
@@ -17,6 +19,7 @@ const routine = /(Time|Times|[gG]eneration|\.message|\.reason)$|^metadata\.annot
 
 /** Formats the result of why() as text. `all` shows every step of a long chain. */
 export function formatExplanation(explanation: Explanation, options: { readonly all?: boolean } = {}): string {
+  refuseUnknownOptions('formatExplanation()', options, ['all'])
   const lines = explanationLines(explanation, options)
   const width = Math.max(0, ...lines.map(({ who }) => who.length))
   const chain = lines.map(({ who, what }) => (who ? `${who.padEnd(width)}  ${what}` : `(${what})`))

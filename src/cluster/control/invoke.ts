@@ -1,6 +1,7 @@
 /** Turns the fields of a request into a call of a Cluster's method. */
 import { CodedError } from '../../base/errors.js'
 import { isRecord } from '../../base/records.js'
+import { type WarningListener, warningListener } from '../handle/drivers/api-warnings.js'
 import type { Cluster } from '../types.js'
 import { factsOf, type Method, methods, optionsOf, takesOption, textFields, wrappedFields } from './methods.js'
 import type { Fields } from './wire.js'
@@ -8,7 +9,7 @@ import type { Fields } from './wire.js'
 export const invalidCall = (method: string, problem: string): CodedError =>
   new CodedError('InvalidOption', `Cannot call ${method}: ${problem}`)
 
-export function invoke(cluster: Cluster, name: string, fields: Fields, signal?: AbortSignal): unknown {
+export function invoke(cluster: Cluster, name: string, fields: Fields, signal?: AbortSignal, onWarning?: WarningListener): unknown {
   const names = factsOf(name)?.args
   if (!names) throw new CodedError('NoSuchMethod', `Cannot call ${name}: no such method; there are ${Object.keys(methods).join(', ')}`)
   const known = optionsOf(name as Method)
@@ -19,7 +20,7 @@ export function invoke(cluster: Cluster, name: string, fields: Fields, signal?: 
   if (takesOption(name as Method, 'signal')) options['signal'] = signal
   const [method = '', group] = name.split('.').reverse()
   const args = names.map((field) => argumentOf(name, field, fields[field] ?? undefined))
-  return (group ? Reflect.get(cluster, group) : cluster)[method](...args, options)
+  return (group ? Reflect.get(cluster, group) : cluster)[method](...args, { ...options, [warningListener]: onWarning })
 }
 
 function argumentOf(method: string, field: string, value: unknown): unknown {

@@ -67,7 +67,7 @@ export class ControlService {
     const query = new URLSearchParams(search)
     const fields = fieldsOf(method, body)
     if (!this.#served.isOwner) checkApiCall(method, fields, this.#served.cluster.servers.length)
-    if (!query.has('session')) return { result: await this.#callOnce(method, fields, query, left) }
+    if (!query.has('session')) return this.#callOnce(method, fields, query, left)
     const id = String(query.get('session'))
     const session = this.#sessionOf(id, method === 'session.open')
     session.liveVersion = Math.max(session.liveVersion, Number(query.get('live')))
@@ -77,14 +77,18 @@ export class ControlService {
     session.lastSeenAt = performance.now()
     // The end of a session cuts its calls. Their replies would look like the caller's own abort, or like a complete stream.
     if (method !== 'session.close' && this.#sessions.get(id) !== session) throw new CodedError('NoSuchSession', 'the session has ended')
-    return { ...reply, ...this.#liveSince(Number(query.get('live'))) }
+    // A reply in the background would deliver a call's warnings after its result.
+    const warnings = method.startsWith('session.') ? [] : session.takeWarnings()
+    return { ...reply, ...(warnings.length > 0 && { warnings }), ...this.#liveSince(Number(query.get('live'))) }
   }
 
-  #callOnce(method: string, fields: Fields, query: URLSearchParams, left: AbortSignal): Promise<unknown> {
+  async #callOnce(method: string, fields: Fields, query: URLSearchParams, left: AbortSignal): Promise<Reply> {
     // client-go adds its own timeout to every request, and enforces it itself.
     for (const name of query.keys())
       if (name !== 'timeout') throw invalidCall(method, `"${name}" is in the query; send arguments as a JSON body`)
-    return singleCall(this.#served, method, fields, left)
+    const warnings = new Set<string>()
+    const result = await singleCall(this.#served, method, fields, left, (text) => warnings.add(text))
+    return { result, ...(warnings.size > 0 && { warnings: [...warnings] }) }
   }
 
   async #callInSession(session: Session, method: string, fields: Fields, query: URLSearchParams, left: AbortSignal): Promise<unknown> {

@@ -23,6 +23,8 @@ export class Session {
   lastSeenAt = performance.now()
   /** The version of the live state that the client has confirmed. */
   liveVersion = 0
+  /** The API's warnings that no reply has carried yet. */
+  readonly #warnings = new Set<string>()
   readonly #cluster: Cluster
   readonly #calls = new Map<number, Call>()
   /** A client numbers its calls in order, so only its open calls leave gaps. */
@@ -37,6 +39,12 @@ export class Session {
     const call = this.#callOf(id)
     call.result ??= this.#run(call, method, fields)
     return call.result
+  }
+
+  takeWarnings(): string[] {
+    const warnings = [...this.#warnings]
+    this.#warnings.clear()
+    return warnings
   }
 
   /** Aborts the call's signal. The call may arrive later. */
@@ -73,7 +81,7 @@ export class Session {
     // reset() refuses an object that is not its checkpoint.
     if (method === 'reset' && 'checkpoint' in fields) fields['checkpoint'] = held('checkpoint')?.checkpoint ?? {}
     const [cluster, { signal }] = [this.#cluster, call.cancel]
-    const run = <T>() => invoke(cluster, method, fields, signal) as T
+    const run = <T>() => invoke(cluster, method, fields, signal, (text) => this.#warnings.add(text)) as T
     const hold = Object.hasOwn(holders, method) && holders[method]
     if (!hold) return run()
     call.held = await hold({ cluster, fields, signal, run })

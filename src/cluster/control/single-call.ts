@@ -1,5 +1,6 @@
 /** A call outside a session. Its client can hold no object, so checkpoints have names, and a fault's hits are counted on request. */
 import type { InjectedFault } from '../handle/chaos.js'
+import type { WarningListener } from '../handle/drivers/api-warnings.js'
 import type { Checkpoint } from '../handle/types.js'
 import type { Cluster } from '../types.js'
 import { invalidCall, invoke } from './invoke.js'
@@ -19,6 +20,7 @@ export async function singleCall(
   method: string,
   fields: Fields,
   left: AbortSignal,
+  onWarning: WarningListener,
 ): Promise<unknown> {
   const facts = factsOf(method)
   if (facts?.api === 'session') throw invalidCall(method, 'it streams, and so needs connectCluster()')
@@ -37,5 +39,5 @@ export async function singleCall(
     const { hits, ...injected } = (await invoke(cluster, method, fault)) as InjectedFault
     return countHits ? { ...injected, hits: await hits() } : injected
   }
-  return invoke(cluster, method, fields, facts?.onlyWaits ? left : undefined)
+  return invoke(cluster, method, fields, facts?.onlyWaits ? left : undefined, onWarning)
 }

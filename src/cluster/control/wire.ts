@@ -28,6 +28,8 @@ export interface Reply {
   readonly reason?: string
   readonly message?: string
   readonly data?: unknown
+  /** The API server's warnings. */
+  readonly warnings?: readonly string[]
   readonly liveVersion?: number
   readonly live?: LiveState
 }

@@ -68,7 +68,8 @@ async function applyObject(
   const { managedFields: _fields, resourceVersion: _version, uid: _uid, ...metadata } = object.metadata
   const { fieldManager, force, dryRun = false } = options
   const request = { namespace: target.namespace, fieldManager: fieldManager ?? 'troupe', force: force ?? true, dryRun, signal }
-  const send = (body: Unstructured): Promise<Unstructured> => connection.client.apply(target.resource, { ...body, metadata }, request)
+  const client = connection.clientFor(options)
+  const send = (body: Unstructured): Promise<Unstructured> => client.apply(target.resource, { ...body, metadata }, request)
   const stored = await send(object).catch((error: unknown) => {
     // Templates leave fields empty. A plain `kubectl apply` prunes them from a custom resource, but a server-side one is refused.
     const paths = refusedNulls(error)
@@ -102,7 +103,8 @@ export async function deleteObjects(
   objects: readonly Unstructured[],
   options: DeleteManifestOptions,
 ): Promise<void> {
-  const { client, mapper } = connection
+  const { mapper } = connection
+  const client = connection.clientFor(options)
   const { wait = true, timeoutMs: _, ...request } = options
   let current: Unstructured | undefined
   const work = async (signal: AbortSignal): Promise<void> => {

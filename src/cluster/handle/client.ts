@@ -52,7 +52,10 @@ export interface VersionInfo {
   readonly platform: string
 }
 
-/** An API error rejects with a CodedError: `code` is the Status reason, such as 'NotFound', and `details` is the Status. */
+/**
+ * An API error rejects with a CodedError: `code` is the Status reason, such as 'NotFound', and `details` is the Status. A write with an
+ * unknown field is refused, except through raw(). Each warning of the API is emitted once, as the process warning `TROUPE_API_WARNING`.
+ */
 export interface ClusterClient {
   /** Reads one object, and rejects if it does not exist. */
   get<T = never, Ref extends AnyRef = AnyRef, Subresource extends string = string>(
@@ -107,7 +110,7 @@ interface Scope {
 }
 
 export function createClusterClient(connection: Connection): ClusterClient {
-  const { client, mapper } = connection
+  const { mapper } = connection
   /** The result has the type that the caller's reference or type argument claims. */
   const request = <T>(
     verb: string,
@@ -124,19 +127,23 @@ export function createClusterClient(connection: Connection): ClusterClient {
     ref: AnyRef,
     options: NamespaceOptions,
     use: (object: Unstructured, signal: AbortSignal) => Promise<T>,
-  ) => request<T>(verb, podRef(ref), options, async (resource, name, scope) => use(await client.get(resource, name, scope), scope.signal))
+  ) =>
+    request<T>(verb, podRef(ref), options, async (resource, name, scope) =>
+      use(await connection.client.get(resource, name, scope), scope.signal),
+    )
   const raw = <T>(path: string, options: RawOptions = {}) =>
     connection.call(
       `${options.method ?? 'GET'} ${path}`,
       options,
-      (signal) => client.raw(rawRequest(path, options), { signal }) as Promise<T>,
+      (signal) => connection.clientFor(options).raw(rawRequest(path, options), { signal }) as Promise<T>,
     )
   return {
-    get: (ref, options = {}) => request('get', ref, options, client.get),
+    get: (ref, options = {}) => request('get', ref, options, connection.clientFor(options).get),
     list: <T>(type: string, options: ListOptions & { readonly limit?: number } = {}) =>
       connection.call(`list ${type}`, options, async (signal) => {
         const resource = await mapper.byName(type, signal)
-        return (await listAll(connection, resource, selectionOf(resource, options, signal), options.limit)).items as T[]
+        return (await listAll({ client: connection.clientFor(options) }, resource, selectionOf(resource, options, signal), options.limit))
+          .items as T[]
       }),
     watch: (type, options = {}) => watch(connection, type, options),
     create: <T>(object: object, options: WriteOptions = {}) =>
@@ -146,14 +153,16 @@ export function createClusterClient(connection: Connection): ClusterClient {
         (signal) => create(connection, object as Unstructured, options, signal) as Promise<T>,
       ),
     update: <T>(object: ObjectModel, options: ObjectOptions & WriteOptions = {}) =>
-      request<T>('update', object, options, (resource, _, scope) => client.update(resource, bodyOf(resource, object), scope)),
+      request<T>('update', object, options, (resource, _, scope) =>
+        connection.clientFor(options).update(resource, bodyOf(resource, object), scope),
+      ),
     patch: (ref, patch, options = {}) =>
       request('patch', ref, options, (resource, name, scope) =>
-        client.patch(resource, name, options.type ?? (Array.isArray(patch) ? 'json' : 'merge'), patch, scope),
+        connection.clientFor(options).patch(resource, name, options.type ?? (Array.isArray(patch) ? 'json' : 'merge'), patch, scope),
       ),
     delete: async (ref, options = {}) =>
       void (await request('delete', ref, options, (resource, name, scope) =>
-        client.delete(resource, name, { ...scope, propagationPolicy: options.propagationPolicy ?? 'Background' }),
+        connection.clientFor(options).delete(resource, name, { ...scope, propagationPolicy: options.propagationPolicy ?? 'Background' }),
       )),
     logs: (ref, options = {}) =>
       withObject('read the log of', ref, options, async (object, signal) =>
@@ -175,14 +184,14 @@ export function createClusterClient(connection: Connection): ClusterClient {
 }
 
 export async function create(
-  { client, mapper }: Connection,
+  connection: Connection,
   object: Unstructured,
   { dryRun = false, fieldManager = '', ...options }: WriteOptions,
   signal: AbortSignal,
 ): Promise<Unstructured> {
   const namespace = object.metadata?.namespace || options.namespace || 'default'
-  const resource = await mapper.byKind(object, signal)
-  return client.create(resource, bodyOf(resource, object), { namespace, dryRun, fieldManager, signal })
+  const resource = await connection.mapper.byKind(object, signal)
+  return connection.clientFor(options).create(resource, bodyOf(resource, object), { namespace, dryRun, fieldManager, signal })
 }
 
 const bodyOf = (resource: ResourceType, object: ObjectModel): Unstructured =>
@@ -197,7 +206,11 @@ async function* watch<T>(connection: Connection, type: string, options: ListOpti
   const action = `watch ${type}`
   const resource = await connection.call(action, options, (signal) => connection.mapper.byName(type, signal))
   const ended = new AbortController()
-  const events = listAndWatch(connection, resource, selectionOf(resource, options, ended.signal))
+  const events = listAndWatch(
+    { client: connection.clientFor(options), clock: connection.clock },
+    resource,
+    selectionOf(resource, options, ended.signal),
+  )
   try {
     for (;;) {
       const { value } = await connection.call(action, { ...options, timeoutMs: options.timeoutMs ?? Number.POSITIVE_INFINITY }, () =>

@@ -11,6 +11,7 @@ import type { CacheGoals } from '../../kernel/activity.js'
 import type { Context } from '../../kernel/context.js'
 import { createSystemClock } from '../../nodejs/system-clock.js'
 import type { Pki } from '../pki/pki.js'
+import { createWarningEmitter, type WarningListener, warningListener } from './drivers/api-warnings.js'
 import type { CallOptions } from './options.js'
 import { ResourceMapper } from './resource-mapper.js'
 
@@ -35,6 +36,7 @@ export class Connection {
   ownWork: (goals: CacheGoals) => BusyActor[] = () => []
   /** The calls in progress. In Node 20, AbortSignal.any() would leave an entry on `stopping` for every call that was ever made. */
   readonly #calls = new Set<AbortController>()
+  readonly #emitWarning = createWarningEmitter()
   #queue: Promise<unknown> = Promise.resolve()
 
   constructor({
@@ -66,6 +68,13 @@ export class Connection {
     })
     this.client = createClient({ transport, clock: this.clock, userAgent: 'troupe' })
     this.mapper = new ResourceMapper(this.client)
+  }
+
+  /** The client for the requests that a user's call names. Like kubectl, it refuses unknown fields and shows the server's warnings. */
+  clientFor(options: CallOptions & { readonly [warningListener]?: WarningListener }): Client {
+    const listener = options[warningListener] ?? this.#emitWarning
+    const onWarning = (text: string): void => listener(this.secrets.mask(text))
+    return createClient({ transport: this.transport, clock: this.clock, userAgent: 'troupe', fieldValidation: 'Strict', onWarning })
   }
 
   /**

@@ -19,7 +19,7 @@ const pageItems = 500
 const retryMs = 100
 
 export async function listAll<T extends ApiObject>(
-  { client }: Connection,
+  { client }: Pick<Connection, 'client'>,
   resource: ResourceType<T>,
   selection: Selection,
   limit = 0,
@@ -39,7 +39,7 @@ export async function listAll<T extends ApiObject>(
  * and 'SYNCED'. `onList` is called before the events of each list. Throws the signal's reason, or a 4xx ApiError other than 410 and 429.
  */
 export async function* listAndWatch<T extends ApiObject>(
-  connection: Connection,
+  connection: Pick<Connection, 'client' | 'clock'>,
   resource: ResourceType<T>,
   selection: Selection,
   onList?: () => void,

@@ -6,6 +6,7 @@ import type { Node } from '../../api/types/core-v1.js'
 import { zoneLabel } from '../../base/cluster-names.js'
 import { CodedError } from '../../base/errors.js'
 import { isRecord } from '../../base/records.js'
+import { describeUnknownOption } from '../../base/unknown-option.js'
 import { csiNodes, leases, nodes, pods, type ResourceType } from '../../client/resources.js'
 import { isConflict } from '../../client/status-error.js'
 import { kubeletLabelsOf, taintOf } from '../../config/node-config.js'
@@ -82,11 +83,9 @@ async function add(parts: Parts, options: NodeOptions, signal: AbortSignal): Pro
     taints: [...(common?.taints ?? []), ...taints.map(taintOf)],
   }
   // Created here, so that the API server validates it before anything starts, and with labels that a kubelet may not set.
-  await connection.client.create(
-    nodes,
-    { apiVersion: 'v1', kind: 'Node', metadata: { name, labels }, spec, status: { capacity } },
-    { signal },
-  )
+  await connection
+    .clientFor(options)
+    .create(nodes, { apiVersion: 'v1', kind: 'Node', metadata: { name, labels }, spec, status: { capacity } }, { signal })
   await pool.start({
     name,
     number,
@@ -99,7 +98,7 @@ async function add(parts: Parts, options: NodeOptions, signal: AbortSignal): Pro
 
 function problemOf({ name, labels, taints = [], capacity, timeoutMs: _, signal: __, ...rest }: NodeOptions): string | undefined {
   const [unknown] = Object.keys(rest)
-  if (unknown !== undefined) return `unknown option "${unknown}"; expected an object with name, labels, taints or capacity`
+  if (unknown !== undefined) return describeUnknownOption([unknown], ['name', 'labels', 'taints', 'capacity', 'timeoutMs', 'signal'])
   // It becomes a label value, and part of actor names and paths.
   if (name !== undefined && !/^[a-z0-9]([-a-z0-9]{0,48}[a-z0-9])?$/.test(name))
     return 'name must be at most 50 lower-case letters, digits and dashes'

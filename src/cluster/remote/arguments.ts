@@ -5,7 +5,7 @@ import type { Fields } from '../control/wire.js'
 import { modelClassOf } from '../handle/models.js'
 import type { Request } from './session-client.js'
 
-/** The options have been checked, and unknown ones warned of. */
+/** The options have been checked. An unknown one is null or undefined, and is left out. */
 export function requestOf(method: Method, args: readonly unknown[]): Request & { readonly fields: Fields } {
   const names = methods[method].args
   const known = optionsOf(method)

@@ -2,6 +2,7 @@
 import { exactJson, parseExact } from '../../api/codec/exact-json.js'
 import { CodedError, messageOf } from '../../base/errors.js'
 import { type Fields, type LiveState, type Reply, resultOf } from '../control/wire.js'
+import { createWarningEmitter } from '../handle/drivers/api-warnings.js'
 import type { Poster } from './drivers/post.js'
 
 export interface Request {
@@ -46,6 +47,7 @@ export class SessionClient {
   readonly #poster: Poster
   readonly #id: string
   readonly #done: number[] = []
+  readonly #emitWarning = createWarningEmitter()
   #calls = 0
   #closing: Promise<boolean> | undefined
   #liveVersion = 0
@@ -157,7 +159,8 @@ export class SessionClient {
   async #exchange(path: string, body: string, isBackground = false): Promise<Reply> {
     const { status, text } = await this.#poster.post(path, body, isBackground)
     const reply = (text.startsWith('{') ? parseExact(text) : {}) as Reply
-    const { live, liveVersion = 0 } = reply
+    const { live, liveVersion = 0, warnings = [] } = reply
+    for (const warning of warnings) this.#emitWarning(warning)
     if (live && liveVersion > this.#liveVersion && !this.#endReason) [this.live, this.#liveVersion] = [live, liveVersion]
     if (liveVersion > 0) return reply
     if (status === 503) throw new Error(reply.message)

@@ -86,6 +86,7 @@ export class Installer {
   /** An object may be subject to a webhook that is still starting. */
   async #apply(objects: readonly Unstructured[]): Promise<Unstructured[]> {
     const { cluster, release, settings, observer } = this.#parts
+    if (objects.length === 0) return []
     let stored: Unstructured[] = []
     await this.#until(async () => {
       try {

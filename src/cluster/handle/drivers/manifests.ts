@@ -32,15 +32,17 @@ export type Unparsed = () => Manifest[]
 
 export const parseAll = (inputs: readonly Unparsed[]): Manifest[] => inputs.flatMap((parse) => parse())
 
-/** Lists are flattened. A file without objects gets a process warning, unless another source has some. Throws 'FileUnusable' or 'InvalidManifest'. */
+/** Lists are flattened. Throws 'FileUnusable' or 'InvalidManifest', as kubectl does also for files or texts of which none has an object. */
 export async function readManifests(source: ManifestSource, signal?: AbortSignal, counter?: ObjectCounter): Promise<Unstructured[]> {
   const parts = partsOf(source)
   const read: Unparsed[] = []
   for (const part of parts) read.push(await readPart(part, { signal, counter }))
   const objects = parseAll(read).map(({ object }) => object)
-  const path = parts.map(pathOf).findLast((one) => one !== undefined)
-  if (objects.length === 0 && path !== undefined)
-    process.emitWarning(`"${path}" is empty, or contains no Kubernetes object`, 'TroupeWarning', 'TROUPE_EMPTY_MANIFEST')
+  const lastText = parts.findLast((part) => sourceText(part) !== undefined)
+  if (objects.length === 0 && lastText !== undefined) {
+    const path = pathOf(lastText)
+    throw invalidManifest(path === undefined ? 'the manifest text' : `"${path}"`, 'it is empty, or contains no Kubernetes object')
+  }
   return objects
 }
 

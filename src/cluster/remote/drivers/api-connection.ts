@@ -50,9 +50,6 @@ export async function connect(options: ConnectOptions): Promise<ConnectedCluster
 }
 
 function endpointOf(options: ConnectOptions): RemoteEndpoint {
-  // With only a warning, a misspelled option would lead to the reset of another cluster.
-  for (const name of typeof options === 'object' ? Object.keys(options ?? {}) : [])
-    if (!Object.hasOwn(schemas, name)) throw invalid(`unknown option "${name}"; valid options: ${Object.keys(schemas).join(', ')}`)
   checkTypes(options, schemas, { action: 'connect to a cluster' })
   const { kubeconfig = process.env['KUBECONFIG'], context } = options
   if (!kubeconfig) throw invalid('set the option kubeconfig, or the variable KUBECONFIG')
