@@ -33,9 +33,8 @@ export interface SearchSettings extends EphemeralOptions {
   readonly namespace?: string
 }
 
-/** The runtime of a temporary cluster. Only the search of an application needs real containers by default. */
-export const runtimeOf = ({ runtime, budget, manifests = [] }: SearchSettings): string =>
-  runtime ?? (budget && manifests.length > 0 ? 'oci' : 'sim')
+/** The runtime of a temporary cluster. Only an application needs real containers. */
+export const runtimeOf = ({ runtime, manifests = [] }: EphemeralOptions): string => runtime ?? (manifests.length > 0 ? 'oci' : 'sim')
 
 /**
  * Whether the settings make the search inject faults into Troupe's own actors: 'only' into them, 'also' into them besides pods, or 'no'

@@ -14,6 +14,7 @@ import { enterLoopback } from '../hunt/drivers/operator/enter-loopback.js'
 import { deploy, enablePowerLoss, separateClients } from './deploy.js'
 import type { DeployOptions, PlanCluster, PlanRunOptions } from './plan-cluster.js'
 import { rolloutMsDefault } from './rollout.js'
+import { runtimeOf } from './settings.js'
 import { startInTurn } from './starts.js'
 
 export interface EphemeralOptions extends DeployOptions {
@@ -44,14 +45,14 @@ interface EphemeralCluster extends PlanCluster {
 }
 
 function startCluster(options: EphemeralOptions, signal: AbortSignal): Promise<Cluster> {
-  const { nodes = 1, replicas, apiServers = 1, runtime = 'sim', startTimeout, sharesThreads, isSide } = options
+  const { nodes = 1, replicas, apiServers = 1, startTimeout, sharesThreads, isSide } = options
   return startInTurn(isSide === true, signal, () => {
     // A cancelled run still reads its logs, so the signal stops only a cluster that is starting.
     const [cancelStart, started] = [new AbortController(), new AbortController()]
     signal.throwIfAborted()
     onAbort(signal, () => cancelStart.abort(), started.signal)
     return (isSide ? createSideCluster : createCluster)({
-      ...{ name: 'chaos', nodes, apiServers, runtime, signal: cancelStart.signal },
+      ...{ name: 'chaos', nodes, apiServers, runtime: runtimeOf(options), signal: cancelStart.signal },
       ...(startTimeout !== undefined && { startTimeoutMs: startTimeout }),
       ...(replicas && { replicas }),
       ...(sharesThreads && { sharedThreads: ['controller', 'scheduler'], spares: 0 }),

@@ -4,6 +4,7 @@ import { formatDuration } from '../checks/duration.js'
 import { kubernetesInvariants } from '../checks/invariants/kubernetes/catalog.js'
 import { count, some } from '../checks/report/parts.js'
 import { faultCatalog } from './catalog.js'
+import type { FaultTarget } from './fault-target.js'
 import type { MonitorSummary } from './live-checks.js'
 import type { Probe } from './plan/plan.js'
 import type { ChaosResult, ProbeResult } from './result.js'
@@ -17,6 +18,8 @@ export interface Extent {
   readonly awaitedRecovery: boolean
   /** The successful reads of read-check.ts. */
   readonly reads: number
+  /** Whether the cluster's pods are simulated. */
+  readonly isSimulated?: boolean
   /** See RunOptions. */
   readonly mayIdle: boolean
   /** Whether another finding already keeps the run from passing, and explains what never ran. */
@@ -26,6 +29,10 @@ export interface Extent {
 const about =
   (topic: Topic) =>
   (obligation: Obligation): Obligation => ({ ...topic, ...obligation })
+
+export const simulatesPods = ({ nodes }: FaultTarget): boolean => (nodes?.runtime ?? 'sim') === 'sim'
+
+export const noProgramRan: Obligation = outOfScope('the programs in pods: they are simulated, so no program ran')
 
 export function obligationsOf(result: Observed, extent: Extent): Obligation[] {
   const { plan, probes, clients = [] } = result
@@ -44,6 +51,7 @@ export function obligationsOf(result: Observed, extent: Extent): Obligation[] {
     ),
     ...ofStore(result, extent).map(about({ kind: 'store' })),
     ...ofCluster(result, extent),
+    ...(extent.isSimulated ? [noProgramRan] : []),
     outOfScope(`your applications' data and responses${means ? `, except by these ${means}` : ': add probes to check them'}`),
   ]
   return extent.isExplained ? all.map((one) => ({ ...one, optional: true })) : all

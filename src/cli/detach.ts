@@ -18,12 +18,13 @@ const detachedVariable = 'TROUPE_DETACHED'
  */
 const allocation = { MALLOC_MMAP_THRESHOLD_: '131072' }
 
-async function openLog(path: string): Promise<number> {
+/** The reader stays valid if another command deletes or replaces the log. */
+async function openLog(path: string): Promise<{ writer: number; reader: number }> {
   try {
     makeDirectory(dirname(path), 0o700)
     // A cluster that runs under another name may still be writing to it.
     if (existsSync(path)) renameSync(path, `${path}.1`)
-    return openSync(path, 'w', 0o600)
+    return { writer: openSync(path, 'w', 0o600), reader: openSync(path, 'r') }
   } catch (error) {
     throw new CodedError('DataDirUnusable', `Cannot write the log "${path}": ${messageOf(error)}`, { cause: error })
   }
@@ -58,12 +59,17 @@ type Outcome = { readonly warnings: string } & (
 
 /** Resolves when the cluster is up, or its process has ended. It prints nothing. */
 export async function launchDetached(name: string, logPath: string, { args, input }: Launch): Promise<Outcome> {
-  const log = await openLog(logPath)
+  const { writer, reader } = await openLog(logPath)
+  const takeLog = (): string => {
+    const text = readFileSync(reader, 'utf8')
+    closeSync(reader)
+    return text
+  }
   const { signal } = onInterrupt()
   const env = { ...allocation, ...process.env, [detachedVariable]: '1' }
   const stdin = input === undefined ? 'ignore' : 'pipe'
-  const child = spawn(process.execPath, args, { detached: true, stdio: [stdin, log, log, 'ipc'], env })
-  closeSync(log)
+  const child = spawn(process.execPath, args, { detached: true, stdio: [stdin, writer, writer, 'ipc'], env })
+  closeSync(writer)
   // If the process ends before it has read this, its exit is reported below.
   child.stdin?.on('error', () => {}).end(input)
   signal.addEventListener('abort', () => child.kill('SIGTERM'))
@@ -77,13 +83,11 @@ export async function launchDetached(name: string, logPath: string, { args, inpu
   })
   while (exitCode === undefined) {
     const registration = await find(name)
-    if (registration && registration.pid === child.pid && !signal.aborted)
-      return { registration, warnings: warningsIn(readFileSync(logPath, 'utf8')) }
+    if (registration && registration.pid === child.pid && !signal.aborted) return { registration, warnings: warningsIn(takeLog()) }
     await sleep(25)
   }
-  // Another command may have deleted the cluster during its start.
-  const logged = existsSync(logPath) ? readFileSync(logPath, 'utf8') : ''
-  return { exitCode, log: logged, cause, warnings: warningsIn(logged) }
+  const log = takeLog()
+  return { exitCode, log, cause, warnings: warningsIn(log) }
 }
 
 const warningsIn = (log: string): string => log.match(/^Warning: .*\n/gm)?.join('') ?? ''

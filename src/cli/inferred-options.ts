@@ -29,17 +29,12 @@ export async function inferOptions(dataDir: string): Promise<ConfigFile> {
         nodes.filter((name) => leases.includes(name) && !added.includes(name)),
         state['nodeNames'] as string[] | undefined,
       )),
-    ...(isSimulated(state) && { runtime: 'sim' }),
     ...((replicas === 1 || replicas === 5) && state['replicas'] === undefined && { replicas }),
-    ...(addons.length > 0 && { addons: addons.join(',') }),
+    addons: addons.join(',') || 'none',
     ...(crds.some((name) => name.startsWith('chaosplans.')) && { chaos: true }),
     ...(state['federation'] === true && { federation: true }),
   }
 }
-
-/** The oldest version recorded no runtime. A directory that has run has a port, and only the sim runtime claims no addresses. */
-const isSimulated = ({ runtime, port, loopback, ranges }: Record<string, unknown>): boolean =>
-  runtime === undefined ? port !== undefined && loopback === undefined && ranges === undefined : runtime === 'sim'
 
 function nodeOptions(names: readonly string[], recorded: readonly string[] = []): ConfigFile {
   const nodes = Math.max(0, ...names.map((name) => recorded.indexOf(name) + 1 || Number(/^node-([1-9]\d{0,3})$/.exec(name)?.[1] ?? 0)))

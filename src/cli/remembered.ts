@@ -2,6 +2,7 @@
 
 import { existsSync } from 'node:fs'
 import { join } from 'node:path'
+import { namesOf } from '../addons/framework/names.js'
 import { CodedError } from '../base/errors.js'
 import { isRecord } from '../base/records.js'
 import { peekState, writePrivateFile } from '../cluster/drivers/data-dir.js'
@@ -17,8 +18,12 @@ import { describeOptions, lastingOptions, pathOfOption, without, withoutUnusedAd
 import { readRecord } from '../local-clusters/registry.js'
 import { applyClusterFlags, pathsReplacedBy } from './program/cluster-flags.js'
 
+const format = 2
+
 /** The content of options.json. */
 interface Memory {
+  /** Absent in format 1. */
+  readonly format?: typeof format
   /** As in a configuration file, with absolute paths. */
   readonly options: ConfigFile
   /** The options that the last --config set. The next --config replaces them all. */
@@ -52,12 +57,22 @@ async function readMemory(dataDir: string): Promise<Memory> {
   const stored = readRecord<Memory>(path)
   if (!stored || !isRecord(stored.options))
     throw new CodedError('FileUnusable', `Cannot read the remembered options in "${path}". Give them again, with --forget all`)
-  const memory = { ...stored, options: await withRelocatedPaths(stored.options, dataDir) }
+  const options = stored.format === undefined ? fromFormat1(stored.options) : stored.options
+  const memory = { ...stored, options: await withRelocatedPaths(options, dataDir) }
   // The library may have run the directory since, with more nodes.
   const { nodes, nodeNames } = withDefaults(clusterOptions, memory.options)
   const names = nodeNamesOf(nodes, nodeNames)
   const removed = ((peekState(dataDir)['removedNodes'] ?? []) as string[]).filter((name) => names.includes(name))
   return removed.length > 0 ? { ...memory, options: { ...memory.options, skipNodes: removed } } : memory
+}
+
+/** In format 1, the default was no add-ons, `all` left out the system add-on, and `troupe start` stored its own list of runtimes. */
+function fromFormat1({ addons: stored, ...options }: ConfigFile): ConfigFile {
+  const names = namesOf(stored)
+  const listed = names.map((name) => (name === 'all' ? 'metrics,logs,cloud,ingress' : name)).join(',') || 'none'
+  const addons = names.includes('all') && names.includes('system') ? 'all' : listed
+  const migrated = options.federation || options.advertiseAddress ? { ...options, ...(stored && { addons }) } : { ...options, addons }
+  return options.runtime === 'oci,process,sim' ? without(migrated, [['runtime']]) : migrated
 }
 
 /** Older versions stored `publish` inside `container`. */
@@ -97,7 +112,7 @@ export async function recall(
   const keptEndpoint = keepsEndpoint ? memory.containerRuntimeEndpoint : undefined
   const containerRuntimeEndpoint = flags.containerRuntimeEndpoint ?? keptEndpoint
   const fromFile = flags.config === undefined ? (memory.fromFile ?? []).filter((name) => name in kept) : Object.keys(file)
-  const next: Memory = { options: await withAbsolutePaths(lastingOptions(options)), fromFile, containerRuntimeEndpoint }
+  const next: Memory = { format, options: await withAbsolutePaths(lastingOptions(options)), fromFile, containerRuntimeEndpoint }
   const inEffect = describeOptions(options)
   return {
     options,

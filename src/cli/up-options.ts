@@ -1,5 +1,4 @@
 /** The options of `troupe up` and `troupe start`, as given and as resolved. */
-import type { ConfigFile } from '../config/config-file.js'
 import type { ClusterOptions } from '../index.js'
 import type { Recalled } from './remembered.js'
 
@@ -19,8 +18,6 @@ export interface UpFlags {
   readonly verbose?: boolean
   /** Set by `troupe start`. */
   readonly start?: {
-    /** Returns the defaults for the options that neither the user nor the data directory has set. */
-    readonly defaultsFor: (options: ConfigFile) => ConfigFile
     /** Whether the cluster is merged into the first of kubectl's files, whose current context takes precedence. */
     readonly isFound: boolean
   }

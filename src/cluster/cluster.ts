@@ -7,6 +7,7 @@ import { readArgumentFile } from '../config/drivers/argument-files.js'
 import { checkOptions } from '../config/drivers/check-options.js'
 import { requestedVersion } from '../config/kubernetes-version.js'
 import { type ClusterOptions, type ClusterSettings, resolveOptions, saysComponents, withComponents } from '../config/options.js'
+import { parseRuntimes } from '../config/runtime-preference.js'
 import { controllerNames } from '../controllers/catalog.js'
 import { requireRealTimers } from '../kernel/thread/real-time.js'
 import { requireThreads } from '../nodejs/environment.js'
@@ -73,7 +74,9 @@ export async function startOnBestRuntime(
       return await startCluster(options, purpose, runtime, onProgress)
     } catch (error) {
       // An external etcd has recorded the first attempt's keys and address ranges.
-      if (!(error instanceof RuntimeStartError) || !runtime.hasFallback || options.store) throw error
+      if (!(error instanceof RuntimeStartError) || options.store) throw error
+      // The next round reports a default that does not work, with the alternatives.
+      if (!runtime.hasFallback && parseRuntimes(options.runtime).length > 0) throw error
       failures.push(error.failure)
     }
   }

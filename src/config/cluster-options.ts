@@ -216,14 +216,14 @@ export const clusterOptions = {
     help: 'Nodes to leave out as if they had been removed, such as node-2',
   }),
   /**
-   * Container runtime, or a preference list such as 'oci,process'. Default 'auto', which is 'process' unless the data directory was
-   * created with 'oci', and 'sim' on Windows.
+   * Container runtime, or a preference list such as 'oci,sim'. Default 'auto', which is the runtime of the data directory, or 'oci' for a
+   * new cluster. 'process' and 'sim' are used only if you name them. A cluster without nodes needs no runtime.
    */
   runtime: option(typed<RuntimePreference>(textOrTexts), {
     default: 'auto',
     flag: '--runtime <list>',
     format: 'runtimes',
-    help: 'Container runtime: oci or cri (real images), process (host programs), sim (pods run nothing), or a preference list such as oci,process. auto is process, but oci if the data directory uses it, and sim on Windows',
+    help: 'Container runtime: oci or cri (real images), process (host programs), sim (pods run nothing), or a preference list such as oci,sim. auto is oci, or the runtime that the data directory has',
   }),
   /** Only for `troupe start` and `troupe up`: runs the cluster in a Docker or Podman container; see docs/guides/clusters.md. */
   container: option({
@@ -382,12 +382,12 @@ export const clusterOptions = {
     help: 'Install the Chaos Mesh and ChaosPlan CRDs and run the experiments applied to them',
   }),
   /**
-   * Add-ons to enable: any of 'metrics', 'logs', 'cloud', 'ingress' and 'system', or 'all' for the first four. See docs/reference/addons.md.
-   * Default 'none'.
+   * Add-ons to enable: any of 'metrics', 'logs', 'cloud', 'ingress' and 'system', or 'all'. See docs/reference/addons.md.
+   * Default 'none', but 'all' for `troupe start`, and for `troupe up` without a command.
    */
   addons: option(switchable(textOrTexts), {
     flag: '--addons <list>',
-    help: 'Add-ons to enable: none, or a list of metrics, logs, cloud, ingress and system; all is the first four (default: none)',
+    help: 'Add-ons to enable: all, none, or a list of metrics, logs, cloud, ingress and system (default: all; none with a command)',
   }),
   /** Options of the enabled add-ons, such as `{ logs: { maxSize: '1Gi' } }`. */
   addonOptions: option(typed<AddonOptions>({ inCall: orOff(anyObject), inFile: anyObject }), {

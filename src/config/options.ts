@@ -210,7 +210,7 @@ export function checkRanges(options: ClusterOptions): void {
 
 /** Throws 'InvalidOption', with details {option}. */
 export function resolveOptions(options: ClusterOptions): ClusterSettings {
-  const [runtime = 'process'] = parseRuntimes(options.runtime)
+  const [runtime = 'oci'] = parseRuntimes(options.runtime)
   checkRanges(options)
   const { advertiseAddress, etcdPort } = options
   const { name, replicas, port, apiServers, raftProfile, ...defaulted } = withDefaults(clusterOptions, options)

@@ -3,7 +3,7 @@ import { CodedError } from '../base/errors.js'
 
 export type RuntimeName = 'oci' | 'process' | 'sim'
 
-/** A runtime, or several in order of preference: `['oci', 'process']` or `'oci,process'`. `auto` is the same as no value. */
+/** A runtime, or several in order of preference: `['oci', 'sim']` or `'oci,sim'`. `auto` is the same as no value. */
 export type RuntimePreference = RuntimeName | 'auto' | `${RuntimeName},${string}` | readonly RuntimeName[]
 
 /** The runtime that a cluster uses. */
@@ -22,8 +22,8 @@ export interface ClusterRuntime {
 
 const isName = (name: unknown): name is RuntimeName => name === 'oci' || name === 'process' || name === 'sim'
 
-function invalid(message: string, details: object = {}): CodedError {
-  return new CodedError('InvalidOption', `Cannot start a cluster: ${message}`, { details: { option: 'runtime', ...details } })
+function invalid(message: string): CodedError {
+  return new CodedError('InvalidOption', `Cannot start a cluster: ${message}`, { details: { option: 'runtime' } })
 }
 
 /** Empty for no preference. Throws InvalidOption. */
@@ -34,19 +34,26 @@ export function parseRuntimes(preference: RuntimePreference = 'auto'): readonly 
   throw invalid(`runtime is ${JSON.stringify(preference)}, it must be 'oci', 'process', 'sim', a list of these, or 'auto'`)
 }
 
+/** What a data directory shows of its runtime. Both are undefined for a new one. */
+export interface StoredRuntime {
+  /** The runtime that it has run on. */
+  readonly used?: RuntimeName
+  /** For a restored snapshot that has not run yet: the runtime of the cluster that it came from, unless that may have been oci. */
+  readonly ofSnapshot?: 'process' | 'sim'
+}
+
 /**
- * The runtimes to try, in order. A data directory never moves to or from oci, because its Service addresses and the owners of its
- * volumes' files would be wrong. `stored` is 'unknown' for a store without a record, such as a restored snapshot.
+ * The runtimes to try, in order. A data directory keeps its runtime, because its Service addresses and the owners of its volumes' files
+ * depend on it. Throws InvalidOption.
  */
-export function candidateRuntimes(wanted: readonly RuntimeName[], stored: RuntimeName | 'unknown' | undefined): readonly RuntimeName[] {
-  if (!wanted.length) return [stored === 'oci' ? 'oci' : 'process']
-  if (stored === undefined) return wanted
-  if (stored !== 'unknown' && wanted.includes(stored)) return [stored]
-  const others = wanted.filter((name) => name !== 'oci')
-  if (stored !== 'oci' && others.length) return others
-  if (stored === 'unknown') return wanted
-  throw invalid(
-    `its data directory uses the ${stored} runtime and cannot change to ${wanted.join(' or ')}. Use another --name or --data-dir, or delete it with "troupe delete".`,
-    { stored, alternative: wanted[0] },
-  )
+export function candidateRuntimes(wanted: readonly RuntimeName[], { used, ofSnapshot }: StoredRuntime): readonly RuntimeName[] {
+  if (used) {
+    if (wanted.length === 0 || wanted.includes(used)) return [used]
+    throw invalid(
+      `its data directory uses the ${used} runtime and cannot change to ${wanted.join(' or ')}. Give --runtime ${used}, use another --name or --data-dir, or delete it with "troupe delete".`,
+    )
+  }
+  if (!ofSnapshot) return wanted.length > 0 ? wanted : ['oci']
+  if (wanted.includes(ofSnapshot)) return [ofSnapshot]
+  throw invalid(`its snapshot is from a cluster on the ${ofSnapshot} runtime. Start it again with --runtime ${ofSnapshot}.`)
 }

@@ -51,7 +51,7 @@ function execAdvice({ network, observer }: Testbed): string | undefined {
   if (!command) return undefined
   const half = commandLengthMax / 2
   const shown = command.length > commandLengthMax ? `${command.slice(0, half)} ... ${command.slice(-half)}` : command
-  return `The operator ran ${JSON.stringify(shown)} in a simulated pod, where every command succeeds without output. If it needs another result, give one with --stand-ins.`
+  return `The operator ran ${JSON.stringify(shown)} in a simulated pod, where every command fails. Give it a result with --stand-ins.`
 }
 
 export function connectionAdvice(testbed: Testbed): string | undefined {

@@ -3,6 +3,7 @@ import { startCluster } from '../support/cluster.js'
 
 await t.test('an autoscaler scales up under real CPU load, and down when it ends', async (t) => {
   const cluster = await startCluster(t, {
+    runtime: 'process',
     nodes: 1,
     replicas: 1,
     addons: 'metrics',

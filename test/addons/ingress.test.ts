@@ -39,6 +39,7 @@ const manifests = await Promise.all([
 ])
 const httpsPort = servers.squatter.address().port
 const cluster = await startCluster(t, {
+  runtime: 'process',
   nodes: 1,
   replicas: 1,
   manifests,

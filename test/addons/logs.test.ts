@@ -27,7 +27,7 @@ await once(server.listen(0, '127.0.0.1'), 'listening')
 t.teardown(() => void server.close())
 
 const opensearch = `http://me:secret@127.0.0.1:${server.address().port}`
-const cluster = await startCluster(t, { nodes: 1, replicas: 1, addons: 'logs', addonOptions: { logs: { opensearch } } })
+const cluster = await startCluster(t, { runtime: 'process', nodes: 1, replicas: 1, addons: 'logs', addonOptions: { logs: { opensearch } } })
 const api = apiOf(cluster.kubeconfig)
 t.teardown(api.close)
 const retained = async () => (await api.request('GET', '/api/v1/nodes/node-1/proxy/logs/deleted/')).body?.deleted ?? []

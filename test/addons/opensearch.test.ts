@@ -70,6 +70,7 @@ await t.test('lines are indexed once and can be queried by label', { skip }, asy
     return hits.hits
   }
   const cluster = await startCluster(t, {
+    runtime: 'process',
     nodes: 1,
     replicas: 1,
     addons: 'logs',

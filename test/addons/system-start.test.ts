@@ -59,7 +59,7 @@ await t.test("a disabled component loses its pods, and the user's replacement is
 })
 
 await t.test("a start without the add-on removes its pods, and leaves the user's", async (t) => {
-  const cluster = await startCluster(t, { ...options, addons: 'all' })
+  const cluster = await startCluster(t, { ...options, addons: 'metrics' })
   t.strictSame(await namesOf(cluster), ['kube-proxy-', 'kube-proxy-'])
 })
 

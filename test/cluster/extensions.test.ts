@@ -24,7 +24,7 @@ createServer({ key, cert, ca, requestCert: true, rejectUnauthorized: false }, (r
 }).listen(8443)`
 
 t.test('the API server calls a webhook and an extension server in a Pod', async (t) => {
-  const cluster = await startCluster(t, { nodes: 1 })
+  const cluster = await startCluster(t, { runtime: 'process', nodes: 1 })
   const api = apiOf(cluster.kubeconfig)
   t.teardown(async () => api.close())
   const must = async (method: string, path: string, body?: unknown) => {

@@ -12,7 +12,7 @@ import { kubectlMinor, noKubectl, shellFor } from '../support/kubectl.js'
 t.setTimeout(280_000)
 
 t.test('kubectl on a cluster', { skip: noKubectl() }, async (t) => {
-  const cluster = await startCluster(t, { nodes: 1, replicas: 1 })
+  const cluster = await startCluster(t, { runtime: 'process', nodes: 1, replicas: 1 })
   const directory = mkdtempSync(join(tmpdir(), 'troupe-kubectl-'))
   t.teardown(async () => rmSync(directory, { recursive: true, force: true }))
   const file = (name: string): string => join(directory, name)

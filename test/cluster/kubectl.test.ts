@@ -56,7 +56,7 @@ function fetchSite(address: string): Promise<string> {
 t.setTimeout(280_000)
 
 t.test('kubectl on a cluster with the process runtime', { skip: noKubectl() }, async (t) => {
-  const cluster: Cluster = await startCluster(t, { nodes: 2 })
+  const cluster: Cluster = await startCluster(t, { runtime: 'process', nodes: 2 })
   const kubectl = (args: readonly string[], input?: string): Promise<Ran> =>
     run(args, { kubeconfig: cluster.kubeconfigPath, ...(input === undefined ? {} : { input }) })
   /** Standard output of a command that must succeed. */

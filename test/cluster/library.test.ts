@@ -137,7 +137,7 @@ t.test('invalid options, unusable directories and busy ports are rejected', asyn
   const address = server.address()
   const port = typeof address === 'object' && address ? address.port : 0
   const before = familyOf(process.pid).length
-  await t.rejects(createCluster({ nodes: 1, port }), { code: 'ListenFailed', message: /the port is in use/ })
+  await t.rejects(createCluster({ runtime: 'process', nodes: 1, port }), { code: 'ListenFailed', message: /the port is in use/ })
   t.equal(familyOf(process.pid).length, before, 'no process is left')
   await new Promise((resolve) => server.close(resolve))
   t.same(left(), [], 'no directory is left')
@@ -149,7 +149,7 @@ t.test('an aborted start leaves nothing behind', async (t) => {
   for (const step of ['directory', 'certificates', 'actors', 'api'] as const) {
     const abort = new AbortController()
     const reason = new Error('enough')
-    const starting = createCluster({ nodes: 1, signal: abort.signal }, (progress) => {
+    const starting = createCluster({ runtime: 'process', nodes: 1, signal: abort.signal }, (progress) => {
       if (progress.step === step) abort.abort(reason)
     })
     await t.rejects(starting, { code: 'Aborted', cause: reason }, `aborted at the step "${step}"`)
@@ -157,7 +157,7 @@ t.test('an aborted start leaves nothing behind', async (t) => {
     t.equal(familyOf(process.pid).length, before, 'no process is left')
   }
   const abort = new AbortController()
-  const starting = createCluster({ nodes: 1, signal: abort.signal })
+  const starting = createCluster({ runtime: 'process', nodes: 1, signal: abort.signal })
   setImmediate(() => abort.abort())
   t.equal(await codeOf(starting), 'Aborted', 'aborted while the directory is being created')
   t.same(left(), [])

@@ -34,7 +34,7 @@ const pod = (name: string, podSpec: object) => ({ apiVersion: 'v1', kind: 'Pod',
 
 t.test('hooks and signals come in order, and no Job or pod ends because of them', async (t) => {
   const out = mkdtempSync(join(root, 'out-'))
-  const options = { dataDir: join(root, 'data'), nodes: 1, replicas: 1, stopGraceMs: 600_000 }
+  const options = { runtime: 'process', dataDir: join(root, 'data'), nodes: 1, replicas: 1, stopGraceMs: 600_000 }
   const preStop = { exec: { command: ['sh', '-c', 'echo hook >>/out/web'] } }
   const job = (restartPolicy: string, onTerm: string, name = restartPolicy.toLowerCase()) => ({
     apiVersion: 'batch/v1',
@@ -78,7 +78,12 @@ t.test('hooks and signals come in order, and no Job or pod ends because of them'
 
 t.test('a temporary cluster kills its containers', async (t) => {
   const out = mkdtempSync(join(root, 'out-'))
-  const cluster = await createCluster({ nodes: 1, replicas: 1, manifests: pod('p', spec(out, { containers: [container('c', 'p')] })) })
+  const cluster = await createCluster({
+    runtime: 'process',
+    nodes: 1,
+    replicas: 1,
+    manifests: pod('p', spec(out, { containers: [container('c', 'p')] })),
+  })
   await cluster.waitFor('pod/p', 'Ready', { timeoutMs: 120_000 })
   await until('it has started', () => linesOf(out, 'p').length === 1)
   await cluster.stop('SIGINT')

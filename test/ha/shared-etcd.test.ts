@@ -37,8 +37,8 @@ t.test('a shared etcd', { skip: noTool('etcd') }, async (t) => {
     await t.rejects(start('1.35'), mismatch(/holds Kubernetes 1.36/))
   })
 
-  await t.test('two hosts with default options act as one cluster', async (t) => {
-    const shared = { ...on(''), pki: path('pki.json') }
+  await t.test('two hosts on the process runtime act as one cluster', async (t) => {
+    const shared = { ...on(''), runtime: 'process', pki: path('pki.json') }
     const a = await startCluster(t, { ...shared, dataDir: path('a') })
     t.equal(statSync(shared.pki).mode & 0o777, 0o600)
     const second = (more) => createCluster({ ...shared, dataDir: path('b'), ...more })

@@ -6,6 +6,4 @@ export function namesOf(addons: Addons): string[] {
   return list === 'none' ? [] : list.split(/[\s,]+/).filter(Boolean)
 }
 
-/** `all` leaves out the system add-on. Programs and stored options that say `all` expect a kube-system without pods. */
-export const isAddonEnabled = (addons: Addons, name: string): boolean =>
-  namesOf(addons).some((one) => one === name || (one === 'all' && name !== 'system'))
+export const isAddonEnabled = (addons: Addons, name: string): boolean => namesOf(addons).some((one) => one === name || one === 'all')

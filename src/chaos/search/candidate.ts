@@ -22,6 +22,8 @@ export interface SearchPlans {
   readonly candidates: readonly Candidate[]
   /** The pods and faults that were left out, and why. */
   readonly skipped: readonly string[]
+  /** Whether the cluster's pods are simulated. */
+  readonly isSimulated?: boolean
   /** The faults that a search must try in order to pass, but that cannot run on this cluster. Versions up to 0.3.0 omit this field. */
   readonly missing?: readonly MissingFault[]
 }

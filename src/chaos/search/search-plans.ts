@@ -1,9 +1,11 @@
 /** Turns the disruptions that a cluster offers into plans, in the order in which a search tries them. */
+
 import { CodedError } from '../../base/errors.js'
 import { alternate, grouped } from '../../base/lists.js'
 import { createRandom, type Random } from '../../base/random.js'
 import { some } from '../../checks/report/parts.js'
 import type { FaultType } from '../catalog.js'
+import { simulatesPods } from '../coverage.js'
 import type { FaultTarget } from '../fault-target.js'
 import { inClusterUses } from '../in-cluster.js'
 import { parseFault } from '../plan/parse-fault.js'
@@ -55,6 +57,7 @@ export async function searchPlans(cluster: FaultTarget, base: Plan, scope: Searc
   return {
     candidates: [...first, ...others],
     skipped: parts.flatMap(({ skipped }) => skipped),
+    isSimulated: simulatesPods(cluster),
     missing: parts.flatMap(({ missing = [] }) => missing),
   }
 }

@@ -2,12 +2,14 @@
  * Decides a search's verdict from its obligations, which are the conditions for a pass (base/obligations.ts). A try is one run of a
  * generated plan. A strong fault is one that the search must try in order to pass, and its plan is marked `required`.
  */
+
 import { type Decision, decide, type HiddenCount, type Obligation, outOfScope, unmeasured } from '../../base/obligations.js'
 import { formatDuration } from '../../checks/duration.js'
 import { hiddenLine } from '../../checks/hidden.js'
 import { count } from '../../checks/report/parts.js'
 import { faultCatalog } from '../catalog.js'
 import { type ContentionResult, resumptionOf, summaryOf, winnersOf } from '../contention/result.js'
+import { noProgramRan } from '../coverage.js'
 import type { Plan } from '../plan/plan.js'
 import type { OfferedPlans } from './candidate.js'
 import { hasFault, namedFaults } from './fault-groups.js'
@@ -80,6 +82,7 @@ export function assessSearch(facts: SearchFacts): Decision {
     ...contention.flatMap(({ doubts }) => doubts.map((doubt) => unmeasured(doubt))),
     // The totals come before the tries, because the summary shows only the start of each list.
     ...ofContention.map(waivable),
+    ...(plans.isSimulated ? [noProgramRan] : []),
     ...tries.flatMap(obligationOf),
     ...(isBlind ? [outOfScope(`your application under the faults: add a client, or a probe with the phase "during"`)] : []),
     ...(open.length > 0 ? [outOfScope(`${open.length} of ${count(plans.candidates.length, 'plan')}`)] : []),

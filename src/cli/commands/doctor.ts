@@ -58,6 +58,10 @@ function reportText({ runtime, checks }: Report, width: number): string {
     return [`${(width ? paint[status] : String)(status.padEnd(9))}${name.padEnd(12)}${text}`, ...fix]
   })
   const count = (status: Check['status']) => checks.filter((check) => check.status === status).length
-  const summary = `${count('failed')} failed, ${count('warning')} with a warning. Start a cluster with "troupe start", which will use the ${runtime} runtime.`
+  const next =
+    runtime === 'oci'
+      ? 'Start a cluster with "troupe start".'
+      : '"troupe start" needs the oci runtime. Until that works, add "--in docker" for real images, or "--runtime sim" for pods that run nothing.'
+  const summary = `${count('failed')} failed, ${count('warning')} with a warning. ${next}`
   return [...lines, '', `Troupe ${troupeVersion}`, summary].join('\n')
 }

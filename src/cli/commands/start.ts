@@ -1,26 +1,13 @@
-/** `troupe start`: `troupe up --detach` with a newcomer's defaults, and with the cluster as kubectl's current context. */
+/** `troupe start`: `troupe up --detach`, with the cluster as kubectl's current context. */
 import { basename, dirname, resolve } from 'node:path'
 import { CodedError } from '../../base/errors.js'
 import { contentOf } from '../../cluster/drivers/delete-data-dir.js'
 import { currentContextOf, kubectlFiles } from '../../cluster/pki/drivers/kubeconfig-file.js'
 import { recordReplaced } from '../../cluster/pki/drivers/merged-kubeconfigs.js'
-import type { ConfigFile } from '../../config/config-file.js'
 import { knownClusters } from '../../local-clusters/known-clusters.js'
 import { isBackgroundProcess } from '../detach.js'
 import type { UpFlags } from '../up-options.js'
 import { configOf, upWith } from './up.js'
-
-const withSystemPods = 'all,system'
-
-/** Returns the defaults for options that are neither given nor remembered. A federation hub and a cluster of several hosts get none. */
-function defaultsFor({ container, federation, advertiseAddress, dataDir, addons: current }: ConfigFile): ConfigFile {
-  if (federation || advertiseAddress) return {}
-  // Only new clusters get the system add-on. For a cluster that already has it, it remains the default, so that the start does not print it
-  // as a remembered option.
-  const isNew = dataDir === undefined || contentOf(dataDir) !== 'cluster'
-  const addons = isNew || current === withSystemPods ? withSystemPods : 'all'
-  return container ? { addons } : { runtime: 'oci,process,sim', addons }
-}
 
 /**
  * Whether this is the kubeconfig in a cluster's data directory. Each start rewrites that file, so no other cluster may be merged into it.
@@ -36,16 +23,15 @@ export async function start(given: UpFlags): Promise<number> {
   const kubeconfig = resolve(path)
   // kubectl takes the current context from the first of its files that has one.
   const isFound = kubeconfig === first
-  const flags: UpFlags = { ...config.flags, kubeconfig, detach: true, start: { defaultsFor, isFound } }
+  const flags: UpFlags = { ...config.flags, kubeconfig, detach: true, start: { isFound } }
   if (isBackgroundProcess()) return upWith({ ...config, flags }, [])
   const replaced = currentContextOf(isFound ? files : [kubeconfig])
-  return upWith({ ...config, flags }, [], async ({ name, dataDir, ephemeral }) => {
+  return upWith({ ...config, flags }, [], async ({ dataDir, ephemeral }) => {
     const context = currentContextOf([kubeconfig])
     const isRestorable = context !== replaced && !ephemeral
     const others = isRestorable ? (await knownClusters()).map((one) => one.dataDir) : []
     if (isRestorable) await recordReplaced(dataDir, kubeconfig, replaced, others)
     const instead = replaced && context !== replaced ? `, in place of "${replaced}"` : ''
-    const undo = instead && isRestorable ? ` "troupe delete${name === 'troupe' ? '' : ` --name ${name}`}" switches back.` : ''
-    process.stderr.write(`${isFound ? 'kubectl uses' : `"${kubeconfig}" has`} the context "${context}"${instead}.${undo}\n`)
+    process.stderr.write(`${isFound ? 'kubectl uses' : `"${kubeconfig}" has`} the context "${context}"${instead}.\n`)
   })
 }

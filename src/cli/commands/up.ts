@@ -43,7 +43,6 @@ import { applyClusterFlags } from '../program/cluster-flags.js'
 import { createProgressView } from '../progress.js'
 import { recall } from '../remembered.js'
 import { isReduced, runtimeBanner } from '../runtime-banner.js'
-import { dataDirBeside } from '../runtime-data-dir.js'
 import { announce } from '../up-banner.js'
 import type { UpFlags, UpOptions } from '../up-options.js'
 
@@ -92,8 +91,8 @@ export async function upWith(config: Config<UpFlags>, command: readonly string[]
     const { replicas } = withDefaults(clusterOptions, options.cluster)
     await restoreFile(options.restore, { dataDir: dataDir ?? defaultDataDir(options.name), replicas, startsNext: true })
   }
-  if (!launcher) return options.detach ? detach(options, config.text, onReady) : foregroundOrBeside(config, options)
-  return foregroundOrBeside(config, options, launcher).catch(async (error: unknown) => {
+  if (!launcher) return options.detach ? detach(options, config.text, onReady) : foreground(options)
+  return foreground(options, launcher).catch(async (error: unknown) => {
     await launcher.failed(messageOf(error))
     throw error
   })
@@ -118,6 +117,9 @@ async function mergeRunning(running: Registration, path: string): Promise<void> 
     process.stderr.write(`Warning: the cluster was not started with "${path}", so its entries stay there when it stops\n`)
 }
 
+/** The defaults for options that are neither given nor remembered. A federation hub and a cluster of several hosts get no add-ons. */
+const defaultsFor = ({ federation, advertiseAddress }: ConfigFile): ConfigFile => (federation || advertiseAddress ? {} : { addons: 'all' })
+
 async function readOptions({ file, flags }: Config<UpFlags>, command: readonly string[]): Promise<UpOptions> {
   const { name, dataDir, ephemeral: isEphemeral } = withDefaults(clusterOptions, { ...file, ...flags } as ConfigFile)
   while (command.length === 0 && findStarting(name)?.step === stoppingStep) await sleep(50)
@@ -125,9 +127,8 @@ async function readOptions({ file, flags }: Config<UpFlags>, command: readonly s
   const directory = startsFromDisk ? (dataDir ?? (flags.restore === undefined ? dataDirOf(name) : defaultDataDir(name))) : undefined
   // A cluster stays in its container, even after --forget.
   const engine = directory === undefined ? undefined : containerOf(directory)?.engine
-  const defaultsFor = (options: ConfigFile) => flags.start?.defaultsFor({ ...(engine && { container: { engine } }), ...options }) ?? {}
   const recalled = directory === undefined ? undefined : await recall(directory, { ...file, dataDir: directory }, flags, defaultsFor)
-  const defaults = isEphemeral && !(await find(name)) ? defaultsFor(await applyClusterFlags(file, flags)) : {}
+  const defaults = isEphemeral && command.length === 0 && !(await find(name)) ? defaultsFor(await applyClusterFlags(file, flags)) : {}
   const given = recalled?.options ?? (await applyClusterFlags({ ...defaults, ...file }, flags))
   const { ephemeral = false, ...cluster } = { ...(engine && { container: { engine } }), ...given }
   // The path is printed for other shells, which may be in other folders.
@@ -145,10 +146,17 @@ function printRemembered({ name, dataDir, config, cluster, recalled }: UpOptions
   if (flags.length > 0) process.stderr.write(`Remembered options (drop with --forget): ${flags.join(' ')}\n`)
 }
 
-function checkCombinations({ cluster, ephemeral, restore, containerRuntimeEndpoint, isCri }: UpOptions, command: readonly string[]): void {
+function checkCombinations(options: UpOptions, command: readonly string[]): void {
+  const { cluster, ephemeral, restore, containerRuntimeEndpoint, isCri } = options
   const invalid = (problem: string) => new CodedError('InvalidOption', `Cannot start a cluster: ${problem}`)
   if (cluster.dataDir && ephemeral) throw invalid('--data-dir and --ephemeral cannot be used together')
   if (restore !== undefined && (ephemeral || command.length > 0)) throw invalid('--restore needs a data directory to restore to')
+  const lasting = { '--data-dir': cluster.dataDir, '--detach': options.detach, '--json': options.json, '--forget': options.forget }
+  const unused = Object.entries(lasting).flatMap(([flag, value]) => (value ? [flag] : []))
+  if (command.length > 0 && unused.length > 0)
+    throw invalid(
+      `a command gets a temporary cluster, so remove ${unused.join(', ')}. To keep the cluster, run "troupe start" and then the command`,
+    )
   if (restore !== undefined && cluster.store) throw invalid('--restore works only with the built-in store, not with --store')
   if (isCri && cluster.container) throw invalid('--runtime cri and --in cannot be used together')
   if (containerRuntimeEndpoint !== undefined && !isCri) throw invalid('--container-runtime-endpoint needs --runtime cri')
@@ -199,18 +207,6 @@ async function start(options: UpOptions, fresh: boolean): Promise<{ cluster: UpC
         ? Promise.race([stopped, cluster.ended.then(({ failed }) => (failed ? exitCodes.failed : exitCodes.ok))])
         : stopped,
   }
-}
-
-/** If the default data directory belongs to a runtime that is not wanted or does not work, starts in a directory beside it. */
-function foregroundOrBeside({ file, flags }: Config<UpFlags>, options: UpOptions, launcher?: Launcher): Promise<number> {
-  return foreground(options, launcher).catch(async (error: unknown) => {
-    const { dataDir, runtime, store } = options.cluster
-    const isDefault = flags.dataDir === undefined && dataDir === defaultDataDir(options.name)
-    const beside = isDefault && !store && dataDirBeside(dataDir, error)
-    if (!beside) throw error
-    const changed = { ...flags, dataDir: beside, runtime: String(runtime) }
-    return foreground(await readOptions({ file, flags: changed }, []), launcher)
-  })
 }
 
 async function foreground(options: UpOptions, launcher?: Launcher): Promise<number> {
@@ -267,10 +263,6 @@ const warn = (message: string): void => void process.stderr.write(`Warning: ${me
 
 /** A fresh ephemeral cluster for the life of one command, which finds it through KUBECONFIG and TROUPE_CLUSTER. */
 async function runCommand(options: UpOptions, command: readonly string[]): Promise<number> {
-  const given = { '--data-dir': options.cluster.dataDir, '--detach': options.detach, '--json': options.json, '--forget': options.forget }
-  const unused = Object.entries(given).flatMap(([flag, value]) => (value ? [flag] : []))
-  // Not an error, because a released version accepted them.
-  if (unused.length > 0) warn(`a command runs on a temporary cluster, so these have no effect: ${unused.join(', ')}`)
   const env = withoutOtherClusters(process.env)
   // Checking that kubectl and helm follow KUBECONFIG means running them, so it overlaps with the cluster's start.
   const guarding = new CommandGuard({ env, code: 'CommandFailed', warn }).check(command)

@@ -11,6 +11,7 @@ import { knownClusters } from '../../local-clusters/known-clusters.js'
 import { detachedLogOf, find, findStarting } from '../../local-clusters/registry.js'
 import { readConfigText } from '../config.js'
 import { launchDetached } from '../detach.js'
+import { isReduced, runtimeBanner } from '../runtime-banner.js'
 import { pathForMerge } from './clusters.js'
 import type { CommandLine } from './command-line.js'
 import { removeKindCluster } from './delete.js'
@@ -112,5 +113,7 @@ async function start({ name, dataDir }: KindCluster, options: ConfigFile, { flag
     throw new Error(`${outcome.cause ?? outcome.log.trim()}${flags.config ? flagNote : ''}`)
   }
   log(` ✓ ${step}`)
+  const { runtime } = outcome.registration
+  if (runtime && isReduced(runtime)) log(runtimeBanner(runtime, ` --name ${name}`).join('\n'))
   if (parseDuration(flags.wait ?? '0')) log(` • Ready after ${formatDuration(Math.round((Date.now() - startedAt) / 1000) * 1000)} 💚`)
 }

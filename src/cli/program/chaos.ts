@@ -23,10 +23,7 @@ export function addChaos(program: Command, run: Run): void {
       'With --ephemeral: number of API servers (default: 1, or 2 in a search of actor faults or for a plan that names apiserver-2)',
       integer,
     )
-    .option(
-      '--runtime <runtime>',
-      'With --ephemeral: container runtime. Unlike in troupe up, the default is sim, whose pods run nothing; with --budget and --manifests it is oci',
-    )
+    .option('--runtime <runtime>', 'With --ephemeral: container runtime (default: oci with --manifests, otherwise sim)')
     .option(
       '--manifests <path>',
       'With --ephemeral or --delete-data: file or folder to apply and wait for first (repeatable)',

@@ -30,7 +30,7 @@ const examples: Readonly<Record<string, readonly string[]>> = {
   help: ['troupe help start', 'troupe help --all'],
   up: [
     'troupe up',
-    'troupe up --runtime oci --nodes 2 --addons all --detach',
+    'troupe up --nodes 2 --detach',
     'troupe up --in docker --addons ingress --publish 8080:80',
     'troupe up --runtime sim -- npm test',
   ],

@@ -23,8 +23,8 @@ const sharedFlags = (): Option[] => [
 const shownForStart: Readonly<Record<string, string | true>> = {
   name: true,
   nodes: true,
-  runtime: 'Container runtime: oci (real images), process (host programs) or sim (pods run nothing). Default: the first that works',
-  addons: 'Add-ons to enable: none, or a list of metrics, logs, cloud, ingress and system; all is the first four (default: all,system)',
+  runtime: 'Container runtime: oci (real images), process (host programs) or sim (pods run nothing). Default: oci',
+  addons: 'Add-ons to enable: all, none, or a list of metrics, logs, cloud, ingress and system (default: all)',
   'kubernetes-version': true,
   in: true,
   manifests: true,

@@ -8,13 +8,14 @@
  *   store-N/        one replica's log and snapshots
  *   nodes/<name>/   volumes and logs of one node
  *   volumes/        the provisioned volumes, and in used-volumes/ a mark for each that a pod has mounted
+ *   images.json     the images that were loaded into the cluster or pulled by it; their layers are in the image store
  *   location.json   the paths that the directory has had (relocation.ts)
  *   temporary.json  only in a temporary directory: its owner, so that it can be removed after a kill
  *   version         the format version: 1. It is renamed to version.deleting while the directory is deleted
  */
 
 import { readdirSync, readFileSync } from 'node:fs'
-import { mkdtemp, readdir, readFile, rm, writeFile } from 'node:fs/promises'
+import { chmod, mkdtemp, readdir, readFile, rm, stat, writeFile } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { dirname, join, resolve } from 'node:path'
 import { CodedError, messageOf } from '../../base/errors.js'
@@ -48,7 +49,8 @@ export const deletingMarker = 'version.deleting'
 const startEntry =
   /^(store-\d+|(pki|front-proxy|etcd)(\.new)?|(kubeconfig|state\.json)(\.\d+\.new)?|location\.json|addons|nodes|network|runtime(\.sock.*)?)$/
 /** What a cluster writes once it runs. */
-const laterEntry = /^((used-)?volumes|instances\.json(\.\d+\.new)?|chaos-healed|merged-kubeconfigs|options\.json|temporary\.json)$/
+const laterEntry =
+  /^((used-)?volumes|instances\.json(\.\d+\.new)?|images\.json|chaos-healed|merged-kubeconfigs|options\.json|temporary\.json)$/
 
 /** Whether Troupe writes an entry of this name in a data directory. The lock and the version do not count. */
 export const isOwnEntry = (name: string): boolean => startEntry.test(name) || laterEntry.test(name) || isTemporaryFile(name)
@@ -85,6 +87,7 @@ export async function openDataDir(path: string | undefined, syncs = path !== und
   try {
     makeDirectory(dir, 0o700)
     await checkContents(dir)
+    await makePrivate(dir)
     lock = await lockDirectory(dir)
     isNew = !(await readdir(dir)).includes('version')
     if (isNew) await writePrivateFile(join(dir, 'version'), `${formatVersion}\n`, { flush: syncs })
@@ -129,6 +132,15 @@ export async function openDataDir(path: string | undefined, syncs = path !== und
       }
     },
   }
+}
+
+/** Containers' files have the modes that their programs choose, so only the directory keeps the machine's other users out. */
+async function makePrivate(dir: string): Promise<void> {
+  const { mode } = await stat(dir)
+  if ((mode & 0o077) === 0) return
+  await chmod(dir, mode & 0o7700).catch((cause: unknown) => {
+    throw new Error(`other users can read it, and its mode cannot be changed. Name a new folder inside it (${messageOf(cause)})`, { cause })
+  })
 }
 
 async function checkContents(dir: string): Promise<void> {

@@ -1,16 +1,22 @@
 /** Chooses a cluster's container runtime and starts its server. */
 
-import { existsSync } from 'node:fs'
-import { readFile } from 'node:fs/promises'
 import { join } from 'node:path'
+import { assert } from '../../base/assert.js'
 import { CodedError, messageOf } from '../../base/errors.js'
 import type { ClusterOptions } from '../../config/options.js'
-import { type ClusterRuntime, candidateRuntimes, parseRuntimes, type RuntimeName } from '../../config/runtime-preference.js'
+import {
+  type ClusterRuntime,
+  candidateRuntimes,
+  parseRuntimes,
+  type RuntimeName,
+  type StoredRuntime,
+} from '../../config/runtime-preference.js'
 import type { PodNetworkConfig } from '../../node/network/protocol.js'
 import type { RuntimeServer, ServerProcess } from '../../node/runtime/drivers/keep-server.js'
 import type { Registries } from '../../node/runtime/drivers/oci/launch.js'
 import type { OciSetup } from '../../node/runtime/drivers/oci/probe.js'
 import { startRuntimeServer } from '../../node/runtime/drivers/process/launch.js'
+import { peekState } from './data-dir.js'
 
 export interface RuntimeChoice extends ClusterRuntime {
   readonly setup?: OciSetup
@@ -37,24 +43,24 @@ export interface StartFailure {
  * The first runtime of the preference list that suits the data directory and the machine, and is not among `failures`. Throws
  * InvalidOption or RuntimeUnavailable.
  */
-export async function chooseRuntime({ runtime, dataDir }: ClusterOptions, failures: readonly StartFailure[] = []): Promise<RuntimeChoice> {
-  const given = parseRuntimes(runtime)
-  const wanted = given.length === 0 && process.platform === 'win32' ? (['sim'] as const) : given
-  const stored = dataDir === undefined ? undefined : await storedRuntime(dataDir)
-  const candidates = candidateRuntimes(wanted, stored)
-  const skipped = wanted.length && wanted[0] !== candidates[0] ? [`${wanted[0]}: an existing data directory keeps its runtime`] : []
-  // A new data directory could use it.
-  const alternative = wanted.find((name) => !candidates.includes(name))
+export async function chooseRuntime(options: ClusterOptions, failures: readonly StartFailure[] = []): Promise<RuntimeChoice> {
+  const wanted = parseRuntimes(options.runtime)
+  const stored = options.dataDir === undefined ? {} : storedRuntime(options.dataDir)
+  // A control plane for other hosts runs no pods. Of the runtimes' address plans, only that of process gives way to its own.
+  const isForOtherHosts = options.advertiseAddress !== undefined && wanted.length === 0 && !stored.used && !stored.ofSnapshot
+  const candidates = candidateRuntimes(isForOtherHosts ? ['process'] : wanted, stored)
+  const [first] = candidates
+  assert(first !== undefined, 'there is a candidate')
+  if (first !== 'sim' && !runsKubelets(options)) return { name: first, detail: 'not used, because no node runs here', lacks: [] }
+  const skipped = wanted.length && wanted[0] !== first ? [`${wanted[0]}: an existing data directory keeps its runtime`] : []
   let remedy: { fix?: string } = {}
   let problems: readonly string[] = []
   let hint: string | undefined
   for (const name of candidates) {
-    const isLast = name === candidates.at(-1)
-    const hasFallback = !isLast || alternative !== undefined
+    const hasFallback = name !== candidates.at(-1)
     const chosen = () => ({ ...(skipped.length ? { skipped: skipped.join('; ') } : {}), ...remedy, hasFallback })
     problems = failures.filter((failure) => failure.name === name).map(({ problem }) => problem)
-    // Without a fallback, a cluster that has no nodes can still start.
-    if (name === 'process' && process.platform === 'win32' && !isLast) problems = ['it does not work on Windows']
+    if (name === 'process' && process.platform === 'win32') problems = ['it does not work on Windows']
     if (!problems.length && name !== 'oci') return { ...withoutImages[name], ...chosen() }
     if (!problems.length) {
       const { probeOci } = await import('../../node/runtime/drivers/oci/probe.js')
@@ -68,23 +74,35 @@ export async function chooseRuntime({ runtime, dataDir }: ClusterOptions, failur
     }
     skipped.push(`${name}: ${problems.join('; ')}`)
   }
-  const otherwise =
-    process.platform === 'linux'
-      ? (hint ?? 'Run "troupe doctor" to see how to fix this')
-      : 'For real images, run "troupe up --in docker" or "troupe up --in podman"'
-  const advice = remedy.fix ? `To fix this, run: ${remedy.fix}` : otherwise
-  const message = `Cannot use the ${candidates.at(-1)} runtime: ${problems.join('; ')}. ${advice}`
-  throw new CodedError('RuntimeUnavailable', message, { details: { problems, ...remedy, ...(alternative && { stored, alternative }) } })
+  const advice = remedy.fix ? `To fix this, run: ${remedy.fix}` : (hint ?? 'Run "troupe doctor" to see how to fix this')
+  const lines = [`Cannot use the ${candidates.at(-1)} runtime: ${problems.join('; ')}. ${advice}`, ...alternatives(stored)]
+  throw new CodedError('RuntimeUnavailable', lines.join('\n'), { details: { problems, ...remedy } })
 }
 
-async function storedRuntime(dataDir: string): Promise<RuntimeName | 'unknown' | undefined> {
-  const state: { runtime?: RuntimeName; loopback?: number } | undefined = await readFile(join(dataDir, 'state.json'), 'utf8')
-    .then(JSON.parse)
-    .catch(() => undefined)
-  if (state?.runtime) return state.runtime
-  // Older versions did not record the runtime, but only the process runtime claimed a loopback range.
-  if (state?.loopback !== undefined) return 'process'
-  return ['store-0', 'store-1'].some((name) => existsSync(join(dataDir, name))) ? 'unknown' : undefined
+function runsKubelets({ advertiseAddress, nodes, disable = [] }: ClusterOptions): boolean {
+  const hasNodes = nodes === undefined ? advertiseAddress === undefined : nodes !== 0
+  return hasNodes && !disable.includes('kubelet')
+}
+
+/** The ways to get a cluster without the runtime that failed. */
+function alternatives({ used }: StoredRuntime): string[] {
+  // This is the container of --in already.
+  if (process.env['TROUPE_CONTAINER'] === '1') return []
+  const otherName = used ? ', and another --name or --data-dir, because this cluster keeps its runtime' : ''
+  return [
+    `To run real images in a container instead, use "troupe start --in docker" or "troupe up --in docker -- COMMAND"${otherName}.`,
+    "For pods that run nothing, use --runtime sim (in the library, runtime: 'sim'). For host programs that you trust, use --runtime process.",
+  ]
+}
+
+function storedRuntime(dataDir: string): StoredRuntime {
+  const state = peekState(dataDir)
+  if (state['runtime']) return { used: state['runtime'] as RuntimeName }
+  // The oldest version recorded no runtime. Only process claims a loopback range, and only sim runs without address ranges.
+  if (state['loopback'] !== undefined) return { used: 'process' }
+  if (state['port'] !== undefined && state['ranges'] === undefined && state['replicas'] === undefined) return { used: 'sim' }
+  if (state['restoredLoopback'] !== undefined) return { ofSnapshot: 'process' }
+  return state['restoredSimulated'] ? { ofSnapshot: 'sim' } : {}
 }
 
 export interface RuntimeStart {

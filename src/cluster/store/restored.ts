@@ -13,6 +13,7 @@ export function stateOfSnapshot(first: Lookup, replicas: number): Record<string,
   const service = new TextDecoder().decode(first('/registry/services/specs/default/kubernetes'))
   const [, range] = /"clusterIP":"127\.(\d+)\.0\.1"/.exec(service) ?? []
   const hasHubApi = first('/registry/apiextensions.k8s.io/customresourcedefinitions/clusters.cluster.karmada.io') !== undefined
+  const node = new TextDecoder().decode(first('/registry/minions/'))
   const version = first(versionKey)
   return {
     replicas,
@@ -20,6 +21,7 @@ export function stateOfSnapshot(first: Lookup, replicas: number): Record<string,
     kubernetesVersion: version && new TextDecoder().decode(version),
     clockOffsetMs: offsetInStore(first(clockKey)) || undefined,
     ...(range !== undefined && { restoredLoopback: Number(range) + 127 }),
+    ...(node.includes('"containerRuntimeVersion":"troupe-sim:') && { restoredSimulated: true }),
     ...(hasHubApi && first('/registry/minions/') === undefined && { federation: true }),
   }
 }

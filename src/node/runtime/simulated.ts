@@ -123,7 +123,12 @@ export function createSimulatedRuntime(options: SimulatedOptions): Runtime {
     stopContainer: (id, graceMs) => node.stopContainer(id, graceMs),
     removeContainer: (id) => node.removeContainer(id),
     execSync: async (id, command, timeoutMs) => execResult(node.find(id), options.assumesSuccess ? ['true'] : command, timeoutMs),
-    exec: async (id) => silentSession(node.find(id)),
+    exec: async (): Promise<Session> => {
+      throw new CodedError(
+        'NotFound',
+        'Cannot run a command in a simulated pod: it has no programs, and no stand-in matches. Use the oci runtime, or add a stand-in',
+      )
+    },
     attach: async (id) => silentSession(node.find(id)),
     dial: async (): Promise<Connection> => {
       throw new CodedError('NotFound', 'Cannot dial a simulated pod: nothing listens in it, and no stand-in matches')
@@ -411,7 +416,7 @@ function runsAsRoot(image: string): boolean {
   return qualifiedImage(image).startsWith('docker.io/library/') && findImage(image) !== undefined
 }
 
-/** Returns a session whose command prints nothing and succeeds. */
+/** Returns a session that prints nothing and ends at once. */
 function silentSession({ state }: Run): Session {
   if (state.type !== 'running') throw new CodedError('NotFound', 'the container is not running')
   return {

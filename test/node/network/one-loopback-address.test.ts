@@ -17,7 +17,7 @@ const server = (name) => `
 
 t.test('pods run by port mapping', { skip: noKubectl(), timeout: 300_000 }, async (t) => {
   await t.rejects(once(createServer().unref().listen(0, '127.0.0.2'), 'listening'), { code: 'EADDRNOTAVAIL' })
-  const cluster = await startCluster(t, { nodes: 1, replicas: 1 })
+  const cluster = await startCluster(t, { runtime: 'process', nodes: 1, replicas: 1 })
   const { kubectl, create, portForward } = userOf(cluster)
   await create(
     pod('a', { image: 'node', command: ['node', '-e', server('a')], readinessProbe, ports: [{ containerPort: 80, hostPort: 8080 }] }),

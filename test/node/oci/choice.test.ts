@@ -15,21 +15,28 @@ import { missingForOci } from '../../support/oci.js'
 t.setTimeout(120_000)
 
 t.test('preference lists and data directories', async (t) => {
-  const candidates = (wanted, stored) => candidateRuntimes(parseRuntimes(wanted), stored).join()
+  const candidates = (wanted, stored = {}) => candidateRuntimes(parseRuntimes(wanted), stored).join()
   for (const [wanted, stored, expected] of [
-    [undefined, undefined, 'process'],
-    ['auto', 'sim', 'process'],
-    [undefined, 'oci', 'oci'],
-    [['oci', 'sim'], undefined, 'oci,sim'],
-    ['oci, process', 'process', 'process'],
-    ['process,oci', 'oci', 'oci'],
-    ['oci,process', 'unknown', 'process'],
-    ['oci', 'unknown', 'oci'],
-    ['sim', 'process', 'sim'],
+    [undefined, {}, 'oci'],
+    ['auto', { used: 'sim' }, 'sim'],
+    [undefined, { used: 'process' }, 'process'],
+    [undefined, { used: 'oci' }, 'oci'],
+    [['oci', 'sim'], {}, 'oci,sim'],
+    ['oci, process', { used: 'process' }, 'process'],
+    ['process,oci', { used: 'oci' }, 'oci'],
+    ['oci,process', { ofSnapshot: 'process' }, 'process'],
   ])
-    t.equal(candidates(wanted, stored), expected, `${wanted} on ${stored}`)
-  t.throws(() => candidates('oci', 'process'), /uses the process runtime and cannot change to oci/)
-  t.throws(() => candidates('process', 'oci'), /uses the oci runtime/)
+    t.equal(candidates(wanted, stored), expected, `${wanted} on ${JSON.stringify(stored)}`)
+  for (const [wanted, used] of [
+    ['oci', 'process'],
+    ['process', 'oci'],
+    ['sim', 'process'],
+    ['process', 'sim'],
+  ])
+    t.throws(() => candidates(wanted, { used }), { code: 'InvalidOption', message: `cannot change to ${wanted}. Give --runtime ${used}` })
+  for (const ofSnapshot of ['process', 'sim'])
+    for (const wanted of [undefined, 'oci'])
+      t.throws(() => candidates(wanted, { ofSnapshot }), { code: 'InvalidOption', message: `again with --runtime ${ofSnapshot}` })
   for (const bad of ['', 'docker', 'oci,', [], 7, null]) t.throws(() => parseRuntimes(bad), { code: 'InvalidOption' })
   const dataDir = t.testdir({ 'state.json': '{"loopback":0,"port":6443}' })
   t.match(await chooseRuntime({ runtime: 'oci,process', dataDir }), { name: 'process', skipped: /keeps its runtime/ }, 'an older directory')
@@ -42,6 +49,12 @@ t.test('a missing engine', { skip: missingForOci() }, async (t) => {
   const banner = runtimeBanner(await chooseRuntime({ runtime: 'oci,process' })).join('\n')
   t.match(banner, /^Runtime +process.*Skipped +oci: crun is not installed.*To fix +apt-get install crun /s)
   await t.rejects(chooseRuntime({ runtime: 'oci' }), { code: 'RuntimeUnavailable', message: /run: apt-get install crun/ })
+  await t.rejects(chooseRuntime({}), {
+    code: 'RuntimeUnavailable',
+    message: /^.*run: apt-get install crun.*\n.*--in docker.*\n.*--runtime sim.*$/,
+  })
+  for (const options of [{ nodes: 0 }, { disable: ['kubelet'] }, { advertiseAddress: '192.0.2.1' }])
+    t.match(await chooseRuntime(options), { detail: /not used/ }, JSON.stringify(options))
 })
 
 t.test('forbidden user namespaces', { skip: missingForOci() }, async (t) => {

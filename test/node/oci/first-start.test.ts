@@ -92,15 +92,24 @@ t.test('an engine that passes the probe and runs nothing', async (t) => {
   t.notMatch(readFileSync(join(home, 'troupe/troupe/state.json'), 'utf8'), /oci|ranges/, 'nothing of the first attempt is kept')
 })
 
-t.test('a change of runtime keeps the data of the earlier one', async (t) => {
-  const { upAndDown, run, replace, home } = machine(t)
+t.test('a default that fails to start names the alternatives, and leaves no cluster', async (t) => {
+  const { run, upAndDown } = machine(t, { crun: brokenEngine })
+  t.match(await run('up -d -q --nodes 1 --replicas 1 --start-timeout 300s'), {
+    stderr: /^troupe: Cannot use the oci runtime: it failed to start \(crun: .*unknown version.*\n.*--in docker.*\n.*--runtime sim.*\n$/,
+  })
+  t.match(await upAndDown('sim'), { code: 0, stdout: /Runtime +sim/ })
+})
+
+t.test('no other cluster starts in place of one whose runtime has stopped working', async (t) => {
+  const { upAndDown, replace, home } = machine(t)
   t.match(await upAndDown('oci,process'), { code: 0, stdout: /Runtime +oci/ })
   const keys = () => readFileSync(join(home, 'troupe/troupe/state.json'), 'utf8') + readdirSync(join(home, 'troupe/troupe/pki'))
   const before = keys()
-  const beside = { code: 0, stdout: /troupe\.process\/kubeconfig\nRuntime +process/, stderr: /Warning: .*--runtime oci/ }
-  t.match(await upAndDown('process'), beside)
-  t.match(await run(`up --runtime process --data-dir ${home}/troupe/troupe`), { code: 2, stderr: /cannot change.*troupe delete/ })
+  t.match(await upAndDown('process'), { code: 2, stderr: /cannot change.*troupe delete/ })
   replace('nft', nftWithout('fib'))
-  t.match(await upAndDown('oci,process'), beside, 'also when the machine stops running oci')
+  const failed = await upAndDown('oci,process')
+  t.not(failed.code, 0)
+  t.match(failed.stderr, /Cannot use the oci runtime: nftables lacks fib/)
   t.equal(keys(), before)
+  t.notOk(readdirSync(join(home, 'troupe')).includes('troupe.process'))
 })

@@ -195,9 +195,9 @@ class Admission {
 
   #checkNodes(owner: HostRecord): void {
     const { settings, options } = this.#applicant
-    if (owner.runtime === 'oci' || settings.runtime === 'oci')
+    if (owner.runtime === 'oci' || (settings.runtime === 'oci' && runsNodes(settings)))
       this.#refuse(
-        `${nameOf(owner)} runs the built-in nodes, and the oci runtime's network cannot span processes. Use --advertise-address and "troupe join".`,
+        `${nameOf(owner)} runs the built-in nodes, and the oci runtime's network cannot span processes. Use --advertise-address and "troupe join", or give every host --runtime sim or --runtime process.`,
       )
     if (options.nodes !== undefined && runsNodes(settings))
       this.#refuse(

@@ -41,13 +41,13 @@ export function withStandIns(runtime: Runtime, config: StandInsConfig): Runtime 
     },
     async exec(id, options) {
       const find = async () => (await running((container) => container.id === id))[0]
-      const [silent, target] = await Promise.all([runtime.exec(id, options), find()])
+      const target = await find()
       const standIn = target && standInForExec(config.list, target, options.command)
-      if (!standIn) return silent
+      if (!standIn) return runtime.exec(id, options)
       recordUse(config.directory, standIn)
       return standIn.command
         ? whileRunning(commandSession(config, standIn, target, options.command), find)
-        : { ...silent, output: fixedOutput(standIn) }
+        : { ...(await runtime.attach(id, options)), output: fixedOutput(standIn) }
     },
     close() {
       for (const close of open) close()
