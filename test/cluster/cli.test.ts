@@ -162,7 +162,7 @@ t.test('up -- COMMAND runs the command against a temporary cluster', { skip: noK
 })
 
 t.test('SIGTERM during the start leaves no process or lock', async (t) => {
-  const running = startTroupe(['up', '--name', 'brief', '--data-dir', join(home, 'brief'), '--nodes', '1'], env)
+  const running = startTroupe(['up', '--name', 'brief', '--runtime', 'process', '--data-dir', join(home, 'brief'), '--nodes', '1'], env)
   await until('it has begun', () => running.stderr().includes('data directory: ready'))
   const family = familyOf(running.pid)
   running.child.kill('SIGTERM')

@@ -31,7 +31,7 @@ t.teardown(async () => {
 })
 
 async function up(): Promise<{ readonly running: Running; readonly api: Api; readonly kubeconfig: string }> {
-  const args = ['up', '--name', 'durable', '--nodes', '1', '--data-dir', dataDir, '--json']
+  const args = ['up', '--name', 'durable', '--runtime', 'process', '--nodes', '1', '--data-dir', dataDir, '--json']
   const running = startTroupe(args, { TROUPE_STATE_DIR: join(home, 'state') })
   started.push(running)
   let ended = false

@@ -9,7 +9,7 @@ const dir = t.testdir({ 'steps.yaml': '- delete: pod/a' })
 const preload = resolve(import.meta.dirname, '../../../test/cluster/fixtures/windows.cjs')
 const env = { NODE_OPTIONS: `--require ${JSON.stringify(preload)}`, TROUPE_STATE_DIR: dir }
 
-for (const flags of ['--nodes=1', '--runtime=process --nodes=0'])
+for (const flags of ['--runtime=sim --nodes=1', '--runtime=process --nodes=0'])
   t.test(`up ${flags} takes commands through a named pipe`, async (t) => {
     const up = startTroupe(['up', '--ephemeral', '--json', ...flags.split(' ')], env)
     t.teardown(() => up.child.kill())

@@ -32,7 +32,7 @@ await t.test('running a local cluster', async (t) => {
   t.match(stderr, /Remembered options.*--addons metrics\n/)
   t.match((await sh(block('Delete the cluster', 'sh'))).stderr, 'Deleted cluster "troupe"')
   t.equal((await sh('kubectl config get-contexts -o name')).stdout, 'mine\n')
-  t.equal((await sh('kubectl config current-context')).stdout, 'mine\n')
+  t.match((await sh('kubectl config current-context', 1)).stderr, 'current-context is not set')
 })
 
 await t.test('running your own image', async (t) => {

@@ -7,7 +7,7 @@ import { noKubectl } from '../support/kubectl.js'
 const timeout = 600_000
 t.setTimeout(timeout)
 
-for (const runtime of ['oci,process,sim', 'process', 'sim'])
+for (const runtime of ['oci,sim', 'process', 'sim'])
   t.test(`first steps with --runtime ${runtime} and no registry`, { skip: noKubectl() }, async (t) => {
     const { block, sh, up } = docExamples(t, 'README.md')
     await up(`TROUPE_REGISTRY_MIRRORS='*=off' troupe up --runtime ${runtime}`)

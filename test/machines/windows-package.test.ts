@@ -62,8 +62,9 @@ for (const version of windowsNodes)
       t.same(await leftovers(), [])
     })
 
-    await t.test('a detached cluster with default settings', settings, async (t) => {
-      t.match(await troupe('up', '-d'), /\$env:KUBECONFIG = 'C:\\/)
+    await t.test('a detached cluster', settings, async (t) => {
+      await t.rejects(troupe('up', '-d'), /--runtime sim/)
+      t.match(await troupe('up', '-d', '--runtime', 'sim'), /\$env:KUBECONFIG = 'C:\\/)
       t.match(await troupe('status', '--check'), /running/)
       const banner = await succeed('cmd', '/c', 'node node_modules/troupe/dist/src/cli/main.js up -d')
       writeFileSync(join(scratch, folder, 'pasted.cmd'), `${/set "KUBECONFIG.*/.exec(banner)}\r\ntype "%KUBECONFIG%"\r\n`)
@@ -80,7 +81,7 @@ for (const version of windowsNodes)
     })
 
     await t.test('a batch file as the command of a temporary cluster', settings, async (t) => {
-      t.match(await troupe('up', '--', 'npm', '--version'), /^\d+\.\d+\.\d+$/m)
+      t.match(await troupe('up', '--runtime', 'sim', '--', 'npm', '--version'), /^\d+\.\d+\.\d+$/m)
       t.same(await leftovers(), [])
     })
 
