@@ -124,8 +124,8 @@ async function start(
   const { etcd, ownKubeconfig } = await saveCredentials(dataDir.path, started)
   await dataDir.writeState({ ...(await dataDir.readState()), port })
   if (dataDir.ephemeral) run.defer(() => userKubeconfig?.remove())
-  await userKubeconfig?.merge(kubeconfig)
   if (options.kubeconfig) await recordMerge(dataDir.path, options.kubeconfig, kubeconfig)
+  await userKubeconfig?.merge(kubeconfig)
 
   const kubeconfigPath = options.kubeconfig || ownKubeconfig
   const status = {

@@ -33,10 +33,10 @@ function user(t, more = () => ({})) {
   return { home, env, config, troupe, kubectl, current: () => kubectl('config', 'view', '-o', 'jsonpath={.current-context}') }
 }
 
-t.test('start, up and down manage one cluster, and delete restores the context', options, async (t) => {
+t.test('start, up and down manage one cluster, and delete selects no context', options, async (t) => {
   const { troupe, kubectl, current } = user(t)
   const first = await troupe('start', ...small)
-  t.match(first.stderr, 'kubectl uses the context "troupe-troupe", in place of "work". "troupe delete" switches back.')
+  t.match(first.stderr, 'kubectl uses the context "troupe-troupe", in place of "work".')
   t.match(first.stdout, /Try it:\n {2}kubectl get nodes.*troupe stop/s)
   t.equal(kubectl('get', 'ingressclass', '-o', 'name'), 'ingressclass.networking.k8s.io/troupe', 'the add-ons are on')
   kubectl('create', 'configmap', 'kept')
@@ -47,8 +47,8 @@ t.test('start, up and down manage one cluster, and delete restores the context',
   t.match(kubectl('get', 'configmap/kept', 'ingressclass/troupe', '-o', 'name'), /kept\n.*troupe/)
   await troupe('down')
   t.match(JSON.parse((await troupe('start', '--json')).stdout), { runtime: { name: 'sim' } }, 'a remembered option beats the default')
-  t.match((await troupe('delete')).stderr, 'is "work" again')
-  t.equal(current(), 'work')
+  t.match((await troupe('delete')).stderr, 'kubectl config use-context work\n')
+  t.equal(current(), '')
 })
 
 t.test('only a cluster that start creates gets the pods of the system add-on', options, async (t) => {
@@ -74,27 +74,38 @@ t.test('a temporary cluster from a configuration file gets the defaults too', op
   t.equal(kubectl('get', 'ingressclass', '-o', 'name'), 'ingressclass.networking.k8s.io/troupe')
 })
 
-t.test("delete restores the latest context that still exists, but only if the deleted cluster's is current", options, async (t) => {
+t.test("delete names the latest context that still exists, but only if the deleted cluster's is current", options, async (t) => {
   const { troupe, kubectl, current } = user(t)
   await troupe('start', ...small, '--addons', 'none')
   t.equal(kubectl('get', 'ingressclass', '-o', 'name'), '')
   kubectl('config', 'use-context', 'home')
   t.match((await troupe('start')).stderr, 'in place of "home"')
   await troupe('start', '--name', 'b', ...small)
-  t.notMatch((await troupe('delete')).stderr, 'again')
+  t.notMatch((await troupe('delete')).stderr, 'use-context')
   t.equal(current(), 'troupe-b')
-  await troupe('delete', '--name', 'b')
-  t.equal(current(), 'home')
+  t.match((await troupe('delete', '--name', 'b')).stderr, 'kubectl config use-context home\n')
+  t.equal(current(), '')
 })
 
-t.test('with several files in KUBECONFIG, only the first changes', options, async (t) => {
-  const { troupe, current, config } = user(t, (home) => ({
+t.test('with several files in KUBECONFIG, only the first changes, and no later one takes over', options, async (t) => {
+  const { troupe, kubectl, current, config, env } = user(t, (home) => ({
     KUBECONFIG: [join(home, 'new'), join(home, '.kube', 'config')].join(delimiter),
   }))
   t.match((await troupe('start', ...small)).stderr, 'in place of "work"')
   t.equal(current(), 'troupe-troupe')
-  await troupe('delete')
-  t.same([current(), readFileSync(config, 'utf8')], ['work', mine])
+  const { stderr } = await run(['delete'], { ...env, KUBECONFIG: '' })
+  t.match(stderr, /kubectl config use-context work --kubeconfig .*new\n/, 'in a shell without the variable')
+  t.throws(() => kubectl('get', 'nodes'), /context.*troupe-troupe \(deleted\)/)
+  t.equal(readFileSync(config, 'utf8'), mine)
+  kubectl('config', 'use-context', 'work')
+  t.equal(current(), 'work')
+})
+
+t.test('delete names the earlier context after up --kubeconfig, also of a temporary cluster', options, async (t) => {
+  const { troupe, current, config } = user(t)
+  await troupe('up', '-d', '--ephemeral', '--kubeconfig', config, ...small)
+  t.match((await troupe('delete')).stderr, 'kubectl config use-context work\n')
+  t.equal(current(), '')
 })
 
 t.test("up leaves the kubeconfig alone, and start never merges into another cluster's own file", options, async (t) => {

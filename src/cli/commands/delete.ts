@@ -6,7 +6,8 @@ import { CodedError } from '../../base/errors.js'
 import { shellOf } from '../../base/shell.js'
 import { peekState } from '../../cluster/drivers/data-dir.js'
 import { contentOf, deleteDataDir } from '../../cluster/drivers/delete-data-dir.js'
-import { removeMerged } from '../../cluster/pki/drivers/merged-kubeconfigs.js'
+import { currentContextOf, kubectlFiles } from '../../cluster/pki/drivers/kubeconfig-file.js'
+import { type EarlierContext, earlierContexts, removeMerged } from '../../cluster/pki/drivers/merged-kubeconfigs.js'
 import { originalOf } from '../../container/copies.js'
 import { containerOf, removeFromEngine } from '../../local-clusters/container-record.js'
 import { removeKindRecord } from '../../local-clusters/kind-record.js'
@@ -24,7 +25,13 @@ export interface DeleteOptions {
 
 const report = (line: string): void => void process.stderr.write(`${line}\n`)
 
-const reportRestored = (context: string, path: string): void => report(`The current context of "${path}" is "${context}" again`)
+/** Troupe does not select the earlier context itself, because commands that were meant for the deleted cluster would then go there. */
+function reportEarlier({ path, context }: EarlierContext): void {
+  if (currentContextOf([path]) !== '') return
+  const flags = kubectlFiles()[0] === path ? [] : ['--kubeconfig', path]
+  const command = ['kubectl', 'config', 'use-context', context, ...flags].map(shellOf(process).word).join(' ')
+  report(`No context is selected. To go back to "${context}", run:\n  ${command}`)
+}
 
 /** Succeeds if there is no such cluster, so that it can be repeated. */
 export async function deleteCluster(options: DeleteOptions): Promise<number> {
@@ -36,6 +43,7 @@ export async function deleteCluster(options: DeleteOptions): Promise<number> {
   }
   const { name, registration } = cluster
   const kubeconfigs = [options.kubeconfig, registration?.kubeconfig].flatMap((path) => path || [])
+  const earlier = await earlierContexts(cluster.dataDir)
   if (registration) await down({ ...options, name })
   // A temporary cluster has removed its directory.
   const problems = registration?.ephemeral
@@ -43,6 +51,7 @@ export async function deleteCluster(options: DeleteOptions): Promise<number> {
     : await removeCluster(cluster, { dataDir: options.dataDir ?? registration?.dataDir ?? dataDirOf(name), kubeconfigs })
   await unregister(name)
   report(`Deleted cluster "${name}"`)
+  for (const one of earlier) reportEarlier(one)
   if (problems.length > 0) throw new CodedError('FileUnusable', problems.join('\n'))
   return exitCodes.ok
 }
@@ -61,7 +70,7 @@ export async function removeCluster(
   const kept = await deleteDataDir(dataDir, async () => {
     await removeVolume(dataDir)
     for (const path of paths) await removeCompanions(path)
-    problems.push(...(await removeMerged(dataDir, given.kubeconfigs, known, reportRestored)))
+    problems.push(...(await removeMerged(dataDir, given.kubeconfigs, known)))
   })
   if (kept.length > 0)
     report(`Kept "${dataDir}", because it has other files: ${kept.slice(0, 5).join(', ')}${kept.length > 5 ? ', ...' : ''}`)

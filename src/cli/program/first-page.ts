@@ -12,7 +12,7 @@ export const firstCommands: Readonly<Record<string, Readonly<Record<string, stri
   'Run a cluster:': {
     start: 'Start a cluster in the background, and point kubectl at it',
     stop: 'Stop the cluster, and keep its data',
-    delete: 'Delete the cluster, and give kubectl its earlier context back',
+    delete: 'Delete the cluster, its data and its kubectl context',
     status: "Show the cluster's state, its problems and the URLs of its Services",
     image: 'Import, pull and list container images',
     doctor: 'Check this machine, and print a fix for each problem',

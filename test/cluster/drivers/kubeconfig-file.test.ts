@@ -12,13 +12,14 @@ import {
   writeFileSync,
 } from 'node:fs'
 import { tmpdir } from 'node:os'
-import { dirname, join } from 'node:path'
+import { delimiter, dirname, join } from 'node:path'
 import { promisify } from 'node:util'
 import t from 'tap'
 import { parseYamlDocuments } from '../../../src/api/codec/yaml.js'
 import { mergeKubeconfig, openKubeconfig, removeFromKubeconfig } from '../../../src/cluster/pki/drivers/kubeconfig-file.js'
 import { createPki } from '../../../src/cluster/pki/drivers/pki.js'
 import { renderKubeconfig } from '../../../src/cluster/pki/kubeconfig.js'
+import { withEnvironment } from '../../support/environment.js'
 import { noFileModes, noLinks } from '../../support/platform.js'
 
 const root = mkdtempSync(join(tmpdir(), 'troupe-kubeconfig-'))
@@ -71,6 +72,19 @@ t.test('a merge keeps every other entry, field and comment, and a removal undoes
   t.same(load(path), { ...before, 'current-context': '' })
   t.match(textOf(path), /# My clusters[\s\S]*# Ask before you use it/)
   t.same(readdirSync(dirname(path)), ['config'])
+})
+
+t.test('a removal does not let the current context of a later file in KUBECONFIG take over', async (t) => {
+  const currentAfterRemoval = async (filesAround) => {
+    const path = fileWith('')
+    const file = await openKubeconfig(path, 'a')
+    await file.merge(a)
+    await withEnvironment({ ...process.env, KUBECONFIG: filesAround(path).join(delimiter) }, file.remove)
+    return load(path)['current-context']
+  }
+  t.equal(await currentAfterRemoval((path) => [path, fileWith(), fileWith(work)]), 'troupe-a (deleted)')
+  t.equal(await currentAfterRemoval((path) => [fileWith(work), path]), '')
+  t.equal(await currentAfterRemoval((path) => [path, fileWith('kind: Config'), path]), '')
 })
 
 t.test('other forms of a kubeconfig', async (t) => {

@@ -1,6 +1,6 @@
 /** Adds a cluster's entries to a user's kubeconfig file and removes them again, as kind does. Everything else in the file is kept. */
 
-import { existsSync, statSync } from 'node:fs'
+import { existsSync, realpathSync, statSync } from 'node:fs'
 import { rm, writeFile } from 'node:fs/promises'
 import { delimiter, dirname, join, resolve } from 'node:path'
 import { isDeepStrictEqual } from 'node:util'
@@ -24,6 +24,7 @@ export type Format = (config: Fields) => string
 const toJson: Format = (config) => `${JSON.stringify(config, null, 2)}\n`
 
 const kinds: readonly Kind[] = ['cluster', 'user', 'context']
+const deletedSuffix = ' (deleted)'
 const lockRetryMs = 50
 const lockWaitMsMax = 10_000
 
@@ -88,16 +89,15 @@ export function mergeKubeconfig(path: string, kubeconfig: string, format?: Forma
  * Removes the entries of `kubeconfig`, unless another cluster of the same name has replaced them. A copy of a cluster has the same CA, so
  * the entries also stay if they lead to the server of one of the kubeconfigs in `copies`.
  *
- * If the cluster's context was current, the first of the contexts in `earlier` that still exists becomes current, and is returned.
+ * If the cluster's context was current, none is current afterwards. `listed` has the files that kubectl read when the entries were added.
  * Throws 'FileUnusable'.
  */
 export async function removeFromKubeconfig(
   path: string,
   kubeconfig: string,
   copies: readonly string[] = [],
-  earlier: readonly string[] = [],
-): Promise<string | undefined> {
-  let restored: string | undefined
+  listed: readonly string[] = [],
+): Promise<void> {
   const own = JSON.parse(kubeconfig) as Fields
   const name = String(own['current-context'])
   await usable(path, async () => {
@@ -109,12 +109,19 @@ export async function removeFromKubeconfig(
       const lists = kinds.map((kind) => [`${kind}s`, entriesOf(config, kind).filter((entry) => !isOwn(entry, kind))])
       const rest: Fields = { ...config, ...Object.fromEntries(lists) }
       if (rest['current-context'] !== name || named(rest, 'context', name).length > 0) return rest
-      const others = (): Fields[] => (kubectlFiles().includes(path) ? readable(kubectlFiles().filter((file) => file !== path)) : [])
-      restored = earlier.find((context) => [rest, ...others()].some((one) => named(one, 'context', context).length > 0))
-      return { ...rest, 'current-context': restored ?? '' }
+      // kubectl skips an empty current context, and takes that of a later file. A name that no context has makes it fail instead.
+      const laterFiles = [listed, kubectlFiles()].flatMap((files) => filesAfter(path, files))
+      const wouldSwitch = readable(laterFiles).some((later) => later['current-context'])
+      return { ...rest, 'current-context': wouldSwitch ? `${name}${deletedSuffix}` : '' }
     })
   })
-  return restored
+}
+
+/** The other files that kubectl reads after this one, which it may know by another path. */
+function filesAfter(path: string, files: readonly string[]): string[] {
+  const isSame = (file: string): boolean => existsSync(file) && realpathSync(file) === realpathSync(path)
+  const index = files.findIndex(isSame)
+  return index < 0 ? [] : files.slice(index).filter((file) => !isSame(file))
 }
 
 /** The files that kubectl reads, in its order. */
@@ -123,9 +130,17 @@ export function kubectlFiles(variable: string = process.env['KUBECONFIG'] ?? '')
   return listed.length > 0 ? listed.map((path) => resolve(path)) : home ? [join(home, '.kube', 'config')] : []
 }
 
-/** The current context of the first of these files that has one, or ''. */
-export const currentContextOf = (paths: readonly string[]): string =>
-  String(readable(paths).find((config) => config['current-context'])?.['current-context'] ?? '')
+/** The files that kubectl reads if `path` is among them, or else only `path`. */
+export const filesWith = (path: string): string[] => (kubectlFiles().includes(path) ? kubectlFiles() : [path])
+
+/** The current context of the first of these files that has one, or ''. That of a deleted cluster does not count. */
+export function currentContextOf(paths: readonly string[]): string {
+  const names = readable(paths).map((config) => String(config['current-context'] ?? ''))
+  return names.find((name) => name !== '' && !name.endsWith(deletedSuffix)) ?? ''
+}
+
+export const hasContext = (paths: readonly string[], name: string): boolean =>
+  readable(paths).some((config) => named(config, 'context', name).length > 0)
 
 /** Skips missing and invalid files. A merge reports an error if its own file is invalid. */
 function readable(paths: readonly string[]): Fields[] {
