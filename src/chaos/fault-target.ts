@@ -150,6 +150,6 @@ export interface FaultTarget {
   readonly http?: (url: string, signal: AbortSignal) => Promise<number>
   /** Runs a program and returns its exit code. Rejects with code 'InvalidPlan' if it cannot be started. Absent in the simulator. */
   readonly command?: (command: readonly string[], options: ProgramOptions) => Promise<number>
-  /** Resolves with warnings about commands that may reach another cluster. Rejects with code 'InvalidPlan' for one that would. */
-  readonly checkCommands?: (commands: readonly (readonly string[])[]) => Promise<readonly string[]>
+  /** Rejects with code 'InvalidPlan' for a command that could reach another cluster. */
+  readonly checkCommands?: (commands: readonly (readonly string[])[]) => Promise<void>
 }

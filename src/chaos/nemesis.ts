@@ -68,8 +68,8 @@ export async function runPlan(cluster: FaultTarget, given: Plan, options: OwnRun
   const plan = await resolvePlan(cluster, given)
   const safety = checkPlan(plan, cluster.name, cluster.actors())
   const commands = hostCommandsOf(plan)
-  const warnings = commands.length > 0 ? await cluster.checkCommands?.(commands) : undefined
-  return new Run(cluster, plan, safety, options).execute(warnings ?? [])
+  if (commands.length > 0) await cluster.checkCommands?.(commands)
+  return new Run(cluster, plan, safety, options).execute()
 }
 
 /** Reading back the writes, and each `after` probe, gets at least this long. */
@@ -137,9 +137,7 @@ class Run {
     this.#steps = new StepRunner(plan, { ...context, phase: this.#phase, log: this.#log, random: this.#random })
   }
 
-  /** The result repeats `warnings`. */
-  execute(warnings: readonly string[]): Promise<ChaosResult> {
-    this.#findings.warnings.push(...warnings)
+  execute(): Promise<ChaosResult> {
     return this.#execute().finally(() => this.#recorder?.stop())
   }
 

@@ -21,7 +21,7 @@ interface Outcome {
 }
 
 async function runCommand(
-  { launcher, cluster, clock, service }: Testbed,
+  { launcher, system, clock, service }: Testbed,
   command: readonly string[],
   limitMs: number,
   signal: AbortSignal,
@@ -35,10 +35,11 @@ async function runCommand(
       for (const list of stream === 'stdout' ? [lines, stdout] : [lines]) list.push(service ? withoutAddress(line, service) : line)
     }
   }
-  const words = await launcher.guard(command, cluster.kubeconfigPath)
-  const env = { KUBECONFIG: cluster.kubeconfigPath, ...(service && { [serviceVariable]: service.directUrl }) }
+  // The cluster's kubeconfigPath can be the user's file, in which another context can be selected at any time.
+  const { argv, variables } = await launcher.guard(command, system.dataDir.kubeconfigPath)
+  const env = { ...variables, ...(service && { [serviceVariable]: service.directUrl }) }
   signal.throwIfAborted()
-  const child = launcher.startShortCommand(withAddress(words, service?.directUrl), {
+  const child = launcher.startShortCommand(withAddress(argv, service?.directUrl), {
     env,
     onOutput,
     lineLengthMax: outputLengthMax,

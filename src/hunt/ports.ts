@@ -6,6 +6,7 @@ import type { Unstructured } from '../cluster/handle/kinds.js'
 import type { Started } from '../cluster/lifecycle.js'
 import type { RunningStandIns } from '../cluster/stand-ins/types.js'
 import type { ManifestSource } from '../config/manifest-source.js'
+import type { Invocation } from '../machine/command-guard.js'
 import type { ClusterView } from './operator/cluster-view.js'
 
 export interface Files {
@@ -16,8 +17,11 @@ export interface Files {
 
 export interface Launcher {
   openGateway(cluster: Started, options: GatewayOptions): Promise<Gateway>
-  /** The words to run for a user's command that is meant for this kubeconfig. Rejects for a kubectl or helm that would not use it. */
-  guard(command: readonly string[], kubeconfig: string): Promise<readonly string[]>
+  /**
+   * How to run a user's command that is meant for this kubeconfig. `path` is its PATH, if that is not this process's. Rejects for a kubectl
+   * or helm that would not use the kubeconfig.
+   */
+  guard(command: readonly string[], kubeconfig: string, path?: string): Promise<Invocation>
   /** Reports that a command may have used another cluster, at once and in the result. */
   warn(message: string): void
   startProcess(command: readonly string[], options: ProcessOptions): RunningProcess

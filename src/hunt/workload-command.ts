@@ -33,13 +33,13 @@ export async function runWorkloadCommand(
   const details = { isTimeout: true }
   const failure = (problem: string) =>
     new CodedError('WorkloadFailed', [`The workload command ${problem}`, ...output].join('\n  '), { details })
-  const words = await launcher.guard(command, gateway.kubeconfigPath).catch((error: unknown) => {
+  const { argv, variables } = await launcher.guard(command, gateway.kubeconfigPath).catch((error: unknown) => {
     gateway.close()
     throw error
   })
-  const child = launcher.startProcess(words, {
+  const child = launcher.startProcess(argv, {
     // kubectl would otherwise leave a discovery cache in the home directory for each run's port.
-    env: { KUBECONFIG: gateway.kubeconfigPath, KUBECACHEDIR: `${system.environment.directory}/kubectl-cache` },
+    env: { ...variables, KUBECACHEDIR: `${system.environment.directory}/kubectl-cache` },
     onOutput(lines) {
       output = [...output, ...lines].slice(-outputLinesMax)
     },

@@ -14,14 +14,16 @@ import { messageOf } from '../base/errors.js'
 import { spawnCommand } from './spawn-command.js'
 import { awaitTrial, type TrialResult } from './trial.js'
 
-export type ClientName = 'kubectl' | 'helm'
+export const clientNames = ['kubectl', 'helm'] as const
+
+export type ClientName = (typeof clientNames)[number]
 
 export interface Client {
   readonly name: ClientName
   /** A name on the PATH, or a path. */
   readonly program: string
   readonly env: NodeJS.ProcessEnv
-  readonly cwd?: string
+  readonly cwd?: string | undefined
 }
 
 export interface ClientTrial extends TrialResult {
@@ -71,14 +73,16 @@ export async function tryClient(client: Client, flagsFor: (kubeconfig: string) =
   }
 }
 
-/**
- * Whether the client runs, but its read does not reach the listener. Returns false for a client that cannot run at all, such as a shim with
- * no version selected, because that client cannot change any cluster.
- */
+/** Whether the client cannot run at all, such as a shim with no version selected. Such a client cannot change any cluster. */
+export async function isBroken(client: Client): Promise<boolean> {
+  const { failure, isTimeout } = await run(client, versions[client.name])
+  return failure !== '' && !isTimeout
+}
+
+/** Whether the client runs, but its read does not reach the listener. */
 export async function strays(client: Client): Promise<boolean> {
-  const { hasArrived, hasStarted, isTimeout } = await tryClient(client)
-  if (hasArrived || !hasStarted) return false
-  return isTimeout || (await run(client, versions[client.name])).failure === ''
+  const { hasArrived, hasStarted } = await tryClient(client)
+  return hasStarted && !hasArrived && !(await isBroken(client))
 }
 
 async function run({ program, env, cwd }: Client, args: readonly string[]): Promise<Omit<ClientTrial, 'hasArrived'>> {

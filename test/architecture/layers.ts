@@ -45,7 +45,7 @@ export const layers: Readonly<Record<string, Layer>> = {
   kernel: { may: ['base', 'machine:cache', 'nodejs'], parts: { bundles: ['thread/bundle'] } },
   images: { may: ['base', 'pki', 'api:duration', 'machine:host'], parts: { hosts: ['hosts', 'drivers/node-hosts'] } },
   http: { may: ['base', 'pki', 'api:status', 'machine:sockets'], parts: { listener: ['listener'], websocket: ['drivers/websocket'] } },
-  'stand-ins': { may: ['base', 'kernel'] },
+  'stand-ins': { may: ['base', 'kernel', 'machine:commands'] },
   'kubelet-api': { may: ['base', 'kernel', 'api', 'http'] },
 
   // The store knows nothing of Kubernetes. The etcd API runs in a replica's thread and calls its service directly.

@@ -23,11 +23,13 @@ t.test("kubectl wrappers never reach the user's cluster", { skip: noShellScripts
     PATH: `${join(dir, 'bin')}${delimiter}${process.env.PATH}`,
     KUBECACHEDIR: join(dir, 'cache'),
     TROUPE_STATE_DIR: join(dir, 'state'),
+    XDG_CACHE_HOME: join(dir, 'cache'),
   })
   const launchers = {
     plain: 'exec "$kubectl" "$@"',
     setsVariable: 'KUBECONFIG=$config exec "$kubectl" "$@"',
     addsFlag: 'exec "$kubectl" --kubeconfig="$config" "$@"',
+    searchesPath: 'PATH=$(echo "$PATH" | sed "s|$(dirname "$0"):|$(dirname "$kubectl"):|") KUBECONFIG=$config exec kubectl "$@"',
     redirectsWrites: 'case " $* " in *" create "*) export KUBECONFIG=$config ;; esac; exec "$kubectl" "$@"',
     dropsFlags: `for word; do shift; case $word in --kubeconfig*) ;; *) set -- "$@" "$word" ;; esac; done
       KUBECONFIG=$config exec "$kubectl" "$@"`,
@@ -42,14 +44,14 @@ t.test("kubectl wrappers never reach the user's cluster", { skip: noShellScripts
     (await client.list('configmaps')).map(({ metadata }) => metadata.name).filter((name) => name !== 'kube-root-ca.crt')
   const up = (command, env = {}) => troupe(['up', '--runtime', 'sim', '--nodes', '0', '--replicas', '1', '--', ...command], env)
   const refusal = /Cannot run "kubectl": a trial read did not reach Troupe/
-  const warning = /The kubectl on the PATH did not follow KUBECONFIG/
+  const script = (name) => ['sh', '-c', create(name).join(' ')]
   const test = (title, body) =>
     t.test(title, async (t) => {
       await body(t)
       t.strictSame(await namesIn(own), [], "the user's cluster is unchanged")
     })
 
-  await test('troupe up -- COMMAND sends kubectl to its cluster, or else refuses or warns', async (t) => {
+  await test('troupe up -- COMMAND sends kubectl to its cluster, or else refuses', async (t) => {
     for (const launcher of ['plain', 'setsVariable', 'addsFlag']) {
       install(launcher)
       const { code, stdout, stderr } = await up(create('a'))
@@ -65,9 +67,26 @@ t.test("kubectl wrappers never reach the user's cluster", { skip: noShellScripts
     const refused = await up(create('a'))
     t.match(refused.stderr, refusal)
     t.strictSame([refused.code, refused.stdout], [1, ''])
-    const script = await up(['sh', '-c', 'kubectl get configmaps && exit 3'])
-    t.match(script, { code: 3, stderr: warning })
-    t.match(script.stderr, "the command sent no request with this cluster's kubeconfig")
+  })
+
+  await test("a script of troupe up finds a kubectl that reaches Troupe's cluster, or one that refuses", async (t) => {
+    install('searchesPath')
+    const lines = [
+      `echo "it's \\$a  b" | kubectl create configmap a --from-file=k=/dev/stdin --from-literal="l=it's \\$c  *"`,
+      `kubectl get configmap a -o 'jsonpath={.data.k}{.data.l}'`,
+      'kubectl get configmap missing || echo " $?"',
+      'kubectl some-plugin || echo plugin',
+      `env -u KUBECONFIG ${create('b').join(' ')} || echo unset`,
+    ]
+    const directed = await up(['sh', '-ec', lines.join('\n')])
+    t.strictSame([directed.code, directed.stdout], [0, "configmap/a created\nit's $a  b\nit's $c  * 1\nplugin\nunset\n"])
+    t.match(directed.stderr, /flags cannot direct a plugin.*KUBECONFIG does not name one file/s)
+    install('dropsFlags')
+    const refused = await up(script('a'))
+    t.match(refused, { code: 1, stderr: refusal })
+    t.match(refused.stderr, "the command sent no request with this cluster's kubeconfig")
+    const withoutCache = await up(script('a'), { XDG_CACHE_HOME: join(dir, 'bin/kubectl') })
+    t.match(withoutCache, { code: 1, stderr: /Troupe cannot replace it on the PATH/ })
   })
 
   await test('troupe up gives no warning for a script that uses its cluster, and unsets variables that name another', async (t) => {
@@ -90,8 +109,8 @@ t.test("kubectl wrappers never reach the user's cluster", { skip: noShellScripts
     const step = (command) => plan({ steps: [{ at: 0, fault: { type: 'command', command } }] })
     install('setsVariable')
     await cluster.chaos.run(step(create('step'))).result
-    t.strictSame(await namesIn(cluster), ['step'])
-    t.match((await cluster.chaos.run(step(['sh', '-c', 'true'])).result).warnings.join('\n'), warning)
+    await cluster.chaos.run(step(script('wrapped'))).result
+    t.strictSame(await namesIn(cluster), ['step', 'wrapped'])
     install('dropsFlags')
     const plans = [
       step(create('a')),
@@ -109,17 +128,36 @@ t.test("kubectl wrappers never reach the user's cluster", { skip: noShellScripts
     }
     for (const more of [{ command: create('a') }, { check: create('a') }, { check: ['true'], reset: create('a') }])
       await t.rejects(hunt({ ...base, ...more }), { code: 'InvalidOption', message: refusal })
+    await t.rejects(hunt({ ...base, command: script('a') }), { message: refusal })
   })
 
-  await test('a process pod fails to start if its kubectl ignores KUBECONFIG', async (t) => {
+  await test("a stand-in's command has no cluster", async (t) => {
+    for (const launcher of ['plain', 'setsVariable']) {
+      install(launcher)
+      // Each PATH is tried once.
+      const env = { KUBECONFIG: own.kubeconfigPath, PATH: `${process.env.PATH}${delimiter}/${launcher}` }
+      const standIns = [{ name: 'a', image: 'a', ports: [80], command: script('a') }]
+      writeFileSync(join(dir, 'stand-ins.json'), JSON.stringify(standIns))
+      const { stderr } = await troupe(
+        ['up', '--runtime', 'sim', '--replicas', '1', '--stand-ins', join(dir, 'stand-ins.json'), '--', 'true'],
+        env,
+      )
+      t.match(stderr, /The stand-in "a" must keep running.*Troupe gives this command no cluster/s, launcher)
+    }
+  })
+
+  await test('a process pod fails to start, or its script fails, if its kubectl ignores KUBECONFIG', async (t) => {
     install('setsVariable')
     const cluster = await startCluster(t, { runtime: 'process', nodes: 1, replicas: 1 })
-    const containers = [{ name: 'a', image: 'bitnami/kubectl', args: create('a').slice(1) }]
+    const containers = [
+      { name: 'a', image: 'bitnami/kubectl', args: create('a').slice(1) },
+      { name: 'b', image: 'busybox', command: ['sh', '-c', `env ${create('b').join(' ')}`] },
+    ]
     await cluster.apply({ apiVersion: 'v1', kind: 'Pod', metadata: { name: 'a' }, spec: { restartPolicy: 'Never', containers } })
-    const ended = await until(
-      'the pod ends',
-      async () => (await cluster.client.get('pod/a')).status.containerStatuses?.[0]?.state.terminated,
-    )
-    t.match(ended, { reason: 'StartError', message: /kubectl did not follow KUBECONFIG/ })
+    const endOf = (index) =>
+      until('the container ends', async () => (await cluster.client.get('pod/a')).status.containerStatuses?.[index]?.state.terminated)
+    t.match(await endOf(0), { reason: 'StartError', message: /kubectl did not follow KUBECONFIG/ })
+    t.match(await endOf(1), { reason: 'Error', exitCode: 1 })
+    t.match(await cluster.client.logs('pod/a', { container: 'b' }), /kubectl did not follow KUBECONFIG/)
   })
 })

@@ -10,7 +10,7 @@ import { SecretValues } from '../../checks/secrets.js'
 import { createHuntCluster, internals } from '../../cluster/cluster.js'
 import { probePort } from '../../cluster/drivers/port.js'
 import { restingKinds, trySettling } from '../../cluster/handle/settle.js'
-import { CommandGuard, warnOfOtherCluster, withoutOtherClusters } from '../../machine/command-guard.js'
+import { CommandGuard, withoutOtherClusters } from '../../machine/command-guard.js'
 import { createFieldReader, type FieldReader } from '../fields.js'
 import { Observer } from '../observer.js'
 import { ClusterView } from '../operator/cluster-view.js'
@@ -40,18 +40,27 @@ import { startShortCommand } from './spawner.js'
 type Base = Pick<Testbed, 'settings' | 'cluster' | 'system' | 'clock' | 'launcher' | 'service'> & { readonly secrets: SecretValues }
 type Installed = Pick<Testbed, 'observer' | 'operator' | 'network' | 'read'>
 
+const emitted = new Set<string>()
+
 function createLauncher(notes: Set<string>, service: ServiceProxy | undefined): Launcher {
   const warn = (message: string): void => {
     notes.add(message)
-    warnOfOtherCluster(message)
+    // The user sees a process warning at once, unlike the notes of a result.
+    if (!emitted.has(message)) process.emitWarning(message, 'TroupeWarning', 'TROUPE_OTHER_CLUSTER')
+    emitted.add(message)
   }
-  const guard = new CommandGuard({ env: withoutOtherClusters(process.env), code: 'InvalidOption', warn })
+  const guards = new Map<string | undefined, CommandGuard>()
+  function guardFor(path = process.env['PATH']): CommandGuard {
+    const guard = guards.get(path) ?? new CommandGuard({ env: { ...withoutOtherClusters(process.env), PATH: path }, code: 'InvalidOption' })
+    guards.set(path, guard)
+    return guard
+  }
   return {
     openGateway: (cluster, options) => openGateway(cluster, options, service ? [[service.port, service.server]] : []),
     startProcess,
     startShortCommand,
     warn,
-    guard: async (command, kubeconfig) => (await guard.check(command))(kubeconfig),
+    guard: async (command, kubeconfig, path) => (await guardFor(path).prepare(command))(kubeconfig),
   }
 }
 
@@ -81,8 +90,10 @@ async function openCluster(
   const launcher = createLauncher(notes, service)
   // guard() runs kubectl and helm to check that they follow KUBECONFIG, and caches the result. Call it now, without a kubeconfig, so that
   // the check does not add to the duration of the first run.
-  const commands = [settings.command, settings.check, settings.reset]
-  const guarding = Promise.all(commands.map((command) => command?.length && launcher.guard(command, '')))
+  const guarding = Promise.all([
+    settings.command?.length && launcher.guard(settings.command, '', settings.env?.['PATH']),
+    ...[settings.check, settings.reset].map((command) => command?.length && launcher.guard(command, '')),
+  ])
   guarding.catch(() => {})
   await importImages(settings)
   // The cluster must know the gateway's port from its start, to let pods reach it.

@@ -75,9 +75,9 @@ export class CommandHost implements OperatorHost {
     const { prefix = [], env = {} } = this.#wrappers[replica] ?? {}
     const number = settings.replicas === undefined ? '{replica}' : String(replica + 1)
     const words = settings.command.map((word) => word.replaceAll('{replica}', number).replaceAll('{kubeconfig}', () => path))
-    const command = await launcher.guard(words, path)
-    const child = launcher.startProcess([...this.network.prefix(replica), ...prefix, ...command], {
-      env: { ...settings.env, ...env, KUBECONFIG: path },
+    const { argv, variables } = await launcher.guard(words, path, settings.env?.['PATH'])
+    const child = launcher.startProcess([...this.network.prefix(replica), ...prefix, ...argv], {
+      env: { ...settings.env, ...env, ...variables },
       onOutput,
     })
     if (!system.standIns) return child

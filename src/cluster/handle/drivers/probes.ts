@@ -2,7 +2,7 @@
 import type { Socket } from 'node:net'
 import { CodedError, messageOf } from '../../../base/errors.js'
 import type { FaultTarget, ProgramOptions } from '../../../chaos/fault-target.js'
-import { CommandGuard, warnOfOtherCluster, withoutOtherClusters } from '../../../machine/command-guard.js'
+import { CommandGuard, withoutOtherClusters } from '../../../machine/command-guard.js'
 import { spawnCommand, spawnProblem } from '../../../machine/spawn-command.js'
 
 export async function httpStatus(url: string, signal: AbortSignal): Promise<number> {
@@ -18,27 +18,20 @@ export function createHostCommands(
   kubeconfig: string,
   prefix: () => readonly string[],
 ): Required<Pick<FaultTarget, 'command' | 'checkCommands'>> {
-  const env = { ...withoutOtherClusters(process.env), KUBECONFIG: kubeconfig }
-  function createGuard(warnings: string[]): CommandGuard {
-    const warn = (message: string): void => {
-      warnings.push(message)
-      warnOfOtherCluster(message)
-    }
-    return new CommandGuard({ env, code: 'InvalidPlan', warn })
-  }
-  let guard = createGuard([])
+  const env = withoutOtherClusters(process.env)
+  const createGuard = (): CommandGuard => new CommandGuard({ env, code: 'InvalidPlan' })
+  let guard = createGuard()
   return {
     async checkCommands(commands) {
-      const warnings: string[] = []
       // A guard caches its checks. Use a new one for each plan, because a kubectl or helm wrapper may have been reconfigured since.
-      const own = createGuard(warnings)
-      for (const command of commands) await own.check(command)
+      const own = createGuard()
+      for (const command of commands) await own.prepare(command)
       guard = own
-      return warnings
     },
     async command(command, options) {
-      const guarded = await guard.check(command)
-      return options.signal.aborted ? killedCode : runCommand([...prefix(), ...guarded(kubeconfig)], options, env)
+      const guarded = await guard.prepare(command)
+      const { argv, variables } = guarded(kubeconfig)
+      return options.signal.aborted ? killedCode : runCommand([...prefix(), ...argv], options, { ...env, ...variables })
     },
   }
 }

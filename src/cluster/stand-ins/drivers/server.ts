@@ -2,10 +2,10 @@
 import { mkdir, rm } from 'node:fs/promises'
 import { connect } from 'node:net'
 import type { StandIn, StandInsConfig } from '../../../stand-ins/config.js'
-import { type RunningCommand, startCommand } from '../../../stand-ins/drivers/command.js'
+import { type PreparedCommand, prepareCommand, type RunningCommand, startCommand } from '../../../stand-ins/drivers/command.js'
 import { readFailure, recordFailure } from '../../../stand-ins/drivers/record.js'
 
-export type { RunningCommand }
+export { type RunningCommand, startCommand }
 
 const pollMs = 50
 const startSecondsDefault = 120
@@ -27,10 +27,14 @@ interface ServerPlace {
 }
 
 /** Replaces {port} and {dir}, except after a dollar sign, where they are a shell's variables. */
-export function startServer(words: readonly string[], { port, folder, cwd, env }: ServerPlace): RunningCommand {
+export async function prepareServer(words: readonly string[], { port, folder, cwd, env }: ServerPlace): Promise<PreparedCommand> {
   const filled = words.map((word) => word.replace(/(?<!\$)\{(port|dir)\}/g, (_, key) => (key === 'dir' ? folder : String(port))))
-  return startCommand([...mergingOutput, ...filled], cwd, env)
+  const prepared = await prepareCommand(filled, cwd, kubeconfigBeside(folder))
+  return { cwd, argv: [...mergingOutput, ...prepared.argv], env: { ...prepared.env, ...env } }
 }
+
+/** The file that prepareServer() creates. The server's folder must stay empty. */
+export const kubeconfigBeside = (folder: string): string => `${folder}.kubeconfig`
 
 export class ServerCommand {
   readonly port: number
@@ -53,8 +57,9 @@ export class ServerCommand {
     await this.stop()
     await rm(folder, { recursive: true, force: true, maxRetries: 3 })
     await mkdir(folder)
+    const prepared = await prepareServer(words, { port: this.port, folder, cwd })
     signal.throwIfAborted()
-    const command = startServer(words, { port: this.port, folder, cwd })
+    const command = startCommand(prepared)
     this.#command = command
     void command.exit.then(({ message }) => this.#command === command && fail(`must keep running, but ${message}`))
     const deadline = performance.now() + 1_000 * startSeconds

@@ -8,7 +8,13 @@ import { join } from 'node:path'
 import { setTimeout as sleep } from 'node:timers/promises'
 import { formatDuration } from '../../../checks/duration.js'
 import { probePort } from '../../../cluster/drivers/port.js'
-import { isListening, type RunningCommand, startServer } from '../../../cluster/stand-ins/drivers/server.js'
+import {
+  isListening,
+  kubeconfigBeside,
+  prepareServer,
+  type RunningCommand,
+  startCommand,
+} from '../../../cluster/stand-ins/drivers/server.js'
 import { isRunnable } from '../process.js'
 
 const pollMs = 20
@@ -41,9 +47,16 @@ export class ServiceCommand {
   async restart(signal: AbortSignal): Promise<void> {
     await this.stop()
     const port = await takePort()
-    signal.throwIfAborted()
     const folder = mkdtempSync(join(tmpdir(), 'hunt-service-'))
-    const command = startServer(this.#words, { port, folder, cwd: '.', env: { PORT: String(port) } })
+    let command: RunningCommand
+    try {
+      const prepared = await prepareServer(this.#words, { port, folder, cwd: '.', env: { PORT: String(port) } })
+      signal.throwIfAborted()
+      command = startCommand(prepared)
+    } catch (error) {
+      await removeFiles(folder)
+      throw error
+    }
     this.#started = { command, port, folder }
     this.failure = undefined
     void command.exit.then(({ message }) => {
@@ -77,10 +90,14 @@ export class ServiceCommand {
     command.kill()
     await command.exit
     command.child.stderr.destroy()
-    await rm(folder, { recursive: true, force: true, maxRetries: 3 })
+    await removeFiles(folder)
     for (const deadline = performance.now() + closeMsMax; await isListening(port); await sleep(pollMs))
       if (performance.now() > deadline)
         throw new Error(`A server still listens on 127.0.0.1:${port} after the service command was killed. Run it in the foreground`)
     takenPorts.delete(port)
   }
+}
+
+async function removeFiles(folder: string): Promise<void> {
+  for (const path of [folder, kubeconfigBeside(folder)]) await rm(path, { recursive: true, force: true, maxRetries: 3 })
 }

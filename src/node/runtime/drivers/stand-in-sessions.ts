@@ -1,7 +1,8 @@
 /** An exec that a stand-in answers. */
 import { PassThrough, type Readable } from 'node:stream'
+import { messageOf } from '../../../base/errors.js'
 import type { StandIn, StandInsConfig } from '../../../stand-ins/config.js'
-import { startCommand } from '../../../stand-ins/drivers/command.js'
+import { prepareCommand, type RunningCommand, startCommand } from '../../../stand-ins/drivers/command.js'
 import { recordFailure } from '../../../stand-ins/drivers/record.js'
 import type { RunningContainer } from '../../../stand-ins/match.js'
 import type { Session, SessionOutput } from '../runtime.js'
@@ -24,8 +25,7 @@ export function commandSession(
   target: RunningContainer,
   words: readonly string[],
 ): Session {
-  const env = { POD_NAME: target.pod, POD_NAMESPACE: target.namespace, CONTAINER_NAME: target.container }
-  const { child, exit, kill } = startCommand([...(standIn.command ?? []), ...words], cwd, env)
+  const variables = { POD_NAME: target.pod, POD_NAMESPACE: target.namespace, CONTAINER_NAME: target.container }
   const output = new PassThrough({ objectMode: true })
   let isClosed = false
   const copy = (type: 'stdout' | 'stderr', from: Readable): Promise<unknown> => {
@@ -33,20 +33,32 @@ export function commandSession(
     from.on('data', (bytes: Buffer) => output.write({ type, bytes: new Uint8Array(bytes) }) || from.pause())
     return new Promise((resolve) => from.once('close', resolve))
   }
-  void Promise.all([exit, copy('stdout', child.stdout), copy('stderr', child.stderr)]).then(([{ code, message }]) => {
+  function finish({ code, message }: Awaited<RunningCommand['exit']>): undefined {
     if (!isClosed && failureCodes.includes(code)) recordFailure(directory, standIn, message)
     output.end({ type: 'exit', code: code ?? 137 })
-  })
-  const end = (): void => void child.stdin.end()
+  }
+  async function start(): Promise<RunningCommand> {
+    const prepared = await prepareCommand([...(standIn.command ?? []), ...words], cwd, `${directory}/exec.kubeconfig`)
+    const command = startCommand({ ...prepared, env: { ...prepared.env, ...variables } })
+    void Promise.all([command.exit, copy('stdout', command.child.stdout), copy('stderr', command.child.stderr)]).then(([exit]) =>
+      finish(exit),
+    )
+    return command
+  }
+  const started = start().catch((error: unknown) => finish({ code: 126, message: `could not be run: ${messageOf(error)}` }))
+  const end = (): void => void started.then((command) => command?.child.stdin.end())
   return {
     output,
-    write: (bytes) => new Promise((resolve) => child.stdin.write(bytes, () => resolve())),
+    async write(bytes) {
+      const command = await started
+      if (command) await new Promise((resolve) => command.child.stdin.write(bytes, resolve))
+    },
     end,
     detach: end,
     resize() {},
     close() {
       isClosed = true
-      kill()
+      void started.then((command) => command?.kill())
     },
   }
 }

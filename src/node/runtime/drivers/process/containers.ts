@@ -6,6 +6,7 @@ import { randomBytes } from 'node:crypto'
 import { existsSync, mkdirSync, statSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { CodedError } from '../../../../base/errors.js'
+import type { ClientName } from '../../../../machine/client-trial.js'
 import { homeDirectory } from '../../../../machine/host-tools.js'
 import { describeStandIn, findImage, qualifiedImage, resolveImage } from '../../images.js'
 import type { ContainerConfig, ExecOptions, PulledImage, SandboxConfig } from '../../runtime.js'
@@ -17,7 +18,7 @@ import { killMarked, markerVariable } from '../stragglers.js'
 import { resolveSubPath } from '../sub-path.js'
 import { applyOwnership } from '../volume-files.js'
 import { enterProcess, isShellName, type ProcessSpec, resizeTerminal, startPause, startProcess } from './container-process.js'
-import { emptyKubeFolder, refuseLaunchers } from './host-clients.js'
+import { emptyKubeFolder, refuseLaunchers, replaceLaunchers, withoutLaunchers } from './host-clients.js'
 import { imageMount } from './image-volume.js'
 import { findApplet, findProgram, hostPath, imageHost, type Level } from './level.js'
 import { builtInCommand, builtInFile, programFile } from './programs.js'
@@ -48,6 +49,8 @@ interface ProcessSandbox extends SandboxEntry {
 
 export class Containers extends ContainerTable<ProcessEntry, ProcessSandbox> {
   readonly options: ContainersOptions
+  /** The host's clients that would go to another cluster. The first container's start finds them. */
+  #launchers: Promise<readonly ClientName[]> | undefined
 
   constructor(options: ContainersOptions) {
     super()
@@ -152,8 +155,10 @@ export class Containers extends ContainerTable<ProcessEntry, ProcessSandbox> {
     const { level } = this.options
     mkdirSync(entry.directory, { recursive: true })
     const argv = this.commandOf(entry)
-    const env = this.environmentOf(entry)
-    await refuseLaunchers(config.image, argv, this.makeHome(entry), level.name === 'ns' ? '/' : entry.directory)
+    this.#launchers ??= replaceLaunchers(this.options.programs, this.makeHome(entry), level.name === 'ns' ? '/' : this.options.directory)
+    const launchers = await this.#launchers
+    refuseLaunchers(config.image, argv, launchers)
+    const env = this.environmentOf(entry, launchers)
     const messageFile = createMessageFile(entry)
     const group = (entry.sandbox.group ?? this.options.groups)?.make(entry.id.slice(0, 24), config)
     if (group) entry.group = group
@@ -196,7 +201,7 @@ export class Containers extends ContainerTable<ProcessEntry, ProcessSandbox> {
     return builtInCommand(resolved.program, resolved.args, inside ? programsInside : this.options.programs, process.execPath)
   }
 
-  private environmentOf(entry: ContainerEntry): Record<string, string> {
+  private environmentOf(entry: ContainerEntry, launchers: readonly ClientName[]): Record<string, string> {
     const { config, sandbox } = entry
     const programs = this.options.level.name === 'ns' ? programsInside : this.options.programs
     const env: Record<string, string> = {
@@ -207,6 +212,7 @@ export class Containers extends ContainerTable<ProcessEntry, ProcessSandbox> {
       ...(config.tty ? { TERM: 'xterm' } : {}),
     }
     for (const { name, value } of config.env) env[name] = value
+    env['PATH'] = withoutLaunchers(env['PATH'] ?? '', launchers, programs)
     env[markerVariable] = `${this.options.cluster}/${entry.id}`
     if (this.options.level.name === 'plain') env['TROUPE_ROOT'] = entry.directory
     const { names } = sandbox.config
