@@ -136,7 +136,7 @@ t.test("kubectl wrappers never reach the user's cluster", { skip: noShellScripts
       install(launcher)
       // Each PATH is tried once.
       const env = { KUBECONFIG: own.kubeconfigPath, PATH: `${process.env.PATH}${delimiter}/${launcher}` }
-      const standIns = [{ name: 'a', image: 'a', ports: [80], command: script('a') }]
+      const standIns = [{ name: 'a', image: 'a', ports: [80], command: [...script('a'), '{port}'] }]
       writeFileSync(join(dir, 'stand-ins.json'), JSON.stringify(standIns))
       const { stderr } = await troupe(
         ['up', '--runtime', 'sim', '--replicas', '1', '--stand-ins', join(dir, 'stand-ins.json'), '--', 'true'],

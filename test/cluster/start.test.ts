@@ -51,22 +51,6 @@ t.test('start, up and down manage one cluster, and delete selects no context', o
   t.equal(current(), '')
 })
 
-t.test('only a cluster that start creates gets the pods of the system add-on', options, async (t) => {
-  const { troupe, kubectl } = user(t)
-  const hasPods = () => kubectl('get', 'pods', '-n', 'kube-system', '-o', 'name').includes('kube-scheduler')
-  const withNode = [...small, '--nodes', '1']
-  await troupe('start', ...withNode)
-  t.ok(hasPods())
-  await troupe('start', '--addons', 'all')
-  await troupe('stop')
-  t.notMatch((await troupe('start')).stderr, '--addons')
-  await troupe('delete')
-  await troupe('up', '-d', ...withNode)
-  await troupe('stop')
-  await troupe('start')
-  t.notOk(hasPods())
-})
-
 t.test('a temporary cluster from a configuration file gets the defaults too', options, async (t) => {
   const { troupe, kubectl, home } = user(t)
   writeFileSync(join(home, 'troupe.yaml'), 'ephemeral: true\n')

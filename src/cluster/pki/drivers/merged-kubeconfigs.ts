@@ -54,6 +54,9 @@ export async function recordMerge(dataDir: string, path: string, kubeconfig: str
 const replacedIn = (merges: readonly Merge[], path: string): readonly string[] =>
   merges.findLast((merge) => merge.path === path && merge.replaced)?.replaced ?? []
 
+const listedIn = (merges: readonly Merge[], path: string): readonly string[] =>
+  merges.findLast((merge) => merge.path === path && merge.listed)?.listed ?? []
+
 /**
  * Records that the cluster has replaced `context` as the current one of a file. If `context` belongs to a cluster in the data directories
  * `known`, the contexts that that cluster replaced are recorded too, in case it is deleted before this one.
@@ -81,7 +84,7 @@ export async function earlierContexts(dataDir: string): Promise<EarlierContext[]
   const merges = await mergesOf(dataDir)
   const selected = merges.filter(({ path, entries }) => currentContextOf([path]) === entries['current-context'])
   return [...new Set(selected.map(({ path }) => path))].flatMap((path) => {
-    const context = replacedIn(merges, path).find((name) => hasContext(filesWith(path), name))
+    const context = replacedIn(merges, path).find((name) => hasContext([...filesWith(path), ...listedIn(merges, path)], name))
     return context === undefined ? [] : [{ path, context }]
   })
 }
@@ -99,8 +102,7 @@ export async function removeMerged(dataDir: string, others: readonly string[], k
   const problems = new Set<string>()
   const merges = await mergesOf(dataDir)
   for (const { path, entries } of [...merges, ...(own ? others.map((other) => mergeOf(other, own)) : [])]) {
-    const listed = merges.findLast((merge) => merge.path === path && merge.listed)?.listed
-    await removeFromKubeconfig(path, JSON.stringify(entries), copies, listed).catch((error: unknown) =>
+    await removeFromKubeconfig(path, JSON.stringify(entries), copies, listedIn(merges, path)).catch((error: unknown) =>
       problems.add(`${messageOf(error)}. Its entries named "${entries['current-context']}" stay`),
     )
   }
