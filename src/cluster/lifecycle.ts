@@ -8,6 +8,7 @@ import type { ClusterOptions, ClusterSettings } from '../config/options.js'
 import type { ClusterRuntime } from '../config/runtime-preference.js'
 import type { SupervisionEvent } from '../kernel/supervision/supervisor.js'
 import { SpareThreads } from '../kernel/thread/spare-threads.js'
+import { isOwnContainer } from '../node/network/drivers/engine-host.js'
 import type { RuntimeServer } from '../node/runtime/drivers/keep-server.js'
 import { createSystemClock } from '../nodejs/system-clock.js'
 import { type ActorSystem, createActorSystem } from './actor-system.js'
@@ -225,7 +226,10 @@ export class Lifecycle {
     const onCrash = journal.crashes.add.bind(journal.crashes)
     const { registryMirrors = [], insecureRegistries = [], containerdRegistry, onLog } = this.#options
     const { nodeMounts: mounts } = this.#settings
-    const registries = { registryMirrors, insecureRegistries, containerdRegistry, mounts, nodesDirectory: `${dataDir}/nodes` }
+    // A temporary cluster's next run has only the shared images.
+    const importTo = { name: this.#settings.name, shared: this.#dataDir?.ephemeral && !isOwnContainer() }
+    const nodesDirectory = `${dataDir}/nodes`
+    const registries = { registryMirrors, insecureRegistries, containerdRegistry, mounts, nodesDirectory, dataDir, importTo }
     this.#runtime = await startRuntime(this.#runtimeChoice, { dataDir, cluster, socket, network, registries, onLog, onCrash })
   }
 

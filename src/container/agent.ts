@@ -34,7 +34,6 @@ const logLine = (log: Extract<AgentEvent, { log: unknown }>['log']): string => J
 const emit = (event: AgentEvent): void => void (events?.writableEnded || events?.write(`${JSON.stringify(event)}\n`))
 
 const routes: Record<string, Routes[string]> = {
-  ...imageRoutes,
   'POST /start': ({ response }) => {
     events = response.writeHead(200, { 'content-type': 'application/x-ndjson' })
     running = start(createLogWriter(events, (message) => logLine({ at: Date.now(), level: 'warn', actor: 'cluster', message }))).catch(
@@ -58,6 +57,7 @@ async function start(writeLog: (line: string) => void): Promise<Cluster> {
   Object.assign(
     routes,
     routesOf(cluster, Date.now(), () => {}),
+    imageRoutes(cluster.dataDir),
   )
   emit({ started: describe(cluster) })
   return cluster
@@ -104,8 +104,6 @@ try {
 const directories = { TMPDIR: `${volumePath}/tmp`, TROUPE_IMAGE_DIR: `${volumePath}/images` }
 mkdirSync(directories.TMPDIR, { recursive: true })
 Object.assign(process.env, request.env, directories, installCredentialHelper(inputPath, credentialSocket))
-// For the advice after a failed pull: `troupe image` reaches this store by the cluster's name.
-process.env['TROUPE_IMAGE_STORE_OF'] = withDefaults(clusterOptions, request.options).name
 
 const listeners = new Map([['credentials', await listen({ path: credentialSocket })]])
 for (const port of request.hostPorts) listeners.set(String(port), await listen({ host: '127.0.0.1', port }))

@@ -4,8 +4,16 @@ import { codeOf, messageOf } from '../base/errors.js'
 /** The image that needs no registry. drivers/shell-image.ts assembles it. */
 export const shellImage = 'troupe.local/shell'
 
-/** A cluster in a container has its own store. */
-export const storeFlag = (cluster: string | undefined): string => (cluster ? ` --name ${cluster}` : '')
+export interface StoreChoice {
+  readonly name?: string | undefined
+  readonly shared?: boolean | undefined
+}
+
+/** The flags with which `troupe image` reaches the images of a cluster, or the shared ones. */
+export function storeFlag({ name, shared }: StoreChoice): string {
+  if (shared) return ' --shared'
+  return name ? ` --name ${name}` : ''
+}
 
 /** Docker and Podman find an image by its digest, but may save it without its name and digest. */
 function importCommand(image: string): string {
@@ -16,8 +24,8 @@ function importCommand(image: string): string {
 }
 
 /** The error's message, followed by the ways to get the image, if the registry or the network is the cause. */
-export function withPullAdvice(error: unknown, image: string, cluster?: string): string {
-  const importIt = `"${importCommand(image)}${storeFlag(cluster)}"`
+export function withPullAdvice(error: unknown, image: string, store: StoreChoice = {}): string {
+  const importIt = `"${importCommand(image)}${storeFlag(store)}"`
   const doctor = '"troupe doctor" checks the registry, proxy and CA settings.'
   const fromElsewhere = `If you built the image yourself, import it with ${importIt}. ${doctor}`
   const advice: Readonly<Record<string, string>> = {

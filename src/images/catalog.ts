@@ -10,6 +10,8 @@ export interface ImageName {
   readonly imported: boolean
   /** A digest that the user vouched for, and that the content could not be checked against. */
   readonly unverified?: true
+  /** Only in a cluster's view, for a name from the shared catalog. */
+  readonly shared?: true
 }
 
 export interface ImageRecord extends ImageContent {
@@ -20,14 +22,22 @@ export type Catalog = readonly ImageRecord[]
 
 export const isTag = ({ name }: ImageName): boolean => !name.includes('@')
 
+export const hasImage = (catalog: Catalog, { id }: ImageContent): boolean => catalog.some((record) => record.id === id)
+
+export const notInStore = (): CodedError => new CodedError('ImageNotFound', 'it is not in the image store')
+
+export const sortedNames = (names: readonly ImageName[]): ImageName[] => names.toSorted((a, b) => (a.name < b.name ? -1 : 1))
+
 export function toImage(record: ImageRecord): Image {
   const { id, names, layers: _, ...details } = record
   const unverifiedDigests = names.filter(({ unverified }) => unverified).map(({ name }) => name)
+  const sharedNames = names.filter(({ shared }) => shared).map(({ name }) => name)
   return {
     id,
     repoTags: names.filter(isTag).map(({ name }) => name),
     repoDigests: names.filter((one) => !isTag(one) && !one.unverified).map(({ name }) => name),
     ...(unverifiedDigests.length > 0 && { unverifiedDigests }),
+    ...(sharedNames.length > 0 && { sharedNames }),
     size: sizeOf(record),
     imported: names.some(({ imported }) => imported),
     ...details,
@@ -68,6 +78,5 @@ export function checkAgainstStored(catalog: Catalog, { id, platform }: ImageCont
 export function withImage(catalog: Catalog, content: ImageContent, names: readonly ImageName[]): readonly [ImageRecord, ...Catalog] {
   const others = withoutNames(catalog, names)
   const merged = new Map([...(others.find(({ id }) => id === content.id)?.names ?? []), ...names].map((one) => [one.name, one]))
-  const sorted = [...merged.values()].sort((a, b) => (a.name < b.name ? -1 : 1))
-  return [{ ...content, names: sorted }, ...others.filter(({ id }) => id !== content.id)]
+  return [{ ...content, names: sortedNames([...merged.values()]) }, ...others.filter(({ id }) => id !== content.id)]
 }

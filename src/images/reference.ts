@@ -52,3 +52,6 @@ export function podmanName(text: string): string | undefined {
   const repository = text.replace(/[:@].*/, '')
   return namesRegistry(text) ? undefined : formatReference({ ...parseReference(text), registry: 'localhost', repository })
 }
+
+/** A full name as a pod would write it: `app:1` for `docker.io/library/app:1`, and for Podman's `localhost/app:1`. */
+export const shortName = (name: string): string => name.replace(/^(?:docker[.]io\/(?:library\/)?|localhost\/)/, '')

@@ -31,6 +31,8 @@ export interface Image {
   readonly repoDigests: readonly string[]
   /** Names with a digest that `trustDigest` accepted without proof. Absent if there are none. */
   readonly unverifiedDigests?: readonly string[]
+  /** In a cluster's store, those of its names that all clusters share. Absent if there are none. */
+  readonly sharedNames?: readonly string[]
   /** Bytes of the layers as downloaded or imported. */
   readonly size: number
   /** When it was built, if its configuration says so. */
@@ -120,6 +122,8 @@ export interface ImageRemoval {
 export interface ImageStoreOptions {
   /** Default: $TROUPE_IMAGE_DIR, else $XDG_DATA_HOME/troupe/.images. */
   readonly dir?: string | undefined
+  /** A cluster's `dataDir`. New names then belong to that cluster, which also sees the shared ones. Default: only the shared names. */
+  readonly dataDir?: string | undefined
   /** Comma-separated `REGISTRY=URL` pairs. Default: $TROUPE_REGISTRY_MIRRORS. */
   readonly mirrors?: string | undefined
   /** The largest image accepted, compressed or not. Default: $TROUPE_IMAGE_MAX_BYTES, else 32 GiB. */
@@ -146,7 +150,7 @@ export interface ImageStore {
   acquire(reference: string, options?: TransferOptions): Promise<ImageLease>
   /** Removes a tag, and the image with its last tag. Throws `ImageInUse` instead of deleting a leased image. */
   remove(reference: string): Promise<ImageRemoval>
-  /** Deletes untagged images, or all images with `all`, and the leftovers of interrupted pulls. Leased images stay. */
+  /** Deletes untagged images, or all images with `all`, and the leftovers of interrupted pulls. Leased images and other clusters' stay. */
   prune(options?: { readonly all?: boolean | undefined }): Promise<ImageRemoval>
   /** Aborts running operations and releases all leases. An open store does not keep the process alive. */
   close(): Promise<void>
@@ -154,6 +158,8 @@ export interface ImageStore {
 
 /** The store as the container runtime uses it. */
 export interface LayeredImageStore extends ImageStore {
+  /** Call it when the cluster starts. If its data directory was moved or copied, the store learns that it needs those layers. */
+  keepClusterLayers(): Promise<void>
   /** With `flattened`, the lease has exactly one layer, without whiteouts. */
   acquireLayers(reference: string, options?: { readonly flattened?: boolean }): Promise<LayerLease>
 }

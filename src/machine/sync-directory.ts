@@ -1,4 +1,4 @@
-import { fdatasync, fsync } from 'node:fs'
+import { closeSync, fdatasync, fsync, fsyncSync, openSync } from 'node:fs'
 import { type FileHandle, open } from 'node:fs/promises'
 import { promisify } from 'node:util'
 
@@ -13,4 +13,15 @@ export async function syncDirectory(directory: string): Promise<void> {
   if (process.platform === 'win32') return
   const handle = await open(directory, 'r')
   await syncFile(handle).finally(() => handle.close())
+}
+
+/** As syncDirectory(), for code that holds a lock and cannot wait. */
+export function syncDirectorySync(directory: string): void {
+  if (process.platform === 'win32') return
+  const fd = openSync(directory, 'r')
+  try {
+    fsyncSync(fd)
+  } finally {
+    closeSync(fd)
+  }
 }

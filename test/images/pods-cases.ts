@@ -91,7 +91,7 @@ t.test('pull secrets, pull errors and removal', { timeout: 280_000 }, async (t) 
     )
   }
 
-  const store = await openImageStore()
+  const store = await openImageStore({ dataDir })
   await t.rejects(store.remove(`${registry.host}/app`), { code: 'ImageInUse' })
   api.close()
   await cluster.stop()

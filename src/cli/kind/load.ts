@@ -42,7 +42,9 @@ async function loadImage({ name, id, engine }: LocalImage, store: ImageCommands,
   const subject = `Image: ${quoted(name)} with ID ${quoted(id)}`
   const before = await imageForPods(store, name)
   // Podman prints an id without its algorithm.
-  if (before?.imported && [id, `sha256:${id}`].includes(before.id)) return log(`${subject} found to be already present on all nodes.`)
+  const isSameImage = before !== undefined && [id, `sha256:${id}`].includes(before.id)
+  // A shared name can change at any time, so the cluster needs its own.
+  if (isSameImage && before.imported && !before.sharedNames) return log(`${subject} found to be already present on all nodes.`)
   for (const node of nodes) log(`${subject} not yet present on node ${quoted(node)}, loading...`)
   await runEngine(engine, ['save', '-o', archive, name])
   const loaded = await store.import(archive)
@@ -93,7 +95,7 @@ async function withStore(
   if (unknown !== undefined) throw new Error(`unknown node: ${quoted(unknown)}`)
   if (all.some((node) => !nodes.includes(node)))
     log('Warning: nodes share one image store, so those that --nodes leaves out get the images too')
-  const store = await imageStoreOf(cluster.name)
+  const { store } = await imageStoreOf({ name: cluster.name }, 'add')
   await work(store, nodes).finally(() => store.close())
 }
 

@@ -3,17 +3,14 @@ import { type Command, Option } from 'commander'
 import { type Run, registeredName } from './arguments.js'
 
 export function addImage(program: Command, run: Run): void {
-  const image = program.command('image').description('Manage the container images that your clusters share under --runtime oci')
+  const image = program.command('image').description('Manage the container images of a cluster, or those that all clusters share')
   const commands = () => import('../commands/image.js')
   const subcommand = (name: string, description: string) =>
     image
       .command(name)
       .description(description)
-      .addOption(
-        new Option('--name <name>', 'Cluster name; one that was started with --in has its own images')
-          .env('TROUPE_CLUSTER')
-          .argParser(registeredName),
-      )
+      .addOption(new Option('--name <name>', 'Cluster name').env('TROUPE_CLUSTER').argParser(registeredName))
+      .option('--shared', 'Use the images that all clusters share, even if a cluster is running')
       .option('--json', 'Print JSON')
   subcommand('pull', 'Download images from their registries')
     .argument('<image...>', 'Image name, with an optional tag or digest')
@@ -30,6 +27,6 @@ export function addImage(program: Command, run: Run): void {
     .argument('<image...>', 'Image name or id')
     .action((images: string[], options) => run(async () => (await commands()).remove(images, options)))
   subcommand('prune', 'Delete untagged images and the leftovers of interrupted pulls')
-    .option('-a, --all', 'Delete every image that no container is using')
+    .option('-a, --all', 'Delete every image that no container is using and no other cluster has used')
     .action((options) => run(async () => (await commands()).prune(options)))
 }

@@ -1,6 +1,13 @@
 /** File and digest helpers of the image store. */
+import { execFile } from 'node:child_process'
 import { createHash, type Hash } from 'node:crypto'
+import { rmSync, writeFileSync } from 'node:fs'
+import { dirname } from 'node:path'
+import { promisify } from 'node:util'
 import { CodedError, messageOf } from '../../base/errors.js'
+import { renameWhenFreeSync } from '../../machine/file-in-use.js'
+import { findTool } from '../../machine/host-tools.js'
+import { syncDirectorySync } from '../../machine/sync-directory.js'
 import { type ImageContent, invalidImage, type Layer } from '../manifest.js'
 
 export const errnoOf = (error: unknown): string => String((error as NodeJS.ErrnoException | undefined)?.code)
@@ -43,6 +50,37 @@ export const digestsOf = ({ id, layers }: ImageContent): string[] => [id, ...lay
 
 export function checkDigest(what: string, expected: string, actual: string): void {
   if (actual !== expected) throw invalidImage(`${what} has the wrong digest: expected ${expected}, got ${actual}`)
+}
+
+/** Writes `temporary`, and renames it to `path`. */
+export function replaceFile(path: string, temporary: string, text: string, { flush }: { readonly flush: boolean }): void {
+  try {
+    writeFileSync(temporary, text, { flush, mode: 0o600 })
+    renameWhenFreeSync(temporary, path)
+  } finally {
+    rmSync(temporary, { force: true })
+  }
+  if (flush) flushNames(dirname(path))
+}
+
+/** Makes the renames in a directory durable. */
+export function flushNames(directory: string): void {
+  try {
+    syncDirectorySync(directory)
+  } catch (error) {
+    // Some file systems cannot flush a directory.
+    if (!['EINVAL', 'ENOTSUP'].includes(errnoOf(error))) throw error
+  }
+}
+
+/**
+ * Makes everything below `directory` durable, including owners, modes and links. It is one syncfs(2), which Node lacks. That is much
+ * cheaper than an fsync of each of a layer's files.
+ */
+export async function flushTree(directory: string, signal: AbortSignal): Promise<void> {
+  await promisify(execFile)(findTool('sync') ?? '/bin/sync', ['-f', directory], { signal }).catch((cause: unknown) => {
+    throw new CodedError('ImageStoreUnusable', `cannot flush the unpacked files to disk: ${messageOf(cause)}`, { cause })
+  })
 }
 
 /** Gives a failure a code and a prefix that says what was being done. Errors of the caller's own callbacks pass unchanged. */

@@ -2,7 +2,7 @@
 
 import { mkdir, rm } from 'node:fs/promises'
 import { forEachLimited } from '../../base/limiter.js'
-import { checkAgainstStored, findImage, type ImageName, type ImageRecord, withImage } from '../catalog.js'
+import { type Catalog, checkAgainstStored, findImage, type ImageName, type ImageRecord, withImage } from '../catalog.js'
 import {
   type Descriptor,
   describeImage,
@@ -41,7 +41,7 @@ export async function pullImage(operation: Operation, reference: Reference, opti
   for (const resolver of sources.resolvers) {
     let root: Root | undefined
     try {
-      const cached = await currentRecord(operation, resolver, reference)
+      const cached = await reuseStored(operation, resolver, reference)
       if (cached) return cached
       root = await resolver.resolve()
       return await pullContent(operation, sources, reference, root, options.unpack === true)
@@ -54,18 +54,34 @@ export async function pullImage(operation: Operation, reference: Reference, opti
   throw sources.toError()
 }
 
-/** The stored image, if the reference still means it. */
-async function currentRecord(
-  { layout, settings }: Operation,
-  resolver: Repository,
-  reference: Reference,
-): Promise<ImageRecord | undefined> {
-  const cached = findImage(layout.readCatalog(), formatReference(reference))?.record
-  // The same index can also list an image for a platform that is preferred to the cached one.
-  if (cached?.platform !== preferredPlatform(settings.platform) || !layout.isComplete(cached)) return undefined
-  const digest = await resolver.currentDigest()
-  const current = digest && formatReference({ ...reference, digest })
-  return cached.names.some(({ name, unverified }) => name === current && !unverified) ? cached : undefined
+/** Gives the reference to the stored image that it last meant, if the registry says that it still does. */
+async function reuseStored(operation: Operation, resolver: Repository, reference: Reference): Promise<ImageRecord | undefined> {
+  const { layout, catalogs, session, settings } = operation
+  const isUsable = (record: ImageRecord | undefined): record is ImageRecord =>
+    // The same index can also list an image for a platform that is preferred to the stored one.
+    record?.platform === preferredPlatform(settings.platform) && layout.isComplete(record)
+  const recordIn = (catalog: Catalog) => findImage(catalog, formatReference(reference))?.record
+  const candidates = [catalogs.view(), catalogs.lastPulls.read()].map(recordIn).filter(isUsable)
+  const digest = candidates.length > 0 ? await resolver.currentDigest() : undefined
+  if (digest === undefined) return undefined
+  const current = formatReference({ ...reference, digest })
+  const stored = candidates.find(({ names }) => names.some(({ name, unverified }) => name === current && !unverified))
+  // It may have been pruned during the request.
+  return session.locked(() => (isUsable(stored) ? addNames(operation, stored, pulledNames(reference, digest)) : undefined))
+}
+
+function pulledNames(reference: Reference, digest: string): ImageName[] {
+  return [reference, { ...reference, digest }].map((one) => ({ name: formatReference(one), imported: false }))
+}
+
+/** Call it under the lock, when the image's layers are in the store. */
+function addNames({ catalogs, session }: Operation, content: ImageContent, names: readonly ImageName[]): ImageRecord {
+  const checked = names.map((name) => checkAgainstStored(catalogs.view(), content, name))
+  const catalog = withImage(catalogs.target.read(), content, checked)
+  catalogs.target.write(session, catalog)
+  const pulled = names.filter(({ imported }) => !imported)
+  if (pulled.length > 0) catalogs.lastPulls.write(session, withImage(catalogs.lastPulls.read(), content, pulled))
+  return catalog[0]
 }
 
 async function pullContent(
@@ -90,7 +106,7 @@ async function pullContent(
       await rm(path, { force: true })
     }
   }
-  const names = [reference, { ...reference, digest: root.digest }].map((one) => ({ name: formatReference(one), imported: false }))
+  const names = pulledNames(reference, root.digest)
   return admit(operation, { content: describeImage(manifest, config, settings.platform), names, unpack, fetch })
 }
 
@@ -128,22 +144,16 @@ export async function importArchive(operation: Operation, source: string | Chunk
 }
 
 async function admit(operation: Operation, candidate: Candidate): Promise<ImageRecord> {
-  const { layout, session, settings, mutex, signal } = operation
+  const { layout, catalogs, session, settings, mutex, signal } = operation
   const { content, names } = candidate
   if (sizeOf(content) > settings.maxImageBytes) throw tooLarge('the image', settings.maxImageBytes)
   const unpin = await session.locked(() => session.pin(digestsOf(content)))
   try {
     return await mutex.run(`image ${content.id}`, signal, async () => {
       // The same id means the same files, however the layers are compressed.
-      const existing = layout.readCatalog().find((record) => record.id === content.id && layout.isComplete(record))
+      const existing = catalogs.view().find((record) => record.id === content.id && layout.isComplete(record))
       if (existing === undefined) await addLayers(operation, candidate)
-      return session.locked(() => {
-        const before = layout.readCatalog()
-        const checked = names.map((name) => checkAgainstStored(before, content, name))
-        const catalog = withImage(before, existing ?? content, checked)
-        layout.writeCatalog(session, catalog)
-        return catalog[0]
-      })
+      return session.locked(() => addNames(operation, existing ?? content, names))
     })
   } finally {
     unpin()

@@ -1,4 +1,7 @@
-/** The files of a store. Each one appears by a rename once it is complete, so readers need no lock and a crash leaves only garbage. */
+/**
+ * The content of a store. A blob or tree appears by a rename once it is complete and flushed, so readers need no lock, and a crash or a
+ * power cut leaves only garbage.
+ */
 import {
   createReadStream,
   existsSync,
@@ -15,14 +18,14 @@ import { open, rename } from 'node:fs/promises'
 import { join } from 'node:path'
 import { promisify } from 'node:util'
 import { CodedError } from '../../base/errors.js'
-import { renameWhenFree, renameWhenFreeSync } from '../../machine/file-in-use.js'
+import { renameWhenFree } from '../../machine/file-in-use.js'
 import { makeDirectory } from '../../machine/make-directory.js'
 import { removeTree } from '../../machine/user-namespace.js'
 import type { Catalog } from '../catalog.js'
 import type { LayerEntry } from '../file-tree.js'
 import { asObject, parseJson } from '../json.js'
 import type { Descriptor, ImageContent, Layer } from '../manifest.js'
-import { Digester, digestsOf, errnoOf, keyOf } from './files.js'
+import { Digester, digestsOf, errnoOf, flushNames, flushTree, keyOf, replaceFile } from './files.js'
 import { currentIdMapping, type IdMapping } from './ownership.js'
 import type { Session } from './session.js'
 import { type TreeInfo, TreeWriter } from './tree-writer.js'
@@ -37,7 +40,6 @@ interface Listing {
   readonly entries: readonly LayerEntry[]
 }
 
-const formatVersion = 1
 /** A listing of another version is made again from its blob. */
 const listingVersion = 1
 /** The key that a blob, listing or tree is named after; undefined for a file that is not the store's. */
@@ -45,33 +47,17 @@ const keyIn = (name: string): string | undefined => /^sha\d+-[a-f0-9]{64,}/.exec
 
 export class Layout {
   readonly #dir: string
-  readonly #catalogPath: string
   readonly #ids: IdMapping = currentIdMapping()
 
   constructor(dir: string) {
     this.#dir = dir
-    this.#catalogPath = join(dir, 'images.json')
   }
 
   /** Only the owner may enter: images hold setuid programs and private content. */
   create(): void {
-    for (const name of ['blobs', 'listings', 'layers', 'rootfs', 'sessions', 'tmp']) makeDirectory(join(this.#dir, name), 0o700)
+    for (const name of ['blobs', 'listings', 'layers', 'rootfs', 'clusters', 'sessions', 'tmp']) makeDirectory(join(this.#dir, name), 0o700)
     if (process.geteuid && statSync(join(this.#dir, 'blobs')).uid !== process.geteuid())
       throw new CodedError('ImageStoreUnusable', `${this.#dir} belongs to another user; set TROUPE_IMAGE_DIR to a directory of your own`)
-  }
-
-  readCatalog(): Catalog {
-    if (statSync(this.#catalogPath, { throwIfNoEntry: false }) === undefined) return []
-    const { version, images } = asObject(parseJson(readFileSync(this.#catalogPath)))
-    if (version === formatVersion && Array.isArray(images)) return images
-    throw new CodedError('ImageStoreUnusable', `${this.#catalogPath} is damaged or from a newer Troupe; delete it to empty the store`)
-  }
-
-  /** Call it under the lock. An unchanged catalog is not written. */
-  writeCatalog(session: Session, catalog: Catalog): void {
-    const images = catalog.toSorted((a, b) => (a.id < b.id ? -1 : 1))
-    if (JSON.stringify(images) === JSON.stringify(this.readCatalog())) return
-    replaceFile(session, this.#catalogPath, JSON.stringify({ version: formatVersion, images }), { flush: true })
   }
 
   blobPath(digest: string): string {
@@ -93,6 +79,7 @@ export class Layout {
     // Not file.datasync(), which throws under Yarn's Plug'n'Play.
     await promisify(fdatasync)(file.fd).finally(() => file.close())
     await renameWhenFree(path, this.blobPath(digest))
+    flushNames(join(this.#dir, 'blobs'))
   }
 
   async dropDamagedBlobs(layers: readonly Descriptor[]): Promise<void> {
@@ -111,7 +98,7 @@ export class Layout {
 
   writeListing(session: Session, { digest, diffId }: Layer, listing: Listing): void {
     const text = JSON.stringify({ version: listingVersion, diffId, ...listing })
-    replaceFile(session, join(this.#dir, 'listings', keyOf(digest)), text, { flush: false })
+    replaceFile(join(this.#dir, 'listings', keyOf(digest)), session.temporaryPath(), text, { flush: false })
   }
 
   hasTree(kind: TreeKind, digest: string): boolean {
@@ -146,6 +133,7 @@ export class Layout {
       const writer = new TreeWriter(join(temporary, 'root'), staging, this.#ids, signal)
       await fill(writer)
       writeFileSync(join(temporary, 'info.json'), JSON.stringify(writer.info))
+      await flushTree(temporary, signal)
       await rename(temporary, this.#treeDir(kind, digest)).catch((error: unknown) => {
         // Another process finished the same tree first.
         if (!['ENOTEMPTY', 'EEXIST'].includes(errnoOf(error))) throw error
@@ -175,6 +163,8 @@ export class Layout {
       renameSync(path, moved)
       return moved
     })
+    // A tree must not come back under its name after some of its files have been deleted.
+    if (trash.length > 0) for (const kind of ['rootfs', 'layers']) flushNames(join(this.#dir, kind))
     return { bytes, trash }
   }
 
@@ -186,13 +176,3 @@ export class Layout {
 
 const readJson = (path: string): unknown => (existsSync(path) ? parseJson(readFileSync(path)) : undefined)
 const readInfo = (dir: string) => readJson(join(dir, 'info.json')) as TreeInfo | undefined
-
-function replaceFile(session: Session, path: string, text: string, { flush }: { readonly flush: boolean }): void {
-  const temporary = session.temporaryPath()
-  try {
-    writeFileSync(temporary, text, { flush, mode: 0o600 })
-    renameWhenFreeSync(temporary, path)
-  } finally {
-    rmSync(temporary, { force: true })
-  }
-}

@@ -1,4 +1,5 @@
 import type { TransferOptions } from '../types.js'
+import type { Catalogs } from './catalogs.js'
 import type { KeyedMutex } from './concurrency.js'
 import type { Layout } from './layout.js'
 import type { Session } from './session.js'
@@ -8,6 +9,7 @@ import type { Settings } from './settings.js'
 export interface Operation extends TransferOptions {
   readonly settings: Settings
   readonly layout: Layout
+  readonly catalogs: Catalogs
   readonly session: Session
   readonly mutex: KeyedMutex
   readonly signal: AbortSignal

@@ -1,7 +1,8 @@
 /** The store's settings from options and environment variables. */
+import { realpathSync } from 'node:fs'
 import type { Socket } from 'node:net'
 import { join, resolve } from 'node:path'
-import { CodedError } from '../../base/errors.js'
+import { CodedError, messageOf } from '../../base/errors.js'
 import type { PublishedPort } from '../../base/node-mappings.js'
 import { homeDirectory } from '../../machine/host-tools.js'
 import type { Address, RegistryHosts } from '../hosts.js'
@@ -20,6 +21,8 @@ export interface ClusterSettings {
 
 export interface Settings extends ClusterSettings {
   readonly dir: string
+  /** The real path of the data directory of the cluster that gets new names. */
+  readonly dataDir: string | undefined
   readonly maxImageBytes: number
   /** The accepted platforms, comma-separated, the preferred one first. */
   readonly platform: string
@@ -46,7 +49,7 @@ export const configHomeOf = (env: Environment): string => env['XDG_CONFIG_HOME']
 export const dockerHomeOf = (env: Environment): string => env['DOCKER_CONFIG'] || join(homeOf(env), '.docker')
 
 /** Throws 'InvalidOption'. */
-export function readSettings({ dir, mirrors, maxImageBytes, env = process.env, ...unknown }: ImageStoreOptions): Settings {
+export function readSettings({ dir, dataDir, mirrors, maxImageBytes, env = process.env, ...unknown }: ImageStoreOptions): Settings {
   for (const name of Object.keys(unknown)) throw new CodedError('InvalidOption', `unknown image store option "${name}"`)
   const maxBytes = maxImageBytes ?? Number(env['TROUPE_IMAGE_MAX_BYTES'] || limits.imageBytes)
   if (!Number.isSafeInteger(maxBytes) || maxBytes <= 0)
@@ -58,11 +61,20 @@ export function readSettings({ dir, mirrors, maxImageBytes, env = process.env, .
   return {
     // The period keeps it apart from the data directory of a cluster named "images".
     dir: resolve(dir || env['TROUPE_IMAGE_DIR'] || join(env['XDG_DATA_HOME'] || join(homeOf(env), '.local/share'), 'troupe/.images')),
+    dataDir: dataDir === undefined ? undefined : realDataDir(dataDir),
     maxImageBytes: maxBytes,
     platform,
     mirrors: listOf(mirrors ?? env['TROUPE_REGISTRY_MIRRORS']).map(parseMirror),
     insecureRegistries: listOf(env['TROUPE_INSECURE_REGISTRIES']?.toLowerCase()),
     env,
+  }
+}
+
+function realDataDir(path: string): string {
+  try {
+    return realpathSync(path)
+  } catch (cause) {
+    throw new CodedError('InvalidOption', `cannot use the images of the cluster in "${path}": ${messageOf(cause)}`, { cause })
   }
 }
 

@@ -1,10 +1,11 @@
-/** The image store: content-addressed, shared by a user's clusters, and safe to use from several processes at once. */
+/** The image store: content-addressed, and safe to use from several processes at once. Clusters share its layers, and have their own names. */
 import { setMaxListeners } from 'node:events'
 import { CodedError, codeOf } from '../../base/errors.js'
 import { removeTree } from '../../machine/user-namespace.js'
 import { shellImage } from '../advice.js'
-import { type Catalog, findImage, type ImageName, type ImageRecord, isTag, toImage, withoutNames } from '../catalog.js'
+import { findImage, hasImage, type ImageRecord, isTag, notInStore, toImage, withImage } from '../catalog.js'
 import { formatReference, parseReference } from '../reference.js'
+import { afterPruning, afterRemoving, type Holdings, type Kept, removedBetween } from '../removal.js'
 import type {
   Image,
   ImageLease,
@@ -16,6 +17,7 @@ import type {
   PullOptions,
   TransferOptions,
 } from '../types.js'
+import { Catalogs } from './catalogs.js'
 import { KeyedMutex, SingleFlight } from './concurrency.js'
 import { keyOf, storeError } from './files.js'
 import { importArchive, pullImage } from './ingest.js'
@@ -30,12 +32,11 @@ export function openImageStore(options: ImageStoreOptions = {}, cluster: Cluster
   return new LocalImageStore({ ...readSettings(options), ...cluster })
 }
 
-const notInStore = () => new CodedError('ImageNotFound', 'it is not in the image store')
-
 class LocalImageStore implements LayeredImageStore {
   readonly dir: string
   readonly #settings: Settings
   readonly #layout: Layout
+  readonly #catalogs: Catalogs
   readonly #mutex = new KeyedMutex()
   readonly #pulls = new SingleFlight<ImageRecord>()
   readonly #running = new Map<AbortController, Promise<unknown>>()
@@ -46,6 +47,7 @@ class LocalImageStore implements LayeredImageStore {
     this.dir = settings.dir
     this.#settings = settings
     this.#layout = new Layout(settings.dir)
+    this.#catalogs = new Catalogs(settings.dir, settings.dataDir)
   }
 
   async get(reference: string): Promise<Image | undefined> {
@@ -54,7 +56,7 @@ class LocalImageStore implements LayeredImageStore {
   }
 
   async list(): Promise<Image[]> {
-    const records = this.#read(() => this.#layout.readCatalog().filter((record) => this.#layout.isComplete(record)))
+    const records = this.#read(() => this.#catalogs.view().filter((record) => this.#layout.isComplete(record)))
     return records.map(toImage).sort((a, b) => (a.repoTags[0] ?? '').localeCompare(b.repoTags[0] ?? ''))
   }
 
@@ -67,6 +69,7 @@ class LocalImageStore implements LayeredImageStore {
       if (!found && policy === 'Never') throw new CodedError('ErrImageNeverPull', 'it is not present with pull policy of Never')
       const needsRegistry = !found || (policy === 'Always' && found.name?.imported === false)
       const record = needsRegistry ? await this.#download(operation, reference, options) : found.record
+      await this.#noteUse(operation, record)
       if (options.unpack) await (await this.#lease(operation, record.id, unpackLayers)).release()
       return toImage(record)
     })
@@ -85,6 +88,11 @@ class LocalImageStore implements LayeredImageStore {
     })
   }
 
+  async keepClusterLayers(): Promise<void> {
+    if (!this.#read(() => this.#catalogs.lacksLink())) return
+    await this.#operate("register the cluster's images", {}, ({ session }) => session.locked(() => this.#catalogs.link()))
+  }
+
   acquireLayers(reference: string, { flattened = false } = {}): Promise<LayerLease> {
     return this.#operate(`unpack ${JSON.stringify(reference)}`, {}, (operation) =>
       this.#lease(operation, reference, flattened ? flatten : unpackLayers),
@@ -93,22 +101,14 @@ class LocalImageStore implements LayeredImageStore {
 
   remove(reference: string): Promise<ImageRemoval> {
     return this.#operate(`remove ${JSON.stringify(reference)}`, {}, ({ session }) =>
-      this.#collect(session, (catalog, pinned) => {
-        const { record, name } = findImage(catalog, reference) ?? {}
-        if (record === undefined) throw notInStore()
-        const keepsImage = (other: ImageName) => other !== name && (isTag(other) || other.unverified || name?.unverified)
-        if (name && record.names.some(keepsImage)) return withoutNames(catalog, [name])
-        if (pinned.has(keyOf(record.id))) throw new CodedError('ImageInUse', 'a container or a running pull is using it')
-        return catalog.filter((other) => other !== record)
-      }),
+      this.#collect(session, (holdings) => afterRemoving(holdings, reference)),
     )
   }
 
   prune({ all }: { readonly all?: boolean | undefined } = {}): Promise<ImageRemoval> {
     return this.#operate('prune images', {}, async ({ session }) => {
-      const removal = await this.#collect(session, (catalog, pinned) =>
-        catalog.filter((record) => pinned.has(keyOf(record.id)) || (!all && record.names.some(isTag) && this.#layout.isComplete(record))),
-      )
+      const isWanted = (record: ImageRecord): boolean => !all && record.names.some(isTag) && this.#layout.isComplete(record)
+      const removal = await this.#collect(session, (holdings) => afterPruning(holdings, isWanted))
       await Promise.all((await session.abandonedTemporaries()).map(removeTree))
       return removal
     })
@@ -121,17 +121,26 @@ class LocalImageStore implements LayeredImageStore {
   }
 
   #find(reference: string): ReturnType<typeof findImage> {
-    const found = findImage(this.#layout.readCatalog(), reference)
+    const found = findImage(this.#catalogs.view(), reference)
     return found && this.#layout.isComplete(found.record) ? found : undefined
   }
 
-  /** Makes the built-in image, if `name` is in its registry, which does not exist. Its name counts as imported. */
+  /** Enters a shared image in the cluster's catalog, without a name, so that it is not pruned while the cluster is stopped. */
+  async #noteUse({ session }: Operation, record: ImageRecord): Promise<void> {
+    const { own } = this.#catalogs
+    if (own === undefined || hasImage(own.read(), record)) return
+    await session.locked(() => own.write(session, withImage(own.read(), record, [])))
+  }
+
+  /** Makes the built-in image, if `name` is in its registry, which does not exist. Its name is shared, and counts as imported. */
   async #assemble(operation: Operation, name: string): Promise<ReturnType<typeof findImage>> {
     const [wanted, own] = [parseReference(name), parseReference(shellImage)]
     if (wanted.registry !== own.registry) return undefined
     if (formatReference(wanted) !== formatReference(own)) throw new CodedError('ImageNotFound', `the only built-in image is ${shellImage}`)
     await this.#mutex.run(shellImage, operation.signal, async () => {
-      if (!this.#find(name)) await importArchive(operation, (await import('./shell-image.js')).shellImageArchive())
+      if (this.#find(name)) return
+      const { shellImageArchive } = await import('./shell-image.js')
+      await importArchive({ ...operation, catalogs: new Catalogs(this.dir, undefined) }, shellImageArchive())
     })
     return this.#find(name)
   }
@@ -158,27 +167,29 @@ class LocalImageStore implements LayeredImageStore {
     }
   }
 
-  /** Reduces the catalog to what `keep` returns, and deletes the files that nothing needs any more. */
-  async #collect(session: Session, keep: (catalog: Catalog, pinned: ReadonlySet<string>) => Catalog): Promise<ImageRemoval> {
+  /** Reduces the catalogs to what `keep` returns, and deletes the files that no catalog needs any more. */
+  async #collect(session: Session, keep: (holdings: Holdings) => Kept): Promise<ImageRemoval> {
     await session.dropDeadSessions()
+    const catalogs = this.#catalogs
     const { before, after, bytes, trash } = await session.locked(() => {
-      const before = this.#layout.readCatalog()
-      const after = keep(before, session.pinned())
-      // Sweeping first makes room for the new catalog on a full disk.
-      const swept = this.#layout.sweep(session, after)
-      this.#layout.writeCatalog(session, after)
-      return { before, after, ...swept }
+      const stored = { shared: catalogs.shared.read(), own: catalogs.own?.read() ?? [] }
+      const otherClusters = catalogs.ofOtherClusters()
+      const pinned = session.pinned()
+      const isPinned = ({ id }: ImageRecord): boolean => pinned.has(keyOf(id))
+      const { shared, own } = keep({ ...stored, view: catalogs.view(), otherClusters, isPinned })
+      const needed = [...shared, ...own, ...otherClusters]
+      // Sweeping first makes room for the new catalogs on a full disk.
+      const swept = this.#layout.sweep(session, needed)
+      catalogs.shared.write(session, shared)
+      catalogs.own?.write(session, own)
+      catalogs.lastPulls.write(
+        session,
+        catalogs.lastPulls.read().filter((record) => hasImage(needed, record)),
+      )
+      return { before: stored, after: { shared, own }, ...swept }
     })
     for (const path of trash) await removeTree(path)
-    const gone = (select: (catalog: Catalog) => string[]) => {
-      const kept = new Set(select(after))
-      return select(before).filter((item) => !kept.has(item))
-    }
-    return {
-      untagged: gone((catalog) => catalog.flatMap(({ names }) => names.map(({ name }) => name))),
-      deleted: gone((catalog) => catalog.map(({ id }) => id)),
-      reclaimedBytes: bytes,
-    }
+    return { ...removedBetween(before, after), reclaimedBytes: bytes }
   }
 
   #read<T>(read: () => T): T {
@@ -199,7 +210,15 @@ class LocalImageStore implements LayeredImageStore {
     setMaxListeners(0, signal)
     options.signal?.addEventListener('abort', abort)
     const result = this.#openSession().then((session) =>
-      work({ settings: this.#settings, layout: this.#layout, mutex: this.#mutex, session, signal, onProgress: options.onProgress }),
+      work({
+        settings: this.#settings,
+        layout: this.#layout,
+        catalogs: this.#catalogs,
+        mutex: this.#mutex,
+        session,
+        signal,
+        onProgress: options.onProgress,
+      }),
     )
     this.#running.set(controller, result)
     try {

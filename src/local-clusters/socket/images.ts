@@ -22,10 +22,10 @@ interface Call {
 }
 
 /** If the client disconnects, the operation is aborted. */
-function route(work: (store: ImageStore, call: Call) => Promise<unknown>): Routes[string] {
+function route(dataDir: string, work: (store: ImageStore, call: Call) => Promise<unknown>): Routes[string] {
   return async ({ query, request, response }) => {
     const platform = query.get('platform')
-    const store = openImageStore(platform ? { env: { ...process.env, TROUPE_IMAGE_PLATFORM: platform } } : {})
+    const store = openImageStore({ dataDir, env: { ...process.env, ...(platform && { TROUPE_IMAGE_PLATFORM: platform }) } })
     const write = (line: Line): void => void response.write(`${JSON.stringify(line)}\n`)
     response.writeHead(200, { 'content-type': 'application/x-ndjson' }).once('close', () => store.close())
     // The client measures the reading of an archive itself.
@@ -48,14 +48,16 @@ function route(work: (store: ImageStore, call: Call) => Promise<unknown>): Route
   }
 }
 
-export const imageRoutes: Routes = {
-  'POST /images/pull': route((store, { name = '', transfer }) => store.pull(name, transfer)),
-  'POST /images/import': route((store, { name, trustDigest, archive, transfer }) =>
-    store.import(archive, { ...transfer, tag: name, trustDigest }),
-  ),
-  'POST /images/list': route((store) => store.list()),
-  'POST /images/remove': route((store, { name = '' }) => store.remove(name)),
-  'POST /images/prune': route((store, { all }) => store.prune({ all })),
+export function imageRoutes(dataDir: string): Routes {
+  return {
+    'POST /images/pull': route(dataDir, (store, { name = '', transfer }) => store.pull(name, transfer)),
+    'POST /images/import': route(dataDir, (store, { name, trustDigest, archive, transfer }) =>
+      store.import(archive, { ...transfer, tag: name, trustDigest }),
+    ),
+    'POST /images/list': route(dataDir, (store) => store.list()),
+    'POST /images/remove': route(dataDir, (store, { name = '' }) => store.remove(name)),
+    'POST /images/prune': route(dataDir, (store, { all }) => store.prune({ all })),
+  }
 }
 
 /** Throws 'FileUnusable'. */

@@ -7,7 +7,7 @@ import { existsSync, readdirSync, rmSync } from 'node:fs'
 import { join } from 'node:path'
 import type { ContainerdRegistry } from '../../../../base/containerd-registry.js'
 import { CodedError } from '../../../../base/errors.js'
-import { withPullAdvice } from '../../../../images/advice.js'
+import { type StoreChoice, withPullAdvice } from '../../../../images/advice.js'
 import { type NodeFiles, nodeHosts } from '../../../../images/drivers/node-hosts.js'
 import { type RegistryOptions, withRegistries } from '../../../../images/drivers/settings.js'
 import { openImageStore } from '../../../../images/drivers/store.js'
@@ -42,6 +42,10 @@ export interface Registries extends RegistryOptions, Pick<NodeFiles, 'mounts'> {
   readonly containerdRegistry?: ContainerdRegistry | undefined
   /** Holds the directory of each node. */
   readonly nodesDirectory?: string
+  /** Holds the cluster's own image names. */
+  readonly dataDir?: string
+  /** How `troupe image` gets an image to this cluster, for the advice after a failed pull. */
+  readonly importTo?: StoreChoice
 }
 
 function ownRootsIn(nodesDirectory: string | undefined): string[] {
@@ -60,7 +64,7 @@ async function main(options: OciServerOptions): Promise<void> {
   const [network] = await Promise.all([openPodNetwork({ runDirectory: host.runDirectory, config: options.network }), tryEngine(host)])
   const { registries = {} } = options
   const images = openImageStore(
-    { env: withRegistries(process.env, registries) },
+    { env: withRegistries(process.env, registries), dataDir: registries.dataDir },
     {
       hostsOf: nodeHosts(registries.containerdRegistry, { mounts: registries.mounts, roots: () => ownRootsIn(registries.nodesDirectory) }),
       clusterNetwork: {
@@ -70,6 +74,8 @@ async function main(options: OciServerOptions): Promise<void> {
       },
     },
   )
+  // A store that cannot be used is reported by each pull.
+  await images.keepClusterLayers().catch(() => {})
   const containers = new OciContainers(host, images, network)
   servePodFaults(network, options.network, containers, host.groups !== undefined)
   network.handle({
@@ -80,7 +86,7 @@ async function main(options: OciServerOptions): Promise<void> {
   })
   await serveRuntime(options.socket, containers, {
     info: () => describeRuntime(host),
-    pullImage: (params) => pullImage(images, params['image'] as string, params['options'] as PullOptions | undefined),
+    pullImage: (params) => pullImage(images, registries.importTo, params['image'] as string, params['options'] as PullOptions | undefined),
     listImages: async () =>
       (await images.list()).map((image) => ({ names: [...image.repoDigests, ...image.repoTags], sizeBytes: image.size })),
     // The mount exists only in this namespace. The kernel detaches it when the kubelet removes the directory.
@@ -100,6 +106,7 @@ async function main(options: OciServerOptions): Promise<void> {
 
 async function pullImage(
   images: LayeredImageStore,
+  importTo: StoreChoice | undefined,
   reference: string,
   options: PullOptions = { policy: 'IfNotPresent' },
 ): Promise<PulledImage> {
@@ -119,7 +126,7 @@ async function pullImage(
     }
   } catch (error) {
     if (error instanceof CodedError && ['InvalidImageName', 'ErrImageNeverPull'].includes(error.code)) throw error
-    throw new CodedError('ImagePull', withPullAdvice(error, reference, process.env['TROUPE_IMAGE_STORE_OF']))
+    throw new CodedError('ImagePull', withPullAdvice(error, reference, importTo))
   }
 }
 
