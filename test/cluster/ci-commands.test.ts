@@ -35,7 +35,7 @@ async function up(...flags) {
 }
 const config = file('nodes.yaml', codeBlocks('docs/reference/configuration.md').find(({ file }) => file === 'nodes.yaml').text)
 const logFlags = ['--kubelet-arg', 'container-log-max-size=1Ki', '--kubelet-arg', 'container-log-max-files=3']
-const flags = ['--config', config, '--runtime', 'process', '--replicas', '1', '--stop-grace-period', '0', ...logFlags]
+const flags = ['--config', config, '--runtime', 'process', '--addons', 'none', '--replicas', '1', '--stop-grace-period', '0', ...logFlags]
 await up(...flags)
 
 const pod = (name, script, spec = {}) => ({

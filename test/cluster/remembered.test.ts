@@ -115,7 +115,7 @@ t.test('a directory without remembered options keeps its shape, and then the cha
   }
   const nodes = async () => JSON.parse(await run('node list --json')).map(({ name }) => name)
   t.teardown(() => run('down'))
-  t.match(await run('up -d --data-dir cluster'), /^Remembered.*: --nodes 4 .*node-1.* --runtime sim --replicas 1 --addons cloud$/m)
+  t.match(await run('up -d --data-dir cluster'), /^Remembered.*: --nodes 4 .*node-1.* --replicas 1 --addons cloud$/m)
   await run('node remove node-3')
   await run('node add extra')
   await run('down')

@@ -43,7 +43,7 @@ t.test('exec, port-forward and the proxies reach stand-ins', { ...needs }, async
   const { client } = cluster
   for (const name of ['db-0', 'other']) await cluster.waitFor(`pod/${name}`, 'Ready')
   t.has(await client.exec('pod/db-0', ['ctl', 'status']), { stdout: 'out', stderr: 'err', exitCode: 3 })
-  t.has(await client.exec('pod/other', ['ctl', 'status']), { stdout: '', exitCode: 0 })
+  await t.rejects(client.exec('pod/other', ['ctl', 'status']), /no stand-in matches/)
   t.match(await client.exec('pod/db-0', ['run', 'it'], { stdin: 'input' }), { stdout: /^db-0 it input \d+\n$/, exitCode: 4 })
   const get = (path: string) => internals.get(cluster).transport.request({ method: 'GET', path: `/api/v1/namespaces/default/${path}` })
   for (const target of ['pods/db-0:8080', 'services/db:80'])

@@ -45,7 +45,7 @@ await t.test('running your own image', async (t) => {
   t.match((await sh(block('Import your image', 'sh', 1))).stdout, block('Import your image', 'text'))
 
   t.match((await sh(block('Free disk space', 'sh'))).stdout, /SOURCE\ntroupe.local\/shell:latest .*\n$/)
-  await js(block('Import your image', 'js'))
+  await js(block('Which clusters get the image', 'js'))
   t.match((await sh('troupe image ls')).stdout, 'my-app:latest')
 })
 

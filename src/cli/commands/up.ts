@@ -2,7 +2,7 @@
 
 import { readFile } from 'node:fs/promises'
 import { constants } from 'node:os'
-import { resolve } from 'node:path'
+import { join, resolve } from 'node:path'
 import { setTimeout as sleep } from 'node:timers/promises'
 import { isAddonEnabled } from '../../addons/framework/names.js'
 import { describeCrashes } from '../../base/crash-report.js'
@@ -265,7 +265,7 @@ const warn = (message: string): void => void process.stderr.write(`Warning: ${me
 async function runCommand(options: UpOptions, command: readonly string[]): Promise<number> {
   const env = withoutOtherClusters(process.env)
   // Checking that kubectl and helm follow KUBECONFIG means running them, so it overlaps with the cluster's start.
-  const guarding = new CommandGuard({ env, code: 'CommandFailed', warn }).check(command)
+  const guarding = new CommandGuard({ env, code: 'CommandFailed' }).prepare(command)
   guarding.catch(() => {})
   const { cluster, stopped } = await start({ ...options, quiet: options.quiet ?? !process.stderr.isTTY }, true)
   if (isReduced(cluster.runtime) && !options.quiet) process.stderr.write(`${runtimeBanner(cluster.runtime).join('\n')}\n`)
@@ -281,11 +281,13 @@ async function runCommand(options: UpOptions, command: readonly string[]): Promi
   const countRequests = async (): Promise<number | undefined> =>
     options.quiet || 'container' in cluster ? undefined : countCertificateRequests(cluster, options.cluster.apiServers)
   try {
-    const [program = '', ...args] = (await guarding)(cluster.kubeconfigPath)
+    // With --kubeconfig, kubeconfigPath is the user's file, in which another shell can select another context.
+    const { argv, variables } = (await guarding)(join(cluster.dataDir, 'kubeconfig'))
+    const [program = '', ...args] = argv
     const requestsBefore = await countRequests()
     const child = spawnCommand(program, args, {
       stdio: 'inherit',
-      env: { ...env, KUBECONFIG: cluster.kubeconfigPath, TROUPE_CLUSTER: name },
+      env: { ...env, ...variables, TROUPE_CLUSTER: name },
     })
     const ended = new Promise<number>((resolve, reject) => {
       child.once('error', (error) => reject(new CodedError('CommandFailed', `Cannot run "${program}": ${spawnProblem(program, error)}`)))

@@ -60,7 +60,8 @@ export async function chooseRuntime(options: ClusterOptions, failures: readonly 
     const hasFallback = name !== candidates.at(-1)
     const chosen = () => ({ ...(skipped.length ? { skipped: skipped.join('; ') } : {}), ...remedy, hasFallback })
     problems = failures.filter((failure) => failure.name === name).map(({ problem }) => problem)
-    if (name === 'process' && process.platform === 'win32') problems = ['it does not work on Windows']
+    // Without a fallback, the start itself refuses it.
+    if (name === 'process' && process.platform === 'win32' && hasFallback) problems = ['it does not work on Windows']
     if (!problems.length && name !== 'oci') return { ...withoutImages[name], ...chosen() }
     if (!problems.length) {
       const { probeOci } = await import('../../node/runtime/drivers/oci/probe.js')
