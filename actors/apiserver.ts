@@ -16,10 +16,10 @@ import { loadChaosRights } from '../src/chaos/drivers/load-rights.js'
 import { createHeaderCompression } from '../src/http/drivers/compression.js'
 import { httpListener } from '../src/http/drivers/http.js'
 import { runActor } from '../src/kernel/thread/entry.js'
-import { controlPlaneDialer } from '../src/node/network/drivers/dial.js'
+import { controlPlaneDialer, workloadDialer } from '../src/node/network/drivers/dial.js'
 
 function egress(...route: Parameters<typeof controlPlaneDialer>) {
-  const agents = createAgents(controlPlaneDialer(...route))
+  const agents = createAgents(controlPlaneDialer(...route), workloadDialer(...route))
   return { outbound: createOutbound(agents), forwarding: createForwarding(agents) }
 }
 

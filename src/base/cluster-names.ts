@@ -32,7 +32,7 @@ export const engineHostNames = [
   'docker.for.win.localhost',
 ] as const
 
-/** The only address of the host's loopback that oci pods reach unasked. API servers also listen here, for the pods of other clusters. */
+/** API servers also listen here, for the pods of other clusters. Pods reach only those that the user has opened with --internal. */
 export const loopbackForPods = '127.0.251.1'
 
 /** The host's names, as lines of a pod's hosts file on the oci runtime. */

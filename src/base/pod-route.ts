@@ -1,7 +1,14 @@
 /** What the API server and the local pod network must agree on. */
 
 /** How the control plane reaches pods: through the pod network's socket, or by a port map (node/network/drivers/port-map.ts). */
-export type PodRoute = { readonly socket: string; readonly ranges: readonly string[] } | { readonly portMap: string }
+export type PodRoute = PodNetworkRoute | { readonly portMap: string }
+
+export interface PodNetworkRoute {
+  readonly socket: string
+  readonly ranges: readonly string[]
+  /** The only ports of the host's loopback that pods reach. */
+  readonly hostLoopbackPorts?: readonly number[] | undefined
+}
 
 /** Connections to the kubelet port of node 172.30.0.N reach the API server from 127.0.250.N, which a pod cannot choose or hide. */
 export function kubeletPortSource(nodeIp: string): string {

@@ -21,6 +21,8 @@ export interface RemoteEndpoint {
   readonly serverName?: string
   /** Skips verification of the server's certificate. */
   readonly insecure?: boolean
+  /** No administrator chose the address, so a connection reaches no more of the host than a pod does. */
+  readonly hasUntrustedAddress?: boolean
 }
 
 /**

@@ -8,12 +8,13 @@ export interface Agents {
   secure(endpoint: RemoteEndpoint): Agent
 }
 
-export function createAgents(dial: Dial): Agents {
+/** `dialUntrusted` connects to the endpoints with `hasUntrustedAddress`. */
+export function createAgents(dial: Dial, dialUntrusted: Dial = dial): Agents {
   const agents = new WeakMap<RemoteEndpoint, Agent>()
   return {
     plain: createPlainAgent(dial),
     secure(endpoint) {
-      const agent = agents.get(endpoint) ?? createTlsAgent(endpoint, dial)
+      const agent = agents.get(endpoint) ?? createTlsAgent(endpoint, endpoint.hasUntrustedAddress ? dialUntrusted : dial)
       agents.set(endpoint, agent)
       return agent
     },

@@ -29,8 +29,13 @@ const timeoutMsDefault = 5_000
 
 export function createKubelets({ context, lookup, compression, forwarding, kubeletClient = {}, kubeletPki }: KubeletsOptions): Kubelets {
   const { ca, client = kubeletPki?.client, timeoutMs = timeoutMsDefault } = kubeletClient
-  // Each endpoint object has its own connection pool.
-  const trusting = (ca?: string): RemoteEndpoint => ({ url: 'https://kubelet', ...client, ...(ca ? { ca } : { insecure: true }) })
+  // Each endpoint object has its own connection pool. The address is in the Node's status, which many DaemonSets may write.
+  const trusting = (ca?: string): RemoteEndpoint => ({
+    url: 'https://kubelet',
+    hasUntrustedAddress: true,
+    ...client,
+    ...(ca ? { ca } : { insecure: true }),
+  })
   const [unverified, standard, joined] = [trusting(), trusting(ca), trusting([kubeletPki?.ca, ca].join('\n'))]
   return (name, options) => {
     const node = lookup.get<Node>({ group: '', resource: 'nodes' }, '', name)

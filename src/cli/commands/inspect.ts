@@ -9,9 +9,19 @@ import { isAlive, isSuspended } from '../../cluster/drivers/process-identity.js'
 import { describePorts } from '../../config/published-ports.js'
 import type { ActorInfo } from '../../index.js'
 import { type ServiceUrl, urlOf } from '../../local-clusters/exposed.js'
-import { find, findStarting, ownKubeconfigOf, processOf, registrationOf, stoppingStep, unregister } from '../../local-clusters/registry.js'
+import {
+  find,
+  findStarting,
+  ownKubeconfigOf,
+  processOf,
+  type Registration,
+  registrationOf,
+  stoppingStep,
+  unregister,
+} from '../../local-clusters/registry.js'
 import { send } from '../../local-clusters/socket/client.js'
 import type { ClusterStatus } from '../../local-clusters/socket/status.js'
+import { openToPods } from '../../machine/internal-servers.js'
 import { fullTable, terminalTable } from '../actor-table.js'
 import { exitCodes } from '../exit-codes.js'
 import { print } from '../output.js'
@@ -84,15 +94,16 @@ export async function ps({ name, json = false, all = false }: InspectOptions): P
   return exitCodes.ok
 }
 
-/** The kubeconfig with the address at which pods of any cluster on this machine reach `server`. */
-export const forPods = (kubeconfig: string, server: string): string =>
-  kubeconfig.replaceAll(server, server.replace(loopbackInUrl, hostName))
+/** Opens the API server to the pods of this user's other clusters, and returns the kubeconfig with the address at which they reach it. */
+export function forPods(kubeconfig: string, { server, dataDir }: Registration): string {
+  openToPods(Number(new URL(server).port || 443), dataDir)
+  return kubeconfig.replaceAll(server, server.replace(loopbackInUrl, hostName))
+}
 
 export async function kubeconfig({ name, internal }: InspectOptions): Promise<number> {
   const registration = await registrationOf(name)
-  const { server } = registration
   const text = await readFile(ownKubeconfigOf(registration), 'utf8')
-  process.stdout.write(internal ? forPods(text, server) : text)
+  process.stdout.write(internal ? forPods(text, registration) : text)
   return exitCodes.ok
 }
 

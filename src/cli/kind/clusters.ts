@@ -38,7 +38,7 @@ export async function kubeconfigOf(kindName: string, isInternal = false): Promis
     `could not locate any control plane nodes for cluster named '${kindName}'. Use the --name option to select a different cluster`,
   )
   const text = await readFile(ownKubeconfigOf(running), 'utf8')
-  return { dataDir: running.dataDir, text: isInternal ? forPods(text, running.server) : text }
+  return { dataDir: running.dataDir, text: isInternal ? forPods(text, running) : text }
 }
 
 /** Returns the kubeconfig files from which a cluster's entries are removed. `flag` is the value of --kubeconfig. */

@@ -158,10 +158,10 @@ export function apiServerNetwork(settings: ClusterSettings, environment: Endpoin
   const unenforced = (reason: string) => ({ networkPolicyWarning: `NetworkPolicy is not enforced ${reason}` })
   if (runtime !== 'oci')
     return { ...unenforced('on the process runtime; use --runtime oci'), ...(portMap ? { podNetwork: { portMap } } : {}) }
-  const { socket, ranges, dns, hasProxies } = podNetworkConfig(settings, environment)
+  const { socket, ranges, dns, hasProxies, hostLoopbackPorts } = podNetworkConfig(settings, environment)
   return {
     advertiseAddress: nodeGateway,
-    podNetwork: { socket, ranges },
+    podNetwork: { socket, ranges, hostLoopbackPorts },
     ...(dns ? { nameServer: { ip: dns.ip, port: 53, hasMetricsPort: true } } : {}),
     ...(hasProxies ? {} : unenforced('while the proxies are disabled')),
   }

@@ -7,10 +7,11 @@ import { connect as connectTls } from 'node:tls'
 import type { HttpsProxyAgent } from 'https-proxy-agent'
 import { CodedError } from '../../base/errors.js'
 import { asNewConnection } from '../../base/new-connection.js'
+import { hostOnlyError, isHostOnly, outsideLookup } from '../../machine/host-only.js'
 import type { HostEntry } from '../hosts.js'
 import { isLocalName } from '../local-names.js'
 import type { Environment } from '../types.js'
-import { type Connect, localRoute } from './local-registries.js'
+import { type Connect, hostOf, localRoute, portOf } from './local-registries.js'
 import { listOf, type Settings } from './settings.js'
 import { secureContextFor } from './trust.js'
 
@@ -18,6 +19,8 @@ export interface Connection {
   readonly options: https.RequestOptions
   /** The server runs on this machine, and so needs no TLS and no valid certificate. */
   readonly isLocal: boolean
+  /** The user runs the server on this machine, outside the cluster. Only then may it send a pod's pull on to the host's loopback. */
+  readonly isUsersOwn: boolean
   readonly proxy?: URL
 }
 
@@ -31,9 +34,26 @@ const poolOptions = { ...socketOptions, keepAlive: true, timeout: 5_000 }
 export const isListedInsecure = ({ host, port, protocol }: URL, { insecureRegistries }: Settings): boolean =>
   insecureRegistries.includes(host) || (port === '' && insecureRegistries.includes(`${host}:${protocol === 'https:' ? 443 : 80}`))
 
-export async function connectionTo(url: URL, settings: Settings, entry: HostEntry | undefined, signal: AbortSignal): Promise<Connection> {
+export interface ConnectionOptions {
+  readonly entry: HostEntry | undefined
+  /** A server that a pod may control has named the URL, in a redirect or as its token server. */
+  readonly isUntrusted: boolean
+  readonly signal: AbortSignal
+}
+
+/** Throws 'RegistryUnavailable' if a pod's pull is led to a port of the host's loopback that is closed to pods. */
+export async function connectionTo(url: URL, settings: Settings, { entry, isUntrusted, signal }: ConnectionOptions): Promise<Connection> {
   const isTls = url.protocol === 'https:'
+  const { clusterNetwork } = settings
+  const host = hostOf(url)
+  const port = portOf(url)
   const route = await localRoute(url, settings, signal)
+  const isConfined = isUntrusted && clusterNetwork !== undefined
+  const isOpenPort = isLocalName(url) && clusterNetwork?.hostLoopbackPorts.includes(port)
+  // A local route for a name leads to the loopback.
+  if (isConfined && !isOpenPort && (isHostOnly(host) || (route && !isIP(host))))
+    throw new CodedError('RegistryUnavailable', `the registry points to ${url.host}, but ${hostOnlyError(host, port).message}`)
+  const isUsersOwn = route !== undefined && !clusterNetwork?.contains(host) && !clusterNetwork?.servesOnHost(port)
   const proxy = route ? undefined : proxyFor(url, settings.env)
   const trust = async (server: URL, own?: HostEntry) =>
     server.protocol === 'https:' ? { secureContext: await secureContextFor(server, settings.env, own) } : {}
@@ -45,11 +65,12 @@ export async function connectionTo(url: URL, settings: Settings, entry: HostEntr
     const agent: ProxyAgent = new Agent(proxy, { ...socketOptions, ...(await trust(proxy)), signal })
     const connect = agent.connect.bind(agent)
     agent.connect = async (...request) => asNewConnection(await connect(...request))
-    return { options: { ...options, agent }, isLocal: false, proxy }
+    return { options: { ...options, agent }, isLocal: false, isUsersOwn, proxy }
   }
-  const agent = isTls ? new https.Agent(poolOptions) : new http.Agent(poolOptions)
+  const agentOptions = { ...poolOptions, ...(isConfined && { lookup: outsideLookup(port) }) }
+  const agent = isTls ? new https.Agent(agentOptions) : new http.Agent(agentOptions)
   if (route) redirect(agent, route, isTls)
-  return { options: { ...options, agent }, isLocal }
+  return { options: { ...options, agent }, isLocal, isUsersOwn }
 }
 
 function redirect(agent: http.Agent, connect: Connect, isTls: boolean): void {
@@ -74,7 +95,7 @@ export function proxyFor(url: URL, env: Environment): URL | undefined {
 }
 
 function bypasses(rule: string, url: URL): boolean {
-  const host = url.hostname.replace(/^\[|\]$/g, '')
+  const host = hostOf(url)
   const [, network = '', bits] = /^(.+)\/(\d+)$/.exec(rule) ?? []
   if (isIP(network) !== 0) {
     const [family, bitsMax] = isIP(network) === 4 ? (['ipv4', 32] as const) : (['ipv6', 128] as const)
@@ -83,6 +104,5 @@ function bypasses(rule: string, url: URL): boolean {
     return subnet.check(host, family)
   }
   const suffix = `.${rule.replace(/^\*?[.]/, '')}`
-  const port = url.port || (url.protocol === 'https:' ? 443 : 80)
-  return rule === '*' || `.${host}`.endsWith(suffix) || `.${url.hostname}:${port}`.endsWith(suffix)
+  return rule === '*' || `.${host}`.endsWith(suffix) || `.${url.hostname}:${portOf(url)}`.endsWith(suffix)
 }

@@ -58,6 +58,8 @@ export class HttpClient {
   readonly #localHosts = new Set<string>()
   readonly #entry: HostEntry | undefined
   #failsFast: boolean
+  /** The server of the first request. Any other is one that it has pointed to. */
+  #registry: { readonly host: string; readonly connection: Promise<Connection> } | undefined
 
   constructor(settings: Settings, signal: AbortSignal, { entry, failsFast = false }: ClientOptions = {}) {
     this.#entry = entry
@@ -107,8 +109,15 @@ export class HttpClient {
     throw unavailable(`${request.url.host} redirected more than ${redirectsMax} times`)
   }
 
+  async #connect(url: URL): Promise<Connection> {
+    const registry = this.#registry
+    const isUntrusted = registry !== undefined && registry.host !== url.host && !(await registry.connection).isUsersOwn
+    return connectionTo(url, this.#settings, { entry: this.#entry, isUntrusted, signal: this.#signal })
+  }
+
   async #sendOnce({ url, method, headers, authorization, form, isRedirected }: Request): Promise<IncomingMessage> {
-    const connection = this.#connections.get(url.origin) ?? connectionTo(url, this.#settings, this.#entry, this.#signal)
+    const connection = this.#connections.get(url.origin) ?? this.#connect(url)
+    this.#registry ??= { host: url.host, connection }
     this.#connections.set(url.origin, connection)
     const { options: transport, isLocal, proxy } = await connection
     if (isLocal) this.#localHosts.add(url.host)

@@ -15,10 +15,13 @@ export type Connect = () => Promise<Socket>
 const loopback = ['127.0.0.1', '::1']
 const engineMsMax = 10_000
 
+export const hostOf = (url: URL): string => url.hostname.replace(/^\[|\]$/g, '')
+export const portOf = (url: URL): number => Number(url.port) || (url.protocol === 'https:' ? 443 : 80)
+
 /** How to connect to `url` without leaving this machine, or undefined for a remote server. */
 export async function localRoute(url: URL, { env, clusterNetwork }: Settings, signal: AbortSignal): Promise<Connect | undefined> {
-  const host = url.hostname.replace(/^\[|\]$/g, '')
-  const port = Number(url.port) || (url.protocol === 'https:' ? 443 : 80)
+  const host = hostOf(url)
+  const port = portOf(url)
   if (clusterNetwork?.contains(host)) return () => clusterNetwork.connect({ host, port })
   if (isLoopback(url)) return () => connectToLoopback(host, port, clusterNetwork, signal)
   if (isHostAlias(url)) return async () => connectToAny(await hostAddresses(), port, signal)

@@ -35,7 +35,11 @@ export interface Settings extends ClusterSettings {
 /** The addresses of a cluster's nodes, pods and Services, which do not exist in the host's network. */
 export interface ClusterNetwork {
   readonly publishedPorts: readonly PublishedPort[]
+  /** The ports of the host's loopback that the user has opened to pods. */
+  readonly hostLoopbackPorts: readonly number[]
   contains(host: string): boolean
+  /** Whether this port of the host leads into the cluster, as a NodePort does. */
+  servesOnHost(port: number): boolean
   connect(address: { readonly host: string; readonly port: number }): Promise<Socket>
 }
 

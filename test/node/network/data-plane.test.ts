@@ -1,7 +1,7 @@
 /** The pod network with the real kernel, ip and nft, in a user namespace. A pod here is a bare network namespace. */
 import { execFileSync, spawn, spawnSync } from 'node:child_process'
 import { once } from 'node:events'
-import { mkdirSync, readFileSync, symlinkSync, writeFileSync } from 'node:fs'
+import { mkdirSync, readFileSync, rmdirSync, symlinkSync, writeFileSync } from 'node:fs'
 import { createServer } from 'node:https'
 import { text } from 'node:stream/consumers'
 import { setTimeout as delay } from 'node:timers/promises'
@@ -9,10 +9,11 @@ import t from 'tap'
 import { dnsPod } from '../../../src/api/pods/cluster-dns.js'
 import { createAgents } from '../../../src/apiserver/drivers/agents.js'
 import { createOutbound } from '../../../src/apiserver/drivers/outbound.js'
-import { routerAddresses } from '../../../src/base/cluster-names.js'
+import { loopbackForPods, routerAddresses } from '../../../src/base/cluster-names.js'
+import { openToPods } from '../../../src/machine/internal-servers.js'
 import { createProber } from '../../../src/node/kubelet/drivers/prober.js'
 import { connectNetwork } from '../../../src/node/network/drivers/client.js'
-import { controlPlaneDialer, nodeDialer } from '../../../src/node/network/drivers/dial.js'
+import { controlPlaneDialer, nodeDialer, workloadDialer } from '../../../src/node/network/drivers/dial.js'
 import { namespaceSockets } from '../../../src/node/network/drivers/namespace-sockets.js'
 import { openPodNetwork } from '../../../src/node/network/drivers/pod-network.js'
 import { hostSockets as host } from '../../../src/node/network/drivers/relay.js'
@@ -36,6 +37,7 @@ await enterOwnNetwork({
 t.setTimeout(300_000)
 const directory = '/run'
 execFileSync('mount', ['-t', 'tmpfs', 'tmpfs', directory])
+process.env.TROUPE_STATE_DIR = `${directory}/state`
 
 const nodes = [1, 2].map((n) => ({ name: `node-${n}`, ip: `172.30.0.${n + 1}`, podCidr: `10.244.${n}.0/24` }))
 const config = {
@@ -177,14 +179,20 @@ t.test("pods reach the host's servers, and of its loopback only the named ports"
   t.equal(await get(a, address, 9000), `outside ${outside}`, 'an interface that is down still has its address')
   await isClosed(address, 7000)
 
-  await serve(host, 'redis', 6379, '0.0.0.0')
-  t.equal(await get(a, address, 6379), `redis ${outside}`)
+  await serve(host, 'second', 7443, loopbackForPods)
+  await isClosed(address, 7443)
+  mkdirSync(`${directory}/second-cluster`)
+  // Other servers have taken the last two ports while their clusters are stopped.
+  for (const port of [7443, 7000, 9000]) openToPods(port, `${directory}/second-cluster`)
+  t.match(await get(a, address, 7443), /^second/, 'an API server that the user has opened')
 
   execFileSync('ip', ['addr', 'flush', 'dev', 'lan'])
-  t.equal(await get(a, address, 9000), 'outside 127.0.251.1', 'on a machine that has only its loopback')
-  t.equal(await get(a, address, 7001), 'private 127.0.0.1')
-  // Redis would take the pod for a local client.
-  for (const port of [7000, 6379]) await isClosed(address, port)
+  // The servers would take the pod for a local client.
+  for (const port of [7000, 9000, 256]) await isClosed(address, port)
+  t.equal(await get(a, address, 7001), 'private 127.0.0.1', 'on a machine that has only its loopback')
+  t.match(await get(a, address, 7443), /^second/)
+  rmdirSync(`${directory}/second-cluster`)
+  await isClosed(address, 7443)
   execFileSync('ip', ['addr', 'add', `${outside}/24`, 'dev', 'lan'])
   execFileSync('ip', ['-batch', '-'], { input: 'link set lan up\nroute replace default via 198.51.100.2\n' })
 })
@@ -200,6 +208,25 @@ t.test("in a container, host.docker.internal leads to the engine's host", async 
   process.env.TROUPE_CONTAINER = '1'
   t.match(await get(a, routerAddresses.host, 9001), /^engine/, 'which is outside the container of `up --in`')
   delete process.env.TROUPE_CONTAINER
+})
+
+t.test("an Ingress's backend or a Node's address reaches no more of the host than a pod does", async (t) => {
+  writeFileSync(`${directory}/names`, `127.0.0.1 localhost alias.test\n::1 six.test\n0.0.0.0 zero.test\n${outside} lan.test\n`)
+  execFileSync('mount', ['--bind', `${directory}/names`, '/etc/hosts'])
+  t.teardown(() => execFileSync('umount', ['/etc/hosts']))
+  const dial = workloadDialer(config)
+  const fetch = (name, port) =>
+    dial({ host: name, port })
+      .then(text)
+      .catch(({ message }) => message)
+  const names = ['localhost', 'alias.test', 'six.test', 'zero.test', '127.1', '0x7f000001', '0']
+  const addresses = ['127.0.0.1', '127.128.0.1', loopbackForPods, '0.0.0.0', '::', '::1', '::1%lo', '::ffff:127.0.0.1', '::ffff:7f00:1']
+  for (const name of [...names, ...addresses]) t.match(await fetch(name, 7000), /--host-loopback-port 7000$/, name)
+  for (const name of ['host.troupe.internal', 'Host.Docker.Internal.']) t.notMatch(await fetch(name, 7000), /private/, name)
+  for (const name of ['localhost', '127.0.0.1', 'host.troupe.internal']) t.match(await fetch(name, 7001), /^private/, name)
+  for (const name of [outside, 'lan.test', 'host.troupe.internal']) t.equal(await fetch(name, 9000), `outside ${outside}`, name)
+  t.match(await fetch(b.ip, 80), /^b /)
+  t.match(await text(await controlPlaneDialer(config)({ host: '127.0.0.1', port: 7000 })), /^private/, "an administrator's webhook")
 })
 
 t.test('pods reach a load balancer on the loopback, on its own port and on the port of the host', async (t) => {

@@ -6,6 +6,7 @@
  * source address: a connection to port 8080 (0x1f90) arrives from 255.0.31.144.
  */
 import { loopbackForPods, routerAddresses } from '../../../base/cluster-names.js'
+import { isOpenToPods } from '../../../machine/internal-servers.js'
 import { type NftTable, protocolNumber } from '../nftables.js'
 import type { Address } from '../protocol.js'
 import { ip, tableWriter } from './commands.js'
@@ -27,10 +28,11 @@ export async function openHostAccess(namespace: string, sockets: NamespaceSocket
   ])
   const relays = await Promise.all(
     addresses.flatMap((address) =>
-      [relayTcp, relayUdp].map(async (open) => ({
-        ...(await open(sockets, { host: '0.0.0.0', port: 0 }, (client) => targetOf(client, address, loopbackPorts))),
-        match: `ip daddr ${address} meta l4proto ${protocolNumber(open === relayTcp ? 'TCP' : 'UDP')}`,
-      })),
+      (['TCP', 'UDP'] as const).map(async (protocol) => {
+        const open = protocol === 'TCP' ? relayTcp : relayUdp
+        const relay = await open(sockets, { host: '0.0.0.0', port: 0 }, (client) => targetOf(client, protocol, address, loopbackPorts))
+        return { ...relay, match: `ip daddr ${address} meta l4proto ${protocolNumber(protocol)}` }
+      }),
     ),
   )
   try {
@@ -67,22 +69,22 @@ function encodingTable(relays: readonly { readonly match: string; readonly port:
   }
 }
 
-async function targetOf(client: Address, address: string, loopbackPorts: readonly number[]): Promise<RelayTarget | undefined> {
+async function targetOf(
+  client: Address,
+  protocol: 'TCP' | 'UDP',
+  address: string,
+  loopbackPorts: readonly number[],
+): Promise<RelayTarget | undefined> {
   const [prefix, , high = 0, low = 0] = client.host.split('.').map(Number)
   const port = high * 256 + low
   if (prefix !== 255 || port === 0) return undefined
   if (loopbackPorts.includes(port)) return { sockets: loopbackSockets, address: { host: '127.0.0.1', port } }
   const engineHost = address === routerAddresses.engineHost || isOwnContainer() ? await findEngineHost() : undefined
   if (engineHost) return { sockets: hostSockets, address: { host: engineHost, port } }
-  const host = await addressForPods(port)
-  return host === undefined ? undefined : { sockets: machineSockets, address: { host, port }, source: host }
-}
-
-/** A port that is closed at the machine's outside address may be that of another cluster's API server. */
-const machineSockets: RelayTarget['sockets'] = {
-  ...hostSockets,
-  connect: (address, source) =>
-    hostSockets.connect(address, source).catch(() => hostSockets.connect({ ...address, host: loopbackForPods }, source)),
+  if (protocol === 'TCP' && (await isOpenToPods(port)))
+    return { sockets: hostSockets, address: { host: loopbackForPods, port }, source: loopbackForPods }
+  const host = await addressForPods()
+  return host === undefined ? undefined : { sockets: hostSockets, address: { host, port }, source: host }
 }
 
 /** A server that was told to listen on "localhost" may have only ::1. */

@@ -41,6 +41,10 @@ export class IngressPorts {
     return this.#ports.some((one) => one.port === port)
   }
 
+  servesOnHost(port: number): boolean {
+    return this.#ports.some(({ hostPort }) => hostPort === port)
+  }
+
   /** Empty if there is no such connection. */
   clientOf(sourcePort: number): string {
     return this.#clients.get(sourcePort) ?? ''

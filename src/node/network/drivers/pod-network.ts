@@ -126,6 +126,13 @@ export class PodNetwork {
     return [...this.#pods.values()].map(({ config }) => config).filter((config) => config.node === node && !config.hostNetwork)
   }
 
+  /** Whether a TCP port of the host leads into the cluster: a NodePort, a hostPort, a load balancer, the ingress or a published port. */
+  servesOnHost(port: number): boolean {
+    const isClaimed = this.#claimed.list().some((claim) => claim.protocol === 'TCP' && claim.port === port)
+    const isPublished = (this.#config.published ?? []).some(({ protocol, hostPort }) => protocol === 'TCP' && hostPort === port)
+    return isClaimed || isPublished || this.#ingress.servesOnHost(port)
+  }
+
   get routerNamespace(): string {
     return this.#router.namespace
   }

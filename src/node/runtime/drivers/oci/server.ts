@@ -69,6 +69,8 @@ async function main(options: OciServerOptions): Promise<void> {
       hostsOf: nodeHosts(registries.containerdRegistry, { mounts: registries.mounts, roots: () => ownRootsIn(registries.nodesDirectory) }),
       clusterNetwork: {
         publishedPorts: options.network.published ?? [],
+        hostLoopbackPorts: options.network.hostLoopbackPorts ?? [],
+        servesOnHost: (port) => network.servesOnHost(port),
         contains: (address) => options.network.ranges.some((range) => contains(ipv4Range(range), address)),
         connect: (address) => network.dial(address),
       },
