@@ -8,7 +8,6 @@ import type { ClusterOptions, ClusterSettings } from '../config/options.js'
 import type { ClusterRuntime } from '../config/runtime-preference.js'
 import type { SupervisionEvent } from '../kernel/supervision/supervisor.js'
 import { SpareThreads } from '../kernel/thread/spare-threads.js'
-import { isOwnContainer } from '../node/network/drivers/engine-host.js'
 import type { RuntimeServer } from '../node/runtime/drivers/keep-server.js'
 import { createSystemClock } from '../nodejs/system-clock.js'
 import { type ActorSystem, createActorSystem } from './actor-system.js'
@@ -227,7 +226,7 @@ export class Lifecycle {
     const { registryMirrors = [], insecureRegistries = [], containerdRegistry, onLog } = this.#options
     const { nodeMounts: mounts } = this.#settings
     // A temporary cluster's next run has only the shared images.
-    const importTo = { name: this.#settings.name, shared: this.#dataDir?.ephemeral && !isOwnContainer() }
+    const importTo = { name: this.#settings.name, shared: this.#dataDir?.ephemeral }
     const nodesDirectory = `${dataDir}/nodes`
     const registries = { registryMirrors, insecureRegistries, containerdRegistry, mounts, nodesDirectory, dataDir, importTo }
     this.#runtime = await startRuntime(this.#runtimeChoice, { dataDir, cluster, socket, network, registries, onLog, onCrash })

@@ -13,6 +13,7 @@ import { type RegistryOptions, withRegistries } from '../../../../images/drivers
 import { openImageStore } from '../../../../images/drivers/store.js'
 import type { LayeredImageStore } from '../../../../images/types.js'
 import { servePodFaults } from '../../../faults/drivers/pod-faults.js'
+import { isOwnContainer } from '../../../network/drivers/engine-host.js'
 import { openPodNetwork } from '../../../network/drivers/pod-network.js'
 import { contains, ipv4Range } from '../../../network/ipam.js'
 import type { PodNetworkConfig } from '../../../network/protocol.js'
@@ -78,6 +79,8 @@ async function main(options: OciServerOptions): Promise<void> {
   )
   // A store that cannot be used is reported by each pull.
   await images.keepClusterLayers().catch(() => {})
+  // A cluster in a container does not see the machine's shared images.
+  const importTo = isOwnContainer() ? { name: registries.importTo?.name } : registries.importTo
   const containers = new OciContainers(host, images, network)
   servePodFaults(network, options.network, containers, host.groups !== undefined)
   network.handle({
@@ -88,7 +91,7 @@ async function main(options: OciServerOptions): Promise<void> {
   })
   await serveRuntime(options.socket, containers, {
     info: () => describeRuntime(host),
-    pullImage: (params) => pullImage(images, registries.importTo, params['image'] as string, params['options'] as PullOptions | undefined),
+    pullImage: (params) => pullImage(images, importTo, params['image'] as string, params['options'] as PullOptions | undefined),
     listImages: async () =>
       (await images.list()).map((image) => ({ names: [...image.repoDigests, ...image.repoTags], sizeBytes: image.size })),
     // The mount exists only in this namespace. The kernel detaches it when the kubelet removes the directory.
