@@ -6,7 +6,7 @@ import { randomBytes } from 'node:crypto'
 import { lstatSync, readdirSync, readFileSync, readlinkSync, rmSync, statSync, symlinkSync } from 'node:fs'
 import { dirname, join } from 'node:path'
 import { CodedError } from '../../base/errors.js'
-import type { Catalog } from '../catalog.js'
+import { type Catalog, hasImage } from '../catalog.js'
 import { mergeCatalogs } from '../cluster-catalog.js'
 import { asObject, parseJson } from '../json.js'
 import { Digester, flushNames, keyOf, replaceFile } from './files.js'
@@ -49,6 +49,12 @@ export class Catalogs {
   /** The images and names that this user of the store sees. */
   view(): Catalog {
     return this.own ? mergeCatalogs(this.own.read(), this.shared.read()) : this.shared.read()
+  }
+
+  /** The view without the shared images whose names the cluster's own hide. Its containers may still use those by id. */
+  listed(): Catalog {
+    const named = this.shared.read().filter(({ names }) => names.length > 0)
+    return this.view().filter((record) => record.names.length > 0 || !hasImage(named, record))
   }
 
   /** Whether the cluster has a catalog that the store does not know, as after its data directory was moved or copied. */

@@ -56,7 +56,7 @@ class LocalImageStore implements LayeredImageStore {
   }
 
   async list(): Promise<Image[]> {
-    const records = this.#read(() => this.#catalogs.view().filter((record) => this.#layout.isComplete(record)))
+    const records = this.#read(() => this.#catalogs.listed().filter((record) => this.#layout.isComplete(record)))
     return records.map(toImage).sort((a, b) => (a.repoTags[0] ?? '').localeCompare(b.repoTags[0] ?? ''))
   }
 
