@@ -27,5 +27,10 @@ export type RequiredRight = { readonly field: string } & (
   | { readonly type: 'get'; readonly url: string }
 )
 
-/** Throws code 'InvalidPlan' if the spec does not parse. */
-export type RequiredRights = (object: KubeObject) => readonly RequiredRight[]
+/** What the API server needs of the plan parser. Both throw code 'InvalidPlan'. */
+export interface ChaosParser {
+  /** Throws if the spec does not parse. */
+  requiredRights(object: KubeObject): readonly RequiredRight[]
+  /** Throws for a mistake in a new spec, such as a duration without a unit. */
+  checkWrittenObject(object: KubeObject): void
+}

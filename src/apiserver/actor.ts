@@ -5,7 +5,7 @@
  */
 
 import { CauseHistory } from '../api/causes/history.js'
-import type { RequiredRights } from '../api/chaos-rights.js'
+import type { ChaosParser } from '../api/chaos-rights.js'
 import { isGateOn } from '../api/gates/history.js'
 import { featureApis } from '../api/meta/promoted.js'
 import { type CompiledOpenApi, compileOpenApi } from '../api/openapi/compile.js'
@@ -64,7 +64,7 @@ export interface ApiServerPorts extends OptionalPorts, Pick<ResourceSettings, 'r
   /** Absent in the simulator. */
   readonly spareTime?: SpareTime
   /** Loads the parser of chaos objects. Absent in the simulator, which does not run them. */
-  readonly chaosRights?: () => Promise<RequiredRights>
+  readonly chaosRights?: () => Promise<ChaosParser>
   /** The simulator's history of causes, which outlives the server. */
   readonly causes?: CauseHistory
   /** Replaces the store's replicas in a simulation. */

@@ -2,7 +2,7 @@
 import { CodedError, codeOf } from '../base/errors.js'
 import { anyObject, boolean, custom, list, number, oneOf, string, where } from '../base/schema.js'
 import { shrinkLive } from '../chaos/live-shrink.js'
-import { parsePlan } from '../chaos/plan/parse-plan.js'
+import { parseWrittenPlan } from '../chaos/plan/parse-plan.js'
 import { checkCall, type OptionSchemas } from '../nodejs/check-options.js'
 import { withSearch } from './search.js'
 import { emptyPlan, newSeed, searchesActors, shrinkRunsDefault, withTryDurations } from './settings.js'
@@ -38,7 +38,7 @@ export async function runLibrarySearch(options: ChaosSearchOptions): Promise<Cha
   if (settings.manifests.length === 0 && searchesActors(settings) !== 'only')
     throw invalid('manifests', 'is needed for these faults, because a temporary cluster has no workloads')
   const seed = options.seed ?? plan?.seed ?? newSeed()
-  const given = plan ? parsePlan({ ...plan, seed }) : emptyPlan(seed)
+  const given = plan ? parseWrittenPlan({ ...plan, seed }) : emptyPlan(seed)
   if (given.steps.length > 0) throw invalid('plan', 'must have no steps, because the search generates them')
   try {
     signal.throwIfAborted()

@@ -101,8 +101,6 @@ async function open<Settings extends SearchSettings>(request: SearchRequest<Sett
   })
   onNotice(`Seed ${base.seed}`)
   if (earlier) onNotice(`Resuming the search in ${resume}, after try ${Math.max(0, ...earlier.tries.map(({ number }) => number))}`)
-  if (namespace && searchesActors(given) === 'only')
-    onNotice('Warning: --namespace has no effect, because faults of actors affect the whole cluster')
   const { isOutOfTime, deadline, onFirstResult } = budget
   return {
     settings,

@@ -81,8 +81,8 @@ async function readStep(given: unknown, origin: string, file: string | undefined
   const keys = Object.keys(fields).sort()
   if (!forms.includes(keys.join()))
     throw invalid(origin, `found {${keys.join(', ')}}; expected {apply}, {delete}, {patch, merge}, {wait, for} or {wait, field, equals}`)
-  const timeoutMs = parseDuration(timeout) ?? 0
-  if (timeout !== undefined && timeoutMs <= 0) throw invalid(origin, 'timeout must be a duration such as 30s')
+  const timeoutMs = (typeof timeout === 'string' ? parseDuration(timeout) : undefined) ?? 0
+  if (timeout !== undefined && timeoutMs <= 0) throw invalid(origin, 'timeout must be a duration with a unit, such as 30s or 500ms')
   if (namespace !== undefined && typeof namespace !== 'string') throw invalid(origin, 'namespace must be a string')
   const options = { ...(namespace ? { namespace } : {}), ...(timeoutMs ? { timeoutMs } : {}) }
   if ('wait' in fields) return { ...waitStep(fields, origin), ref: String(fields['wait']), options }

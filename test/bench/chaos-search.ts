@@ -35,7 +35,7 @@ const systems = {
   etcd: { image: (cwd) => programImage(cwd, '/usr/bin/etcd', 'quay.io/coreos/etcd:v3.4.23') },
   nats: { image: (cwd) => programImage(cwd, process.env.NATS_SERVER, 'nats:2.12') },
   postgres: { image: () => imageArchive('postgres'), plan: 'power-plan.yaml' },
-  nginx: { image: () => imageArchive('nginx'), flags: ['--faults', 'operations'] },
+  nginx: { image: () => imageArchive('nginx'), flags: ['--faults', 'operations'], hasClients: false },
 }
 const forms = {
   broken: (text) => text.replace('serializable = false', 'serializable = true'),
@@ -76,9 +76,9 @@ function figuresOf(tries) {
 
 async function measure(build, name, seed) {
   const { cwd, env } = await prepare(build, name)
-  const { plan = `${name}-plan.yaml`, flags = [] } = systems[name]
+  const { plan = `${name}-plan.yaml`, flags = [], hasClients = true } = systems[name]
   const search = ['chaos', 'run', plan, '--random', '--budget', values.budget, '--ephemeral', '--manifests', `${name}.yaml`, ...flags]
-  const outputs = ['--seed', seed, '--shrink-runs', '0', '--json', '--report', `${seed}.html`, '--histories', seed]
+  const outputs = ['--seed', seed, '--shrink-runs', '0', '--json', '--report', `${seed}.html`, ...(hasClients ? ['--histories', seed] : [])]
   const namespaces = ['-mnpf', '--mount-proc', '--kill-child', 'sh', '-c', 'ip link set lo up; "$@"; exit $?', 'sh']
   const [json, log] = ['json', 'log'].map((extension) => join(cwd, `${seed}.${extension}`))
   const stdio = ['ignore', openSync(json, 'w'), openSync(log, 'w')]

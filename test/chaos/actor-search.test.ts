@@ -7,7 +7,7 @@ import { docExamples } from '../support/doc-examples.js'
 
 const timeout = 600_000
 t.setTimeout(timeout)
-const base = { name: 'p', duration: 1 }
+const base = { name: 'p', duration: '1ms' }
 const stepsOf = ({ candidates }) => candidates.flatMap(({ plan }) => plan.steps)
 const typesOf = (plans) => [...new Set(stepsOf(plans).map(({ fault }) => fault.type))].sort()
 

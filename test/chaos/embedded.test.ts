@@ -21,12 +21,13 @@ t.test('hits are exact while a fault is active, and after it', async (t) => {
   t.equal(await (await cluster.chaos.inject({ type: 'restart-storm', actors: 'scheduler', kills: 2 })).hits(), 2)
 })
 
-t.test('only a resource that the server lacks gets a warning', async (t) => {
+t.test('a misspelled resource is refused, and another that the server lacks gets a warning', async (t) => {
   const warnings = t.capture(process, 'emitWarning').args
-  for (const resource of ['po,Secret', 'all', 'deploy/scale', '*.example.com', 'sekret']) await cluster.chaos.inject(conflicts(resource))
+  for (const resource of ['po,Secret', 'all', 'deploy/scale', '*.example.com', 'widgets']) await cluster.chaos.inject(conflicts(resource))
+  await t.rejects(cluster.chaos.inject(conflicts('sekret')), { code: 'InvalidPlan', message: 'Did you mean "secrets"?' })
   await cluster.chaos.healAll()
   t.same(warnings(), [
-    ['The api-error fault selects "sekret", but the server has no such resource type', 'TroupeWarning', 'TROUPE_UNKNOWN_RESOURCE'],
+    ['The api-error fault selects "widgets", but the server has no such resource type', 'TroupeWarning', 'TROUPE_UNKNOWN_RESOURCE'],
   ])
 })
 
@@ -35,7 +36,15 @@ for (const [phase, duration] of [
   ['after', '200ms'],
 ])
   t.test(`a reset ${phase} the faults ends the run, and does not fail it`, async (t) => {
-    const probes = [{ name: 'waits', phases: phase, every: 100, tolerance: 1, check: { type: 'object', path: '/api/v1/namespaces/moon' } }]
+    const probes = [
+      {
+        name: 'waits',
+        phases: phase,
+        every: '100ms',
+        tolerance: phase === 'during' ? 1 : 0,
+        check: { type: 'object', path: '/api/v1/namespaces/moon' },
+      },
+    ]
     const run = cluster.chaos.run({ name: 'p', duration, settle: '1h', steps: [{ fault: conflicts('secrets') }], probes })
     let checks = 0
     for await (const event of run) if (event.type === 'probe' && ++checks === 5) break

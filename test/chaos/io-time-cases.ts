@@ -3,11 +3,10 @@ import { execFileSync } from 'node:child_process'
 import { readFileSync } from 'node:fs'
 import { fileURLToPath } from 'node:url'
 import t from 'tap'
-import { parsePlan } from '../../src/chaos/plan/parse-plan.js'
 import { openImageStore } from '../../src/index.js'
 import { attempt, descendants } from '../../src/node/runtime/drivers/processes.js'
 import { startCluster, until } from '../support/cluster.js'
-import { mesh } from './support.js'
+import { meshFault } from './support.js'
 
 await (await openImageStore()).import(process.env.ARCHIVE)
 const cluster = await startCluster(t, { runtime: 'oci', nodes: 1, replicas: 1 })
@@ -43,9 +42,9 @@ await cluster.waitFor('pod/app', 'Ready', { timeoutMs: 200_000 })
 const exec = (script, container = 'redis') => client.exec('pod/app', ['sh', '-c', `exec 2>&1; ${script}`], { container })
 const sh = async (script, container) => (await exec(script, container)).stdout.trim()
 const selector = { fieldSelectors: { 'metadata.name': 'app' } }
-const io = (spec) => parsePlan(mesh('IOChaos', { mode: 'all', selector, volumePath: '/data', ...spec })).steps[0].fault
+const io = (spec) => meshFault('IOChaos', { mode: 'all', selector, volumePath: '/data', ...spec })
 const eio = (spec) => io({ action: 'fault', errno: 5, ...spec })
-const skew = (timeOffset, spec) => parsePlan(mesh('TimeChaos', { mode: 'all', selector, timeOffset, ...spec })).steps[0].fault
+const skew = (timeOffset, spec) => meshFault('TimeChaos', { mode: 'all', selector, timeOffset, ...spec })
 const diskFull = { type: 'pod-disk-full', selector, volumePath: '/data' }
 
 async function under(fault, action) {

@@ -122,7 +122,7 @@ t.test('netem arguments', async (t) => {
   t.equal(qdiscArguments({ duplicate: { duplicate: 40, correlation: 25 } }).join(' '), 'netem loss 0% 0% duplicate 40% 25%')
 })
 
-t.test('an empty field counts as not set, with a warning', async (t) => {
+t.test('an empty field of a stored object counts as not set', async (t) => {
   const stress = { stressors: { cpu: { workers: 1 } } }
   for (const [kind, spec, path] of [
     ['NetworkChaos', { action: 'partition' }, 'externalTargets'],
@@ -139,15 +139,13 @@ t.test('an empty field counts as not set, with a warning', async (t) => {
       const written = structuredClone({ ...web, ...spec })
       const keys = path.split('.')
       keys.slice(0, -1).reduce((parent, key) => parent[key], written)[keys.at(-1)] = empty
-      const [{ fault, warnings }] = parsePlan(mesh(kind, written)).steps
+      const [{ fault }] = parsePlan(mesh(kind, written)).steps
       t.strictSame(fault, parsePlan(mesh(kind, { ...web, ...spec })).steps[0].fault, path)
-      t.match(warnings, [`spec.${path} is empty`])
     }
   const kept = { selector: { labelSelectors: { app: '' }, namespaces: ['a'] }, replace: { body: '' } }
   t.hasStrict(parsePlan(mesh('HTTPChaos', { ...http, ...kept })).steps[0].fault, kept)
   const aborting = (selector) => parsePlan(mesh('HTTPChaos', { ...http, abort: true, selector }))
   t.throws(() => aborting({ labelSelectors: { app: null } }), /has no value/)
-  t.match(aborting(null).steps[0].warnings.join(), 'spec.selector is empty')
 })
 
 t.test('PodChaos takes the fields of its other actions', async (t) => {

@@ -1,10 +1,9 @@
 /** Run by oci.test.ts: Chaos Mesh's network, HTTP and DNS resources, as an ordinary user. */
 import t from 'tap'
-import { parsePlan } from '../../src/chaos/plan/parse-plan.js'
 import { openImageStore } from '../../src/index.js'
 import { startCluster } from '../support/cluster.js'
 import { pod, readinessProbe } from '../support/network-cluster.js'
-import { mesh } from './support.js'
+import { meshFault } from './support.js'
 
 await (await openImageStore()).import(process.env.ARCHIVE)
 const cluster = await startCluster(t, { runtime: 'oci', nodes: 1, replicas: 1 })
@@ -26,7 +25,7 @@ const app = (name) => ({ mode: 'all', selector: { labelSelectors: { app: name } 
 const page = '{"a":1}'
 
 async function under(kind, spec, action) {
-  const { id } = await cluster.chaos.inject(parsePlan(mesh(kind, { ...app('web'), ...spec })).steps[0].fault)
+  const { id } = await cluster.chaos.inject(meshFault(kind, { ...app('web'), ...spec }))
   return action().finally(() => cluster.chaos.heal(id))
 }
 

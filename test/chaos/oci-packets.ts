@@ -36,7 +36,7 @@ const eventually = (what, condition) => until(what, condition, 100_000)
 const sumFrom = (from, seconds) => sh(from, `timeout ${seconds} wget -qO- ${clusterIP}/sum`)
 const ping = (from, address, seconds = 60) => sh(from, `ping -c 1 -W ${seconds} ${address}`)
 const pingMs = async (from, address) => Number(/time=([\d.]+)/.exec(await ping(from, address))?.[1])
-const forever = { delay: { latency: 200_000 } }
+const forever = { delay: { latency: '200s' } }
 
 async function counter(name, protocol, field) {
   const [fields, values] = (await sh(name, `grep ^${protocol}: /proc/net/snmp`)).split('\n').map((line) => line.split(' '))
@@ -53,7 +53,7 @@ for (const from of ['client', 'neighbour'])
 const sum = await sumFrom('client', 60)
 
 test('delays add up along a round trip, on one node and between nodes', async (t) => {
-  const delay = { latency: 150, jitter: 50 }
+  const delay = { latency: '150ms', jitter: '50ms' }
   await under(traffic('server', 'neighbour', { delay, direction: 'both' }), async () => t.ok((await pingMs('neighbour', serverIp)) >= 200))
   await under({ type: 'pod-traffic', ...app('client'), delay }, async () => t.ok((await pingMs('client', serverIp)) >= 100))
 })
@@ -80,7 +80,7 @@ test('UDP through a Service is duplicated', async (t) => {
 })
 
 test('TCP detects corruption, and delivers the file intact', async (t) => {
-  const effects = { corrupt: { corrupt: 3 }, duplicate: { duplicate: 5 }, delay: { latency: 2, jitter: 1 } }
+  const effects = { corrupt: { corrupt: 3 }, duplicate: { duplicate: 5 }, delay: { latency: '2ms', jitter: '1ms' } }
   t.equal(await under(traffic('server', 'client', effects), () => sh('client', `wget -qO- ${clusterIP}/big | md5sum`)), sum)
   // Connection tracking on a node drops damaged packets. On this path, the damage comes after it.
   await under(traffic('neighbour', 'server', { corrupt: { corrupt: 100 } }), () =>
@@ -101,7 +101,7 @@ test('a NetworkPolicy also denies the packets of a fault', async (t) => {
   await eventually('the policy is in force', async () => / 0 packets received/.test(await ping('neighbour', serverIp, 1)))
   const before = await accepted()
   const senders = { selector: { expressionSelectors: [{ key: 'app', operator: 'In', values: ['client', 'neighbour'] }] } }
-  await under({ ...traffic('client', 'server', { delay: { latency: 1 } }), ...senders }, async () => {
+  await under({ ...traffic('client', 'server', { delay: { latency: '1ms' } }), ...senders }, async () => {
     t.match(await ping('neighbour', serverIp, 1), / 0 packets received/)
     t.not(await sumFrom('neighbour', 1), sum)
     t.equal(await accepted(), before)
@@ -146,7 +146,7 @@ function relayCases() {
   })
 
   test('a fault outlives a killed relay, and healing reports the interruption', async (t) => {
-    const { id } = await chaos.inject(traffic('client', 'server', { delay: { latency: 200 } }))
+    const { id } = await chaos.inject(traffic('client', 'server', { delay: { latency: '200ms' } }))
     process.kill(relays()[0], 'SIGKILL')
     await eventually('packets are delayed again', async () => Number(/time=([\d.]+)/.exec(await ping('client', serverIp, 1))?.[1]) >= 200)
     await t.rejects(chaos.heal(id), {

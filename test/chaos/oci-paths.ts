@@ -55,7 +55,7 @@ await Promise.all(['client', 'neighbour'].map(allReachable))
 const effects = {
   partition: { type: 'pod-partition' },
   loss: { type: 'pod-traffic', loss: { loss: 100 } },
-  delay: { type: 'pod-traffic', delay: { latency: 200_000 } },
+  delay: { type: 'pod-traffic', delay: { latency: '200s' } },
   // No packet fits into this bucket.
   bandwidth: { type: 'pod-traffic', bandwidth: { rate: '1kbps', limit: 1, buffer: 40 } },
 }

@@ -299,18 +299,17 @@ t.test('every fault type and parameter has a description', async (t) => {
   t.equal(formatDuration(90_000), '90 s')
 })
 
-t.test('a field without a value counts as not set, with a warning', async (t) => {
+t.test('in a stored object, a field without a value counts as not set', async (t) => {
   const fault = { type: 'pause', actors: 'scheduler' }
   const probe = { name: 'a', check: { type: 'object', path: '/a' } }
   const parse = (step = {}, more = {}) => parsePlan({ name: 'p', duration: '5s', steps: [{ fault, ...step }], probes: [probe], ...more })
   const empty = (...names) => Object.fromEntries(names.map((name) => [name, null]))
   const probes = [{ ...probe, ...empty('every', 'timeout', 'phases') }]
-  const { warnings, ...plan } = parse(empty('name', 'at', 'every', 'optional'), {
+  const plan = parse(empty('name', 'at', 'every', 'optional'), {
     ...empty('settle', 'settleMs', 'stableFor', 'clients'),
     probes,
   })
   t.strictSame(plan, parse())
-  t.equal(warnings.length, 11)
   const withoutNulls = (value = {}) => JSON.parse(JSON.stringify(value, (_, one) => one ?? undefined))
   for (const [path, step, more] of [
     ...['for', 'times', 'when', 'schedule'].map((name) => [`steps[0].${name}`, empty(name)]),
@@ -324,7 +323,7 @@ t.test('a field without a value counts as not set, with a warning', async (t) =>
     ['clients[0].pod', {}, { clients: [{ name: 'a', model: 'register', command: 'a', pod: null }] }],
   ]) {
     const parsed = parse(step, more)
-    const expected = { ...parse(withoutNulls(step), withoutNulls(more)), warnings: [`${path} has no value, so it counts as not set`] }
+    const expected = parse(withoutNulls(step), withoutNulls(more))
     t.strictSame(parsed, expected, path)
     t.strictSame(parsePlan(parsed), expected, 'it is the same when parsed again')
   }

@@ -48,11 +48,11 @@ test('selection by zone', async (t) => {
   await chaos.heal(id)
   t.same(actors, ['node-2'])
   const steps = [{ fault: { type: 'node-stop', nodes: 'node-2', zones: 'west' } }]
-  await t.rejects(run({ name: 'p', duration: 1, steps }), /zone "west", which matches no node/)
+  await t.rejects(run({ name: 'p', duration: '1ms', steps }), /zone "west", which matches no node/)
 })
 
 test('simulated pods have no processes, files or role commands', async (t) => {
-  const plan = (fault: object) => run({ name: 'p', duration: 1, steps: [{ fault }] })
+  const plan = (fault: object) => run({ name: 'p', duration: '1ms', steps: [{ fault }] })
   for (const type of ['pod-pause', 'pod-split', 'pod-file-truncate', 'pod-file-bitflip'])
     await t.rejects(plan({ type, selector: {} }), /needs the oci runtime/)
   for (const start of [plan, chaos.inject])
@@ -95,7 +95,7 @@ test('container-kill restarts a container', async (t) => {
   await waitFor('pod/victim', 'Ready')
   const kill = (name) => chaos.inject({ type: 'container-kill', ...named('victim'), containerNames: name })
   await t.rejects(kill('typo'), { code: 'InjectionFailed', message: /no container "typo"/ })
-  const plan = (more) => ({ name: 'p', duration: 1, steps: [{ fault: { type: 'container-kill', containerNames: 'typo', ...more } }] })
+  const plan = (more) => ({ name: 'p', duration: '1ms', steps: [{ fault: { type: 'container-kill', containerNames: 'typo', ...more } }] })
   await t.rejects(run(plan(named('victim'))), {
     code: 'InvalidPlan',
     message: /default\/victim: .*no container "typo"; its containers: app/,

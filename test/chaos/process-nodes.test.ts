@@ -76,7 +76,7 @@ test('node faults refuse a joined node, also when a wildcard matches it', async 
     for (const nodes of ['extra', '*']) {
       const refusal = { code: 'InvalidPlan', message: /node "extra", which has no kubelet in this cluster's process/ }
       await t.rejects(chaos.inject({ type, nodes }), refusal)
-      await t.rejects(chaos.run({ name: 'p', duration: 1, settle: 1, steps: [{ fault: { type, nodes } }] }).result, refusal)
+      await t.rejects(chaos.run({ name: 'p', duration: '1ms', settle: '1ms', steps: [{ fault: { type, nodes } }] }).result, refusal)
     }
   t.same(await chaos.healAll(), [])
 })

@@ -161,7 +161,7 @@ spec: {action: ${action}, mode: all, selector: {pods: {kube-system: [${actor}]}}
 
   await t.test('a ChaosPlan gets a verdict', async (t) => {
     const plans = '/apis/troupe.dev/v1alpha1/namespaces/default/chaosplans'
-    const spec = { duration: '1s', steps: [{ at: 200, fault: { type: 'kill', actors: 'store-*', pick: 'leader' } }] }
+    const spec = { duration: '1s', steps: [{ at: '200ms', fault: { type: 'kill', actors: 'store-*', pick: 'leader' } }] }
     const made = await api.request('POST', plans, {
       apiVersion: 'troupe.dev/v1alpha1',
       kind: 'ChaosPlan',

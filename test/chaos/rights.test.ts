@@ -53,7 +53,7 @@ const [own, foreign, actor] = [
   { labelSelectors: { 'troupe.dev/actor': 'scheduler' } },
 ]
 const kill = (selector, name = 'x', metadata = {}) => mesh('PodChaos', { action: 'pod-kill', mode: 'all', selector }, { name, ...metadata })
-const plan = (spec, name = 'x') => ({ ...mesh('ChaosPlan', { duration: 100, ...spec }, { name }), apiVersion: 'troupe.dev/v1alpha1' })
+const plan = (spec, name = 'x') => ({ ...mesh('ChaosPlan', { duration: '100ms', ...spec }, { name }), apiVersion: 'troupe.dev/v1alpha1' })
 const step = (fault, more = {}) => plan({ steps: [{ fault, ...more }] })
 const probe = (check) => plan({ probes: [{ name: 'p', check }] })
 const get = (path) => probe({ type: 'object', path })
@@ -238,7 +238,13 @@ test("a user's verdict reports their own failure, and nothing of other namespace
   // The probe keeps the plan running until both Deployments exist.
   const check = { type: 'object', path: '/apis/apps/v1/namespaces/team/deployments/mine', exists: false }
   const steps = [{ fault: { type: 'pod-kill', selector: own } }]
-  const spec = { duration: '5m', settle: 1, stableFor: 0, steps, probes: [{ name: 'p', phases: 'during', every: 100, abort: true, check }] }
+  const spec = {
+    duration: '5m',
+    settle: '1ms',
+    stableFor: 0,
+    steps,
+    probes: [{ name: 'p', phases: 'during', every: '100ms', abort: true, check }],
+  }
   const object = plan(spec, 'verdict')
   await dev.create(object)
   await statusMatches(object, /team\/decoy/)

@@ -1,6 +1,7 @@
 /** Manifests and shorthands for the chaos tests. */
 import { once } from 'node:events'
 import { createServer } from 'node:http'
+import { parsePlan } from '../../src/chaos/plan/parse-plan.js'
 
 export const podSpec = { terminationGracePeriodSeconds: 1, containers: [{ name: 'app', image: 'nginx' }] }
 
@@ -42,6 +43,13 @@ export async function runAround(cluster, action, { plan: more, ...options } = {}
     check: { type: 'http', url: `http://127.0.0.1:${server.address().port}` },
   }
   const steps = [{ fault: { type: 'slow', actors: 'scheduler', perMessageMs: 1 } }]
-  const plan = { name: 'p', duration: 1, settle: 1, steps, probes: [probe], ...more }
+  const plan = { name: 'p', duration: '1ms', settle: '1ms', steps, probes: [probe], ...more }
   return cluster.chaos.run(plan, { workload: false, mayIdle: true, ...options }).result.finally(() => server.close())
+}
+
+/** The fault of a Chaos Mesh experiment, with units on its durations, as chaos.inject() takes it. */
+export function meshFault(kind: string, spec: object): object {
+  const withUnit = (name: string, value: unknown) =>
+    typeof value === 'number' && ['delay', 'latency', 'jitter', 'timeOffset'].includes(name) ? `${value}ms` : value
+  return JSON.parse(JSON.stringify(parsePlan(mesh(kind, spec)).steps[0].fault, withUnit))
 }

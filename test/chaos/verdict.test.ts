@@ -20,7 +20,7 @@ const run = (given) => cluster.chaos.run(given, { workload: false }).result
 const wait = { timeoutMs: timeout }
 
 test('one actor hangs, and the verdict waits for its recovery', async (t) => {
-  const { verdict, recoveries } = await run(plan({ type: 'hang', actors: 'statefulset-controller' }, { duration: 100 }))
+  const { verdict, recoveries } = await run(plan({ type: 'hang', actors: 'statefulset-controller' }, { duration: '100ms' }))
   t.equal(verdict.outcome, 'passed')
   t.equal(recoveries.length, 1)
   t.match(recoveries[0], { actor: 'statefulset-controller', reason: /^hung/, ms: Number })
@@ -47,7 +47,7 @@ test('a lost write fails the run', async (t) => {
 })
 
 test('a step that acts fewer times than asked is reported', async (t) => {
-  const result = await run({ name: '<a\x01>', duration: 300, steps: [{ name: 's', fault: harmless, every: '1m', times: 3 }] })
+  const result = await run({ name: '<a\x01>', duration: '300ms', steps: [{ name: 's', fault: harmless, every: '1m', times: 3 }] })
   t.same(result.warnings, ['step "s" took effect 1 of 3 times'])
   t.match(reportJunit(result), /<testsuite name="&#60;a\ufffd&#62;" tests="2" failures="0"[\s\S]*1 of 3 times/)
   for (const report of [reportText, reportHtml, reportJunit]) t.match(report(result), `Troupe ${troupeVersion}`)
@@ -65,7 +65,7 @@ test('a probe aborts the plan when its tolerance is used up', async (t) => {
 test('a node that is not Ready fails the run, unless it was so before', async (t) => {
   const { verdict } = await runAround(cluster, () => client.create({ apiVersion: 'v1', kind: 'Node', metadata: { name: 'dead' } }))
   t.same(verdict.reasons, ['not converged: NodesReady: Node dead: is not Ready'])
-  t.match(await run(plan(harmless, { duration: 100 })), { verdict: { outcome: 'passed' }, preexisting: [/Node dead/] })
+  t.match(await run(plan(harmless, { duration: '100ms' })), { verdict: { outcome: 'passed' }, preexisting: [/Node dead/] })
   await client.delete('node/dead')
 })
 
@@ -112,7 +112,7 @@ test('a kill reports whether anything was running', async (t) => {
   t.equal(await cluster.kill('kubelet-node-1'), false)
   t.equal(await cluster.kill('scheduler'), true)
   await until('the scheduler is back', async () => (await cluster.actors()).find(({ name }) => name === 'scheduler').state === 'running')
-  const result = await run(plan({ type: 'kill', actors: 'kubelet-node-1' }, { duration: 100, settle: 100 }))
+  const result = await run(plan({ type: 'kill', actors: 'kubelet-node-1' }, { duration: '100ms', settle: '100ms' }))
   t.match(result, { steps: [{ hits: 0 }], preexisting: ['actor "kubelet-node-1" was not running'] })
 })
 

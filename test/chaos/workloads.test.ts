@@ -10,7 +10,7 @@ const test = (name, body) => t.test(name, { timeout }, body)
 const cluster = await startCluster(t, { nodes: 1, replicas: 1, runtime: 'sim' })
 const { client, chaos } = cluster
 const pods = () => client.list('pods')
-const run = (plan, options) => chaos.run({ name: 'p', duration: 1, ...plan }, { workload: false, ...options }).result
+const run = (plan, options) => chaos.run({ name: 'p', duration: '1ms', ...plan }, { workload: false, ...options }).result
 const isReady = ({ status }) => status.conditions?.some(({ type, status }) => type === 'Ready' && status === 'True')
 
 const job = (restartPolicy, more) => ({
@@ -98,7 +98,10 @@ test('a selector that matches nothing is inconclusive', async (t) => {
 test('command probes', async (t) => {
   const probe = (command, more) =>
     run(
-      { settle: 1, probes: [{ name: 'x', phases: 'after', strict: true, check: { type: 'command', command }, timeout: '1m', ...more }] },
+      {
+        settle: '1ms',
+        probes: [{ name: 'x', phases: 'after', strict: true, check: { type: 'command', command }, timeout: '1m', ...more }],
+      },
       { checks: false },
     )
   const sh = (script, more) => probe(['sh', '-c', script], more)

@@ -1,7 +1,6 @@
 /** Parsing of the command line: the first help page, hints for other tools' commands, and positional arguments. No command is run. */
 import { chmodSync } from 'node:fs'
 import t from 'tap'
-import { bareDurationWarnings } from '../../src/chaos/plan/bare-durations.js'
 import { withDescendants } from '../../src/cli/program/command-path.js'
 import { firstCommands } from '../../src/cli/program/first-page.js'
 import { refuseOtherToolsCommand } from '../../src/cli/program/other-tools.js'
@@ -122,13 +121,4 @@ t.test('commands agree on -n, -f, ls and --shrink, and accept the aliases of --r
   )
   t.equal((await parse('up --store-replicas 5')).options.replicas, 5)
   t.equal((await parse('hunt --operator-replicas 2')).options.replicas, 2)
-})
-
-t.test('a small bare number in a plan gets a warning', async (t) => {
-  const steps = [{ at: 0, for: '5s', forMs: 5, fault: { timeout: 3 } }, { every: 2 }]
-  t.match(bareDurationWarnings({ duration: 30, deadline: 60_000, steps }), {
-    length: 2,
-    0: /^duration is 30 mill.*30s/,
-    1: /^steps\[1\].every/,
-  })
 })

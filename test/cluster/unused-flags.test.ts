@@ -1,25 +1,47 @@
-/** A flag that has no effect beside the others gets a warning. */
+/** A flag that has no effect beside the others, and a duration without a unit, are usage errors. */
+import type { Command } from 'commander'
 import t from 'tap'
 import { buildProgram } from '../../src/cli/program/program.js'
+import { useEnvironment } from '../support/environment.js'
+
+function silence(command: Command): Command {
+  for (const one of command.commands) silence(one)
+  return command.configureOutput({ writeErr() {} })
+}
+
+/** The error, or undefined if the command's action ran. */
+async function errorOf(line: string): Promise<string | undefined> {
+  let hasRun = false
+  const program = silence(buildProgram(async () => void (hasRun = true)))
+  const error = await program.parseAsync(line.split(' '), { from: 'user' }).catch((error: Error) => error)
+  return hasRun ? undefined : (error as Error).message
+}
 
 t.test('unused flags', async (t) => {
-  const written = t.capture(process.stderr, 'write')
-  for (const [line, ...expected] of [
+  for (const [line, expected] of [
     ['chaos run p.yaml --nodes 3', '--nodes has no effect without --ephemeral'],
     ['chaos run p.yaml --nodes 3 --ephemeral'],
     ['chaos run p.yaml'],
+    ['chaos search --dry-run --no-shrink', '--no-shrink has no effect with --dry-run'],
+    ['doctor --no-registry --timeout 1s', '--timeout has no effect with --no-registry'],
     ['federation members --name a --kubeconfig k', '--name has no effect with --kubeconfig'],
     ['sim --seeds 5 -v', '--verbose has no effect on several runs'],
     ['sim --seeds 1 -v'],
     ['sim --strategy exhaustive --plan p.yaml', '--plan has no effect with --strategy exhaustive'],
     ['store snapshot save f --name a --data-dir d', '--name has no effect with --data-dir'],
     ['trace export --seed 1 --duration 1s --lines 5 --format mermaid', '--duration has no effect without --name'],
-  ]) {
-    await buildProgram(async () => {}).parseAsync(line.split(' '), { from: 'user' })
-    t.same(
-      written().map(({ args }) => args[0]),
-      expected.map((text) => `Warning: ${text}\n`),
-      line,
-    )
-  }
+  ])
+    t.equal(await errorOf(line), expected && `error: ${expected}. Remove it.`, line)
+  t.match(await errorOf('step --scenario race --scenario-file f.mjs'), /--scenario <name>' cannot be used with/)
+})
+
+t.test('a name from the environment is no flag', async (t) => {
+  useEnvironment(t, { TROUPE_CLUSTER: 'a' })
+  t.equal(await errorOf('store defrag --data-dir d'), undefined)
+})
+
+t.test('only a duration of zero needs no unit', async (t) => {
+  for (const line of ['chaos run p.yaml --duration 30', 'up --start-timeout 30', 'search --since 30', 'hunt --settle 30'])
+    t.match(await errorOf(line), 'It needs a unit. Write 30s for seconds.', line)
+  t.equal(await errorOf('stop --grace-period 0'), undefined)
 })

@@ -9,7 +9,8 @@ const introduction = `# Faults
 
 A fault in a [plan](chaos-plans.md) has a \`type\` and parameters. A step needs at least one hit to pass. Unless marked otherwise, a fault
 lasts until it is healed, even if its actor restarts, also works in the simulator, and must not make the cluster lose an acknowledged write.
-Durations are milliseconds, or strings such as 1.5s.
+A duration is a string with a unit, such as 1.5s. It can also be a number of milliseconds if its name ends in \`Ms\`. Ranges and defaults are
+in milliseconds.
 
 - *unsafe*: the cluster is not designed to survive it, so a failure does not indicate a bug.
 - *minority*: unsafe unless it affects fewer than half of the store replicas.

@@ -13,7 +13,7 @@ t.test('a lost response is an unknown outcome, and no history is illegal', { ski
   const etcd = await durableEtcd()
   t.teardown(() => etcd.remove())
   const cluster = await startCluster(t, { runtime: 'sim', nodes: 1, apiServers: 2, store: { etcd: { endpoints: [etcd.url] } } })
-  const { candidates, skipped } = await cluster.chaos.searchPlans({ name: 'p', duration: 1 })
+  const { candidates, skipped } = await cluster.chaos.searchPlans({ name: 'p', duration: '1ms' })
   t.match(skipped.join(), "drop: it needs more replicas of Troupe's own store")
   const run = async (plan) => {
     const { verdict, contention } = await cluster.chaos.run(plan).result

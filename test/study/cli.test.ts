@@ -129,6 +129,6 @@ t.test('study check visits every state with --strategy exhaustive', { timeout: 3
   t.equal((await check('--schedule', counterexample.schedule)).code, 1)
   t.match(await check('--strategy', 'exhaustive', '--states', '2'), { code: 7, stdout: 'limit of states' })
   t.notMatch((await check('--no-shrink')).stdout, 'Shrunk')
-  for (const flags of ['--states 2', '--strategy exhaustive --budget 1', '--strategy exhaustive --no-shrink', '--strategy pct'])
+  for (const flags of ['--states 2', '--strategy exhaustive --budget 1s', '--strategy exhaustive --no-shrink', '--strategy pct'])
     t.equal((await check(...flags.split(' '))).code, 2, flags)
 })

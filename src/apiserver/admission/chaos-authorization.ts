@@ -1,13 +1,14 @@
 /**
  * ChaosAuthorization checks a chaos object's targets and probes against its writer, because the chaos controller acts as an administrator.
  * It follows Chaos Mesh's pkg/webhook/validate_auth.go. It cannot be disabled, and does not depend on the controller running.
+ * It also refuses mistakes in a new spec, whoever writes it.
  */
 import {
+  type ChaosParser,
   managedByLabel,
   meshGroup,
   planGroup,
   type RequiredRight,
-  type RequiredRights,
   rightsAnnotation,
   type WriterRights,
 } from '../../api/chaos-rights.js'
@@ -25,7 +26,7 @@ import type { AdmissionContext, AdmissionPlugin } from './plugin.js'
 
 type Write = Attributes & { readonly object: KubeObject }
 
-export function chaosAuthorization(load: () => Promise<RequiredRights>, decide: Authorizer['authorize']): AdmissionPlugin {
+export function chaosAuthorization(load: () => Promise<ChaosParser>, decide: Authorizer['authorize']): AdmissionPlugin {
   return {
     name: 'ChaosAuthorization',
     admit(write, context, round) {
@@ -36,14 +37,19 @@ export function chaosAuthorization(load: () => Promise<RequiredRights>, decide: 
       else if (write.old && round.number === 0 && !sameData(spec, write.old['spec'])) delete metadata.annotations?.[rightsAnnotation]
     },
     validate(write, context) {
-      if (!isChaosWrite(write) || (!write.subresource && changesOnlyGcFields(write)) || isAdministrator(write, context)) return
+      if (!isChaosWrite(write) || (!write.subresource && changesOnlyGcFields(write))) return
       const rights = rightsOf(write, context)
+      const hasNewSpec = rights !== 'unchecked' && !write.subresource && !sameData(write.object['spec'], write.old?.['spec'])
+      if (isAdministrator(write, context)) return hasNewSpec ? load().then((parser) => checkSpec(write, parser)) : undefined
       if (!write.subresource && write.object.metadata.annotations?.[rightsAnnotation] !== rights)
         throw forbiddenBy(write, `metadata.annotations: ${notAdministrator(write.user, `change ${rightsAnnotation}`)}`)
       if (rights === 'unchecked') return
       // The status decides whether an object runs again.
       if (write.subresource) throw forbiddenBy(write, `status: ${notAdministrator(write.user, 'write the status of a chaos object')}`)
-      return load().then((requiredRights) => authorize(write, requiredRights, decide))
+      return load().then(async (parser) => {
+        await authorize(write, parser, decide)
+        if (hasNewSpec) checkSpec(write, parser)
+      })
     },
   }
 }
@@ -75,7 +81,15 @@ function rightsOf({ kind }: Write, { lookup }: AdmissionContext): WriterRights {
   return definition?.metadata.labels?.[managedByLabel] === 'troupe' ? 'namespaced' : 'unchecked'
 }
 
-async function authorize(write: Write, requiredRights: RequiredRights, decide: Authorizer['authorize']): Promise<void> {
+function checkSpec(write: Write, { checkWrittenObject }: ChaosParser): void {
+  try {
+    checkWrittenObject(write.object)
+  } catch (error) {
+    throw codeOf(error) === 'InvalidPlan' ? forbiddenBy(write, messageOf(error)) : error
+  }
+}
+
+async function authorize(write: Write, { requiredRights }: ChaosParser, decide: Authorizer['authorize']): Promise<void> {
   let rights: readonly RequiredRight[]
   try {
     rights = requiredRights(write.object)

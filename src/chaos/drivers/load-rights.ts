@@ -1,4 +1,8 @@
 /** The API server's `chaosRights` port. Most clusters never need the plan parser there, so it is loaded on first use. */
-import type { RequiredRights } from '../../api/chaos-rights.js'
+import type { ChaosParser } from '../../api/chaos-rights.js'
 
-export const loadChaosRights = async (): Promise<RequiredRights> => (await import('../resources/rights.js')).requiredRights
+export async function loadChaosRights(): Promise<ChaosParser> {
+  const { requiredRights } = await import('../resources/rights.js')
+  const { checkWrittenObject } = await import('../resources/experiment.js')
+  return { requiredRights, checkWrittenObject }
+}

@@ -9,7 +9,7 @@ import type { Step } from '../plan/plan.js'
 import { PlanReader, refusePlan } from '../plan/plan-reader.js'
 import { intervalOf, parseCron, roundStarts, type StepSchedule } from '../plan/schedule.js'
 import { withoutEmptyFields } from './empty-fields.js'
-import { experimentSteps, repeated, type Slot, type Timed, withWarnings } from './experiment.js'
+import { experimentSteps, repeated, type Slot, type Timed } from './experiment.js'
 
 const apiVersion = 'chaos-mesh.org/v1alpha1'
 const defaultMs = 30_000
@@ -17,8 +17,6 @@ const dayMs = 86_400_000
 /** Templates can be reused, so a small Workflow can expand exponentially. */
 const workflowNodesMax = 1_000
 const tooManyNodes = `expands to more than ${workflowNodesMax} nodes`
-/** Every step of the resource carries them. */
-const emptyFieldWarningsMax = 50
 
 /** The supported kinds, with the field that holds each one's spec in a Schedule or a template. */
 const specFields = new Map(
@@ -51,7 +49,7 @@ export function checkWorkflowSize(sketch: unknown): void {
   if (reached.size > workflowNodesMax) refusePlan('spec', tooManyNodes)
 }
 
-export interface MeshOptions extends Pick<Slot, 'namesArePods' | 'onStep'> {
+export interface MeshOptions extends Pick<Slot, 'namesArePods' | 'onStep' | 'onUnread'> {
   /** The length of a fault without a duration, and the minimum length of a Schedule; default 30 s. */
   readonly openEndMs?: number
 }
@@ -66,10 +64,9 @@ export function planOfChaosMesh(documents: readonly unknown[], { openEndMs = def
     specFieldOf(kind, 'kind')
     const namespace = metadata.text('namespace', 'default')
     const slot = { ...options, expanded: { nodes: 0 }, name, namespace, atMs: 0, endMs: Number.POSITIVE_INFINITY, openEndMs }
-    const warnings: string[] = []
     const given = reader.object('spec')
-    const spec = new PlanReader(withoutEmptyFields(given.fields(), given.path, warnings), given.path)
-    return { name, ...withWarnings(stepsOf(kind, spec, slot), warnings.slice(0, emptyFieldWarningsMax)) }
+    const spec = new PlanReader(withoutEmptyFields(given.fields()), given.path)
+    return { name, ...stepsOf(kind, spec, slot) }
   })
   return {
     name: all.map(({ name }) => name).join('+'),

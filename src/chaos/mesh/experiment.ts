@@ -26,6 +26,8 @@ export interface Slot {
   readonly namesArePods?: boolean
   /** Called with each step and the path of its experiment. */
   readonly onStep?: (step: Step, path: string) => void
+  /** Called with the path of each field that a fault on actors does not use. */
+  readonly onUnread?: (path: string) => void
 }
 
 export interface Timed {
@@ -105,7 +107,9 @@ function actorSteps(kind: string, spec: PlanReader, slot: Slot): Timed {
     ...(sample ? { sample } : {}),
   }))
   const result = timed(parts, spec, slot)
-  const warnings = spec.unread().map((path) => `${path} has no effect on actors`)
+  const unread = spec.unread()
+  for (const path of unread) slot.onUnread?.(path)
+  const warnings = unread.map((path) => `${path} has no effect on actors`)
   return withWarnings(result, warnings)
 }
 
@@ -116,7 +120,7 @@ function podSteps(kind: string, spec: PlanReader, slot: Slot): Timed {
   return withWarnings(result, warnings)
 }
 
-export function withWarnings({ steps, lengthMs }: Timed, warnings: readonly string[]): Timed {
+function withWarnings({ steps, lengthMs }: Timed, warnings: readonly string[]): Timed {
   const warn = (step: Step): Step => ({
     ...step,
     warnings: [...(step.warnings ?? []), ...warnings],

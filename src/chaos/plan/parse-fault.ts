@@ -6,7 +6,14 @@ import { errorCodes, type RequestSelector } from '../faults/api.js'
 import { checkCombination } from '../faults/pods.js'
 import { parseSample } from '../pods/selector.js'
 import { canonicalActor, type Parameter, type Pick } from '../vocabulary.js'
+import { checkWrittenFault } from './mistakes.js'
 import { PlanReader, refusePlan } from './plan-reader.js'
+
+/** parseFault() for a user's input. It also refuses durations without a unit, and empty fields. */
+export function parseWrittenFault(value: unknown): Fault {
+  checkWrittenFault(value)
+  return parseFault(value)
+}
 
 /** A fault of a plan, or of one injection. Throws code 'InvalidPlan'. */
 export function parseFault(value: unknown, path = 'fault'): Fault {

@@ -6,19 +6,20 @@
 import { parseYamlDocuments, YamlError } from '../../api/codec/yaml.js'
 import { listAt, sketchesOf } from '../../api/codec/yaml-skim.js'
 import { CodedError } from '../../base/errors.js'
-import { isRecord } from '../../base/records.js'
 import { show } from '../../checks/report/parts.js'
 import { actorGlobs, type Fault, faultCatalog } from '../catalog.js'
 import { isOperation } from '../faults/operations.js'
 import { checkWorkflowSize, isChaosMesh, planOfChaosMesh, workflowFields } from '../mesh/chaos-mesh.js'
+import { checkWrittenResources } from '../mesh/mistakes.js'
 import { checkManifestCount } from '../operations/parse.js'
 import { parsePodNames, parseSample } from '../pods/selector.js'
-import { bareDurationWarnings } from './bare-durations.js'
+import { checkWrittenPlan, isPrintedPlan } from './mistakes.js'
 import { parseFault, parseRequests } from './parse-fault.js'
 import { parseClient, parseInClusterCheck } from './parse-in-cluster.js'
 import type { Check, Plan, Probe, Step, Trigger } from './plan.js'
 import { PlanReader, refusePlan } from './plan-reader.js'
 import { parseStepSchedule } from './schedule.js'
+import { unusedSettings } from './warnings.js'
 
 const dayMs = 86_400_000
 const clientsMax = 8
@@ -34,7 +35,7 @@ export function checkPlanSize(text: string): void {
 }
 
 /** Parses YAML that holds one plan, or any number of Chaos Mesh resources. Throws code 'InvalidPlan'. */
-export function parsePlanText(text: string, warn?: (message: string) => void): Plan {
+export function parsePlanText(text: string): Plan {
   checkPlanSize(text)
   let documents: unknown[]
   try {
@@ -46,14 +47,31 @@ export function parsePlanText(text: string, warn?: (message: string) => void): P
     throw error
   }
   if (documents.length === 0) throw new CodedError('InvalidPlan', 'Cannot read the plan: the file is empty')
-  if (documents.every(isChaosMesh)) return parsePlan(planOfChaosMesh(documents))
+  if (documents.every(isChaosMesh)) return parseWrittenResources(documents)
   if (documents.length > 1)
     throw new CodedError('InvalidPlan', 'Cannot read the plan: a file must contain either one plan or only chaos-mesh.org resources')
-  for (const warning of bareDurationWarnings(documents[0])) warn?.(warning)
-  return parsePlan(documents[0])
+  return parseWrittenPlan(documents[0])
 }
 
-/** Throws code 'InvalidPlan', with `details.path`. */
+function parseWrittenResources(documents: readonly unknown[]): Plan {
+  checkWrittenResources(documents)
+  return parsePlan(planOfChaosMesh(documents))
+}
+
+/** parsePlan() for a user's input. It also refuses durations without a unit, empty fields and settings without effect. */
+export function parseWrittenPlan(value: unknown): Plan {
+  if (isChaosMesh(value)) return parseWrittenResources([value])
+  checkWrittenPlan(value)
+  const plan = parsePlan(value)
+  if (!isPrintedPlan(value)) checkSettingsHaveEffect(plan)
+  return plan
+}
+
+export function checkSettingsHaveEffect(plan: Plan): void {
+  for (const { path, problem } of unusedSettings(plan)) refusePlan(path, `${problem}. Remove the field`)
+}
+
+/** For plans that Troupe has generated or stored, where a number is milliseconds. Throws code 'InvalidPlan', with `details.path`. */
 export function parsePlan(value: unknown): Plan {
   const reader = new PlanReader(isChaosMesh(value) ? planOfChaosMesh([value]) : value, '')
   const stableFor = reader.has('stableForMs') ? 'stableForMs' : 'stableFor'
@@ -77,7 +95,7 @@ export function parsePlan(value: unknown): Plan {
     ...(clients.length > 0 ? { clients } : {}),
   }
   if (plan.optionalContests && !plan.contention) refusePlan('optionalContests', 'applies only to a plan with "contention: true"')
-  const earlier = reader.has('warnings') ? reader.texts('warnings') : []
+  const warnings = reader.has('warnings') ? reader.texts('warnings') : []
   reader.take(stableFor)
   reader.end()
   for (const list of ['steps', 'probes', 'clients'] as const) {
@@ -88,18 +106,7 @@ export function parsePlan(value: unknown): Plan {
     }
   }
   for (const [i, step] of plan.steps.entries()) checkTimes(step, plan, `steps[${i}]`)
-  const warnings = [...earlier, ...emptyFields(reader.fields(), '').map((path) => `${path} has no value, so it counts as not set`)]
   return warnings.length > 0 ? { ...plan, warnings } : plan
-}
-
-/** The paths of the fields without a value. One that a template left empty can widen a fault. In `equals` and `manifests`, null is a value. */
-function emptyFields(value: unknown, path: string): string[] {
-  if (value === null) return [path]
-  if (Array.isArray(value)) return value.flatMap((item, i) => emptyFields(item, `${path}[${i}]`))
-  if (!isRecord(value)) return []
-  return Object.entries(value).flatMap(([name, inner]) =>
-    name === 'equals' || name === 'manifests' ? [] : emptyFields(inner, path ? `${path}.${name}` : name),
-  )
 }
 
 /** Rejects contradictions in a step's timing. */

@@ -6,8 +6,8 @@ import type { Plan, PlanClient, ProbePhase } from './plan.js'
 import type { PodRef } from './references.js'
 import type { StepSchedule } from './schedule.js'
 
-/** Milliseconds, or text such as '1.5s'. */
-type Duration = number | `${number}${string}`
+/** Text with a unit, such as '250ms' or '1.5s'. Zero needs none. */
+type Duration = 0 | `${number}${string}`
 type OneOrMore<T> = T | readonly T[]
 
 type Defaulted =
@@ -38,7 +38,7 @@ type Timed = `${string}Ms` | 'latency' | 'jitter' | 'delay' | 'timeOffset' | 'ti
 
 type Value<Key, T> = T extends number
   ? Key extends Timed
-    ? Duration
+    ? Duration | number
     : T
   : T extends readonly string[]
     ? OneOrMore<T[number]>

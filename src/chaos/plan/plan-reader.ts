@@ -21,6 +21,16 @@ export function refusalReason(error: unknown): string {
   return (details as { reason?: string } | undefined)?.reason ?? message
 }
 
+/** The result of `parse`, or undefined if it throws 'InvalidPlan'. */
+export function unlessInvalid<T>(parse: () => T): T | undefined {
+  try {
+    return parse()
+  } catch (error) {
+    if (codeOf(error) !== 'InvalidPlan') throw error
+    return undefined
+  }
+}
+
 /** Adds the file's name to an 'InvalidPlan' error of `parse`. */
 export function inPlanFile<T>(file: string, parse: () => T): T {
   try {

@@ -22,7 +22,7 @@ export interface PodRole {
   readonly container?: string
   /** Text that stdout must contain. */
   readonly output?: string
-  /** In milliseconds. Default: 5 s. */
+  /** The command's time limit, which a parsed plan has in milliseconds. Default: 5 s. */
   readonly timeout?: number
 }
 

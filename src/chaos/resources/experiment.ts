@@ -9,9 +9,11 @@ import type { ApiObject } from '../../client/resources.js'
 import { faultCatalog } from '../catalog.js'
 import { inClusterUses } from '../in-cluster.js'
 import { planOfChaosMesh } from '../mesh/chaos-mesh.js'
-import { parsePlan } from '../plan/parse-plan.js'
+import { checkWrittenResources } from '../mesh/mistakes.js'
+import { checkWrittenPlan, isPrintedPlan } from '../plan/mistakes.js'
+import { checkSettingsHaveEffect, parsePlan } from '../plan/parse-plan.js'
 import type { Plan } from '../plan/plan.js'
-import { refusePlan } from '../plan/plan-reader.js'
+import { refusePlan, unlessInvalid } from '../plan/plan-reader.js'
 import type { ChaosEvent, ChaosResult } from '../result.js'
 
 export interface ChaosObject extends ApiObject {
@@ -92,6 +94,17 @@ export function planOf(object: ChaosObject): ObjectPlan {
     { openEndMs, namesArePods: isRestricted(object), onStep: (step, path) => sources.set(step.name, path.replace('documents[0].', '')) },
   ) as object
   return { plan: parsePlan({ ...input, name, seed }), writes: false, sources }
+}
+
+/**
+ * Throws code 'InvalidPlan' for the mistakes that planOf() accepts. The API server calls it when a spec is written, so an object that an
+ * earlier release stored keeps its meaning. Other problems are reported in the object's status.
+ */
+export function checkWrittenObject(object: ChaosObject): void {
+  if (!object.apiVersion.startsWith(`${planGroup}/`)) return checkWrittenResources([object])
+  checkWrittenPlan(object.spec)
+  const plan = isPrintedPlan(object.spec) ? undefined : unlessInvalid(() => planOf(object).plan)
+  if (plan) checkSettingsHaveEffect(plan)
 }
 
 /** These limits apply to every writer. rights.ts has those that depend on the writer. */

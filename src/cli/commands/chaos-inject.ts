@@ -4,7 +4,7 @@ import { parseYamlDocuments } from '../../api/codec/yaml.js'
 import { CodedError, messageOf } from '../../base/errors.js'
 import { isRecord } from '../../base/records.js'
 import { faultCatalog, isFaultType } from '../../chaos/catalog.js'
-import { parseFault } from '../../chaos/plan/parse-fault.js'
+import { parseWrittenFault } from '../../chaos/plan/parse-fault.js'
 import { readTextFile } from '../../client/drivers/user-file.js'
 import { withValue } from '../../config/option-table.js'
 import { exitCodes } from '../exit-codes.js'
@@ -43,7 +43,7 @@ function readFault(source: string, parameters: readonly string[]): unknown {
 
 export async function inject(options: ControlOptions, source: string, parameters: readonly string[]): Promise<number> {
   const fault = readFault(source, parameters) as Record<string, unknown>
-  const { type } = parseFault(fault)
+  const { type } = parseWrittenFault(fault)
   const { lasts } = faultCatalog[type]
   const injected = await send(options, 'chaos.inject', { ...fault, countHits: true })
   print({ ...injected, active: lasts }, options.json === true, ({ id }) => id)

@@ -1,5 +1,6 @@
 /** The flags of `troupe chaos run`, and the combinations that it refuses. */
 
+import { existsSync } from 'node:fs'
 import { CodedError } from '../../base/errors.js'
 import { whyNoPowerLoss } from '../../chaos-search/deploy.js'
 import { mayHaveJobs, runtimeOf, type SearchSettings, searchesActors } from '../../chaos-search/settings.js'
@@ -26,6 +27,8 @@ export function checkFlags(options: RunOptions, path: string | undefined): void 
   const { ephemeral, deleteData, manifests = [], runtime, powerLoss, clientNode } = options
   const obstacle = powerLoss && whyNoPowerLoss(runtimeOf(options))
   const needsWorkload = random && searchesActors(options) !== 'only'
+  // A saved search continues only with the flags that it began with.
+  const continuesSearch = resume !== undefined && existsSync(resume)
   const mistakes: [unknown, string][] = [
     [!random && !path, 'give a plan file, or use --random'],
     [options.shrink === false && options.shrinkRuns, '--no-shrink cannot be combined with --shrink-runs'],
@@ -48,6 +51,10 @@ export function checkFlags(options: RunOptions, path: string | undefined): void 
     [random && !budget && !namespace, '--random needs --namespace'],
     [!random && (namespace || dryRun), '--namespace and --dry-run need --random'],
     [!ephemeral && ((manifests.length > 0 && !deleteData) || runtime), '--manifests and --runtime need --ephemeral'],
+    [
+      namespace && searchesActors(options) === 'only' && !continuesSearch,
+      '--namespace has no effect on faults of actors, which affect the whole cluster. Remove it',
+    ],
     [!ephemeral && options.apiServers !== undefined, '--api-servers needs --ephemeral'],
     [
       (needsWorkload || namespace) && ephemeral && manifests.length === 0,

@@ -38,7 +38,8 @@ export async function checkOutputs(options: RunOptions, plan: Plan): Promise<voi
   const check = (what: string, file: string) => access(dirname(resolve(file)), constants.W_OK).catch(unwritable(what, file))
   for (const file of [report, junit]) if (file) await check('the report', file)
   if (savePlan || (shrinkRunsOf(options) > 0 && !dryRun)) await check('the plan', savePlan ?? shrunkFileOf(options, plan))
-  if (histories && !plan.clients) note('Warning: --histories has no effect on a plan without clients')
+  if (histories && !plan.clients)
+    throw new CodedError('InvalidOption', 'Cannot run a plan: --histories has no effect on a plan without clients. Remove it')
   if (histories) await Promise.resolve(histories).then(makeDirectory).catch(unwritable('the histories', histories))
 }
 

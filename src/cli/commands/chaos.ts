@@ -5,8 +5,7 @@ import { pathToFileURL } from 'node:url'
 import { CodedError, messageOf } from '../../base/errors.js'
 import { producerOf } from '../../base/version.js'
 import { faultCatalog, faultTypes } from '../../chaos/catalog.js'
-import { bareDurationWarnings } from '../../chaos/plan/bare-durations.js'
-import { parsePlan, parsePlanText } from '../../chaos/plan/parse-plan.js'
+import { parsePlanText, parseWrittenPlan } from '../../chaos/plan/parse-plan.js'
 import { formatPlan, type Plan, parseWarnings, summarize } from '../../chaos/plan/plan.js'
 import { inPlanFile } from '../../chaos/plan/plan-reader.js'
 import { reportHistoryHtml } from '../../chaos/report/html.js'
@@ -26,7 +25,7 @@ import { call } from '../../local-clusters/socket/call.js'
 import { writeText } from '../../trace/drivers/save.js'
 import { exitCodes } from '../exit-codes.js'
 import { print, table } from '../output.js'
-import { warnAboutPlan, withManifests } from './plan-manifests.js'
+import { withManifests } from './plan-manifests.js'
 
 interface ChaosOptions {
   readonly name: string
@@ -129,8 +128,7 @@ function parametersOf(parameters: FaultKind['parameters']): string {
 export async function readPlan(path: string, seed: string | undefined): Promise<Plan> {
   const module = ['.js', '.mjs', '.ts', '.mts'].includes(extname(path))
   const given = module ? await planOfModule(path) : textOf(path)
-  for (const warning of bareDurationWarnings(given)) warnAboutPlan(warning)
-  const plan = inPlanFile(path, () => (module ? parsePlan(given) : parsePlanText(String(given), warnAboutPlan)))
+  const plan = inPlanFile(path, () => (module ? parseWrittenPlan(given) : parsePlanText(String(given))))
   return withManifests(seed === undefined ? plan : { ...plan, seed }, dirname(path))
 }
 

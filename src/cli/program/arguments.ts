@@ -38,9 +38,10 @@ export function listed(text: string, before: readonly string[]): string[] {
   return [...before, ...text.split(',').filter((one) => one !== '')]
 }
 
-/** A Go duration such as 1m30s, in whole milliseconds. A bare number is seconds. */
+/** A Go duration such as 1m30s, in whole milliseconds. Only zero needs no unit. */
 export function duration(text: string): number {
-  const ms = parseInterval(/^[\d.]+$/.test(text) ? `${text}s` : text)
+  if (/^\d*\.?\d+$/.test(text) && Number(text) !== 0) throw new InvalidArgumentError(`It needs a unit. Write ${text}s for seconds.`)
+  const ms = parseInterval(text)
   if (ms === undefined) throw new InvalidArgumentError('It must be a duration such as 5s, 500ms or 1m30s.')
   return Math.round(ms)
 }

@@ -27,7 +27,7 @@ import { addSim } from './sim.js'
 import { addStore } from './store.js'
 import { addStudy } from './study.js'
 import { addTrace } from './trace.js'
-import { warnAboutUnusedFlags } from './unused-flags.js'
+import { refuseUnusedFlags } from './unused-flags.js'
 import { addStart, addUp } from './up.js'
 import { addWhy } from './why.js'
 
@@ -40,7 +40,7 @@ export function buildProgram(run: Run): Command {
     .showHelpAfterError('(Run with --help for usage.)')
     .exitOverride()
     .enablePositionalOptions()
-    .hook('preAction', (_, command) => warnAboutUnusedFlags(command))
+    .hook('preAction', (_, command) => refuseUnusedFlags(command))
   addStart(program, run)
   addUp(program, run)
   addLifeCycle(program, run)

@@ -8,7 +8,7 @@ export function addStudy(program: Command, run: Run): void {
     .command('step')
     .description('Step through a simulation interactively: choose events, go back, fork and inspect state')
     .option('--seed <seed>', 'Random seed (default: 1)')
-    .option('--scenario <name>', 'Built-in scenario, as in troupe sim')
+    .addOption(new Option('--scenario <name>', 'Built-in scenario, as in troupe sim').conflicts('scenarioFile'))
     .option('--scenario-file <file>', 'JavaScript module that exports your own scenario')
     .option('--strategy <name>', 'Order events with this strategy, as in troupe sim')
     .option('--schedule <decisions>', 'Replay the scheduling decisions printed by a failed run')

@@ -1,4 +1,7 @@
-/** Warns about flags that have no effect in combination with others. They are not errors, because released versions accept them. */
+/**
+ * Refuses flags that have no effect in combination with others. Commander's conflicts() cannot depend on a value or on an
+ * absent flag, and would count a `--name` that comes from TROUPE_CLUSTER.
+ */
 import type { Command, OptionValues } from 'commander'
 import { pathOf } from './command-path.js'
 
@@ -11,7 +14,7 @@ const stoppedCluster: Rule = [['--name'], ({ dataDir }) => dataDir, 'with --data
 const rules: Readonly<Record<string, readonly Rule[]>> = {
   'chaos search': [
     [
-      ['--report', '--junit', '--histories', '--save-plan', '--shrink', '--shrink-runs', '--allow-partial'],
+      ['--report', '--junit', '--histories', '--save-plan', '--shrink', '--shrink-runs', '--allow-partial', '--jobs'],
       ({ dryRun }) => dryRun,
       'with --dry-run',
     ],
@@ -20,7 +23,7 @@ const rules: Readonly<Record<string, readonly Rule[]>> = {
     [['--nodes'], ({ ephemeral }) => !ephemeral, 'without --ephemeral'],
     [['--start-timeout'], ({ ephemeral, deleteData }) => !ephemeral && !deleteData, 'without --ephemeral'],
     [
-      ['--report', '--junit', '--histories', '--shrink', '--shrink-runs', '--allow-partial', '--delete-data'],
+      ['--report', '--junit', '--histories', '--shrink', '--shrink-runs', '--allow-partial', '--delete-data', '--jobs'],
       ({ dryRun }) => dryRun,
       'with --dry-run',
     ],
@@ -29,15 +32,13 @@ const rules: Readonly<Record<string, readonly Rule[]>> = {
   ],
   hunt: [[['--report', '--junit'], ({ learnOnly }) => learnOnly, 'with --learn-only']],
   delete: [stoppedCluster],
+  doctor: [[['--timeout'], ({ registry }) => registry === false, 'with --no-registry']],
   federation: [[['--name'], ({ kubeconfig }) => kubeconfig, 'with --kubeconfig']],
   sim: [
     [['--verbose'], (options) => isSearch(options) || options['untilFail'] || options['seeds'] > 1, 'on several runs'],
     [['--plan', '--schedule'], ({ strategy }) => strategy === 'exhaustive', 'with --strategy exhaustive'],
   ],
-  step: [
-    [['--fixed'], ({ lesson }) => !lesson, 'without --lesson'],
-    [['--scenario'], ({ scenarioFile }) => scenarioFile, 'with --scenario-file'],
-  ],
+  step: [[['--fixed'], ({ lesson }) => !lesson, 'without --lesson']],
   'store defrag': [stoppedCluster],
   'store snapshot save': [stoppedCluster],
   up: [[['--forget'], ({ ephemeral }) => ephemeral, 'with --ephemeral']],
@@ -47,10 +48,13 @@ const rules: Readonly<Record<string, readonly Rule[]>> = {
   ],
 }
 
-export function warnAboutUnusedFlags(command: Command): void {
-  const path = pathOf(command)
+/** Ends the command with a usage error. */
+export function refuseUnusedFlags(command: Command): void {
   const given = command.options.filter((option) => command.getOptionValueSource(option.attributeName()) === 'cli')
-  for (const [flags, applies, reason] of rules[path] ?? rules[command.parent?.name() ?? ''] ?? [])
-    for (const { long = '' } of applies(command.opts()) ? given : [])
-      if (flags.includes(long)) process.stderr.write(`Warning: ${long} has no effect ${reason}\n`)
+  for (const [flags, applies, reason] of rules[pathOf(command)] ?? rules[command.parent?.name() ?? ''] ?? []) {
+    const unused = given.find(({ long = '' }) => flags.includes(long))
+    if (!unused || !applies(command.opts())) continue
+    const flag = command.getOptionValue(unused.attributeName()) === false ? `--no-${unused.name()}` : unused.long
+    command.error(`error: ${flag} has no effect ${reason}. Remove it.`)
+  }
 }

@@ -13,8 +13,8 @@ import { Injections } from '../../chaos/injections.js'
 import type { ClusterMonitor, StoreReader } from '../../chaos/live-checks.js'
 import type { RunOptions } from '../../chaos/nemesis.js'
 import { checkFault } from '../../chaos/plan/check-plan.js'
-import { parseFault } from '../../chaos/plan/parse-fault.js'
-import { parsePlan, parsePlanText } from '../../chaos/plan/parse-plan.js'
+import { parseWrittenFault } from '../../chaos/plan/parse-fault.js'
+import { parsePlanText, parseWrittenPlan } from '../../chaos/plan/parse-plan.js'
 import type { Plan } from '../../chaos/plan/plan.js'
 import type { FaultInput, PlanInput, Unchecked } from '../../chaos/plan/plan-input.js'
 import type { GeneratedPlan } from '../../chaos/plan/random-pod-plan.js'
@@ -198,7 +198,7 @@ function actorsOf(node: TreeNode | undefined): TargetActor[] {
   return node.children.flatMap(actorsOf)
 }
 
-const planOf = (given: unknown): Plan => (typeof given === 'string' ? parsePlanText(given) : parsePlan(given))
+const planOf = (given: unknown): Plan => (typeof given === 'string' ? parsePlanText(given) : parseWrittenPlan(given))
 
 /** `context` belongs to the actor through which the main thread sends messages. */
 export function createClusterChaos(
@@ -236,7 +236,7 @@ export function createClusterChaos(
     searchPlans: async (given, scope = {}) =>
       (await import('../../chaos/search/search-plans.js')).searchPlans(running(), planOf(given), scope),
     async inject(given) {
-      const fault: Fault = parseFault(given)
+      const fault: Fault = parseWrittenFault(given)
       await checkNodes(running(), fault, 'fault')
       checkFault(fault, 'threads', running().actors())
       injections ??= new Injections(running(), random)

@@ -1,8 +1,8 @@
 /** Tracks the faults of chaos.inject(), so that a reset can heal those that a test has left in force. */
 import { codeOf } from '../../base/errors.js'
-import { parseFault } from '../../chaos/plan/parse-fault.js'
+import { parseWrittenFault } from '../../chaos/plan/parse-fault.js'
 import type { ClusterChaos } from './chaos.js'
-import { warnOfUnknownResources } from './drivers/selector-warning.js'
+import { checkSelectedResources } from './drivers/selector-warning.js'
 import type { ResourceMapper } from './resource-mapper.js'
 
 export class InjectedFaults {
@@ -13,7 +13,7 @@ export class InjectedFaults {
   constructor(chaos: ClusterChaos, mapper: ResourceMapper) {
     const inject: ClusterChaos['inject'] = async (given) => {
       const active = chaos.active().faults.map(({ fault }) => fault)
-      await warnOfUnknownResources(mapper, parseFault(given), active)
+      await checkSelectedResources(mapper, parseWrittenFault(given), active)
       const injected = await chaos.inject(given)
       this.#ids.add(injected.id)
       return injected

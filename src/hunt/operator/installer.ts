@@ -178,7 +178,7 @@ export class Installer {
     for (const pod of this.#pods())
       for (const { name, image, state, restartCount, ready } of containersOf(pod)) {
         if (imageReasons.includes(state?.waiting?.reason)) {
-          const advice = 'Pass an archive of the image with --image, or load it with "troupe image import".'
+          const advice = 'Pass an archive of the image with --image, or load it with "troupe image import --shared".'
           throw failure(`${nameOf(pod)} cannot get the image "${image}": ${state.waiting.message}\n${advice}`, { image, pod })
         }
         const key = `${pod.metadata.uid}/${name}`

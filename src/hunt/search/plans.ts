@@ -3,7 +3,7 @@
 import { listAt, sketchesOf } from '../../api/codec/yaml-skim.js'
 import { CodedError } from '../../base/errors.js'
 import { isRecord } from '../../base/records.js'
-import { checkPlanSize, parsePlan } from '../../chaos/plan/parse-plan.js'
+import { checkPlanSize, parseWrittenPlan } from '../../chaos/plan/parse-plan.js'
 import type { Plan } from '../../chaos/plan/plan.js'
 import { inPlanFile } from '../../chaos/plan/plan-reader.js'
 import { isInShard as isHashInShard } from '../../checks/search/shard.js'
@@ -78,7 +78,7 @@ function checkSize(text: string): void {
 }
 
 function planOf(document: unknown): AnyPlan {
-  if (!isRecord(document) || document['kind'] !== 'HuntPlan') return parsePlan(document)
+  if (!isRecord(document) || document['kind'] !== 'HuntPlan') return parseWrittenPlan(document)
   const problem = planProblem(document)
   if (problem) throw invalid(problem)
   return { ...document, description: String(document['description'] ?? 'Replay') } as HuntPlan | ExplorePlan

@@ -26,7 +26,7 @@ async function simulate(folder, mutant, runs, budget) {
   return { results, hasHung, crash: code === 0 || hasHung ? undefined : (/^\S*Error\b.*/m.exec(stderr)?.[0] ?? stderr.slice(-400)) }
 }
 
-const noFaults = { name: 'none', stage: 'sim', seed: '1', duration: 5_000, steps: [] }
+const noFaults = { name: 'none', stage: 'sim', seed: '1', duration: '5s', steps: [] }
 
 /** Runs the commit without a mutant, and records the cost of each run and the sites that it reaches. */
 export async function reference(folder) {

@@ -43,8 +43,8 @@ const variables = `VICTIM=${victim} PEER=${peer} OTHER=${other} SERVICE=${(await
 const sh = async (name, script) => (await client.exec(`pod/${name}`, ['sh', '-c', `exec 2>&1; ${variables}; ${script}`])).stdout
 await until('the Service responds', async () => (await sh('other', 'timeout 5 wget -qO- $SERVICE/name')) === 'peer\n', 100_000)
 
-const run = (fault, duration, onEvent) =>
-  chaos.run({ name: 'p', duration, steps: [{ name: 's', fault }] }, { workload: false, checks: false, onEvent }).result
+const run = (fault, durationMs, onEvent) =>
+  chaos.run({ name: 'p', durationMs, steps: [{ name: 's', fault }] }, { workload: false, checks: false, onEvent }).result
 
 /** Runs the action under a plan's fault. If the machine was too slow for that, it repeats with a longer plan. */
 async function during(fault, action, durationMs) {
@@ -100,7 +100,7 @@ async function lapseOf(injection) {
 async function injectAll(name) {
   const faults = [
     { type: 'pod-partition', externalTargets: [`${other}:53`] },
-    { type: 'pod-traffic', delay: { latency: 1 }, externalTargets: [peer] },
+    { type: 'pod-traffic', delay: { latency: '1ms' }, externalTargets: [peer] },
     { type: 'pod-http', target: 'Request', port: 80, abort: true },
     ...(has.tracer ? [{ type: 'pod-io-error', volumePath: '/data', methods: ['mkdir'] }] : []),
   ]

@@ -75,7 +75,7 @@ export function soakPlan({ seed, ms, everyMs = 2_000, others }: { seed: string; 
     const { type, draw } = next
     // A fault that affects only some requests needs enough time to take effect.
     const forMs = Math.min(random.between(1_500, 4_000), ms - at - 500)
-    steps.push({ name: `${n}-${type}`, at, fault: { type, ...draw(targets) }, ...(once.has(type) ? {} : { for: forMs }) })
+    steps.push({ name: `${n}-${type}`, atMs: at, fault: { type, ...draw(targets) }, ...(once.has(type) ? {} : { forMs }) })
   }
-  return { name: 'soak', seed, duration: ms, settle: '120s', steps }
+  return { name: 'soak', seed, durationMs: ms, settle: '120s', steps }
 }
