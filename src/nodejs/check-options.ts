@@ -17,10 +17,11 @@ export function checkTypes(options: unknown, schemas: OptionSchemas<unknown>, co
   parse(object(schemas), options, (problem) => errorFor(problem, context))
 }
 
-function errorFor(problem: Problem, context: Context): CodedError {
+function errorFor(problem: Problem, context: Context): CodedError | undefined {
   const { path, value } = problem
   if (problem.type === 'rule') return invalid(context, path, problem.message)
   if (problem.type === 'mismatch') return invalid(context, path, `is ${describe(value)}, it ${problem.message}`)
+  if (value === undefined) return undefined
   return new CodedError('InvalidOption', `Cannot ${context.action}: ${describeUnknownOption(path, problem.known)}`, {
     details: { option: formatPath(path) },
   })

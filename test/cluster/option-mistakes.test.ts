@@ -16,7 +16,7 @@ t.test('an unknown option is refused, with the nearest right one', async (t) => 
   ] as const)
     await t.rejects(createCluster({ signal, ...options }), { code: 'InvalidOption', message })
   await t.rejects(createStore({ apiServers: 1, signal }), { code: 'InvalidOption', message: /"apiServers"; valid options: name, replicas/ })
-  await t.rejects(createCluster({ onLog: null, port: undefined, signal }), { code: 'Aborted' })
+  await t.rejects(createCluster({ onLog: null, port: undefined, unset: undefined, signal }), { code: 'Aborted' })
 })
 
 t.test('a value of the wrong type is a coded error that names the option', async (t) => {

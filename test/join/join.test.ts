@@ -226,7 +226,7 @@ await t.test('a node restarts from its data directory, and waits for its control
   await t.rejects(joinCluster({ dataDir, caCertHash: `sha256:${'0'.repeat(64)}` }), { code: 'CaMismatch' })
   await t.rejects(createCluster({ dataDir }), { message: /belongs to a node/ })
   await t.rejects(createCluster({ dataDir: cluster.dataDir }), { message: /Start it with --advertise-address/ })
-  await t.rejects(leaveCluster(cluster), { message: /belongs to a control plane/ })
+  await t.rejects(leaveCluster({ dataDir: cluster.dataDir }), { message: /belongs to a control plane/ })
   const [node, again] = await Promise.all([
     joinCluster({ dataDir, timeoutMs: 60_000 }),
     startCluster(t, { advertiseAddress: '127.0.0.1', replicas: 1, dataDir: cluster.dataDir }),
