@@ -19,19 +19,19 @@ async function errorOf(line: string): Promise<string | undefined> {
 
 t.test('unused flags', async (t) => {
   for (const [line, expected] of [
-    ['chaos run p.yaml --nodes 3', '--nodes has no effect without --ephemeral'],
+    ['chaos run p.yaml --nodes 3', '--nodes: it has no effect without --ephemeral'],
     ['chaos run p.yaml --nodes 3 --ephemeral'],
     ['chaos run p.yaml'],
-    ['chaos search --dry-run --no-shrink', '--no-shrink has no effect with --dry-run'],
-    ['doctor --no-registry --timeout 1s', '--timeout has no effect with --no-registry'],
-    ['federation members --name a --kubeconfig k', '--name has no effect with --kubeconfig'],
-    ['sim --seeds 5 -v', '--verbose has no effect on several runs'],
+    ['chaos search --dry-run --no-shrink', '--no-shrink: it has no effect with --dry-run'],
+    ['doctor --no-registry --timeout 1s', '--timeout: it has no effect with --no-registry'],
+    ['federation members --name a --kubeconfig k', '--name: it has no effect with --kubeconfig'],
+    ['sim --seeds 5 -v', '--verbose: it has no effect on several runs'],
     ['sim --seeds 1 -v'],
-    ['sim --strategy exhaustive --plan p.yaml', '--plan has no effect with --strategy exhaustive'],
-    ['store snapshot save f --name a --data-dir d', '--name has no effect with --data-dir'],
-    ['trace export --seed 1 --duration 1s --lines 5 --format mermaid', '--duration has no effect without --name'],
+    ['sim --strategy exhaustive --plan p.yaml', '--plan: it has no effect with --strategy exhaustive'],
+    ['store snapshot save f --name a --data-dir d', '--name: it has no effect with --data-dir'],
+    ['trace export --seed 1 --duration 1s --lines 5 --format mermaid', '--duration: it has no effect without --name'],
   ])
-    t.equal(await errorOf(line), expected && `error: ${expected}. Remove it.`, line)
+    t.equal(await errorOf(line), expected && `Cannot use ${expected}. Remove it`, line)
   t.match(await errorOf('step --scenario race --scenario-file f.mjs'), /--scenario <name>' cannot be used with/)
 })
 

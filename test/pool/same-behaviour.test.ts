@@ -36,9 +36,10 @@ const cases = {
     await t.rejects(cluster.federation.members(), { code: 'NotAHub' })
     t.throws(() => cluster.cloud.instances(), { code: 'AddonDisabled' })
     t.throws(() => cluster.client.watch('pods', { labelSelector: 1 }), { code: 'InvalidOption' })
+    await t.rejects(cluster.client.list('pods', { namespce: 'x' }), { code: 'InvalidOption', message: 'did you mean "namespace"?' })
     const warnings = t.capture(process, 'emitWarning')
-    await cluster.client.list('pods', { namespce: 'x' })
-    t.match(warnings.args(), [[/Did you mean "namespace"/]])
+    await cluster.client.list('endpoints')
+    t.match(warnings.args(), [[/v1 Endpoints is deprecated/, 'TroupeWarning', 'TROUPE_API_WARNING']])
     await t.rejects(cluster.client.create(configMap('never'), { signal: AbortSignal.abort('why') }), { code: 'Aborted', cause: 'why' })
     for (const condition of ['exists', () => true]) {
       const cancel = new AbortController()

@@ -3,6 +3,7 @@
  * absent flag, and would count a `--name` that comes from TROUPE_CLUSTER.
  */
 import type { Command, OptionValues } from 'commander'
+import { CodedError } from '../../base/errors.js'
 import { pathOf } from './command-path.js'
 
 /** Flags, when they have no effect, and the reason to print. */
@@ -48,13 +49,15 @@ const rules: Readonly<Record<string, readonly Rule[]>> = {
   ],
 }
 
-/** Ends the command with a usage error. */
+/** Throws 'InvalidOption'. */
 export function refuseUnusedFlags(command: Command): void {
   const given = command.options.filter((option) => command.getOptionValueSource(option.attributeName()) === 'cli')
   for (const [flags, applies, reason] of rules[pathOf(command)] ?? rules[command.parent?.name() ?? ''] ?? []) {
     const unused = given.find(({ long = '' }) => flags.includes(long))
     if (!unused || !applies(command.opts())) continue
     const flag = command.getOptionValue(unused.attributeName()) === false ? `--no-${unused.name()}` : unused.long
-    command.error(`error: ${flag} has no effect ${reason}. Remove it.`)
+    throw new CodedError('InvalidOption', `Cannot use ${flag}: it has no effect ${reason}. Remove it`, {
+      details: { option: unused.name() },
+    })
   }
 }
