@@ -3,6 +3,7 @@
 import { CommanderError } from 'commander'
 import { messageOf } from '../base/errors.js'
 import { requireNode } from '../base/require-node.js'
+import { escapeWorkflowCommands } from '../nodejs/workflow-commands.js'
 import { exitCodeOf, exitCodes } from './exit-codes.js'
 import { exitAfterOutput, ignoreClosedPipe } from './output.js'
 import { afterUsageError } from './program/check.js'
@@ -13,6 +14,7 @@ async function main(): Promise<void> {
   // libuv reads this when its pool is first used. With more threads, the replicas' fsyncs do not wait for each other.
   process.env['UV_THREADPOOL_SIZE'] ??= '12'
   ignoreClosedPipe()
+  escapeWorkflowCommands()
   let code: number = exitCodes.ok
   const program = buildProgram(async (work) => {
     code = await work()

@@ -1,7 +1,9 @@
 /** The hooks behind one useCluster() call. */
+
 import { describeCrashes } from '../base/crash-report.js'
 import { CodedError, messageOf } from '../base/errors.js'
 import type { Checkpoint, Cluster, ClusterOptions } from '../index.js'
+import { withoutWorkflowCommands } from '../nodejs/workflow-commands.js'
 import type { Lease } from './lease.js'
 import { withoutRepeats } from './repeats.js'
 import type { WorkerClusters } from './worker-clusters.js'
@@ -92,5 +94,5 @@ export async function failureReport(cluster: Cluster, errors: readonly unknown[]
   // An error may come from a sandbox or be a plain copy, and node:test wraps it in another.
   const messages = errors.flatMap((error) => [Object(error).message, Object(error).cause?.message])
   const report = withoutRepeats(await cluster.diagnostics().catch(messageOf), messages.filter((one) => typeof one === 'string').join('\n'))
-  return `Cluster "${cluster.name}" when the test failed:\n${report}`
+  return `Cluster "${cluster.name}" when the test failed:\n${withoutWorkflowCommands(report)}`
 }

@@ -9,6 +9,7 @@ import { makeDirectory } from '../../machine/make-directory.js'
 import { gitRootOf } from '../../manifests/gitops/drivers/git.js'
 import type { ManifestReportOptions } from '../../manifests/report/text.js'
 import type { ManifestResult } from '../../manifests/types.js'
+import { isInGitHubActions, writeWorkflowCommands } from '../../nodejs/workflow-commands.js'
 
 export interface ReportFlags {
   readonly junit?: string
@@ -77,11 +78,8 @@ export async function writeReports(
   options: ManifestReportOptions,
 ): Promise<void> {
   const placed = { ...options, root: pathInRepository }
-  if (process.env['GITHUB_ACTIONS'] === 'true') {
-    const annotations = (await import('../../manifests/report/annotations.js')).manifestAnnotations(result, placed).trimEnd()
-    // The Actions runner reads workflow commands from both streams. They go to stderr, because stdout may have to be JSON.
-    if (annotations) process.stderr.write(`${annotations}\n`)
-  }
+  if (isInGitHubActions())
+    writeWorkflowCommands((await import('../../manifests/report/annotations.js')).manifestAnnotations(result, placed))
   if (!junit && !report && !sarif) return
   const { writeText } = await import('../../trace/drivers/save.js')
   if (junit) await writeText(junit, (await import('../../manifests/report/junit.js')).manifestReportJunit(result, options))

@@ -1,7 +1,9 @@
 /** Renders a trace in any export format, and writes it to a file. */
+
 import { extname } from 'node:path'
 import { CodedError, messageOf } from '../../base/errors.js'
 import { regularTargetOf, replaceFile } from '../../machine/replace-file.js'
+import { withoutWorkflowCommands } from '../../nodejs/workflow-commands.js'
 import { formatColumns } from '../columns.js'
 import type { TraceFile } from '../event.js'
 import { formatTrace } from '../file.js'
@@ -37,7 +39,8 @@ export async function saveTrace(file: string, trace: TraceFile): Promise<void> {
 /** Replaces a user's file, or keeps it on failure. Throws 'FileUnusable'. */
 export async function writeText(path: string, text: string): Promise<void> {
   try {
-    await replaceFile(path, text)
+    // A report for /dev/stdout does not pass through process.stdout.
+    await replaceFile(path, (await ifRewritable(path)) ? text : withoutWorkflowCommands(text))
   } catch (error) {
     throw new CodedError('FileUnusable', `Cannot write "${path}": ${messageOf(error)}`, { cause: error })
   }
