@@ -7,8 +7,9 @@ import { SecretValues } from '../checks/secrets.js'
 import { readDocument } from '../client/drivers/user-file.js'
 import { readManifests } from '../cluster/handle/drivers/manifests.js'
 import { besideFile, readJson } from '../hunt/drivers/files.js'
-import { type Identity, identify } from '../hunt/drivers/input-digests.js'
+import { identify } from '../hunt/drivers/input-digests.js'
 import { readLearning, writeLearning } from '../hunt/drivers/learning-file.js'
+import { localKey, sharedKey } from '../hunt/drivers/learning-key.js'
 import { readMachine } from '../hunt/drivers/machine.js'
 import { withProject } from '../hunt/drivers/project.js'
 import { openTestbed } from '../hunt/drivers/testbed.js'
@@ -16,6 +17,7 @@ import { checkExplorable, readSample, type Sample } from '../hunt/explore/sample
 import { sampleWorkload } from '../hunt/explore/sample-workload.js'
 import { TooFewNodes } from '../hunt/node-count.js'
 import { resolveSettings, type Settings, settingsOfJob, simulatesPods } from '../hunt/options.js'
+import { ownCredentials } from '../hunt/own-credentials.js'
 import type { Files } from '../hunt/ports.js'
 import { readAccepted } from '../hunt/search/accepted.js'
 import { Job } from '../hunt/search/job.js'
@@ -99,16 +101,15 @@ async function huntWithin(given: Settings, clock: Clock, budget: Budget): Promis
   // The command of 0.2.0 always passed a number of nodes.
   const released = fingerprintOf({ ...given, cluster: { nodes: 1, ...given.cluster } }, contents)
   const { shard: _, ...whole } = given
-  const identity = await identify(settings, {
+  const digests = await identify(settings, {
     manifests: inputs.manifests,
     workloadCommand: inputs.workload && 'command' in inputs.workload ? inputs.workload.command : [],
     workload: [workloadFile ?? settings.workload, contents.slice(1), inputs.workloadParts, typeof standIns === 'string' || standIns],
   })
-  const { digests } = identity
   const earlier = resume === undefined ? undefined : await readEarlier(resume, { fingerprints: [fingerprint, released], digests }, readJson)
   if (process.platform === 'win32') throw invalidOption('it needs process groups, which Windows lacks; use WSL')
   const mayAddNodes = settings.cluster?.nodes === undefined && simulatesPods(settings)
-  const { saved, save, notes } = await openLearning(settings, identity)
+  const { saved, save, notes } = await openLearning(settings, digests)
   if (earlier && !earlier.digests) notes.push(unknownInputs)
   for (const notice of notes) settings.onProgress?.({ phase: 'installing', done: 0, of: 1, findings: 0, description: 'Starting', notice })
   const first = {
@@ -131,9 +132,11 @@ async function huntWithin(given: Settings, clock: Clock, budget: Budget): Promis
 /** Only a shard or a resumed hunt reads the file. */
 async function openLearning(
   { learning: path, shard, resume }: Settings,
-  identity: Identity,
+  digests: InputDigests,
 ): Promise<Pick<SearchOptions, 'saved' | 'save'> & { readonly notes: string[] }> {
   if (path === undefined) return { saved: undefined, save: undefined, notes: [] }
+  const shared = sharedKey()
+  const identity = { digests, secret: async () => shared ?? localKey() }
   const found = (shard ?? resume) === undefined ? undefined : await readLearning(path, identity)
   const save = (learning: Learning): Promise<void> => writeLearning(path, learning, identity)
   if (typeof found !== 'string') return { saved: found, save, notes: [] }
@@ -147,7 +150,7 @@ async function runSearch(options: SearchOptions, inputs: Inputs, digests: InputD
   const earlier = options.earlier?.points.length ? options.earlier : undefined
   const overdue = new AbortController()
   const secrets = new SecretValues()
-  for (const entry of options.saved?.secrets ?? []) secrets.add(entry)
+  for (const entry of [...ownCredentials(options.settings, process.env), ...(options.saved?.secrets ?? [])]) secrets.add(entry)
   // Masking could change a digest that happens to contain a short Secret.
   const finish = (result: HuntResult): HuntResult => ({ ...secrets.maskData(result), digests })
   const reported = withMaskedReports(options.settings, secrets, finish)

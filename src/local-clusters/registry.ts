@@ -6,7 +6,7 @@
 import { randomBytes, randomUUID } from 'node:crypto'
 import { existsSync, lstatSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
 import { readdir } from 'node:fs/promises'
-import { homedir, tmpdir } from 'node:os'
+import { tmpdir } from 'node:os'
 import { join, resolve } from 'node:path'
 import { isDeepStrictEqual } from 'node:util'
 import { CodedError } from '../base/errors.js'
@@ -15,6 +15,7 @@ import { isAlive, isSuspended, pidScope, startOf } from '../cluster/drivers/proc
 import type { ConfigFile } from '../config/config-file.js'
 import type { ClusterRuntime, PublishedPort } from '../index.js'
 import { makeDirectory } from '../machine/make-directory.js'
+import { home, stateDir } from '../machine/user-directories.js'
 import type { RunningContainer } from './container-record.js'
 
 export interface Registration {
@@ -42,20 +43,7 @@ export type StartOptions = ConfigFile & { readonly isCri?: boolean; readonly con
 
 type StoredRecord = Registration & Identity & { readonly options?: StartOptions }
 
-/** A user without a passwd entry has a home directory only if $HOME is set. */
-function home(variable: string): string {
-  try {
-    return homedir()
-  } catch (cause) {
-    throw new CodedError('DataDirUnusable', `Cannot find this user's home directory. Set HOME or ${variable}`, { cause })
-  }
-}
-
-/** The registry's directory: $TROUPE_STATE_DIR, else $XDG_STATE_HOME/troupe, else ~/.local/state/troupe. */
-export function stateDir(): string {
-  const { TROUPE_STATE_DIR, XDG_STATE_HOME } = process.env
-  return TROUPE_STATE_DIR || join(XDG_STATE_HOME || join(home('TROUPE_STATE_DIR'), '.local', 'state'), 'troupe')
-}
+export { stateDir }
 
 /** $XDG_DATA_HOME/troupe/NAME, else ~/.local/share/troupe/NAME. */
 export function defaultDataDir(name: string): string {

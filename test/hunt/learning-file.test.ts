@@ -1,10 +1,11 @@
 /** The digests of a hunt's inputs, and the learning file, in which a hunt saves its runs without faults for reuse. */
-import { chmodSync, readFileSync, writeFileSync } from 'node:fs'
+import { chmodSync, readFileSync, statSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import t from 'tap'
 import { differingInputs } from '../../src/checks/search/shard.js'
 import { identify } from '../../src/hunt/drivers/input-digests.js'
 import { readLearning, writeLearning } from '../../src/hunt/drivers/learning-file.js'
+import { localKey, sharedKey } from '../../src/hunt/drivers/learning-key.js'
 import { resolveSettings } from '../../src/hunt/options.js'
 
 const contents = { manifests: [], workload: [], workloadCommand: [] }
@@ -25,7 +26,7 @@ t.test('a digest changes with what is tested, and with nothing else', async (t) 
     }
   }
   const changes = async (options, more?) =>
-    differingInputs([(await identityOf(optionsIn('b'))).digests, (await identityOf({ ...optionsIn('a'), ...options }, more)).digests])
+    differingInputs([await identityOf(optionsIn('b')), await identityOf({ ...optionsIn('a'), ...options }, more)])
   t.same(await changes({ shard: '1/2', jobs: 1, budgetMs: 1, learning: 'file' }), [], 'the same files in another folder')
   t.same(await changes({ ignore: ['Secret'] }), ['options'])
   t.same(await changes({}, { manifests: [{}] }), ['manifests'])
@@ -39,36 +40,52 @@ t.test('a digest changes with what is tested, and with nothing else', async (t) 
     'chart/hunt.xml': [],
   }
   for (const [name, parts] of Object.entries(expected)) {
-    const before = (await identityOf(optionsIn('a'))).digests
+    const before = await identityOf(optionsIn('a'))
     writeFileSync(join(dir, 'a', name), '2')
-    t.same(differingInputs([before, (await identityOf(optionsIn('a'))).digests]), parts, name)
+    t.same(differingInputs([before, await identityOf(optionsIn('a'))]), parts, name)
   }
 })
 
-t.test('the file can be read only with the same inputs', async (t) => {
+t.test('the file can be read only with the same inputs and the same key', async (t) => {
   const path = join(t.testdir(), 'learning')
-  const identity = await identityOf({ command: ['operator'] })
+  const identity = { digests: await identityOf({ command: ['operator'] }), secret: async () => 'the key' }
   const request = { label: 'create secrets' }
-  const env = { TOKEN: 'token-from-the-environment', UNUSED: 'not-in-the-runs' }
-  const data = { url: Buffer.from(`a${env.TOKEN}@host`).toString('base64') }
+  const data = { url: 'db://app:password@host' }
   const learning = { requests: [request], writes: [request], pausesMs: new Map([[1, 2]]), data, output: 'printed-by-check' }
-  t.equal(await readLearning(path, identity, env), undefined)
-  await writeLearning(path, learning, identity, env)
-  const read = await readLearning(path, identity, { ...env, UNUSED: 'another value' })
+  t.equal(await readLearning(path, identity), undefined)
+  await writeLearning(path, learning, identity)
+  const read = await readLearning(path, identity)
   t.strictSame(read, learning)
   t.equal(read.requests[0], read.writes[0])
 
   const file = readFileSync(path)
-  for (const text of [data.url, learning.output, env.TOKEN, identity.secret]) t.notOk(file.includes(text), text)
-  t.match(await readLearning(path, identity, { TOKEN: 'a guess' }), /variables has changed: TOKEN$/)
-  t.match(await readLearning(path, { ...identity, secret: 'a guess' }, env), 'it is damaged')
-  t.equal(await readLearning(path, await identityOf({ command: ['other'] }), env), 'these have changed: operator')
+  for (const text of [data.url, learning.output, 'the key']) t.notOk(file.includes(text), text)
+  if (process.platform !== 'win32') t.equal(statSync(path).mode & 0o777, 0o600)
+  t.match(await readLearning(path, { ...identity, secret: async () => 'a guess' }), /key of another machine.*TROUPE_HUNT_KEY/)
+  t.equal(await readLearning(path, { ...identity, digests: await identityOf({ command: ['other'] }) }), 'these have changed: operator')
   const flipped = Buffer.from(file)
   flipped[flipped.length - 9] ^= 1
   for (const damaged of [flipped, file.subarray(0, -1), file.subarray(0, file.indexOf('\n') + 3), '', 'null\n', '{"points": []}\n']) {
     writeFileSync(path, damaged)
-    t.match(await readLearning(path, identity, env), 'it is damaged')
+    t.match(await readLearning(path, identity), 'it is damaged')
   }
   writeFileSync(path, Buffer.from(file.toString('latin1').replace('"troupeVersion":"', '$&9'), 'latin1'))
-  t.equal(await readLearning(path, identity, env), 'another version of Troupe wrote it')
+  t.equal(await readLearning(path, identity), 'another version of Troupe wrote it')
+})
+
+t.test('the local key belongs to one user and one working directory', async (t) => {
+  const dir = t.testdir()
+  const together = await Promise.all(Array.from({ length: 8 }, () => localKey(join(dir, 'a'), '/project')))
+  t.equal(new Set(together).size, 1, 'hunts that start together agree')
+  t.not(await localKey(join(dir, 'b'), '/project'), together[0])
+  t.not(await localKey(join(dir, 'a'), '/other'), together[0])
+  if (process.platform !== 'win32') t.equal(statSync(join(dir, 'a/hunt.key')).mode & 0o777, 0o600)
+  writeFileSync(join(dir, 'a/hunt.key'), '')
+  await t.rejects(localKey(join(dir, 'a'), '/project'), /damaged/)
+})
+
+t.test('a shared key must be long, and an empty one counts as none', async (t) => {
+  t.equal(sharedKey({ TROUPE_HUNT_KEY: '' }), undefined)
+  t.equal(sharedKey({ TROUPE_HUNT_KEY: 'k'.repeat(32) }), 'k'.repeat(32))
+  t.throws(() => sharedKey({ TROUPE_HUNT_KEY: 'guessable' }), { code: 'InvalidOption' })
 })

@@ -22,7 +22,7 @@ function operatorIn(t) {
 
 t.test('one command learns, the shards reuse that, and their results are merged', { ...needsPython }, async (t) => {
   const { dir, command } = operatorIn(t)
-  const env = { TROUPE_STATE_DIR: join(dir, 'home') }
+  const env = { TROUPE_STATE_DIR: join(dir, 'home'), TROUPE_HUNT_KEY: 'shared'.repeat(6) }
   const run = (out, ...flags) =>
     troupe(
       [
@@ -33,6 +33,8 @@ t.test('one command learns, the shards reuse that, and their results are merged'
     )
   t.match(await run('1', '--learn-only'), { code: 0, stdout: /They give 3 points/ })
   t.notOk(existsSync(join(dir, '1/hunt-result.json')))
+  // The shards run on another machine.
+  env.TROUPE_STATE_DIR = join(dir, 'other-home')
   const first = await run('1', '--shard', '1/2')
   t.match(first.stdout, 'A fresh one agreed with them')
   t.notMatch(first.stderr, 'Run without faults')

@@ -1,7 +1,9 @@
 /** Masking where a Secret holds a word that is also in names. */
+
 import t from 'tap'
 import { SecretValues } from '../../src/checks/secrets.js'
 import { maskEvidence } from '../../src/hunt/mask-evidence.js'
+import { ownCredentials } from '../../src/hunt/own-credentials.js'
 
 const secrets = new SecretValues()
 const values = {
@@ -63,3 +65,19 @@ const evidence = (secret) => ({
   output: [secret],
 })
 t.same(maskEvidence(secrets, evidence('postgres')), evidence('<secret>'))
+
+t.test("the credentials in a hunt's environment and command lines are found", async (t) => {
+  const settings = {
+    command: ['bin/manager', '--api-token', 'from-a-flag', '--tls-key=/etc/tls/key', '--auth', '--leader-elect', '--name=not-secret'],
+    check: ['/bin/sh', '-c', 'psql postgres://app:from-a-url@db/shop; kubectl get secret widget-credentials'],
+    set: ['db.password=from-a-value,replicas=2'],
+  }
+  const env = { AWS_SECRET_ACCESS_KEY: 'from-the-env', TROUPE_HUNT_KEY: 'of-the-learning', PWD: '/home/somebody', LANG: 'en_US.UTF-8' }
+  t.strictSame([...new Set(ownCredentials(settings, env).map(({ value }) => value))].sort(), [
+    'from-a-flag',
+    'from-a-url',
+    'from-a-value',
+    'from-the-env',
+    'of-the-learning',
+  ])
+})

@@ -10,6 +10,7 @@ import { shellOf } from '../../base/shell.js'
 import { failedStartHtml } from '../../checks/report/diagnostics.js'
 import { count } from '../../checks/report/parts.js'
 import { type HuntProgress, type HuntResult, htmlReport, hunt, junitReport, textReport } from '../../entry/hunt.js'
+import { keyVariable, sharedKey } from '../../hunt/drivers/learning-key.js'
 import type { Cluster } from '../../index.js'
 import { publish } from '../../local-clusters/publish.js'
 import { find } from '../../local-clusters/registry.js'
@@ -62,6 +63,8 @@ export async function runHunt(flags: HuntFlags, command: readonly string[]): Pro
   if (!result) return stopped.signal.reason
   if (flags.learnOnly && result.points.length > 0) {
     print(result, json, ({ points }) => `Saved the runs without faults in ${options.learning}. They give ${count(points.length, 'point')}.`)
+    if (!sharedKey())
+      process.stderr.write(`Only hunts in this directory can read them. For shards elsewhere, set ${keyVariable} in every job.\n`)
     return exitCodes.ok
   }
   if (flags.learnOnly) print(result, json, textReport)

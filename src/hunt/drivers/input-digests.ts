@@ -16,15 +16,6 @@ const scripts = /\.(py|[cm]?[jt]s|jar|dll|sh|rb|go|php|pl|wasm)$/
 const configurations = /\.(ya?ml|toml)$/
 const chartParts = ['Chart.yaml', 'values.yaml', 'values.schema.json', 'templates', 'crds', 'charts', 'files']
 
-export interface Identity {
-  /** The digests that a result shows. */
-  readonly digests: InputDigests
-  /**
-   * Key material for the encrypted learning file (learning-file.ts). It comes from the same inputs, but cannot be computed from `digests`.
-   */
-  readonly secret: string
-}
-
 /** What was read from the files that the options name. */
 interface Contents {
   readonly manifests: unknown
@@ -38,7 +29,7 @@ const sha256 = (value: unknown): string =>
     .digest('hex')
 
 /** Returns the digests of the inputs. A file counts by its content and not by its path, which can differ between machines. */
-export async function identify(settings: Settings, contents: Contents): Promise<Identity> {
+export async function identify(settings: Settings, contents: Contents): Promise<InputDigests> {
   const { command, chart, values = [], images = [], service, check, reset } = settings
   const located = ['command', 'chart', 'values', 'images', 'manifests', 'workload', 'sample', 'service', 'check', 'reset']
   const { standIns: _, ...cluster } = settings.cluster ?? {}
@@ -54,10 +45,7 @@ export async function identify(settings: Settings, contents: Contents): Promise<
     ]),
   }
   const shown = (part: keyof InputDigests): string => sha256(['digest', parts[part]]).slice(0, 16)
-  return {
-    digests: { operator: shown('operator'), manifests: shown('manifests'), workload: shown('workload'), options: shown('options') },
-    secret: sha256(['secret', parts]),
-  }
+  return { operator: shown('operator'), manifests: shown('manifests'), workload: shown('workload'), options: shown('options') }
 }
 
 const isScript = (path: string): boolean => scripts.test(path) || isExecutable(path)
