@@ -38,13 +38,18 @@ interface ReviewedEntry {
   readonly reason: string
   readonly status: 'found' | 'stale' | 'untested'
   readonly gap?: string
+  readonly replacements?: readonly string[]
 }
 
-export function entryLine({ id, reason, status, gap }: ReviewedEntry): string {
+export function entryLine({ id, reason, status, gap, replacements }: ReviewedEntry): string {
+  if (replacements) {
+    const entries = replacements.map((one) => JSON.stringify({ id: one, reason: reason.trim() }))
+    return `Ambiguous entry: ${id} matches several findings, so it accepts none. Replace it with those of these entries that you accept: ${entries.join(', ')}`
+  }
   return status === 'stale'
     ? `Stale entry: ${id} (${reason.trim()}) was not found. Remove it from the accepted findings.`
     : `Untested entry: ${id} (${reason.trim()}) was not found, but may remain: ${gap}.`
 }
 
 export const unusedEntries = ({ accepted = [] }: { readonly accepted?: readonly ReviewedEntry[] }): ReviewedEntry[] =>
-  accepted.filter(({ status }) => status !== 'found')
+  accepted.filter(({ status, replacements }) => status !== 'found' || replacements !== undefined)

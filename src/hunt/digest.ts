@@ -1,5 +1,1 @@
-import { createRandom } from '../base/random.js'
-
-/** Twelve hexadecimal digits that depend only on the value. */
-export const digestOf = (value: unknown): string =>
-  [...createRandom(JSON.stringify(value)).bytes(6)].map((byte) => byte.toString(16).padStart(2, '0')).join('')
+export { digestOf } from '../base/digest.js'

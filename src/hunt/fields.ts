@@ -1,6 +1,7 @@
 /** Reduces an object to the fields that two correct runs should agree on. */
 
 import type { KubeObject } from '../api/meta/object.js'
+import { digestOf } from '../base/digest.js'
 import { matchesGlob } from '../base/glob.js'
 import { isRecord } from '../base/records.js'
 import { isCustom } from '../checks/custom-resources.js'
@@ -8,7 +9,6 @@ import type { FilterName } from '../checks/filters.js'
 import { groupKindOf } from '../checks/invariants/cluster-state.js'
 import { withoutGenerated } from '../checks/invariants/kubernetes/generated-values.js'
 import { unstablePaths } from '../checks/invariants/kubernetes/same-end-state.js'
-import { digestOf } from './digest.js'
 import { exceptions, generations } from './exceptions.js'
 import { scalarsOf } from './scalars.js'
 

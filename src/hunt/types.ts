@@ -300,6 +300,8 @@ export interface AcceptedResult extends AcceptedFinding {
   readonly status: 'found' | 'stale' | 'untested'
   /** Why it is untested. */
   readonly gap?: string
+  /** Set if it has an older id that several findings share, and so accepts none. These are their ids. */
+  readonly replacements?: readonly string[]
 }
 
 export interface Finding extends Evidence {

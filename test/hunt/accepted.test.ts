@@ -1,6 +1,6 @@
 /** Finding ids, accepted findings and their reports, without a cluster. */
 import t from 'tap'
-import { htmlReport, junitReport, textReport } from '../../src/entry/hunt.js'
+import { htmlReport, junitReport, mergeHunts, textReport } from '../../src/entry/hunt.js'
 import { resolveSettings } from '../../src/hunt/options.js'
 import { reviewAccepted } from '../../src/hunt/search/accepted.js'
 import { findingId as idOfRecords, symptomOfKey } from '../../src/hunt/search/finding-id.js'
@@ -65,6 +65,38 @@ t.test('an entry accepts only its class of fault, in any order of points', async
   const faults = ['drift', 'restart', 'crash-after']
   for (const { points, findings } of [ledgerOf(...faults), ledgerOf(...faults.toReversed())])
     t.same([findings.length, points.filter(({ finding }) => !findings[finding - 1].accepted).map(({ fault }) => fault)], [2, ['drift']])
+})
+
+t.test('an id of an earlier release accepts a finding only if no other has it', async (t) => {
+  const former = [symptomOfKey('Check command: output')]
+  const [a, b] = ['Bucket a: extra', 'Volume b: missing'].map((key) => [{ ...symptomOfKey(key), former }])
+  const older = { id: idOfRecords(crash, former), reason: 'Known' }
+  const ledgerWith = (earlier, ...all) => {
+    const ledger = new Ledger(earlier, rules(older))
+    for (const symptoms of all) ledger.add(crash, { outcome: 'failed', symptoms, evidence })
+    return ledger
+  }
+  const acceptedIn = ({ findings }) => findings.filter(({ accepted }) => accepted).length
+  t.equal(acceptedIn(ledgerWith(undefined, a)), 1)
+
+  const { findings, points } = ledgerWith(undefined, a, b)
+  const replacements = [a, b].map((one) => idOfRecords(crash, one))
+  t.equal(acceptedIn({ findings }), 0)
+  const reviewed = reviewAccepted([older], resolveSettings({ sample: 'a.yaml' }), { findings, points, inOtherShards: 0 })
+  t.strictSame(reviewed, [{ ...older, status: 'found', replacements }])
+
+  const resumed = ledgerWith({ findings: ledgerWith(undefined, a).findings, points: [], digests: {} }, b)
+  t.same([resumed.findings.length, acceptedIn(resumed)], [2, 1], 'in a resumed hunt, the second finding fails')
+
+  const shards = [a, b].map((symptoms, i) => {
+    const { findings, points, failures } = ledgerWith(undefined, symptoms)
+    const lists = { gaps: [], ofOthers: [], otherPoints: [], idlePoints: [], needs: [], accepted: [{ ...older, status: 'found' }] }
+    const shard = { id: `${i + 1}/2`, isFinished: true, fingerprint: '', rules: { id: '' }, failures, ...lists }
+    return { verdict: 'passed', command: [], findings, points, varying: [], notes: [], durationMs: 1, digests: {}, shard }
+  })
+  const merged = mergeHunts(shards)
+  t.same([merged.verdict, merged.findings.map(({ id }) => id), acceptedIn(merged)], ['failed', replacements, 0])
+  t.match(textReport(merged), `Ambiguous entry: ${older.id}`)
 })
 
 t.test('a resumed hunt applies its own list', async (t) => {

@@ -31,10 +31,18 @@ interface Coverage {
 export function reviewAccepted(entries: readonly AcceptedFinding[], settings: Settings, coverage: Coverage): AcceptedResult[] {
   return entries.map((entry) => {
     if (coverage.findings.some(({ id, aliases = [], partIds = [] }) => [id, ...aliases, ...partIds].includes(entry.id)))
-      return { ...entry, status: 'found' }
+      return foundEntry(entry, coverage.findings)
     const gap = gapOf(entry, settings, coverage)
     return gap ? { ...entry, status: 'untested', gap } : { ...entry, status: 'stale' }
   })
+}
+
+/** The result for an entry whose id one of the findings has. */
+export function foundEntry({ id, reason, fault }: AcceptedFinding, findings: readonly Finding[]): AcceptedResult {
+  const holders = findings.filter((finding) => finding.aliases?.includes(id))
+  const isAmbiguous = holders.length > 1 && !findings.some((finding) => finding.id === id)
+  const replacements = holders.flatMap((finding) => finding.id ?? [])
+  return { id, reason, ...(fault && { fault }), status: 'found', ...(isAmbiguous && { replacements }) }
 }
 
 /** Why this hunt could have missed the finding. */

@@ -1,5 +1,5 @@
 /** A finding's id: the class of its fault and a digest of its root symptoms. Users keep ids in files, so the same input must keep its id. */
-import { digestOf } from '../digest.js'
+import { digestOf } from '../../base/digest.js'
 import { kindOf } from '../harm.js'
 import { isPassing, keyOf, rootsOf, type Symptom } from '../symptoms.js'
 import type { PointKind } from '../types.js'

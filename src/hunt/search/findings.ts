@@ -29,6 +29,8 @@ interface Sighting {
 interface Entry extends Sighting {
   finding: Finding
   readonly partIds: Set<string>
+  /** It is from a resumed result, and `ids` has the id that this release gives it. */
+  readonly isSavedWithOwnId?: boolean
 }
 
 /** These classes of fault show the same bugs. A finding has the id of the first one that showed it. */
@@ -62,12 +64,14 @@ export class Findings {
   readonly #rules: FindingRules
   #entries: Entry[]
 
-  constructor(earlier: readonly Finding[], rules: FindingRules) {
+  /** `isSavedWithOwnId` is false for a result of 0.4.0 or earlier, whose findings may have only older ids. */
+  constructor(earlier: readonly Finding[], rules: FindingRules, isSavedWithOwnId = false) {
     this.#rules = rules
     // Only this hunt's options decide what fails it.
     this.#entries = earlier.map(({ accepted: _, isBelowThreshold: __, aliases = [], partIds, ...finding }) => {
       const [id, harm] = [idOfSaved(finding), finding.harm ?? harms[0]]
-      return { id, ids: new Set([id, ...aliases]), harm, roots: [], damage: [], places: new Set(), partIds: new Set(partIds), finding }
+      const ids = new Set([id, ...aliases])
+      return { id, ids, harm, roots: [], damage: [], places: new Set(), partIds: new Set(partIds), finding, isSavedWithOwnId }
     })
   }
 
@@ -139,7 +143,9 @@ export class Findings {
   }
 
   #sameAs(seen: Sighting): Entry | undefined {
-    return this.#entries.find(({ id, ids, roots }) => id === seen.id || (roots.length === 0 && [...seen.ids].some((one) => ids.has(one))))
+    const sharesId = ({ ids, isSavedWithOwnId }: Entry): boolean =>
+      (isSavedWithOwnId ? [seen.id] : [...seen.ids]).some((one) => ids.has(one))
+    return this.#entries.find((entry) => entry.id === seen.id || (entry.roots.length === 0 && sharesId(entry)))
   }
 
   /** An accepted part stays a finding of its own, so that its entry counts as found. */
@@ -148,8 +154,10 @@ export class Findings {
     return this.#entries.find((entry) => isPartOf(part, entry) || (entry.partIds.has(part.id) && isAtLeast(entry.harm, part.harm)))
   }
 
-  #acceptanceOf({ ids }: Sighting): (Partial<AcceptedFinding> & { readonly id: string }) | undefined {
-    return this.#rules.accepted.find(({ id }) => ids.has(id))
+  /** An id of an earlier release can stand for several of today's findings. It then accepts none of them. */
+  #acceptanceOf({ id: own, ids }: Sighting): (Partial<AcceptedFinding> & { readonly id: string }) | undefined {
+    const isOnlyHolder = (id: string): boolean => ids.has(id) && this.#entries.every((entry) => entry.id === own || !entry.ids.has(id))
+    return this.#rules.accepted.find(({ id }) => id === own || isOnlyHolder(id))
   }
 
   #sightingOf(plan: AnyPlan, symptoms: readonly Symptom[]): Sighting {

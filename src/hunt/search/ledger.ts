@@ -22,7 +22,7 @@ export class Ledger {
   readonly #points = new Map<string | undefined, PointResult & { readonly findingId?: string | undefined }>()
 
   constructor(earlier: HuntResult | undefined, rules: FindingRules) {
-    this.found = new Findings(earlier?.findings ?? [], rules)
+    this.found = new Findings(earlier?.findings ?? [], rules, earlier?.digests !== undefined)
     this.failures = [...(earlier?.shard?.failures ?? [])]
     const ids = earlier?.findings.map(idOfSaved) ?? []
     const { findings } = this

@@ -17,6 +17,7 @@ import {
 import { findingTitle } from '../report-text.js'
 import type { Symptom } from '../symptoms.js'
 import { type AcceptedResult, type Finding, type HuntResult, harms, type PointResult, type ReportedResult } from '../types.js'
+import { foundEntry } from './accepted.js'
 import { canGive } from './finding-id.js'
 import { Findings, failsHunt, idOfSaved } from './findings.js'
 import type { AnyPlan } from './plans.js'
@@ -46,10 +47,11 @@ export function isHuntResult(value: unknown): value is ReportedResult {
 export function mergeHunts(shards: readonly ReportedResult[]): HuntResult {
   const [first, ...others] = Array.isArray(shards) && shards.every(isHuntResult) ? shards.toSorted(byShard) : []
   if (!first) throw new CodedError('InvalidOption', 'Cannot merge the hunts: expected a list with at least one result of a hunt')
-  const results = [first, ...others]
+  const regrouped = groupedAsInOneHunt([first, ...others])
+  const results = [first, ...others].map((one) => ({ ...one, findings: one.findings.map((found) => withOwnAcceptance(found, regrouped)) }))
   const parts = results.map((one) => ({ ...one, outcome: one.verdict, digests: digestsOf(one) }))
   const problems = problemsOfShards(parts)
-  const { findings, numberOf } = mergeFindings(results)
+  const { findings, numberOf } = mergeFindings(results, regrouped)
   const tested = mergePoints(results, numberOf)
   const missing = missingPoints(results, tested)
   const points = [...tested, ...missing]
@@ -63,7 +65,7 @@ export function mergeHunts(shards: readonly ReportedResult[]): HuntResult {
     ...results.filter(({ verdict }) => verdict === 'failed').map(() => 'a shard failed'),
   ]
   const { reasons: _, ...assessment } = decide(failures, obligations)
-  const accepted = mergeAccepted(results, problems.length === 0, missing)
+  const accepted = mergeAccepted(results, problems.length === 0, missing, findings)
   // Only results of one and the same hunt can be resumed together.
   const isOneHunt = parts.every(({ shard, digests }) => shard && JSON.stringify(digests) === JSON.stringify(parts[0]?.digests))
   return {
@@ -119,8 +121,10 @@ const byHarm = (a: Finding, b: Finding): number => harms.indexOf(a.harm ?? harms
  * Merges equal findings, and drops each finding that is a part of a larger one. `numberOf` takes a shard's finding, and returns the number,
  * from 1, of the merged finding that covers it.
  */
-function mergeFindings(results: readonly ReportedResult[]): { findings: Finding[]; numberOf(finding: Finding): number } {
-  const regrouped = groupedAsInOneHunt(results)
+function mergeFindings(
+  results: readonly ReportedResult[],
+  regrouped: readonly Finding[],
+): { findings: Finding[]; numberOf(finding: Finding): number } {
   const distinct = [
     ...grouped(
       results.flatMap(({ findings }) => findings),
@@ -150,12 +154,21 @@ function mergeFindings(results: readonly ReportedResult[]): { findings: Finding[
   return { findings, numberOf }
 }
 
-/** Groups all shards' failures as one hunt would, to learn which findings are parts of others. Use only their `id` and `partIds`. */
+/** Groups all shards' failures as one hunt would, to learn which findings are parts of others. Use only their ids. */
 function groupedAsInOneHunt(results: readonly ReportedResult[]): Finding[] {
   const findings = new Findings([], { accepted: [], failOn: 'no-effect', varies: () => false })
   for (const { plan, symptoms } of results.flatMap(({ shard }) => shard?.failures ?? []))
     findings.add(plan as AnyPlan, symptoms as Symptom[], { differences: [], failures: [], timeline: [], output: [] })
   return findings.list()
+}
+
+/** A shard accepts a finding under an older id if only that finding has it. Another shard may have a second one, and then neither counts. */
+function withOwnAcceptance(finding: Finding, regrouped: readonly Finding[]): Finding {
+  const { id = '', aliases = [], accepted, ...rest } = finding
+  const holders = regrouped.filter((one) => one.id === id || one.aliases?.includes(id))
+  const own = aliases.find((alias) => holders.some((one) => one.id === alias))
+  if (accepted === undefined || holders.length < 2 || own === undefined) return finding
+  return { ...rest, id: own, aliases: [id, ...aliases.filter((alias) => alias !== own)] }
 }
 
 const union = (findings: readonly Finding[], field: 'aliases' | 'partIds'): string[] =>
@@ -184,12 +197,17 @@ function missingPoints(results: readonly ReportedResult[], points: readonly Poin
  * Merges the statuses of the --accepted entries. An entry is stale only if it is stale in every shard, no shard is missing, and no untested
  * point could have produced its finding.
  */
-function mergeAccepted(results: readonly ReportedResult[], isWhole: boolean, missing: readonly PointResult[]): AcceptedResult[] {
+function mergeAccepted(
+  results: readonly ReportedResult[],
+  isWhole: boolean,
+  missing: readonly PointResult[],
+  findings: readonly Finding[],
+): AcceptedResult[] {
   const entries = results.flatMap(({ shard, accepted = [] }) => (shard?.accepted.length ? shard.accepted : accepted))
   return [...grouped(entries, ({ id }) => id).values()].flatMap((same): AcceptedResult[] => {
     const [found, untested] = ['found', 'untested'].map((status) => same.find((entry) => entry.status === status))
     const { gap: _, ...entry } = found ?? (same[0] as AcceptedResult)
-    if (found) return [entry]
+    if (found) return [foundEntry(entry, findings)]
     if (!isWhole) return [{ ...entry, status: 'untested', gap: 'the results are not those of one whole hunt' }]
     if (untested) return [untested]
     const isOpen = missing.some(({ fault }) => canGive(fault, entry.id))

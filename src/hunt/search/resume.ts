@@ -1,8 +1,9 @@
 /** Reads the result of an earlier hunt, and checks that it is of the same operator, workload and checks. */
+
+import { digestOf } from '../../base/digest.js'
 import { CodedError } from '../../base/errors.js'
 import { isRecord } from '../../base/records.js'
 import { differingInputs } from '../../checks/search/shard.js'
-import { digestOf } from '../digest.js'
 import { sampleChangesProblem } from '../explore/point.js'
 import { namedFaults, type Settings } from '../options.js'
 import type { HuntResult, InputDigests, ReportedResult } from '../types.js'

@@ -1,6 +1,7 @@
 /** What a shard's result records for the merge. */
+
+import { digestOf } from '../../base/digest.js'
 import { without } from '../../checks/report/parts.js'
-import { digestOf } from '../digest.js'
 import { namedFaults, type Settings } from '../options.js'
 import type { Testbed } from '../testbed.js'
 import type { AcceptedFinding, HuntShard } from '../types.js'

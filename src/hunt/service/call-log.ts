@@ -1,7 +1,7 @@
 /** Records the operator's calls to its outside service in one run, and passes each through the hooks of the run's faults. */
 import { joinBytes } from '../../base/bytes.js'
+import { digestOf } from '../../base/digest.js'
 import type { SecretValues } from '../../checks/secrets.js'
-import { digestOf } from '../digest.js'
 import type { Call, Recording } from '../recording.js'
 import { idsIn, ownIdsOf } from './body.js'
 import { classifyCall } from './classify.js'
