@@ -87,7 +87,7 @@ export interface CheckOptions extends Pick<RunOptions, 'signal'> {
 export interface Outcome extends Partial<Assessment> {
   /** The run's seed. */
   readonly seed: string
-  /** @deprecated Use `outcome`. This only says that nothing failed, so it is also true for an inconclusive run. */
+  /** @deprecated Use `outcome`. True only if that is 'passed'. */
   readonly ok: boolean
   /** Why the run failed. Empty if it passed. */
   readonly message: string
@@ -155,7 +155,7 @@ async function openTrace(file: string | undefined) {
   }
 }
 
-/** Runs a module's system in real time, with one worker thread per actor. A failed run resolves with `ok: false`. */
+/** Runs a module's system in real time, with one worker thread per actor. A failed run resolves with `outcome: 'failed'`. */
 export async function runOnThreads(module: string | URL, options: RunOptions = {}): Promise<Outcome & Assessment> {
   requireThreads()
   checkOptions('runOnThreads()', options, runSchemas)
@@ -168,10 +168,10 @@ export async function runOnThreads(module: string | URL, options: RunOptions = {
   const run = { file, seed, originMs, recorder: trace?.recorder, signal, onLog }
   const { failure, ...found } = await runThreads(definition, run).finally(() => checkSignal(signal))
   await trace?.save({ troupeTrace: 1, troupeVersion, source: 'cluster', epochMs, ...presentationOf(definition) })
-  return { seed, ok: failure === undefined, message: failure ?? '', ...found }
+  return { seed, message: failure ?? '', ...found, ok: found.outcome === 'passed' }
 }
 
-/** Runs a system, or a module's, on this thread in virtual time. A failed run resolves with `ok: false`. */
+/** Runs a system, or a module's, on this thread in virtual time. A failed run resolves with `outcome: 'failed'`. */
 export async function simulate(
   system: SystemDefinition | string | URL,
   options: SimulateOptions = {},
@@ -233,7 +233,7 @@ export async function sweep(system: SystemDefinition | string | URL, options: Sw
   const { seeds, ...common } = options
   checkValue('sweep(): seeds', seeds, positiveInteger)
   const tally = new Tally()
-  const notable: SimulatedOutcome[] = []
+  const notable: (SimulatedOutcome & Assessment)[] = []
   for (let seed = 1; seed <= seeds; seed++) {
     const outcome = await simulateOnce(system, { ...common, seed }, tally)
     if (isNotable(outcome)) notable.push(outcome)

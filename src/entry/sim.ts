@@ -170,7 +170,7 @@ export async function sweep(scenario: AnyScenario, given: ManyOptions & { readon
 
 /**
  * Runs a scenario once per fault injection point: crashes around each write, stale caches and missed events. `points` limits the
- * number of runs; one point of each kind runs first. Rejects like simulate(), and also with 'ReferenceFailed' if the scenario fails
+ * number of runs, and a search that leaves out points is inconclusive. Rejects like simulate(), and also with 'ReferenceFailed' if the scenario fails
  * without faults, 'NotDeterministic' if two runs with the same seed differ, or 'NoPoints' if there is nothing to test.
  */
 export async function directed(
@@ -300,7 +300,7 @@ async function many(
       runs++
       onRun?.(run)
       if (isNotable(run)) notable.push(run)
-      if (untilFail && !run.ok) break
+      if (untilFail && run.outcome === 'failed') break
     }
   } finally {
     await pool?.close()

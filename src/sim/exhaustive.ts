@@ -96,14 +96,14 @@ export async function exhaust(options: ExhaustOptions, environment: RunEnvironme
     const { result, assessment } = await runScenario(request, environment)
     tally.add('interleavings', { ...result, ...assessment })
     if (unchecked?.length !== 0) unchecked = assessment.unchecked ?? []
-    if (hasCrashed(result)) crashes ??= result.crashes
+    if (hasCrashed({ ...result, ...assessment })) crashes ??= result.crashes
     for (const warning of result.warnings ?? []) warnings.add(warning)
     const run = { number: ++orders, result, schedule: formatDeviations(recording.deviations) }
     onRun?.(run)
     if (!result.ok) failed = run
   }
   return {
-    ...tally.assess(failed ? [] : boundsOf(options, exploration, complete)),
+    ...tally.assess(failed ? [] : boundsOf(exploration, complete)),
     orders,
     complete,
     cutShort: exploration.cutShort,
@@ -114,12 +114,13 @@ export async function exhaust(options: ExhaustOptions, environment: RunEnvironme
   }
 }
 
-/** A search with bounds of the user's must complete. One with the default bounds passes for the depth that it completed. */
-function boundsOf({ depth, ordersMax }: ExhaustOptions, { covered, cutShort }: Exploration, complete: boolean): Obligation[] {
+/** A pass needs every order of the first `depth` decisions. */
+function boundsOf({ covered, cutShort }: Exploration, complete: boolean): Obligation[] {
   const isWhole = complete && !cutShort
-  const unmet = 'the remaining interleavings: the search reached its limit of runs. Raise the limit, or lower the depth.'
+  const orLess = covered > 0 ? `, or lower the depth to ${covered}` : ''
+  const unmet = `the remaining interleavings: the search reached its limit of runs. Raise the limit${orLess}.`
   return [
-    { measured: Number(complete), unmet, optional: (depth ?? ordersMax) === undefined && covered > 0 },
+    { measured: Number(complete), unmet },
     {
       measured: covered,
       met: `every order of ${isWhole ? 'all' : 'the first'} ${covered} scheduling decisions`,

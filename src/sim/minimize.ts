@@ -27,7 +27,7 @@ export async function minimize(
   const stillFails = async (candidate: RunSpec): Promise<boolean> => {
     tries++
     const result = await run(candidate)
-    if (result.ok || kindOf(result) !== kind) return false
+    if (result.outcome !== 'failed' || kindOf(result) !== kind) return false
     smallest = { spec: candidate, result }
     return true
   }

@@ -75,7 +75,11 @@ export async function runScenario(request: ScenarioRun, { scenario: _, drive, ..
   }
   const assess = (end: Pick<RunEnd, 'ok' | 'message'>, events: number): RunAssessment => {
     const met = `the assertions of the scenario and its actors, over ${events} events`
-    return assessRun(end, [...obligations, { measured: events, met, unmet: 'The run had no events' }, ...goals])
+    return assessRun(end.ok ? undefined : end.message, [
+      ...obligations,
+      { measured: events, met, unmet: 'The run had no events' },
+      ...goals,
+    ])
   }
   const driven = drive && { drive: (simulation: DrivenSimulation) => drive(withAssessment(simulation, assess)) }
   const result = await simulate({ seed, ...cluster, mutants, schedule, observer, wrapBinding, ...environment, ...driven }, async (sim) => {
@@ -126,8 +130,8 @@ function withAssessment(simulation: DrivenSimulation, assess: (end: RunEnd, even
   const over = (): RunEnd | undefined => {
     const end = simulation.over()
     if (end?.outcome !== 'passed') return end
-    const { outcome, unchecked = [] } = assess(end, simulation.timeline.events)
-    return { ...end, outcome, message: unchecked.join('; ') }
+    const { ok, outcome, unchecked = [] } = assess(end, simulation.timeline.events)
+    return { ok, outcome, message: unchecked.join('; ') }
   }
   return { ...simulation, over }
 }

@@ -93,7 +93,7 @@ export interface DrivenSimulation {
 export interface SimulationResult {
   /** The run's seed. */
   readonly seed: string
-  /** @deprecated Use `outcome`. This only says that nothing failed, so it is also true for an inconclusive run. */
+  /** @deprecated Use `outcome`. True only if that is 'passed'. */
   readonly ok: boolean
   /** The reason for the failure. Empty if the run passed. */
   readonly message: string

@@ -3,8 +3,8 @@ import { type Assessment, decide, type HiddenCount, type Obligation, type Outcom
 import { hiddenLine } from '../checks/hidden.js'
 import type { Crash } from './crash-watch.js'
 
-interface Run extends Partial<Assessment> {
-  readonly ok: boolean
+interface Run {
+  readonly outcome: Outcome
   readonly message: string
   readonly crashes?: readonly Crash[] | undefined
   readonly unchecked?: readonly string[] | undefined
@@ -13,13 +13,15 @@ interface Run extends Partial<Assessment> {
 /** How a stepped run ended. */
 export interface RunEnd {
   readonly outcome: Outcome
-  /** @deprecated Use `outcome`. This only says that nothing failed, so it is also true for an inconclusive run. */
+  /** @deprecated Use `outcome`. True only if that is 'passed'. */
   readonly ok: boolean
   /** Why it did not pass. */
   readonly message: string
 }
 
 export interface RunAssessment extends Assessment {
+  /** @deprecated Use `outcome`. True only if that is 'passed'. */
+  readonly ok: boolean
   /** True if a step of the plan never took effect, or `unchecked` is set. */
   readonly inconclusive?: boolean
   /** The part of `notChecked` that prevents a pass. */
@@ -30,23 +32,31 @@ export interface RunAssessment extends Assessment {
   readonly goals?: readonly Obligation[]
 }
 
-export function assessRun({ ok, message }: Run, obligations: readonly Obligation[]): RunAssessment {
-  const { reasons: _, ...assessment } = decide(ok ? [] : [message], obligations)
+/** `failure` is why the run failed, if it did. */
+export function assessRun(failure: string | undefined, obligations: readonly Obligation[]): RunAssessment {
+  const { reasons: _, ...assessment } = decide(failure === undefined ? [] : [failure], obligations)
   const unchecked = decide([], obligations).reasons
   const escapes = [...new Set(obligations.filter(({ kind }) => kind === 'escape').map(({ unmet }) => unmet))]
-  return { ...assessment, ...(unchecked.length > 0 && { inconclusive: true, unchecked }), ...(escapes.length > 0 && { escapes }) }
+  return {
+    ...assessment,
+    ok: assessment.outcome === 'passed',
+    ...(unchecked.length > 0 && { inconclusive: true, unchecked }),
+    ...(escapes.length > 0 && { escapes }),
+  }
 }
 
-/** Reports whether a run passed but had an undeclared crash. */
-export const hasCrashed = ({ ok, crashes = [] }: Run): boolean => ok && crashes.some(({ expected }) => !expected)
+export const hasFailed = ({ outcome }: Pick<Run, 'outcome'>): boolean => outcome === 'failed'
 
-const isInconclusive = ({ ok, unchecked = [] }: Run): boolean => ok && unchecked.length > 0
+/** Reports whether a run did not fail but had an undeclared crash. */
+export const hasCrashed = ({ outcome, crashes = [] }: Run): boolean => outcome !== 'failed' && crashes.some(({ expected }) => !expected)
 
-export const isNotable = (run: Run): boolean => !run.ok || hasCrashed(run) || isInconclusive(run)
+const isInconclusive = ({ outcome }: Run): boolean => outcome === 'inconclusive'
+
+export const isNotable = (run: Run): boolean => hasFailed(run) || hasCrashed(run) || isInconclusive(run)
 
 export function groupRuns<T extends Run>(runs: readonly T[]): { failed: T[]; crashed?: T[]; inconclusive?: T[] } {
   const [crashed, inconclusive] = [runs.filter(hasCrashed), runs.filter(isInconclusive)]
-  return { failed: runs.filter(({ ok }) => !ok), ...(crashed.length > 0 && { crashed }), ...(inconclusive.length > 0 && { inconclusive }) }
+  return { failed: runs.filter(hasFailed), ...(crashed.length > 0 && { crashed }), ...(inconclusive.length > 0 && { inconclusive }) }
 }
 
 /** The most reasons of inconclusive runs that a search keeps. */
@@ -67,7 +77,7 @@ export class Tally {
       this.#goals.set(goal.unmet, { ...goal, measured: goal.measured + (this.#goals.get(goal.unmet)?.measured ?? 0) })
     const isOwn = (line: string): boolean => !this.#goals.has(line)
     const [notChecked, unchecked] = [run.notChecked.filter(isOwn), run.unchecked?.filter(isOwn) ?? []]
-    const outcome = run.goals && run.ok && unchecked.length === 0 ? 'passed' : run.outcome
+    const outcome = run.goals && !hasFailed(run) && unchecked.length === 0 ? 'passed' : run.outcome
     const counts = this.groups.get(group) ?? { runs: 0, passed: 0, failed: 0, inconclusive: 0 }
     this.groups.set(group, counts)
     counts.runs++
@@ -127,17 +137,18 @@ export class DirectedTally extends Tally {
     super.add(`${point?.pattern} ${group}`, run)
   }
 
-  /** A whole cluster has thousands of points, so a limit prevents a pass only if it leaves a named target untested. */
   override assess(bounds: readonly Obligation[] = []): Assessment {
     const { points, targets, hidden } = this.#scope
-    const left = this.#runs < points.length ? [outOfScope(`${points.length - this.#runs} of ${points.length} points did not run`)] : []
+    const advice = `Run all with --points ${points.length}, or choose fewer actors with --target`
+    const left =
+      this.#runs < points.length ? [unmeasured(`${points.length - this.#runs} of ${points.length} points did not run. ${advice}`)] : []
     const untested = targets
       .filter(({ actors }) => !actors.some((actor) => this.#tested.has(actor)))
-      .map(({ name, isNamed }) =>
-        isNamed
-          ? unmeasured(`no fault was tested on the target "${name}". Raise --points, or leave it out of --target`)
-          : outOfScope(`no fault was tested on "${name}"`),
-      )
+      .map(({ name, actors, isNamed }) => {
+        if (isNamed) return unmeasured(`no fault was tested on the target "${name}". Raise --points, or leave it out of --target`)
+        const hasPoints = points.some(({ actor }) => actors.includes(actor))
+        return (hasPoints ? unmeasured : outOfScope)(`no fault was tested on "${name}"`)
+      })
     return { ...super.assess([...left, ...untested, ...bounds, ...hiddenLine(hidden)]), hidden }
   }
 }

@@ -28,7 +28,7 @@ for (const { name } of scenarios) {
     const startedAt = performance.now()
     const result = await executeRun({ seed: `bench/${seed}`, scenario: name, strategy: 'portfolio' }, { turn: nextTurn })
     played.push({ ...result, wallMs: performance.now() - startedAt })
-    if (!result.ok) process.stderr.write(`seed bench/${seed} of ${name} did not end well: ${result.message}\n`)
+    if (result.outcome === 'failed') process.stderr.write(`seed bench/${seed} of ${name} did not end well: ${result.message}\n`)
   }
   tell(name, played)
   report(

@@ -63,5 +63,5 @@ t.test('a directed search accepts a bound volume, whose claim has another uid in
       await until('bound', async () => (await client.get(volumes, 'disk')).status.phase === 'Bound')
     } }`
   writeFileSync(`${dir}/bind.mjs`, scenario)
-  t.match((await sh('troupe sim --scenario-file bind.mjs --strategy directed --points 6 2>&1')).stdout, /^6 points in .*: 0 failed/m)
+  t.match((await sh('troupe sim --scenario-file bind.mjs --strategy directed --points 6 2>&1', 7)).stdout, /^6 points in .*: 0 failed/m)
 })

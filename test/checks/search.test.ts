@@ -29,13 +29,15 @@ t.test('a directed search passes only if each target that the user named has a c
       targets: names.map((name) => ({ name, actors: [name], isNamed })),
       hidden: [],
     })
-    for (const outcome of outcomes) tally.add('points', { ok: true, outcome, notChecked: [] })
+    for (const outcome of outcomes) tally.add('points', { outcome, notChecked: [] })
     return tally.assess().outcome
   }
   t.equal(outcomeOf(true, 'passed', 'passed'), 'passed')
   t.equal(outcomeOf(true, 'passed', 'inconclusive'), 'inconclusive')
   t.equal(outcomeOf(true, 'passed'), 'inconclusive')
-  t.equal(outcomeOf(false, 'passed'), 'passed')
+  t.equal(outcomeOf(false, 'passed', 'passed'), 'passed')
+  t.equal(outcomeOf(false, 'passed', 'inconclusive'), 'inconclusive', 'an actor without a conclusive point')
+  t.equal(outcomeOf(false, 'passed'), 'inconclusive', 'a point beyond the limit')
 })
 
 t.test('shrinking keeps the step that causes the original failure, and rejects a plan that fails differently', async (t) => {
@@ -48,7 +50,7 @@ t.test('shrinking keeps the step that causes the original failure, and rejects a
     const probes = [{ name, phases: 'during', check: { type: 'object', path: '/api/v1/namespaces/absent' } }]
     return simulate({ replicas: 1, async run() {} }, { plan: { ...plan, probes } })
   }
-  const thrown = (message) => ({ ok: false, message, plan, deviations: '' })
+  const thrown = (message) => ({ outcome: 'failed', message, plan, deviations: '' })
   for (const [first, other] of [
     [await ofProbe('db-1'), await ofProbe('db-2')],
     [thrown('c crashed: no owner'), thrown('c crashed: no spec')],

@@ -56,7 +56,7 @@ t.test('a failure is shrunk to fewer faults', { timeout }, async (t) => {
   for (const seed of seeds.filter((one) => isStoreOnly(shapeOf(one)))) {
     const spec = { seed, scenario: 'everything', mutants: ['hard-state-forgotten'] }
     const failed = await run(spec)
-    if (failed.ok || failed.plan.steps.length < 3) continue
+    if (failed.outcome !== 'failed' || failed.plan.steps.length < 3) continue
     const { result } = await minimize(spec, failed, run, 15)
     t.equal(result.symptom, failed.symptom)
     return t.ok(result.plan.steps.length < failed.plan.steps.length)

@@ -34,7 +34,7 @@ for (const [scenario, share] of [
     const results = await Promise.all(all.map((spec) => pool.run<RunResult>('simulate', spec)))
     t.same(
       results
-        .filter(({ ok }) => !ok)
+        .filter(({ outcome }) => outcome === 'failed')
         .map(({ seed, message }) => `${message}; replay: npm run sim -- --seed ${seed} --scenario ${scenario} --strategy portfolio`),
       [],
     )
@@ -50,7 +50,7 @@ t.test('a member that votes twice is detected, and the run is shrunk', { timeout
   for (const spec of specs('store', 60).slice(10)) {
     const result = await run({ ...spec, mutants })
     // If the second vote is a candidate's, Raft's own assertion crashes the member before an invariant can see the vote.
-    if (!result.ok && !result.crashes) {
+    if (result.outcome === 'failed' && !result.crashes) {
       found = { spec: { ...spec, mutants }, result }
       break
     }
@@ -59,7 +59,7 @@ t.test('a member that votes twice is detected, and the run is shrunk', { timeout
   t.match(found.result.message, /ElectionSafety|StateMachineSafety|VoteOnce/, `seed ${found.spec.seed}`)
   t.equal((await run(found.spec)).hash, found.result.hash, 'the replay fails in the same way')
   const { spec, result } = await minimize(found.spec, found.result, run, 12)
-  t.notOk(result.ok)
+  t.equal(result.outcome, 'failed')
   t.ok((result.plan?.steps.length ?? 0) <= (found.result.plan?.steps.length ?? 0), `${result.plan?.steps.length} steps are left`)
   t.equal((await run(spec)).hash, result.hash, 'the shrunk run replays too')
   const sound = await run({ ...found.spec, mutants: [] })

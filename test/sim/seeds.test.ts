@@ -13,7 +13,7 @@ t.test('a cluster survives the crash of its leader, its API server and a kubelet
   const run = (seed: number) => pool.run<SimulationResult>('simulate', { seed: String(seed) })
   const seeds = Array.from({ length: count }, (_, i) => first + i)
   const results = await Promise.all(seeds.map(run))
-  const failed = results.filter(({ ok }) => !ok)
+  const failed = results.filter(({ outcome }) => outcome === 'failed')
   t.same(
     failed.map(({ seed, message }) => `${message}; replay: npm run sim -- --seed ${seed}`),
     [],

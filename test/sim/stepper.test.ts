@@ -38,7 +38,7 @@ t.test('a stepped run that lacks evidence is inconclusive', async (t) => {
   ]) {
     const scenario = { ...lostUpdate, fresh: undefined, run: async (_, { reporter }) => reporter.measured({ measured, unmet: 'no reads' }) }
     const { stepper, say } = await opened(t, { of: steppableRun({ seed }, { turn: nextTurn, scenario, replay: () => '' }) })
-    t.has((await stepper.runTo({ type: 'end' })).place.over, { ok: true, outcome })
+    t.has((await stepper.runTo({ type: 'end' })).place.over, { ok: outcome === 'passed', outcome })
     t.equal(formatResult(await say('list')), text)
   }
 })

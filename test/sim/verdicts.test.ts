@@ -97,9 +97,13 @@ t.test('a controller that does not work is reported', { timeout }, async (t) => 
   let calls = 0
   const once = await run(() => ++calls === 1 && detached(new Error('once'))())
   t.match(once, { ok: true, crashes: [{ actor: 'mine', message: 'once', count: 1, expected: false }] })
-  t.match(await run(() => Promise.reject(new Error('quota'))), { ok: true, warnings: [/default\/shop keeps failing: quota/] })
+  t.match(await run(() => Promise.reject(new Error('quota'))), {
+    outcome: 'inconclusive',
+    warnings: [/default\/shop keeps failing: quota/],
+  })
   t.match(await run(() => new Promise(nothing)), {
-    ok: true,
+    ok: false,
+    outcome: 'inconclusive',
     outcome: 'inconclusive',
     notChecked: [/is blocked/],
     warnings: [/default\/shop has not returned/],
@@ -120,7 +124,7 @@ t.test('a pass needs a measurement of each controller and invariant', { timeout 
     [/"Mine" was still pending at the end: no copy/, checking({ tick: nothing, pending: () => [{ objects: [], message: 'no copy' }] })],
     [/"mine" never completed a reconcile/, failing],
   ])
-    t.match(await run(nothing, more), { ok: true, outcome: 'inconclusive', notChecked: [reason], unchecked: [reason] }, String(reason))
+    t.match(await run(nothing, more), { ok: false, outcome: 'inconclusive', notChecked: [reason], unchecked: [reason] }, String(reason))
 })
 
 t.test('a search passes only on conclusive runs', { timeout }, async (t) => {
@@ -132,9 +136,13 @@ t.test('a search passes only on conclusive runs', { timeout }, async (t) => {
     outcome: 'inconclusive',
     notChecked: [/in some runs: .*real timer/],
   })
-  t.match(await directed('race', { points: 1 }), { outcome: 'passed', checked: [/1 of 1 crash-after/], notChecked: [/points did not run/] })
+  t.match(await directed('race', { points: 1 }), {
+    outcome: 'inconclusive',
+    checked: [/1 of 1 crash-after/],
+    notChecked: [/points did not run. Run all with --points \d+/],
+  })
   const tally = new Tally()
-  const add = (group, measured) => tally.add(group, { ok: true, ...assessRun({ ok: true }, [{ measured, unmet: 'idle' }]) })
+  const add = (group, measured) => tally.add(group, assessRun(undefined, [{ measured, unmet: 'idle' }]))
   t.equal(tally.assess().outcome, 'inconclusive')
   add('crashes', 0)
   add('stale views', 0)
@@ -146,8 +154,7 @@ t.test('a search passes only on conclusive runs', { timeout }, async (t) => {
 t.test('no other run makes up for an escape, in any wording', async (t) => {
   for (const [kind, outcome] of Object.entries({ escape: 'inconclusive', step: 'passed' })) {
     const tally = new Tally()
-    for (const one of [{ measured: 1 }, { kind, measured: 0 }])
-      tally.add('seeds', { ok: true, ...assessRun({ ok: true }, [{ ...one, unmet: 'x' }]) })
+    for (const one of [{ measured: 1 }, { kind, measured: 0 }]) tally.add('seeds', assessRun(undefined, [{ ...one, unmet: 'x' }]))
     t.equal(tally.assess().outcome, outcome)
   }
 })

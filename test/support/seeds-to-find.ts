@@ -25,11 +25,11 @@ for (const mutant of names) {
   let seed = Number(process.env['SEED'] ?? 1)
   const last = seed + Number(bound) - 1
   for (; seed <= last && !found; seed++) {
-    const { ok, message } = await executeRun(
+    const { outcome, message } = await executeRun(
       { seed: String(seed), scenario, plan, mutants: mutant === 'none' ? [] : [mutant] },
       { turn: nextTurn },
     )
-    if (!ok)
+    if (outcome === 'failed')
       found = { seed, invariants: [...message.matchAll(/^(\w+):/gm)].map(([, name]) => name ?? ''), message: message.split('\n')[0] ?? '' }
   }
   const { user, system } = process.cpuUsage(before)

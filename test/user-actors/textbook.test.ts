@@ -25,6 +25,6 @@ for (const [name, systemWith] of Object.entries(systems))
 t.test('chained outages find a bug that needs two leader changes in many runs', { timeout }, async (t) => {
   const system = { ...raft(true), faults: { partitions: 2 } }
   let failures = 0
-  for (let seed = 1; seed <= 100; seed++) failures += Number(!(await simulate(system, { seed })).ok)
+  for (let seed = 1; seed <= 100; seed++) failures += Number((await simulate(system, { seed })).outcome === 'failed')
   t.ok(failures >= 8, `${failures} of 100 runs`)
 })

@@ -25,7 +25,7 @@ const passes = {
   healthy: passed(),
   declared: passed({ crashes: [{ actor: 'a', message: 'disk full', count: 1, expected: true }] }),
   actingFault: passed(),
-  idleFault: passed({ unchecked: ['partition() of a from b never affected a message'] }),
+  idleFault: passed({ ok: false, unchecked: ['partition() of a from b never affected a message'] }),
   notAwaited: passed({ warnings: ['The scenario returned while it was waiting until pigs fly. Is an await missing?'] }),
 }
 

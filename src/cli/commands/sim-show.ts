@@ -6,7 +6,7 @@ import { troupeVersion } from '../../base/version.js'
 import { type Coverage, missing } from '../../sim/coverage.js'
 import { replayLine } from '../../sim/replay-line.js'
 import type { RunResult, RunSpec } from '../../sim/run.js'
-import { hasCrashed } from '../../sim/tally.js'
+import { hasCrashed, hasFailed } from '../../sim/tally.js'
 import { print, table } from '../output.js'
 
 export interface CompletedRun {
@@ -16,19 +16,20 @@ export interface CompletedRun {
 
 export function show({ spec, result }: CompletedRun, json: boolean): void {
   const { coverage: _, goals: __, ...shown } = result
-  print(shown, json, ({ seed, ok, hash, events, virtualMs, message, strategy, about, faults, judged }) =>
+  const isFailed = hasFailed(result)
+  print(shown, json, ({ seed, hash, events, virtualMs, message, strategy, about, faults, judged }) =>
     [
       `seed ${seed}  ${verdictOf(result)}  hash ${hash}  ${events} events  ${(virtualMs / 1000).toFixed(3)} s virtual${
         judged === undefined ? '' : `  ${judged} operations checked`
       }${spec.strategy === strategy && !strategy.startsWith('directed') ? '' : `  ${strategy}`}${about === undefined ? '' : `  ${about}`}`,
-      ...(ok ? [] : [message]),
+      ...(isFailed ? [message] : []),
       ...(result.explanation ?? []),
       ...remarksOn(result),
-      ...(!ok && faults ? [`faults: ${faults}`] : []),
-      ...(!ok && spec.skip && result.injected
+      ...(isFailed && faults ? [`faults: ${faults}`] : []),
+      ...(isFailed && spec.skip && result.injected
         ? [`faults: ${result.injected.filter((_, i) => !spec.skip?.includes(i + 1)).join(', ') || 'none'}`]
         : []),
-      ...(!ok || hasCrashed(result) ? [`replay: ${replayLine(spec, shellOf(process))}`] : []),
+      ...(isFailed || hasCrashed(result) ? [`replay: ${replayLine(spec, shellOf(process))}`] : []),
     ].join('\n'),
   )
 }
@@ -48,7 +49,7 @@ export function showAssessment({ outcome, checked, notChecked, hidden }: Assessm
 }
 
 function verdictOf(result: RunResult): string {
-  if (!result.ok) return 'FAILED'
+  if (hasFailed(result)) return 'FAILED'
   if (result.outcome === 'inconclusive') return 'INCONCLUSIVE'
   if (hasCrashed(result)) return 'ok, but an actor crashed'
   return result.inconclusive ? 'ok, but a fault never took effect' : 'ok'

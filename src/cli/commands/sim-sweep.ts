@@ -8,7 +8,7 @@ import { createJobPool } from '../../nodejs/job-pool.js'
 import { type Coverage, mergeCoverage } from '../../sim/coverage.js'
 import { replayLine } from '../../sim/replay-line.js'
 import type { RunResult, RunSpec } from '../../sim/run.js'
-import { hasCrashed } from '../../sim/tally.js'
+import { hasCrashed, hasFailed } from '../../sim/tally.js'
 import type { CompletedRun } from './sim-show.js'
 
 export interface SweepOptions {
@@ -68,7 +68,7 @@ export async function sweep({ specs, of, what, untilFail, onRun }: SweepOptions)
       if (result.coverage) coverage = coverage ? mergeCoverage(coverage, result.coverage) : result.coverage
       progress.clear()
       onRun(completed)
-      if (!result.ok) failed.push(completed)
+      if (hasFailed(result)) failed.push(completed)
       progress.show(runs, failed.length)
       if (failed.length > 0 && untilFail) break
     }

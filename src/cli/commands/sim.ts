@@ -16,11 +16,11 @@ import type { Coverage } from '../../sim/coverage.js'
 import type { CheckedScenario, RunSpec } from '../../sim/run.js'
 import type { Scenario } from '../../sim/scenarios/scenario.js'
 import { seedAt } from '../../sim/seeds.js'
-import { DirectedTally, isNotable, Tally } from '../../sim/tally.js'
+import { DirectedTally, hasFailed, isNotable, Tally } from '../../sim/tally.js'
 import { writeText } from '../../trace/drivers/save.js'
 import { exitCodes, simExitCodes } from '../exit-codes.js'
 import { table } from '../output.js'
-import { warnAboutPlan, withManifests } from './plan-manifests.js'
+import { withManifests } from './plan-manifests.js'
 import { createRunLog, type LogForm, type RunLog } from './sim-log.js'
 import { type CompletedRun, describeCoverage, remarksOn, show, showAssessment, versionLine } from './sim-show.js'
 import { sweep } from './sim-sweep.js'
@@ -156,8 +156,8 @@ function checkOptions({
 /** `text` is a file path or JSON. */
 export async function planOf(text: string | undefined): Promise<Plan | undefined> {
   if (text === undefined) return undefined
-  if (text.trimStart().startsWith('{')) return withManifests(parsePlanText(text, warnAboutPlan), '.')
-  const plan = inPlanFile(text, () => parsePlanText(readTextFile(text, { role: 'the plan' }), warnAboutPlan))
+  if (text.trimStart().startsWith('{')) return withManifests(parsePlanText(text), '.')
+  const plan = inPlanFile(text, () => parsePlanText(readTextFile(text, { role: 'the plan' })))
   return withManifests(plan, dirname(text))
 }
 
@@ -287,7 +287,7 @@ async function exhaustive(options: SimOptions, spec: RunSpec, scenario: Scenario
     scenario,
     false,
   )
-  if (completed.result.ok)
+  if (!hasFailed(completed.result))
     throw new CodedError(
       'NotDeterministic',
       `An interleaving failed, but its replay passed. Check for real timers, I/O, Date.now(), Math.random() or state in module variables.\n${failed.result.message}`,
@@ -303,7 +303,7 @@ async function finish(
   own: Scenario | undefined,
   { interrupted = false, outcome }: { readonly interrupted?: boolean; readonly outcome: Outcome },
 ): Promise<number> {
-  const first = completed.find(({ result }) => !result.ok)
+  const first = completed.find(({ result }) => hasFailed(result))
   if (!first && interrupted) return 128 + constants.signals.SIGINT
   if (first && shrink) await showShrunk(first, own, json)
   return simExitCodes[outcome]

@@ -82,8 +82,8 @@ async function recordSimulation(seed: string, options: Partial<TraceExportOption
   setMaxListeners(0)
   const trace = keepTrace()
   const spec = { seed, scenario, strategy, schedule, mutants, skip, plan: await planOf(options.plan) }
-  const { ok, message } = await executeRun(spec, { turn: nextTurn, trace, scenario: own })
-  if (!ok) process.stderr.write(`seed ${seed} FAILED: ${message}\n`)
+  const { outcome, message } = await executeRun(spec, { turn: nextTurn, trace, scenario: own })
+  if (outcome === 'failed') process.stderr.write(`seed ${seed} FAILED: ${message}\n`)
   return { header: simulationHeader(seed, own?.presentation), records: trace.records }
 }
 

@@ -66,7 +66,7 @@ function sessionOf(
     const over = simulation.over()
     if (!over || isRecorded) return
     isRecorded = true
-    if (!over.ok) recorder.mark('violation', timeline.clock.monotonic(), 'cluster', over.message)
+    if (over.outcome === 'failed') recorder.mark('violation', timeline.clock.monotonic(), 'cluster', over.message)
   }
   const isOver = () => simulation.over() !== undefined
   const list: Session['list'] = () =>

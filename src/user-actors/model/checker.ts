@@ -78,12 +78,11 @@ function resultOf(
   scenario: string,
 ): Omit<RunResult, keyof RunAssessment> {
   const { world, steps, verdict } = position
-  const ok = verdict?.outcome !== 'failed'
+  const isFailed = verdict?.outcome === 'failed'
   const message = verdict?.message ?? ''
   return {
     seed,
-    ok,
-    message: ok ? '' : message,
+    message: isFailed ? message : '',
     hash: hashOf(position),
     events: steps,
     virtualMs: Math.round(world.now),
@@ -94,7 +93,7 @@ function resultOf(
     ...(world.warnings.length > 0 && { warnings: world.warnings }),
     ...(world.asked.length > 0 && { injected: world.asked }),
     // The steps of a random run are too many to be worth reading.
-    ...(!ok && schedule !== undefined && { steps: stepViews(definition, position).map(({ text }) => text) }),
+    ...(isFailed && schedule !== undefined && { steps: stepViews(definition, position).map(({ text }) => text) }),
   }
 }
 

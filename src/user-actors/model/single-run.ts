@@ -44,11 +44,11 @@ export function assess(
   const ended: Obligation = { kind, measured: outcome === 'inconclusive' ? 0 : 1, met: `${steps} steps`, unmet: message }
   const goals = [...evidence.obligations(), ...(leftTimers ? [timersLeft] : [])]
   const met = goals.filter(({ measured }) => measured > 0)
-  if (outcome !== 'passed') return { ...assessRun({ ok: outcome !== 'failed', message }, [ended, ...met]), goals: met }
+  if (outcome !== 'passed') return { ...assessRun(outcome === 'failed' ? message : undefined, [ended, ...met]), goals: met }
   // One run need not draw a fault, if there was one to draw.
   const isExcused = schedule !== undefined || faultKinds.some((kind) => budget[kind] > 0 && evidence.possible.has(kind))
   const own = [ended, ...evidence.obligations(isExcused ? faultKinds : []), ...(leftTimers ? [timersLeft] : [])]
-  return { ...assessRun({ ok: true, message }, own), goals }
+  return { ...assessRun(undefined, own), goals }
 }
 
 /** The verdict at the end of a schedule. A pass that lacks evidence is inconclusive. The model must not have made any other run. */

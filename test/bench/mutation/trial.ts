@@ -27,7 +27,8 @@ process.once('message', async ({ folder, mutant, runs, budget }) => {
     if (seconds >= budget) break
     globalThis.reachedSites = new Set(atLoad)
     const began = cpuSeconds()
-    const { ok, message } = await executeRun({ ...spec, plan: plan && parsePlan(plan), mutants: [mutant] }, { turn: setImmediate })
+    const { outcome, message } = await executeRun({ ...spec, plan: plan && parsePlan(plan), mutants: [mutant] }, { turn: setImmediate })
+    const ok = outcome !== 'failed'
     const cost = cpuSeconds() - began
     seconds += cost
     const result = { spec: { ...spec, plan }, ok, message: message.slice(0, 400), cost, seconds, reached: [...globalThis.reachedSites] }
