@@ -11,7 +11,8 @@ import { createLimiter } from '../base/limiter.js'
 import { grouped } from '../base/lists.js'
 import { count } from '../checks/report/parts.js'
 import { seedAt } from '../sim/seeds.js'
-import { accepts, findingId } from './finding-id.js'
+import { Acceptance } from './accepted.js'
+import { findingId } from './finding-id.js'
 import { asDelivered, type CheckInput } from './input/gitops.js'
 import { type Prepared, prepare } from './input/prepare.js'
 import { isWorkload, itemsOf, podSpecOf } from './objects.js'
@@ -75,16 +76,24 @@ export async function runManifestCheck(check: ManifestCheck): Promise<ManifestRe
   const later = Promise.all(laterRunsOf(prepared.laterSpec, steps).map((one) => attempt(seedAt(seed, 0), one)))
   const [trials, laterTrials] = await Promise.all([seeded, later])
 
+  const { accepted = [], failOn = [] } = check
+  const sightings = [...trials, ...laterTrials].flatMap(({ report }) => report.sightings)
+  const failing = sightings.filter(({ isNote, rule }) => !isNote || failOn.includes(rule))
+  const acceptance = new Acceptance(
+    accepted,
+    failing.map((one) => ({ ...one, id: findingId(one) })),
+  )
   const mayRerun = check.shrink || pods <= smallPodsMax
   return resultOf({
     prepared,
     steps,
     trials,
     laterTrials,
-    witnesses: await chooseWitnesses(check, [...trials, ...laterTrials], mayRerun ? attempt : undefined),
-    accepted: check.accepted ?? [],
+    witnesses: await chooseWitnesses(check, [...trials, ...laterTrials], acceptance, mayRerun ? attempt : undefined),
+    accepted,
+    acceptance,
     remarks,
-    failOn: check.failOn ?? [],
+    failOn,
     named,
     mayHaveNoPods: check.mayHaveNoPods ?? false,
     isDefaultSearch: seed === '1' && seeds >= defaultSeeds,
@@ -92,15 +101,20 @@ export async function runManifestCheck(check: ManifestCheck): Promise<ManifestRe
 }
 
 /** Chooses one run to show for each finding or note. The run of a finding that fails the check is shortened. */
-function chooseWitnesses(check: ManifestCheck, trials: readonly Trial[], attempt: Attempt | undefined): Promise<Witness[]> {
-  const { shrink = false, accepted = [], onProgress } = check
+function chooseWitnesses(
+  check: ManifestCheck,
+  trials: readonly Trial[],
+  acceptance: Acceptance,
+  attempt: Attempt | undefined,
+): Promise<Witness[]> {
+  const { shrink = false, onProgress } = check
   const isFinding = ({ sighting }: Witness): boolean => !sighting.isNote
   const all = trials.flatMap((trial) => trial.report.sightings.map((sighting): Witness => ({ trial, sighting })))
   if (all.some(isFinding)) onProgress?.('Shortening the stories')
   const byId = grouped(all, ({ sighting }) => findingId(sighting))
   const chosen = [...byId].map(([id, candidates]) => {
     const witness = candidates.find(isFinding) ?? (candidates[0] as Witness)
-    const isAccepted = accepted.some((entry) => accepts(entry.id, id))
+    const isAccepted = acceptance.reasonFor({ ...witness.sighting, id }) !== undefined
     return isFinding(witness) && !isAccepted ? shorten(witness, attempt, shrink) : witness
   })
   return Promise.all(chosen)
@@ -141,8 +155,8 @@ function cachedAttempts({ execute, concurrency, seeds = 2 }: ManifestCheck, { sp
     const later = steps.filter((step) => isLater(spec, step))
     const running = rejected ?? execute({ seed, rehearsal: { ...(later.length > 0 ? laterSpec : spec), steps } })
     running.catch(() => void (rejected = running))
-    const { ok, message, rehearsal = emptyReport(seed) } = await running
-    const doubts = ok ? rehearsal.doubts : [`seed ${seed} did not finish: ${message}`, ...rehearsal.doubts]
+    const { outcome, message, rehearsal = emptyReport(seed) } = await running
+    const doubts = outcome === 'passed' ? rehearsal.doubts : [`seed ${seed} did not finish: ${message}`, ...rehearsal.doubts]
     // A separate run for later steps repeats the installation. Keep only the problems of those steps, because the main runs report the
     // rest.
     const sightings = rehearsal.sightings.filter(({ step }) => later.length === 0 || later.includes(step))

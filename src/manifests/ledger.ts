@@ -9,7 +9,7 @@ import { Hidden } from '../checks/hidden.js'
 import { describeObject } from '../checks/invariants/cluster-state.js'
 import { ignoreNotFound } from '../client/status-error.js'
 import type { ScenarioContext } from '../sim/scenario-context.js'
-import { findingId } from './finding-id.js'
+import { causeDigest, findingId, ruleAndObjectId, stablePath } from './finding-id.js'
 import { Assumptions } from './input/assumptions.js'
 import { isWorkload, referenceOf } from './objects.js'
 import type { PodTracker } from './pod-tracker.js'
@@ -21,6 +21,8 @@ import type { ManifestRule, StoryLine } from './types.js'
 export interface Problem extends Pick<Sighting, 'rule' | 'message' | 'field' | 'remedy'> {
   /** The object that the user must change. */
   readonly object: KubeObject
+  /** Tells it from the object's other problems under this rule. It must not change with a harmless edit. Default: the field. */
+  readonly cause?: unknown
   /** A note is reported, but does not fail the check. */
   readonly isNote?: boolean
   readonly why?: Explanation | undefined
@@ -51,6 +53,8 @@ export class Ledger {
   readonly #sim: ScenarioContext
   readonly #pods: PodTracker
   readonly #sightings = new Map<string, Sighting>()
+  /** The ruleAndObjectId() of each sighting. */
+  readonly #reported = new Set<string>()
   readonly #hits = new Map<string, number>()
   readonly #phases: { readonly title: string; readonly fromMs: number }[] = []
   #step = ''
@@ -92,10 +96,10 @@ export class Ledger {
   }
 
   has(rule: ManifestRule, object: KubeObject): boolean {
-    return this.#sightings.has(findingId({ rule, object: referenceOf(object) }))
+    return this.#reported.has(ruleAndObjectId({ rule, object: referenceOf(object) }))
   }
 
-  /** Records a problem with its story. Only the first problem for each rule and object is kept, except that a finding replaces a note. */
+  /** Records a problem with its story. Only the first problem with each id is kept, except that a finding replaces a note. */
   add({ object, why, fromMs = 0, toMs = this.now(), ...problem }: Problem): void {
     const { isOld } = this
     const { rule } = problem
@@ -103,7 +107,9 @@ export class Ledger {
     const filter = this.noteFilter ?? (upgradeMayRepair ? 'before-upgrade' : undefined)
     if (filter && !problem.isNote) this.hidden.add(filter, `${describeObject(object)}: ${rule}`)
     const isNote = problem.isNote || filter !== undefined
-    const id = findingId({ rule, object: referenceOf(object) })
+    const subject = { rule, object: referenceOf(object), cause: causeDigest(rule, problem.cause ?? stablePath(object, problem.field)) }
+    const id = findingId(subject)
+    this.#reported.add(ruleAndObjectId(subject))
     const known = this.#sightings.get(id)
     const replacesNote = known?.isNote && !isNote
     if (known && !replacesNote) return
@@ -111,7 +117,7 @@ export class Ledger {
     this.#sightings.set(id, {
       ...problem,
       message: `${this.prefix || (isOld ? 'Before the upgrade: ' : '')}${problem.message}`,
-      object: referenceOf(object),
+      ...subject,
       workloads,
       story: this.#storyOf(workloads, fromMs, toMs),
       step: this.#step,

@@ -11,6 +11,8 @@ import type { FieldPath } from './types.js'
 export interface Refusal {
   readonly message: string
   readonly field: FieldPath
+  /** All refused fields, if the API server names a field for each cause. */
+  readonly fields?: readonly FieldPath[]
   /** The object was invalid, rather than forbidden or of an unknown kind. */
   readonly isInvalid: boolean
   /** For a refused upgrade, the fields that it changes, such as 'spec.selector.matchLabels.app'. */
@@ -27,7 +29,9 @@ export function refusalOf({ message = '', details, reason }: Status): Refusal {
   // Each cause is abridged by itself, so that none is lost.
   const causes = (details?.causes ?? []).flatMap((cause) => cause.message ?? [])
   const shown = causes.reduce((text, cause) => text.replace(cause, () => abridged(cause)), message)
-  return { message: withinLimit(shown), field: parseFieldPath(details?.causes?.[0]?.field ?? ''), isInvalid: reason === 'Invalid' }
+  const fields = (details?.causes ?? []).map((cause) => parseFieldPath(cause.field ?? ''))
+  const namesFields = fields.length > 0 && fields.every(({ length }) => length > 0)
+  return { message: withinLimit(shown), field: fields[0] ?? [], ...(namesFields && { fields }), isInvalid: reason === 'Invalid' }
 }
 
 /** Turns 'spec.ports[0].name' into ['spec', 'ports', 0, 'name'], and 'data[tls.crt]' into ['data', 'tls.crt']. */
@@ -74,7 +78,7 @@ export function withChanges(refusal: Refusal, before: KubeObject | undefined, af
   if (formatPath(field) !== 'spec') return { ...refusal, changes: changed.map(formatPath) }
   const immutable = changed.filter((path) => !mutableFields.get(after.kind)?.test(formatPath(path)))
   const causes = immutable.length > 0 ? immutable : changed
-  return { ...refusal, field: causes[0] ?? field, changes: causes.map(formatPath) }
+  return { ...refusal, field: causes[0] ?? field, fields: [...causes, ...(refusal.fields ?? []).slice(1)], changes: causes.map(formatPath) }
 }
 
 /**

@@ -52,6 +52,8 @@ export interface Release {
 /** What is wrong with the links of one object. */
 export interface BrokenLink extends Pick<Sighting, 'rule' | 'message' | 'remedy' | 'field' | 'isNote'> {
   readonly object: KubeObject
+  /** See Problem.cause. */
+  readonly cause: unknown
 }
 
 export interface BrokenLinks {
@@ -90,6 +92,8 @@ export interface RehearsalSpec {
 export interface Sighting extends Pick<ManifestFinding, 'rule' | 'message' | 'object' | 'story' | 'why' | 'remedy' | 'workloads'> {
   /** The path of the field to change. */
   readonly field: FieldPath
+  /** The last part of its id. See finding-id.ts. */
+  readonly cause?: string | undefined
   /** Whether it is only a note, which does not fail the check by default. */
   readonly isNote: boolean
   /** The kind of step in which it was seen. */

@@ -7,7 +7,8 @@ import { formatPath } from '../base/schema.js'
 import { hiddenLine, highestCounts } from '../checks/hidden.js'
 import { describeObject } from '../checks/invariants/cluster-state.js'
 import { count, some } from '../checks/report/parts.js'
-import { accepts, findingId } from './finding-id.js'
+import type { Acceptance } from './accepted.js'
+import { findingId } from './finding-id.js'
 import { type Assumption, Assumptions } from './input/assumptions.js'
 import type { Prepared } from './input/prepare.js'
 import type { InputRemarks } from './input/remarks.js'
@@ -30,6 +31,7 @@ interface Search {
   /** For each finding or note, the run to show. */
   readonly witnesses: readonly Witness[]
   readonly accepted: readonly AcceptedManifestFinding[]
+  readonly acceptance: Acceptance
   readonly remarks: InputRemarks
   readonly failOn: readonly ManifestRule[]
   /** The steps, or kinds of step, that the user asked for. */
@@ -75,10 +77,10 @@ export function resultOf(search: Search): ManifestResult {
 
 /** Turns what one run saw into a finding or note of the result. */
 function findingOf({ trial, sighting }: Witness, search: Search, timelines: readonly PodTimeline[]): ManifestFinding {
-  const { prepared, trials, laterTrials, accepted } = search
-  const { isNote, isOld: _isOld, step: _step, field, ...shown } = sighting
+  const { prepared, trials, laterTrials, acceptance } = search
+  const { isNote, isOld: _isOld, step: _step, cause: _cause, field, ...shown } = sighting
   const id = findingId(sighting)
-  const reason = accepted.find((entry) => accepts(entry.id, id))?.reason
+  const reason = acceptance.reasonFor({ ...sighting, id })
   const showsIt = ({ report }: Trial): boolean => report.sightings.some((one) => findingId(one) === id && one.isNote === isNote)
   const omitsSteps = trial.steps.length < prepared.spec.steps.length
   return {
@@ -96,10 +98,9 @@ function findingOf({ trial, sighting }: Witness, search: Search, timelines: read
 /** Gives each accepted finding a status. If it was not found, it is 'stale' after a complete check, and otherwise 'untested'. */
 function acceptedWithStatus(search: Search, found: readonly ManifestFinding[]): ManifestResult['accepted'] {
   const gap = gapOf(search)
-  return search.accepted.map((entry) => {
-    if (found.some(({ id }) => accepts(entry.id, id))) return { ...entry, status: 'found' }
-    return gap ? { ...entry, status: 'untested', gap } : { ...entry, status: 'stale' }
-  })
+  return search.accepted.map(
+    (entry) => search.acceptance.review(entry, found) ?? (gap ? { ...entry, status: 'untested', gap } : { ...entry, status: 'stale' }),
+  )
 }
 
 /** Returns why the check could have missed an accepted finding, or undefined if the check was complete. */
@@ -109,6 +110,7 @@ function gapOf(search: Search): string | undefined {
   if (steps.length !== prepared.spec.steps.length || missedLaterSteps(search).length > 0) return 'only some steps ran'
   if (trials.some(({ report }) => report.doubts.length > 0)) return 'a run was inconclusive'
   if (trials.some(({ report }) => report.broken.length > 0)) return 'a workload did not recover, and missed its later steps'
+  if (remarks.missing.length > 0) return 'a part of the input was left out'
   if (remarks.hasExclusions) return 'some paths were excluded'
   return isDefaultSearch ? undefined : 'the default seeds did not all run'
 }
@@ -176,6 +178,7 @@ function obligationsOf(search: Search): Obligation[] {
   const started = report.timeline.pods.filter(({ states }) => states.some(({ state }) => state === 'ready' || state === 'finished'))
   const needsPod = !mayHaveNoPods || after.some(({ object }) => wantsPods(object))
   return [
+    ...remarks.missing.map((line) => unmeasured(line)),
     ...trials.flatMap((trial) => trial.report.doubts.map((reason) => unmeasured(reason))),
     { measured: needsPod ? started.length : 1, unmet: 'no pod of the input ever ran' },
     ...stepObligationsOf(trials[0] as Trial).filter(({ measured }) => needsPod || measured > 0),
@@ -184,6 +187,7 @@ function obligationsOf(search: Search): Obligation[] {
     ...(omitted.length > 0 ? [outOfScope(`the steps that were not selected: ${some(nameSteps(spec.steps, omitted))}`)] : []),
     ...search.trials.flatMap((trial) => trial.report.broken.map((name) => outOfScope(`the later steps of ${name}, which did not recover`))),
     ...trials.flatMap((trial) => trial.report.skipped.map(outOfScope)),
+    outOfScope('the programs in pods: they are simulated, so none ran'),
   ]
 }
 

@@ -23,7 +23,7 @@ export interface StoryLine {
 }
 
 export interface ManifestFinding {
-  /** `RULE/NAMESPACE/KIND/NAME`, which is the same in every check. */
+  /** `RULE/NAMESPACE/KIND/NAME`, and `/CAUSE` if an object can break the rule in several ways. It is the same in every check. */
   readonly id: string
   /** The rule that it breaks. See docs/reference/manifests.md. */
   readonly rule: ManifestRule
@@ -116,8 +116,15 @@ export interface ManifestResult extends Assessment {
   readonly notes: readonly ManifestFinding[]
   /** What the check could not know, and took to be so. Each is a sentence. */
   readonly assumed: readonly string[]
-  /** An entry is 'stale' if a whole check did not find it, and 'untested' if `gap` could have hidden it. */
-  readonly accepted: readonly (AcceptedManifestFinding & { readonly status: 'found' | 'stale' | 'untested'; readonly gap?: string })[]
+  /**
+   * An entry is 'stale' if a whole check did not find it, and 'untested' if `gap` could have hidden it. One that matches several
+   * findings accepts none, and has their ids in `replacements`.
+   */
+  readonly accepted: readonly (AcceptedManifestFinding & {
+    readonly status: 'found' | 'stale' | 'untested'
+    readonly gap?: string
+    readonly replacements?: readonly string[]
+  })[]
   /** Such as `Deployment default/web`. */
   readonly workloads: readonly string[]
   /** The number of nodes in the simulated cluster. */

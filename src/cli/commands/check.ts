@@ -68,7 +68,7 @@ async function run(flags: ManifestFlags, loadRecorder: Caller['loadRecorder']): 
     const checking = checkManifestSource(
       flags.manifests ?? [],
       { ...flags, signal, onProgress: showProgress },
-      { read, nameOf: flagOf, loadRecorder, needsAll: flags.command === 'check' },
+      { read, nameOf: flagOf, loadRecorder },
       secrets,
     )
     const result = await checking.finally(() => process.stderr.isTTY && showProgress(''))

@@ -57,12 +57,13 @@ async function explain(
   budget: Budget,
   other: Budget | undefined,
   members: readonly TrackedPod[],
-): Promise<Pick<Problem, 'message' | 'field' | 'remedy' | 'isNote'>> {
+): Promise<Pick<Problem, 'message' | 'field' | 'cause' | 'remedy' | 'isNote'>> {
   const name = describeObject(budget)
   const selector = ['spec', 'selector']
   if (other)
     return {
       field: selector,
+      cause: describeObject(other),
       message: `${name} and ${describeObject(other)} select the same pod`,
       remedy: 'Give each pod one budget at most.',
     }
@@ -77,10 +78,17 @@ async function explain(
   if (!waiting)
     return {
       field,
+      cause: 'no disruption allowed',
       message: `${name} needs ${count(budget.status?.desiredHealthy ?? 0, 'ready pod')} of the ${budget.status?.currentHealthy} that it has`,
       remedy: 'Use maxUnavailable: 1, or run more replicas than minAvailable.',
     }
-  const { because, remedy, isGuess } = await diagnose(run, waiting.owner)
+  const { because, cause, remedy, isGuess } = await diagnose(run, waiting.owner)
   if (isGuess) run.ledger.doubts.add(tooLarge(waiting.workload))
-  return { field, isNote: isGuess, message: `${name} waits for an evicted pod's replacement, and ${because}`, remedy }
+  return {
+    field,
+    cause: ['no replacement', cause],
+    isNote: isGuess,
+    message: `${name} waits for an evicted pod's replacement, and ${because}`,
+    remedy,
+  }
 }

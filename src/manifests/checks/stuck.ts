@@ -175,7 +175,7 @@ function isOnePerNode(workload: KubeObject, reasons: readonly string[]): boolean
   )
 }
 
-export interface Diagnosis extends Pick<Problem, 'object' | 'field' | 'remedy'> {
+export interface Diagnosis extends Pick<Problem, 'object' | 'field' | 'cause' | 'remedy'> {
   readonly why: Explanation | undefined
   readonly because: string
   /** Whether the cause is the size or number of the assumed nodes. The user's real cluster may not have the problem. */
@@ -199,6 +199,7 @@ export async function diagnose(run: Rehearsal, workload: KubeObject, isRollout =
     object: workload,
     why,
     field: [...podSpecPath(workload), ...(selectsByAffinity ? ['affinity', 'nodeAffinity'] : cause.field)],
+    cause: cause.reasons[0],
     because: cause.because,
     remedy: remedyOf(cause, isRollout && rollsWithoutSurge(workload, cause)),
     isGuess: !spec.hasOwnNodes && (cause === capacity || needsMoreNodes),

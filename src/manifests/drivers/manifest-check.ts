@@ -10,12 +10,13 @@ import { partsOf } from '../../cluster/handle/drivers/manifests.js'
 import type { ManifestSource } from '../../config/manifest-source.js'
 import { checkFailOn, checkOptions } from '../check.js'
 import { isFindingId } from '../finding-id.js'
+import { requireInRepository } from '../gitops/drivers/confinement.js'
 import { type Entry, entriesIn, isRoot, localPathOf } from '../gitops/drivers/entries.js'
 import { deliveredBy, isDeployer } from '../input/gitops.js'
 import type { ManifestResult } from '../types.js'
 import { ManifestFilter } from './manifest-filter.js'
 import { type Caller, chartsIn, readInput } from './manifest-input.js'
-import type { CheckCaller, CheckManifestsOptions } from './options.js'
+import type { CheckManifestsOptions } from './options.js'
 import { Runner } from './runner.js'
 
 export type { CheckManifestsOptions }
@@ -32,7 +33,7 @@ const acceptedEntry = object({
 export async function checkManifestSource(
   source: ManifestSource,
   options: CheckManifestsOptions,
-  caller: CheckCaller,
+  caller: Caller,
   secrets = new SecretValues(),
 ): Promise<ManifestResult> {
   const { failOn, signal } = options
@@ -41,6 +42,7 @@ export async function checkManifestSource(
     signal?.throwIfAborted()
     checkFailOn(failOn ?? [], caller.nameOf('failOn'))
     checkApiVersions(options, caller)
+    if (typeof options.accepted === 'string') requireInRepository(options.accepted)
     const accepted = await readAcceptedList(options.accepted ?? [], readDocument, acceptedEntry)
     learnChartValues(
       secrets,
@@ -66,7 +68,7 @@ function checkApiVersions({ apiVersions }: CheckManifestsOptions, { nameOf }: Ca
 /** If any of these options is set, the input is checked as a single release, and not as a repository of applications. */
 const releaseOptions = ['chart', 'upgradeTo', 'values', 'set', 'setString', 'version', 'release', 'upgradeValues', 'upgradeSet'] as const
 
-async function check(source: ManifestSource, options: CheckManifestsOptions, caller: CheckCaller, runner: Runner): Promise<ManifestResult> {
+async function check(source: ManifestSource, options: CheckManifestsOptions, caller: Caller, runner: Runner): Promise<ManifestResult> {
   const { base, applications, offline = false } = options
   const isRelease = releaseOptions.some((option) => options[option] !== undefined) || chartsIn(source).length > 0
   const filter = new ManifestFilter(options.exclude ?? [], caller.nameOf)

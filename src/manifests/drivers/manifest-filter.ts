@@ -2,7 +2,12 @@
 import { relative, resolve, sep } from 'node:path'
 import { CodedError } from '../../base/errors.js'
 import { type FileFilter, matchesPath, type SkipReason } from '../../cluster/handle/drivers/manifests.js'
-import type { ManifestCheck } from '../check.js'
+import { chartFoldersIn, isLibrary } from '../gitops/drivers/chart-folders.js'
+import type { ReaderRemarks } from '../input/gitops.js'
+import type { Skipped } from '../input/remarks.js'
+
+/** What is skipped for these reasons can hold objects that a cluster would get, so it prevents a pass. */
+const unreadReasons: readonly SkipReason[] = ['chart', 'inflated', 'link']
 
 export class ManifestFilter implements FileFilter {
   readonly hint: string
@@ -51,23 +56,36 @@ export class ManifestFilter implements FileFilter {
   }
 
   /** Returns the report's remarks about skipped paths and unused patterns. Call it after all input has been read. */
-  remarks(): ManifestCheck['remarks'] {
+  remarks(): ReaderRemarks {
+    const orExclude = `or leave them out with ${this.#nameOf('exclude')}`
     const titles: Record<SkipReason, string> = {
       excluded: `paths that match ${this.#nameOf('exclude')}`,
       foreign: 'files that are not Kubernetes objects',
       ksops: 'the Secrets of these KSOPS generators',
-      inflated: 'kustomizations with helmCharts (pass the output of kustomize build --enable-helm)',
-      chart: `Helm charts, which need ${this.#nameOf('chart')}`,
+      inflated: `kustomizations with helmCharts (check each by itself, ${orExclude})`,
+      chart: `Helm charts (check each by itself, ${orExclude})`,
+      link: `links to folders (name them too, ${orExclude})`,
       undeployed: 'paths that no application deploys',
       unused: 'paths that no kustomization uses',
     }
-    const skipped = [...this.#skipped].filter(([path, reason]) => reason !== 'unused' || !this.#used.has(resolve(path)))
+    const isUsed = (path: string): boolean => this.#used.has(resolve(path))
+    // A chart beside a kustomization is another way to deploy, and not a file that was forgotten.
+    const unused = [...this.#skipped].filter(([, reason]) => reason === 'unused')
+    for (const chart of unused.flatMap(([path]) => chartFoldersIn(path))) if (!this.excludes(chart)) this.skip(chart, 'chart')
+    const all = [...this.#skipped].filter(([path, reason]) => !(['unused', 'chart', 'link'].includes(reason) && isUsed(path)))
+    const isUnread = ([path, reason]: [string, SkipReason]): boolean =>
+      unreadReasons.includes(reason) && !(reason === 'chart' && isLibrary(path))
+    const titled = ([path, reason]: [string, SkipReason]): Skipped => [
+      reason === 'chart' && isLibrary(path) ? 'library charts' : titles[reason],
+      path,
+    ]
     return {
       hasExclusions: [...this.#skipped.values()].includes('excluded'),
       assumed: [...this.#unmatched].map(
         (pattern) => `The pattern "${pattern}" of ${this.#nameOf('exclude')} matches nothing in the input.`,
       ),
-      skipped: skipped.map(([path, reason]) => [titles[reason], path]),
+      skipped: all.filter((one) => !isUnread(one)).map(titled),
+      unread: all.filter(isUnread).map(titled),
     }
   }
 }

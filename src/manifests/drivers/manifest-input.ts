@@ -10,6 +10,8 @@ import type { HelmRelease } from '../../cluster/handle/drivers/helm.js'
 import { parseAll, partsOf, pathOf, type readPart, type Unparsed } from '../../cluster/handle/drivers/manifests.js'
 import type { ManifestSource } from '../../config/manifest-source.js'
 import { type CheckInput, decrypted, ReleaseSize } from '../check.js'
+import { outsideRepository, requireChartInRepository, requireInRepository } from '../gitops/drivers/confinement.js'
+import { entriesIn, localPathOf } from '../gitops/drivers/entries.js'
 import type { loadRecorder } from '../helm/drivers/load.js'
 import { emptyChart, helmSettings, outputOrigin, renderChart } from '../helm/drivers/templates.js'
 import type { Manifest, ManifestCheckOptions } from '../types.js'
@@ -62,6 +64,9 @@ export async function readInput(
   checkCharts(source, options, nameOf)
   const { chart, upgradeTo, namespace = 'default', kubernetesVersion = defaultKubernetesVersion, onProgress, signal } = options
   const filter = new ManifestFilter(options.exclude ?? [], nameOf)
+  const charts = [...(chart === undefined ? [] : [chart]), ...chartsIn(upgradeTo ?? [])]
+  for (const one of charts) filter.use(one)
+  await requireInputInRepository(source, charts, options, filter)
   const readPlain = async (given: ManifestSource, event: 'install' | 'upgrade'): Promise<Unparsed[]> => {
     const counter = new ReleaseSize()
     const parts: Unparsed[] = []
@@ -87,6 +92,21 @@ export async function readInput(
   if (!install) return { manifests: plain, upgradeTo: next, remarks }
   // Remove the `helm` mark from the plain manifests. They are not part of the chart's release, so the upgrade must not delete them.
   return { manifests: [...plain.map(({ helm: _, ...one }) => one), ...(await render(install))], upgradeTo: next, remarks }
+}
+
+/** Throws 'FileUnusable' before anything is read if a file of the input is outside its repository. */
+async function requireInputInRepository(
+  source: ManifestSource,
+  charts: readonly string[],
+  { upgradeTo = [], values = [], upgradeValues = [] }: ManifestInputOptions,
+  filter: ManifestFilter,
+): Promise<void> {
+  for (const chart of charts) requireChartInRepository(chart)
+  // Helm splits the names of values files at commas.
+  for (const file of [...values, ...upgradeValues].flatMap((names) => names.replaceAll('"', '').split(','))) requireInRepository(file)
+  const parts = [...partsOf(source), ...partsOf(upgradeTo)].filter((part) => chartOf(part) === undefined)
+  const paths = parts.flatMap((part) => localPathOf(part) ?? [])
+  for (const { outsider } of await entriesIn(paths, (path) => filter.excludes(path))) if (outsider) throw outsideRepository(outsider)
 }
 
 function checkCharts(source: ManifestSource, options: ManifestInputOptions, nameOf: Caller['nameOf']): void {

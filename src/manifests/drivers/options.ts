@@ -1,6 +1,6 @@
 /** The options of a check, beyond those that decide how its input is read. */
 import type { AcceptedManifestFinding } from '../types.js'
-import type { Caller, ManifestInputOptions } from './manifest-input.js'
+import type { ManifestInputOptions } from './manifest-input.js'
 
 export interface CheckManifestsOptions extends ManifestInputOptions {
   /** Findings that do not fail the check: a YAML file, or a list of `{id, reason}`. */
@@ -15,6 +15,3 @@ export interface CheckManifestsOptions extends ManifestInputOptions {
   /** Downloads nothing. An application whose chart is not in the cache is left out. */
   readonly offline?: boolean | undefined
 }
-
-/** `needsAll` makes a check inconclusive if it has to leave an application out. */
-export type CheckCaller = Caller & { readonly needsAll?: boolean }

@@ -4,7 +4,7 @@ import { dirname, join, relative, resolve } from 'node:path'
 import { CodedError } from '../../base/errors.js'
 import { matchesGlob } from '../../base/glob.js'
 import { defaultKubernetesVersion } from '../../base/kubernetes-version.js'
-import { outOfScope } from '../../base/obligations.js'
+import { outOfScope, unmeasured } from '../../base/obligations.js'
 import type { FileFilter } from '../../cluster/handle/drivers/manifests.js'
 import type { CheckInput } from '../check.js'
 import { allEnded, checkChange, ignoreInput } from '../gitops/change.js'
@@ -20,17 +20,17 @@ import { isWithin } from '../gitops/drivers/repository.js'
 import { discover } from '../gitops/drivers/roots.js'
 import { Tools } from '../gitops/drivers/tools.js'
 import { deliveredBy, isDeployer } from '../input/gitops.js'
-import { listLines } from '../input/remarks.js'
+import { listLines, type Skipped } from '../input/remarks.js'
 import type { Manifest, ManifestResult } from '../types.js'
 import type { ManifestFilter } from './manifest-filter.js'
-import { readInput } from './manifest-input.js'
-import type { CheckCaller, CheckManifestsOptions } from './options.js'
+import { type Caller, readInput } from './manifest-input.js'
+import type { CheckManifestsOptions } from './options.js'
 import type { Runner } from './runner.js'
 
 export interface RepositoryCheck {
   readonly parts: readonly unknown[]
   readonly options: CheckManifestsOptions
-  readonly caller: CheckCaller
+  readonly caller: Caller
   readonly runner: Runner
   /** The filter that was used to find `entries`. It has recorded the paths that it excluded. */
   readonly filter: ManifestFilter
@@ -70,7 +70,7 @@ class RepositoryRun {
   }
 
   async result(): Promise<ManifestResult> {
-    const { options, entries, caller, runner } = this.#check
+    const { options, entries, runner } = this.#check
     const [remotes] = await Promise.all([gitRootOf(this.#root) ? remotesOf(this.#root, options.signal) : [], this.#exportBase()])
     const settings: DiscoverySettings = {
       root: this.#root,
@@ -80,12 +80,12 @@ class RepositoryRun {
       excludesObject: (...both) => this.#excludesObject(...both),
     }
     const applications = entries ? await this.#checkEntries(entries, settings) : await this.#checkInput(settings)
-    const { assumed = [], skipped = [] } = (entries && this.#filter.remarks()) ?? {}
-    const shown = skipped.map(([title, path]) => [title, this.#locations.own({ file: path })?.file ?? path] as const)
-    const obligations = [...runner.namedSteps(), ...listLines(shown).map(outOfScope)]
+    const { assumed = [], skipped = [], unread = [] } = (entries && this.#filter.remarks()) ?? {}
+    const linesOf = (items: readonly Skipped[]): string[] =>
+      listLines(items.map(([title, path]) => [title, this.#locations.own({ file: path })?.file ?? path]))
+    const obligations = [...linesOf(unread).map((line) => unmeasured(line)), ...runner.namedSteps(), ...linesOf(skipped).map(outOfScope)]
     return combine({
       applications,
-      needsAll: caller.needsAll === true,
       accepted: runner.accepted,
       assumed,
       obligations,
@@ -151,10 +151,10 @@ class RepositoryRun {
       const paths = this.#paths.map((path) => this.#inBase(path)).filter(existsSync)
       const root = this.#inBase(this.#root)
       if (!existsSync(root)) return new Discovery(settings)
-      return discover({ ...shared, root, parts: paths, entries: await entriesIn(paths, excludes), filter, survivesRoots: true })
+      return discover({ ...shared, root, parts: paths, entries: await entriesIn(paths, excludes), filter })
     }
     const [current, previous] = await allEnded(
-      discover({ ...shared, parts, entries, filter: this.#filter, survivesRoots: caller.needsAll === true }),
+      discover({ ...shared, parts, entries, filter: this.#filter }),
       this.#locations.base && discoverBase(),
     )
     return this.#checkAll(current, previous)
@@ -181,13 +181,17 @@ class RepositoryRun {
     const previous = current.applications.length > 1 ? await base?.previous().catch(ignoreInput) : undefined
     const declared = await this.#checkAll(current, previous && (await follow(previous, this.#inBase(this.#root))), true)
     if (options.applications) return declared
+    // The comparison with the base does not cover what was not read.
+    const [unread] = listLines(input.remarks?.unread ?? [])
+    if (change.isUnchanged && unread) return [{ name, status: 'inconclusive', reason: unread }, ...declared]
     if (change.isUnchanged) return [{ name, status: 'unchanged' }, ...declared]
     const result = await checkChange({ current: async () => input, base }, runner.checkIn(namespace, true))
     const inCurrent = <T extends ManifestResult['findings'][number]>(one: T): T => ({
       ...one,
       location: this.#locations.own(one.location) ?? one.location,
     })
-    return [{ name, ...statusOf(result), result: { ...result, findings: result.findings.map(inCurrent) } }, ...declared]
+    const status = unread && result.outcome === 'passed' ? ({ status: 'inconclusive', reason: unread } as const) : statusOf(result)
+    return [{ name, ...status, result: { ...result, findings: result.findings.map(inCurrent) } }, ...declared]
   }
 
   async #changeOfInput(): Promise<PlainChange> {

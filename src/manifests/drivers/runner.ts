@@ -6,6 +6,7 @@ import { type Obligation, unmeasured } from '../../base/obligations.js'
 import type { SecretValues } from '../../checks/secrets.js'
 import { jobsEntry } from '../../cluster/topology/entries.js'
 import { createJobPool } from '../../nodejs/job-pool.js'
+import { entriesFor } from '../accepted.js'
 import { type CheckInput, type ManifestCheck, recordingsOf, runManifestCheck } from '../check.js'
 import type { Check } from '../gitops/change.js'
 import type { RehearsalResult, RehearsalRun } from '../rehearsal-spec.js'
@@ -53,7 +54,8 @@ export class Runner {
    * Returns a function that checks one of several applications. The application need not have pods, or anything for the user's `steps` to
    * act on. If it has no workloads, only one seed runs.
    */
-  checkIn(namespace: string, hasWorkloads: boolean): Check {
+  checkIn(namespace: string, hasWorkloads: boolean, application?: string): Check {
+    const entries = application === undefined ? this.accepted : entriesFor(application, this.accepted)
     const caches = new WeakMap<CheckInput, Map<string, Promise<RehearsalResult>>>()
     return (input, excused = []) => {
       const runs = caches.get(input) ?? new Map<string, Promise<RehearsalResult>>()
@@ -67,7 +69,7 @@ export class Runner {
         for (const step of run.rehearsal.steps) if (alwaysActing.includes(step)) this.#steps.add(step)
         return result
       }
-      const accepted = [...this.accepted, ...excused.map((id) => ({ id, reason: '' }))]
+      const accepted = [...entries, ...excused.map((id) => ({ id, reason: '' }))]
       const relaxed = {
         mayHaveNoPods: true,
         skipsAbsentSteps: true,

@@ -4,6 +4,7 @@
  */
 import { YamlError } from '../../api/codec/yaml.js'
 import { codeOf, messageOf } from '../../base/errors.js'
+import { ruleAndObjectId } from '../finding-id.js'
 import type { CheckInput } from '../input/gitops.js'
 import { isOpen } from '../report/text.js'
 import type { ManifestFinding, ManifestResult } from '../types.js'
@@ -37,8 +38,8 @@ export function ignoreInput(error: unknown): undefined {
   return undefined
 }
 
-/** Compares the fields too, because an id names only a rule and an object. A second invalid field of an object is a new finding. */
-const isSame = (a: ManifestFinding, b: ManifestFinding): boolean => a.id === b.id && a.field === b.field
+/** An id without a cause names only a rule and an object, so the fields are compared too. */
+const isSame = (a: ManifestFinding, b: ManifestFinding): boolean => a.id === b.id && (a.id !== ruleAndObjectId(a) || a.field === b.field)
 
 /**
  * Checks the current revision and the upgrade to it. In an inconclusive result, the first line of `notChecked` is the reason. Rejects if
@@ -63,8 +64,8 @@ export async function checkChange({ current, base, doubtOf, isRecreated }: Chang
   const before = needsBase ? await optional(base.previous, 'the base revision') : undefined
   const wasThere = (finding: ManifestFinding): boolean => before?.result.findings.some((one) => isSame(one, finding)) === true
   // An invalid object is also refused in the upgrade. That is the same problem, so it is not reported a second time.
-  const isInvalid = ({ id, field }: ManifestFinding): boolean =>
-    now.result.findings.some((one) => `upgrade-${one.id}` === id && one.field === field)
+  const isInvalid = (finding: ManifestFinding): boolean =>
+    now.result.findings.some((one) => `upgrade-${ruleAndObjectId(one)}` === ruleAndObjectId(finding) && one.field === finding.field)
   const isOfUpgrade = (finding: ManifestFinding): boolean =>
     !(finding.rule === 'upgrade-refused' && (isRecreated?.(finding) || isInvalid(finding))) &&
     !wasThere(finding) &&

@@ -3,7 +3,7 @@
 import { grouped } from '../../base/lists.js'
 import { decide, type HiddenCount, type Obligation, outOfScope, unmeasured } from '../../base/obligations.js'
 import { count } from '../../checks/report/parts.js'
-import { accepts } from '../finding-id.js'
+import { Acceptance, entriesFor } from '../accepted.js'
 import { isOpen } from '../report/text.js'
 import { byHarm } from '../rules.js'
 import type { AcceptedManifestFinding, ManifestApplication, ManifestFinding, ManifestResult } from '../types.js'
@@ -13,8 +13,6 @@ export type CheckedApplication = ManifestApplication & { readonly result?: Manif
 
 export interface Combination {
   readonly applications: readonly CheckedApplication[]
-  /** Whether an application that was left out prevents a pass. */
-  readonly needsAll: boolean
   readonly accepted: readonly AcceptedManifestFinding[]
   /** The assumptions that apply to the whole input, and not to one application. */
   readonly assumed: readonly string[]
@@ -27,7 +25,11 @@ export function combine(all: Combination): ManifestResult {
   const checked = all.applications.flatMap(({ name, reason, result }) => (result ? { name, reason, result } : []))
   const results = checked.map(({ result }) => result)
   const merged = withRunsOf(results)
-  const findings = distinct(merged.findings)
+  // Each application was checked by itself, so an entry may have accepted a different finding in each.
+  const acceptance = new Acceptance(all.accepted, distinct(merged.findings))
+  const isRevoked = (finding: ManifestFinding): boolean => finding.accepted !== undefined && acceptance.reasonFor(finding) === undefined
+  const reopened = merged.findings.filter((one) => isRevoked(one) && !one.isInBase).map(({ application }) => application)
+  const findings = distinct(merged.findings.map((one) => (isRevoked(one) ? withoutAcceptance(one) : one)))
   const notes = distinct(merged.notes)
   // A line that several applications share is listed once, without their names. Other lines get their application's name as a prefix.
   const lines = (field: 'assumed' | 'checked' | 'notChecked'): string[] => {
@@ -49,15 +51,21 @@ export function combine(all: Combination): ManifestResult {
     findings,
     notes,
     assumed: [...all.assumed, ...lines('assumed')],
-    accepted: all.accepted.map((entry) => reviewed(entry, all.applications, [...findings, ...notes])),
+    accepted: all.accepted.map((entry) => acceptance.review(entry, [...merged.findings, ...notes]) ?? unseen(entry, all.applications)),
     workloads: [...new Set(results.flatMap(({ workloads }) => workloads))],
     nodes: Math.max(0, ...results.map(({ nodes }) => nodes)),
     zones: Math.max(0, ...results.map(({ zones }) => zones)),
     seeds: [...new Set(results.flatMap(({ seeds }) => seeds))],
     timelines: merged.timelines,
-    applications: all.applications.map(({ result, ...one }) => ({ ...one, ...(result && { checked: result.checked }) })),
+    applications: all.applications.map(({ result, ...one }) => ({
+      ...one,
+      ...(result && { checked: result.checked }),
+      ...(reopened.includes(one.name) && { status: 'failed' as const }),
+    })),
   }
 }
+
+const withoutAcceptance = ({ accepted: _, ...finding }: ManifestFinding): ManifestFinding => finding
 
 /** Concatenates the findings, notes and timelines of several results, and adjusts each finding's `timeline` index to the combined list. */
 export function withRunsOf(results: readonly ManifestResult[]): Pick<ManifestResult, 'findings' | 'notes' | 'timelines'> {
@@ -77,7 +85,7 @@ function distinct(findings: readonly ManifestFinding[]): ManifestFinding[] {
   return [...copies.values()].flatMap((same) => same.find(isOpen) ?? same.slice(0, 1))
 }
 
-function obligationsOf({ applications, needsAll, base }: Combination): Obligation[] {
+function obligationsOf({ applications, base }: Combination): Obligation[] {
   const withStatus = (...statuses: ManifestApplication['status'][]): CheckedApplication[] =>
     applications.filter(({ status }) => statuses.includes(status))
   const checked = applications.filter(({ result }) => result)
@@ -87,7 +95,10 @@ function obligationsOf({ applications, needsAll, base }: Combination): Obligatio
     base === undefined ? [] : [{ measured: 1, met: `the differences from ${base}; ${count(unchanged, 'application')} had none`, unmet: '' }]
   return [
     ...withStatus('inconclusive').map(({ name, reason }) => unmeasured(`${name}: ${reason}`)),
-    ...withStatus('left-out').map(({ name, reason }) => (needsAll ? unmeasured : outOfScope)(`${name}: ${reason}`)),
+    ...withStatus('left-out').map(({ name, reason }) => unmeasured(`${name}: ${reason}`)),
+    ...(withStatus('left-out').length > 0
+      ? [outOfScope('an application that is left out prevents a pass, unless you exclude it by name')]
+      : []),
     ...compared,
     {
       measured: checked.length,
@@ -100,15 +111,12 @@ function obligationsOf({ applications, needsAll, base }: Combination): Obligatio
   ]
 }
 
-function reviewed(
-  entry: AcceptedManifestFinding,
-  applications: readonly CheckedApplication[],
-  found: readonly ManifestFinding[],
-): ManifestResult['accepted'][number] {
-  if (found.some(({ id }) => accepts(entry.id, id))) return { ...entry, status: 'found' }
-  const gaps = applications.map(({ result }) =>
-    result ? result.accepted.find(({ id }) => id === entry.id)?.gap : 'some applications were not checked',
-  )
+/** The result for an entry that matches nothing. */
+function unseen(entry: AcceptedManifestFinding, applications: readonly CheckedApplication[]): ManifestResult['accepted'][number] {
+  const gaps = applications.map(({ name, result }) => {
+    const [own] = entriesFor(name, [entry])
+    return result ? result.accepted.find(({ id }) => id === own?.id)?.gap : 'some applications were not checked'
+  })
   const gap = gaps.find(Boolean)
   return gap ? { ...entry, status: 'untested', gap } : { ...entry, status: 'stale' }
 }

@@ -11,9 +11,8 @@ import { keysOf } from '../../api/links/table/configuration.js'
 import { describeLink, isReportable, linksFrom, typeOf, viewOf } from '../../api/links/walk.js'
 import type { ApiObject, KubeObject } from '../../api/meta/object.js'
 import { messageOf } from '../../base/errors.js'
-import { grouped } from '../../base/lists.js'
 import { describeObject } from '../../checks/invariants/cluster-state.js'
-import { findingId } from '../finding-id.js'
+import { stablePath } from '../finding-id.js'
 import { extendsServer, identityOf, isDefinition, isKind, itemsOf, referenceOf, valueAt } from '../objects.js'
 import { isRehearsed, stubOf } from '../references.js'
 import type { BrokenLink, BrokenLinks, NodeModel } from '../rehearsal-spec.js'
@@ -21,8 +20,6 @@ import { contradictionOf, type Evidence } from './contradictions.js'
 import { asWritten, type Entry, isExported } from './entries.js'
 import { existsAlready } from './gitops.js'
 
-/** The maximum number of one object's broken links that a message lists. */
-const listedMax = 5
 /** Broken links of these kinds keep the rule name `selects-nothing`, because users' ids of accepted findings contain it. */
 const selectingKinds = ['Service', 'policy/PodDisruptionBudget', 'autoscaling/HorizontalPodAutoscaler']
 
@@ -54,7 +51,7 @@ export async function findBrokenLinks({ before, after, nodes }: LinkedInput): Pr
       unread.push({ object: stubOf(nameIn(object)), problem: messageOf(error) })
     }
   }
-  return { found: [...grouped(found, ({ rule, object }) => findingId({ rule, object: referenceOf(object) })).values()].map(merge), unread }
+  return { found, unread }
 }
 
 const nameIn = (object: KubeObject): ObjectName => ({ ...referenceOf(object), ...typeOf(object) })
@@ -134,6 +131,17 @@ function couldTakeItsPlace({ source, path, wanted, nearest = [] }: ResolvedLink,
 const isUsuallyInInput = ({ kind, namespace }: ObjectName): boolean =>
   namespace !== '' && !/^(Secret|ConfigMap|Role|Gateway|Resource)/.test(kind)
 
+/**
+ * Tells a broken link from the others of the object to correct. If that is not the link's own object, as with a NetworkPolicy that blocks
+ * it, all links to one Service have the same cause.
+ */
+function causeOf({ source, path, value, wanted, fault }: ResolvedLink, { objects }: Evidence): unknown {
+  const place = fault ?? { object: source, path }
+  const written = objects.find((one) => identityOf(one) === identityOf(stubOf(place.object)))
+  const target = fault ? describeObject(stubOf(source.kind === 'Service' ? source : wanted)) : value
+  return [stablePath(written, place.path), target]
+}
+
 function judge(link: ResolvedLink, evidence: Evidence): BrokenLink[] {
   if (!isReportable(link) || (link.effect === 'blocks' && isRehearsed(link.link))) return []
   const verdict = verdictOn(link, evidence)
@@ -151,23 +159,10 @@ function judge(link: ResolvedLink, evidence: Evidence): BrokenLink[] {
       rule: isKind(object, ...selectingKinds) ? 'selects-nothing' : 'broken-link',
       object,
       field: fault?.path ?? link.path,
+      cause: causeOf(link, evidence),
       isNote,
       message: `${holder === linking ? 'In' : `${holder} ${isNote ? 'may break' : 'breaks'} a link: in`} ${linking}, ${describeLink(link)}.`,
       remedy: `Correct the field${nearest.length > 0 || isMissing ? ', or what it should lead to' : ''}.${elsewhere}`,
     },
   ]
-}
-
-/**
- * Merges the broken links of one object and rule into one entry. The entry points at the field of the first link, with findings ahead of
- * notes, and its message lists the other links too.
- */
-function merge(all: readonly BrokenLink[]): BrokenLink {
-  const ordered = all.toSorted((a, b) => Number(a.isNote) - Number(b.isNote))
-  // Only the first message for each field is kept. Several links can fail at one field, such as a rule of a NetworkPolicy.
-  const messages = [...grouped(ordered, ({ field }) => JSON.stringify(field)).values()].map(([first]) =>
-    first?.isNote && !ordered[0]?.isNote ? `Less certain: ${first.message}` : first?.message,
-  )
-  const more = messages.length > listedMax ? [`${messages.length - listedMax} more of its links are broken.`] : []
-  return { ...(ordered[0] as BrokenLink), message: [...messages.slice(0, listedMax), ...more].join(' ') }
 }

@@ -27,7 +27,15 @@ export interface CheckInput {
   readonly requiresNamespaces?: boolean | undefined
   /** What Helm did with the chart, if there is one. */
   readonly recording?: ChartRecording | undefined
-  readonly remarks?: (Omit<InputRemarks, 'notChecked'> & { readonly skipped: readonly Skipped[] }) | undefined
+  readonly remarks?: ReaderRemarks | undefined
+}
+
+/** The remarks from reading the files. */
+export interface ReaderRemarks extends Omit<InputRemarks, 'notChecked' | 'missing'> {
+  /** What is no input of the check, or is excluded. */
+  readonly skipped: readonly Skipped[]
+  /** What is input, but could not be read. It prevents a pass. */
+  readonly unread?: readonly Skipped[]
 }
 
 /** The settings of asDelivered(), and the remarks that it collects. */
@@ -67,17 +75,19 @@ export function asDelivered(
     usesFlux: input.deployers !== 'resolved' && all.some(isFluxObject),
     namespace,
   }
-  for (const one of all)
-    if (deployerOf(one) && !(input.deployers && isDeployer(one)))
-      delivery.leftOut.push([`what ${deployerOf(one)} deploys for`, describeObject(one)])
+  const deployedBy = (one: KubeObject): Skipped => [`what ${deployerOf(one)} deploys for`, describeObject(one)]
+  const unfollowed = input.deployers ? [] : deliveredBy(input).filter(({ object }) => isDeployer(object))
+  delivery.leftOut.push(...unfollowed.map(({ object }) => deployedBy(object)))
+  const rollouts = all.filter((one) => deployerOf(one) && !isDeployer(one)).map(deployedBy)
   const deliver = (given: readonly Manifest[]): Manifest[] =>
     withSecrets(given, ofChart, delivery).flatMap((one) => resolved(one, delivery) ?? [])
   const [manifests, upgradeTo] = [deliver(input.manifests), input.upgradeTo && deliver(input.upgradeTo)]
-  const notChecked = listLines([...delivery.leftOut, ...remarks.skipped])
-  if (!recording && !input.deployers && manifests.length === 0 && notChecked.length > 0)
+  const missing = listLines([...delivery.leftOut, ...(remarks.unread ?? [])])
+  const notChecked = listLines([...rollouts, ...remarks.skipped])
+  if (!recording && !input.deployers && manifests.length === 0 && missing.length + notChecked.length > 0)
     throw new CodedError(
       'InvalidManifest',
-      ['Cannot check the manifests: the input has no Kubernetes object', ...notChecked].join('\n  Skipped '),
+      ['Cannot check the manifests: the input has no Kubernetes object', ...missing, ...notChecked].join('\n  Skipped '),
     )
   return {
     manifests,
@@ -87,6 +97,7 @@ export function asDelivered(
       assumed: [...remarks.assumed, ...delivery.assumed.lines()],
       hidden: [...(remarks.hidden ?? []), ...delivery.assumed.counts()],
       notChecked,
+      missing,
     },
   }
 }
@@ -138,6 +149,9 @@ function resolved(manifest: Manifest, { assumed, leftOut, usesFlux }: Delivery):
   if (object && hasSops)
     assumed.assume('encrypted-value', 'These are encrypted with SOPS, and are decrypted to valid values before they are applied', name)
   if (!object && !deployerOf(given))
-    leftOut.push([`objects that depend on ${hasSops ? 'values encrypted with SOPS' : "Flux's variables"}`, name])
+    leftOut.push([
+      `objects that depend on ${hasSops ? 'values encrypted with SOPS' : "Flux's variables"} (supply the values, or exclude their files)`,
+      name,
+    ])
   return object && { ...manifest, object }
 }

@@ -6,6 +6,8 @@ export interface InputRemarks {
   /** Lines to add to the fields `assumed` and `notChecked` of the check's result. */
   readonly assumed: readonly string[]
   readonly notChecked: readonly string[]
+  /** Lines about the parts of the input that could not be checked. They prevent a pass. */
+  readonly missing: readonly string[]
   /** The assumptions in `assumed`, counted for each filter of src/checks/filters.ts. */
   readonly hidden?: readonly HiddenCount[] | undefined
   /** Whether the user excluded a path. An accepted finding that was not seen may then concern an object in that path. */

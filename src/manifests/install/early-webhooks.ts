@@ -201,7 +201,7 @@ export class EarlyWebhooks {
 
 function problemOf({ webhook, object, operation, outage }: Suspect, error: string): Problem {
   const request = `Helm ${verbs[operation]} ${describeObject(object)}`
-  const problem = { rule: 'refused', object, field: [] } as const
+  const problem = { rule: 'refused', object, field: [], cause: webhook.name } as const
   if (outage === 'deleted')
     return {
       ...problem,

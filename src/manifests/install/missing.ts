@@ -14,6 +14,8 @@ import type { Progress } from './progress.js'
 interface Lack extends Need {
   /** What is missing and why, such as 'Secret default/db, which is created only later'. */
   readonly text: string
+  /** For the finding's id. It omits the name of an object that lacks a key, because kustomize changes that name with the content. */
+  readonly cause: string
   readonly remedy: string
 }
 
@@ -27,7 +29,8 @@ function lackOf({ run, step, release, remaining, neverCreated }: Progress, need:
   if (live && !missingKey) return undefined
 
   const what = missingKey ? `the key ${missingKey} of ${name}` : name
-  const lack = (clause: string, remedy: string): Lack => ({ ...need, text: `${what}, ${clause}`, remedy })
+  const cause = missingKey ? `${need.object.kind} key ${missingKey}` : name
+  const lack = (clause: string, remedy: string): Lack => ({ ...need, text: `${what}, ${clause}`, cause, remedy })
   const meetsNeed = (object: KubeObject): boolean => identityOf(object) === identity && (!missingKey || keysOf(object).includes(missingKey))
   if (remaining.flatMap(writtenBy).some(meetsNeed))
     return lack('which is created only later', `Create ${name} in an earlier hook or wave, or start the pods later.`)
@@ -53,16 +56,18 @@ function symptomOf(workload: KubeObject, rule: StuckRule): string {
 }
 
 /**
- * Reports the first object that a stuck workload lacks, and resolves with whether it lacks any. `waiting` is appended to the message. It
+ * Reports each object that a stuck workload lacks, and resolves with whether it lacks any. `waiting` is appended to the message. It
  * names the wait that the workload blocks, such as 'Helm waits for this hook'.
  */
 export async function reportMissing(progress: Progress, workload: KubeObject, rule: StuckRule, waiting?: string): Promise<boolean> {
-  const [lack] = lacksOf(progress, workload)
-  if (!lack) return false
+  const lacks = lacksOf(progress, workload)
+  if (lacks.length === 0) return false
   const { run } = progress
   const { why } = await diagnose(run, workload)
-  const message = `${describeObject(workload)} ${symptomOf(workload, rule)}, because it needs ${lack.text}.${waiting ? ` ${waiting}.` : ''}`
-  run.ledger.add({ rule, object: workload, field: lack.field, message, remedy: lack.remedy, why })
+  for (const { text, field, cause, remedy } of lacks) {
+    const message = `${describeObject(workload)} ${symptomOf(workload, rule)}, because it needs ${text}.${waiting ? ` ${waiting}.` : ''}`
+    run.ledger.add({ rule, object: workload, field, cause, message, remedy, why })
+  }
   return true
 }
 

@@ -1,9 +1,11 @@
 /** Writes the objects of a release, and reports those that the API server refuses. */
+
 import type { KubeObject } from '../../api/meta/object.js'
 import { Quantity } from '../../api/meta/quantity.js'
 import { grouped } from '../../base/lists.js'
 import { describeObject } from '../../checks/invariants/cluster-state.js'
 import { some } from '../../checks/report/parts.js'
+import { stablePath, wordsOf } from '../finding-id.js'
 import { isAssumed } from '../input/assumed-objects.js'
 import { affectsPods } from '../input/entries.js'
 import {
@@ -121,10 +123,18 @@ function verbOf(recorded: HelmWrite, existing: KubeObject | undefined): HelmWrit
 
 /** Reports a failed write. `helm` is the program that sent it, such as 'Helm 4.2.0', and is absent for a plain server-side apply. */
 export function reportRefusal({ ledger, installer }: Rehearsal, failure: HelmFailure, helm?: string): void {
-  const { rule, message, field, isInvalid, changes } = failure
+  const { rule, message, field, fields, isInvalid, changes } = failure
   const object = installer.scoped(failure.object)
+  const cause = fields ? [...new Set(fields.map((one) => stablePath(object, one).join()))].sort() : wordsOf(message)
   if (rule === 'helm-failed')
-    return ledger.add({ rule, object, field, message: `${helm} fails: ${message}`, remedy: "Change the chart as Helm's message asks." })
+    return ledger.add({
+      rule,
+      object,
+      field,
+      cause,
+      message: `${helm} fails: ${message}`,
+      remedy: "Change the chart as Helm's message asks.",
+    })
   const isUpgrade = rule === 'upgrade-refused'
   const what = `${isUpgrade ? 'to upgrade ' : ''}${describeObject(object)} with ${helm ?? 'server-side apply'}`
   const intended = installer.intendedKindOf(object)
@@ -133,6 +143,7 @@ export function reportRefusal({ ledger, installer }: Rehearsal, failure: HelmFai
     rule,
     object,
     field,
+    cause,
     message: `The API server refuses ${what}${changes ? `, after a change of ${some(changes)}` : ''}: ${message}`,
     remedy:
       isUpgrade && isInvalid

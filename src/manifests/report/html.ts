@@ -1,12 +1,14 @@
 /** Renders a check of manifests as one HTML page. The page is a pure function of the result, and has no scripts or external resources. */
+
 import { formatExplanation } from '../../api/causes/format.js'
+import { entryLine } from '../../base/accepted.js'
 import { producerOf } from '../../base/version.js'
 import { listSection, page } from '../../checks/report/page.js'
 import { count, some, table, text } from '../../checks/report/parts.js'
 import type { ManifestFinding, ManifestResult, StoryLine } from '../types.js'
 import { podChart } from './chart.js'
 import { manifestStyle } from './style.js'
-import { foldNotes, isOpen, type ManifestReportOptions, nameOf, placeOf } from './text.js'
+import { checkReportOptions, foldNotes, isOpen, type ManifestReportOptions, nameOf, placeOf } from './text.js'
 import { clockTime } from './time-axis.js'
 
 /** These bound the size of the page. `entries` is for each section, and `chartCharacters` for the charts of all findings and notes. */
@@ -16,6 +18,7 @@ const findingsOpen = 3
 
 /** Formats the result of checkManifests() as an HTML page. */
 export function manifestReportHtml(result: ManifestResult, options: ManifestReportOptions = {}): string {
+  checkReportOptions('manifestReportHtml()', options)
   const { outcome, findings, timelines, seeds } = result
   const failing = findings.filter(isOpen)
   const accepted = findings.filter((finding) => finding.accepted !== undefined)
@@ -122,12 +125,14 @@ function applicationsSection({ applications }: ManifestResult): string {
   return `<section><h2>Applications</h2>${table(['name', 'status', 'reason'], rows)}${overflow(applications)}</section>`
 }
 
-/** Lists the accepted findings that this check did not find. */
+/** Lists the entries that accept no finding. */
 function unmatchedSection({ accepted }: ManifestResult): string {
   const unmatched = accepted.filter(({ status }) => status !== 'found')
-  if (unmatched.length === 0) return ''
+  const ambiguous = accepted.filter(({ replacements }) => replacements).slice(0, limits.entries)
+  const advice = ambiguous.map((entry) => `<p>${text(entryLine(entry))}</p>`).join('')
+  if (unmatched.length === 0) return advice
   const rows = unmatched.slice(0, limits.entries).map(({ id, reason, status, gap = '' }) => [status, id, cut(reason), cut(gap)])
-  return `<section><h2>Accepted, but not found</h2>${table(['status', 'ID', 'reason', 'could be hidden by'], rows)}${overflow(unmatched)}</section>`
+  return `${advice}<section><h2>Accepted, but not found</h2>${table(['status', 'ID', 'reason', 'could be hidden by'], rows)}${overflow(unmatched)}</section>`
 }
 
 function boundedList(title: string, items: readonly string[]): string {

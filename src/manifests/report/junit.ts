@@ -3,12 +3,13 @@ import { entryLine, unusedEntries } from '../../base/accepted.js'
 import { producerOf } from '../../base/version.js'
 import { junitSuite, type TestCase } from '../../checks/report/junit-suite.js'
 import type { ManifestFinding, ManifestResult } from '../types.js'
-import { acceptedLine, findingLines, isOpen, type ManifestReportOptions, scopeLines, summary } from './text.js'
+import { acceptedLine, checkReportOptions, findingLines, isOpen, type ManifestReportOptions, scopeLines, summary } from './text.js'
 
 const tags = { passed: undefined, failed: 'failure', inconclusive: 'error' } as const
 
 /** Formats the result of checkManifests() as JUnit XML. */
 export function manifestReportJunit(result: ManifestResult, options: ManifestReportOptions = {}): string {
+  checkReportOptions('manifestReportJunit()', options)
   const { outcome, findings, notChecked } = result
   const caseOf = (finding: ManifestFinding): TestCase => ({
     group: finding.rule,

@@ -1,5 +1,6 @@
 /** Maps the findings and notes of a check to files and lines of the user's repository, for SARIF and for GitHub's annotations. */
 import { printable } from '../../api/causes/format.js'
+import { qualifiedId } from '../accepted.js'
 import type { ManifestFinding, ManifestResult, SourceLocation } from '../types.js'
 import { foldNotes, type ManifestReportOptions, nameOf } from './text.js'
 
@@ -27,7 +28,7 @@ export interface PlacedFinding {
 export function placedFindings({ findings, notes }: ManifestResult, options: RepositoryReportOptions): PlacedFinding[] {
   const placed = (finding: ManifestFinding, isNote: boolean): PlacedFinding => ({
     finding,
-    key: finding.application ? `${finding.application}:${finding.id}` : finding.id,
+    key: qualifiedId(finding),
     isNote,
     place: placeIn(finding.location, options),
     text: textOf(finding, options),

@@ -3,6 +3,7 @@ import type { Explanation } from '../../api/causes/explanation.js'
 import { blockerLines, explanationLines, printable } from '../../api/causes/format.js'
 import { entryLine, unusedEntries } from '../../base/accepted.js'
 import { tally } from '../../base/lists.js'
+import { refuseUnknownOptions } from '../../base/unknown-option.js'
 import { producerOf } from '../../base/version.js'
 import { count, some } from '../../checks/report/parts.js'
 import type { ManifestApplication, ManifestFinding, ManifestObject, ManifestResult, SourceLocation, StoryLine } from '../types.js'
@@ -14,6 +15,10 @@ export interface ManifestReportOptions {
   readonly replayHint?: string | undefined
 }
 
+/** Throws 'InvalidOption' for an unknown option. `call` is such as 'manifestReportText()'. */
+export const checkReportOptions = (call: string, options: ManifestReportOptions): void =>
+  refuseUnknownOptions(call, options, ['replayOf', 'replayHint'])
+
 /**
  * The maximum lines of each part of a finding, which then takes at most 26 lines. `scope` limits each list that follows the findings, such
  * as the notes, and applies only if several applications were checked.
@@ -23,6 +28,7 @@ const labelWidth = 'Remedy: '.length
 
 /** Formats the result of checkManifests() as text. */
 export function manifestReportText(result: ManifestResult, options: ManifestReportOptions = {}): string {
+  checkReportOptions('manifestReportText()', options)
   const { findings, outcome } = result
   const blocks = findings.filter(isOpen).flatMap((finding) => [...findingLines(finding, options), ''])
   const rest = [

@@ -8,7 +8,7 @@ import { checkManifests } from '../../../src/entry/sim.js'
 import { startTroupe } from '../../support/troupe.js'
 import { budget, chart, deployment, needs } from './samples.js'
 
-const id = 'drain-blocked/default/poddisruptionbudget/web'
+const id = 'drain-blocked/default/poddisruptionbudget/web/16c257f2'
 const blocked = `${deployment}---\n${budget}`
 const files = {
   chart,

@@ -95,7 +95,7 @@ export async function follow(path, { offline = false } = {}) {
       hasSkippedIn: () => true,
     }
     const settings = { root, tools, remotes: await remotesOf(root), excludes: () => false, namespace: 'default', read: readPart }
-    const discovery = await discover({ ...settings, parts: [path], entries, filter, survivesRoots: true })
+    const discovery = await discover({ ...settings, parts: [path], entries, filter })
     const units = new Units(discovery, tools)
     const found = { skipped }
     for (const one of discovery.applications) {

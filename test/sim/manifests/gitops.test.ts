@@ -42,9 +42,9 @@ t.test('pods start with encrypted Secrets', async (t) => {
     ],
     options,
   )
-  t.same(result.found, [])
+  t.strictSame([result.outcome, result.findings], ['inconclusive', []])
   t.match(result.assumed.join('\n'), /SOPS.*: Secret data, Secret text, Secret pull, ConfigMap settings/)
-  t.match(result.notChecked.join('\n'), /SOPS: Ingress host, app.yaml$/m)
+  t.match(result.notChecked.join('\n'), /SOPS .*: Ingress host, app.yaml$/m)
 })
 
 t.test('missing keys and invalid data are found in encrypted Secrets too [filter: encrypted-value, operator-secret]', async (t) => {
@@ -59,16 +59,16 @@ t.test('a Secret that an operator creates is in the sync wave of its ExternalSec
   t.same((await rehearse([inWave('-2', external('early', {})), inWave('-1', reader('web', ['early']))], options)).found, [])
 })
 
-t.test('HelmReleases, Applications and objects with Flux variables are listed as not checked', async (t) => {
+t.test('HelmReleases, Applications and objects with Flux variables are listed as not checked, and prevent a pass', async (t) => {
   const releases = Array.from({ length: 20 }, (_, i) => object('helm.toolkit.fluxcd.io/v2', 'HelmRelease', `r${i}`))
   const ingress = object('networking.k8s.io/v1', 'Ingress', 'host', { spec: { rules: [{ host: `shop.\${DOMAIN}` }] } })
   const web = reader('web', [])
   web.spec.template.spec.containers[0].args = [`\${HOME}`]
   const others = [web, ingress, object('argoproj.io/v1alpha1', 'Application', 'shop'), object('app.k8s.io/v1beta1', 'Application', 'other')]
-  const { found, notChecked } = await rehearse([...releases, ...others], options)
-  t.same(found, [])
+  const { outcome, findings, notChecked } = await rehearse([...releases, ...others], options)
+  t.strictSame([outcome, findings], ['inconclusive', []])
   t.equal(notChecked.join().match(/HelmRelease r\d/g).length, 20)
-  t.match(notChecked.join('\n'), /Argo CD deploys for: Application shop\n.*variables: Ingress host$/m)
+  t.match(notChecked.join('\n'), /Argo CD deploys for: Application shop\n.*variables .*: Ingress host$/m)
   t.same((await rehearse(others, options)).found, ['refused host'], 'only Flux replaces variables')
 })
 

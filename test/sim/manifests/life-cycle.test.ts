@@ -79,7 +79,7 @@ t.test('a Job with a random argument makes the upgrade to the same chart a findi
     steps,
   })
   t.match(findings, [
-    { id: 'upgrade-refused/default/job/migrate', message: /^In the upgrade to the same chart: .*after a change of .*args/ },
+    { id: /^upgrade-refused\/default\/job\/migrate\//, message: /^In the upgrade to the same chart: .*after a change of .*args/ },
   ])
   t.match(notChecked.join(), 'a rollback to the first revision: Helm did not get that far')
 })

@@ -56,7 +56,7 @@ t.test('each application has its own verdict, and one that is left out prevents 
   const rest = troupe(root, 'check . --exclude release.yaml')
   t.match(rest, { status: 7, notChecked: [/broken.*none.yaml" does not exist/] })
   t.notMatch(rest.assumed.join(), 'matches nothing')
-  t.equal(troupe(root, 'sim --manifests . --exclude release.yaml').status, 0, 'the older command passes despite a left-out application')
+  t.equal(troupe(root, 'sim --manifests . --exclude release.yaml').status, 7, 'the older command is inconclusive too')
   t.has(troupe(root, 'check . --exclude helmrelease/* broken'), { status: 0, statuses: { good: 'passed', broken: 'excluded' } })
   t.match(troupe(root, 'check . --applications none --sarif out.sarif'), { status: 2, stderr: 'there is no application "none"' })
   t.notOk(existsSync(join(root, 'out.sarif')), 'an error leaves no earlier report')

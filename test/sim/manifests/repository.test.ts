@@ -16,7 +16,7 @@ async function read(dir: string, ...exclude: string[]) {
       .map(({ object }) => object.metadata.name)
       .sort()
       .join(' '),
-    skipped: remarks.skipped.map(([, path]) => path.slice(dir.length + 1).replaceAll(sep, '/')).sort(),
+    skipped: [...remarks.skipped, ...remarks.unread].map(([, path]) => path.slice(dir.length + 1).replaceAll(sep, '/')).sort(),
     assumed: remarks.assumed,
   }
 }

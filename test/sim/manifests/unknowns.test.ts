@@ -169,7 +169,7 @@ t.test('a check without evidence does not pass', async (t) => {
   t.match(await rehearse([four], { steps: ['install'] }), { outcome: 'inconclusive', notChecked: [/Add your Node objects/] })
   t.same((await rehearse([four, node('a', 'a')], { steps: ['install'] })).found, ['never-ready w'])
   const accepted = [{ id: 'refused/default/deployment/w', reason: 'known' }]
-  const cut = await rehearse([workload('w')], { accepted, execute: async () => ({ ok: false, message: 'a limit' }) })
+  const cut = await rehearse([workload('w')], { accepted, execute: async () => ({ outcome: 'failed', message: 'a limit' }) })
   t.has(cut, { outcome: 'inconclusive', notChecked: ['seed 1 did not finish: a limit'], accepted: [{ status: 'untested' }] })
 })
 
@@ -203,7 +203,7 @@ t.test('an object in a removed API version has the scope of its kind', async (t)
     reason: id,
   }))
   const result = await rehearse(objects, { steps: ['validate'], accepted })
-  t.strictSame(Object.fromEntries(result.findings.map(({ id, accepted }) => [id, accepted])), {
+  t.strictSame(Object.fromEntries(result.findings.map(({ id, accepted }) => [id.replace(/\/[\da-f]{8}$/, ''), accepted])), {
     'refused/-/clusterrole/a': 'default/clusterrole/a',
     'refused/default/role/a': undefined,
     'refused/-/podsecuritypolicy/a': undefined,

@@ -8,12 +8,13 @@ import { matchesGlob } from '../../../base/glob.js'
  * - excluded: the user excluded it.
  * - foreign: it has no Kubernetes objects.
  * - chart: it is a Helm chart.
+ * - link: it is a symbolic link to a folder elsewhere.
  * - unused: no kustomization uses it.
  * - inflated: it is a kustomization with `helmCharts`.
  * - ksops: it is a KSOPS generator of Secrets.
  * - undeployed: no Flux or Argo CD application deploys it.
  */
-export type SkipReason = 'excluded' | 'foreign' | 'chart' | 'unused' | 'inflated' | 'ksops' | 'undeployed'
+export type SkipReason = 'excluded' | 'foreign' | 'chart' | 'link' | 'unused' | 'inflated' | 'ksops' | 'undeployed'
 
 export interface FileFilter {
   /** Advice that is appended to an error about a file in a folder. */

@@ -1,4 +1,5 @@
 /** Finds the files of a folder that can hold manifests. */
+import { realpathSync, statSync } from 'node:fs'
 import { readdir } from 'node:fs/promises'
 import { basename, join, resolve, sep } from 'node:path'
 import { readTextFile } from '../../../client/drivers/user-file.js'
@@ -14,9 +15,9 @@ export function isChartFile(file: string): boolean {
 
 /**
  * Lists the manifest files recursively, sorted by name. A folder with a kustomization gives only that file. Links to folders are not
- * followed.
+ * followed. `top` is the folder at which the recursion began.
  */
-export async function manifestFilesIn(folder: string, filter: FileFilter | undefined): Promise<string[]> {
+export async function manifestFilesIn(folder: string, filter: FileFilter | undefined, top = folder): Promise<string[]> {
   const entries = await readdir(folder, { withFileTypes: true })
   const own = entries.filter((entry) => !entry.isDirectory()).map(({ name }) => join(folder, name))
   const kustomization = own.find(isKustomization)
@@ -28,12 +29,23 @@ export async function manifestFilesIn(folder: string, filter: FileFilter | undef
   const files: string[][] = []
   for (const entry of entries) {
     const path = join(folder, entry.name)
+    const mayHoldManifests = filter && entry.isSymbolicLink() && !/^(\.|node_modules$)/.test(entry.name)
+    if (mayHoldManifests && leadsToOtherFolder(path, top) && !filter.excludes(path)) filter.skip(path, 'link')
     if (!(entry.isDirectory() || /\.(ya?ml|json)$/.test(entry.name)) || filter?.excludes(path)) continue
     if (entry.name.startsWith('.') || /^kustomizeconfig\.ya?ml$/.test(entry.name)) continue
     if (filter && entry.name === 'node_modules') filter.skip(path, 'foreign')
-    else files.push(entry.isDirectory() ? await manifestFilesIn(path, filter) : [path])
+    else files.push(entry.isDirectory() ? await manifestFilesIn(path, filter, top) : [path])
   }
   return files.flat().sort()
+}
+
+function leadsToOtherFolder(link: string, top: string): boolean {
+  try {
+    return statSync(link).isDirectory() && !(realpathSync(link) + sep).startsWith(join(realpathSync(top), sep))
+  } catch {
+    // The link leads nowhere.
+    return false
+  }
 }
 
 /** Returns the YAML files in a kustomization's folder that are not in `used`. A subfolder with no used file is listed as a whole. */

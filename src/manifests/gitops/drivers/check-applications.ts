@@ -31,7 +31,7 @@ export interface ApplicationsCheck extends Recorder {
   readonly selected: readonly string[] | undefined
   readonly nameOf: (option: string) => string
   /** Returns the function that checks one application. `namespace` is the default for objects that name none. */
-  readonly checkIn: (namespace: string, hasWorkloads: boolean) => Check
+  readonly checkIn: (namespace: string, hasWorkloads: boolean, application: string) => Check
   readonly onProgress: ((message: string) => void) | undefined
 }
 
@@ -94,7 +94,10 @@ export async function checkApplications(settings: ApplicationsCheck): Promise<Ch
       for (const { object } of unit.dependencies) lent.add(`${object.kind}/${object.metadata.namespace}/${object.metadata.name}`)
       const earlier = old?.content && oldUnits && { application: old, unit: () => oldUnits.of(old) }
       const change = await changeOf({ application: one, unit: async () => unit }, earlier, settings)
-      const result = await checkChange(change, settings.checkIn(namespace, unit.release !== undefined || unit.objects.some(isWorkload)))
+      const result = await checkChange(
+        change,
+        settings.checkIn(namespace, unit.release !== undefined || unit.objects.some(isWorkload), name),
+      )
       // An application's `charts` are rendered only after discovery has ended, so the applications that they declare are reported as left
       // out.
       const late = unit.objects.filter((object) => isDeployer(object) && object.kind !== 'FluxInstance')

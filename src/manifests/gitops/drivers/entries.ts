@@ -10,6 +10,7 @@ import { isKustomization, manifestFilesIn } from '../../../cluster/handle/driver
 import { manifestMiBMax, pathOf, type SkipReason } from '../../../cluster/handle/drivers/manifests.js'
 import { isDeployer } from '../../input/gitops.js'
 import { listAt, textAt } from '../fields.js'
+import { Confinement, requireInRepository } from './confinement.js'
 import { gitRootOf } from './git.js'
 import { isWithin, Repository } from './repository.js'
 
@@ -26,6 +27,8 @@ export interface Entry {
   readonly isMalformed?: boolean
   /** Whether Helm must render it: a kustomization with `helmCharts`, or a chart of Applications. */
   readonly hasCharts: boolean
+  /** The first of `files` that is outside the repository. */
+  readonly outsider?: string | undefined
   /** The remote resources that kustomize would download. */
   readonly urls: readonly string[]
 }
@@ -54,18 +57,30 @@ export function localPathOf(part: unknown): string | undefined {
   return path?.startsWith('file:') ? orNone(() => [fileURLToPath(path)])[0] : path
 }
 
-/** Lists the entries in the paths. It skips a path that cannot be read, which the reader of manifests reports later. */
+/**
+ * Lists the entries in the paths. It skips a path that cannot be read, which the reader of manifests reports later. Throws 'FileUnusable'
+ * if one of the paths itself leads out of its repository.
+ */
 export async function entriesIn(paths: readonly string[], excludes: (path: string) => boolean): Promise<Entry[]> {
   const charts: string[] = []
   const skip = (path: string, reason: SkipReason): void => void (reason === 'chart' && charts.push(resolve(path)))
   const filter = { hint: '', excludes, skip, use() {}, hasSkippedIn: () => false }
-  const found = paths
-    .filter((path) => existsSync(path) && !excludes(path))
-    .map((path) => (statSync(path).isDirectory() ? manifestFilesIn(path, filter).catch(() => []) : [path]))
-  const entries = [...new Set((await Promise.all(found)).flat().map((file) => resolve(file)))].map((file): Entry => {
+  const confinements = new Map<string, Confinement>()
+  for (const path of paths.filter((one) => existsSync(one) && !excludes(one))) {
+    requireInRepository(path)
+    const files = statSync(path).isDirectory() ? await manifestFilesIn(path, filter).catch(() => []) : [path]
+    const confinement = new Confinement(path)
+    for (const file of files) confinements.set(resolve(file), confinement)
+  }
+  const entries = [...confinements].map(([file, confinement]): Entry => {
+    if (confinement.isLeftBy(file))
+      return { file, isKustomization: false, files: [file], deployers: [], outsider: file, hasCharts: false, urls: [] }
     const tree = isKustomization(file) ? treeOf(file) : undefined
-    const [files, root] = [[file, ...(tree?.uses ?? [])], gitRootOf(dirname(file))]
-    const parsed = files.filter((one) => /\.(ya?ml|json)$/.test(one) && (!root || isWithin(root, one))).map(deployersIn)
+    const files = [file, ...(tree?.uses ?? [])]
+    const root = gitRootOf(dirname(file))
+    const parsed = files
+      .filter((one) => /\.(ya?ml|json)$/.test(one) && (!root || isWithin(root, one)) && !confinement.isLeftBy(one))
+      .map(deployersIn)
     // Ignore parse errors within a kustomization, because its patches need not be whole objects.
     const [deployers, isMalformed] = [parsed.flatMap((one) => one ?? []), !tree && parsed.includes(undefined)]
     const urls = tree ? remoteEntriesOf(tree) : []
@@ -75,6 +90,7 @@ export async function entriesIn(paths: readonly string[], excludes: (path: strin
       files,
       deployers,
       isMalformed,
+      outsider: tree && confinement.outsiderOf(tree),
       hasCharts: tree !== undefined && hasCharts(tree),
       urls,
     }

@@ -53,7 +53,8 @@ export async function exportRevision(root: string, revision: string, to: string,
   const tree = await git(root, ['rev-parse', '--verify', '--quiet', '--end-of-options', `${revision}^{tree}`], signal).catch(() =>
     refuse(`the repository has no revision "${revision}". A shallow clone may lack it, as after actions/checkout without fetch-depth: 0`),
   )
-  await mkdir(to, { recursive: true })
+  // An empty .git marks the copy as a repository, so that its links are confined to it.
+  await mkdir(join(to, '.git'), { recursive: true })
   const ownIndex = { GIT_INDEX_FILE: `${to}.index` }
   const settings = ['core.sparseCheckout', 'core.splitIndex', 'core.fsmonitor'].flatMap((name) => ['-c', `${name}=false`])
   await git(root, [...settings, 'read-tree', tree], signal, ownIndex)

@@ -4,6 +4,7 @@ import { isAbsolute, resolve } from 'node:path'
 import type { CheckInput } from '../../check.js'
 import { type Change, ignoreInput } from '../change.js'
 import { chartIn } from './charts.js'
+import { requireInRepository } from './confinement.js'
 import { Repository } from './repository.js'
 import type { Tools } from './tools.js'
 import { digestOf } from './workspace.js'
@@ -47,6 +48,7 @@ export async function plainChange(input: PlainInput): Promise<PlainChange> {
   const digest = async (root: string, side: Files & { paths: readonly string[] }): Promise<string> => {
     const { manifests } = await read(side.paths, { exclude: side.exclude })
     const files = [...(side.values ?? []), ...(side.chart && !isFolder && existsSync(side.chart) ? [side.chart] : [])]
+    for (const file of files) requireInRepository(file)
     const contents = files.map((file) => (existsSync(file) ? readFileSync(file, 'base64') : file))
     return digestOf([manifests.map(({ object }) => object), contents, isFolder && staged(root, side.chart).digest])
   }
@@ -56,6 +58,8 @@ export async function plainChange(input: PlainInput): Promise<PlainChange> {
   // A chart's dependencies are rarely committed to Git, so download them for the base revision.
   const oldFiles = async (): Promise<Files> => ({
     ...old,
+    // Helm gets a copy of the chart, so its folder must not count as another chart among the paths.
+    exclude: [...(old.exclude ?? []), ...(isFolder && old.chart ? [resolve(old.chart)] : [])],
     chart: isFolder && old.chart !== chart ? await staged(inBase(input.root), old.chart).load() : old.chart,
   })
   const upgradeTo = [...(chart === undefined ? [] : [chart]), ...paths]
@@ -64,13 +68,15 @@ export async function plainChange(input: PlainInput): Promise<PlainChange> {
     isUnchanged,
     base: {
       previous: async () => read(old.paths, await oldFiles()),
-      upgrade: async () =>
-        read(old.paths, {
-          ...(await oldFiles()),
-          exclude: [...new Set([...(exclude ?? []), ...(old.exclude ?? [])])],
+      async upgrade() {
+        const files = await oldFiles()
+        return read(old.paths, {
+          ...files,
+          exclude: [...new Set([...(exclude ?? []), ...(files.exclude ?? [])])],
           upgradeTo,
           upgradeValues: values,
-        }),
+        })
+      },
     },
   }
 }

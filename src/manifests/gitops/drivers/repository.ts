@@ -13,16 +13,30 @@ export function isWithin(folder: string, path: string): boolean {
   return way.split(sep)[0] !== '..' && !isAbsolute(way)
 }
 
+/** Undefined if the path leads to nothing that has a name, such as a pipe. */
+export function realPathOf(path: string): string | undefined {
+  try {
+    return realpathSync.native(path)
+  } catch {
+    return undefined
+  }
+}
+
+/** Whether a path is inside `root` after links are resolved. `.git` does not count, because CI keeps its token there. */
+export function leadsInto(root: string, path: string): boolean {
+  const realRoot = realPathOf(root)
+  const real = realPathOf(path)
+  return realRoot !== undefined && real !== undefined && isWithin(realRoot, real) && !relative(realRoot, real).split(sep).includes('.git')
+}
+
 export class Repository {
   readonly root: string
   readonly #used: Set<string>
-  readonly #realRoot: string
 
   /** Each file that is read is added to `used`. */
   constructor(root: string, used = new Set<string>()) {
     this.#used = used
     this.root = resolve(root)
-    this.#realRoot = realpathSync(root)
   }
 
   /** The path from the root, with forward slashes. */
@@ -32,7 +46,7 @@ export class Repository {
 
   /** Whether the path exists and is inside the repository, even after symbolic links are resolved. */
   has(path: string): boolean {
-    return isWithin(this.root, path) && existsSync(path) && isWithin(this.#realRoot, realpathSync(path))
+    return isWithin(this.root, path) && leadsInto(this.root, path)
   }
 
   hasFile(path: string): boolean {

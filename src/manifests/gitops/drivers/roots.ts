@@ -2,7 +2,7 @@
  * Finds the applications in a check's paths. It first finds the roots, which are the kustomizations, charts and files that something
  * outside the repository applies. It then follows the Flux and Argo CD objects in each root.
  */
-import { existsSync, realpathSync, statSync } from 'node:fs'
+import { existsSync, statSync } from 'node:fs'
 import { basename, dirname, join, resolve } from 'node:path'
 import { grouped } from '../../../base/lists.js'
 import { unusedIn } from '../../../cluster/handle/drivers/manifest-folder.js'
@@ -11,6 +11,7 @@ import { ReleaseSize } from '../../check.js'
 import { readOutput } from '../../helm/drivers/templates.js'
 import { isFluxObject } from '../../input/gitops.js'
 import type { Manifest } from '../../types.js'
+import { cannotFollow } from '../fields.js'
 import { type Application, newApplication } from './application.js'
 import { chartIn } from './charts.js'
 import { Discovery, type DiscoverySettings, plainRoot } from './discovery.js'
@@ -27,17 +28,12 @@ export interface Input extends DiscoverySettings {
   readonly namespace: string
   readonly read: typeof readPart
   readonly filter: FileFilter
-  /** If true, a root that cannot be read is left out of the check. Otherwise it is an error. */
-  readonly survivesRoots: boolean
 }
 
 export async function discover(input: Input): Promise<Discovery> {
   const { parts, entries, root, tools } = input
   const discovery = new Discovery(input)
-  const leavesRepository = ({ files }: Entry): boolean =>
-    gitRootOf(root) !== undefined &&
-    files.some((file) => isWithin(root, files[0] ?? '') && !isWithin(realpathSync(gitRootOf(root) ?? root), realpathSync(file)))
-  const candidates = entries.filter((entry) => isRoot(entry, tools.offline) || leavesRepository(entry))
+  const candidates = entries.filter((entry) => isRoot(entry, tools.offline) || entry.outsider !== undefined)
   const isFolder = (part: unknown): boolean => statSync(localPathOf(part) ?? '', { throwIfNoEntry: false })?.isDirectory() === true
   const isCandidate = (part: unknown): boolean => candidates.some(({ file }) => file === resolve(localPathOf(part) ?? ''))
   const isNamed = (file: string): boolean => parts.some((part) => resolve(localPathOf(part) ?? '') === file)
@@ -100,8 +96,7 @@ export async function discover(input: Input): Promise<Discovery> {
       manifests: [...named, ...(await readParts(folders, input, hidesFolder))],
       namespace: input.namespace,
     })
-    if (input.survivesRoots) await discovery.fill(plain, load)
-    else plain.content = await load()
+    await discovery.fill(plain, load)
   }
   for (const file of unused) input.filter.skip(file, 'undeployed')
   const used = [...taken, ...discovery.applications.flatMap(({ files }) => [...files])]
@@ -164,6 +159,8 @@ async function addRoot(group: readonly Entry[], siblings: readonly string[], inp
   const application = newApplication({ name, root: name, folders: [folder] })
   const repository = new Repository(root, application.files)
   const load = async () => {
+    const outsider = group.find((entry) => entry.outsider)?.outsider
+    if (outsider) throw cannotFollow(`"${repository.nameOf(outsider)}" is outside the repository`)
     if (first.isKustomization)
       return { manifests: await kustomize({ repository, folder, assumed: application.assumed }, input.tools), namespace: input.namespace }
     if (first.isChart) {
@@ -176,8 +173,7 @@ async function addRoot(group: readonly Entry[], siblings: readonly string[], inp
     return { manifests: [...(await readParts(files, input, () => false)), ...beside], namespace: input.namespace }
   }
   discovery.applications.push(application)
-  if (input.survivesRoots || first.hasCharts || first.urls.length > 0) await discovery.fill(application, load)
-  else application.content = await load()
+  await discovery.fill(application, load)
   if (application.content) application.content = discovery.withoutExcluded(application, application.content)
   await discovery.followFrom(application)
 }

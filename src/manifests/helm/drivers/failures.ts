@@ -75,5 +75,10 @@ function ofSharedNodePort(failure: HelmFailure, rendered: readonly Manifest[]): 
   )
   const [first, last] = [uses[0], uses.at(-1)]
   if (!first || !last || first.object === last.object) return undefined
-  return { ...failure, ...last, message: `the node port ${port} is already allocated to the Service ${first.object.metadata.name}` }
+  return {
+    ...failure,
+    ...last,
+    fields: [last.field],
+    message: `the node port ${port} is already allocated to the Service ${first.object.metadata.name}`,
+  }
 }
