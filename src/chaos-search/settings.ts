@@ -3,7 +3,7 @@ import { randomInt } from 'node:crypto'
 import { parsePlan } from '../chaos/plan/parse-plan.js'
 import type { Plan } from '../chaos/plan/plan.js'
 import { actorTypes, faultTypesOf } from '../chaos/search/fault-groups.js'
-import type { EphemeralOptions } from './temporary-cluster.js'
+import type { DeployOptions } from './plan-cluster.js'
 
 export const shrinkRunsDefault = 20
 
@@ -20,6 +20,21 @@ export const withTryDurations = (plan: Plan, isChosen: boolean): { base: Plan; p
   base: isChosen ? plan : { ...plan, durationMs: 1 },
   podTryMsMin: plan.durationMs,
 })
+
+export interface EphemeralOptions extends DeployOptions {
+  readonly nodes?: number
+  readonly replicas?: number
+  readonly apiServers?: number
+  readonly runtime?: string
+  readonly powerLoss?: boolean
+  readonly clientNode?: boolean
+  /** Runs the controllers and the scheduler in shared threads, which makes the start cheaper. Use it only without faults of actors. */
+  readonly sharesThreads?: boolean
+  /**
+   * Set for a side cluster, which runs the same application in parallel with the main cluster. The machine's ports belong to the latter.
+   */
+  readonly isSide?: boolean
+}
 
 /** The fields are named after the flags of `troupe chaos run`. `budget` is in milliseconds, and is unset for a run that is no search. */
 export interface SearchSettings extends EphemeralOptions {

@@ -12,25 +12,10 @@ import type { Cluster } from '../cluster/types.js'
 import type { ClusterOptions } from '../config/cluster-options.js'
 import { enterLoopback } from '../hunt/drivers/operator/enter-loopback.js'
 import { deploy, enablePowerLoss, separateClients } from './deploy.js'
-import type { DeployOptions, PlanCluster, PlanRunOptions } from './plan-cluster.js'
+import type { PlanCluster, PlanRunOptions } from './plan-cluster.js'
 import { rolloutMsDefault } from './rollout.js'
-import { runtimeOf } from './settings.js'
+import { type EphemeralOptions, runtimeOf } from './settings.js'
 import { startInTurn } from './starts.js'
-
-export interface EphemeralOptions extends DeployOptions {
-  readonly nodes?: number
-  readonly replicas?: number
-  readonly apiServers?: number
-  readonly runtime?: string
-  readonly powerLoss?: boolean
-  readonly clientNode?: boolean
-  /** Runs the controllers and the scheduler in shared threads, which makes the start cheaper. Use it only without faults of actors. */
-  readonly sharesThreads?: boolean
-  /**
-   * Set for a side cluster, which runs the same application in parallel with the main cluster. The machine's ports belong to the latter.
-   */
-  readonly isSide?: boolean
-}
 
 export interface StartListener {
   onNotice(message: string): void
