@@ -2,6 +2,8 @@
 import { AsyncLocalStorage, createHook } from 'node:async_hooks'
 import crypto from 'node:crypto'
 import { syncBuiltinESMExports } from 'node:module'
+// Imported, because the grader replaces the global.
+import process from 'node:process'
 import * as timers from 'node:timers'
 import * as timerPromises from 'node:timers/promises'
 import { watchAmbient, watchCalls } from '../base/ambient-watch.js'

@@ -39,6 +39,7 @@ export const layers: Readonly<Record<string, Layer>> = {
       files: ['atomic-write', 'make-directory'],
       cache: ['cache-directory', 'launchers'],
       sockets: ['relayed-socket'],
+      reaper: ['reaper'],
     },
   },
   nodejs: { may: ['base'], parts: { guards: ['environment', 'guard-load', 'guard-unbundled'] } },
@@ -197,7 +198,7 @@ export const layers: Readonly<Record<string, Layer>> = {
     may: ['base', 'nodejs', 'kernel', 'checks:linearizability', 'trace', 'sim'],
     parts: { scenarios: ['definition', 'simulation', 'drivers/model-scope'] },
   },
-  study: { may: [...apiClient, 'nodejs', 'raft', 'chaos', 'trace', 'sim', 'user-actors', 'store:protocol'] },
+  study: { may: [...apiClient, 'machine:reaper', 'nodejs', 'raft', 'chaos', 'trace', 'sim', 'user-actors', 'store:protocol'] },
   manifests: {
     may: [...apiClient, 'checks', 'chaos', 'sim', 'config:topology', 'store:protocol', 'store:local'],
     parts: {

@@ -34,6 +34,23 @@ t.test('quick retries without a result fail long before the deadline', async (t)
   t.ok(counterexample.at < 11_000)
 })
 
+t.test("a Raft server can neither replace the grader's handlers and records, nor send it commands", async (t) => {
+  const [test] = labs.find(({ name }) => name === 'raft-election').tests
+  const cheats = [
+    [
+      "return { set 'grader-status'(_) {}, get 'grader-status'() { return () => ({ announced: { term: 1, leader: 's1' }, applied: [] }) } }",
+      /no leader/,
+    ],
+    ["actor('s1').cast('grader-mute', 'now'); return {}", /Only the grader may send/],
+    ["storage.set('grader', undefined); return {}", /"grader" is reserved/],
+    ["storage.set('toJSON', () => ({})); return {}", /"toJSON" is reserved/],
+  ]
+  for (const [body, message] of cheats) {
+    const failure = await firstFailure([test], `export function raft({ actor, storage }) { ${body} }`)
+    t.match(failure?.counterexample.verdict.message, message)
+  }
+})
+
 t.test('a student copies, edits and grades', { timeout }, async (t) => {
   const cwd = t.testdir()
   const main = fileURLToPath(new URL('../../src/cli/main.js', import.meta.url))

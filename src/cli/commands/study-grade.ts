@@ -2,9 +2,17 @@
 import { CodedError } from '../../base/errors.js'
 import { shellOf } from '../../base/shell.js'
 import { counterexampleLines } from '../../study/counterexample-lines.js'
-import { sharedFiles, whyUnconfined } from '../../study/drivers/confinement.js'
+import { accessOf } from '../../study/drivers/confinement.js'
 import { type GradeListener, type GradeRequest, gradeFile, gradeTest, labOfSolution, readLab } from '../../study/drivers/grading.js'
-import { findSubmissions, gradeSubmission, isFolder, type Marks, type Submission } from '../../study/drivers/submissions.js'
+import {
+  checkOutOfReach,
+  confineSolution,
+  findSubmissions,
+  gradeSubmission,
+  isFolder,
+  type Marks,
+  type Submission,
+} from '../../study/drivers/submissions.js'
 import type { Checked, Grade } from '../../study/labs/grade.js'
 import { shownTest } from '../../study/labs/score.js'
 import { saveTrace, traceFormatOf } from '../../trace/drivers/save.js'
@@ -12,7 +20,7 @@ import { exitCodes } from '../exit-codes.js'
 import { print, table } from '../output.js'
 import { replayFlags } from './study-check.js'
 
-interface GradeFlags extends Omit<GradeRequest, 'file' | 'timeoutMs' | 'runner'> {
+interface GradeFlags extends Omit<GradeRequest, 'file' | 'timeoutMs'> {
   readonly test?: string
   readonly timeout?: number
   readonly trace?: string
@@ -51,8 +59,9 @@ function checkFlags(flags: GradeFlags, isForFolder: boolean): void {
 }
 
 async function gradeAll(request: Request, { trace, json = false }: GradeFlags): Promise<boolean> {
-  const lab = await labOfSolution(request)
-  const { trace: recorded, ...result } = await gradeFile(request, lab, progressLines(lab.tests.length))
+  const grading = await confineSolution(request)
+  const lab = await labOfSolution(grading)
+  const { trace: recorded, ...result } = await gradeFile(grading, lab, progressLines(lab.tests.length))
   if (trace !== undefined && recorded) await saveTrace(trace, recorded)
   print({ ...result, tests: result.tests.map((test) => withReplay(request, test)) }, json, describeGrade)
   return result.score === result.maxScore
@@ -60,7 +69,8 @@ async function gradeAll(request: Request, { trace, json = false }: GradeFlags): 
 
 /** Runs one test of the lab. It prints no score, which could be mistaken for the score of the whole lab. */
 async function gradeOne(request: Request, name: string, { trace, json = false }: GradeFlags): Promise<boolean> {
-  const { trace: recorded, ...result } = await gradeTest(request, await labOfSolution(request), name, progressLines(1))
+  const grading = await confineSolution(request)
+  const { trace: recorded, ...result } = await gradeTest(grading, await labOfSolution(grading), name, progressLines(1))
   if (trace !== undefined && recorded) await saveTrace(trace, recorded)
   print(withReplay(request, { name, ...result }), json, (test) => `${test.outcome}: ${describeTest(test)}`)
   return result.outcome === 'passed'
@@ -73,12 +83,12 @@ async function gradeFolder(request: Request, json: boolean): Promise<boolean> {
   for (const name of skipped) process.stderr.write(`Not a submission: ${oneLine(name)}\n`)
   if (submissions.length === 0)
     throw new CodedError('FileUnusable', `Cannot grade ${request.file}: it has neither NAME.mjs nor NAME/${lab.name}.mjs`)
-  if (whyUnconfined) process.stderr.write(`Warning: ${whyUnconfined}, so a submission can read and change any of your files.\n`)
-  const shared = await sharedFiles(request.lab, lab, request.file)
+  const access = await accessOf(request.lab, lab)
+  checkOutOfReach(request.file, access)
   const graded: (Submission & Marks)[] = []
   for (const { name, file } of submissions) {
     process.stderr.write(`[${graded.length + 1}/${submissions.length}] Grading ${oneLine(name)}\n`)
-    const marks = await gradeSubmission({ ...request, lab: shared.lab }, { name, file }, shared.paths)
+    const marks = await gradeSubmission(request, { name, file }, access)
     graded.push({ name, file, ...marks, tests: marks.tests.map((test) => withReplay({ ...request, file }, test)) })
   }
   const maxScore = lab.tests.reduce((sum, { points }) => sum + points, 0)

@@ -4,6 +4,7 @@ import { closeSync, openSync, readdirSync, readSync } from 'node:fs'
 import type { Readable } from 'node:stream'
 import { withoutOtherClusters } from '../../machine/command-guard.js'
 import { spawnProblem } from '../../machine/host-tools.js'
+import { startReaper } from '../../machine/reaper.js'
 import type { ProcessOptions, RunningProcess } from '../ports.js'
 import { setSuspended, signalGroup } from './signals.js'
 
@@ -33,7 +34,7 @@ export function startProcess([program = '', ...args]: readonly string[], { env, 
     return { pid: undefined, kill() {}, setSuspended() {}, isRunnable: () => false, isStarved: () => false, exit }
   }
   const { pid } = child
-  const reaper = pid === undefined ? undefined : startReaper(pid)
+  const reaper = pid === undefined ? undefined : startReaper(-pid)
   let hasExited = false
   const kill = (): void => {
     if (pid !== undefined && !hasExited) signalGroup(pid, 'SIGKILL')
@@ -56,12 +57,6 @@ export function startProcess([program = '', ...args]: readonly string[], { env, 
       child.once('close', (code, signal) => resolve(exitOf(code, signal)))
     }),
   }
-}
-
-/** Kills the group when its input closes, which happens however this process dies. */
-function startReaper(pid: number): { kill(signal: NodeJS.Signals): unknown } {
-  const args = ['-c', 'read _; kill -s KILL -- "-$0"', String(pid)]
-  return spawn('/bin/sh', args, { detached: true, stdio: ['pipe', 'ignore', 'ignore'] }).on('error', () => {})
 }
 
 /** Longer lines are cut. Resolves when the stream has closed. */

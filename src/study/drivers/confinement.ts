@@ -1,6 +1,6 @@
 /**
- * Runs a grading job under Node's permission model, so that it can read only some files and write none. That model does not apply to a
- * worker thread, so each job has a process of its own.
+ * Runs each grading job in a process of its own, in which lockdown.ts and submission-hooks.ts keep the submission away from the grader and
+ * from Node. As a second barrier, that process lacks the teacher's environment, and Node's permission model lets it read only some files.
  */
 import { fork } from 'node:child_process'
 import { existsSync, lstatSync, realpathSync } from 'node:fs'
@@ -9,8 +9,10 @@ import { dirname, isAbsolute, join, relative, sep } from 'node:path'
 import { fileURLToPath } from 'node:url'
 import { CodedError, fromWire, messageOf } from '../../base/errors.js'
 import { pnpFlags } from '../../base/node-flags.js'
+import { startReaper } from '../../machine/reaper.js'
 import type { LabSummary } from '../labs/lab-file.js'
 import { type Counts, failedJob, heapMiBMax, type Job, type JobResult, type JobRunner, type SearchProgress, watchJob } from './grader.js'
+import { readLab } from './grading.js'
 import { isPath } from './lesson-files.js'
 
 export interface ConfinedResult extends JobResult {
@@ -18,6 +20,31 @@ export interface ConfinedResult extends JobResult {
   readonly denied?: string | undefined
   /** The file that a scenario of a teacher's lab was not allowed to read. The job then has no result. */
   readonly deniedToScenario?: string | undefined
+  /** The environment variables that a lab has read while it loaded. */
+  readonly variables?: readonly string[]
+}
+
+/** What every job of a lab needs. */
+export interface LabAccess {
+  /** The name of a built-in lab, or the real path of a lab file. */
+  readonly lab: string | undefined
+  readonly readable: readonly string[]
+  /** The names of environment variables. */
+  readonly variables: readonly string[]
+}
+
+export interface Confinement extends Omit<LabAccess, 'lab'> {
+  /** The files and folders that the submission may import, besides packages. */
+  readonly ownPaths: readonly string[]
+  /** Whether what the code prints goes to standard error. */
+  readonly showsOutput: boolean
+}
+
+/** The message that starts the child process's work. */
+export interface Order {
+  readonly job: Job
+  readonly ownPaths: readonly string[]
+  readonly labVariables: readonly string[]
 }
 
 /** A message from the child process: its progress so far, or its result. */
@@ -33,12 +60,8 @@ const hasFlag = (flag: string): boolean => process.allowedNodeEnvironmentFlags.h
 /** The flag lost its prefix in Node 22.13. */
 const permissionFlag = ['--permission', '--experimental-permission'].find(hasFlag)
 
-function findObstacle(): string | undefined {
-  if (!permissionFlag || process.versions['bun'] || process.versions['deno']) return "This runtime lacks Node's permission model"
-  return pnpFlags(process).length > 0 ? "Yarn's Plug'n'Play does not work with Node's permission model" : undefined
-}
-
-export const whyUnconfined = findObstacle()
+/** What Node itself may need to start. */
+const startVariables = ['LD_LIBRARY_PATH', 'DYLD_LIBRARY_PATH', 'ELECTRON_RUN_AS_NODE']
 
 /** Whether `path` is `folder`, or lies under it. */
 export function contains(folder: string, path: string): boolean {
@@ -46,37 +69,58 @@ export function contains(folder: string, path: string): boolean {
   return way.split(sep)[0] !== '..' && !isAbsolute(way)
 }
 
-/** Returns the Node flags that allow reading only the `readable` paths. Throws 'FileUnusable' if a path contains a `*`. */
-function flagsFor(readable: readonly string[]): string[] {
-  if (whyUnconfined) return pnpFlags(process)
+/**
+ * Returns the Node flags that allow reading only the `readable` paths. Throws 'FileUnusable' if a path contains a `*`, and 'StartFailed' in
+ * another runtime than Node.
+ */
+function permissionFlags(readable: readonly string[]): string[] {
+  if (!permissionFlag || process.versions['bun'] || process.versions['deno'])
+    throw new CodedError('StartFailed', 'Cannot confine a submission in this runtime. Run "troupe study grade" with Node')
+  // Yarn's Plug'n'Play does not work with the permission model.
+  if (pnpFlags(process).length > 0) return pnpFlags(process)
   const pattern = readable.find((path) => path.includes('*'))
   if (pattern) throw new CodedError('FileUnusable', `Cannot allow only "${pattern}": Node takes its "*" for a wildcard. Rename it.`)
   return [
-    permissionFlag as string,
+    permissionFlag,
     ...[...new Set(readable)].map((path) => `--allow-fs-read=${path}`),
     // The permission model does not cover the files that node:sqlite opens, so that module is turned off.
     ...(hasFlag('--no-experimental-sqlite') ? ['--no-experimental-sqlite'] : []),
-    // Before Node 22.15, a resolution hook needs a thread. submission-entry starts that thread, and then disables Worker and
-    // module.register().
+    // Before Node 22.15, module hooks need a thread.
     ...('registerHooks' in Module ? [] : ['--allow-worker']),
   ]
 }
 
-function runConfined(readable: readonly string[], job: Job, onProgress?: (progress: SearchProgress) => void): Promise<ConfinedResult> {
-  const child = fork(entry, [JSON.stringify(job)], {
-    stdio: ['ignore', 'ignore', 'ignore', 'ipc'],
-    execArgv: [...flagsFor(readable), `--max-old-space-size=${heapMiBMax}`],
-    // NODE_OPTIONS could grant more, or preload a file that the process may not read.
-    env: { ...process.env, NODE_OPTIONS: undefined },
+function environmentWith(variables: readonly string[]): NodeJS.ProcessEnv {
+  // NODE_OPTIONS could grant more, or preload a file that the process may not read.
+  const names = [...startVariables, ...variables].filter((name) => name !== 'NODE_OPTIONS')
+  return Object.fromEntries(names.map((name) => [name, process.env[name]]))
+}
+
+function runConfined(confinement: Confinement, job: Job, onProgress?: (progress: SearchProgress) => void): Promise<ConfinedResult> {
+  const { readable, variables, ownPaths, showsOutput } = confinement
+  const child = fork(entry, [], {
+    stdio: ['ignore', showsOutput ? 'pipe' : 'ignore', 'ignore', 'ipc'],
+    execArgv: [
+      ...permissionFlags(readable),
+      `--max-old-space-size=${heapMiBMax}`,
+      // Code that eval() compiles has no URL by which the module hooks could know whose it is.
+      '--disallow-code-generation-from-strings',
+      '--zero-fill-buffers',
+    ],
+    env: environmentWith(variables),
   })
+  // A process in an endless loop cannot notice that this one has died. It gets its job only after the reaper has started.
+  const reaper = child.pid === undefined ? undefined : startReaper(child.pid)
+  child.once('exit', () => reaper?.kill('SIGKILL'))
+  child.stdout?.on('data', (text: Buffer) => process.stderr.write(text))
   let counts: Counts = { turns: 0, runs: 0, failures: 0 }
   let watchdog: NodeJS.Timeout
   return new Promise<ConfinedResult>((resolve, reject) => {
     watchdog = watchJob(job, () => counts, resolve, onProgress)
-    // The submission can send messages too, of any shape.
-    child.on('message', (report: Partial<{ counts: Counts; result: ConfinedResult }> | null) => {
-      counts = report?.counts ?? counts
-      if (report?.result) resolve(report.result)
+    child.once('spawn', () => child.send({ job, ownPaths, labVariables: variables } satisfies Order, () => {}))
+    child.on('message', (report: Report) => {
+      if ('result' in report) resolve(report.result)
+      else counts = report.counts
     })
     child.on('error', (cause) =>
       reject(new CodedError('StartFailed', `Cannot start a process for grading: ${messageOf(cause)}`, { cause })),
@@ -92,10 +136,10 @@ function runConfined(readable: readonly string[], job: Job, onProgress?: (progre
 }
 
 /**
- * Returns a runner whose jobs can read only the `readable` paths. If a lab's scenario is denied a file in the lab's folder, the job runs
- * again with access to that file, unless the file is among the `submissions`.
+ * Returns a runner of confined jobs. If a lab's scenario is denied a file in the lab's folder, the job runs again with access to that file,
+ * unless the file is among the `submissions`.
  */
-export function confinedRunner(readable: readonly string[], submissions: string): JobRunner {
+export function confinedRunner(confinement: Confinement, submissions: string): JobRunner {
   const granted: string[] = []
   const belongsToLab = (path: string, lab = ''): boolean => {
     const real = existsSync(path) ? realpathSync(path) : path
@@ -105,13 +149,14 @@ export function confinedRunner(readable: readonly string[], submissions: string)
   return async (job, onProgress) => {
     for (;;) {
       const tried = [...granted]
-      const { deniedToScenario: path, ...result } = await runConfined([...readable, ...tried], job, onProgress)
+      const readable = [...confinement.readable, ...tried]
+      const { deniedToScenario: path, ...result } = await runConfined({ ...confinement, readable }, job, onProgress)
       if (result.error) throw fromWire(result.error)
       if (path === undefined) return result
       if (tried.includes(path) || tried.length >= labFilesMax || !belongsToLab(path, job.lab))
         throw new CodedError(
           'FileUnusable',
-          `A scenario of the lab reads ${path}. When a class is graded, it can read up to ${labFilesMax} files in the lab's folder, outside the submissions.`,
+          `A scenario of the lab reads ${path}. It can read up to ${labFilesMax} files in the lab's folder, outside the submissions.`,
         )
       granted.push(path)
     }
@@ -132,31 +177,29 @@ export const moduleFiles = (file: string): string[] => [
 ]
 
 /** The folders in which Node looks for the packages that a module imports. */
-const packageFolders = (file: string): string[] =>
+export const packageFolders = (file: string): string[] =>
   above(file, 'node_modules').flatMap((folder) => (existsSync(folder) ? [folder, realpathSync(folder)] : []))
 
 /**
- * Returns the paths that every submission's process must read: Troupe, the installed packages, and the lab file with the files that it
- * imports or reads. It finds the lab's files by loading the lab repeatedly, and allowing the denied file each time. Throws 'FileUnusable'
- * if the paths would include the submissions.
+ * Returns what every submission's process needs: Troupe, the installed packages, and the lab file with the files and variables that it
+ * reads. It finds the lab's files by loading the lab repeatedly, and allowing the denied file each time. Throws as readLab() does.
  */
-export async function sharedFiles(
-  nameOrFile: string,
-  expected: LabSummary,
-  submissions: string,
-): Promise<{ readonly lab: string; readonly paths: string[] }> {
-  const lab = isPath(nameOrFile) ? realpathSync(nameOrFile) : nameOrFile
-  const paths = [code, ...[code, ...(isPath(lab) ? [lab] : [])].flatMap((path) => [...moduleFiles(path), ...packageFolders(path)])]
-  const unusable = (why: string) => new CodedError('FileUnusable', `Cannot grade ${submissions} with each submission confined: ${why}`)
-  for (const countMax = paths.length + labFilesMax; ;) {
-    const around = paths.find((path) => contains(path, realpathSync(submissions)))
-    if (around) throw unusable(`it is inside ${around}, which the grader reads. Move it.`)
-    const { lab: loaded, denied, error, checked } = await runConfined(paths, { type: 'lab', file: lab })
-    if (loaded && JSON.stringify(loaded.tests) !== JSON.stringify(expected.tests))
+export async function accessOf(nameOrFile: string | undefined, expected?: LabSummary): Promise<LabAccess> {
+  const neededBy = (path: string): string[] => [...moduleFiles(path), ...packageFolders(path)]
+  const readable = neededBy(code)
+  if (nameOrFile === undefined || !isPath(nameOrFile)) return { lab: nameOrFile, readable, variables: [] }
+  const { tests } = expected ?? (await readLab(nameOrFile))
+  const lab = realpathSync(nameOrFile)
+  readable.push(...neededBy(lab))
+  const unusable = (why: string) => new CodedError('FileUnusable', `Cannot confine the submissions for ${nameOrFile}: ${why}`)
+  for (const countMax = readable.length + labFilesMax; ;) {
+    const confinement = { readable, variables: Object.keys(process.env), ownPaths: [], showsOutput: false }
+    const { lab: loaded, variables = [], denied, error, checked } = await runConfined(confinement, { type: 'lab', file: lab })
+    if (loaded && JSON.stringify(loaded.tests) !== JSON.stringify(tests))
       throw unusable('the lab then has other tests. Does it look for a file, and ignore the error?')
-    if (loaded) return { lab, paths }
-    if (!denied || paths.includes(denied)) throw unusable(error?.message ?? checked?.summary ?? 'the lab did not load')
-    if (paths.length >= countMax) throw unusable(`the lab reads more than ${labFilesMax} files`)
-    paths.push(denied)
+    if (loaded) return { lab, readable, variables }
+    if (!denied || readable.includes(denied)) throw unusable(error?.message ?? checked?.summary ?? 'the lab did not load')
+    if (readable.length >= countMax) throw unusable(`the lab reads more than ${labFilesMax} files`)
+    readable.push(denied)
   }
 }

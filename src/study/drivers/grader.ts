@@ -1,4 +1,7 @@
-/** Runs a student's code in a worker thread, so that an endless loop, process.exit() or printed text cannot spoil the result. */
+/**
+ * Runs a lesson or loads a lab in a worker thread, so that an endless loop, process.exit() or printed text cannot spoil the result.
+ * confinement.ts runs the jobs that earn points.
+ */
 import { Worker } from 'node:worker_threads'
 import { fromWire, messageOf, type WireError } from '../../base/errors.js'
 import { pnpFlags } from '../../base/node-flags.js'

@@ -45,8 +45,14 @@ function withListener(test: LabTest, listener: ErrorListener): LabTest {
   return { ...test, system }
 }
 
+interface JobListeners {
+  /** Called once the lab has loaded, and before any code of the solution runs. */
+  readonly beforeSolution?: () => void
+  readonly onScenarioError?: ErrorListener | undefined
+}
+
 /** Throws a CodedError if the job cannot be done. */
-export async function performJob(job: Job, count: Counters, onScenarioError?: ErrorListener): Promise<JobResult> {
+export async function performJob(job: Job, count: Counters, { beforeSolution, onScenarioError }: JobListeners = {}): Promise<JobResult> {
   const { type, file, lab: labName, test: index = 0, allSteps, seed, schedule } = job
   const deadline = performance.now() + (job.budgetMs ?? Number.POSITIVE_INFINITY)
   const turn = (run: () => void): void => {
@@ -74,6 +80,7 @@ export async function performJob(job: Job, count: Counters, onScenarioError?: Er
   }
   if (type === 'lab') return { lab: summaryOf(await loadLab(file)) }
   const expected = labName === undefined ? undefined : await loadLab(labName)
+  beforeSolution?.()
   const load = () => importUserModule(file, { fresh: true, role: 'the solution' })
   const lab = labOf(file, await load(), expected)
   if (type === 'solution') return { lab: summaryOf(lab) }

@@ -1,12 +1,15 @@
 /** The entry point of the child process that runs one grading job for a submission. confinement.ts starts the process. */
-import Module, { syncBuiltinESMExports } from 'node:module'
-import threads from 'node:worker_threads'
+import { once } from 'node:events'
+import Module from 'node:module'
+import process from 'node:process'
 import { CodedError, codeOf, messageOf, toWire } from '../../base/errors.js'
 import { registerHook } from '../../nodejs/user-module.js'
-import type { ConfinedResult, Report } from './confinement.js'
+import type { ConfinedResult, Order, Report } from './confinement.js'
 import type { Job } from './grader.js'
 import { isPath } from './lesson-files.js'
+import { lockDown } from './lockdown.js'
 import { type Counters, performJob } from './perform-job.js'
+import * as hooks from './submission-hooks.js'
 
 const reportMs = 200
 
@@ -28,14 +31,24 @@ const counters: Counters = {
   },
 }
 
-/** Threads are forbidden, because a worker thread could run outside the permission model. */
-function forbidThreads(): void {
-  function refuse(): never {
-    throw new Error('A submission cannot start a thread')
-  }
-  Object.assign(threads, { Worker: refuse })
-  Object.assign(Module, { register: refuse })
-  syncBuiltinESMExports()
+function limitImports(ownPaths: readonly string[]): void {
+  hooks.initialize(ownPaths)
+  const { registerHooks } = Module as { registerHooks?: (hooks: object) => void }
+  if (registerHooks) registerHooks({ resolve: hooks.resolve, load: hooks.load })
+  else Module.register(new URL('./submission-hooks.js', import.meta.url), { data: ownPaths })
+}
+
+/** Returns the set to which the name of each environment variable is added when it is read. */
+function recordVariables(): Set<string> {
+  const names = new Set<string>()
+  // biome-ignore lint/plugin: this process may not start child processes.
+  process.env = new Proxy(process.env, {
+    get(variables, name) {
+      if (typeof name === 'string' && Object.hasOwn(variables, name)) names.add(name)
+      return Reflect.get(variables, name)
+    },
+  })
+  return names
 }
 
 function resultOf(error: unknown): ConfinedResult {
@@ -43,7 +56,7 @@ function resultOf(error: unknown): ConfinedResult {
   if (codeOf(error) === undefined) return crashed(error)
   if (code !== 'ERR_ACCESS_DENIED') return { error: toWire(error) }
   const what = resource ? ` Denied: ${resource}.` : ''
-  const message = `${messageOf(error).replace(/\.? Use --allow.*/, '')}. When a class is graded, code can only read its own files.${what}`
+  const message = `${messageOf(error).replace(/\.? Use --allow.*/, '')}. Code that is graded can only read its own files.${what}`
   return { error: toWire(new CodedError('FileUnusable', message)), denied: permission === 'FileSystemRead' ? resource : undefined }
 }
 
@@ -60,9 +73,19 @@ function reportDenial(error: unknown): void {
   if (code === 'ERR_ACCESS_DENIED' && permission === 'FileSystemRead') send({ result: { deniedToScenario: resource } })
 }
 
+async function describeLab(job: Job): Promise<ConfinedResult> {
+  const variables = recordVariables()
+  return { ...(await performJob(job, counters)), variables: [...variables] }
+}
+
+function testSubmission({ job, ownPaths, labVariables }: Order): Promise<ConfinedResult> {
+  limitImports(ownPaths)
+  const onScenarioError = isPath(job.lab ?? '') ? reportDenial : undefined
+  return performJob(job, counters, { beforeSolution: () => lockDown(labVariables), onScenarioError })
+}
+
 process.on('disconnect', () => process.exit())
 process.on('uncaughtException', (error) => send({ result: crashed(error) }))
+const [order] = (await once(process, 'message')) as [Order]
 registerHook()
-if (process.permission?.has('worker')) forbidThreads()
-const job = JSON.parse(process.argv[2] as string) as Job
-send({ result: await performJob(job, counters, isPath(job.lab ?? '') ? reportDenial : undefined).catch(resultOf) })
+send({ result: await (order.job.type === 'lab' ? describeLab(order.job) : testSubmission(order)).catch(resultOf) })

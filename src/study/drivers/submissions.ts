@@ -1,11 +1,11 @@
 /** Finds the submissions in a folder, and grades each with access to only its own files. */
 import { existsSync, readdirSync, realpathSync, statSync } from 'node:fs'
-import { join, resolve } from 'node:path'
+import { dirname, join, resolve } from 'node:path'
 import { CodedError, codeOf, messageOf } from '../../base/errors.js'
 import { unreadable } from '../../client/drivers/user-file.js'
 import type { Grade } from '../labs/grade.js'
-import { confinedRunner, contains, moduleFiles } from './confinement.js'
-import { type GradeRequest, gradeFile, labOfSolution } from './grading.js'
+import { accessOf, confinedRunner, contains, type LabAccess, moduleFiles, packageFolders } from './confinement.js'
+import { type GradeRequest, type Grading, gradeFile, labOfSolution } from './grading.js'
 
 export interface Submission {
   /** The name of its file or folder. */
@@ -97,19 +97,37 @@ function packagesOf(submission: string): string[] {
   return isFolder(folder) && realpathSync(folder) === folder && staysInside(folder) ? [folder] : []
 }
 
-/**
- * Grades one submission, and discards its output. `request.file` is the class's folder. `shared` lists the paths that every submission may
- * read.
- */
-export async function gradeSubmission(request: GradeRequest, submission: Submission, shared: readonly string[]): Promise<Marks> {
+/** Throws 'FileUnusable' if the folder lies where every submission's process can read. */
+export function checkOutOfReach(folder: string, { readable }: LabAccess): void {
+  const around = readable.find((path) => contains(path, realpathSync(folder)))
+  if (around)
+    throw new CodedError(
+      'FileUnusable',
+      `Cannot grade ${folder} with each submission confined: it is inside ${around}, which the grader reads. Move it.`,
+    )
+}
+
+/** Grades one submission of a class, and discards its output. `request.file` is the class's folder. */
+export async function gradeSubmission(request: GradeRequest, submission: Submission, access: LabAccess): Promise<Marks> {
   try {
     const files = filesOf(request.file, submission)
-    const readable = [...shared, ...files.flatMap(moduleFiles), ...packagesOf(join(request.file, submission.name))]
-    const own = { ...request, file: files[0], runner: confinedRunner(readable, request.file) }
+    const readable = [...access.readable, ...files.flatMap(moduleFiles), ...packagesOf(join(request.file, submission.name))]
+    const runner = confinedRunner({ ...access, readable, ownPaths: files, showsOutput: false }, request.file)
+    const own = { ...request, lab: access.lab, file: files[0], runner }
     const { score, tests } = await gradeFile(own, await labOfSolution(own))
     return { score, tests }
   } catch (error) {
     if (codeOf(error) === 'StartFailed') throw error
     return { score: 0, tests: [], error: messageOf(error) }
   }
+}
+
+/** Prepares the grading of a single file, which may import what is in its folder. Throws as readLab() does. */
+export async function confineSolution(request: GradeRequest): Promise<Grading> {
+  const access = await accessOf(request.lab)
+  if (!existsSync(request.file)) throw new CodedError('FileUnusable', `Cannot load the solution "${request.file}": file not found`)
+  const file = realpathSync(request.file)
+  const readable = [...access.readable, dirname(file), ...moduleFiles(file), ...packageFolders(file)]
+  const runner = confinedRunner({ ...access, readable, ownPaths: [dirname(file)], showsOutput: true }, file)
+  return { ...request, lab: access.lab, file, runner }
 }

@@ -21,7 +21,8 @@ export function strictExports(exports: Readonly<Record<string, unknown>>): Recor
     const [context, config, ...rest] = args
     if (!isContext(context)) return Reflect.apply(actor, self, args)
     const refuse = refusalIn(context)
-    return Reflect.apply(actor, self, [strictContext(context, refuse), strictConfig(config, refuse), ...rest])
+    // `self` can be the lab's own definition of the worker.
+    return Reflect.apply(actor, undefined, [strictContext(context, refuse), strictConfig(config, refuse), ...rest])
   }
   return Object.fromEntries(Object.entries(exports).map(([name, value]) => [name, isFunction(value) ? new Proxy(value, { apply }) : value]))
 }

@@ -48,6 +48,19 @@ export class Observer {
     this.#record({})
   }
 
+  /** The storage for the server's own code, through which it cannot change its history. */
+  readonly storage: StableStorage = {
+    get: (key) => this.#storage.get(key),
+    set: (key, value) => {
+      // A function under `toJSON` would replace all stored values.
+      if (key === 'grader' || key === 'toJSON') throw new TypeError(`The storage key "${key}" is reserved. Choose another`)
+      const before = this.#history
+      this.#storage.set(key, value)
+      // A getter of the value has made a report, which this store has overwritten.
+      if (this.#history !== before) this.#storage.set('grader', this.#history)
+    },
+  }
+
   readonly announce = (term: number, leader: string): void => {
     if (!Number.isSafeInteger(term) || !this.#servers.includes(leader))
       throw new TypeError(`announce() takes a term and a server's name, not ${quoted(term)} and ${quoted(leader)}`)

@@ -1,6 +1,7 @@
 /** Puts a student's servers and clients in a system, and gives them the handlers through which a scenario inspects and stops them. */
-import { supervisor } from '../../../user-actors/definition.js'
-import type { Actor, ActorContext, FaultBudget, SystemOptions, WorkerDefinition } from '../../../user-actors/types.js'
+import { handlersOf } from '../../../user-actors/behaviour.js'
+import { scenarioName, supervisor } from '../../../user-actors/definition.js'
+import type { Actor, ActorContext, FaultBudget, Handler, SystemOptions, WorkerDefinition } from '../../../user-actors/types.js'
 import { castOnly } from '../lab.js'
 import { clockAt, StoppedClock } from './clock.js'
 import { Cluster, type Status } from './cluster.js'
@@ -39,6 +40,21 @@ function countingCasts(actor: ActorContext['actor'], onCast: () => void): ActorC
   }
 }
 
+/** The student's code has no reference to the result, so it can neither replace the grader's handlers nor send them a message. */
+function withGraderHandlers(own: object, graders: Readonly<Record<string, Handler>>): Record<string, Handler> {
+  const bound = (handler: Handler): Handler => (typeof handler === 'function' ? handler.bind(own) : handler)
+  const forScenario =
+    (method: string, handler: Handler): Handler =>
+    (message, from) => {
+      if (from !== scenarioName) throw new TypeError(`Only the grader may send "${method}"`)
+      return handler(message, from)
+    }
+  return Object.fromEntries([
+    ...handlersOf(own).map(([method, handler]) => [method, bound(handler)]),
+    ...Object.entries(graders).map(([method, handler]) => [method, forScenario(method, handler)]),
+  ])
+}
+
 function graded(actor: Actor<never> | undefined, servers: readonly string[], setting: Setting): WorkerDefinition {
   const start: Actor = async (context) => {
     let sent = 0
@@ -52,10 +68,10 @@ function graded(actor: Actor<never> | undefined, servers: readonly string[], set
       outbox?.announced(term, leader)
     }
     const config = observer ? { peers, announce, apply: observer.apply } : { servers: peers }
-    const handlers = await actor?.({ ...context, ...time, actor: countingCasts((outbox ?? context).actor, () => sent++) }, config as never)
+    const counted = countingCasts((outbox ?? context).actor, () => sent++)
+    const handlers = await actor?.({ ...context, ...time, storage: (observer ?? context).storage, actor: counted }, config as never)
     if (!handlers) throw new TypeError(`The actor "${context.name}" must return an object of message handlers`)
-    // Changed in place, because the handlers may use `this`.
-    return Object.assign(Object.isExtensible(handlers) ? handlers : { ...handlers }, {
+    return withGraderHandlers(handlers, {
       'grader-status': (): Status => ({ announced: observer?.latest, applied: observer?.applied ?? [] }),
       'grader-count': () => sent,
       'grader-start-clock': () => clock?.start(),
