@@ -25,7 +25,6 @@ export interface GuardOptions {
   readonly cwd?: string
   /** The error code with which a command is refused. */
   readonly code: string
-  warn?(message: string): void
 }
 
 /** What a client needs to reach a given cluster: only KUBECONFIG, all the flags, or something that Troupe cannot give it. */
@@ -53,11 +52,6 @@ export class CommandGuard {
 
   constructor(options: GuardOptions) {
     this.#options = options
-  }
-
-  async check(command: readonly string[]): Promise<(kubeconfig: string) => readonly string[]> {
-    const guarded = await this.prepare(command)
-    return (kubeconfig) => guarded(kubeconfig).argv
   }
 
   /**

@@ -95,7 +95,6 @@ async function openCluster(
     ...[settings.check, settings.reset].map((command) => command?.length && launcher.guard(command, '')),
   ])
   guarding.catch(() => {})
-  await importImages(settings)
   // The cluster must know the gateway's port from its start, to let pods reach it.
   const port = runsInPods(settings) ? await probePort('127.0.0.1', 0) : undefined
   const cluster = await createHuntCluster(
@@ -118,6 +117,7 @@ async function openCluster(
     assert(system !== undefined, 'the cluster has started')
     setMaxListeners(0, system.signal)
     await guarding
+    await importImages(cluster, settings)
     await settings.onCluster?.(cluster, system.signal)
     // A checkpoint does not hold a server's state.
     const wholeRuns = system.standIns?.config.list.some(({ fresh }) => fresh)

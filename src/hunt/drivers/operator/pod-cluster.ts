@@ -12,9 +12,9 @@ import { planRelease, type Release } from '../../operator/release.js'
 import { type Settings, simulatesPods } from '../../options.js'
 import { renderChart } from './helm.js'
 
-export async function importImages({ images = [], signal }: Settings): Promise<void> {
+export async function importImages({ dataDir }: Cluster, { images = [], signal }: Settings): Promise<void> {
   if (images.length === 0) return
-  const store = await openImageStore()
+  const store = await openImageStore({ dataDir })
   try {
     for (const archive of images) await store.import(archive, { signal })
   } finally {
