@@ -99,6 +99,7 @@ export function rejectionScope(
     })
   if (signal.aborted) close()
   else signal.addEventListener('abort', close, { once: true })
-  const store = { handle, onTimer, onAmbient }
+  // Before Node 24, each promise of the scope has it as a property.
+  const store = Object.freeze({ handle, onTimer, onAmbient })
   return (run) => scope.run(store, run)
 }

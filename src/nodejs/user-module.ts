@@ -2,6 +2,8 @@
 import { existsSync, realpathSync } from 'node:fs'
 import Module from 'node:module'
 import { dirname, join } from 'node:path'
+// Imported, because the grader replaces the global.
+import process from 'node:process'
 import { pathToFileURL } from 'node:url'
 import { CodedError, messageOf } from '../base/errors.js'
 import { resolve } from './resolve-hook.js'
