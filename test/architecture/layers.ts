@@ -34,9 +34,9 @@ export const layers: Readonly<Record<string, Layer>> = {
   machine: {
     may: ['base'],
     parts: {
-      host: ['user-namespace', 'host-tools', 'make-directory', 'file-in-use'],
+      host: ['user-namespace', 'host-tools', 'make-directory', 'file-in-use', 'sync-directory', 'host-only', 'internal-servers'],
       commands: ['spawn-command', 'command-guard'],
-      files: ['atomic-write', 'make-directory'],
+      files: ['atomic-write', 'make-directory', 'user-directories'],
       cache: ['cache-directory', 'launchers'],
       sockets: ['relayed-socket'],
       reaper: ['reaper'],

@@ -20,6 +20,7 @@ import { readFileSync } from 'node:fs'
 import { supervisor } from 'troupe/actors'
 import { ask, castOnly, defineLab } from 'troupe/labs'
 import { answer } from './answer.mjs'
+new Response('This loads the client behind fetch(), which adds a global variable')
 import points from 'points'
 const scenario = async (system) => {
   const question = readFileSync(new URL('./question.txt', import.meta.url), 'utf8')

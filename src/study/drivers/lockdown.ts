@@ -83,13 +83,18 @@ function replacements(labVariables: readonly string[]): Record<string, unknown> 
   }
 }
 
+/** The dispatcher of Node's fetch() cannot be deleted, but can be overwritten. */
+function hideGlobal(key: string | symbol): void {
+  const isHidden = Reflect.deleteProperty(globalThis, key) || Reflect.defineProperty(globalThis, key, { value: undefined })
+  if (!isHidden) throw new Error(`Cannot hide the global variable ${String(key)} from the submission`)
+}
+
 function replaceGlobals(labVariables: readonly string[]): void {
   const standard = runInNewContext('Object.getOwnPropertyNames(globalThis)') as string[]
   const kept = harmlessGlobals.map((name) => [name, Reflect.get(globalThis, name)])
   const added = { ...Object.fromEntries(kept), ...replacements(labVariables) } as Record<string, unknown>
   // Node defines many globals as accessors, whose values freezing would not fix. So those that stay are also deleted and added again.
-  for (const key of Reflect.ownKeys(globalThis).filter((key) => !standard.includes(key as string)))
-    if (!Reflect.deleteProperty(globalThis, key)) throw new Error(`Cannot hide the global variable ${String(key)} from the submission`)
+  for (const key of Reflect.ownKeys(globalThis)) if (!standard.includes(key as string)) hideGlobal(key)
   Object.assign(globalThis, added)
 }
 
