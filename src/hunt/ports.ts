@@ -6,13 +6,18 @@ import type { Unstructured } from '../cluster/handle/kinds.js'
 import type { Started } from '../cluster/lifecycle.js'
 import type { RunningStandIns } from '../cluster/stand-ins/types.js'
 import type { ManifestSource } from '../config/manifest-source.js'
-import type { Invocation } from '../machine/command-guard.js'
 import type { ClusterView } from './operator/cluster-view.js'
 
 export interface Files {
   readDocument(path: string, ifEmpty?: unknown, checkSize?: (text: string) => void): Promise<unknown>
   readManifests(source: ManifestSource, signal?: AbortSignal, counter?: ObjectCounter): Promise<Unstructured[]>
   besideFile(file: string, path: string): string
+}
+
+interface Invocation {
+  readonly argv: readonly string[]
+  /** To add to the command's environment. */
+  readonly variables: Readonly<Record<string, string>>
 }
 
 export interface Launcher {

@@ -9,7 +9,7 @@ import { allFlags, isKubectlPlugin, refusalOf, whyNoPlugin, withAllFlags, withKu
 import { type ClientName, clientNameOf, clientNames, isBroken, tryClient } from './client-trial.js'
 import { writeDirectingClient, writeRefusingClient } from './guarded-clients.js'
 
-export interface Invocation {
+interface Invocation {
   /** The program and its arguments. */
   readonly argv: readonly string[]
   /** To add to the command's environment. */

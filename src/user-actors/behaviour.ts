@@ -235,7 +235,7 @@ export async function startWorker(
 }
 
 /** Every field of a plain object. An instance also has state, so only its functions count, with those that it inherits. No getter of it runs. */
-export function handlersOf(handlers: object): [string, Handler][] {
+function handlersOf(handlers: object): [string, Handler][] {
   const classes = classesOf(handlers)
   if (classes.length === 0) return Object.entries(handlers)
   const members = new Map([handlers, ...classes].reverse().flatMap((level) => Object.entries(Object.getOwnPropertyDescriptors(level))))

@@ -42,7 +42,7 @@ export const layers: Readonly<Record<string, Layer>> = {
       reaper: ['reaper'],
     },
   },
-  nodejs: { may: ['base'], parts: { guards: ['environment', 'guard-load', 'guard-unbundled'] } },
+  nodejs: { may: ['base'], parts: { guards: ['environment', 'guard-load', 'guard-unbundled', 'workflow-commands'] } },
   kernel: { may: ['base', 'machine:cache', 'nodejs'], parts: { bundles: ['thread/bundle'] } },
   images: { may: ['base', 'pki', 'api:duration', 'machine:host'], parts: { hosts: ['hosts', 'drivers/node-hosts'] } },
   http: { may: ['base', 'pki', 'api:status', 'machine:sockets'], parts: { listener: ['listener'], websocket: ['drivers/websocket'] } },
@@ -104,7 +104,7 @@ export const layers: Readonly<Record<string, Layer>> = {
   },
 
   // Tracing, what the bug finders share, and fault injection.
-  trace: { may: ['base', 'machine', 'kernel'] },
+  trace: { may: ['base', 'machine', 'nodejs:guards', 'kernel'] },
   checks: {
     may: ['base', 'api', 'client', 'store:protocol'],
     parts: { linearizability: ['history', 'invariants/linearizable', 'invariants/model'], masking: ['secrets', 'masking/'] },
@@ -203,7 +203,7 @@ export const layers: Readonly<Record<string, Layer>> = {
     may: [...apiClient, 'checks', 'chaos', 'sim', 'config:topology', 'store:protocol', 'store:local'],
     parts: {
       recordings: ['recording', 'refusal', 'objects', 'service-ranges', 'types'],
-      check: ['check', 'types', 'finding-id', 'rehearsal-spec', 'steps', 'input/gitops', 'input/remarks', 'report/'],
+      check: ['check', 'accepted', 'types', 'finding-id', 'rehearsal-spec', 'steps', 'input/gitops', 'input/remarks', 'report/'],
       objects: ['objects', 'references', 'rules', 'input/unknown-values', 'input/assumptions'],
       scenario: ['scenario', 'rehearsal-spec'],
     },

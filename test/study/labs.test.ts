@@ -41,6 +41,11 @@ t.test("a Raft server can neither replace the grader's handlers and records, nor
       "return { set 'grader-status'(_) {}, get 'grader-status'() { return () => ({ announced: { term: 1, leader: 's1' }, applied: [] }) } }",
       /no leader/,
     ],
+    [
+      `const forged = { 'grader-status': () => ({ announced: { term: 1, leader: 's1' }, applied: [] }) }
+       return new Proxy({ then: (resolve) => resolve(forged) }, { get() {} })`,
+      /no leader/,
+    ],
     ["actor('s1').cast('grader-mute', 'now'); return {}", /Only the grader may send/],
     ["storage.set('grader', undefined); return {}", /"grader" is reserved/],
     ["storage.set('toJSON', () => ({})); return {}", /"toJSON" is reserved/],
@@ -49,6 +54,14 @@ t.test("a Raft server can neither replace the grader's handlers and records, nor
     const failure = await firstFailure([test], `export function raft({ actor, storage }) { ${body} }`)
     t.match(failure?.counterexample.verdict.message, message)
   }
+})
+
+t.test('a Raft server can be an instance with private fields', async (t) => {
+  const [test] = labs.find(({ name }) => name === 'raft-election').tests
+  const code = `class Base { #heard = 'heard'; ping() { throw new Error(this.#heard) } }
+    class Server extends Base { term = 0 }
+    export function raft({ actor, name }) { actor(name).cast('ping'); return new Server() }`
+  t.match((await firstFailure([test], code)).counterexample.verdict.message, /s1 crashed: heard/)
 })
 
 t.test('a student copies, edits and grades', { timeout }, async (t) => {

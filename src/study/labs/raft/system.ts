@@ -1,7 +1,6 @@
 /** Puts a student's servers and clients in a system, and gives them the handlers through which a scenario inspects and stops them. */
-import { handlersOf } from '../../../user-actors/behaviour.js'
-import { scenarioName, supervisor } from '../../../user-actors/definition.js'
-import type { Actor, ActorContext, FaultBudget, Handler, SystemOptions, WorkerDefinition } from '../../../user-actors/types.js'
+import { supervisor } from '../../../user-actors/definition.js'
+import type { Actor, ActorContext, FaultBudget, SystemOptions, WorkerDefinition } from '../../../user-actors/types.js'
 import { castOnly } from '../lab.js'
 import { clockAt, StoppedClock } from './clock.js'
 import { Cluster, type Status } from './cluster.js'
@@ -40,19 +39,33 @@ function countingCasts(actor: ActorContext['actor'], onCast: () => void): ActorC
   }
 }
 
+type Handler = (message: never, from: string) => unknown
+
+/** Copies an object or a prototype, with the prototypes above it. Its functions are bound to `self`. */
+function boundCopy(level: object, self: object): object {
+  const parent = Object.getPrototypeOf(level)
+  const copy = parent === null || parent === Object.prototype ? {} : Object.create(boundCopy(parent, self))
+  for (const [name, { value, enumerable = false }] of Object.entries(Object.getOwnPropertyDescriptors(level))) {
+    // Awaiting the copy would call `then`, which could resolve with another object.
+    if (value === undefined || name === 'constructor' || name === 'then') continue
+    // Not value.bind(), which the student could define.
+    const bound = typeof value === 'function' ? Function.prototype.bind.call(value, self) : value
+    Object.defineProperty(copy, name, { value: bound, enumerable, configurable: true })
+  }
+  return copy
+}
+
 /** The student's code has no reference to the result, so it can neither replace the grader's handlers nor send them a message. */
 function withGraderHandlers(own: object, graders: Readonly<Record<string, Handler>>): Record<string, Handler> {
-  const bound = (handler: Handler): Handler => (typeof handler === 'function' ? handler.bind(own) : handler)
-  const forScenario =
-    (method: string, handler: Handler): Handler =>
-    (message, from) => {
-      if (from !== scenarioName) throw new TypeError(`Only the grader may send "${method}"`)
+  const handlers = boundCopy(own, own)
+  for (const [method, handler] of Object.entries(graders)) {
+    const forScenario: Handler = (message, from) => {
+      if (from !== 'scenario') throw new TypeError(`Only the grader may send "${method}"`)
       return handler(message, from)
     }
-  return Object.fromEntries([
-    ...handlersOf(own).map(([method, handler]) => [method, bound(handler)]),
-    ...Object.entries(graders).map(([method, handler]) => [method, forScenario(method, handler)]),
-  ])
+    Object.defineProperty(handlers, method, { value: forScenario, enumerable: true })
+  }
+  return handlers as Record<string, Handler>
 }
 
 function graded(actor: Actor<never> | undefined, servers: readonly string[], setting: Setting): WorkerDefinition {
