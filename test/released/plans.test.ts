@@ -1,6 +1,7 @@
 /** The plans and chaos objects that 0.5.0 stored keep their meaning, although nobody may write them so today. See fixtures/README.md. */
 import { join } from 'node:path'
 import t from 'tap'
+import { mesh } from '../chaos/support.js'
 import { startCluster } from '../support/cluster.js'
 import { troupe } from '../support/troupe.js'
 import { unpack } from './unpack.js'
@@ -31,4 +32,9 @@ t.test('stored chaos objects run, and a new spec with the same mistakes is refus
   await t.rejects(client.patch('chaosplan/bare', { spec: { duration: 700 } }), { message: 'duration is 700, which has no unit' })
   await t.rejects(client.patch('podchaos/empty', { spec: { mode: 'one' } }), { message: 'spec.selector.nodes is empty' })
   await t.resolves(client.patch('podchaos/empty', { spec: { selector: { nodes: null } } }))
+
+  const inFile = { action: 'pod-kill', mode: 'all', selector: { labelSelectors: null } }
+  const annotations = { 'kubectl.kubernetes.io/last-applied-configuration': JSON.stringify({ spec: inFile }) }
+  const sentByKubectl = mesh('PodChaos', { ...inFile, selector: {} }, { name: 'applied', annotations })
+  await t.rejects(client.create(sentByKubectl), { message: 'spec.selector.labelSelectors is empty' })
 })

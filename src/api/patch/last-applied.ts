@@ -19,7 +19,7 @@ import { typeOf } from './typed-value.js'
 
 /** The only manager that gets this treatment. */
 export const kubectlManager = 'kubectl'
-const annotation = 'kubectl.kubernetes.io/last-applied-configuration'
+export const lastAppliedAnnotation = 'kubectl.kubernetes.io/last-applied-configuration'
 
 /** Returns the conflicts that the annotation does not cover, or undefined if there is no usable annotation. */
 export function conflictsNotLastApplied(
@@ -27,7 +27,7 @@ export function conflictsNotLastApplied(
   live: KubeObject,
   { schema, apiVersion }: { readonly schema: ObjectSchema; readonly apiVersion: string },
 ): Conflict[] | undefined {
-  const text = live.metadata.annotations?.[annotation]
+  const text = live.metadata.annotations?.[lastAppliedAnnotation]
   const lastApplied = text ? parseObject(text) : undefined
   const type = typeOf(schema)
   if (lastApplied === undefined || lastApplied['apiVersion'] !== apiVersion || typedErrors(type, lastApplied) !== undefined)
@@ -54,10 +54,10 @@ function parseObject(text: string): Record<string, unknown> | undefined {
 /** Updates the annotation to the applied configuration, if the object has one. Drops it if the annotations would become too large. */
 export function syncLastApplied<T extends { readonly object: KubeObject }>(outcome: T, applied: Readonly<Record<string, unknown>>): T {
   const { metadata } = outcome.object
-  if (!metadata.annotations?.[annotation]) return outcome
-  const annotations: Record<string, string> = { ...metadata.annotations, [annotation]: encode(withoutAnnotation(applied)) }
+  if (!metadata.annotations?.[lastAppliedAnnotation]) return outcome
+  const annotations: Record<string, string> = { ...metadata.annotations, [lastAppliedAnnotation]: encode(withoutAnnotation(applied)) }
   const size = Object.entries(annotations).reduce((sum, [key, value]) => sum + byteLength(key) + byteLength(value), 0)
-  if (size > annotationsBytesMax) delete annotations[annotation]
+  if (size > annotationsBytesMax) delete annotations[lastAppliedAnnotation]
   return { ...outcome, object: { ...outcome.object, metadata: { ...metadata, annotations } } }
 }
 
@@ -65,7 +65,7 @@ function withoutAnnotation(applied: Readonly<Record<string, unknown>>): unknown 
   const metadata = applied['metadata'] as Record<string, unknown> | undefined
   const annotations = metadata?.['annotations'] as Record<string, string> | undefined
   if (annotations === undefined) return applied
-  const { [annotation]: _, ...rest } = annotations
+  const { [lastAppliedAnnotation]: _, ...rest } = annotations
   return { ...applied, metadata: { ...metadata, annotations: rest } }
 }
 

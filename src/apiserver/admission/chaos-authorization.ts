@@ -13,6 +13,7 @@ import {
   type WriterRights,
 } from '../../api/chaos-rights.js'
 import type { KubeObject } from '../../api/meta/object.js'
+import { lastAppliedAnnotation } from '../../api/patch/last-applied.js'
 import { codeOf, messageOf } from '../../base/errors.js'
 import type { Attributes as Access, Authorizer } from '../authz/authorizer.js'
 import { forbiddenText } from '../authz/forbidden.js'
@@ -84,8 +85,21 @@ function rightsOf({ kind }: Write, { lookup }: AdmissionContext): WriterRights {
 function checkSpec(write: Write, { checkWrittenObject }: ChaosParser): void {
   try {
     checkWrittenObject(write.object)
+    const applied = appliedSpecOf(write)
+    if (applied) checkWrittenObject({ ...write.object, spec: applied })
   } catch (error) {
     throw codeOf(error) === 'InvalidPlan' ? forbiddenBy(write, messageOf(error)) : error
+  }
+}
+
+/** The spec in the user's file, if this write is a client-side `kubectl apply`. kubectl drops fields without a value from the object. */
+function appliedSpecOf({ object, old }: Write): unknown {
+  const applied = object.metadata.annotations?.[lastAppliedAnnotation]
+  if (applied === undefined || applied === old?.metadata.annotations?.[lastAppliedAnnotation]) return undefined
+  try {
+    return JSON.parse(applied).spec
+  } catch {
+    return undefined
   }
 }
 
