@@ -35,7 +35,7 @@ export function checkPlanSize(text: string): void {
 }
 
 /** Parses YAML that holds one plan, or any number of Chaos Mesh resources. Throws code 'InvalidPlan'. */
-export function parsePlanText(text: string, _warn?: (message: string) => void): Plan {
+export function parsePlanText(text: string): Plan {
   checkPlanSize(text)
   let documents: unknown[]
   try {

@@ -6,8 +6,6 @@ import type { Plan, Step } from '../../chaos/plan/plan.js'
 import { countObjects } from '../../client/manifest-skim.js'
 import { readManifests } from '../../cluster/handle/drivers/manifests.js'
 
-export const warnAboutPlan = (message: string): void => void process.stderr.write(`Warning: in the plan, ${message}\n`)
-
 export async function withManifests(plan: Plan, folder: string): Promise<Plan> {
   const read = async (step: Step, i: number): Promise<Step> => {
     const { fault } = step

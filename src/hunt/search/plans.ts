@@ -1,13 +1,13 @@
 /** Plans as data: their ids, the workload that they run, and reading them from a file. */
 
 import { listAt, sketchesOf } from '../../api/codec/yaml-skim.js'
+import { digestOf } from '../../base/digest.js'
 import { CodedError } from '../../base/errors.js'
 import { isRecord } from '../../base/records.js'
 import { checkPlanSize, parseWrittenPlan } from '../../chaos/plan/parse-plan.js'
 import type { Plan } from '../../chaos/plan/plan.js'
 import { inPlanFile } from '../../chaos/plan/plan-reader.js'
 import { isInShard as isHashInShard } from '../../checks/search/shard.js'
-import { digestOf } from '../digest.js'
 import { type ExplorePoint, explorePointProblem, sampleChangesProblem } from '../explore/point.js'
 import { callFaults } from '../faults/calls.js'
 import { faults, isOfService, pointsOf } from '../faults/catalog.js'

@@ -1,1 +1,0 @@
-export { digestOf } from '../base/digest.js'
