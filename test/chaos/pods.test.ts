@@ -73,7 +73,7 @@ test('selectors and modes', async (t) => {
     return actors.map((key) => key.at(-1)).join('')
   }
   for (const [selector, expected] of [
-    [{ namespaces: [] }, ''],
+    [{ namespaces: ['default'] }, ''],
     [{ labelSelectors: { tier: 'web' } }, 'a'],
     [{ expressionSelectors: [{ key: 'tier', operator: 'NotIn', values: ['web'] }] }, 'bc'],
     [{ annotationSelectors: { note: 'x y' } }, 'b'],
