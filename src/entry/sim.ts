@@ -16,7 +16,7 @@ import { inOrder } from '../base/in-order.js'
 import type { LogRecord } from '../base/log.js'
 import type { Assessment } from '../base/obligations.js'
 import { signal as abortSignal, anyArray, anyObject, anything, boolean, callback, either, number, string, strings } from '../base/schema.js'
-import { parsePlan } from '../chaos/plan/parse-plan.js'
+import { parseWrittenPlan } from '../chaos/plan/parse-plan.js'
 import { jobsEntry } from '../cluster/topology/entries.js'
 import type { ManifestSource } from '../config/manifest-source.js'
 import { type CheckManifestsOptions, checkManifestSource } from '../manifests/drivers/manifest-check.js'
@@ -259,7 +259,12 @@ async function resolve(scenario: AnyScenario): Promise<Found> {
 }
 
 function specOf({ seed = '1', plan, ...rest }: SimOptions, file: string | undefined): RunSpec {
-  return { ...rest, seed, ...(plan === undefined ? {} : { plan: parsePlan(plan) }), ...(file === undefined ? {} : { scenarioFile: file }) }
+  return {
+    ...rest,
+    seed,
+    ...(plan === undefined ? {} : { plan: parseWrittenPlan(plan) }),
+    ...(file === undefined ? {} : { scenarioFile: file }),
+  }
 }
 
 /** For runs on the caller's thread. An actor's stop signal has many listeners, so its limit is lifted. */

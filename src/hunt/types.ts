@@ -52,7 +52,7 @@ export type WorkloadStep = {
   /** The namespace of objects that name none. */
   readonly namespace?: string
   /** The time limit of this step, such as '2m'. Default: the hunt's `timeoutMs`. */
-  readonly timeout?: string | number
+  readonly timeout?: string
 } & (
   | { readonly apply: ManifestSource }
   /** Changes the object 'TYPE/NAME' with a JSON merge patch. */

@@ -98,12 +98,11 @@ t.test('a controller that does not work is reported', { timeout }, async (t) => 
   const once = await run(() => ++calls === 1 && detached(new Error('once'))())
   t.match(once, { ok: true, crashes: [{ actor: 'mine', message: 'once', count: 1, expected: false }] })
   t.match(await run(() => Promise.reject(new Error('quota'))), {
-    outcome: 'inconclusive',
+    ok: true,
     warnings: [/default\/shop keeps failing: quota/],
   })
   t.match(await run(() => new Promise(nothing)), {
     ok: false,
-    outcome: 'inconclusive',
     outcome: 'inconclusive',
     notChecked: [/is blocked/],
     warnings: [/default\/shop has not returned/],

@@ -237,7 +237,6 @@ async function directed(options: SimOptions, spec: RunSpec, own: Scenario | unde
 async function exhaustModel(options: SimOptions, spec: RunSpec, scenario: Scenario, checker: CheckedScenario['checker']): Promise<number> {
   const { json = false, depth, states } = options
   if (options.orders !== undefined) refuse('orders', 'the model checker counts states; use --states')
-  if (spec.schedule !== undefined) refuse('schedule', '--strategy exhaustive tries every schedule')
   const { outcome, checked, notChecked, summary, covered, counterexample } = await checker.exhaust(
     spec,
     { depth, states },
@@ -259,8 +258,6 @@ async function exhaustive(options: SimOptions, spec: RunSpec, scenario: Scenario
   const { exhaust } = await import('../../sim/exhaustive.js')
   const { json = false, orders: ordersMax, depth = 12 } = options
   if (options.states !== undefined) refuse('states', 'it requires a system that sets `faults`')
-  if (spec.plan?.steps.length) refuse('plan', '--strategy exhaustive injects no faults')
-  if (spec.schedule !== undefined) refuse('schedule', '--strategy exhaustive tries every schedule')
   if (spec.skip) refuse('skip-faults', 'with --strategy exhaustive it requires a system that sets `faults`')
   const { failed, ...found } = await exhaust(
     { scenario, seed: spec.seed, mutants: spec.mutants, depth: options.depth, ordersMax },
