@@ -103,7 +103,7 @@ t.test('an uninstall after a failed install finds a hook that cannot run [filter
   t.match(refused.about('cleanup').message, /after the failed installation: .*ServiceAccount default\/shop, which Helm had not created/)
   t.same((await uninstall(job('stuck', using('db')))).found, ['never-ready cleanup', 'never-ready stuck'])
   const { found, notes } = await uninstall(job('works'))
-  t.same([found, notes.map(({ id }) => id)], [[], ['never-ready/default/job/cleanup']])
+  t.same([found, notes.map(({ id }) => id)], [[], ['never-ready/default/job/cleanup/f9afe411']])
 })
 
 t.test('a hook that needs a webhook is refused without --wait or an earlier Job [filter: waiting-hook]', options, async (t) => {

@@ -87,6 +87,42 @@ t.test('a link within the repository is followed, and one of the base revision i
   t.notMatch(JSON.stringify(result), marker)
 })
 
+t.test('a kustomization cannot leave the repository by a path, by a linked folder or by a clone', async (t) => {
+  const { at, link, write } = repository(t)
+  write('top/kustomization.yaml', 'resources: [../../outside]')
+  link('k8s/deep/base', 'top')
+  for (const entry of ['../../outside', 'deep/base', `file://${at('../outside')}`]) {
+    write('k8s/kustomization.yaml', `resources: ['${entry}']`)
+    await t.rejects(checkManifests(at('k8s'), quick), { code: 'FileUnusable', message: 'leads outside the repository' }, entry)
+  }
+})
+
+t.test('a file:// dependency outside the repository is not read', needs('helm'), async (t) => {
+  const { at, write, commit } = repository(t)
+  write('../outside/templates/a.yaml', `{{ fail "${marker}" }}`)
+  write('../outside/Chart.yaml', chartYaml('db'))
+  write('chart/Chart.yaml', `${chartYaml('app')}dependencies: [{name: db, version: 1.0.0, repository: 'file://../../outside'}]`)
+  commit()
+  for (const base of [undefined, 'HEAD']) {
+    const error = await checkManifests([], { ...quick, chart: at('chart'), base }).catch((error) => error)
+    t.match(error, { code: 'InvalidManifest', message: /missing in charts/ })
+  }
+})
+
+t.test("a chart at the root cannot read the token in Git's configuration", needs('helm'), async (t) => {
+  const { at, write } = repository(t)
+  write('Chart.yaml', chartYaml('root'))
+  write('templates/a.yaml', '{{ fail (print "read:" (.Files.Get ".git/config")) }}')
+  write('.git/config', `[http]\n\textraheader = ${marker}\n`)
+  await t.rejects(checkManifests([], { ...quick, chart: at('.') }), { code: 'FileUnusable', message: '.helmignore' })
+  for (const lines of ['.git/', '.git/\n!.git/config', '!.git/\n.git/']) {
+    write('.helmignore', lines)
+    const error = await checkManifests([], { ...quick, chart: at('.') }).catch((error) => error)
+    t.match(error, { code: 'InvalidManifest' })
+    t.notMatch(error.message, marker, lines)
+  }
+})
+
 t.test('a chart in a folder prevents a pass, unless it is checked, excluded or a library', needs('helm'), async (t) => {
   const { at, write, commit } = repository(t)
   const outcomeOf = async (options) => (await checkManifests(at('.'), { ...quick, ...options })).outcome

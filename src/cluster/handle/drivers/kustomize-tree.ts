@@ -21,7 +21,7 @@ export interface KustomizeTree {
 }
 
 const resourceFields = ['resources', 'bases']
-const folderFields = [...resourceFields, 'components', 'generators', 'transformers', 'validators']
+export const folderFields = [...resourceFields, 'components', 'generators', 'transformers', 'validators']
 
 export function treeOf(file: string): KustomizeTree {
   const root = resolve(file)

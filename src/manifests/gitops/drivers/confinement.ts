@@ -2,10 +2,12 @@
  * Keeps a check inside the repository of its input. The files may come from a stranger's pull request, Helm and kustomize follow symbolic
  * links, and errors quote what they read.
  */
-import { existsSync, lstatSync, readdirSync, readFileSync } from 'node:fs'
-import { dirname, join, relative, resolve } from 'node:path'
+import { existsSync, lstatSync, readdirSync } from 'node:fs'
+import { basename, dirname, join, relative, resolve } from 'node:path'
 import { CodedError } from '../../../base/errors.js'
-import { type KustomizeTree, orNone } from '../../../cluster/handle/drivers/kustomize-tree.js'
+import { stringsIn } from '../../../base/records.js'
+import { readTextFile } from '../../../client/drivers/user-file.js'
+import { folderFields, type KustomizeTree, orNone, treeOf } from '../../../cluster/handle/drivers/kustomize-tree.js'
 import { gitRootOf } from './git.js'
 import { isWithin, leadsInto, realPathOf } from './repository.js'
 
@@ -16,6 +18,9 @@ function ownGitRootOf(path: string): string | undefined {
   if (!root || !outer) return root
   return realPathOf(root) === join(realPathOf(outer) ?? outer, relative(outer, root)) ? root : outer
 }
+
+/** An entry of a kustomization for which kustomize clones a repository of this machine. */
+const localClone = /^(?:git::)?file:\/\/(.*)/i
 
 /** The files that a path which the user named may lead to. */
 export class Confinement {
@@ -40,12 +45,30 @@ export class Confinement {
    * Returns the first file of a kustomization that is outside the repository. kustomize itself refuses a path out of the kustomization's
    * folder, except to another kustomization. Without Git, that can be a base in the parent folder, which has its own confinement.
    */
-  outsiderOf({ file, uses, resources, kustomizations }: KustomizeTree): string | undefined {
-    return [file, ...uses].find((path) => {
+  outsiderOf({ file, uses, resources, kustomizations }: KustomizeTree, visited = new Set<string>()): string | undefined {
+    const direct = [file, ...uses].find((path) => {
       if (isWithin(this.#root, resolve(path))) return this.isLeftBy(path)
       const isRead = resources.has(path) || kustomizations.has(path)
       return isRead && (this.#isGit || new Confinement(dirname(path)).isLeftBy(path))
     })
+    if (direct) return direct
+    for (const [path, fields] of kustomizations) {
+      const [clone] = stringsIn(folderFields.map((field) => fields[field])).flatMap((entry) => localClone.exec(entry)?.[1] ?? [])
+      if (clone) return clone
+      // kustomize resolves `..` from the folder that a link leads to.
+      const resolved = this.#withoutFolderLinks(path)
+      if (resolved === path || visited.has(resolved)) continue
+      const indirect = this.outsiderOf(treeOf(resolved), visited.add(resolved))
+      if (indirect) return indirect
+    }
+    return undefined
+  }
+
+  #withoutFolderLinks(file: string): string {
+    const realRoot = realPathOf(this.#root)
+    const realFolder = realPathOf(dirname(file))
+    if (!realRoot || !realFolder || !isWithin(realRoot, realFolder)) return file
+    return join(this.#root, relative(realRoot, realFolder), basename(file))
   }
 }
 
@@ -63,10 +86,11 @@ export function requireInRepository(path: string): void {
 /** Helm needs these folders, so .helmignore does not exempt them. */
 const chartFolders = ['templates', 'charts', 'crds']
 
+const linesOf = (file: string): string[] => orNone(() => readTextFile(file, { regularOnly: true }).split('\n')).map((line) => line.trim())
+
 /** The names in the chart's folder that Helm certainly ignores, such as a `.venv/` with links to the machine's Python. */
 function ignoredIn(chart: string): string[] {
-  const lines = orNone(() => readFileSync(join(chart, '.helmignore'), 'utf8').split('\n')).map((line) => line.trim())
-  if (lines.some((line) => line.startsWith('!'))) return []
+  const lines = linesOf(join(chart, '.helmignore'))
   const names = lines.flatMap((line) => /^\/?([\w.-]+)\/?$/.exec(line)?.[1] ?? [])
   return names.filter((name) => !chartFolders.includes(name) && lstatSync(join(chart, name), { throwIfNoEntry: false })?.isDirectory())
 }
@@ -90,5 +114,14 @@ export function requireChartInRepository(chart: string): void {
   }
   require(chart)
   require(join(chart, '.helmignore'))
-  visit(chart, ['.git', ...ignoredIn(chart)])
+  const ignored = ignoredIn(chart)
+  visit(chart, ['.git', ...ignored])
+  if (!ignored.includes('.git')) refuseGitCredentials(chart)
+}
+
+/** A chart at the root of its repository has `.git` among its files, where a CI system can leave its token. */
+function refuseGitCredentials(chart: string): void {
+  if (!linesOf(join(chart, '.git', 'config')).some((line) => /^extraheader\b|\bhttps?:\/\/[^\s/]+@/i.test(line))) return
+  const problem = 'its templates could read the credentials in .git/config. Add the line ".git/" to its .helmignore'
+  throw new CodedError('FileUnusable', `Cannot check the chart "${chart}": ${problem}`, { details: { path: chart } })
 }
