@@ -5,6 +5,8 @@
  * The informers list at resourceVersion 0, as in client-go. The caches can always lag, and after a restart they can go back in time. The
  * client reads the latest state.
  */
+
+import { ApiError } from '../api/meta/status.js'
 import { messageOf } from '../base/errors.js'
 import { programmingErrorOf } from '../base/programming-error.js'
 import { startReconcile } from '../client/causes.js'
@@ -75,19 +77,21 @@ export interface ControllerProgress {
   current?: string | undefined
   /** The keys whose last reconcile failed or has not returned, each with a description. */
   unfinished: Record<string, string>
+  /** Whether the last failure of each key was a request that the API found malformed or invalid, as with a misspelled field. */
+  sentInvalid: Record<string, boolean>
   /** The API's distinct warnings to all incarnations. */
   readonly warnings: string[]
 }
 
 export function ownControllerActor(name: string, controller: OwnController, rejectionScope: RejectionScope): OwnActor {
-  let progress: ControllerProgress = { reconciles: 0, succeeded: 0, unfinished: {}, warnings: [] }
+  let progress: ControllerProgress = { reconciles: 0, succeeded: 0, unfinished: {}, sentInvalid: {}, warnings: [] }
   return {
     name,
     behaviour: {
       role,
       init(context) {
         // Use a new object, because a killed incarnation's reconcile keeps running and updates the old one.
-        progress = { ...progress, current: undefined, unfinished: Object.create(null) }
+        progress = { ...progress, current: undefined, unfinished: Object.create(null), sentInvalid: Object.create(null) }
         const work = run(context, controller, progress, rejectionScope(context.signal, context.crash))
         return { inspect: () => ({ waiting: work.size, ...progress }), terminate: () => work.shutDown() }
       },
@@ -137,11 +141,13 @@ function run(context: Context, { watches, owns = [], reads = [], reconcile }: Ow
         )
         progress.succeeded++
         delete progress.unfinished[key]
+        delete progress.sentInvalid[key]
         queue.forget(key)
         if (result?.requeueAfterMs !== undefined) queue.addAfter(key, result.requeueAfterMs)
       } catch (error) {
         if (programmingErrorOf(error)) throw error
         progress.unfinished[key] = `keeps failing: ${messageOf(error)}`
+        progress.sentInvalid[key] = error instanceof ApiError && (error.status.code === 400 || error.status.code === 422)
         context.log.warn('reconcile failed', { key, error: messageOf(error) })
         queue.addRateLimited(key)
       }

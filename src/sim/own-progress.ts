@@ -38,6 +38,9 @@ export async function reportControllers(sim: ScenarioContext, names: readonly st
   for (const name of names) {
     const progress = await progressOf(sim, name)
     reporter.measured(progress ? mustHaveWorked(name, progress) : unmeasured(`Controller "${name}" was not running at the end`))
+    const [invalidKey] = Object.entries(progress?.sentInvalid ?? {}).find(([, isInvalid]) => isInvalid) ?? []
+    if (invalidKey !== undefined)
+      reporter.measured(unmeasured(`Controller "${name}" sends an invalid request: ${invalidKey} ${progress?.unfinished[invalidKey]}`))
     for (const text of progress?.warnings ?? []) sim.warn(`Controller "${name}": ${text}`)
     for (const [key, state] of Object.entries(progress?.unfinished ?? {}).slice(0, keysMax)) {
       sim.warn(`Controller "${name}": the reconcile of ${key} ${state}`)

@@ -152,6 +152,13 @@ t.test("the simulator's client refuses the same mistakes, and reports warnings",
   ])
     t.match(await simulate(scenario, { plan: calm }), { outcome: 'failed', message })
   const patch = (own) => own.patch(configMaps, 'settings', 'merge', { date: {} }, { namespace: 'default' })
+  const forSettings = async (own, { name }) => (name === 'settings' ? patch(own) : undefined)
+  const other = { ...settings, metadata: { name: 'other', namespace: 'default' } }
+  const createBoth = (sim) => sim.client.create(configMaps, other).then(() => create(sim))
+  t.match(await simulate({ ...withController(forSettings), run: createBoth }, { plan: calm }), {
+    outcome: 'inconclusive',
+    unchecked: [/sends an invalid request.*unknown field "date"/],
+  })
   const endpoints = resourceType('v1', 'endpoints', 'Endpoints')
   const run = (sim) => sim.client.list(endpoints).then(() => create(sim))
   const reconcile = (own) => own.list(endpoints).then(() => patch(own))
