@@ -16,7 +16,7 @@ export const kubelet = component(
     'eviction-hard': flag('list', ''),
     'feature-gates': flag('map', ''),
     'kube-reserved': flag('map', ''),
-    'max-pods': flag('integer', '110', { max: 245, means: 'At most 245.' }),
+    'max-pods': flag('integer', '110', { max: 2 ** 31 - 1 }),
     'node-labels': flag('map', ''),
     'pod-manifest-path': flag('file', ''),
     'pod-max-pids': flag('integer', '4096', { min: -1, max: maxPids, means: 'Needs cgroups.' }),

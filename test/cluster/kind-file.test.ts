@@ -105,11 +105,11 @@ t.test('a patch or label that kind would ignore gives a warning', async (t) => {
 
 t.test("a node's kubelet flag overrides the configuration, and the command line overrides both", async (t) => {
   const file = {
-    ...patches({ kind: 'KubeletConfiguration', maxPods: 50, failCgroupV1: false, evictionHard: { 'memory.available': '1Gi' } }),
+    ...patches({ kind: 'KubeletConfiguration', maxPods: 250, failCgroupV1: false, evictionHard: { 'memory.available': '1Gi' } }),
     nodes: [{}, { ...worker, ...kubeletArgs('JoinConfiguration', [{ name: 'max-pods', value: '7' }]) }],
   }
   t.strictSame(optionsOf(file).kubelet, { 'eviction-hard': 'memory.available<1Gi' })
-  t.strictSame(optionsOf(file).nodeKubeletArgs, ['kind-control-plane:max-pods=50', 'kind-worker:max-pods=7'])
+  t.strictSame(optionsOf(file).nodeKubeletArgs, ['kind-control-plane:max-pods=250', 'kind-worker:max-pods=7'])
   t.equal(optionsOf(file, { kubelet: { 'max-pods': '9' } }).nodeKubeletArgs, undefined)
 })
 

@@ -71,7 +71,13 @@ export interface AddressPool {
   rewind(): void
 }
 
-/** Creates a pool of a range's addresses, without the first `reserved` ones and the last one. */
+/** The first addresses of a range are the network's and the gateway's. */
+const firstUsable = 2
+
+/**
+ * Creates a pool of a range's usable addresses: 253 in a /24, as with CNI's host-local plugin. Those below the index `reserved` are
+ * allocated only when no other is free.
+ */
 export function createAddressPool(cidr: Ipv4Range, reserved: number): AddressPool {
   const taken = new Set<string>()
   const postponed = new Set<string>()
@@ -84,6 +90,12 @@ export function createAddressPool(cidr: Ipv4Range, reserved: number): AddressPoo
         const address = addressAt(cidr, next)
         next = next + 1 >= usable ? reserved : next + 1
         if (postponed.delete(address) || taken.has(address)) continue
+        taken.add(address)
+        return address
+      }
+      for (let index = firstUsable; index < Math.min(reserved, usable); index++) {
+        const address = addressAt(cidr, index)
+        if (taken.has(address)) continue
         taken.add(address)
         return address
       }
