@@ -25,6 +25,7 @@ export async function resetToStart(cluster: Cluster): Promise<boolean> {
   if (cluster.state !== 'running') return false
   await cluster.reset()
   if (controlOf(cluster).isUsed || (await hasEnteredPods(cluster))) return false
+  if (cluster.runtime.name !== 'sim' && (await (await import('../cluster/drivers/kept-files.js')).hasKeptFiles(cluster))) return false
   return (await cluster.actors()).every(({ restarts }) => restarts === 0) && cluster.crashes().length === 0
 }
 
