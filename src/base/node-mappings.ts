@@ -27,5 +27,11 @@ export interface NodeMount {
   readonly node?: string
 }
 
+/** A path of this machine that the nodes show at the same place. */
+export interface MachinePath {
+  readonly path: string
+  readonly readOnly: boolean
+}
+
 /** Whether a normalized path of a node is `parent` or lies below it. */
 export const isAtOrBelow = (path: string, parent: string): boolean => `${path}/`.startsWith(`${parent}/`)

@@ -6,6 +6,7 @@ import { servingPairIn } from '../config/drivers/argument-files.js'
 import { holdsVolumes } from '../config/node-mounts.js'
 import { namesToRecord } from '../config/node-names.js'
 import type { ClusterOptions, ClusterSettings } from '../config/options.js'
+import { initialInheritance } from '../machine/inherited-paths.js'
 import { loopObstacle } from '../machine/loop-support.js'
 import { randomSeed } from '../nodejs/random-seed.js'
 import { type DataDir, writePrivateFile } from './drivers/data-dir.js'
@@ -91,8 +92,10 @@ export async function prepare(
     ...(etcd ? { etcd: etcd.listening } : {}),
   }
   await recordLocation(dataDir, settings.nodeMounts?.find(holdsVolumes)?.hostPath)
+  const state = await dataDir.readState()
   await dataDir.writeState({
-    ...(await dataDir.readState()),
+    ...(settings.runtime === 'oci' ? initialInheritance(state, environment.hasEarlierData === true) : {}),
+    ...state,
     runtime: settings.runtime,
     nodeNames,
     ...(options.federation ? { federation: true } : {}),

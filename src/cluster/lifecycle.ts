@@ -174,6 +174,8 @@ export class Lifecycle {
         ),
       )
     }
+    if (settings.runtime === 'oci' && prepared.environment.hasEarlierData)
+      await (await import('./drivers/inherit-paths.js')).inheritPaths(actors, dataDir, settings.nodeMounts ?? [], warn)
     const store = createClusterStore(() => actors.context, replicas)
     // An existing store may hold the objects of add-ons that are now off.
     if (options.addons || !this.#isFounding)

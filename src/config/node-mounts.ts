@@ -17,6 +17,12 @@ export const cannotMount = (text: string, problem: string): CodedError =>
 export const isKernelPath = (path: string): boolean => isAtOrBelow(path, '/proc') || isAtOrBelow(path, '/sys')
 export const holdsVolumes = ({ nodePath }: NodeMount): boolean => localPathDirectories.includes(nodePath)
 
+/** The folders in which the built-in provisioner keeps a cluster's volumes. */
+export function volumeFoldersOf(dataDirectory: string, mounts: readonly NodeMount[]): string[] {
+  const chosen = mounts.find(holdsVolumes)
+  return [`${dataDirectory}/volumes`, ...(chosen ? [chosen.hostPath] : [])]
+}
+
 /** Throws 'InvalidOption'. */
 export function parseNodeMount(text: string): NodeMount {
   const [, hostPath, path, list, node] = pattern.exec(text) ?? []

@@ -14,8 +14,6 @@ export interface NodeCommand {
   readonly env?: Readonly<Record<string, string>>
   /** Whether the command gets this process's standard input. Default true. */
   readonly readsInput?: boolean
-  /** Makes all files that the node shares with this machine read-only. Otherwise only the system's files are read-only. */
-  readonly protectsMachine?: boolean
   /** A file descriptor that the command gets as number 3. */
   readonly descriptor?: number
 }
@@ -26,14 +24,14 @@ const pathsIn = (words: readonly string[]): string[] =>
 
 /** Resolves with the command's exit code. */
 export async function execOnNode(cluster: Registration, options: NodeCommand): Promise<number> {
-  const { node, command, directory = '/', readsInput = true, protectsMachine = false, descriptor } = options
+  const { node, command, directory = '/', readsInput = true, descriptor } = options
   const refusal = (problem: string) => new CodedError('RuntimeUnavailable', `Cannot run a command on node "${node}": ${problem}`)
   const { container, socket } = cluster
   if (container && descriptor !== undefined) throw refusal('the cluster runs in a container, and so cannot open the files of this machine')
   if (!container && !processOf(cluster).localPid) throw refusal('the cluster runs in another PID namespace. Run the command there')
   const paths = pathsIn([directory, ...command.slice(1), ...Object.values(options.env ?? {})])
   const route = `POST /nodes/${encodeURIComponent(node)}/shell` as const
-  const prefix = await send(socket, route, { body: { paths, protectsMachine }, timeoutMs: 60_000 }).json<string[]>()
+  const prefix = await send(socket, route, { body: { paths }, timeoutMs: 60_000 }).json<string[]>()
   const env = {
     PATH: '/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin',
     HOME: '/root',

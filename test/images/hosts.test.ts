@@ -2,7 +2,7 @@
  * Troupe's handling of containerd's hosts.toml, where it adds to or differs from containerd's. containerd-hosts.test.ts compares the rest
  * with containerd.
  */
-import { mkdirSync, writeFileSync } from 'node:fs'
+import { mkdirSync, symlinkSync, writeFileSync } from 'node:fs'
 import { createServer as createTlsServer } from 'node:https'
 import { dirname, join } from 'node:path'
 import t from 'tap'
@@ -10,7 +10,7 @@ import { createPki } from '../../src/cluster/pki/drivers/pki.js'
 import { resolveOptions } from '../../src/config/options.js'
 import { isListedInsecure } from '../../src/images/drivers/connections.js'
 import { endpointsFor } from '../../src/images/drivers/endpoints.js'
-import { configuredAddresses, nodeHosts } from '../../src/images/drivers/node-hosts.js'
+import { configuredAddresses, locationsOf, nodeHosts } from '../../src/images/drivers/node-hosts.js'
 import { readSettings } from '../../src/images/drivers/settings.js'
 import { openImageStore } from '../../src/images/drivers/store.js'
 import { translateKindFile } from '../../src/kind/translate.js'
@@ -58,6 +58,16 @@ function onNode(t, config = {}, variables = {}) {
 
 const translate = (fields: object) =>
   translateKindFile('kind.yaml', JSON.stringify({ kind: 'Cluster', apiVersion: 'kind.x-k8s.io/v1alpha4', ...fields }), {})
+
+t.test("a node's files do not lead a pull to this machine's keys", async (t) => {
+  const dir = t.testdir({ 'user.pem': '-----BEGIN CERTIFICATE-----\n-----BEGIN PRIVATE KEY-----' })
+  const { write, pull } = onNode(t)
+  write('registry.test/hosts.toml', `[host."https://127.0.0.1:1"]\nclient = "${dir}/user.pem"`)
+  await t.rejects(pull(), { message: `no node has the file ${dir}/user.pem` })
+  mkdirSync(`${dir}/root`)
+  symlinkSync(`${dir}/user.pem`, `${dir}/root/link`)
+  t.strictSame(locationsOf('/link', { roots: () => [`${dir}/root`] }), [])
+})
 
 t.test('hosts.toml is read at each pull, and a mirror without "resolve" serves only content', async (t) => {
   const { write, pull } = onNode(t)

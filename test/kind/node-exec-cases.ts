@@ -51,11 +51,33 @@ await t.test('new files exist only on the node, and its pods see them', async (t
   t.match(await out(`${on('worker')} ls /var/log/pods`), /^default_p_/m)
 })
 
-await t.test("the machine's system files are read-only on a node, and under podman exec all its files are", async (t) => {
-  for (const path of ['/etc/os-release', '/usr/bin/env', '/usr/bin/../lib/os-release'])
+await t.test("crictl lists the cluster's images and the node's containers", async (t) => {
+  const images = await out('podman exec kind-worker crictl images')
+  t.match(images, /^IMAGE +TAG +IMAGE ID +SIZE\n/)
+  const [, id] = /^troupe\.local\/shell +latest +(\w{13}) +[\d.]+[kM]B$/m.exec(images) ?? []
+  t.match(
+    await out(`${on('worker')} sh -c 'crictl ps | tail -n +2'`),
+    new RegExp(`^\\w{13} +${id} +.* ago +Running +c +0 +\\w{13} +p +default\n$`),
+  )
+  t.equal(
+    `troupe://${await out(`${on('worker')} crictl ps -aq --name '^c$'`)}`,
+    `${await out('kubectl get pod p -o jsonpath={..containerID}')}\n`,
+  )
+  for (const words of ['worker crictl ps -q --state exited', 'worker crictl images -q absent', 'control-plane crictl ps -q'])
+    t.equal(await out(on(words)), '', words)
+  const { images: found } = JSON.parse(await out(`${on('worker')} crictl images -o json troupe.local/shell`))
+  t.match(found, [{ id: `sha256:${id}`, repoTags: ['troupe.local/shell:latest'] }])
+  t.match(await errorOf(`${on('worker')} crictl rmi --prune`), '"rmi" is not supported')
+  t.match(await errorOf(`${on('worker')} crictl ps --latest`), "Unknown option '--latest'")
+  t.match(await errorOf(`${on('worker')} crictl images -o yaml`), 'must be table or json')
+})
+
+await t.test("a node has the machine's programs read-only, and none of the user's files", async (t) => {
+  for (const path of ['/etc/os-release', '/usr/bin/env', '/usr/bin/../lib/os-release', '/sys/kernel', '/dev'])
     await t.resolves(sh(`${on('worker')} sh -c 'test -e ${path} && ! test -w ${path}'`), path)
-  await sh(`${on('worker')} sh -c 'echo mine > ${dir}/mine'`)
-  t.match(await errorOf(`podman exec kind-worker rm ${dir}/mine`), /Read-only file system\n.*is a node of Troupe/)
+  await sh('echo mine > mine')
+  for (const exec of [on('worker'), 'podman exec kind-worker']) t.match(await errorOf(`${exec} rm ${dir}/mine`), 'No such file')
+  await sh(`${on('worker')} sh -c 'mkdir -p ${dir} && echo node > ${dir}/mine'`)
   t.equal(readFileSync(join(dir, 'mine'), 'utf8'), 'mine\n')
   await sh(`podman exec -e A=b -w /site kind-worker sh -c 'echo $A > new'; podman cp kind-worker:/site/new copied`)
   t.equal(await out('cat site/new copied'), 'b\nb\n')

@@ -2,10 +2,11 @@
 import t from 'tap'
 import { startCluster, until } from '../support/cluster.js'
 import { pod, userOf } from '../support/network-cluster.js'
+import { nodeProgramMount } from '../support/oci.js'
 import { repeated, total } from '../support/series.js'
 
 t.setTimeout(280_000)
-const cluster = await startCluster(t, { runtime: 'oci', nodes: 2, addons: 'system' })
+const cluster = await startCluster(t, { runtime: 'oci', nodes: 2, addons: 'system', nodeMounts: [nodeProgramMount] })
 const { kubectl, create } = userOf(cluster)
 const test = (name, body) => t.test(name, { timeout: 200_000 }, body)
 

@@ -10,6 +10,7 @@ import { createCluster, openImageStore } from '../../src/index.js'
 import { findTool } from '../../src/machine/host-tools.js'
 import { startCluster, until } from '../support/cluster.js'
 import { eventually, fromHost, nodePortService, pod, userOf } from '../support/network-cluster.js'
+import { nodeProgramMount } from '../support/oci.js'
 import { troupe } from '../support/troupe.js'
 
 const home = process.cwd()
@@ -25,6 +26,7 @@ const files = {
   'fixed/note': 'fixed ',
   'volumes/photos/note': 'photo ',
   single: 'single ',
+  'tools/note': 'tools ',
   'profiles/no-mkdir.json': '{"defaultAction":"SCMP_ACT_ALLOW","syscalls":[{"names":["mkdir","mkdirat"],"action":"SCMP_ACT_ERRNO"}]}',
 }
 for (const [path, text] of Object.entries(files)) {
@@ -45,6 +47,9 @@ const cluster = await startCluster(t, {
     'single:/var/run/troupe-test',
     'profiles:/var/lib/kubelet/seccomp/profiles',
     'volumes:/var/local-path-provisioner',
+    'tools:/tools',
+    `${process.env.KUBECTL}:/kubectl:ro`,
+    nodeProgramMount,
   ],
 })
 const { kubectl, create } = userOf(cluster)
@@ -107,10 +112,10 @@ test('published ports reach NodePorts, host ports, load balancers and the Ingres
 test('a pod manages a second cluster, and reaches no other port of the loopback', async (t) => {
   t.match(await troupe(['up', '--name=second', '--runtime=sim', '--nodes=0', '--replicas=1', '--ephemeral', '-d']), { code: 0 })
   t.teardown(() => troupe(['down', '--name=second']))
-  writeFileSync('internal', (await troupe(['kubeconfig', '--name=second', '--internal'])).stdout)
+  writeFileSync('tools/internal', (await troupe(['kubeconfig', '--name=second', '--internal'])).stdout)
   const server = createServer((_, response) => response.end('reached')).unref()
   await once(server.listen(7001, '127.0.0.1'), 'listening')
-  const script = `/v${process.env.KUBECTL} --kubeconfig /v${home}/internal create namespace made; wget -qO- host.k3d.internal:7001`
+  const script = `/v/kubectl --kubeconfig /v/tools/internal create namespace made; wget -qO- host.k3d.internal:7001`
   // kubectl may be linked dynamically.
   const paths = Object.entries({ v: '/', lib: '/lib', lib64: '/lib64' }).filter(([, path]) => existsSync(path))
   const volumes = paths.map(([name, path]) => ({ name, ...onHost(path) }))

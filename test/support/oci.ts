@@ -14,6 +14,8 @@ export type Identity = 'root' | 'subuids' | 'single-uid'
 const checkout = fileURLToPath(new URL('../../..', import.meta.url))
 // Some builds of Node load libraries from ../lib.
 const nodePrefix = dirname(dirname(process.execPath))
+/** An item of `nodeMounts` with which a pod can run this Node after a chroot into the hostPath `/`. */
+export const nodeProgramMount = `${nodePrefix}:${nodePrefix}:ro`
 const uid = 61_234
 const packages = { crun: 'crun', runc: 'runc', ip: 'iproute2', nft: 'nftables', newuidmap: 'uidmap', busybox: 'busybox-static' }
 

@@ -89,14 +89,12 @@ function alternativeTo(verb: string, { name, cluster }: Node): string {
   return `This machine cannot reach its address. "troupe status ${flag}" lists the URLs of the API server and of Services`
 }
 
-/** Runs a command on a node. Scripts expect a node to be a disposable container, so this machine's files are mounted read-only. */
 async function run({ name, cluster }: Node, options: Omit<NodeCommand, 'node'>): Promise<number> {
   const { running } = await requireRunning(cluster.kindName, `unknown cluster ${quoted(cluster.kindName)}`)
-  const code = await execOnNode(running, { ...options, node: name, protectsMachine: true })
+  const code = await execOnNode(running, { ...options, node: name })
   if (code !== 0)
     log(
-      `Note: ${quoted(name)} is a node of Troupe, and not a container. It has no files of kubeadm or containerd. It shows this machine's files ` +
-        `read-only, and "troupe node exec" can change those that you own.`,
+      `Note: ${quoted(name)} is a node of Troupe, and not a container. It has this machine's programs, and no files of kubeadm or containerd.`,
     )
   return code
 }

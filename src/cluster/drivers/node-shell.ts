@@ -1,14 +1,17 @@
 /** Asks the runtime server for the command line that enters a node, for `troupe node exec`. */
+import { existsSync } from 'node:fs'
 import { assert } from '../../base/assert.js'
 import { CodedError, messageOf } from '../../base/errors.js'
 import { networkSocketOf } from '../../base/network-socket.js'
-import { mountsOfNode } from '../../config/node-mounts.js'
+import { mountsOfNode, volumeFoldersOf } from '../../config/node-mounts.js'
+import { inheritedPathsOf } from '../../machine/inherited-paths.js'
 import { postRequest } from '../../machine/socket-request.js'
+import { volumeMountsFor } from '../../node/runtime/node-layout.js'
 import type { NodeShellRequest } from '../../node/runtime/protocol.js'
 import { internals } from '../cluster.js'
 import type { Cluster } from '../types.js'
 
-export type NodeShellOptions = Pick<NodeShellRequest, 'paths' | 'protectsMachine'>
+export type NodeShellOptions = Pick<NodeShellRequest, 'paths'>
 
 /** Resolves with a command line. To run a command on the node, append the working directory and then the command. */
 export async function prepareNodeShell(cluster: Cluster, node: string, options: NodeShellOptions): Promise<string[]> {
@@ -26,8 +29,18 @@ export async function prepareNodeShell(cluster: Cluster, node: string, options: 
       'RuntimeUnavailable',
       `only nodes with a kubelet on the oci runtime have files of their own, and the runtime is ${cluster.runtime.name}`,
     )
-  const mounts = mountsOfNode(system.settings.nodeMounts ?? [], node)
-  const request: NodeShellRequest = { ...options, node, directory: `${directory}/nodes/${node}`, mounts }
+  const { paths } = options
+  const { nodeMounts = [] } = system.settings
+  const volumes = volumeMountsFor(paths, volumeFoldersOf(directory, nodeMounts)).filter(({ hostPath }) => existsSync(hostPath))
+  const mounts = [...mountsOfNode(nodeMounts, node), ...volumes]
+  const root = {
+    directory: `${directory}/nodes/${node}`,
+    path: '/',
+    mounts,
+    hasOwnRoot: true,
+    inherited: inheritedPathsOf(directory) ?? [],
+  }
+  const request: NodeShellRequest = { node, root, paths }
   return postRequest<string[]>(networkSocketOf(runtimeSocket), 'nodeShell', request).catch((error: unknown) => {
     throw refusal('RequestFailed', messageOf(error))
   })

@@ -6,8 +6,10 @@ import { createLimiter } from '../../base/limiter.js'
 import { networkSocketOf } from '../../base/network-socket.js'
 import { type NodeSettings, nodeSettings, resolveOptions } from '../../config/options.js'
 import type { SupervisorSpec } from '../../kernel/supervision/child-spec.js'
+import { removeTree } from '../../machine/user-namespace.js'
 import type { KubeletConfig } from '../../node/kubelet/config.js'
 import type { KubeletProtocol } from '../../node/kubelet/protocol.js'
+import { ownRootOf } from '../../node/runtime/node-layout.js'
 import type { Started } from '../lifecycle.js'
 import { mapWorkers, withPlacement } from '../topology/placement.js'
 import { podNetworkNode } from '../topology/pod-network.js'
@@ -156,6 +158,9 @@ export class NodePool {
     const node = this.get(name)
     await this.stop(name)
     if (this.#hasActors(name)) await this.#cluster.supervisor.removeChild(actorsOf(name))
+    const { settings, dataDir } = this.#cluster
+    // A later node of this name is another machine.
+    if (settings.runtime === 'oci' && !isKwok(node)) await removeTree(ownRootOf(`${dataDir.path}/nodes/${name}`))
     this.#nodes.delete(name)
     if (!isKwok(node)) await this.#save()
     await this.onChange()

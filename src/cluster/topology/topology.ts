@@ -20,7 +20,7 @@ import { loopbackForPods } from '../../base/cluster-names.js'
 import { limits } from '../../base/limits.js'
 import type { PublishedPort } from '../../base/node-mappings.js'
 import { kubeletLabelsOf } from '../../config/node-config.js'
-import { holdsVolumes, mountsOfNode } from '../../config/node-mounts.js'
+import { mountsOfNode, volumeFoldersOf } from '../../config/node-mounts.js'
 import type { ClusterSettings, NodeSettings } from '../../config/options.js'
 import type { ChildSpec, SupervisorSpec } from '../../kernel/supervision/child-spec.js'
 import type { KubeletConfig } from '../../node/kubelet/config.js'
@@ -239,13 +239,11 @@ export function namesFor(
 
 function mountsFor(
   { name }: NodeSettings,
-  { nodeMounts = [] }: ClusterSettings,
+  { runtime, nodeMounts = [] }: ClusterSettings,
   { directory }: ClusterEnvironment,
-): Pick<KubeletConfig, 'mounts' | 'machinePaths'> {
+): Pick<KubeletConfig, 'mounts' | 'volumeFolders'> {
   const mounts = mountsOfNode(nodeMounts, name)
-  if (mounts.length === 0) return {}
-  const volumes = nodeMounts.find(holdsVolumes)
-  return { mounts, machinePaths: [`${directory}/`, ...(volumes ? [`${volumes.hostPath}/pvc-`] : [])] }
+  return runtime === 'oci' ? { mounts, volumeFolders: volumeFoldersOf(directory, nodeMounts) } : {}
 }
 
 export function nodeSupervisor(node: NodeSettings, settings: ClusterSettings, environment: ClusterEnvironment): SupervisorSpec {

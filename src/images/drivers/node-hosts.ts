@@ -2,7 +2,7 @@
  * Finds a registry's host entries in the files of a cluster's nodes, as containerd does at each pull. The nodes share one image store, so
  * the files of any node apply to all. This machine's own hosts.toml files are not read.
  */
-import { existsSync, readdirSync, readFileSync, statSync } from 'node:fs'
+import { existsSync, readdirSync, readFileSync, realpathSync, statSync } from 'node:fs'
 import { join, posix } from 'node:path'
 import { parse as parseToml } from 'smol-toml'
 import type { ContainerdRegistry } from '../../base/containerd-registry.js'
@@ -100,12 +100,13 @@ function dockerLayout(names: readonly string[]): HostEntry {
 
 /** Replaces the node paths of CAs, certificates and keys with paths on this machine, and checks that each file holds PEM. */
 function withLocatedFiles({ hosts, server, isDefault }: RegistryHosts, folder: string, files: NodeFiles): RegistryHosts {
+  // The user's configuration may name a file of this machine. A folder that a pod can have written must not make a pull use such a key.
+  const isOnNode = folder !== '/' && files.roots?.().some((root) => staysIn(root, posix.join(folder, 'hosts.toml')))
   const locate = (name: string, kind: string): string => {
     const path = posix.resolve(folder, name)
     files.onFile?.(path)
-    // A node also has the files of this machine.
-    const location = locationsOf(path, files)[0] ?? path
-    if (!existsSync(location)) throw new CodedError('InvalidOption', `no node has the file ${path}`)
+    const location = locationsOf(path, files)[0] ?? (kind === 'PRIVATE KEY' && isOnNode ? undefined : path)
+    if (!location || !existsSync(location)) throw new CodedError('InvalidOption', `no node has the file ${path}`)
     if (!readSmallFile(location).includes(`${kind}-----`))
       throw new CodedError('InvalidOption', `${path} has no ${kind.toLowerCase()} in PEM`)
     return location
@@ -128,8 +129,13 @@ function readSmallFile(location: string): string {
 export function locationsOf(path: string, { mounts = [], roots }: NodeFiles): string[] {
   const holding = mounts.filter(({ nodePath }) => isAtOrBelow(path, nodePath)).sort((a, b) => b.nodePath.length - a.nodePath.length)
   const mounted = holding.map(({ hostPath, nodePath }) => join(hostPath, posix.relative(nodePath, path)))
-  return [...mounted, ...(roots?.() ?? []).map((root) => join(root, path))].filter((location) => existsSync(location))
+  const own = (roots?.() ?? []).filter((root) => staysIn(root, path)).map((root) => join(root, path))
+  return [...mounted.filter((location) => existsSync(location)), ...own]
 }
+
+/** Whether the path exists in a node's root, and no symbolic link leads it to this machine's files. */
+const staysIn = (root: string, path: string): boolean =>
+  existsSync(join(root, path)) && isAtOrBelow(realpathSync(join(root, path)), realpathSync(root))
 
 function namesIn(directory: string, files: NodeFiles): string[] {
   const listed = locationsOf(directory, files).flatMap((location) => (statSync(location).isDirectory() ? readdirSync(location) : []))

@@ -19,9 +19,9 @@ export interface KubeletConfig extends Versioned {
   /** Directory of the port map, on hosts whose loopback has only 127.0.0.1. */
   readonly portMap?: string
   readonly mounts?: readonly NodeMount[]
-  /** Prefixes of the paths of volumes that Troupe provisions. They mean this machine's files, even below one of `mounts`. */
-  readonly machinePaths?: readonly string[]
-  /** The pod address range, such as 127.244.1.0/24. The first ten addresses are reserved for the node. */
+  /** On oci, the folders of this machine that hold the provisioned volumes. */
+  readonly volumeFolders?: readonly string[]
+  /** The pod address range, such as 127.244.1.0/24. The first address is the node's. */
   readonly podCidr: string
   /** The node's InternalIP. Defaults to the first address of podCidr. */
   readonly nodeIp?: string
@@ -108,7 +108,7 @@ export const briefWaitMs = 100
 /** Upstream has no limit by default. Here the nodes are often the user's own machine, which a runaway pod must not exhaust. */
 export const pidsLimitOf = ({ podPidsLimit = 4096 }: KubeletConfig): number | undefined => (podPidsLimit > 0 ? podPidsLimit : undefined)
 
-/** The number of addresses at the start of a node's range that are not assigned to pods. */
+/** The number of addresses at the start of a node's range that pods get only when the others are taken. */
 export const reservedAddresses = 10
 
 export const logLimitsOf = (config: KubeletConfig): LogLimits => ({

@@ -22,7 +22,7 @@ function hasRunWith(pod: Pod, volume: string): boolean {
 
 /** Calls `mount` with the volume's path replaced by the current location of its files, and records an event if the two differ. */
 export async function mountInPlace(
-  { volumes: { data }, recorder }: KubeletParts,
+  { config, volumes: { data }, recorder }: KubeletParts,
   { pod }: PodState,
   {
     volume,
@@ -32,11 +32,15 @@ export async function mountInPlace(
   mount: (content: VolumeContent) => Promise<MountedVolume>,
 ): Promise<MountedVolume> {
   if (!data || (content.type !== 'host' && content.type !== 'local')) return mount(content)
-  if (persistent?.spec?.csi?.driver === cloudDiskDriver) return mount({ ...content, path: data.cloudDisk(content.path) })
+  const hasOwnRoot = config.runtime === 'oci'
+  if (persistent?.spec?.csi?.driver === cloudDiskDriver)
+    return mount({ ...content, path: data.cloudDisk(content.path), isOnMachine: hasOwnRoot })
   const provisioned = persistent &&
     provisionedPath(persistent) && { path: content.path, isDiskImage: isPowerLossVolume(persistent), hasRun: hasRunWith(pod, volume.name) }
   const path = provisioned ? await data.provisioned(provisioned) : data.userPath(content.path)
-  const mounted = await mount({ ...content, path })
+  // A PersistentVolume that was written by hand can have the provisioner's annotation, with any path.
+  const isKept = /\/pvc-[-0-9a-f]{36}$/.test(path) || path === `${config.dataDirectory}/volumes/${persistent?.metadata.name}`
+  const mounted = await mount({ ...content, path, isOnMachine: hasOwnRoot && Boolean(provisioned) && isKept })
   if (path !== content.path)
     recorder.event(
       podReference(pod),

@@ -2,7 +2,8 @@
 import type { PersistentVolume, Volume } from '../../api/types/core-v1.js'
 import { isPowerLossVolume } from '../../api/volumes/power-loss.js'
 import { provisionedPath } from '../../api/volumes/provisioned.js'
-import { codeOf } from '../../base/errors.js'
+import { codeOf, messageOf } from '../../base/errors.js'
+import { mountAdvice, ownRootOf } from '../runtime/node-layout.js'
 import type { LocalVolume } from '../runtime/runtime.js'
 import { firstUser, VolumeError } from './claims.js'
 import { completeResize } from './expansion.js'
@@ -11,14 +12,13 @@ import type { KubeletParts } from './parts.js'
 import { bytesOf } from './pod-resources.js'
 import { type PodState, podReference } from './pod-state.js'
 import { devicePath, inPodDirectory, showInPodDirectory, volumePath } from './volume-layout.js'
-import type { MountedVolume } from './volumes.js'
+import type { MountedVolume, VolumeContent } from './volumes.js'
 
 export async function setUpLocal(
   parts: KubeletParts,
   state: PodState,
   volume: Volume,
-  persistent: PersistentVolume,
-  path: string,
+  { persistent, path, isOnMachine }: Extract<VolumeContent, { type: 'local' }>,
 ): Promise<MountedVolume> {
   const { runtime, config, recorder } = parts
   if (!runtime.mountLocal) return { hostPath: path }
@@ -27,12 +27,14 @@ export async function setUpLocal(
   const block = volumeMode === 'Block'
   if (block && persistent.metadata.annotations?.['pv.kubernetes.io/provisioned-by'] === 'kubernetes.io/host-path')
     throw new Error('the provisioner kubernetes.io/host-path makes directories, not block devices. Use a local PersistentVolume')
+  const onNode = config.runtime === 'oci' && !isOnMachine ? nodePathOf(parts, path) : undefined
   // Like a provisioned hostPath volume, a local one gets its folder on first use.
-  if (local && provisionedPath(persistent) && !isPowerLossVolume(persistent))
+  if (local && !onNode && provisionedPath(persistent) && !isPowerLossVolume(persistent))
     await parts.volumes.setUp(path, { type: 'host', path, hostType: 'DirectoryOrCreate', managed: true })
-  const onNode = nodePathOf(config, path)
-  const { location, readOnly: isInReadOnlyMount } = locateOnNode(parts, path)
-  const readOnly = isInReadOnlyMount || volume.persistentVolumeClaim?.readOnly === true || (!block && mountOptions.includes('ro'))
+  const located = isOnMachine ? { location: path, readOnly: false } : locateOnNode(parts, path)
+  // Only the runtime sees the links in a folder that belongs to a container's user.
+  const location = (onNode && (await runtime.prepareHostPath?.(onNode))) ?? located.location
+  const readOnly = located.readOnly || volume.persistentVolumeClaim?.readOnly === true || (!block && mountOptions.includes('ro'))
   const request: LocalVolume = {
     name,
     path: location,
@@ -45,7 +47,9 @@ export async function setUpLocal(
     ...(isPowerLossVolume(persistent) ? { imageBytes: imageBytes(parts, state, persistent) } : {}),
   }
   const { path: hostPath, mounted } = await runtime.mountLocal(request).catch((error: unknown) => {
-    throw VolumeError.at(failedStep(block, codeOf(error)), name, error)
+    const isMissing = onNode && codeOf(error) === 'VolumePath' && location.startsWith(ownRootOf(config.directory))
+    const cause = isMissing ? `${messageOf(error).replace(location, () => path)}. ${mountAdvice(path)}` : error
+    throw VolumeError.at(failedStep(block, codeOf(error)), name, cause)
   })
   const warn = (reason: string, message: string) => recorder.event(podReference(state.pod), 'Warning', reason, message)
   if (!block && mountOptions.length > 0 && !mounted)
@@ -53,7 +57,7 @@ export async function setUpLocal(
   if (block) await parts.volumes.link(inPodDirectory(config, state.pod, devicePath('local-volume', name)), hostPath)
   const isShown =
     !block && !mounted && (await showInPodDirectory(parts, state.pod, volumePath('local-volume', name), { hostPath, readOnly }))
-  const source = { hostPath, mounted: mounted || isShown, ...(onNode.mounts && !mounted && { onNode }) }
+  const source = { hostPath, mounted: mounted || isShown, ...(onNode && !mounted && { onNode }) }
   if (readOnly) return { ...source, readOnly }
   const expand = () => completeResize(parts, state.pod, persistent, 'capacity', async () => runtime.expandLocal?.(request))
   // Changing the group would lock out the pod that came first.

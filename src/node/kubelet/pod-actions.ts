@@ -168,7 +168,7 @@ async function mountVolume(
   content: VolumeContent,
 ): Promise<MountedVolume> {
   const { name, persistentVolumeClaim } = volume
-  if (content.type === 'local') return setUpLocal(parts, state, volume, content.persistent, content.path)
+  if (content.type === 'local') return setUpLocal(parts, state, volume, content)
   if (content.type === 'image') return { hostPath: '', readOnly: true, image: { name: content.image, pullPolicy: content.pullPolicy } }
   if (content.type === 'host') {
     const mounted = await setUpHostPath(parts, state, content, persistentVolumeClaim?.readOnly === true)

@@ -11,6 +11,7 @@ import type { NamespaceModes, RuntimeInfo, SandboxConfig } from '../runtime/runt
 import { portMappings, sysctlName } from './admission.js'
 import { pidsLimitOf, runsContainers } from './config.js'
 import { containerLabels } from './container-config.js'
+import { nodePathOf } from './host-paths.js'
 import type { KubeletParts } from './parts.js'
 import { logDirectory, podDirectory } from './pod-actions.js'
 import { describeUnsupported, hasFeature, unsupportedFields } from './pod-fields.js'
@@ -52,6 +53,7 @@ export async function runSandbox(parts: KubeletParts, state: PodState, attempt: 
       ...(sysctls ? { sysctls: Object.fromEntries(sysctls.map(({ name, value }) => [sysctlName(name), value])) } : {}),
       ...(needsPodGroup(pod) ? { resources: sandboxResources(allocatedPod(state)) } : {}),
       ...(config.runtime === 'cri' ? criFields(parts, state) : {}),
+      ...(config.runtime === 'oci' && pod.spec?.hostIPC ? await sharedMemoryOf(parts) : {}),
       pidsLimit: pidsLimitOf(config),
       namespaces: namespaceModes(pod, info),
       portMappings: portMappings(pod),
@@ -74,6 +76,11 @@ export async function completeSandbox(parts: KubeletParts, state: PodState, ip: 
   // CNI maps the hostPorts. The hosts file belongs to the containers once they exist.
   if (state.containers.every(({ phase }) => phase !== 'running'))
     await writeHosts(parts, state.pod, ip, `${podDirectory(parts, state)}/etc-hosts`)
+}
+
+async function sharedMemoryOf(parts: KubeletParts): Promise<Pick<SandboxConfig, 'sharedMemory'>> {
+  const sharedMemory = await parts.runtime.prepareHostPath?.(nodePathOf(parts, '/dev/shm'), { type: 'Directory' })
+  return sharedMemory ? { sharedMemory } : {}
 }
 
 function criFields(parts: KubeletParts, state: PodState): Pick<SandboxConfig, 'logDirectory' | 'privileged' | 'annotations'> {

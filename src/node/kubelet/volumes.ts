@@ -11,6 +11,7 @@ import type { ConfigMap, KeyToPath, PersistentVolume, Pod, PodCertificateProject
 import { type CsiVolumeId, cloudDiskDriver } from '../../api/volumes/attachment.js'
 import { isPowerLossVolume } from '../../api/volumes/power-loss.js'
 import { bytesOfBase64 } from '../../base/bytes.js'
+import type { MachinePath } from '../../base/node-mappings.js'
 import type { MemoryOptions, NodeLocation, NodePath } from '../runtime/runtime.js'
 import type { PodCredentials } from './pod-certificates.js'
 import { podLimits, podRequests } from './pod-resources.js'
@@ -47,9 +48,11 @@ export type VolumeContent =
       readonly readOnly?: boolean
       /** The name of a cloud disk's PersistentVolume, which is a CSI volume to other programs. */
       readonly csiName?: string
+      /** The path is this machine's and not the oci node's, because Troupe keeps the volume. */
+      readonly isOnMachine?: boolean
     }
   /** A local or power-loss PersistentVolume, or a hostPath one in Block mode. */
-  | { readonly type: 'local'; readonly path: string; readonly persistent: PersistentVolume }
+  | { readonly type: 'local'; readonly path: string; readonly persistent: PersistentVolume; readonly isOnMachine?: boolean }
   /** A volume type without a driver. Only simulated nodes can set it up. */
   | { readonly type: 'unsupported'; readonly message: string }
   /** Without `persistent`, an inline volume. */
@@ -101,6 +104,8 @@ export interface DataVolumes {
   cloudDisk(path: string): string
   /** For a hostPath or local volume of the user's. A path outside the data directory stays as it is. */
   userPath(path: string): string
+  /** See NodePath.inherited. Throws during the first start of an older data directory, until they are known. */
+  inheritedPaths(): readonly MachinePath[]
 }
 
 /** Creates a pod's directories and files. Paths are absolute. Error messages are shown to users. */
@@ -115,7 +120,7 @@ export interface Volumes {
   move?(from: string, to: string): Promise<void>
   /** Writes a file in place. Its inode must stay the same, because containers have it bind-mounted. */
   writeFile(path: string, text: string): Promise<void>
-  /** Where one of the node's own files is on this machine. Any other path is returned unchanged. */
+  /** Where a path of the node is on this machine. */
   locate(path: NodePath): NodeLocation
   /** Creates or replaces a symbolic link, and creates its directory. */
   link(path: string, target: string): Promise<void>

@@ -17,7 +17,7 @@
  */
 
 import type { MetricsSnapshot } from '../../base/metrics.js'
-import type { NodeMount } from '../../base/node-mappings.js'
+import type { MachinePath, NodeMount } from '../../base/node-mappings.js'
 import type { Task } from '../../kernel/activity.js'
 import type { LogLimits } from './log-limits.js'
 import type { ContainerMeasurement, FileSystemUsage } from './measurements.js'
@@ -123,6 +123,8 @@ export interface SandboxConfig {
   /** Host files to bind over /etc/hosts and /etc/resolv.conf, if the runtime can. If absent, the host's own are used. */
   readonly hostsFile?: string
   readonly resolvConfFile?: string
+  /** The node's /dev/shm, for a pod with hostIPC on the oci runtime. */
+  readonly sharedMemory?: string
   /** The cluster DNS: its `ip:port`, the search domains, and whether resolvConfFile also points to it. */
   readonly names?: { readonly server: string; readonly searches: readonly string[]; readonly inFile: boolean }
   /** Sysctls for the sandbox's namespaces, by dotted name. */
@@ -152,6 +154,10 @@ export interface NodePath {
   readonly directory: string
   readonly path: string
   readonly mounts?: readonly NodeMount[]
+  /** Whether the node's root is in its directory, as on oci. Otherwise it is the machine's. */
+  readonly hasOwnRoot?: boolean
+  /** The machine's paths that the node shows in its own root, because its data directory is older than that root. */
+  readonly inherited?: readonly MachinePath[]
 }
 
 /** Where a NodePath is on this machine. */
@@ -540,8 +546,11 @@ export interface Runtime {
   fileSystems?(directories: readonly string[]): Promise<readonly (FileSystemUsage | null)[]>
   /** The kubelet's series for work that the runtime does in its place: managing the control groups of pods. */
   metrics?(): Promise<MetricsSnapshot>
-  /** Checks or creates a hostPath volume, and returns where it is on this machine. Only oci and cri nodes use it. */
-  prepareHostPath?(path: NodePath, options: HostPathOptions): Promise<string>
+  /**
+   * Returns where a node's path is on this machine. With `options`, checks or creates it as a hostPath volume. Only oci and cri nodes use
+   * it.
+   */
+  prepareHostPath?(path: NodePath, options?: HostPathOptions): Promise<string>
   /** Measured by the runtime, because the kubelet may lack access to files that containers wrote. */
   diskUsage?(containers: readonly string[], directories: readonly string[]): Promise<DiskUsage>
   /** The text of a regular file in a volume, at most 1 MiB; null if there is none. Refuses links that leave the volume. */

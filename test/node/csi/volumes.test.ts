@@ -15,6 +15,9 @@ const [host, registry] = await Promise.all([startHost('worker'), startRegistry({
 t.teardown(() => Promise.all([host.kill(), registry.stop()]))
 Object.assign(process.env, registry.env, { HOME: host.dir, XDG_DATA_HOME: host.dir, XDG_CACHE_HOME: host.dir })
 
+const checkout = fileURLToPath(new URL('../../../..', import.meta.url))
+const driverFiles = [checkout, dirname(dirname(process.execPath))]
+
 const starters = {
   async cri(t) {
     const [cluster] = await Promise.all([
@@ -31,7 +34,9 @@ const starters = {
   },
   async oci(t) {
     // The drivers' sockets get paths that are too long for a socket address.
-    const cluster = await startCluster(t, { runtime: 'oci', nodes: 1, dataDir: `${host.dir}/${'long'.repeat(20)}` })
+    const dataDir = `${host.dir}/${'long'.repeat(20)}`
+    const nodeMounts = [`${host.dir}/data-oci`, ...driverFiles].map((path) => `${path}:${path}`)
+    const cluster = await startCluster(t, { runtime: 'oci', nodes: 1, dataDir, nodeMounts })
     const [{ metadata }] = await cluster.client.list('nodes')
     return {
       cluster,
@@ -72,8 +77,7 @@ const storage = [
 ]
 
 function driverPod(data) {
-  const checkout = fileURLToPath(new URL('../../../..', import.meta.url))
-  const paths = ['/var/lib/kubelet', data, checkout, dirname(dirname(process.execPath)), ...['/lib', '/lib64'].filter(existsSync)]
+  const paths = ['/var/lib/kubelet', data, ...driverFiles, ...['/lib', '/lib64'].filter(existsSync)]
   const volumeMounts = paths.map((path, i) => ({
     name: `v${i}`,
     mountPath: path === data ? '/data' : path,
@@ -94,10 +98,10 @@ function pod(name, volume, use = { volumeMounts: [{ name: 'v', mountPath: '/v' }
 
 for (const [runtime, start] of Object.entries(starters))
   t.test(runtime, { timeout: 280_000 }, async (t) => {
-    const { cluster, node, root, killKubelet } = await start(t)
-    const { client } = cluster
     const data = `${host.dir}/data-${runtime}`
     mkdirSync(data)
+    const { cluster, node, root, killKubelet } = await start(t)
+    const { client } = cluster
     const soon = (what, check) => until(what, check, 60_000)
     const calls = (name) =>
       readFileSync(`${data}/calls`, 'utf8')

@@ -5,12 +5,21 @@ import t from 'tap'
 import { createCluster, openImageStore } from '../../../src/index.js'
 import { startCluster } from '../../support/cluster.js'
 import { denyIngress, eventually, fromHost, nodePortService, pod, readinessProbe, userOf } from '../../support/network-cluster.js'
+import { nodeProgramMount } from '../../support/oci.js'
 import { programsOf } from '../../support/troupe.js'
 
 await (await openImageStore()).import(process.env.ARCHIVE)
-const options = { runtime: 'oci', nodes: 2, replicas: 1, addons: 'ingress', hostLoopbackPorts: [7001], dataDir: `${tmpdir()}/cluster` }
+const options = {
+  runtime: 'oci',
+  nodes: 2,
+  replicas: 1,
+  addons: 'ingress',
+  hostLoopbackPorts: [7001, 7002],
+  dataDir: `${tmpdir()}/cluster`,
+}
 const cluster = await startCluster(t, {
   ...options,
+  nodeMounts: [nodeProgramMount],
   kubeControllerManager: { 'cluster-cidr': '10.8.0.0/16' },
   kubeApiServer: { 'service-cluster-ip-range': '10.9.0.0/16' },
 })

@@ -1,20 +1,28 @@
 /** Run by machine.test.ts, once for each kind of user. */
-import { existsSync, readdirSync, readFileSync } from 'node:fs'
+import { existsSync, mkdirSync, readdirSync, readFileSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import t from 'tap'
+import { forgetInheritedPaths } from '../../../src/cluster/drivers/inherit-paths.js'
+import { hasKeptFiles } from '../../../src/cluster/drivers/kept-files.js'
 import { createCluster, openImageStore } from '../../../src/index.js'
 import { eventually, pod, userOf } from '../../support/network-cluster.js'
 
 await (await openImageStore()).import(process.env.ARCHIVE)
-const isRoot = process.getuid() === 0
 const options = { runtime: 'oci', nodes: 2, replicas: 1, dataDir: `${tmpdir()}/cluster` }
 let cluster = await createCluster(options)
 t.teardown(() => cluster.stop())
 const { kubectl, create } = userOf(cluster)
 const sh = (name, script) => kubectl(`exec ${name} -- sh -c`, script)
 const test = (name, body) => t.test(name, { timeout: 300_000 }, body)
-/** Root would create these tests' paths on the machine. */
-const rootlessTest = (name, body) => isRoot || test(name, body)
+
+/** Returns the cluster's warnings about paths. */
+async function restart(whileStopped = () => {}) {
+  await cluster.stop()
+  await whileStopped()
+  const warnings = []
+  cluster = await createCluster({ ...options, onLog: ({ actor, message }) => actor === 'cluster' && warnings.push(message) })
+  return warnings.filter((message) => /path/i.test(message))
+}
 
 /** Each mount is a volumeMount with the hostPath's `path` and `type`. */
 function mounting(name, mounts, { script = '', container = {}, ...spec } = {}) {
@@ -49,8 +57,7 @@ test("pods find their node's logs through each path that leads to them", async (
   t.equal(await sh('shipper', 'echo 1 >/var/log/positions.db; cat /host/var/log/positions.db'), '1', '/var/log is writable')
   t.notOk(existsSync('/var/log/positions.db'))
   t.notMatch(await sh('other', 'ls /var/log'), /positions/)
-  const seen = (await sh('shipper', 'ls -A /var/log')).split('\n')
-  t.has(new Set(seen), new Set(readdirSync('/var/log')), "the machine's own logs stay visible")
+  t.equal(await sh('shipper', 'ls -A /var/log'), 'containers\npods\npositions.db', "the machine's logs are not there")
   t.match(await sh('shipper', 'touch /host/var/log/x /host/var/log/pods/x'), /Read-only[\s\S]*Read-only/)
 
   await kubectl('delete pod talker')
@@ -62,7 +69,7 @@ test("pods find their node's logs through each path that leads to them", async (
   )
 })
 
-rootlessTest('the mounts of common log shippers and node agents start', async (t) => {
+test('the mounts of common log shippers and node agents start', async (t) => {
   const readOnly = (path, more = {}) => ({ path, mountPath: `/host${path}`, readOnly: true, ...more })
   const mounts = [
     ...['/var/lib/docker/containers', '/run/log/journal', '/var/log/journal', '/dev/disk', '/var/run', '/var/lib/'].map((path) => ({
@@ -82,10 +89,41 @@ rootlessTest('the mounts of common log shippers and node agents start', async (t
   await start(t, mounting('agent', mounts, { hostPID: true, hostNetwork: true, script: 'echo a >/sockets/a; echo b >/state/b' }))
   const read = 'cat /m/-var-run/troupe-agent/a /rootfs/run/troupe-agent/a /m/-var-lib-/troupe-agent/b'
   await eventually(t, () => sh('agent', read), /^a\na\nb$/, 'and agree')
-  t.equal(await sh('agent', 'cat /rootfs/etc/passwd'), readFileSync('/etc/passwd', 'utf8').trim())
+  const roots = ['/proc/1/root', '/host/proc/1/root', '/rootfs/proc/1/root', '/rootfs']
+  t.equal(await sh('agent', `ls -d ${roots.map((root) => `${root}${options.dataDir}/pki`).join(' ')} 2>/dev/null; echo end`), 'end')
+  t.equal(await sh('agent', 'cat /rootfs/etc/os-release'), readFileSync('/etc/os-release', 'utf8').trim())
+  t.match(await sh('agent', 'cat /host/proc/meminfo /rootfs/proc/meminfo /rootfs/etc/hosts'), /MemTotal[\s\S]*MemTotal[\s\S]*localhost/)
 })
 
-rootlessTest("a hostPath that the user cannot create is the node's own", async (t) => {
+test("a privileged pod that mounts the node's root reaches none of the user's files", async (t) => {
+  const mine = `${tmpdir()}/mine`
+  mkdirSync(mine)
+  writeFileSync(`${mine}/key`, 'private')
+  const mounts = [
+    { path: '/', mountPath: '/host' },
+    { path: '/dev' },
+    { path: '/swapped', type: 'DirectoryOrCreate', mountPath: '/swapped' },
+  ]
+  const spec = mounting('root', mounts, { container: { securityContext: { privileged: true } }, hostIPC: true })
+  const swap = `mkdir -p /host${mine}; touch /host${mine}/own; rmdir /host/swapped; ln -s ${mine} /host/swapped`
+  const volumeMounts = [{ name: 'v0', mountPath: '/host' }]
+  spec.spec.initContainers = [{ name: 'swap', image: 'busybox', imagePullPolicy: 'Never', command: ['sh', '-ec', swap], volumeMounts }]
+  spec.metadata.annotations = { 'kubectl.kubernetes.io/default-container': 'root' }
+  await start(t, spec)
+  t.equal(await sh('root', `ls /swapped/; ls /host${mine}; ls /host${tmpdir()}`), 'own\nown\nmine', 'a link leads to the node')
+  const table = (await sh('root', 'cat /proc/mounts')).split('\n').map((line) => line.split(' '))
+  const writable = table.filter(([, path, , flags]) => /^\/host(?!\/var\/l)/.test(path) && flags.startsWith('rw'))
+  t.strictSame(
+    writable.map(([, path]) => path),
+    ['/host', '/host/dev/shm'],
+  )
+  t.equal(await sh('root', 'touch /dev/shm/troupe-test >/dev/null; ls /host/dev/shm'), 'troupe-test', "hostIPC is the node's")
+  t.notOk(existsSync('/dev/shm/troupe-test'))
+  t.strictSame(readdirSync(mine), ['key'])
+  await kubectl('delete pod root')
+})
+
+test("a hostPath is the node's own", async (t) => {
   const data = { path: '/troupe-data/db', mountPath: '/data' }
   const writes = [data, { path: '/usr/troupe.conf', type: 'FileOrCreate', mountPath: '/conf' }]
   await start(t, mounting('writer', writes, { script: 'echo kept >>/data/x; chown 999 /data; chmod 700 /data; touch /tmp/done' }))
@@ -101,13 +139,66 @@ rootlessTest("a hostPath that the user cannot create is the node's own", async (
   await create(missing)
   await start(t, mounting('reader', reads))
   t.equal(await sh('reader', 'cat /a/x /b; touch /c/y /d/z; ls /a/new'), 'kept\nkept\ny')
-  t.strictSame(['/troupe-data', '/usr/troupe.conf', '/usr/troupe-sub'].filter(existsSync), [])
-  t.ok(existsSync(`${tmpdir()}/on-host`), "a path that the user can create is the machine's")
+  t.strictSame(['/troupe-data', '/usr/troupe.conf', '/usr/troupe-sub', `${tmpdir()}/on-host`].filter(existsSync), [])
   await eventually(t, () => kubectl('describe pod missing'), /check failed: \/troupe-data\/db is not a directory/, 'another node lacks it')
   await kubectl('delete pod missing reader agent other shipper')
-  await cluster.stop()
-  cluster = await createCluster(options)
+  await restart()
   await eventually(t, () => sh('writer', 'cat /data/x'), /^kept\nkept$/, 'it survives a restart')
+})
+
+test('an older data directory keeps the paths that its objects use, and only those', async (t) => {
+  const [used, planned, later] = ['used', 'planned', 'later'].map((name) => `${tmpdir()}/${name}`)
+  for (const folder of [used, planned, later]) mkdirSync(folder)
+  for (const folder of [used, planned, later]) writeFileSync(`${folder}/note`, 'machine')
+  const metadata = { name: 'idle', labels: { app: 'idle' } }
+  const template = { metadata, spec: mounting('idle', [{ path: planned, readOnly: true }]).spec }
+  await create({
+    apiVersion: 'apps/v1',
+    kind: 'Deployment',
+    metadata,
+    spec: { replicas: 0, selector: { matchLabels: metadata.labels }, template },
+  })
+  await start(t, mounting('old', [{ path: used, mountPath: '/v' }]))
+  t.strictSame(await restart(), [], 'a new directory inherits nothing')
+
+  const stateFile = `${options.dataDir}/state.json`
+  const { inheritedPaths: _, ...olderState } = JSON.parse(readFileSync(stateFile, 'utf8'))
+  const notice = `: ${used}, ${planned} (read-only). Drop`
+  t.match(await restart(() => writeFileSync(stateFile, JSON.stringify(olderState))), [notice])
+  await eventually(t, () => sh('old', 'cat /v/note && touch /v/new'), /^machine$/, 'the pod has its files')
+  t.ok(existsSync(`${used}/new`))
+  await start(t, mounting('new', [{ path: later }, { path: planned }]))
+  t.match(await sh('new', `ls ${later}; cat ${planned}/note; touch ${planned}/new`), /^machine.*Read-only/s)
+
+  t.match(await restart(), [notice], 'the list is remembered, and does not grow')
+  t.strictSame(await restart(() => forgetInheritedPaths(options.dataDir)), [])
+  await kubectl('delete pod old new')
+})
+
+test('the pool passes on no cluster whose pods have left files, and a removed node takes its files along', async (t) => {
+  const fresh = await createCluster({ runtime: 'oci', nodes: 1, replicas: 1 })
+  t.teardown(() => fresh.stop())
+  const run = async (name, script, volume, nodeName = 'node-1') => {
+    const container = { volumeMounts: [{ name: 'v', mountPath: '/v' }], command: ['sh', '-c', script] }
+    await fresh.apply(mounting(name, [], { container, volumes: [{ name: 'v', ...volume }], restartPolicy: 'Never', nodeName }))
+    await fresh.waitFor(`pod/${name}`, ({ status }) => status.phase === 'Succeeded', { timeoutMs: 60_000 })
+  }
+  const claim = { accessModes: ['ReadWriteOnce'], resources: { requests: { storage: '1Mi' } } }
+  await fresh.apply({ apiVersion: 'v1', kind: 'PersistentVolumeClaim', metadata: { name: 'data' }, spec: claim })
+  const claimed = { persistentVolumeClaim: { claimName: 'data' } }
+  for (const [name, volume] of Object.entries({ claim: claimed, scratch: { emptyDir: {} } })) await run(`idle-${name}`, 'true', volume)
+  t.equal(await hasKeptFiles(fresh), false)
+  await run('writer', 'touch /v/file', claimed)
+  t.equal(await hasKeptFiles(fresh), true, 'a claim')
+  const { path } = (await fresh.client.list('persistentvolumes'))[0].spec.hostPath
+  await run('by-path', 'rm /v/file', { hostPath: { path } })
+  t.equal(await hasKeptFiles(fresh), true, 'a hostPath')
+
+  for (const name of ['first', 'second']) {
+    await fresh.nodes.add({ name: 'extra' })
+    await t.resolves(run(name, 'mkdir /v/once', { hostPath: { path: '/data' } }, 'extra'), name)
+    await fresh.nodes.remove('extra')
+  }
 })
 
 test('the kubelet serves measurements with the labels of cAdvisor', async (t) => {

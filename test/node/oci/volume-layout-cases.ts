@@ -8,7 +8,10 @@ import { startCluster, until } from '../../support/cluster.js'
 import { programsOf } from '../../support/troupe.js'
 
 const home = process.cwd()
+const disks = `${home}/disks`
+mkdirSync(disks)
 const cluster = await startCluster(t, {
+  nodeMounts: [`${disks}:/disks`],
   runtime: 'oci',
   nodes: 1,
   replicas: 1,
@@ -31,9 +34,9 @@ function claim(name, spec, annotations = {}) {
 }
 
 function local(name, mountOptions = []) {
-  mkdirSync(`${home}/${name}`)
+  mkdirSync(`${disks}/${name}`)
   const nodeAffinity = { required: { nodeSelectorTerms: [{ matchExpressions: [{ key: 'kubernetes.io/os', operator: 'Exists' }] }] } }
-  const spec = { accessModes, capacity: { storage: '1Mi' }, nodeAffinity, mountOptions, local: { path: `${home}/${name}` } }
+  const spec = { accessModes, capacity: { storage: '1Mi' }, nodeAffinity, mountOptions, local: { path: `/disks/${name}` } }
   return [object('PersistentVolume', name, { spec }), claim(`claim-${name}`, { storageClassName: '', volumeName: name })]
 }
 
@@ -146,7 +149,7 @@ await test("deleting a pod removes its directory and keeps its claims' files", a
   await client.delete('pod/app')
   await until('the directory is gone', () => !existsSync(`${home}/c/nodes/node-1/pods/${metadata.uid}`))
   t.equal(await sh('agent', `grep -c ${metadata.uid} /proc/mounts`), '0')
-  const folders = ['scratch', `c/volumes/${provisioned}`, `c/addons/cloud/disks/${cloud}`]
+  const folders = ['disks/scratch', `c/volumes/${provisioned}`, `c/addons/cloud/disks/${cloud}`]
   t.strictSame(
     folders.map((path) => readFileSync(`${home}/${path}/file`, 'utf8')),
     ['disk\n', 'provisioned\n', 'cloud\n'],

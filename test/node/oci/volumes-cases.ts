@@ -23,12 +23,10 @@ writeStdoutSynchronously()
 const { BLANK: blank, RAW: raw, ARCHIVE: archive } = process.env
 const isRoot = process.getuid() === 0
 const home = tmpdir()
-// The CDI specs of the test's driver stay in this mount namespace.
-if (isRoot) execFileSync('mount', ['-n', '-t', 'tmpfs', 'tmpfs', '/run'])
 if (isRoot) execFileSync('mount', ['-n', '--mkdir', '-t', 'tmpfs', '-o', 'ro', 'tmpfs', `${home}/partly/frozen`])
 const images = await openImageStore()
 await images.import(archive).finally(() => images.close())
-const cluster = await startCluster(t, { runtime: 'oci', nodes: 1, dataDir: `${home}/c` })
+const cluster = await startCluster(t, { runtime: 'oci', nodes: 1, dataDir: `${home}/c`, nodeMounts: [`${home}:${home}`] })
 const { client } = cluster
 const [{ metadata: node }] = await client.list('nodes')
 
@@ -95,6 +93,8 @@ await t.test('a path must exist, and be a directory or a device', async (t) => {
   const volumes = [...local('missing', `${home}/disk/data`), ...local('file', `${home}/file`)]
   await cluster.apply([...volumes, user('missing', 'missing'), user('file', 'file')])
   await warned('missing', /^FailedMount: MountVolume.NewMounter initialization failed for volume "missing" : path ".*" does not exist$/)
+  await cluster.apply([...local('unmounted', '/var/cache'), user('unmounted', 'unmounted')])
+  await warned('unmounted', /path "\/var\/cache" does not exist\. .* --node-mount \/var\/cache:\/var\/cache/)
   await warned('file', /^FailedMount: .* only directory and block device are supported$/)
   t.notOk(existsSync(`${home}/disk`), 'the path is not created')
   mkdirSync(`${home}/disk/data`, { recursive: true })
@@ -175,7 +175,11 @@ if (isRoot) {
       claimant('with', [{ name: 'c', request: 'r' }]),
     ])
     await warned('with', /^FailedPrepareDynamicResources: .* DRA driver dra.test is not registered$/)
-    const plugin = await startDraDriver(driver, `${cluster.dataDir}/nodes/${node.name}/plugins_registry/dra.sock`, '/run/cdi')
+    const plugin = await startDraDriver(
+      driver,
+      `${cluster.dataDir}/nodes/${node.name}/plugins_registry/dra.sock`,
+      `${cluster.dataDir}/nodes/${node.name}/root/run/cdi`,
+    )
     t.teardown(plugin.stop)
     plugin.error = 'too hot'
     await warned('with', /NodePrepareResources failed for ResourceClaim card: too hot$/)

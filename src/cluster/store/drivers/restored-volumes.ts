@@ -5,7 +5,7 @@
  */
 import { existsSync, readdirSync, realpathSync } from 'node:fs'
 import { join } from 'node:path'
-import type { PersistentVolume } from '../../../api/types/core-v1.js'
+import type { PersistentVolume, Pod } from '../../../api/types/core-v1.js'
 import { provisionedForAnnotation, provisionedPath } from '../../../api/volumes/provisioned.js'
 import { messageOf } from '../../../base/errors.js'
 import { copyTree } from '../../../machine/copy-tree.js'
@@ -51,6 +51,14 @@ function isEmpty(path: string): boolean {
   }
 }
 
+/** Whether an oci cluster has a hostPath or local volume that Troupe did not provision. */
+function usesNodeFiles(items: Items): boolean {
+  if (!Buffer.from(items('/registry/minions/')[0]?.value ?? []).includes('troupe-oci:')) return false
+  const volumes = items(volumeKeys).flatMap(({ value }) => parse<PersistentVolume>(value) ?? [])
+  if (volumes.some((volume) => (volume.spec?.hostPath ?? volume.spec?.local) && !provisionedPath(volume))) return true
+  return items('/registry/pods/').some(({ value }) => parse<Pod>(value)?.spec?.volumes?.some(({ hostPath }) => hostPath))
+}
+
 /** Copies the snapshot's volumes into `dataDir`. `report` gets each line for the user. Repeating an interrupted call copies the rest. */
 export async function restoreVolumes(dataDir: DataDir, items: Items, report: (line: string) => void): Promise<void> {
   const { path: target } = dataDir
@@ -86,6 +94,10 @@ export async function restoreVolumes(dataDir: DataDir, items: Items, report: (li
     else if (volume.metadata.annotations?.[provisionedForAnnotation])
       report(`Warning: volume "${name}" has no files here. Unless its node is on another machine, its ${wait}`)
   }
+  if (usesNodeFiles(items) && !existsSync(join(target, 'nodes')))
+    report(
+      "Warning: a snapshot does not have the nodes' files, so hostPath and local volumes lack them. Add this machine's with --node-mount",
+    )
   if (!source || copied === 0) return
   report(`Copied the present files of ${copied === 1 ? '1 volume' : `${copied} volumes`} from "${source}"`)
   if (await isLocked(source)) report('Warning: that cluster is running, so a file that a pod was writing may be incomplete')

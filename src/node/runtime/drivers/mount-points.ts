@@ -2,12 +2,16 @@
 import { execFile } from 'node:child_process'
 import { existsSync, mkdirSync, realpathSync, statSync, writeFileSync } from 'node:fs'
 import { rm, rmdir } from 'node:fs/promises'
+import { release } from 'node:os'
 import { dirname, join } from 'node:path'
 import { readMounts } from '../../../machine/mounts.js'
 import type { MemoryOptions } from '../runtime.js'
 
 /** Reports whether an absolute path is the directory itself or lies below it. */
 export const isWithin = (path: string, directory: string): boolean => join(path, '/').startsWith(join(directory, '/'))
+
+/** Whether the kernel can make the mounts below a bind mount read-only too. */
+export const hasRecursiveReadOnly = release().localeCompare('5.12', 'en', { numeric: true }) >= 0
 
 /** Runs a system program. Rejects with its error output. */
 export function runTool(program: string, ...args: string[]): Promise<void> {

@@ -28,6 +28,12 @@ function isPlaceholder(path: string, stats: Stats): boolean {
   return stats.isSymbolicLink() || (stats.isDirectory() ? entriesOf(path).length === 0 : stats.size === 0)
 }
 
+/** Leaves any other file alone. */
+export function removePlaceholder(path: string): void {
+  const stats = lookAt(path)
+  if (stats && isPlaceholder(path, stats)) rmSync(path, { recursive: true })
+}
+
 const shapeOf = (path: string, stats: Stats): string => (stats.isSymbolicLink() ? `-> ${readlinkSync(path)}` : String(stats.isDirectory()))
 
 /** Whether `copy` exists and is no placeholder. Removes a placeholder that does not match the host's file `original`. */

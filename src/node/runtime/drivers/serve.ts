@@ -71,8 +71,6 @@ function serveControl(node: string, socket: Socket, containers: ContainerTable, 
   }
 }
 
-const localNode = { ownsVarLog: true }
-
 function commonCalls(containers: ContainerTable): Calls {
   return {
     list: (_, node) => containers.list(node),
@@ -82,9 +80,9 @@ function commonCalls(containers: ContainerTable): Calls {
     removeSandbox: ({ id }) => containers.removeSandbox(id as string),
     createContainer: ({ sandbox, config }) => {
       const given = config as ContainerConfig
-      return containers.create(sandbox as string, { ...given, mounts: expandNodeMounts(given.mounts, localNode) })
+      return containers.create(sandbox as string, { ...given, mounts: expandNodeMounts(given.mounts) })
     },
-    prepareHostPath: ({ path, options }) => prepareNodePath(path as NodePath, options as HostPathOptions, localNode),
+    prepareHostPath: ({ path, options }) => prepareNodePath(path as NodePath, options as HostPathOptions | undefined),
     startContainer: ({ id }) => containers.start(id as string),
     updateContainer: ({ id, resources }) => containers.update(id as string, resources as ContainerResources),
     stopContainer: ({ id, graceMs }) => containers.stop(id as string, graceMs as number),

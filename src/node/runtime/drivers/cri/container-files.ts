@@ -19,7 +19,7 @@ export async function prepareMounts(directory: string, config: ContainerConfig, 
   await Promise.all([directory, dirname(config.logPath)].map((path) => mkdir(path, { recursive: true })))
   const mounts: Mount[] = [{ hostPath: createMessageFile({ directory }), containerPath: config.terminationMessagePath, readOnly: false }]
   if (hostsFile) mounts.push({ hostPath: hostsFile, containerPath: '/etc/hosts', readOnly: false })
-  for (const mount of expandNodeMounts(config.mounts, { ownsVarLog: false })) {
+  for (const mount of expandNodeMounts(config.mounts)) {
     const { hostPath, subPath, ownership, image } = mount
     const bind = (pinned: string) => bindPinned(pinned, join(directory, `subpath-${mounts.length}`))
     try {

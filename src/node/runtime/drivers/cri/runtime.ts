@@ -67,7 +67,7 @@ export function connectCriRuntime(options: CriOptions): Runtime {
     stats: () => containers.stats(),
     measure: () => containers.measure(),
     fileSystems: measureFileSystems,
-    prepareHostPath: (path, type) => prepareNodePath(path, type, { ownsVarLog: false }),
+    prepareHostPath: prepareNodePath,
     diskUsage: async (ids, directories) => ({
       containers: await Promise.all(ids.map((id) => writtenBytes(id).catch(() => 0))),
       directories: await Promise.all(directories.map(directoryBytes)),

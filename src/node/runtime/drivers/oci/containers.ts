@@ -141,11 +141,11 @@ export class OciContainers extends ContainerTable<OciEntry, OciSandbox> {
       ...(readOnly ? image.config.volumes.map((path, index) => bundle.writableDirectory(layers, path, index)) : []),
       ...sandbox.pause.mounts.map((mount) => ({ ...mount, readOnly: readOnly && mount.containerPath.startsWith('/etc/') })),
     ]
-    // CSI drivers mount the host's /dev, where only root can create the mount point of /dev/termination-log.
-    const inHostDev = config.mounts.some(
+    // CSI drivers mount the host's /dev, where the mount point of /dev/termination-log needs root and a writable mount.
+    const hostDev = config.mounts.find(
       (mount) => resolve(mount.hostPath) === '/dev' && resolve(mount.containerPath) === dirname(config.terminationMessagePath),
     )
-    if (!(host.rootless && inHostDev))
+    if (!hostDev || !(host.rootless || hostDev.readOnly))
       binds.push({ hostPath: createMessageFile(entry), containerPath: config.terminationMessagePath, readOnly: false })
     const prepare = (mount: Mount) => bundle.prepareVolume(mount, sandbox.ownedVolumes)
     for (const mount of config.mounts) binds.push(await (users ? users.prepareVolume(mount, prepare) : prepare(mount)))

@@ -1,8 +1,9 @@
 /** What the OCI runtime reports about itself to kubelets and in the start banner. */
-import { release } from 'node:os'
+
 import type { MachineWarning } from '../../../../base/machine-warning.js'
 import type { RuntimeFeatures, RuntimeInfo } from '../../runtime.js'
 import { describeMachine } from '../machine.js'
+import { hasRecursiveReadOnly } from '../mount-points.js'
 import { appArmorSupport } from './apparmor.js'
 import type { Host } from './host.js'
 import { noRangeForPods } from './id-ranges.js'
@@ -33,7 +34,7 @@ export function featuresOf(host: Host): RuntimeFeatures {
     hostIPC: true,
     hostname: true,
     mounts: true,
-    recursiveReadOnlyMounts: release().localeCompare('5.12', 'en', { numeric: true }) >= 0 || 'it needs Linux 5.12 or later',
+    recursiveReadOnlyMounts: hasRecursiveReadOnly || 'it needs Linux 5.12 or later',
     mountPropagation: true,
     blockDevices: true,
     deviceDrivers: true,

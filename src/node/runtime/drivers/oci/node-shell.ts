@@ -5,20 +5,25 @@
 import { randomUUID } from 'node:crypto'
 import { mkdirSync, realpathSync, writeFileSync } from 'node:fs'
 import { join, relative } from 'node:path'
+import { fileURLToPath } from 'node:url'
+import { pnpFlags } from '../../../../base/node-flags.js'
 import { isAtOrBelow } from '../../../../base/node-mappings.js'
 import { posixShell } from '../../../../base/shell.js'
 import { findTool } from '../../../../machine/host-tools.js'
 import { readMounts } from '../../../../machine/mounts.js'
 import type { NodeShellRequest } from '../../protocol.js'
 import { isWithin } from '../mount-points.js'
-import { isSystemPath, type RootLayer, rootLayersOf } from '../node-files.js'
+import { type RootLayer, rootLayersOf } from '../node-files.js'
 import { lookAt } from '../placeholders.js'
+import { shellWords } from './engine.js'
 import type { Host } from './host.js'
+
+/** Holds the node's own programs, which take the place of the machine's. */
+const toolsPath = '/run/troupe/bin'
 
 /** Programs of kind's node image, with the reason why the machine's own must not run in their place. */
 const missingPrograms: Readonly<Record<string, string>> = {
-  'crictl ctr containerd':
-    'nodes run no containerd. Load images with "kind load" or "troupe image import", list them with "troupe image ls", and see containers with kubectl',
+  'ctr containerd': 'nodes run no containerd. Load images with "kind load" or "troupe image import", and list them with "crictl images"',
   'systemctl service journalctl':
     'nodes run no systemd. "troupe kill kubelet-NODE" restarts a kubelet, and "troupe logs" prints its log. A changed hosts.toml needs no restart',
   'kubeadm kubelet': 'the control plane and the kubelets are actors of Troupe. Configure them when the cluster is created',
@@ -38,7 +43,7 @@ const harmlessMounts = `case "$*" in '' | -l) exec cat /proc/mounts ;; '--make-r
  * Returns a shell script that mounts the node's files and runs a command there. Its arguments are the mount table, the root directory, the
  * node's name, the working directory and the command.
  */
-const enterRoot = (tools: string): string => `set -e
+const enterRoot = `set -e
 mount -n -c -a -T "$1" || { echo 'Cannot mount the files of the node' >&2; exit 125; }
 rm "$1"
 hostname "$3" 2>/dev/null || true
@@ -46,58 +51,62 @@ hostname "$3" 2>/dev/null || true
 export KUBECONFIG=/etc/kubernetes/admin.conf
 root=$2 node=$3
 shift 3
-exec chroot "$root" /bin/sh -c ${posixShell.quote(`PATH=${posixShell.quote(tools)}:$PATH; unset OLDPWD; cd "$1" || exit 126; shift; exec "$@"`)} "$node" "$@"`
+exec chroot "$root" /bin/sh -c ${posixShell.quote(`PATH=${toolsPath}:$PATH; unset OLDPWD; cd "$1" || exit 126; shift; exec "$@"`)} "$node" "$@"`
 
-interface Namespaces {
+interface ServerDetails {
   /** The path of the node's network namespace. */
   readonly network: string
   /** Whether the server has a user namespace of its own. */
   readonly hasUser: boolean
+  /** The socket that serves the request `nodeContents`. */
+  readonly socket: string
 }
 
 /**
  * Returns a command line that enters the node. The caller appends the working directory and the command. It can run only once, because it
  * deletes its mount table.
  */
-export function prepareNodeShell(host: Host, request: NodeShellRequest, { network, hasUser }: Namespaces): string[] {
-  const [root, tools, table] = ['root', 'bin', randomUUID()].map((name) => join(host.runDirectory, 'node-shell', name)) as [
-    string,
-    string,
-    string,
-  ]
+export function prepareNodeShell(host: Host, request: NodeShellRequest, { network, hasUser, socket }: ServerDetails): string[] {
+  const directory = join(host.runDirectory, 'node-shell')
+  const root = join(directory, 'root')
+  const tools = join(directory, 'bin', request.node)
+  const table = join(directory, randomUUID())
   mkdirSync(root, { recursive: true })
-  if (mkdirSync(tools, { recursive: true })) writeMissingPrograms(tools)
-  writeFileSync(table, mountTable(host, request, root))
+  if (mkdirSync(tools, { recursive: true })) {
+    writeMissingPrograms(tools)
+    writeCrictl(tools, socket, request.node)
+  }
+  writeFileSync(table, mountTable(host, request, root, tools))
   const pid = process.env['TROUPE_HOST_PID'] ?? ''
   const nsenter = findTool('nsenter') ?? 'nsenter'
   const user = hasUser ? ['--user', '--preserve-credentials'] : []
   return [
     ...[nsenter, '--target', pid, ...user, '--mount', '--ipc', `--pid=/proc/${pid}/ns/pid_for_children`],
     ...[nsenter, `--net=${network}`, findTool('unshare') ?? 'unshare', '--mount', '--uts'],
-    ...['/bin/sh', '-c', enterRoot(tools), 'sh', table, root, request.node],
+    ...['/bin/sh', '-c', enterRoot, 'sh', table, root, request.node],
   ]
 }
 
 /** Returns the mounts of the node's root in the format of fstab(5), so that a single `mount -a` makes them all. */
-function mountTable(host: Host, { directory, mounts, paths, protectsMachine }: NodeShellRequest, root: string): string {
+function mountTable(host: Host, { root: onNode, paths }: NodeShellRequest, root: string, tools: string): string {
   const current = readMounts()
   const inherited = current.filter(({ path }) => host.mounts.some((mount) => mount.path === path))
-  const isProtected = ({ path, isMachines }: RootLayer): boolean =>
-    isMachines && !/^\/(dev|proc|sys)(\/|$)/.test(path) && (protectsMachine || isSystemPath(path))
   /** Returns the writable mounts below a layer. Each needs its own read-only entry, because the option `ro` is not recursive. */
   const mountsBelow = (layer: RootLayer): RootLayer[] =>
     inherited
       .filter(({ path, flags }) => flags.includes('rw') && path !== layer.location && isAtOrBelow(path, layer.location))
       .filter(({ path }) => path !== host.runDirectory && lookAt(path))
       .map(({ path }) => ({ ...layer, location: path, path: join(layer.path, relative(layer.location, path)) }))
-  const layers = rootLayersOf({ directory: realpathSync(directory), mounts, path: '/' }, paths, protectsMachine ? ['/tmp'] : [])
-    .map((layer) => ({ ...layer, readOnly: layer.readOnly || isProtected(layer) }))
+  const mounts = [...(onNode.mounts ?? []), { hostPath: tools, nodePath: toolsPath, readOnly: true }]
+  const layers = rootLayersOf({ ...onNode, directory: realpathSync(onNode.directory), mounts }, paths)
+    // Scripts set the sysctls of the node's network.
+    .map((layer) => (layer.path === '/proc' ? { ...layer, readOnly: false } : layer))
     .flatMap((layer) => [layer, ...(layer.readOnly ? mountsBelow(layer) : [])])
   const lines = layers.map(({ location, path, readOnly, isMachines }) => {
     // A read-only mount repeats the source's nosuid, nodev and noexec, because the kernel refuses to clear them in a user namespace.
     const { flags = [] } = current.findLast((mount) => isWithin(location, mount.path)) ?? {}
     const kept = readOnly ? ['ro', ...flags.filter((flag) => ['nosuid', 'nodev', 'noexec'].includes(flag))] : []
-    // unbindable: the new root is inside a host directory that is bound into it, and must not be copied into itself.
+    // unbindable: the new root can be inside a host directory that is bound into it, and must not be copied into itself.
     // nofail: a host file may have been deleted since it was listed.
     const options = [...(path === '/' ? ['bind', 'unbindable'] : ['rbind']), ...kept, ...(isMachines ? ['nofail'] : [])]
     return `${escaped(location)} ${escaped(join(root, path))} none ${options.join(',')} 0 0\n`
@@ -106,6 +115,13 @@ function mountTable(host: Host, { directory, mounts, paths, protectsMachine }: N
 }
 
 const escaped = (path: string): string => path.replace(/[ \t-\r\\]/g, (char) => `\\${char.charCodeAt(0).toString(8).padStart(3, '0')}`)
+
+/** Node.js and Troupe are not among the node's files, so the program runs among the server's. */
+function writeCrictl(directory: string, socket: string, node: string): void {
+  const program = fileURLToPath(new URL('./crictl-main.js', import.meta.url))
+  const command = shellWords(['nsenter', '--mount=/proc/1/ns/mnt', process.execPath, ...pnpFlags(process), program, socket, node])
+  writeFileSync(join(directory, 'crictl'), `#!/bin/sh\nexec ${command} "$@"\n`, { mode: 0o755 })
+}
 
 function writeMissingPrograms(directory: string): void {
   for (const [names, reason] of Object.entries(missingPrograms))

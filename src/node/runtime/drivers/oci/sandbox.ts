@@ -74,7 +74,7 @@ export async function startPause(host: Host, request: PauseRequest): Promise<Pau
   writeFileSync(hostname, `${config.hostname}\n`)
   const own = (file: string | undefined) => (ids && file ? copyForPod(file, bundle, ids) : file)
   const files = {
-    '/dev/shm': config.namespaces?.ipc === 'node' ? '/dev/shm' : shm,
+    '/dev/shm': config.sharedMemory ?? shm,
     '/etc/hostname': own(hostname),
     '/etc/hosts': own(config.hostsFile),
     '/etc/resolv.conf': own(config.resolvConfFile),

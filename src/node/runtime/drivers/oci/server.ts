@@ -18,8 +18,8 @@ import { openPodNetwork } from '../../../network/drivers/pod-network.js'
 import { contains, ipv4Range } from '../../../network/ipam.js'
 import type { PodNetworkConfig } from '../../../network/protocol.js'
 import { ownRootOf } from '../../node-layout.js'
-import type { NodeShellRequest } from '../../protocol.js'
-import type { MemoryOptions, PulledImage, PullOptions } from '../../runtime.js'
+import type { NodeContents, NodeShellRequest } from '../../protocol.js'
+import type { MemoryOptions, PulledImage, PullOptions, RuntimeState } from '../../runtime.js'
 import { detachDisks, localVolumeCalls } from '../local-volumes.js'
 import { mountMemory } from '../mount-points.js'
 import { serveRuntime } from '../serve.js'
@@ -86,8 +86,13 @@ async function main(options: OciServerOptions): Promise<void> {
   network.handle({
     async nodeShell(request: NodeShellRequest) {
       const { prepareNodeShell } = await import('./node-shell.js')
-      return prepareNodeShell(host, request, { network: await network.nodeNamespace(request.node), hasUser: options.setup.rootless })
+      return prepareNodeShell(host, request, {
+        network: await network.nodeNamespace(request.node),
+        hasUser: options.setup.rootless,
+        socket: options.network.socket,
+      })
     },
+    nodeContents: ({ node }: { readonly node: string }) => contentsOf(containers.list(node), images),
   })
   await serveRuntime(options.socket, containers, {
     info: () => describeRuntime(host),
@@ -107,6 +112,18 @@ async function main(options: OciServerOptions): Promise<void> {
   })
   const { level, reason } = describeRuntime(host)
   process.stdout.write(`${JSON.stringify({ type: 'ready', level, reason, warnings: [...hostWarnings(host), ...network.warnings] })}\n`)
+}
+
+async function contentsOf({ sandboxes, containers }: RuntimeState, store: LayeredImageStore): Promise<NodeContents> {
+  const images = (await store.list()).map(({ id, repoTags, repoDigests, size }) => ({ id, repoTags, repoDigests, size }))
+  return {
+    images,
+    containers: containers.map((container) => {
+      const { name = '', namespace = '' } = sandboxes.find(({ id }) => id === container.sandboxId)?.config ?? {}
+      const imageId = images.find(({ repoDigests }) => repoDigests.includes(container.imageId))?.id ?? container.imageId
+      return { ...container, imageId, pod: name, namespace }
+    }),
+  }
 }
 
 async function pullImage(
