@@ -4,7 +4,7 @@ import { exactJson } from '../api/codec/exact-json.js'
 import { CodedError } from '../base/errors.js'
 import { controlOf } from '../cluster/control/endpoint.js'
 import { factsOf, methods } from '../cluster/control/methods.js'
-import { readsOtherFiles } from '../cluster/remote/pool-lease.js'
+import { keepsFiles, readsOtherFiles } from '../cluster/remote/pool-lease.js'
 import type { Cluster, ClusterOptions, JournalEntry } from '../index.js'
 
 /** The members of a Cluster that hold methods. */
@@ -25,7 +25,7 @@ export async function resetToStart(cluster: Cluster): Promise<boolean> {
   if (cluster.state !== 'running') return false
   await cluster.reset()
   if (controlOf(cluster).isUsed || (await hasEnteredPods(cluster))) return false
-  if (cluster.runtime.name !== 'sim' && (await (await import('../cluster/drivers/kept-files.js')).hasKeptFiles(cluster))) return false
+  if (await keepsFiles(cluster)) return false
   return (await cluster.actors()).every(({ restarts }) => restarts === 0) && cluster.crashes().length === 0
 }
 

@@ -2,9 +2,8 @@
 import { existsSync, readdirSync } from 'node:fs'
 import type { PersistentVolume, Pod } from '../../api/types/core-v1.js'
 import { provisionedPath } from '../../api/volumes/provisioned.js'
+import { ownRootOf } from '../../base/node-layout.js'
 import { locateVolume } from '../../machine/volume-folders.js'
-import { volumePath } from '../../node/kubelet/volume-layout.js'
-import { ownRootOf } from '../../node/runtime/node-layout.js'
 import type { Cluster } from '../types.js'
 
 /** A folder that only a container's user can read counts as filled. */
@@ -21,7 +20,7 @@ const hasFilledEmptyDir = (nodes: string, { metadata, spec }: Pod): boolean =>
   (spec?.volumes ?? []).some(
     ({ name, emptyDir }) =>
       emptyDir &&
-      (emptyDir.medium === 'Memory' || isFilled(`${nodes}/${spec?.nodeName}/pods/${metadata.uid}/${volumePath('empty-dir', name)}`)),
+      (emptyDir.medium === 'Memory' || isFilled(`${nodes}/${spec?.nodeName}/pods/${metadata.uid}/volumes/kubernetes.io~empty-dir/${name}`)),
   )
 
 /** Call it after a reset. A node gets its root at the first use of a hostPath, a local volume or `troupe node exec`. */

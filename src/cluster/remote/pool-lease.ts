@@ -1,5 +1,7 @@
 /** Decides whether a test's cluster comes from the run's pool, and what a shared cluster depends on. */
+
 import type { ClusterOptions } from '../../config/cluster-options.js'
+import type { Cluster } from '../types.js'
 import { poolVariable } from './drivers/pool-address.js'
 import { lease, type PooledCluster } from './drivers/pool-client.js'
 
@@ -78,4 +80,9 @@ export async function leaseFromPool(options: ClusterOptions): Promise<PooledClus
     value === undefined || name === 'manifests' || ([...portableOptions, ...flagOptions].includes(name) && isPortable(value))
   if (!directory || !Object.entries(options).every(fits)) return undefined
   return lease(directory, options)
+}
+
+/** Whether the next test file would find files that pods have written. Call it after a reset. */
+export async function keepsFiles(cluster: Cluster): Promise<boolean> {
+  return cluster.runtime.name !== 'sim' && (await import('../drivers/kept-files.js')).hasKeptFiles(cluster)
 }

@@ -1,6 +1,6 @@
 /** Sets up the volumes that are a path on the node. runtime/drivers/node-files.ts decides where such a path is on this machine. */
 
-import { kubeletPath, mountAdvice, ownRootOf, volumeMountsFor } from '../runtime/node-layout.js'
+import { kubeletPath, mountAdvice, ownRootOf, volumeMountsFor } from '../../base/node-layout.js'
 import type { ContainerConfig, NodeLocation, NodePath } from '../runtime/runtime.js'
 import { runsContainers } from './config.js'
 import type { KubeletParts } from './parts.js'

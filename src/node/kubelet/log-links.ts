@@ -1,5 +1,5 @@
 /** Keeps /var/log/containers: one symbolic link for each container's log, whose name tells log shippers the pod and the container. */
-import { logLinksOf, podLogsOf, podLogsPath } from '../runtime/node-layout.js'
+import { logLinksOf, podLogsOf, podLogsPath } from '../../base/node-layout.js'
 import type { Container, RuntimeState } from '../runtime/runtime.js'
 import { runsContainers } from './config.js'
 import type { KubeletParts } from './parts.js'

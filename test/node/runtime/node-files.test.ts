@@ -1,9 +1,9 @@
 import { existsSync, lutimesSync, mkdirSync, readdirSync, readFileSync, renameSync, rmSync, symlinkSync, writeFileSync } from 'node:fs'
 import t from 'tap'
+import { volumeMountsFor } from '../../../src/base/node-layout.js'
 import { pathsToInherit } from '../../../src/cluster/drivers/inherit-paths.js'
 import { expandNodeMounts, locateNodePath, prepareNodePath } from '../../../src/node/runtime/drivers/node-files.js'
 import { isOwnEntry, setPlaceholders } from '../../../src/node/runtime/drivers/placeholders.js'
-import { volumeMountsFor } from '../../../src/node/runtime/node-layout.js'
 
 const skip = process.platform !== 'linux' && 'only Linux runs containers'
 

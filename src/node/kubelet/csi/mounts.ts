@@ -4,9 +4,9 @@
  */
 import type { PersistentVolume, Volume } from '../../../api/types/core-v1.js'
 import { codeOf, messageOf } from '../../../base/errors.js'
+import { kubeletPath } from '../../../base/node-layout.js'
 import type { EventRecorder } from '../../../client/events.js'
 import { csiDrivers } from '../../../client/resources.js'
-import { kubeletPath } from '../../runtime/node-layout.js'
 import type { Attachments } from '../attachments.js'
 import { completeResize } from '../expansion.js'
 import type { PluginRegistry } from '../plugin-registry.js'

@@ -1,7 +1,7 @@
 /**
  * The file system of one node, as hostPath volumes see it. The kubelet's directory and the logs are always in the node's directory.
  *
- * An oci node has its own root there too. Of the host it shows only the system folders (node-root.ts), the option `nodeMounts`, and the
+ * An oci node has its own root there too. Of the host it shows only the system folders (base/node-layout.ts), the option `nodeMounts`, and the
  * paths that an older data directory has inherited. A cri node is the whole host, and its own root holds only what cannot be created there.
  * Symbolic links are followed here, as the node would, because the host would follow them to its own files.
  *
@@ -12,12 +12,21 @@
 import { accessSync, constants, existsSync, mkdirSync, readlinkSync, realpathSync, statSync, utimesSync, writeFileSync } from 'node:fs'
 import { basename, dirname, join, relative, resolve } from 'node:path'
 import { CodedError } from '../../../base/errors.js'
+import {
+  kubeletPath,
+  logLinksOf,
+  logLinksPath,
+  mountAdvice,
+  ownRootOf,
+  podLogsOf,
+  podLogsPath,
+  systemPaths,
+} from '../../../base/node-layout.js'
 import type { MachinePath, NodeMount } from '../../../base/node-mappings.js'
-import { kubeletPath, logLinksOf, logLinksPath, mountAdvice, ownRootOf, podLogsOf, podLogsPath } from '../node-layout.js'
 import type { HostPathOptions, Mount, NodeLocation, NodePath } from '../runtime.js'
 import { prepareHostPath } from './host-path.js'
 import { hasRecursiveReadOnly, isWithin } from './mount-points.js'
-import { furnishRoot, machineIdOf, passesLink, rootLinks, systemPaths } from './node-root.js'
+import { furnishRoot, machineIdOf, passesLink, rootLinks } from './node-root.js'
 import { entriesOf, isOwnEntry, lookAt, setPlaceholders } from './placeholders.js'
 
 interface ResolvedPath {
@@ -156,7 +165,7 @@ class NodeFiles {
     for (const folder of [this.#root, podLogsOf(directory), logLinksOf(directory)])
       if (hasOwnRoot && passesLink(folder, '/')) throw new Error(`${folder} must be a directory, but is a symbolic link`)
     if (creates) this.#createFolders()
-    if (hasOwnRoot) for (const path of systemPaths) this.#show({ path, readOnly: true })
+    if (hasOwnRoot) for (const path of systemPaths.filter((one) => !rootLinks.has(one))) this.#show({ path, readOnly: true })
     for (const one of inherited.toSorted((a, b) => a.path.length - b.path.length)) this.#show(one)
     for (const nodeMount of mounts.toSorted((a, b) => a.nodePath.length - b.nodePath.length)) {
       const { hostPath, nodePath, readOnly } = nodeMount

@@ -1,22 +1,12 @@
-/** The files that an oci node starts with: a few of its own, and the machine's system folders, which it can only read. */
+/** The files that an oci node starts with: the usual folders, and a few files in /etc. */
 import { createHash } from 'node:crypto'
 import { chmodSync, mkdirSync, readlinkSync, symlinkSync, writeFileSync } from 'node:fs'
 import { basename, dirname, join } from 'node:path'
-import { ownRootOf } from '../node-layout.js'
+import { ownRootOf, programFolders } from '../../../base/node-layout.js'
 import { entriesOf, isOwnEntry, lookAt, removePlaceholder } from './placeholders.js'
 
-const programFolders = ['/bin', '/sbin', '/lib', '/lib32', '/lib64', '/libx32']
 /** Most distributions make these links into /usr, and their programs depend on that. */
 const linkedFolders = programFolders.filter((path) => lookAt(path)?.isSymbolicLink())
-
-/** Of /usr and /etc, only parts that hold no files of a user are listed. */
-export const systemPaths: readonly string[] = [
-  ...['/proc', '/sys', '/dev', '/run/udev/data'],
-  ...programFolders.filter((path) => !linkedFolders.includes(path)),
-  ...[...programFolders, '/libexec', '/share'].map((path) => `/usr${path}`),
-  ...['alternatives', 'ld.so.cache', 'localtime', 'os-release', 'resolv.conf', 'services', 'timezone'].map((name) => `/etc/${name}`),
-  ...['/etc/ssl/certs', '/etc/ca-certificates', '/etc/pki/ca-trust', '/etc/pki/tls/certs'],
-]
 
 /** The symbolic links in every node's root, with their targets. */
 export const rootLinks: ReadonlyMap<string, string> = new Map([

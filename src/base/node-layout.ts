@@ -1,9 +1,20 @@
-/** The places in a node's directory that pods see at a real node's paths. */
-import type { NodeMount } from '../../base/node-mappings.js'
+/** Where the files of a node are: in its directory, or among the machine's. */
+import type { NodeMount } from './node-mappings.js'
 
 export const kubeletPath = '/var/lib/kubelet'
 export const podLogsPath = '/var/log/pods'
 export const logLinksPath = '/var/log/containers'
+
+export const programFolders = ['/bin', '/sbin', '/lib', '/lib32', '/lib64', '/libx32']
+
+/** The machine's paths that an oci node shows, read-only. Of /usr and /etc, only parts that hold no files of a user are listed. */
+export const systemPaths: readonly string[] = [
+  ...['/proc', '/sys', '/dev', '/run/udev/data'],
+  ...programFolders,
+  ...[...programFolders, '/libexec', '/share'].map((path) => `/usr${path}`),
+  ...['alternatives', 'ld.so.cache', 'localtime', 'os-release', 'resolv.conf', 'services', 'timezone'].map((name) => `/etc/${name}`),
+  ...['/etc/ssl/certs', '/etc/ca-certificates', '/etc/pki/ca-trust', '/etc/pki/tls/certs'],
+]
 
 export const podLogsOf = (directory: string): string => `${directory}/logs`
 export const logLinksOf = (directory: string): string => `${directory}/log-links`
