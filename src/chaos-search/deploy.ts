@@ -42,7 +42,7 @@ export async function deploy(cluster: Cluster, objects: readonly Unstructured[],
     const custom = applied.filter(({ apiVersion }) => apiVersion.includes('.') && !apiVersion.includes('.k8s.io/'))
     return custom.length > 0 ? recorder.secrets.maskData(await awaitOperators(cluster, custom, limits)) : undefined
   } catch (error) {
-    throw new CodedError(codeOf(error) ?? 'StartFailed', messageOf(error), {
+    throw new CodedError(codeOf(error) ?? 'StartFailed', recorder.secrets.mask(messageOf(error)), {
       cause: error,
       details: { diagnostics: await recorder.collect() },
     })
@@ -83,7 +83,7 @@ async function awaitOperators(cluster: Cluster, resources: readonly Unstructured
     const pods = (await cluster.client.list('pods', { ...limits, allNamespaces: true })).filter((pod) =>
       namespaces.has(pod.metadata.namespace ?? ''),
     )
-    const unready = pods.find((pod) => !isUp(pod) && !isPodTerminal(pod))
+    const unready = pods.find((pod) => !isUp(pod) && !isPodTerminal(pod) && isAwaited({ ...pod, kind: 'Pod' } as KubeObject))
     // An operator may delete a resource that it has carried out.
     const current = await Promise.all(resources.map((one) => currentOf(cluster, one, limits)))
     const isTheirs = ({ metadata }: Unstructured): boolean =>
@@ -95,7 +95,9 @@ async function awaitOperators(cluster: Cluster, resources: readonly Unstructured
     const problem = unready ? describeProblem(unready) : work
     const uids = pods.map(({ metadata }) => metadata.uid).join()
     if (problem || uids !== known) [known, since] = [uids, performance.now()]
-    if (performance.now() > deadline) return `Warning: the run starts although ${problem ?? 'pods are still being replaced'}`
+    if (performance.now() <= deadline) continue
+    if (unready) throw new CodedError('WaitTimeout', `Cannot set up the application: ${problem}`)
+    return `Warning: the run starts although ${problem ?? 'pods are still being replaced'}`
   }
   return failedJob && `Warning: the run starts although ${failedJob}`
 }

@@ -43,6 +43,8 @@ export interface Recalled {
   readonly containerRuntimeEndpoint: string | undefined
   /** The remembered part, as flags for display. */
   readonly remembered: readonly string[]
+  /** If --forget covers the node mounts, drops those that an older data directory has inherited too. Call it before the start. */
+  forgetInheritedMounts(): Promise<void>
   /** Call it once the cluster has started, so that the options of a failed start are not kept. */
   save(): Promise<void>
 }
@@ -121,6 +123,12 @@ export async function recall(
       ...describeOptions(kept).filter((flag) => inEffect.includes(flag) && !describeOptions(defaults).includes(flag)),
       ...(keptEndpoint ? [`--${endpointFlag} ${keptEndpoint}`] : []),
     ],
+    async forgetInheritedMounts() {
+      const forgetsMounts = forget.includes('all') || forgotten.some(([name]) => name === 'nodeMounts')
+      const { runtime, container } = peekState(dataDir)
+      if (forgetsMounts && runtime === 'oci' && !container)
+        await (await import('../cluster/drivers/inherit-paths.js')).forgetInheritedPaths(dataDir)
+    },
     save: () => writePrivateFile(fileIn(dataDir), `${JSON.stringify(next, null, 2)}\n`, { flush: true }),
   }
 }

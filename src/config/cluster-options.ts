@@ -192,7 +192,7 @@ export const clusterOptions = {
   nodeMounts: option(texts, {
     flag: '--node-mount <host-path:node-path>',
     format: 'nodeMounts',
-    help: 'Show a folder or file at another path on the nodes; append :ro for read-only, @NODE for one node (repeatable)',
+    help: 'Mount a folder or file of this machine on the nodes; append :ro for read-only, @NODE for one node (repeatable)',
   }),
   /**
    * Sizes of all nodes or of one, each as '[NODE:]RESOURCE=QUANTITY', such as 'cpu=4' or 'node-2:example.com/gpu=2'. Default: the

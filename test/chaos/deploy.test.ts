@@ -29,6 +29,9 @@ t.test('a custom resource that is not Ready is awaited, although it has no pods 
     [database('slow', 'False'), database('done', 'True')].map((one) => deploy(cluster, [one], { timeoutMs: 10_000 })),
   )
   t.strictSame(warnings, ['Warning: the run starts although Database slow is not Ready', undefined])
+  const spec = { containers: [{ name: 'db', image: 'troupe-missing-image' }] }
+  await cluster.apply({ apiVersion: 'v1', kind: 'Pod', metadata: { name: 'of-the-operator' }, spec })
+  await t.rejects(deploy(cluster, [database('broken', 'True')], { timeoutMs: 3_000 }), { code: 'WaitTimeout', message: /of-the-operator/ })
 })
 
 t.test('Jobs and pods that set an application up', { timeout: 400_000 }, async (t) => {

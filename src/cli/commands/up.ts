@@ -85,6 +85,7 @@ export async function upWith(config: Config<UpFlags>, command: readonly string[]
   // Remove the record that a failed `kind create cluster --retain` left. Otherwise `kind delete cluster` would delete this new cluster.
   const { dataDir } = startOptions(options, false)
   if (!launcher && dataDir && contentOf(dataDir) === 'other' && !findStarting(options.name)) removeKindRecord(resolve(dataDir))
+  if (!launcher && dataDir) await options.recalled?.forgetInheritedMounts()
   if (options.restore !== undefined && !launcher && !options.cluster.container) {
     const { restoreFile } = await import('../../local-clusters/restore.js')
     checkRanges(options.cluster)
