@@ -19,7 +19,7 @@ export interface Extent {
   /** The successful reads of read-check.ts. */
   readonly reads: number
   /** Whether the cluster's pods are simulated. */
-  readonly isSimulated?: boolean
+  readonly isSimulated: boolean
   /** See RunOptions. */
   readonly mayIdle: boolean
   /** Whether another finding already keeps the run from passing, and explains what never ran. */

@@ -87,7 +87,7 @@ t.test('files, flags and remembered options combine', async (t) => {
   const current = { container: { engine: 'docker' }, publish: ['8080:80'] }
   t.strictSame(await readConfigFile('file', JSON.stringify(options)), current)
   const dir = t.testdir({ version: '1\n', 'state.json': '{"runtime":"oci"}', 'options.json': JSON.stringify({ options }) })
-  t.strictSame((await recall(dir, {}, {})).options, current)
+  t.strictSame((await recall(dir, {}, {})).options, { ...current, addons: 'none' })
   t.strictSame((await recall(dir, {}, { publish: ['90'] })).options.publish, ['90'])
   for (const name of ['publish', 'container.publish']) t.equal((await recall(dir, {}, { forget: [name] })).options.publish, undefined)
 })
