@@ -22,7 +22,7 @@ import { applicationOf } from './application.js'
 import { faultCatalog } from './catalog.js'
 import { ClientRunner } from './clients/client-runner.js'
 import { ContentionRunner } from './contention/contention-runner.js'
-import { obligationsOf } from './coverage.js'
+import { obligationsOf, simulatesPods } from './coverage.js'
 import { EventLog } from './event-log.js'
 import { FaultPhase } from './fault-phase.js'
 import type { ActorEvent, FaultTarget } from './fault-target.js'
@@ -243,7 +243,15 @@ class Run {
       unmet: this.#plan.steps.length > 0 ? 'no step took effect' : 'any fault: the plan has no steps',
       optional: mayIdle || steps.length === 0,
     }
-    const extent = { summary, awaitedRecovery: this.#awaitedRecovery, reads: this.#reads, mayIdle, isExplained: doubts.length > 0 }
+    const isSimulated = simulatesPods(this.#cluster)
+    const extent = {
+      summary,
+      awaitedRecovery: this.#awaitedRecovery,
+      reads: this.#reads,
+      isSimulated,
+      mayIdle,
+      isExplained: doubts.length > 0,
+    }
     return [
       ...doubts,
       ...this.#findings.obligations,

@@ -150,6 +150,7 @@ export const layers: Readonly<Record<string, Layer>> = {
         'drivers/mount-sources',
         'drivers/process-identity',
         'drivers/relocation',
+        'drivers/inherit-paths',
         'pki/drivers/kubeconfig-file',
         'pki/drivers/merged-kubeconfigs',
       ],

@@ -54,6 +54,8 @@ await t.test('a simulated cluster stays simulated, runs no command, and its snap
   t.equal(cluster.runtime.name, 'sim')
   await cluster.waitFor('pod/web', 'Ready')
   for (const command of ['true', 'false']) await t.rejects(cluster.client.exec('pod/web', [command]), /no stand-in matches/)
+  const plan = { name: 'one', duration: '1s', stableFor: '1s', steps: [{ fault: { type: 'kill', actors: ['scheduler'] } }] }
+  t.match((await cluster.chaos.run(plan).result).notChecked.join('\n'), 'no program ran')
   await cluster.stop()
 
   const snapshot = join(home, 'snapshot')
