@@ -33,7 +33,7 @@ t.test("the guide's adversary fails the skeleton, and passes a solution", { time
 t.test('faulty submissions get no marks, and do not affect the others', { timeout }, async (t) => {
   const inServer = (code) => solution.replace('let last = 0', `${code}; $&`)
   const faulty = {
-    crashes: [inServer("process.kill(process.pid, 'SIGKILL')"), /ended with/],
+    crashes: [`${solution}\nfor (const all = []; ; ) all.push(new Array(1e6).fill(0.5))`, /ended with/],
     exits: [inServer('process.exit(0)'), /process.exit/],
     loops: [`${solution}\nfor (;;);`, /endless loop/],
     other: [solutionOf('exactly-once'), /export const lab = 'tickets'/],
