@@ -62,7 +62,7 @@ t.test('a Deployment that keeps exiting is an error', (t) => {
   Object.assign(containers[0], { volumeMounts: [{ name: 'usr', mountPath: '/usr', readOnly: true }] })
   const template = { metadata, spec: { containers, volumes: [{ name: 'usr', hostPath: { path: '/usr' } }] } }
   const manifests = { apiVersion: 'apps/v1', kind: 'Deployment', metadata, spec: { selector: { matchLabels: metadata.labels }, template } }
-  return t.rejects(hunt({ manifests, deployment: 'default/broken', workload }), {
+  return t.rejects(hunt({ manifests, deployment: 'default/broken', images: ['image.tar'], workload }), {
     code: 'OperatorFailed',
     message: /crash loop.*exited with code 3.*bad flag/s,
   })
