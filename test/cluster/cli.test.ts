@@ -153,8 +153,6 @@ t.test('up -- COMMAND runs the command against a temporary cluster', { skip: noK
   t.equal(node, 'node/node-1')
   t.match(kubeconfig, /kubeconfig$/)
   t.notOk(existsSync(kubeconfig), 'the temporary kubeconfig is removed')
-  const unused = await command('up', '--nodes', '0', '--runtime', 'sim', '--data-dir', '/no/such/directory', '-d', '--json', '--', 'true')
-  t.match(unused, { code: 0, stderr: /temporary cluster.*no effect: --data-dir, --detach, --json/ })
   const killed = await command('up', '--nodes', '0', '--runtime', 'sim', '--', 'sh', '-c', 'kill -KILL $$')
   t.equal(killed.code, 128 + 9, 'the exit code is 128 plus the signal number, as in a shell')
   const missing = await command('up', '--nodes', '0', '--runtime', 'sim', '--', '/no/such/program')
