@@ -7,7 +7,7 @@ import type { ChaosResult } from '../chaos/result.js'
 import { hasHostCommands, reasonForOneJob } from '../chaos/search/sharing.js'
 import { createCluster } from '../cluster/cluster.js'
 import { createSideCluster, moveHostCommands } from '../cluster/drivers/side-cluster.js'
-import { readManifests } from '../cluster/handle/drivers/manifests.js'
+import { readEachSource, readManifests } from '../cluster/handle/drivers/manifests.js'
 import type { Cluster } from '../cluster/types.js'
 import type { ClusterOptions } from '../config/cluster-options.js'
 import { enterLoopback } from '../hunt/drivers/operator/enter-loopback.js'
@@ -61,7 +61,7 @@ export function ephemeralCluster(
   let hasMissedNetwork = false
   const setUp = async (): Promise<Cluster> => {
     const limits = { timeoutMs: startTimeout ?? rolloutMsDefault, signal }
-    const files = await Promise.all(manifests.map((path) => readManifests(path, signal)))
+    const files = await readEachSource(manifests, signal)
     const isFirst = ++starts === 1 && !isSide
     cluster = await startCluster(options, signal)
     if (powerLoss) await enablePowerLoss(cluster, limits)

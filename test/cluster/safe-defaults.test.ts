@@ -30,8 +30,14 @@ const addons = async () =>
 await t.test('every default that would run an image fails in three lines', async (t) => {
   await t.rejects(createCluster({ nodes: 1 }), { code: 'RuntimeUnavailable', message: threeLines })
   writeFileSync(join(home, 'pod.json'), JSON.stringify(pod))
+  writeFileSync(join(home, 'empty.yaml'), '# An empty file beside others is no mistake.\n')
   writeFileSync(join(home, 'plan.yaml'), '{name: one, duration: 1s, stableFor: 1s, steps: [{fault: {type: kill, actors: [scheduler]}}]}')
-  for (const line of ['start -q', 'up -q', 'up -q -- node -v', `chaos run ${home}/plan.yaml --ephemeral --manifests ${home}/pod.json`]) {
+  for (const line of [
+    'start -q',
+    'up -q',
+    'up -q -- node -v',
+    `chaos run ${home}/plan.yaml --ephemeral --manifests ${home}/pod.json ${home}/empty.yaml`,
+  ]) {
     const { code, stderr } = await troupe(line)
     t.not(code, 0, line)
     t.match(stderr, threeLines, line)

@@ -48,7 +48,7 @@ const formats: Readonly<Record<FlagFormat, Format>> = {
 /** Checked while parsing, so that a typing error is reported before --restore writes anything. */
 function runtimes(text: string): string {
   if (text === 'auto' || text === 'cri' || text.split(',').every((name) => ['oci', 'process', 'sim'].includes(name.trim()))) return text
-  throw new InvalidArgumentError('Allowed choices are process, sim, auto, oci, cri, or a list such as oci,process.')
+  throw new InvalidArgumentError('Allowed choices are process, sim, auto, oci, cri, or a list such as oci,sim.')
 }
 
 function etcdUrls(store: string): string[] {

@@ -34,16 +34,27 @@ export const parseAll = (inputs: readonly Unparsed[]): Manifest[] => inputs.flat
 
 /** Lists are flattened. Throws 'FileUnusable' or 'InvalidManifest', as kubectl does also for files or texts of which none has an object. */
 export async function readManifests(source: ManifestSource, signal?: AbortSignal, counter?: ObjectCounter): Promise<Unstructured[]> {
-  const parts = partsOf(source)
-  const read: Unparsed[] = []
-  for (const part of parts) read.push(await readPart(part, { signal, counter }))
-  const objects = parseAll(read).map(({ object }) => object)
-  const lastText = parts.findLast((part) => sourceText(part) !== undefined)
-  if (objects.length === 0 && lastText !== undefined) {
+  return (await readEachSource([source], signal, counter)).flat()
+}
+
+/** Like readManifests() for all sources together, but keeps the objects of each source apart. */
+export async function readEachSource(
+  sources: readonly ManifestSource[],
+  signal?: AbortSignal,
+  counter?: ObjectCounter,
+): Promise<Unstructured[][]> {
+  const groups: Unstructured[][] = []
+  for (const source of sources) {
+    const read: Unparsed[] = []
+    for (const part of partsOf(source)) read.push(await readPart(part, { signal, counter }))
+    groups.push(parseAll(read).map(({ object }) => object))
+  }
+  const lastText = sources.flatMap((source) => partsOf(source)).findLast((part) => sourceText(part) !== undefined)
+  if (groups.every((objects) => objects.length === 0) && lastText !== undefined) {
     const path = pathOf(lastText)
     throw invalidManifest(path === undefined ? 'the manifest text' : `"${path}"`, 'it is empty, or contains no Kubernetes object')
   }
-  return objects
+  return groups
 }
 
 /** The texts, paths and objects of a source. */
