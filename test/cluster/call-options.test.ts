@@ -112,10 +112,11 @@ t.test('a write with a misspelled field is refused', async (t) => {
   t.equal((await client.list('pods')).length, 1)
 })
 
-t.test('a source without objects is refused', async (t) => {
+t.test('a file, folder or text without objects is refused', async (t) => {
   const dir = t.testdir({ 'empty.yaml': '' })
-  for (const source of [`${dir}/empty.yaml`, dir, '', [], { apiVersion: 'v1', kind: 'List', items: [] }])
+  for (const source of [`${dir}/empty.yaml`, dir, ''])
     await t.rejects(cluster.apply(source), { code: 'InvalidManifest' }, JSON.stringify(source))
+  t.strictSame(await cluster.apply([]), [], "a program's list may be empty")
   await t.resolves(cluster.delete([]))
 })
 

@@ -64,7 +64,7 @@ t.test('up succeeds only with options that the running cluster has', slow, async
   ])
     t.match(await command('up', '-d', ...same), { code: 0, stderr: /already running/ })
   const others = [
-    ...['--nodes 3', '--runtime sim', '--addons ingress', '--chaos', '--port 1', '--kubernetes-version 1.34', '--ephemeral'],
+    ...['--nodes 3', '--runtime sim', '--addons ingress', '--chaos', '--port 1', '--kubernetes-version 1.34'],
     ...[
       '--kubelet-arg container-log-max-files=4',
       '--disable dns',
@@ -76,6 +76,7 @@ t.test('up succeeds only with options that the running cluster has', slow, async
   const { code, stdout, stderr } = await command('up', '-d', '--json', ...others.flatMap((flag) => flag.split(' ')))
   t.same([code, stdout], [5, ''])
   for (const flag of others) t.match(stderr, flag)
+  t.match(await command('up', '-d', '--ephemeral'), { code: 5, stderr: '--ephemeral' })
   t.match(await command('up', '-d', '--data-dir', at('other')), { code: 5, stderr: '--data-dir' })
   t.notMatch((await command('up', '-d', '--json')).stdout, 'container-log', 'the options are not printed')
 })

@@ -64,16 +64,18 @@ t.test('a restore follows replicas, and keeps the addresses of its Services', as
   writeFileSync(config, 'replicas: 1\n')
   const replicasOf = async (name) => JSON.parse((await troupe('store', 'status', '--json', '--name', name)).stdout).replicas.length
   const stateOf = (name) => readJson(at(`data/troupe/${name}/state.json`))
-  await up(t, 'source', '--nodes', '0')
+  const onProcess = ['--runtime', 'process', '--nodes', '0']
+  await up(t, 'source', ...onProcess)
   await troupe('store', 'snapshot', 'save', '--name', 'source', snapshot)
   t.match(await up(t, 'source', '--restore', snapshot), { stderr: /Cannot restore: cluster "source" is running/, stdout: /^$/ })
-  t.match(await up(t, 'beside', '--nodes', '0', '--restore', snapshot, '--config', config), { code: 0, stderr: /Services.*do not work/ })
+  t.match(await up(t, 'beside', '--restore', snapshot, '--config', config), { code: 2, stderr: /again with --runtime process/ })
+  t.match(await up(t, 'beside', ...onProcess, '--restore', snapshot, '--config', config), { code: 0, stderr: /Services.*do not work/ })
   t.equal(await replicasOf('beside'), 1)
   await Promise.all(['source', 'beside'].map((name) => troupe('down', '--name', name)))
 
   await troupe('store', 'snapshot', 'restore', snapshot, '--replicas', '5', '--data-dir', at('data/troupe/five'))
-  t.match(await up(t, 'five', '--nodes', '0', '--config', config), { code: 2, stderr: /replicas is 1, but .* was restored with 5/ })
-  t.match(await up(t, 'five', '--nodes', '0'), { code: 0 })
+  t.match(await up(t, 'five', ...onProcess, '--config', config), { code: 2, stderr: /replicas is 1, but .* was restored with 5/ })
+  t.match(await up(t, 'five', ...onProcess), { code: 0 })
   t.equal(await replicasOf('five'), 5)
   t.equal(stateOf('five').loopback, stateOf('source').loopback)
 })

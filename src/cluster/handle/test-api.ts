@@ -1,7 +1,6 @@
 /** Assembles the test API of a cluster that has started. */
 
 import type { KubeObject } from '../../api/meta/object.js'
-import { CodedError } from '../../base/errors.js'
 import type { ManifestSource } from '../../config/manifest-source.js'
 import { startHub } from '../federation.js'
 import type { Started } from '../lifecycle.js'
@@ -72,11 +71,7 @@ export async function createTestApi(
   await apply(manifests, atStart)
   await connection.call('save the initial checkpoint', atStart, (signal) => checkpoints.saveInitial(manifests.length > 0, signal))
   return withCheckedTestApi<TestApi & Pick<Started, 'chaos'>>({
-    async apply(source, options = {}) {
-      const objects = await read(source, options)
-      if (objects.length === 0) throw new CodedError('InvalidManifest', 'Cannot apply the manifests: no objects were passed')
-      return apply(objects, options)
-    },
+    apply: async (source, options = {}) => apply(await read(source, options), options),
     delete: async (source, options = {}) => deleteObjects(connection, await read(source, options), options),
     waitFor: ((ref: AnyRef, condition: WaitCondition<unknown>, options?: Partial<SelectorWaitOptions>) =>
       typeof options?.labelSelector === 'string'

@@ -126,8 +126,7 @@ export class Recorder {
     const sendInstead = (body: object): Promise<ApiResponse> =>
       this.#transport.request({ ...request, headers, body: new TextEncoder().encode(exactJson(body)) })
     if (isKind(target, 'Service')) {
-      const range = rangeOf(sent)
-      if (range) await this.#cluster.apply(range).catch(ignoreRefusal)
+      await this.#cluster.apply(rangeOf(sent) ?? []).catch(ignoreRefusal)
       return sendInstead(withoutIpv6(sent))
     }
     const harmless = withoutCallbacks(target.kind, sent)
