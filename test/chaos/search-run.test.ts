@@ -130,7 +130,7 @@ t.test('the command', { timeout }, async (t) => {
     const partial = await sh(`${search},pod-kill --junit junit.xml`, 7)
     t.match(partial.stdout, /^Result +inconclusive\n +no result for a strong fault.*^Passed /ms)
     t.match(readFileSync(join(dir, 'junit.xml'), 'utf8'), /errors="1"/)
-    await sh(`${search} --delete-data --manifests db.json --dry-run`)
+    await sh(`${search} --delete-data --manifests db.json --dry-run`, 2)
     t.same(await claims(), before)
     await sh(`${search} --delete-data --manifests db.json`)
     t.same(

@@ -90,9 +90,9 @@ await t.test('other bad input', async (t) => {
     nodeName: 'A_b',
     server: server.replace('https', 'http'),
     podNetwork: 'external',
-    nodename: 'x',
   }
   for (const [option, value] of Object.entries(invalid)) await refuses(t, { [option]: value }, 'InvalidOption', new RegExp(`: ${option} `))
+  await refuses(t, { nodename: 'x' }, 'InvalidOption', /unknown option "nodename"; did you mean "nodeName"/)
 })
 
 await t.test('a server with a wrong clock, another certificate or no API', async (t) => {
