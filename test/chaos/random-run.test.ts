@@ -67,7 +67,8 @@ t.test('a random plan runs on a new cluster with its manifests', { timeout }, as
   const { sh, dir } = docExamples(t, 'docs/guides/chaos.md')
   writeFileSync(join(dir, 'app.json'), JSON.stringify({ apiVersion: 'v1', kind: 'List', items: objects }))
   writeFileSync(join(dir, 'base.yaml'), '{name: base, duration: 5s, stableFor: 0}')
-  const flags = '--random --seed 7 --namespace shop --ephemeral --manifests app.json --start-timeout 5m --save-plan saved.json --json'
+  const flags =
+    '--random --seed 7 --namespace shop --ephemeral --runtime sim --manifests app.json --start-timeout 5m --save-plan saved.json --json'
   const { verdict, plan, steps } = JSON.parse((await sh(`troupe chaos run base.yaml ${flags}`)).stdout)
   t.equal(verdict.outcome, 'passed')
   t.ok(steps[0].hits > 0)
