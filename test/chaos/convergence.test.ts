@@ -52,7 +52,7 @@ t.test('a run that disturbs no pod does not wait', async (t) => {
   t.same(result.worse, [])
   t.match(
     reportText(result),
-    /^Checked +step .*\n +19 Kubernetes invariants.*\n.*1 workload\nNot checked whether .*\n +your applications' data/m,
+    /^Checked +step .*\n +19 Kubernetes invariants.*\n.*1 workload\nNot checked whether .*\n.*no program ran\n +your applications' data/m,
   )
 })
 

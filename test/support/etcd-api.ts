@@ -63,6 +63,8 @@ export function grpcClient(address: string, tls?: { ca: string; key: string; cer
     : credentials.createInsecure()
   const client = new Client(address, secure, {
     'grpc.max_receive_message_length': -1,
+    // Node 26 refuses an IP address as the TLS server name.
+    ...(tls && { 'grpc.ssl_target_name_override': 'localhost' }),
     // Killed servers restart quickly, so keep the reconnect backoff short.
     'grpc.initial_reconnect_backoff_ms': 100,
     'grpc.max_reconnect_backoff_ms': 500,
