@@ -22,7 +22,20 @@ t.teardown(() => rmSync(root, { recursive: true }))
 
 t.test('each URL reaches the application', { timeout }, async (t) => {
   t.teardown(() => troupe('delete'))
-  const { stdout } = await troupe('up', '-d', '--runtime', 'process', '--nodes', '1', '--replicas', '1', '--addons', 'cloud,ingress', '--start-timeout', '5m')
+  const { stdout } = await troupe(
+    'up',
+    '-d',
+    '--runtime',
+    'process',
+    '--nodes',
+    '1',
+    '--replicas',
+    '1',
+    '--addons',
+    'cloud,ingress',
+    '--start-timeout',
+    '5m',
+  )
   t.match(stdout, 'Its pods can read and write your files')
   const cluster = await connectCluster({ kubeconfig: /Kubeconfig +(.*)/.exec(stdout)[1] })
   t.teardown(() => cluster.close())

@@ -94,7 +94,10 @@ t.test('a second interrupt ends the grace period', async (t) => {
   const out = mkdtempSync(join(root, 'out-'))
   const env = { TROUPE_STATE_DIR: join(root, 'state'), TMPDIR: root }
   const manifest = JSON.stringify(pod('p', spec(out, { containers: [container('c', 'p', ':')] })))
-  const up = startTroupe(['up', '--ephemeral', '--runtime=process', '--nodes=1', '--replicas=1', '--stop-grace-period=10m', '--manifests', manifest], env)
+  const up = startTroupe(
+    ['up', '--ephemeral', '--runtime=process', '--nodes=1', '--replicas=1', '--stop-grace-period=10m', '--manifests', manifest],
+    env,
+  )
   t.teardown(() => up.child.kill('SIGKILL'))
   await until('it has started', () => linesOf(out, 'p').length === 1 && up.stdout().includes('API server'))
   t.match(await troupe(['down', '--grace-period', '2h'], env), { code: 2, stderr: /from 0 to 1h/ })
