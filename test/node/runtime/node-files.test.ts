@@ -1,4 +1,15 @@
-import { existsSync, lutimesSync, mkdirSync, readdirSync, readFileSync, renameSync, rmSync, symlinkSync, writeFileSync } from 'node:fs'
+import {
+  existsSync,
+  lutimesSync,
+  mkdirSync,
+  mkdtempSync,
+  readdirSync,
+  readFileSync,
+  renameSync,
+  rmSync,
+  symlinkSync,
+  writeFileSync,
+} from 'node:fs'
 import t from 'tap'
 import { volumeMountsFor } from '../../../src/base/node-layout.js'
 import { pathsToInherit } from '../../../src/cluster/drivers/inherit-paths.js'
@@ -9,8 +20,13 @@ const skip = process.platform !== 'linux' && 'only Linux runs containers'
 
 /** An oci node, beside a folder of the user's. */
 function ociNode(t, more = (_mine: string) => ({})) {
-  const dir = t.testdir({ node: { logs: { pod: { '0.log': '' } } }, mine: { key: 'private' } })
-  const [directory, mine] = [`${dir}/node`, `${dir}/mine`]
+  const directory = `${t.testdir({ node: { logs: { pod: { '0.log': '' } } } })}/node`
+  // Not in the checkout, which may be below a folder that a test replaces with a link to this one, such as /var.
+  const parent = mkdtempSync('/tmp/troupe-mine-')
+  t.teardown(() => rmSync(parent, { recursive: true }))
+  const mine = `${parent}/mine`
+  mkdirSync(mine)
+  writeFileSync(`${mine}/key`, 'private')
   const onNode = (path: string) => ({ directory, path, hasOwnRoot: true, ...more(mine) })
   return {
     directory,
