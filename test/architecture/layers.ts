@@ -34,7 +34,16 @@ export const layers: Readonly<Record<string, Layer>> = {
   machine: {
     may: ['base'],
     parts: {
-      host: ['user-namespace', 'host-tools', 'make-directory', 'file-in-use', 'sync-directory', 'host-only', 'internal-servers'],
+      host: [
+        'engine-host',
+        'user-namespace',
+        'host-tools',
+        'make-directory',
+        'file-in-use',
+        'sync-directory',
+        'host-only',
+        'internal-servers',
+      ],
       commands: ['spawn-command', 'command-guard'],
       files: ['atomic-write', 'make-directory', 'user-directories'],
       cache: ['cache-directory', 'launchers'],
