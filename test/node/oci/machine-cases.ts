@@ -1,5 +1,5 @@
 /** Run by machine.test.ts, once for each kind of user. */
-import { existsSync, mkdirSync, readdirSync, readFileSync, writeFileSync } from 'node:fs'
+import { existsSync, mkdirSync, readdirSync, readFileSync, readlinkSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import t from 'tap'
 import { forgetInheritedPaths } from '../../../src/cluster/drivers/inherit-paths.js'
@@ -93,6 +93,19 @@ test('the mounts of common log shippers and node agents start', async (t) => {
   t.equal(await sh('agent', `ls -d ${roots.map((root) => `${root}${options.dataDir}/pki`).join(' ')} 2>/dev/null; echo end`), 'end')
   t.equal(await sh('agent', 'cat /rootfs/etc/os-release'), readFileSync('/etc/os-release', 'utf8').trim())
   t.match(await sh('agent', 'cat /host/proc/meminfo /rootfs/proc/meminfo /rootfs/etc/hosts'), /MemTotal[\s\S]*MemTotal[\s\S]*localhost/)
+})
+
+test("a privileged pod that enters process 1 is not on the user's machine", async (t) => {
+  const mine = `${tmpdir()}/entered`
+  writeFileSync(mine, 'private')
+  await start(t, mounting('enter', [], { container: { securityContext: { privileged: true } }, hostPID: true }))
+  const attempt = (command) => sh('enter', `${command} 2>&1; true`)
+  for (const root of ['/proc/1/root', '/proc/1/cwd']) t.equal(await attempt(`find ${root}/ -type f`), '', root)
+  t.match(await attempt('touch /proc/1/root/new'), /Read-only file system/)
+  t.match(await attempt(`nsenter -t 1 -m -- cat ${mine}`), /execute 'cat': No such file/)
+  for (const [flag, kind] of Object.entries({ n: 'net', u: 'uts' }))
+    t.not(await attempt(`nsenter -t 1 -${flag} -- readlink /proc/self/ns/${kind}`), readlinkSync(`/proc/self/ns/${kind}`), kind)
+  await kubectl('delete pod enter')
 })
 
 test("a privileged pod that mounts the node's root reaches none of the user's files", async (t) => {

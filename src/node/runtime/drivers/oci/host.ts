@@ -7,6 +7,7 @@ import { type HostMount, readMounts } from '../../../../machine/mounts.js'
 import { type ControlGroups, createControlGroups, findHierarchy } from '../cgroups.js'
 import { anchorGroup } from '../stragglers.js'
 import { hostRanges, type PodIds, subordinateRanges } from './id-ranges.js'
+import { emptyInitRoot } from './init-process.js'
 import type { EngineName } from './probe.js'
 import { installProgram } from './programs.js'
 
@@ -46,6 +47,7 @@ export function prepareHost(given: string, engine: EngineName): Host {
   const runDirectory = join(directory, 'run')
   rmSync(join(directory, 'containers'), { recursive: true, force: true })
   mkdirSync(runDirectory, { recursive: true })
+  emptyInitRoot(runDirectory)
   mount('-t', 'tmpfs', '-o', 'mode=711', 'tmpfs', runDirectory)
   const mounts = readMounts()
   const cgroups = openGroups(runDirectory)

@@ -7,11 +7,13 @@ import { type ChildProcess, spawn } from 'node:child_process'
 import { accessSync, constants } from 'node:fs'
 import { fileURLToPath } from 'node:url'
 import { pnpFlags } from '../../../../base/node-flags.js'
+import { posixShell } from '../../../../base/shell.js'
 import { networkFlags } from '../../../../images/node-options.js'
 import { homeDirectory, toolPath } from '../../../../machine/host-tools.js'
 import { removeTree, spawnInUserNamespace } from '../../../../machine/user-namespace.js'
 import { keepServer, type RuntimeServer, type ServerProcess } from '../keep-server.js'
 import { removeDeadGroups } from '../stragglers.js'
+import { initScript } from './init-process.js'
 import { installProgram } from './programs.js'
 import type { OciServerOptions } from './server.js'
 
@@ -34,9 +36,8 @@ export async function startOciServer(options: OciServerOptions & Pick<ServerProc
 const enterLeafGroup = `export TROUPE_CGROUP="$(sed -n 's/^0:://p' /proc/self/cgroup)"
 mkdir "/sys/fs/cgroup$TROUPE_CGROUP/server" && echo 0 > "/sys/fs/cgroup$TROUPE_CGROUP/server/cgroup.procs"`
 
-/** The inner shell stays as process 1 and reaps orphans, which Node would not do. */
 const enterNamespaces = `unset NODE_OPTIONS; export TROUPE_HOST_PID=$$
-exec unshare -mipf --mount-proc --kill-child --propagation slave sh -c '"$@"; exit $?' troupe-runtime "$@"`
+exec unshare -mipf --mount-proc --kill-child --propagation slave sh -c ${posixShell.quote(initScript)} troupe-runtime "$@"`
 
 /**
  * Rootless containers share the server's keyring, because a user may have only 200 keys. This command prefix keeps the keys of the user's

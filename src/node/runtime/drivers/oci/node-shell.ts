@@ -119,7 +119,8 @@ const escaped = (path: string): string => path.replace(/[ \t-\r\\]/g, (char) => 
 /** Node.js and Troupe are not among the node's files, so the program runs among the server's. */
 function writeCrictl(directory: string, socket: string, node: string): void {
   const program = fileURLToPath(new URL('./crictl-main.js', import.meta.url))
-  const command = shellWords(['nsenter', '--mount=/proc/1/ns/mnt', process.execPath, ...pnpFlags(process), program, socket, node])
+  const serverMounts = `--mount=/proc/${process.pid}/ns/mnt`
+  const command = shellWords(['nsenter', serverMounts, process.execPath, ...pnpFlags(process), program, socket, node])
   writeFileSync(join(directory, 'crictl'), `#!/bin/sh\nexec ${command} "$@"\n`, { mode: 0o755 })
 }
 

@@ -61,6 +61,7 @@ const egress = 'traffic from pods to the outside'
 const requirements: readonly Requirement[] = [
   { programs: ['unshare'], package: 'util-linux' },
   { programs: ['nsenter'], package: 'util-linux' },
+  { programs: ['pivot_root'], package: 'util-linux' },
   { programs: ['ip'], package: 'iproute2', renamed: { dnf: 'iproute' } },
   { programs: ['tc'], package: 'iproute2', renamed: { dnf: 'iproute-tc', apk: 'iproute2-tc' }, neededFor: 'bandwidth faults' },
   { programs: ['nft'], package: 'nftables' },
