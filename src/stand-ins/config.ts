@@ -28,11 +28,13 @@ export interface StandIn {
   readonly command?: readonly string[]
   /** A server that already listens on 127.0.0.1. */
   readonly hostPort?: number
-  /** Each cluster has its own server, which every reset restarts with an empty {dir}. */
+  /** Each cluster has its own server, which every reset restarts with an empty {dir}. Default true. */
   readonly fresh?: boolean
   /** The time that the server of `command` has to open its port. Default 120. */
   readonly startSeconds?: number
 }
+
+export const hasFreshServer = ({ ports, command, fresh = true }: StandIn): boolean => Boolean(ports && command) && fresh
 
 export interface StandInResponse {
   /** The HTTP method that a request must have. Default: any. */

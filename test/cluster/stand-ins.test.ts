@@ -32,8 +32,8 @@ t.test('bad stand-ins are refused', { ...needs }, async (t) => {
 t.test('exec, port-forward and the proxies reach stand-ins', { ...needs }, async (t) => {
   const standIns = [
     { name: 'api', pod: 'db-*', image: 'db:1', ports: [8080], http: [{ path: '/state', body: { up: true } }] },
-    { name: 'kept', ports: [1], command: pidServer },
-    { name: 'fresh', ports: [2], command: pidServer, fresh: true },
+    { name: 'kept', ports: [1], command: pidServer, fresh: false },
+    { name: 'fresh', ports: [2], command: pidServer },
     { name: 'fixed', pod: 'db-*', exec: 'ctl *', reply: 'out', stderr: 'err', exitCode: 3 },
     { name: 'script', exec: 'run *', command: ['sh', '-c', 'echo $POD_NAME $1 $(cat) {port:kept}; exit 4'] },
     { name: 'broken', exec: 'broken', command: ['no-such-program'] },

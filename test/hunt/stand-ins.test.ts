@@ -11,7 +11,7 @@ import { dial, needsNamespaces, openScripted } from './testbed-fixture.js'
 
 t.setTimeout(600_000)
 const standIns = [
-  { name: 'db', ports: [8080], command: pidServer },
+  { name: 'db', ports: [8080], command: pidServer, fresh: false },
   { name: 'hello', ports: [7], reply: 'hi' },
   { name: 'idle', exec: '*', reply: '' },
 ]
@@ -76,7 +76,7 @@ exec(open(${JSON.stringify(python.at(-1))}).read())`
       plan: { kind: 'HuntPlan', point: { fault: 'restart', change: 1 } },
       cluster: {
         standIns: [
-          { ...standIns[0], fresh: true },
+          { name: 'db', ports: [8080], command: pidServer },
           { name: 'mock', ports: [7], hostPort: mock.address().port },
         ],
       },

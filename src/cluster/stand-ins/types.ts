@@ -14,7 +14,7 @@ export interface RunningStandIns {
   failure(): CodedError | undefined
   /** Throws the error of failure(), if there is one. */
   check(): void
-  /** Restarts the servers that are marked `fresh`, each with an empty folder. */
+  /** Restarts the servers that are `fresh`, each with an empty folder. */
   reset(): Promise<unknown>
   /** Stops this cluster's own servers. The last cluster to close also stops the shared ones. */
   close(): Promise<void>

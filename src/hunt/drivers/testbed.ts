@@ -11,6 +11,7 @@ import { createHuntCluster, internals } from '../../cluster/cluster.js'
 import { probePort } from '../../cluster/drivers/port.js'
 import { restingKinds, trySettling } from '../../cluster/handle/settle.js'
 import { CommandGuard, withoutOtherClusters } from '../../machine/command-guard.js'
+import { hasFreshServer } from '../../stand-ins/config.js'
 import { createFieldReader, type FieldReader } from '../fields.js'
 import { Observer } from '../observer.js'
 import { ClusterView } from '../operator/cluster-view.js'
@@ -120,7 +121,7 @@ async function openCluster(
     await importImages(cluster, settings)
     await settings.onCluster?.(cluster, system.signal)
     // A checkpoint does not hold a server's state.
-    const wholeRuns = system.standIns?.config.list.some(({ fresh }) => fresh)
+    const wholeRuns = system.standIns?.config.list.some(hasFreshServer)
     const base = { settings: wholeRuns ? { ...settings, wholeRuns } : settings, cluster, system, clock, launcher, secrets, service }
     const installed = await (port === undefined ? installCommand(base) : installPods(base, port))
     const settle: Testbed['settle'] = (own) => settleActors(base, own)

@@ -5,7 +5,7 @@ import { tmpdir } from 'node:os'
 import { dirname, join, resolve } from 'node:path'
 import { CodedError } from '../../../base/errors.js'
 import { readDocument, unreadable } from '../../../client/drivers/user-file.js'
-import type { StandIn, StandInsConfig } from '../../../stand-ins/config.js'
+import { hasFreshServer, type StandIn, type StandInsConfig } from '../../../stand-ins/config.js'
 import { readFailure, recordFailure, wasUsed } from '../../../stand-ins/drivers/record.js'
 import { parseStandIns, portReference } from '../../../stand-ins/parse.js'
 import { probePort } from '../../drivers/port.js'
@@ -83,11 +83,12 @@ class Group {
 
   /** Returns the host port of a stand-in's server, if it has one, and starts the server if necessary. */
   async #portOf(standIn: StandIn, own: ServerCommand[], signal: AbortSignal): Promise<number | undefined> {
-    const { ports, command, fresh, hostPort } = standIn
-    const isSharedServer = ports && command && !fresh
-    if (isSharedServer && !this.#sharedPorts.has(standIn)) this.#sharedPorts.set(standIn, this.#start(standIn, this.#shared, signal))
+    const { ports, command, hostPort } = standIn
     if (hostPort && !(await isListening(hostPort))) recordFailure(this.#place.directory, standIn, `has no server on 127.0.0.1:${hostPort}`)
-    return hostPort ?? (fresh ? this.#start(standIn, own, signal) : this.#sharedPorts.get(standIn))
+    if (!ports || !command) return hostPort
+    if (hasFreshServer(standIn)) return this.#start(standIn, own, signal)
+    if (!this.#sharedPorts.has(standIn)) this.#sharedPorts.set(standIn, this.#start(standIn, this.#shared, signal))
+    return this.#sharedPorts.get(standIn)
   }
 
   async #start(standIn: StandIn, started: ServerCommand[], signal: AbortSignal): Promise<number> {
