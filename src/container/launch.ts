@@ -63,6 +63,7 @@ export function createArguments(
     ...['--mount', `type=volume,${ephemeral ? '' : `src=${name},`}dst=${volumePath}${info.isPodman ? ',suid,dev,exec' : ''}`],
     ...binds.flatMap((bind) => ['--mount', bind]),
     ...['--env', `NODE_EXTRA_CA_CERTS=${inputPath}/${caBundleName}`],
+    ...(info.hostNetwork === 'virtual-machine' ? ['--env', 'TROUPE_VIRTUAL_ENGINE=1'] : []),
     ...(host ? ['--add-host', `host.docker.internal:${host}`] : []),
     image,
   ]

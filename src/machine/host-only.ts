@@ -10,10 +10,16 @@ hostOnly.addSubnet('169.254.0.0', 16)
 hostOnly.addSubnet('::', 127, 'ipv6')
 hostOnly.addSubnet('fe80::', 10, 'ipv6')
 
-/** Whether `host` is a loopback, unspecified or link-local IP address, also in its IPv4-mapped form. False for a name. */
-export function isHostOnly(host: string): boolean {
+/**
+ * Whether `host` is a loopback, unspecified or link-local IP address, also in its IPv4-mapped form. False for a name. `alias` is another
+ * IPv4 address that leads to the loopback.
+ */
+export function isHostOnly(host: string, alias?: string): boolean {
   const [address = ''] = host.split('%')
-  return isIP(address) !== 0 && hostOnly.check(address, isIP(address) === 4 ? 'ipv4' : 'ipv6')
+  if (isIP(address) === 0) return false
+  const aliases = new BlockList()
+  if (alias) aliases.addAddress(alias)
+  return [hostOnly, aliases].some((list) => list.check(address, isIP(address) === 4 ? 'ipv4' : 'ipv6'))
 }
 
 export function hostOnlyError(host: string, port: number): Error {
@@ -25,10 +31,10 @@ export function hostOnlyError(host: string, port: number): Error {
  * A `lookup` for net.connect() that leaves out host-only addresses. The socket uses the very addresses that were checked, so a name cannot
  * change in between. Node does not call it for an IP address, which the caller must check.
  */
-export function outsideLookup(port: number): LookupFunction {
+export function outsideLookup(port: number, alias?: string): LookupFunction {
   return (host, options, done) =>
     lookup(host, { ...options, all: true }, (error, found) => {
-      const allowed = found?.filter(({ address }) => !isHostOnly(address)) ?? []
+      const allowed = found?.filter(({ address }) => !isHostOnly(address, alias)) ?? []
       const [first] = allowed
       if (first === undefined) done(error ?? hostOnlyError(host, port), [])
       else if (options.all) done(null, allowed)

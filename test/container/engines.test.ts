@@ -27,6 +27,8 @@ t.test("only a Docker that remaps users is asked for the host's user namespace",
 
 t.test('the route to the host depends on where the engine runs', async (t) => {
   t.match(create(docker()), 'host.docker.internal:host-gateway')
+  t.notMatch(create(docker()), 'TROUPE_VIRTUAL_ENGINE')
+  t.match(create(docker({ OperatingSystem: 'Docker Desktop' })), '--env TROUPE_VIRTUAL_ENGINE=1')
   const rootless = docker({ SecurityOptions: ['name=rootless'] })
   t.match(create(rootless), 'host.docker.internal:192.0.2.7')
   t.match(proxy(rootless), { env: { HTTPS_PROXY: 'http://10.0.2.2:3128' }, advice: /DISABLE_HOST_LOOPBACK=false/ })

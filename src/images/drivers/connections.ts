@@ -7,6 +7,7 @@ import { connect as connectTls } from 'node:tls'
 import type { HttpsProxyAgent } from 'https-proxy-agent'
 import { CodedError } from '../../base/errors.js'
 import { asNewConnection } from '../../base/new-connection.js'
+import { closedEngineHost } from '../../machine/engine-host.js'
 import { hostOnlyError, isHostOnly, outsideLookup } from '../../machine/host-only.js'
 import type { HostEntry } from '../hosts.js'
 import { isLocalName } from '../local-names.js'
@@ -50,8 +51,9 @@ export async function connectionTo(url: URL, settings: Settings, { entry, isUntr
   const route = await localRoute(url, settings, signal)
   const isConfined = isUntrusted && clusterNetwork !== undefined
   const isOpenPort = isLocalName(url) && clusterNetwork?.hostLoopbackPorts.includes(port)
+  const engineHost = await closedEngineHost()
   // A local route for a name leads to the loopback.
-  if (isConfined && !isOpenPort && (isHostOnly(host) || (route && !isIP(host))))
+  if (isConfined && !isOpenPort && (isHostOnly(host, engineHost) || (route && !isIP(host))))
     throw new CodedError('RegistryUnavailable', `the registry points to ${url.host}, but ${hostOnlyError(host, port).message}`)
   const isUsersOwn = route !== undefined && !clusterNetwork?.contains(host) && !clusterNetwork?.servesOnHost(port)
   const proxy = route ? undefined : proxyFor(url, settings.env)
@@ -67,7 +69,7 @@ export async function connectionTo(url: URL, settings: Settings, { entry, isUntr
     agent.connect = async (...request) => asNewConnection(await connect(...request))
     return { options: { ...options, agent }, isLocal: false, isUsersOwn, proxy }
   }
-  const agentOptions = { ...poolOptions, ...(isConfined && { lookup: outsideLookup(port) }) }
+  const agentOptions = { ...poolOptions, ...(isConfined && { lookup: outsideLookup(port, engineHost) }) }
   const agent = isTls ? new https.Agent(agentOptions) : new http.Agent(agentOptions)
   if (route) redirect(agent, route, isTls)
   return { options: { ...options, agent }, isLocal, isUsersOwn }

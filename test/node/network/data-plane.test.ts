@@ -25,6 +25,7 @@ import { many } from '../../support/many.js'
 import { enterOwnNetwork } from '../../support/own-network.js'
 
 const outside = '198.51.100.1'
+const engineHost = '198.51.100.254'
 await enterOwnNetwork({
   tools: ['nft', 'conntrack'],
   setup: [
@@ -198,9 +199,9 @@ t.test("pods reach the host's servers, and of its loopback only the named ports"
 })
 
 t.test("in a container, host.docker.internal leads to the engine's host", async (t) => {
-  execFileSync('ip', ['addr', 'add', '169.254.1.2/32', 'dev', 'lo'])
-  await serve(host, 'engine', 9001, '169.254.1.2')
-  writeFileSync(`${directory}/hosts`, '127.0.0.1 localhost\n169.254.1.2 host.docker.internal\n')
+  execFileSync('ip', ['addr', 'add', `${engineHost}/32`, 'dev', 'lo'])
+  await serve(host, 'engine', 9001, engineHost)
+  writeFileSync(`${directory}/hosts`, `127.0.0.1 localhost\n${engineHost} host.docker.internal\n`)
   execFileSync('mount', ['--bind', `${directory}/hosts`, '/etc/hosts'])
   writeFileSync('/run/.containerenv', '')
   t.match(await get(a, routerAddresses.engineHost, 9001), /^engine/)
@@ -208,6 +209,21 @@ t.test("in a container, host.docker.internal leads to the engine's host", async 
   process.env.TROUPE_CONTAINER = '1'
   t.match(await get(a, routerAddresses.host, 9001), /^engine/, 'which is outside the container of `up --in`')
   delete process.env.TROUPE_CONTAINER
+})
+
+t.test("an engine in a virtual machine leads pods only to the named ports of the user's loopback", async (t) => {
+  Object.assign(process.env, { TROUPE_CONTAINER: '1', TROUPE_VIRTUAL_ENGINE: '1' })
+  t.teardown(() => {
+    delete process.env.TROUPE_CONTAINER
+    delete process.env.TROUPE_VIRTUAL_ENGINE
+  })
+  const inMachine = await openRouter(`${directory}/in-machine`, config)
+  t.teardown(inMachine.close)
+  for (const address of [routerAddresses.host, routerAddresses.engineHost, engineHost])
+    t.notMatch(await get(inMachine.sockets, address, 9001), /^engine/, address)
+  t.match(await get(inMachine.sockets, routerAddresses.host, 7001), /^private/)
+  for (const name of [engineHost, `::ffff:${engineHost}`])
+    await t.rejects(workloadDialer(config)({ host: name, port: 9001 }), /--host-loopback-port 9001$/, name)
 })
 
 t.test("an Ingress's backend or a Node's address reaches no more of the host than a pod does", async (t) => {

@@ -6,11 +6,11 @@ import { connect, type LookupFunction, type Socket } from 'node:net'
 import { engineHostNames, hostName, routerAddresses } from '../../../base/cluster-names.js'
 import { keepAlive } from '../../../base/keep-alive.js'
 import type { PodNetworkRoute, PodRoute } from '../../../base/pod-route.js'
+import { closedEngineHost, findEngineHost, isOwnContainer } from '../../../machine/engine-host.js'
 import { hostOnlyError, isHostOnly, outsideLookup } from '../../../machine/host-only.js'
 import { contains, ipv4Range } from '../ipam.js'
 import type { Address } from '../protocol.js'
 import { dialPodNetwork } from './client.js'
-import { findEngineHost, isOwnContainer } from './engine-host.js'
 import { openPortMap } from './port-map.js'
 
 /** The signal cancels only the attempt. The caller closes the socket. */
@@ -60,8 +60,9 @@ export function workloadDialer(route?: PodRoute): Dial {
   const dial = podNetworkDialer(route, async ({ host, port }, signal) => {
     const isNamedPort = hostLoopbackPorts.includes(port) && (await isLoopbackName(host))
     if (isNamedPort) return dialPodNetwork(socket, { host: routerAddresses.host, port }, signal)
-    if (isHostOnly(host)) throw hostOnlyError(host, port)
-    return connectOnHost({ host, port }, signal, outsideLookup(port))
+    const engineHost = await closedEngineHost()
+    if (isHostOnly(host, engineHost)) throw hostOnlyError(host, port)
+    return connectOnHost({ host, port }, signal, outsideLookup(port, engineHost))
   })
   return ({ host, port }, signal) => dial({ host: routerAddressOf(host) ?? host, port }, signal)
 }

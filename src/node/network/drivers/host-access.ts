@@ -6,11 +6,11 @@
  * source address: a connection to port 8080 (0x1f90) arrives from 255.0.31.144.
  */
 import { loopbackForPods, routerAddresses } from '../../../base/cluster-names.js'
+import { closedEngineHost, findEngineHost, isOwnContainer } from '../../../machine/engine-host.js'
 import { isOpenToPods } from '../../../machine/internal-servers.js'
 import { type NftTable, protocolNumber } from '../nftables.js'
 import type { Address } from '../protocol.js'
 import { ip, tableWriter } from './commands.js'
-import { findEngineHost, isOwnContainer } from './engine-host.js'
 import type { NamespaceSockets } from './namespace-sockets.js'
 import { addressForPods } from './own-address.js'
 import { hostSockets, type Relay, type RelayTarget, relayTcp, relayUdp } from './relay.js'
@@ -79,6 +79,7 @@ async function targetOf(
   const port = high * 256 + low
   if (prefix !== 255 || port === 0) return undefined
   if (loopbackPorts.includes(port)) return { sockets: loopbackSockets, address: { host: '127.0.0.1', port } }
+  if (await closedEngineHost()) return undefined
   const engineHost = address === routerAddresses.engineHost || isOwnContainer() ? await findEngineHost() : undefined
   if (engineHost) return { sockets: hostSockets, address: { host: engineHost, port } }
   if (protocol === 'TCP' && (await isOpenToPods(port)))

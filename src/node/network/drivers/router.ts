@@ -1,6 +1,8 @@
 /** The router: the network namespace that connects the nodes to each other, to the control plane on the host, and to the outside. */
+
 import { routerAddresses } from '../../../base/cluster-names.js'
 import { messageOf } from '../../../base/errors.js'
+import { closedEngineHost } from '../../../machine/engine-host.js'
 import type { Address, PodNetworkConfig } from '../protocol.js'
 import { createNamespace, ip, tableWriter } from './commands.js'
 import { openEgress, uplink } from './egress.js'
@@ -27,11 +29,13 @@ const linkLocal = '169.254.0.0/16'
 
 export async function openRouter(namespace: string, config: PodNetworkConfig): Promise<Router> {
   const { gateway, ranges, apiServers, dns, storeIps = [], hostLoopbackPorts = [] } = config
+  const engineHost = await closedEngineHost()
+  const closed = [linkLocal, ...(engineHost ? [engineHost] : [])]
   await createNamespace(namespace)
   await ip(namespace, [
     'link set lo up',
     ...[gateway, routerAddresses.ingress, ...(dns ? [dns.ip] : []), ...storeIps].map((address) => `addr add ${address}/32 dev lo`),
-    ...[...ranges, linkLocal].map((range) => `route replace unreachable ${range} metric 1000`),
+    ...[...ranges, ...closed].map((range) => `route replace unreachable ${range} metric 1000`),
   ])
   const sockets = namespaceSockets(namespace)
   const onHost =

@@ -1,4 +1,4 @@
-import { isOwnContainer } from '../../network/drivers/engine-host.js'
+import { isOwnContainer } from '../../../machine/engine-host.js'
 
 /** What to do when koffi does not load. Under `troupe up --in`, it comes from the host when the cluster starts. */
 export const koffiAdvice = (): string =>

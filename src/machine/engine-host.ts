@@ -1,7 +1,7 @@
 /** Finds the host of the Docker or Podman engine, when Troupe itself runs in a container. */
 import { lookup } from 'node:dns/promises'
 import { existsSync } from 'node:fs'
-import { dockerHostNames } from '../../../base/cluster-names.js'
+import { dockerHostNames } from '../base/cluster-names.js'
 
 const rememberMs = 30_000
 let known: Promise<string | undefined> | undefined
@@ -23,4 +23,12 @@ async function lookUpEngineHost(): Promise<string | undefined> {
     if (found && !/^(127|0)\./.test(found.address)) return found.address
   }
   return undefined
+}
+
+/**
+ * The engine host's address, if pods must not reach it. An engine in a virtual machine, such as Docker Desktop, leads every port of that
+ * address to the user's loopback.
+ */
+export async function closedEngineHost(): Promise<string | undefined> {
+  return process.env['TROUPE_VIRTUAL_ENGINE'] === '1' ? findEngineHost() : undefined
 }
