@@ -4,16 +4,6 @@
  */
 import { execFileSync } from 'node:child_process'
 
-/**
- * The shell script of process 1. Its arguments are the server's command line. It moves to new namespaces, starts the server in the old ones,
- * and stays to reap orphans, which Node would not do. If it may not enter the machine's network, as when rootless, neither may a pod.
- */
-export const initScript = `exec 7</proc/self/ns/mnt 8</proc/self/ns/net 9</proc/self/ns/uts
-new='--mount --propagation slave' old=--mount=/proc/1/fd/7 machine='--net=/proc/1/fd/8 --uts=/proc/1/fd/9' directory=$PWD
-if nsenter $machine true 2>/dev/null; then new="$new --net --uts" old="$old $machine"; fi
-cd /
-exec unshare $new sh -c 'nsenter "$@"; exit $?' troupe-runtime $old sh -c 'cd "$0" 2>/dev/null; exec "$@"' "$directory" "$@"`
-
 /** No program can run after pivot_root(8), so the old root cannot be unmounted. It goes into a directory that a mount already covers. */
 const pivotToEmptyRoot = `mount -n -t tmpfs -o mode=755,size=4k tmpfs "$0"
 mkdir -p "$0/covered/old"

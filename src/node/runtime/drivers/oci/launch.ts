@@ -13,7 +13,6 @@ import { homeDirectory, toolPath } from '../../../../machine/host-tools.js'
 import { removeTree, spawnInUserNamespace } from '../../../../machine/user-namespace.js'
 import { keepServer, type RuntimeServer, type ServerProcess } from '../keep-server.js'
 import { removeDeadGroups } from '../stragglers.js'
-import { initScript } from './init-process.js'
 import { installProgram } from './programs.js'
 import type { OciServerOptions } from './server.js'
 
@@ -35,6 +34,16 @@ export async function startOciServer(options: OciServerOptions & Pick<ServerProc
 /** cgroup v2 enables controllers only in a group without processes, so the server moves out of its scope into a leaf. */
 const enterLeafGroup = `export TROUPE_CGROUP="$(sed -n 's/^0:://p' /proc/self/cgroup)"
 mkdir "/sys/fs/cgroup$TROUPE_CGROUP/server" && echo 0 > "/sys/fs/cgroup$TROUPE_CGROUP/server/cgroup.procs"`
+
+/**
+ * The shell script of process 1. It moves to new namespaces (see init-process.ts), starts the server in the old ones, and stays to reap
+ * orphans, which Node would not do. If it may not enter the machine's network, as when rootless, neither may a pod.
+ */
+const initScript = `exec 7</proc/self/ns/mnt 8</proc/self/ns/net 9</proc/self/ns/uts
+new='--mount --propagation slave' old=--mount=/proc/1/fd/7 machine='--net=/proc/1/fd/8 --uts=/proc/1/fd/9' directory=$PWD
+if nsenter $machine true 2>/dev/null; then new="$new --net --uts" old="$old $machine"; fi
+cd /
+exec unshare $new sh -c 'nsenter "$@"; exit $?' troupe-runtime $old sh -c 'cd "$0" 2>/dev/null; exec "$@"' "$directory" "$@"`
 
 const enterNamespaces = `unset NODE_OPTIONS; export TROUPE_HOST_PID=$$
 exec unshare -mipf --mount-proc --kill-child --propagation slave sh -c ${posixShell.quote(initScript)} troupe-runtime "$@"`
