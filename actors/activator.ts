@@ -1,5 +1,6 @@
 /** The worker that activates dormant controllers. */
-import { activatorActor } from '../src/controllers/framework/activation/actor.js'
+
 import { runActor } from '../src/kernel/thread/entry.js'
+import { activatorActor } from '../src/kubernetes/controllers/framework/activation/actor.js'
 
 void runActor(activatorActor, {})

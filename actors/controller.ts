@@ -1,9 +1,10 @@
 /** Worker entry of the built-in controllers. The config selects which one runs. */
-import { controllerActor } from '../src/controllers/actor.js'
-import { volumeFolders } from '../src/controllers/drivers/volume-folders.js'
+
 import { runActor } from '../src/kernel/thread/entry.js'
+import { controllerActor } from '../src/kubernetes/controllers/actor.js'
+import { volumeFolders } from '../src/kubernetes/controllers/drivers/volume-folders.js'
 
 void runActor(controllerActor, {
-  crypto: async () => (await import('../src/controllers/drivers/crypto.js')).controllerCrypto,
+  crypto: async () => (await import('../src/kubernetes/controllers/drivers/crypto.js')).controllerCrypto,
   volumeFolders,
 })

@@ -1,5 +1,6 @@
 /** The worker that holds this host's leader election Leases. */
-import { electorActor } from '../src/controllers/framework/election/actor.js'
+
 import { runActor } from '../src/kernel/thread/entry.js'
+import { electorActor } from '../src/kubernetes/controllers/framework/election/actor.js'
 
 void runActor(electorActor, {})

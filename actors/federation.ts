@@ -1,6 +1,7 @@
 /** The worker of one federation controller. */
-import { createHttpTransport } from '../src/client/drivers/http.js'
-import { federationActor } from '../src/federation/actor.js'
+
 import { runActor } from '../src/kernel/thread/entry.js'
+import { createHttpTransport } from '../src/kubernetes/client/drivers/http.js'
+import { federationActor } from '../src/kubernetes/federation/actor.js'
 
 void runActor(federationActor, { connect: createHttpTransport })

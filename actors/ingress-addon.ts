@@ -1,10 +1,11 @@
 /** The ingress controller on real sockets. */
-import { ingressActor } from '../src/addons/ingress/actor.js'
-import { HttpIngressServer } from '../src/addons/ingress/drivers/http-server.js'
+
+import { selfSignedKeyPair } from '../src/base/pki/drivers/self-signed.js'
 import { runActor } from '../src/kernel/thread/entry.js'
-import { connectNetwork } from '../src/node/network/drivers/client.js'
-import { dialHost, workloadDialer } from '../src/node/network/drivers/dial.js'
-import { selfSignedKeyPair } from '../src/pki/drivers/self-signed.js'
+import { ingressActor } from '../src/kubernetes/addons/ingress/actor.js'
+import { HttpIngressServer } from '../src/kubernetes/addons/ingress/drivers/http-server.js'
+import { connectNetwork } from '../src/kubernetes/node/network/drivers/client.js'
+import { dialHost, workloadDialer } from '../src/kubernetes/node/network/drivers/dial.js'
 
 void runActor(ingressActor, {
   network: connectNetwork,

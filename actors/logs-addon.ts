@@ -1,7 +1,8 @@
 /** The worker of the logs add-on. */
-import { logsActor } from '../src/addons/logs/actor.js'
-import { createSink } from '../src/addons/logs/drivers/search-engine.js'
+
 import { runActor } from '../src/kernel/thread/entry.js'
+import { logsActor } from '../src/kubernetes/addons/logs/actor.js'
+import { createSink } from '../src/kubernetes/addons/logs/drivers/search-engine.js'
 import { openDisk } from '../src/store/drivers/disk.js'
 
 void runActor(logsActor, { openDisk, createSink })

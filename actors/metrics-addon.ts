@@ -1,5 +1,6 @@
 /** The worker of the metrics add-on. */
-import { metricsActor } from '../src/addons/metrics/actor.js'
+
 import { runActor } from '../src/kernel/thread/entry.js'
+import { metricsActor } from '../src/kubernetes/addons/metrics/actor.js'
 
 void runActor(metricsActor, {})

@@ -5,10 +5,10 @@ import { openDisk } from '../src/store/drivers/disk.js'
 
 /** The gRPC server is kept out of this bundle and imported only if a port is configured. */
 const serveEtcd: StorePorts['serveEtcd'] = async (...args) => {
-  const url = new URL('../src/etcd/drivers/server.js', import.meta.url)
-  const tlsUrl = new URL('../src/pki/drivers/client-certificates.js', import.meta.url)
-  const { serveEtcd } = (await import(url.href)) as typeof import('../src/etcd/drivers/server.js')
-  const { createMutualTlsServer } = (await import(tlsUrl.href)) as typeof import('../src/pki/drivers/client-certificates.js')
+  const url = new URL('../src/store/etcd/drivers/server.js', import.meta.url)
+  const tlsUrl = new URL('../src/base/pki/drivers/client-certificates.js', import.meta.url)
+  const { serveEtcd } = (await import(url.href)) as typeof import('../src/store/etcd/drivers/server.js')
+  const { createMutualTlsServer } = (await import(tlsUrl.href)) as typeof import('../src/base/pki/drivers/client-certificates.js')
   return serveEtcd(...args, createMutualTlsServer)
 }
 

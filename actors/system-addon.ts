@@ -1,5 +1,6 @@
 /** The worker of the system add-on. */
-import { systemActor } from '../src/addons/system/actor.js'
+
 import { runActor } from '../src/kernel/thread/entry.js'
+import { systemActor } from '../src/kubernetes/addons/system/actor.js'
 
 void runActor(systemActor, {})

@@ -1,4 +1,4 @@
-/** The settings of faults inside pods. Plans describe them (src/chaos) and the oci runtime applies them (src/node/faults). */
+/** The settings of faults inside pods. Plans describe them (src/faults) and the oci runtime applies them (src/kubernetes/node/faults). */
 import type { ContainerEffect } from './container-effects.js'
 
 type Strings = Readonly<Record<string, string>>

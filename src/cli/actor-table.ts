@@ -1,5 +1,5 @@
 /** The output of `troupe ps`: every column for scripts, and what fits for a terminal. */
-import type { ActorInfo } from '../index.js'
+import type { ActorInfo } from '../library/index.js'
 import { megabytes, table, wrap } from './output.js'
 
 const columns = {

@@ -1,6 +1,6 @@
 /** Reads `--addon-option ADDON.OPTION=VALUE`. */
 import { CodedError } from '../base/errors.js'
-import type { ClusterOptions } from '../config/cluster-options.js'
+import type { ClusterOptions } from '../cluster/config/cluster-options.js'
 
 type AddonOptions = NonNullable<ClusterOptions['addonOptions']>
 

@@ -1,5 +1,5 @@
 /** Detects whether a program has used a cluster's kubeconfig, which authenticates with a client certificate. */
-import type { Cluster } from '../index.js'
+import type { Cluster } from '../library/index.js'
 
 /**
  * Returns how many requests the API server has received with a client certificate. Returns undefined if the metrics cannot be read, or if

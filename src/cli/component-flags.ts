@@ -1,5 +1,5 @@
 /** Reads flags such as `--kubelet-arg NAME=VALUE`. */
-import type { ComponentOption } from '../flags/catalog.js'
+import type { ComponentOption } from '../kubernetes/flags/catalog.js'
 
 /** Overrides the file's flags one by one. The flag tables are loaded on the first call. Throws 'InvalidOption'. */
 export async function mergeComponentFlags(
@@ -7,6 +7,9 @@ export async function mergeComponentFlags(
   fromFile: object | undefined,
   component: ComponentOption,
 ): Promise<object> {
-  const [{ flagCatalog }, { splitArguments }] = await Promise.all([import('../flags/catalog.js'), import('../flags/parse.js')])
+  const [{ flagCatalog }, { splitArguments }] = await Promise.all([
+    import('../kubernetes/flags/catalog.js'),
+    import('../kubernetes/flags/parse.js'),
+  ])
   return { ...fromFile, ...splitArguments(flagCatalog[component], texts) }
 }

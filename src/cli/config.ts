@@ -1,10 +1,10 @@
 /** Reads `troupe up --config`: Troupe's own file or kind's, from a path or from standard input. */
 
-import { listAt, sketchesOf } from '../api/codec/yaml-skim.js'
 import { limits } from '../base/limits.js'
-import { readTextFile, readTextStream } from '../client/drivers/user-file.js'
-import { type ConfigFile, readConfigFile } from '../config/config-file.js'
-import { fileError, readDocument } from '../flags/document.js'
+import { type ConfigFile, readConfigFile } from '../cluster/config/config-file.js'
+import { listAt, sketchesOf } from '../kubernetes/api/codec/yaml-skim.js'
+import { readTextFile, readTextStream } from '../kubernetes/client/drivers/user-file.js'
+import { fileError, readDocument } from '../kubernetes/flags/document.js'
 import { isBackgroundProcess } from './detach.js'
 import { topLevelOptionsOf, withListsOf } from './program/cluster-flags.js'
 
@@ -42,7 +42,7 @@ export async function readConfig<Flags extends object>(path: string, flags: Flag
   const { name, text } = await readConfigText(path)
   const fields = readDocument(name, text, 'text')
   if (!('kind' in fields || 'apiVersion' in fields)) return { file: readConfigFile(name, text), flags, text }
-  const { translateKindFile } = await import('../kind/translate.js')
+  const { translateKindFile } = await import('./kind/config/translate.js')
   const { options, warnings, metricsFields } = translateKindFile(name, text, await topLevelOptionsOf(flags))
   if (!isBackgroundProcess()) for (const warning of warnings) process.stderr.write(`Warning: ${warning}\n`)
   return { file: options, flags: withListsOf(options, flags), text, metricsFields }

@@ -1,7 +1,7 @@
 /** `troupe up --runtime cri`: a control plane for several hosts, and one containerd node on this host, in one process. */
 import { CodedError } from '../base/errors.js'
-import { type JoinedNode, joinCluster } from '../entry/join.js'
-import { type Cluster, type ClusterOptions, createCluster } from '../index.js'
+import { type Cluster, type ClusterOptions, createCluster } from '../library/index.js'
+import { type JoinedNode, joinCluster } from '../library/join.js'
 
 const tokenTtlMs = 600_000
 

@@ -4,10 +4,10 @@ import { closeSync, existsSync, openSync, readFileSync, renameSync } from 'node:
 import { dirname } from 'node:path'
 import { setTimeout as sleep } from 'node:timers/promises'
 import { CodedError, messageOf } from '../base/errors.js'
-import { find, type Registration } from '../local-clusters/registry.js'
-import { makeDirectory } from '../machine/make-directory.js'
+import { makeDirectory } from '../base/machine/make-directory.js'
 import { exitCodes } from './exit-codes.js'
 import { onInterrupt } from './interrupt.js'
+import { find, type Registration } from './local-clusters/registry.js'
 
 /** Marks the background process. */
 const detachedVariable = 'TROUPE_DETACHED'

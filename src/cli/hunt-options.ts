@@ -1,8 +1,8 @@
 /** Turns the flags of `troupe hunt` into the options of hunt(), which validates them. */
 import { existsSync } from 'node:fs'
 import { join } from 'node:path'
-import type { HuntOptions } from '../entry/hunt.js'
-import type { RuntimePreference } from '../index.js'
+import type { HuntOptions } from '../library/hunt.js'
+import type { RuntimePreference } from '../library/index.js'
 
 type SameName =
   | 'manifests'

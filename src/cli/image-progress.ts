@@ -2,7 +2,7 @@
 
 import { basename } from 'node:path'
 import colors from 'picocolors'
-import type { ImageProgress } from '../images/types.js'
+import type { ImageProgress } from '../kubernetes/images/types.js'
 import { megabytes } from './output.js'
 import { progressBar } from './progress.js'
 

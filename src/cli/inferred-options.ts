@@ -1,8 +1,8 @@
 /** Infers the options of a data directory that remembers none, because an older version or the library started it. */
 import { readdirSync } from 'node:fs'
-import { peekState } from '../cluster/drivers/data-dir.js'
-import type { ConfigFile } from '../config/config-file.js'
-import { nodeNamesOf } from '../config/node-names.js'
+import type { ConfigFile } from '../cluster/config/config-file.js'
+import { nodeNamesOf } from '../cluster/config/node-names.js'
+import { peekState } from '../cluster/threads/drivers/data-dir.js'
 import { storedKeys } from './commands/store-files.js'
 
 const nodeKeys = '/registry/minions/'

@@ -2,8 +2,8 @@
 /** `troupe`: parses the command line, runs one command, turns failures into exit codes. Commands live in commands/. */
 import { CommanderError } from 'commander'
 import { messageOf } from '../base/errors.js'
+import { escapeWorkflowCommands } from '../base/platform/workflow-commands.js'
 import { requireNode } from '../base/require-node.js'
-import { escapeWorkflowCommands } from '../nodejs/workflow-commands.js'
 import { exitCodeOf, exitCodes } from './exit-codes.js'
 import { exitAfterOutput, ignoreClosedPipe } from './output.js'
 import { afterUsageError } from './program/check.js'

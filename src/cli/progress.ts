@@ -1,6 +1,6 @@
 /** Shows start-up progress on stderr: one updating line on a terminal, and a line for each step elsewhere. */
 import colors from 'picocolors'
-import type { Progress } from '../index.js'
+import type { Progress } from '../library/index.js'
 
 const titles: Readonly<Record<Progress['step'], string>> = {
   directory: 'data directory',

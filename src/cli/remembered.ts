@@ -2,20 +2,20 @@
 
 import { existsSync } from 'node:fs'
 import { join } from 'node:path'
-import { namesOf } from '../addons/framework/names.js'
 import { CodedError } from '../base/errors.js'
 import { isRecord } from '../base/records.js'
-import { peekState, writePrivateFile } from '../cluster/drivers/data-dir.js'
-import { contentOf } from '../cluster/drivers/delete-data-dir.js'
-import { withRelocatedPaths } from '../cluster/drivers/relocation.js'
-import { clusterOptions } from '../config/cluster-options.js'
-import type { ConfigFile } from '../config/config-file.js'
-import { withAbsolutePaths } from '../config/drivers/absolute-paths.js'
-import { nodeNamesOf } from '../config/node-names.js'
-import { withDefaults } from '../config/option-table.js'
-import { withTopLevelPublish } from '../config/published-ports.js'
-import { describeOptions, lastingOptions, pathOfOption, without, withoutUnusedAddonOptions } from '../config/remembered-options.js'
-import { readRecord } from '../local-clusters/registry.js'
+import { clusterOptions } from '../cluster/config/cluster-options.js'
+import type { ConfigFile } from '../cluster/config/config-file.js'
+import { withAbsolutePaths } from '../cluster/config/drivers/absolute-paths.js'
+import { nodeNamesOf } from '../cluster/config/node-names.js'
+import { withDefaults } from '../cluster/config/option-table.js'
+import { withTopLevelPublish } from '../cluster/config/published-ports.js'
+import { describeOptions, lastingOptions, pathOfOption, without, withoutUnusedAddonOptions } from '../cluster/config/remembered-options.js'
+import { peekState, writePrivateFile } from '../cluster/threads/drivers/data-dir.js'
+import { contentOf } from '../cluster/threads/drivers/delete-data-dir.js'
+import { withRelocatedPaths } from '../cluster/threads/drivers/relocation.js'
+import { namesOf } from '../kubernetes/addons/framework/names.js'
+import { readRecord } from './local-clusters/registry.js'
 import { applyClusterFlags, pathsReplacedBy } from './program/cluster-flags.js'
 
 const format = 2
@@ -127,7 +127,7 @@ export async function recall(
       const forgetsMounts = forget.includes('all') || forgotten.some(([name]) => name === 'nodeMounts')
       const { runtime, container } = peekState(dataDir)
       if (forgetsMounts && runtime === 'oci' && !container)
-        await (await import('../cluster/drivers/inherit-paths.js')).forgetInheritedPaths(dataDir)
+        await (await import('../cluster/threads/drivers/inherit-paths.js')).forgetInheritedPaths(dataDir)
     },
     save: () => writePrivateFile(fileIn(dataDir), `${JSON.stringify(next, null, 2)}\n`, { flush: true }),
   }

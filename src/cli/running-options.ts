@@ -2,13 +2,13 @@
 
 import { join } from 'node:path'
 import { CodedError } from '../base/errors.js'
-import { requestedVersion } from '../config/kubernetes-version.js'
-import { valueAt } from '../config/option-table.js'
-import { withTopLevelPublish } from '../config/published-ports.js'
-import { describeOptions, lastingOptions, missingOptions, pathOfOption, without } from '../config/remembered-options.js'
-import { parseRuntimes } from '../config/runtime-preference.js'
-import { realPathOf } from '../local-clusters/known-clusters.js'
-import { type Registration, readRecord, type StartOptions, startOptionsOf } from '../local-clusters/registry.js'
+import { requestedVersion } from '../cluster/config/kubernetes-version.js'
+import { valueAt } from '../cluster/config/option-table.js'
+import { withTopLevelPublish } from '../cluster/config/published-ports.js'
+import { describeOptions, lastingOptions, missingOptions, pathOfOption, without } from '../cluster/config/remembered-options.js'
+import { parseRuntimes } from '../cluster/config/runtime-preference.js'
+import { realPathOf } from './local-clusters/known-clusters.js'
+import { type Registration, readRecord, type StartOptions, startOptionsOf } from './local-clusters/registry.js'
 
 /** These concern only the command, or are compared with what the start made of them. */
 const notCompared = ['name', 'kubeconfig', 'startTimeoutMs', 'takeOver', 'runtime', 'port', 'dataDir', 'kubernetesVersion'].map((name) => [

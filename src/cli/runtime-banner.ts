@@ -1,5 +1,5 @@
 /** The lines of the start banner that describe the container runtime. */
-import type { ClusterRuntime } from '../index.js'
+import type { ClusterRuntime } from '../library/index.js'
 
 /** Whether the machine or the data directory took something away. Every runtime but oci lacks real images. */
 export const isReduced = ({ name, skipped, lacks }: ClusterRuntime): boolean =>

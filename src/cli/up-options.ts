@@ -1,5 +1,5 @@
 /** The options of `troupe up` and `troupe start`, as given and as resolved. */
-import type { ClusterOptions } from '../index.js'
+import type { ClusterOptions } from '../library/index.js'
 import type { Recalled } from './remembered.js'
 
 /** The flags that are not cluster options. */

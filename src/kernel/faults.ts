@@ -1,7 +1,7 @@
 /**
  * Fault specs, and the set of faults active on one actor. The kernel implements the layers 'actor', 'message' (faulty-link.ts) and 'clock'
  * (faulty-clock.ts). Components implement the others: the API server reads 'api', a replica's disk 'disk' and the kubelet 'pod'. Without
- * faults, the only cost is a check for an empty list. src/chaos turns a chaos plan into these specs.
+ * faults, the only cost is a check for an empty list. src/faults turns a chaos plan into these specs.
  */
 import { matchesGlob } from '../base/glob.js'
 import type { Address } from './address.js'

@@ -14,7 +14,7 @@ import type { ActorHealth } from './running-actor.js'
 import type { TraceEvent } from './tracer.js'
 
 /**
- * Describes an actor to start. `entry` names a worker entry (see cluster/topology/entries.ts and sim/behaviours.ts). `config` is plain
+ * Describes an actor to start. `entry` names a worker entry (see cluster/threads/topology/entries.ts and sim/behaviours.ts). `config` is plain
  * data.
  */
 export interface StartSpec {

@@ -1,4 +1,4 @@
-/** An actor's view of the cluster's resets. src/cluster/README.md describes the phases. */
+/** An actor's view of the cluster's resets. src/cluster/threads/README.md describes the phases. */
 
 /**
  * - 'held': nobody writes, and the store is being restored.

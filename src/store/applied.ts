@@ -1,6 +1,6 @@
 /** The applied state of a replica: the last applied log position, and the state machine and membership at that position. */
 import { assert } from '../base/assert.js'
-import type { ConfState, Entry, InstallSnapshot } from '../raft/types.js'
+import type { ConfState, Entry, InstallSnapshot } from './raft/types.js'
 import type { StoreState } from './state.js'
 import type { SnapshotMarker } from './wal.js'
 

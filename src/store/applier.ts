@@ -1,13 +1,14 @@
 /** Applies committed entries to the state machine or the membership, and gives their proposers the results. */
-import { decodeConfigChange } from '../raft/membership.js'
-import type { RaftNode } from '../raft/node.js'
-import type { Entry } from '../raft/types.js'
+
 import type { Applied } from './applied.js'
 import { applyEntry } from './apply.js'
 import type { DurableLog } from './durable-log.js'
 import type { Instruments } from './instruments.js'
 import type { Leadership } from './leadership.js'
 import type { Proposals } from './proposals.js'
+import { decodeConfigChange } from './raft/membership.js'
+import type { RaftNode } from './raft/node.js'
+import type { Entry } from './raft/types.js'
 import type { Admissions } from './repair/admissions.js'
 
 interface ApplierParts {

@@ -4,12 +4,12 @@
  */
 import { unreachable } from '../base/assert.js'
 import { CodedError } from '../base/errors.js'
-import type { Entry } from '../raft/types.js'
 import { refused } from './auth/auth.js'
 import { ByteReader } from './bytes.js'
 import { type BatchId, type Command, decodeBatchId, decodeCommand } from './command.js'
 import { applyTxn } from './mvcc/txn.js'
 import type { Alarm, AppliedWrite, NestedOperation, NestedTxn, NestedTxnResult, StoreErrorCode } from './protocol.js'
+import type { Entry } from './raft/types.js'
 import type { StoreState } from './state.js'
 
 /** The result of one command, or its rejection. */

@@ -1,7 +1,7 @@
 /** A replica's configuration and its defaults. It is plain data, because the supervisor sends it to the replica's thread. */
 import { assert } from '../base/assert.js'
-import type { RaftOptions } from '../raft/config.js'
 import type { ReplicaId } from './peers.js'
+import type { RaftOptions } from './raft/config.js'
 
 export interface StoreReplicaConfig {
   /** The replica's ordinal, an integer from 1 (repair/member-id.ts). */

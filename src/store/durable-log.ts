@@ -1,8 +1,9 @@
 /** Raft's log, in the WAL and in memory. Memory changes only once a write is durable, so it matches what replaying the WAL would produce. */
-import { createMemoryStorage, type MemoryStorage } from '../raft/memory-storage.js'
-import type { ConfState, HardState, StorageAppend } from '../raft/types.js'
+
 import { noData } from './log-keeper.js'
 import { createLogWriter, type LogWriter, type LogWriterHooks } from './log-writer.js'
+import { createMemoryStorage, type MemoryStorage } from './raft/memory-storage.js'
+import type { ConfState, HardState, StorageAppend } from './raft/types.js'
 import type { Wal, WalState } from './wal.js'
 import type { WalRecord } from './wal-record.js'
 

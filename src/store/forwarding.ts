@@ -2,11 +2,12 @@
  * Gets a batch to the leader: proposes it locally if this replica leads, and forwards it otherwise. The leader accepts only batches
  * addressed to its current term, and proposes each batch number at most once. proposals.ts relies on both rules.
  */
-import type { RaftNode } from '../raft/node.js'
-import { noNode } from '../raft/types.js'
+
 import type { ForwardedBatch, PeerMessage } from './peer-message.js'
 import type { Peers } from './peers.js'
 import type { Offer } from './proposals.js'
+import type { RaftNode } from './raft/node.js'
+import { noNode } from './raft/types.js'
 import type { Slabs } from './slabs.js'
 
 export interface Forwarding {

@@ -1,5 +1,5 @@
 /** Tracks a replica's current leader and how long it has had none, and notifies listeners of changes. */
-import { noNode } from '../raft/types.js'
+import { noNode } from './raft/types.js'
 
 export class Leadership {
   readonly #monotonic: () => number

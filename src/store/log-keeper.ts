@@ -1,9 +1,10 @@
 /** Decides when to take a snapshot, and truncates the log once it is stored. */
-import { entryBytes } from '../raft/entry-size.js'
-import type { MemoryStorage } from '../raft/memory-storage.js'
+
 import type { Applied } from './applied.js'
 import type { ReplicaSettings } from './config.js'
 import type { LogWriter } from './log-writer.js'
+import { entryBytes } from './raft/entry-size.js'
+import type { MemoryStorage } from './raft/memory-storage.js'
 import type { Snapshots } from './snapshots.js'
 import type { SnapshotMarker, Wal } from './wal.js'
 

@@ -4,7 +4,7 @@
  *
  * A hard state that changes only the commit index needs no sync, because Raft can relearn it. It is written with the next batch.
  */
-import type { HardState } from '../raft/types.js'
+import type { HardState } from './raft/types.js'
 import type { Wal } from './wal.js'
 import type { WalRecord } from './wal-record.js'
 

@@ -1,5 +1,5 @@
 /** The messages in `raft` casts between replicas: Raft's own, plus those for forwarding, snapshots, quiescence and rejoining. */
-import type { Message } from '../raft/types.js'
+import type { Message } from './raft/types.js'
 import type { Slabs } from './slabs.js'
 
 /** A batch of commands forwarded to the leader. `number` identifies it at the sender. */

@@ -1,6 +1,7 @@
 /** Records a replica's changes of role and leader, because an election is over too quickly to be seen by polling. */
-import type { RaftNode } from '../raft/node.js'
+
 import type { RaftDetails, RoleChange } from './protocol.js'
+import type { RaftNode } from './raft/node.js'
 
 const changesMax = 16
 const entriesMax = 40

@@ -2,12 +2,13 @@
  * Lets the simulator observe a replica's Raft node after every round, in memory and on disk, so that checkers can verify Raft's safety
  * properties. It also lets the simulator change the membership. Without a probe, none of this code runs.
  */
-import type { ConfigChange } from '../raft/membership.js'
-import type { RaftNode } from '../raft/node.js'
-import type { LogStorage } from '../raft/storage.js'
-import type { Entry } from '../raft/types.js'
+
 import { crc32c } from './crc32c.js'
 import type { History } from './mvcc/history.js'
+import type { ConfigChange } from './raft/membership.js'
+import type { RaftNode } from './raft/node.js'
+import type { LogStorage } from './raft/storage.js'
+import type { Entry } from './raft/types.js'
 
 /** The state of one member after a round. */
 interface RaftView {

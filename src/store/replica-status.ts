@@ -1,9 +1,9 @@
 /** Builds a replica's response to a status request. */
 import { defined } from '../base/assert.js'
-import { isVoter } from '../raft/membership.js'
-import type { RaftStatus } from '../raft/node.js'
 import type { ReplicaId } from './peers.js'
 import type { ReplicaStatus } from './protocol.js'
+import { isVoter } from './raft/membership.js'
+import type { RaftStatus } from './raft/node.js'
 import { ordinalOf } from './repair/member-id.js'
 import type { StoreState } from './state.js'
 

@@ -18,19 +18,6 @@
 import { CodedError } from '../base/errors.js'
 import { integerId } from '../base/ids.js'
 import type { Context } from '../kernel/context.js'
-import type { ConfigChange } from '../raft/membership.js'
-import { createRaftNode, type RaftNode, type RaftStatus } from '../raft/node.js'
-import type { Ready } from '../raft/ready.js'
-import {
-  type ConfState,
-  confState,
-  type Entry,
-  type InstallSnapshot,
-  type Message,
-  noNode,
-  type Role,
-  type StorageAppend,
-} from '../raft/types.js'
 import { Applied } from './applied.js'
 import { createApplier } from './applier.js'
 import type { Outcome } from './apply.js'
@@ -50,6 +37,19 @@ import type { PeerMessage } from './peer-message.js'
 import { createPeers, type Peers } from './peers.js'
 import { createProposals, type Proposals } from './proposals.js'
 import type { RaftDetails, ReplicaStatus, Stamp } from './protocol.js'
+import type { ConfigChange } from './raft/membership.js'
+import { createRaftNode, type RaftNode, type RaftStatus } from './raft/node.js'
+import type { Ready } from './raft/ready.js'
+import {
+  type ConfState,
+  confState,
+  type Entry,
+  type InstallSnapshot,
+  type Message,
+  noNode,
+  type Role,
+  type StorageAppend,
+} from './raft/types.js'
 import { RaftHistory } from './raft-history.js'
 import { createRaftReporter, type RaftProbe, type RaftReporter } from './raft-probe.js'
 import { createReads, type Reads } from './reads.js'

@@ -15,10 +15,10 @@
  */
 import type { Clock } from '../base/clock.js'
 import type { Logger } from '../base/log.js'
-import type { RaftNode } from '../raft/node.js'
-import { type Message, noNode } from '../raft/types.js'
 import type { PeerMessage } from './peer-message.js'
 import type { Peers } from './peers.js'
+import type { RaftNode } from './raft/node.js'
+import { type Message, noNode } from './raft/types.js'
 
 export interface RestartGuardOptions {
   /** Identifies this start of the replica, so that a response to an earlier start is ignored. */

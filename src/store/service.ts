@@ -4,8 +4,6 @@
  */
 import { CodedError } from '../base/errors.js'
 import type { Context } from '../kernel/context.js'
-import { memberIds } from '../raft/membership.js'
-import { noNode } from '../raft/types.js'
 import { takesSpace } from './apply.js'
 import type { Auth, AuthChange } from './auth/auth.js'
 import { bounds } from './bounds.js'
@@ -28,6 +26,8 @@ import type {
   WatchParams,
   WriteId,
 } from './protocol.js'
+import { memberIds } from './raft/membership.js'
+import { noNode } from './raft/types.js'
 import { ordinalOf } from './repair/member-id.js'
 import type { MemberOperations } from './repair/member-operations.js'
 import type { Replica } from './replica.js'

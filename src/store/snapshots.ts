@@ -13,10 +13,10 @@ import { assert } from '../base/assert.js'
 import { codeOf, messageOf } from '../base/errors.js'
 import type { Context } from '../kernel/context.js'
 import type { Stream } from '../kernel/stream.js'
-import type { InstallSnapshot, Snapshot } from '../raft/types.js'
 import type { Disk } from './disk.js'
 import { takeSnapshot } from './mvcc/snapshot.js'
 import type { Peers } from './peers.js'
+import type { InstallSnapshot, Snapshot } from './raft/types.js'
 import {
   createSnapshotReceiver,
   type SnapshotReceiver,

@@ -6,11 +6,12 @@
  * everything that was committed before T. A leader uses the echoes of a quorum and its own commit index. The replica is stalled when that T
  * is more than `stallMs` ago. Time is counted in its own ticks, so a pause or quiescence does not count. Safety does not depend on any of this.
  */
-import type { RaftNode } from '../raft/node.js'
-import { quorumIndex } from '../raft/quorum.js'
-import { noNode } from '../raft/types.js'
+
 import type { ReplicaSettings } from './config.js'
 import type { Stamp } from './protocol.js'
+import type { RaftNode } from './raft/node.js'
+import { quorumIndex } from './raft/quorum.js'
+import { noNode } from './raft/types.js'
 import { ordinalOf } from './repair/member-id.js'
 
 /** A log index at a tick. */

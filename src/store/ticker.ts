@@ -9,10 +9,10 @@
  * a partitioned replica does not serve stale watches for ever.
  */
 import type { Clock, Timer } from '../base/clock.js'
-import type { RaftNode } from '../raft/node.js'
 import type { ReplicaSettings } from './config.js'
 import type { PeerMessage } from './peer-message.js'
 import type { Peers } from './peers.js'
+import type { RaftNode } from './raft/node.js'
 import { ordinalOf } from './repair/member-id.js'
 
 export interface TickerOptions {

@@ -2,7 +2,7 @@
 import { defined } from '../base/assert.js'
 import { CodedError } from '../base/errors.js'
 import type { Context } from '../kernel/context.js'
-import { noNode } from '../raft/types.js'
+import { noNode } from './raft/types.js'
 import type { Replica } from './replica.js'
 
 /**

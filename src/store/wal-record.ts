@@ -19,9 +19,9 @@
  */
 import { unreachable } from '../base/assert.js'
 import { CodedError } from '../base/errors.js'
-import type { ConfState, Entry, HardState } from '../raft/types.js'
 import { ByteReader, ByteWriter } from './bytes.js'
 import { crc32c } from './crc32c.js'
+import type { ConfState, Entry, HardState } from './raft/types.js'
 import type { Slabs } from './slabs.js'
 
 export type WalRecord =

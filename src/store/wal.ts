@@ -11,9 +11,9 @@
  * Calls to append() must not overlap, nor must calls to drop(). If either fails, the log is unusable and the replica must crash.
  */
 import { CodedError, codeOf } from '../base/errors.js'
-import { type ConfState, type Entry, emptyHardState, type HardState } from '../raft/types.js'
 import { ByteWriter } from './bytes.js'
 import { type Disk, type DiskFile, replaceFile } from './disk.js'
+import { type ConfState, type Entry, emptyHardState, type HardState } from './raft/types.js'
 import { Slabs } from './slabs.js'
 import {
   decodeBatch,

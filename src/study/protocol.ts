@@ -1,8 +1,8 @@
 /** The messages of an interactive session (session.ts), as the dashboard's Study view uses them. All values are JSON. */
 
 import type { WireError } from '../base/errors.js'
-import type { RunEnd } from '../sim/tally.js'
-import type { Visibility } from '../trace/focus.js'
+import type { RunEnd } from '../cluster/sim/tally.js'
+import type { Visibility } from '../kernel/trace/focus.js'
 
 export interface Catalog {
   readonly lessons: readonly { readonly name: string; readonly title: string; readonly bug: string; readonly repair: string }[]

@@ -1,16 +1,16 @@
 /** Runs one of the package's lessons, with or without its bug: to its verdict, or under the stepper. */
 
 import { posixShell, type Shell } from '../base/shell.js'
-import type { SimulationResult } from '../sim/simulation.js'
-import { createStepper, type Stepper } from '../sim/stepper/stepper.js'
-import type { Turn } from '../sim/timeline.js'
-import type { TraceFile } from '../trace/event.js'
-import { formatMermaid } from '../trace/mermaid.js'
-import { readRun } from '../trace/run.js'
-import { playModel } from '../user-actors/model/play.js'
-import { steppableModel } from '../user-actors/model/session.js'
-import type { SystemDefinition } from '../user-actors/types.js'
+import type { SimulationResult } from '../cluster/sim/simulation.js'
+import { createStepper, type Stepper } from '../cluster/sim/stepper/stepper.js'
+import type { Turn } from '../cluster/sim/timeline.js'
+import type { TraceFile } from '../kernel/trace/event.js'
+import { formatMermaid } from '../kernel/trace/mermaid.js'
+import { readRun } from '../kernel/trace/run.js'
 import type { Lesson } from './lesson-file.js'
+import { playModel } from './user-actors/model/play.js'
+import { steppableModel } from './user-actors/model/session.js'
+import type { SystemDefinition } from './user-actors/types.js'
 
 export interface LoadedLesson {
   readonly lesson: Lesson

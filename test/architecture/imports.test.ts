@@ -1,12 +1,12 @@
 /** Checks the import policy. Each kind of rule is also shown to catch a violation planted in a copy of the sources. */
-import { cpSync, mkdtempSync, readdirSync, rmSync, symlinkSync, writeFileSync } from 'node:fs'
+import { cpSync, existsSync, mkdtempSync, readdirSync, readFileSync, rmSync, symlinkSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
-import { dirname, join, resolve } from 'node:path'
+import { dirname, join, relative, resolve } from 'node:path'
 import { cruise, type ICruiseResult } from 'dependency-cruiser'
 import extractTsConfig from 'dependency-cruiser/config-utl/extract-ts-config'
 import t from 'tap'
-import { layers } from './layers.js'
-import { imports, loads, patternsOf, readingOptions } from './rules.js'
+import { components, folders, rooms, standardModules } from './layers.js'
+import { imports, loads, modulePattern, readingOptions } from './rules.js'
 
 const root = resolve(import.meta.dirname, '../../..')
 
@@ -52,21 +52,29 @@ const sources = ['src', 'actors']
   .flatMap((dir) => readdirSync(join(root, dir), { recursive: true }) as string[])
   .filter((file) => file.endsWith('.ts'))
 
-t.test('every folder of src/ is a layer, and no layer may import one above it', async (t) => {
-  const names = Object.keys(layers)
-  const entries = readdirSync(join(root, 'src/entry')).flatMap((file) => (file.endsWith('.ts') ? [`entry/${file}`] : []))
-  const outermost = names.filter((name) => !names.includes(dirname(name)))
-  t.same(outermost.toSorted(), [...readdirSync(join(root, 'src')).filter((name) => name !== 'entry'), ...entries].sort())
-  const upward = names.flatMap((name, i) =>
-    layers[name].may.filter((permission) => !names.slice(0, i).includes(permission.split(':')[0])).map((one) => `${name}: ${one}`),
-  )
-  t.same(upward, [])
+t.test('src/ has the folders of the policy, and so does the manual', async (t) => {
+  t.same(readdirSync(join(root, 'src')).sort(), folders.toSorted())
+  t.same(Object.keys(rooms), folders)
+  const [, layout] = readFileSync(join(root, 'docs/architecture.md'), 'utf8').split('## Source layout')
+  const documented = [...layout.matchAll(/^\| \[`([a-z]+)\/`\]/gm)].map(([, folder]) => folder)
+  t.same(documented, folders.toReversed())
 })
 
-t.test('every path of a part exists', async (t) => {
+t.test('every room exists, and may import none above it', async (t) => {
+  for (const [folder, own] of Object.entries(rooms)) {
+    const names = Object.keys(own)
+    const missing = names.filter((name) => !existsSync(join(root, 'src', folder, name)))
+    const upward = names.flatMap((name, i) => own[name].filter((other) => !names.slice(0, i).includes(other)))
+    const entries = readdirSync(join(root, 'src', folder)).filter((name) => name !== 'README.md')
+    const withoutRoom = names.includes('.') ? [] : entries.filter((name) => !names.includes(name))
+    t.same({ missing, upward, withoutRoom }, { missing: [], upward: [], withoutRoom: [] }, folder)
+  }
+})
+
+t.test('every module of a part exists', async (t) => {
   const files = readdirSync(join(root, 'src'), { recursive: true }).map((file) => `src/${file}`)
-  const patterns = Object.entries(layers).flatMap(([name, { parts = {} }]) =>
-    Object.keys(parts).flatMap((part) => patternsOf(`${name}:${part}`)),
+  const patterns = Object.entries(components).flatMap(([component, parts]) =>
+    parts.flatMap(({ modules }) => modules.filter((path) => !standardModules.includes(path)).map((path) => modulePattern(component, path))),
   )
   t.same(
     patterns.filter((pattern) => !files.some((file) => new RegExp(pattern).test(file))),
@@ -84,41 +92,41 @@ t.test('the policy is followed', async (t) => {
 
 /** One planted violation for each kind of rule: the folder its file goes to, and its text. */
 const plantedImports: readonly (readonly [rule: string, folder: string, text: string])[] = [
-  ['layer-base', 'src/base', "import type { Link } from '../kernel/link.js'\nexport type Planted = Link\n"],
-  ['layer-raft', 'src/raft', "export * from '../api/meta/duration.js'\n"],
-  ['layer-store', 'src/store', "import type { Pod } from '../api/types/core-v1.js'\nexport type Planted = Pod\n"],
-  ['layer-study', 'src/study', "export * from './playground/run.js'\n"],
-  ['layer-manifests/helm', 'src/manifests/helm', "export * from '../rehearsal.js'\n"],
-  ['layer-client', 'src/client', "export const planted = () => import('../apiserver/pipeline/router.js')\n"],
+  ['folder-base', 'src/base', "import type { Link } from '../kernel/link.js'\nexport type Planted = Link\n"],
+  ['folder-store', 'src/store', "import type { Pod } from '../kubernetes/api/types/core-v1.js'\nexport type Planted = Pod\n"],
+  ['libraries-know-no-actor', 'src/store/raft', "export type { Link } from '../../kernel/link.js'\n"],
+  ['room-study', 'src/study', "export * from './playground/run.js'\n"],
+  ['room-finders/manifests', 'src/finders/manifests', "export * from './gitops/variables.js'\n"],
+  ['room-kubernetes/apiserver', 'src/kubernetes/apiserver', "export * from '../client/workqueue.js'\n"],
+  ['component-kubernetes/apiserver', 'src/kubernetes/client', "export const planted = () => import('../apiserver/pipeline/router.js')\n"],
+  ['component-store', 'src/kubernetes/controllers', "export type { StoreProtocol } from '../../store/protocol.js'\n"],
   ['peers-only-in-runners', 'src/cli', "export { test } from 'vitest'\n"],
-  ['layer-controllers', 'src/controllers', "export type { StoreProtocol } from '../store/protocol.js'\n"],
-  ['layer-apiserver', 'src/apiserver', "export * from '../client/workqueue.js'\n"],
-  ['island-controllers', 'src/controllers/replicaset', "export * from '../deployment/controller.js'\n"],
-  ['shared-controllers', 'src/controllers/framework', "export * from '../deployment/controller.js'\n"],
-  ['node-only-outside', 'src/scheduler', "export { readFileSync } from 'node:fs'\n"],
-  ['pure', 'src/api', "export { join } from 'node:path'\n"],
-  ['packages-are-listed', 'src/node/kubelet', "export { transform } from 'esbuild'\n"],
+  ['island-controllers', 'src/kubernetes/controllers/replicaset', "export * from '../deployment/controller.js'\n"],
+  ['shared-controllers', 'src/kubernetes/controllers/framework', "export * from '../deployment/controller.js'\n"],
+  ['node-only-outside', 'src/kubernetes/scheduler', "export { readFileSync } from 'node:fs'\n"],
+  ['pure', 'src/kubernetes/api', "export { join } from 'node:path'\n"],
+  ['packages-are-listed', 'src/kubernetes/node/kubelet', "export { transform } from 'esbuild'\n"],
   ['package-msgpackr', 'src/store/mvcc', "export { Packr } from 'msgpackr/pack'\n"],
-  ['drivers-are-chosen-by-composition-roots', 'src/client', "export * from './drivers/http.js'\n"],
-  ['machine-is-for-drivers', 'src/node/kubelet', "export * from '../../machine/mounts.js'\n"],
+  ['drivers-are-chosen-by-composition-roots', 'src/kubernetes/client', "export * from './drivers/http.js'\n"],
+  ['machine-is-for-drivers', 'src/kubernetes/node/kubelet', "export * from '../../../base/machine/mounts.js'\n"],
   ['entries-are-thin', 'actors', "export { createRandom } from '../src/base/random.js'\n"],
-  ['entries-are-started-not-imported', 'src/cluster', "export * from '../../actors/controller.js'\n"],
-  ['behaviours-enter-from-outside', 'src/cluster', "export { storeActor } from '../store/actor.js'\n"],
-  ['no-src-to-test', 'src/cli', "export { layers } from '../../test/architecture/layers.js'\n"],
+  ['entries-are-started-not-imported', 'src/cluster/threads', "export * from '../../../actors/controller.js'\n"],
+  ['behaviours-enter-from-outside', 'src/cluster/threads', "export { storeActor } from '../../store/actor.js'\n"],
+  ['no-src-to-test', 'src/cli', "export { folders } from '../../test/architecture/layers.js'\n"],
   ['no-dev-dependency', 'src/cli', "export * from '@kubernetes/client-node'\n"],
   ['no-unresolvable', 'src/base', "export * from './nowhere.js'\n"],
   ['no-orphans', 'src/base', 'export const planted = 1\n'],
   ['no-barrels', 'src/base', "export * from './index.js'\n"],
   ['no-cycles', 'src/base', "import type { Planted } from './index.js'\nexport type Cycle = Planted\n"],
 ]
-/** A violation of a load rule is appended to an existing module. */
-const plantedLoads: readonly (readonly [rule: string, file: string, text: string])[] = [
-  ['helm-loads-no-component', 'src/manifests/helm/drivers/server.ts', "export * from '../../scheduler/actor.js'\n"],
-  ['main-thread-loads-no-component', 'src/config/options.ts', "export * from '../../scheduler/actor.js'\n"],
-  ['behaviours-reach-no-driver', 'src/store/mvcc/keyspace.ts', "export * from '../drivers/disk.js'\n"],
-  ['simulation-touches-nothing', 'src/sim/timeline.ts', "export * from '../nodejs/system-clock.js'\n"],
-  ['components-know-only-the-api', 'src/client/client.ts', "export * from '../store/mvcc/keyspace.js'\n"],
-  ['consensus-is-pure', 'src/raft/quorum.ts', "export * from '../kernel/codec.js'\n"],
+/** A violation of a load rule is a module that an existing one re-exports. Both paths are below src/. */
+const plantedLoads: readonly (readonly [rule: string, file: string, loaded: string])[] = [
+  ['helm-loads-no-component', 'finders/manifests/helm/drivers/server.ts', 'kubernetes/scheduler/actor.js'],
+  ['main-thread-loads-no-component', 'cluster/config/options.ts', 'kubernetes/scheduler/actor.js'],
+  ['behaviours-reach-no-driver', 'store/mvcc/keyspace.ts', 'store/drivers/disk.js'],
+  ['simulation-touches-nothing', 'cluster/sim/timeline.ts', 'base/platform/system-clock.js'],
+  ['components-know-only-the-api', 'kubernetes/client/client.ts', 'store/mvcc/keyspace.js'],
+  ['consensus-is-pure', 'store/raft/quorum.ts', 'kernel/codec.js'],
 ]
 
 /** The findings in a copy of the sources that `plant` has changed. */
@@ -144,7 +152,8 @@ t.test('each planted violation is reported by its own rule, in its own file', as
       join(dir, 'src/base/index.ts'),
       `import type { Cycle } from './${fileOf(cycle).replace('.ts', '.js')}'\nexport type Planted = Cycle[]\n`,
     )
-    for (const [, file, text] of plantedLoads) writeFileSync(join(dir, file), text, { flag: 'a' })
+    for (const [, file, loaded] of plantedLoads)
+      writeFileSync(join(dir, 'src', file), `export * from '${relative(dirname(file), loaded)}'\n`, { flag: 'a' })
   })
   for (const [i, [rule, folder]] of plantedImports.entries())
     t.ok(

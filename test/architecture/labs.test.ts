@@ -23,8 +23,8 @@ const exportsOf = (entry: string) =>
       .join('\n'),
   )
 
-/** The names that a teacher's lab can import. The imports of entry/labs.ts are used, because it exports every name that it imports. */
-const offered = [...importsOf('entry/labs.ts').filter(({ name }) => name !== '*'), ...exportsOf('entry/actors.ts')]
+/** The names that a teacher's lab can import. The imports of library/labs.ts are used, because it exports every name that it imports. */
+const offered = [...importsOf('library/labs.ts').filter(({ name }) => name !== '*'), ...exportsOf('library/actors.ts')]
 /** Helpers for plain values, and types that the public ones contain. They give no access to a run. */
 const harmless = ['canonical', 'codeOf', 'Names', 'Random', 'Timer']
 const allowed = new Set([...offered.map(({ name }) => name), ...harmless])
@@ -46,9 +46,9 @@ function violations(sourceOf: typeof read): string[] {
 t.same(violations(read), [])
 
 for (const planted of [
-  "import type { Model } from '../../../user-actors/model/model.js'",
-  "import * as all from '../../../user-actors/definition.js'",
-  "import { checkSignal } from '../../../user-actors/definition.js'",
+  "import type { Model } from '../../user-actors/model/model.js'",
+  "import * as all from '../../user-actors/definition.js'",
+  "import { checkSignal } from '../../user-actors/definition.js'",
   "import { search } from '../search.js'",
 ])
   t.not(violations((file) => (file === 'study/labs/raft/network.ts' ? planted : read(file))).length, 0, planted)

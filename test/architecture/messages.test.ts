@@ -10,32 +10,32 @@ const ts: typeof import('typescript') = createRequire(import.meta.url)('typescri
 const src = resolve(import.meta.dirname, '../../../src')
 
 /** Drivers read the output of other programs, and these layers reproduce the wording of Kubernetes and etcd. */
-const unchecked = /(^|\/)drivers\/|^(api|apiserver|etcd|machine)\//
+const unchecked = /(^|\/)drivers\/|^(kubernetes\/(api|why|apiserver)|store\/etcd|base\/machine)\//
 
 /** The other files that match text, by who defines that text. */
 const foreign: Readonly<Record<string, readonly string[]>> = {
   Kubernetes: [
-    'checks/invariants/fault-aftermath.ts',
-    'cluster/handle/apply.ts',
-    'controllers/certificatesigningrequest-signing/controller.ts',
-    'hunt/explore/health.ts',
-    'hunt/webhook-errors.ts',
-    'node/kubelet/pod-lifecycle.ts',
-    'node/kubelet/pod-probes.ts',
-    'node/kubelet/pod-worker.ts',
-    'node/kubelet/server.ts',
+    'faults/verdicts/invariants/fault-aftermath.ts',
+    'cluster/threads/handle/apply.ts',
+    'kubernetes/controllers/certificatesigningrequest-signing/controller.ts',
+    'finders/hunt/explore/health.ts',
+    'finders/hunt/webhook-errors.ts',
+    'kubernetes/node/kubelet/pod-lifecycle.ts',
+    'kubernetes/node/kubelet/pod-probes.ts',
+    'kubernetes/node/kubelet/pod-worker.ts',
+    'kubernetes/node/kubelet/server.ts',
   ],
   "an operator's output and CRDs": [
-    'hunt/connection-errors.ts',
-    'hunt/cut-off.ts',
-    'hunt/explore/changes.ts',
-    'hunt/explore/field.ts',
-    'hunt/explore/shapes.ts',
-    'hunt/explore/values.ts',
-    'hunt/search/job-trial.ts',
+    'finders/hunt/connection-errors.ts',
+    'finders/hunt/cut-off.ts',
+    'finders/hunt/explore/changes.ts',
+    'finders/hunt/explore/field.ts',
+    'finders/hunt/explore/shapes.ts',
+    'finders/hunt/explore/values.ts',
+    'finders/hunt/search/job-trial.ts',
   ],
-  'Linux and V8': ['join/host.ts', 'user-actors/values.ts'],
-  'the released formats of trace and coverage files': ['sim/coverage.ts', 'trace/viewer/row-text.ts'],
+  'Linux and V8': ['cluster/join/host.ts', 'study/user-actors/values.ts'],
+  'the released formats of trace and coverage files': ['cluster/sim/coverage.ts', 'kernel/trace/viewer/row-text.ts'],
 }
 
 const searches = ['startsWith', 'endsWith', 'includes', 'indexOf', 'lastIndexOf', 'split', 'replace', 'replaceAll', 'match', 'search']

@@ -4,7 +4,8 @@
  */
 
 import { readFileSync } from 'node:fs'
-import { browserOnly, islands, layers, outside, packages, programs, pure, standardParts } from './layers.js'
+import { posix } from 'node:path'
+import { browserOnly, components, folders, islands, outside, packages, programs, pure, rooms, withoutActors } from './layers.js'
 
 interface Restriction {
   readonly [key: string]: unknown
@@ -22,29 +23,59 @@ const rule = (name: string, comment: string, from: Restriction, to: Restriction)
 const { peerDependenciesMeta } = JSON.parse(readFileSync(new URL('../../../package.json', import.meta.url), 'utf8'))
 const peers = `(^|/)node_modules/(${Object.keys(peerDependenciesMeta).join('|')})/`
 
-function patternOf(layer: string): string {
-  if (layer.endsWith('.ts')) return `^src/${layer}$`
-  const nested = Object.keys(layers).flatMap((name) => (name.startsWith(`${layer}/`) ? [name.slice(layer.length + 1)] : []))
-  return `^src/${layer}/${nested.map((name) => `(?!${name}/)`).join('')}`
+const roomPaths = Object.entries(rooms).flatMap(([folder, own]) => Object.keys(own).map((room) => posix.join(folder, room)))
+
+/** Matches the files of a room, given as its path below src/. */
+function roomPattern(path: string): string {
+  const nested = roomPaths.filter((other) => other.startsWith(`${path}/`))
+  return `^src/${path}/${nested.map((other) => `(?!${posix.relative(path, other)}/)`).join('')}`
 }
 
-/** The regular expressions for an entry of `may`. */
-export function patternsOf(permission: string): string[] {
-  const [layer = '', part] = permission.split(':')
-  if (part === undefined) return [patternOf(layer)]
-  const paths = layers[layer]?.parts?.[part] ?? standardParts[part]
-  if (!paths) throw new Error(`layers.ts has no part ${permission}`)
-  return paths.map((path) => `^src/${layer}/${path.replaceAll('*', '[^/]+')}${path.endsWith('/') ? '' : '[.]ts$'}`)
-}
+/** Matches a module of a component's part. */
+export const modulePattern = (component: string, path: string): string =>
+  `${roomPattern(component)}${path.replaceAll('*', '[^/]+')}${path.endsWith('/') ? '' : '[.]ts$'}`
 
-const layering = Object.entries(layers).map(([layer, { may }]) =>
+const betweenFolders = folders.map((folder, index) =>
   rule(
-    `layer-${layer}`,
-    `src/${layer} may import ${may.join(', ') || 'nothing'}`,
-    { path: patternOf(layer) },
-    { path: '^(src|actors|test)/', pathNot: [layer, ...may].flatMap(patternsOf) },
+    `folder-${folder}`,
+    `src/${folder} imports only from the folders below it`,
+    { path: `^src/${folder}/` },
+    { path: '^(src|actors|test)/', pathNot: `^src/(${folders.slice(0, index + 1).join('|')})/` },
   ),
 )
+
+const betweenRooms = Object.entries(rooms).flatMap(([folder, own]) =>
+  Object.entries(own).map(([room, allowed]) =>
+    rule(
+      `room-${posix.join(folder, room)}`,
+      `in src/${folder}, it may import ${allowed.join(', ') || 'no other room'}`,
+      { path: roomPattern(posix.join(folder, room)) },
+      { path: `^src/${folder}/`, pathNot: [room, ...allowed].map((one) => roomPattern(posix.join(folder, one))) },
+    ),
+  ),
+)
+
+const intoComponents = Object.entries(components).flatMap(([component, parts]) =>
+  roomPaths
+    .filter((room) => room !== component)
+    .map((room) => {
+      const usable = parts.filter(({ users }) => users.some((user) => `${room}/`.startsWith(`${user}/`)))
+      const modules = usable.flatMap((part) => part.modules.map((path) => modulePattern(component, path)))
+      return rule(
+        `component-${component}`,
+        'a component is used only through the parts that it declares',
+        { path: roomPattern(room) },
+        { path: roomPattern(component), ...(modules.length > 0 && { pathNot: modules }) },
+      )
+    }),
+)
+
+const layering = [
+  ...betweenFolders,
+  ...betweenRooms,
+  ...intoComponents,
+  rule('libraries-know-no-actor', 'they work without the actor runtime', { path: withoutActors }, { path: '^src/kernel/' }),
+]
 
 const sealing = islands.flatMap(({ name, member, shared }) => [
   rule(
@@ -66,7 +97,7 @@ const effects = [
   ),
   rule(
     'node-only-outside',
-    'only drivers/, machine/, nodejs/, kernel/thread/, thread-tasks/ and the programs use Node',
+    'only drivers/, base/machine/, base/platform/, kernel/thread/, library/tasks/ and the programs use Node',
     { path: '^(src|actors)/', pathNot: outside },
     { dependencyTypes: ['core'] },
   ),
@@ -86,15 +117,15 @@ const effects = [
   ),
   rule(
     'drivers-are-chosen-by-composition-roots',
-    'a component imports ports; actors/, cluster/ and the programs choose drivers',
-    { path: '^src/', pathNot: ['/drivers/', `^src/(cluster|${programs})/`] },
+    'a component imports ports; actors/, cluster/threads/ and the programs choose drivers',
+    { path: '^src/', pathNot: ['/drivers/', `^src/(cluster/threads|${programs})/`] },
     { path: '/drivers/' },
   ),
   rule(
     'machine-is-for-drivers',
     'only drivers, the thread host and the composition roots use machine/',
-    { path: '^src/', pathNot: ['/drivers/', `^src/(machine|kernel/thread|cluster|${programs})/`] },
-    { path: '^src/machine/' },
+    { path: '^src/', pathNot: ['/drivers/', `^src/(base/machine|kernel/thread|cluster/threads|${programs})/`] },
+    { path: '^src/base/machine/' },
   ),
 ]
 
@@ -109,20 +140,25 @@ const threads = [
     'jobs-entry-is-thin',
     'the pool entry re-exports jobs',
     { path: '^actors/jobs[.]ts$' },
-    { path: '.', pathNot: '^src/thread-tasks/' },
+    { path: '.', pathNot: '^src/library/tasks/' },
   ),
   rule('entries-are-started-not-imported', 'threads are started by URL', { pathNot: '^actors/' }, { path: '^actors/' }),
   rule(
     'behaviours-enter-from-outside',
     'only actors/ and sim/ load a behaviour; drivers import the types of its ports',
-    { pathNot: ['^(actors|src/sim|test)/', '/drivers/'] },
+    { pathNot: ['^(actors|src/cluster/sim|test)/', '/drivers/'] },
     { path: '^src/(?!kernel/).+/actor[.]ts$' },
   ),
 ]
 
 const hygiene = [
   rule('no-cycles', 'no import cycle, type imports included', {}, { circular: true }),
-  rule('no-barrels', 'one public barrel, src/index.ts', {}, { path: '/(index|mod)[.]ts$', pathNot: '^(src/index[.]ts$|node_modules)' }),
+  rule(
+    'no-barrels',
+    'one public barrel, src/library/index.ts',
+    {},
+    { path: '/(index|mod)[.]ts$', pathNot: '^(src/library/index[.]ts$|node_modules)' },
+  ),
   rule('no-src-to-test', 'shipped code imports no test', { path: '^(src|actors)/' }, { path: '^test/' }),
   rule(
     'no-dev-dependency',
@@ -145,7 +181,7 @@ const hygiene = [
   rule(
     'peers-only-in-runners',
     "peer dependencies are optional, so only a test runner's own entry point may load one",
-    { path: '^(src|actors)/', pathNot: '^src/runners/(vitest|jest-environment)[.]ts$' },
+    { path: '^(src|actors)/', pathNot: '^src/library/runners/(vitest|jest-environment)[.]ts$' },
     { path: peers },
   ),
   rule('no-unresolvable', 'every import exists', {}, { couldNotResolve: true }),
@@ -170,40 +206,40 @@ export const loads: readonly Separation[] = [
   never(
     'main-thread-loads-no-component',
     'the embedding API starts threads; it does not load what runs in them',
-    /^src\/index[.]ts$/,
-    /^src\/(raft|thread-tasks|manifests|store|apiserver|controllers\/(?!(catalog|[^/]+\/definition)[.]ts$)|scheduler|sim|node\/(?!runtime\/drivers\/(keep-server|stragglers|process\/launch|oci\/(launch|probe|programs))))/,
+    /^src\/library\/index[.]ts$/,
+    /^src\/(store\/(?!etcd\/)|library\/tasks|finders\/manifests|cluster\/sim|kubernetes\/(apiserver|controllers\/(?!(catalog|[^/]+\/definition)[.]ts$)|scheduler|node\/(?!stand-ins\/|runtime\/drivers\/(keep-server|stragglers|process\/launch|oci\/(launch|probe|programs)))))/,
   ),
   never(
     'manifest-command-loads-no-component',
     'its runs are on the job pool, and loading the simulator here too would delay them',
     /^src\/cli\/commands\/check[.]ts$/,
-    /^src\/((raft|store|apiserver|controllers|scheduler|node)\/|sim\/(run|simulation)[.]ts$)/,
+    /^src\/(store\/|kubernetes\/(apiserver|controllers|scheduler|node(?!\/stand-ins))\/|cluster\/sim\/(run|simulation)[.]ts$)/,
   ),
   never(
     'helm-loads-no-component',
     "its cluster's components have their own threads",
-    /^src\/manifests\/helm\//,
-    /^src\/((raft|store|apiserver|scheduler)\/|sim\/(run|simulation)[.]ts$)/,
+    /^src\/finders\/manifests\/helm\//,
+    /^src\/(store\/(?!etcd\/)|kubernetes\/(apiserver|scheduler)\/|cluster\/sim\/(run|simulation)[.]ts$)/,
   ),
   never(
     'behaviours-reach-no-driver',
     'every behaviour can run under the simulator',
     /^src\/(?!kernel\/).+\/(actor|controller)[.]ts$/,
-    /(\/drivers\/|^src\/(machine|nodejs|kernel\/thread)\/)/,
+    /(\/drivers\/|^src\/(base\/(machine|platform)|kernel\/thread)\/)/,
   ),
   never(
     'simulation-touches-nothing',
     'the simulated cluster has no threads, sockets or files',
-    /^src\/(sim\/|manifests\/(?!drivers\/|helm\/|gitops\/drivers\/))/,
-    /(\/drivers\/|^src\/(machine|nodejs|kernel\/thread)\/)/,
+    /^src\/(cluster\/sim\/|finders\/manifests\/(?!drivers\/|helm\/|gitops\/drivers\/))/,
+    /(\/drivers\/|^src\/(base\/(machine|platform)|kernel\/thread)\/)/,
   ),
   never(
     'components-know-only-the-api',
     'they use the Kubernetes API, never the store',
-    /^src\/(controllers|scheduler|node)\//,
-    /^src\/(raft|store)\//,
+    /^src\/kubernetes\/(controllers|scheduler|node)\//,
+    /^src\/store\//,
   ),
-  never('consensus-is-pure', 'the Raft core needs base/ and nothing else', /^src\/raft\//, /^src\/(?!raft\/|base\/)/),
+  never('consensus-is-pure', 'the Raft core needs base/ and nothing else', /^src\/store\/raft\//, /^src\/(?!store\/raft\/|base\/[^/]+$)/),
 ]
 
 export const readingOptions = {

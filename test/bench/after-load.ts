@@ -6,7 +6,7 @@
 import { fork } from 'node:child_process'
 import { once } from 'node:events'
 import { setTimeout as pause } from 'node:timers/promises'
-import { createCluster } from '../../src/index.js'
+import { createCluster } from '../../src/library/index.js'
 import { until } from '../support/cluster.js'
 import { accessOf, ask, connectAll } from './client.js'
 import { connectHttp2 } from './client-http2.js'

@@ -9,7 +9,7 @@
  * a ratio to each. Without --http1, connections use HTTP/2 as client-go does, and watchers share 16 connections.
  */
 import { readFileSync } from 'node:fs'
-import { createCluster } from '../../src/index.js'
+import { createCluster } from '../../src/library/index.js'
 import { runProgram } from './child.js'
 import { type Access, accessOf, type Connection, connect, connectAll } from './client.js'
 import { connectHttp2 } from './client-http2.js'

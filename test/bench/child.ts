@@ -29,8 +29,8 @@ export function runProgram(name: string, args: readonly string[], onLine: (line:
 const baseline = process.env['TROUPE_BENCH_BASELINE']
 /** The package's entry in this build and, with `--baseline`, in that one. */
 export const entries = [
-  new URL('../../src/index.js', import.meta.url),
-  ...(baseline ? [pathToFileURL(`${baseline}/dist/src/index.js`)] : []),
+  new URL('../../src/library/index.js', import.meta.url),
+  ...(baseline ? [pathToFileURL(`${baseline}/dist/src/library/index.js`)] : []),
 ]
 
 /** Runs a program with each of `entries` as its first argument, in turns. Returns the JSON lines of this build and of the baseline. */

@@ -4,7 +4,7 @@
  */
 import { uptime } from 'node:os'
 import { setTimeout as delay } from 'node:timers/promises'
-import { createCluster } from '../../src/index.js'
+import { createCluster } from '../../src/library/index.js'
 import { busyboxImage, missingContainerd, startContainerd } from '../support/containerd.js'
 import { bridgeAddress, enterHostNetwork, missingForHosts, startHost } from '../support/hosts.js'
 import { joinArguments, joinHost } from '../support/join.js'

@@ -10,7 +10,10 @@ import { reportBesideBaseline } from './report.js'
 
 const bench = 'edit-loop'
 const samples = 3
-const edits = { 'raft/core': 'src/raft/log.ts', 'controllers/garbage': 'src/controllers/garbage-collector/controller.ts' }
+const edits = {
+  'store/raft/core': 'src/store/raft/log.ts',
+  'kubernetes/controllers/garbage': 'src/kubernetes/controllers/garbage-collector/controller.ts',
+}
 
 const dir = mkdtempSync(join(tmpdir(), 'edit-loop-'))
 const [usageLog, usageHook] = [join(dir, 'usage.log'), join(dir, 'usage.cjs')]
@@ -48,7 +51,7 @@ function editAndTest(cwd: string, test: string) {
 try {
   writeFileSync(usageHook, hook)
   const copies = ['.', process.env['TROUPE_BENCH_BASELINE']].filter(Boolean).map(copyOf)
-  for (const copy of copies) editAndTest(copy, 'raft/core')
+  for (const copy of copies) editAndTest(copy, 'store/raft/core')
   const report = (what: string, runs) => {
     for (const figure of ['time', 'CPU'])
       reportBesideBaseline(
@@ -62,7 +65,7 @@ try {
     report(test, runs)
   }
   execFileSync(process.execPath, ['build.mjs'], { cwd: copies[0], stdio: 'pipe' })
-  report('raft/core, first after a full build', [[editAndTest(copies[0], 'raft/core')], []])
+  report('store/raft/core, first after a full build', [[editAndTest(copies[0], 'store/raft/core')], []])
 } finally {
   rmSync(dir, { recursive: true, force: true })
 }

@@ -3,7 +3,7 @@
  * plane with one Node object and no kubelet, which has been idle for a few seconds. It is empty, or holds 3,000 pods on a second Node.
  */
 import { setTimeout as pause } from 'node:timers/promises'
-import { createCluster } from '../../src/index.js'
+import { createCluster } from '../../src/library/index.js'
 import { entries } from './child.js'
 import { accessOf, ask, connectAll } from './client.js'
 import { connectHttp2 } from './client-http2.js'

@@ -1,5 +1,5 @@
 /** How long a control plane of three hosts takes to recover when its leader fails, with default timing. Needs root and etcd. */
-import { configMaps, serviceAccounts } from '../../src/client/resources.js'
+import { configMaps, serviceAccounts } from '../../src/kubernetes/client/resources.js'
 import { until } from '../support/cluster.js'
 import { ControlPlane } from '../support/control-plane.js'
 import { enterHostNetwork, startHost } from '../support/hosts.js'

@@ -5,7 +5,7 @@
 import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
-import { check, generate, workloads } from '../chaos/history-support.js'
+import { check, generate, workloads } from '../faults/history-support.js'
 import { runProgram } from './child.js'
 import { report } from './report.js'
 

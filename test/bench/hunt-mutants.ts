@@ -1,5 +1,5 @@
 /**
- * Scores hunt on generated bugs in an operator that manages outside resources, test/hunt/operators/bucket.mjs.
+ * Scores hunt on generated bugs in an operator that manages outside resources, test/finders/hunt/operators/bucket.mjs.
  *
  *   node dist/test/bench/hunt-mutants.js [--seed 1] [--count 20] [--results FOLDER] [--filter-only] [--harmless ID,ID]
  *
@@ -12,8 +12,8 @@ import { copyFileSync, mkdtempSync, readFileSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join, resolve } from 'node:path'
 import { parseArgs } from 'node:util'
-import { hunt, textReport } from '../../src/entry/hunt.js'
-import { operators } from '../hunt/fixtures.js'
+import { hunt, textReport } from '../../src/library/hunt.js'
+import { operators } from '../finders/hunt/fixtures.js'
 import { runCalmly, startCalmCluster } from './mutation/calm-run.js'
 import { mutantsOf } from './mutation/operator-sites.js'
 import { savedIn } from './mutation/saved.js'

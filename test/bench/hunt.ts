@@ -2,8 +2,8 @@
 import { mkdtempSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
-import { hunt, textReport } from '../../src/entry/hunt.js'
-import { app, base, createApp, nodeOperator, python, repaint, widgetFaults, workload } from '../hunt/fixtures.js'
+import { hunt, textReport } from '../../src/library/hunt.js'
+import { app, base, createApp, nodeOperator, python, repaint, widgetFaults, workload } from '../finders/hunt/fixtures.js'
 import { report } from './report.js'
 
 for (const [name, command] of Object.entries({ Python: python, 'bundled @kubernetes/client-node': nodeOperator() }))

@@ -8,7 +8,7 @@ import { mkdtempSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { gzipSync } from 'node:zlib'
-import { openImageStore } from '../../src/images/drivers/store.js'
+import { openImageStore } from '../../src/kubernetes/images/drivers/store.js'
 import { buildImage, ociArchiveOf, tarOf } from '../support/image-builder.js'
 import { report, reportRatio } from './report.js'
 

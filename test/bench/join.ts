@@ -1,7 +1,7 @@
 /** Time from `troupe join` to a Ready node, and the memory of its process. Needs root and containerd. */
 import { readFileSync } from 'node:fs'
 import { setTimeout as delay } from 'node:timers/promises'
-import { createCluster } from '../../src/index.js'
+import { createCluster } from '../../src/library/index.js'
 import { missingContainerd, startContainerd } from '../support/containerd.js'
 import { bridgeAddress, enterHostNetwork, missingForHosts, startHost } from '../support/hosts.js'
 import { joinArguments, joinHost, webPod, webService } from '../support/join.js'

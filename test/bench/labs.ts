@@ -1,6 +1,6 @@
 /** Grades some of a lab's solutions, and prints the CPU time of each test: `node dist/test/bench/labs.js LAB [REGEX] [--test REGEX] [--steps]`. */
 import { parseArgs } from 'node:util'
-import { explanationLines } from '../../src/user-actors/model/explain/lines.js'
+import { explanationLines } from '../../src/study/user-actors/model/explain/lines.js'
 import { type Candidate, candidatesOf, runTestOn } from '../support/labs.js'
 
 const { values, positionals } = parseArgs({ allowPositionals: true, options: { test: { type: 'string' }, steps: { type: 'boolean' } } })

@@ -4,7 +4,7 @@ import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { dirname, join } from 'node:path'
 import { fileURLToPath } from 'node:url'
-import { toYaml } from '../../src/api/codec/yaml-text.js'
+import { toYaml } from '../../src/kubernetes/api/codec/yaml-text.js'
 import { report } from './report.js'
 
 const troupe = fileURLToPath(new URL('../../src/cli/main.js', import.meta.url))

@@ -1,5 +1,5 @@
 /** The logs add-on: how long it takes to collect a burst of lines, and to search them. */
-import { createCluster } from '../../src/index.js'
+import { createCluster } from '../../src/library/index.js'
 import { until } from '../support/cluster.js'
 import { report } from './report.js'
 

@@ -2,7 +2,7 @@
  * Measures the resident memory of an idle cluster with three nodes and no pods, five seconds after it is ready. Linux only: it reads /proc.
  */
 import { readdirSync, readFileSync } from 'node:fs'
-import { createCluster } from '../../src/index.js'
+import { createCluster } from '../../src/library/index.js'
 import { report } from './report.js'
 
 const restMs = 5_000

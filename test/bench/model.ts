@@ -11,7 +11,7 @@ import { type Figure, report, reportRatio } from './report.js'
 
 const bench = 'model'
 const root = fileURLToPath(new URL('../../../', import.meta.url))
-const entryOf = (build: string): string => pathToFileURL(join(build, 'dist/src/entry/actors.js')).href
+const entryOf = (build: string): string => pathToFileURL(join(build, 'dist/src/library/actors.js')).href
 
 const complete = { system: { faults: {}, completeState: true }, options: { states: 1e6 } }
 const searches = {
@@ -29,9 +29,9 @@ async function searchPaxos(build: string, name: string) {
   const { default: paxos } = await import(`data:text/javascript,${encodeURIComponent(code)}`)
   const { system, options, reductions } = searches[name]
   const { check } = await import(entryOf(build))
-  const { exhaustModel } = await import('../../src/user-actors/model/check.js')
-  const { modelScope } = await import('../../src/user-actors/drivers/model-scope.js')
-  const { nextTurn } = await import('../../src/nodejs/event-loop.js')
+  const { exhaustModel } = await import('../../src/study/user-actors/model/check.js')
+  const { modelScope } = await import('../../src/study/user-actors/drivers/model-scope.js')
+  const { nextTurn } = await import('../../src/base/platform/event-loop.js')
   const [before, startedAt] = [process.cpuUsage(), performance.now()]
   const { covered } = await (reductions
     ? exhaustModel({ ...paxos, ...system }, { ...options, reductions, seed: '1', turn: nextTurn, rejectionScope: modelScope })
@@ -81,8 +81,8 @@ function compareWithStateright(dir: string): void {
 
 function studyCheck(build: string, protocol: string, dir: string) {
   const [file, usage] = [join(dir, 'system.mjs'), join(dir, 'usage.cjs')]
-  const code = readFileSync(new URL('../user-actors/textbook/heartbeats.js', import.meta.url), 'utf8')
-  writeFileSync(file, `${code.replace('../../../src/entry/actors.js', entryOf(build))}\nexport default heartbeats['${protocol}'](false)`)
+  const code = readFileSync(new URL('../study/user-actors/textbook/heartbeats.js', import.meta.url), 'utf8')
+  writeFileSync(file, `${code.replace('../../../src/library/actors.js', entryOf(build))}\nexport default heartbeats['${protocol}'](false)`)
   writeFileSync(usage, "process.on('exit', () => console.log(process.cpuUsage().user + process.cpuUsage().system))")
   const args = ['--require', usage, join(build, 'dist/src/cli/main.js'), 'study', 'check', file]
   const [summary, microseconds] = execFileSync(process.execPath, args, { encoding: 'utf8', stdio: 'pipe' }).split('\n')
@@ -90,7 +90,7 @@ function studyCheck(build: string, protocol: string, dir: string) {
 }
 
 async function main(builds: readonly string[]): Promise<void> {
-  const { heartbeats } = await import('../user-actors/textbook/heartbeats.js')
+  const { heartbeats } = await import('../study/user-actors/textbook/heartbeats.js')
   const dir = mkdtempSync(join(tmpdir(), 'troupe-bench-'))
   try {
     compareSearches(builds)

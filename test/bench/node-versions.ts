@@ -10,7 +10,7 @@ const bench = 'node-versions'
 const startsPerInstallation = [2, 2, 2, 2, 12]
 const phases = { 'first start': [1, 1], 'second start': [2, 2], 'later starts': [3, 12] }
 const units = { time: 'ms', CPU: 'ms', 'peak memory': 'MiB' }
-const args = [fileURLToPath(new URL('./one-test.js', import.meta.url)), new URL('../../src/index.js', import.meta.url).href]
+const args = [fileURLToPath(new URL('./one-test.js', import.meta.url)), new URL('../../src/library/index.js', import.meta.url).href]
 const label = "process.version + (process.config.variables.node_use_node_code_cache ? '' : ' without its built-in code cache')"
 
 const sides = [...JSON.parse(process.env['TROUPE_BENCH_NODES'] ?? '[]'), process.execPath].map((node) => ({

@@ -1,8 +1,8 @@
 /** Times `troupe check --base` after a change to one of 50 Flux applications, against a repository that has only that application. */
 import { spawnSync } from 'node:child_process'
 import { resolve } from 'node:path'
-import { helmRelease, kustomization, repository, write } from '../sim/manifests/gitops-samples.js'
-import { budget, service, workload } from '../sim/manifests/objects.js'
+import { helmRelease, kustomization, repository, write } from '../finders/manifests/gitops-samples.js'
+import { budget, service, workload } from '../finders/manifests/objects.js'
 import { median, report, reportRatio } from './report.js'
 
 const bench = 'pull-request'

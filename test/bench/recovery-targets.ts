@@ -6,7 +6,7 @@
  * On a busy machine, run `chrt -r 10 node dist/test/bench/recovery-targets.js`.
  */
 import { setTimeout as pause } from 'node:timers/promises'
-import { type Cluster, type ClusterEvent, type ClusterOptions, createCluster } from '../../src/index.js'
+import { type Cluster, type ClusterEvent, type ClusterOptions, createCluster } from '../../src/library/index.js'
 import { accessOf, ask, connect } from './client.js'
 import { report } from './report.js'
 

@@ -3,7 +3,7 @@
  * the next acknowledged write, and for the API server the time to the next response, both over HTTPS. The cluster recovers fully between
  * kills.
  */
-import { type Cluster, createCluster } from '../../src/index.js'
+import { type Cluster, createCluster } from '../../src/library/index.js'
 import { type Access, accessOf, ask, type Connection, connect } from './client.js'
 import { report } from './report.js'
 

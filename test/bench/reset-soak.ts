@@ -1,5 +1,5 @@
 /**
- * The long soak of reset(); see test/reset-soak/. It prints progress, differences and errors on stderr, and exits with 1 if there is any.
+ * The long soak of reset(); see test/cluster/reset-soak/. It prints progress, differences and errors on stderr, and exits with 1 if there is any.
  *
  *   node dist/test/bench/reset-soak.js [--seed 1] [--resets 2000] [--runtime sim|oci] [--busy] [--package DIR]
  *
@@ -10,8 +10,8 @@ import { availableParallelism } from 'node:os'
 import { resolve } from 'node:path'
 import { pathToFileURL } from 'node:url'
 import { parseArgs } from 'node:util'
-import { soakOptions } from '../reset-soak/checkpoints.js'
-import { soak } from '../reset-soak/soak.js'
+import { soakOptions } from '../cluster/reset-soak/checkpoints.js'
+import { soak } from '../cluster/reset-soak/soak.js'
 import { imageArchive } from '../support/images.js'
 import { isolated, missingForOci } from '../support/oci.js'
 import { median, report, reportRatio } from './report.js'
@@ -37,7 +37,7 @@ function reportFigures(times, memory, resets) {
 }
 
 async function run({ seed, resets, runtime, busy, entry, image }) {
-  const { createCluster, openImageStore } = await import(entry ?? new URL('../../src/index.js', import.meta.url).href)
+  const { createCluster, openImageStore } = await import(entry ?? new URL('../../src/library/index.js', import.meta.url).href)
   if (image) await (await openImageStore()).import(image)
   await using cluster = await createCluster({ ...soakOptions, runtime })
   const times = { reset: [], 'reset with busy cores': [] }
@@ -91,7 +91,7 @@ function readOptions() {
     resets: Number(resets),
     runtime,
     busy,
-    entry: values.package && pathToFileURL(resolve(values.package, 'dist/src/index.js')).href,
+    entry: values.package && pathToFileURL(resolve(values.package, 'dist/src/library/index.js')).href,
   }
 }
 

@@ -66,7 +66,10 @@ async function measure(entry, { options, checkpoint, change, resets }) {
 }
 
 async function compare(baseline) {
-  const entries = [new URL('../../src/index.js', import.meta.url), ...(baseline ? [pathToFileURL(`${baseline}/dist/src/index.js`)] : [])]
+  const entries = [
+    new URL('../../src/library/index.js', import.meta.url),
+    ...(baseline ? [pathToFileURL(`${baseline}/dist/src/library/index.js`)] : []),
+  ]
   for (const [index, { what, after }] of cases.entries()) {
     const runs = [[], []]
     for (let i = 0; i < clusters; i++)

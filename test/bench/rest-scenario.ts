@@ -1,5 +1,5 @@
 /** A scenario with an idle three-node cluster. Only heartbeats, lease renewals and resyncs run. */
-import type { OwnScenario } from '../../src/sim/own-scenario.js'
+import type { OwnScenario } from '../../src/cluster/sim/own-scenario.js'
 
 /** Virtual milliseconds. */
 const restMs = 1_500_000

@@ -1,6 +1,6 @@
 /** CPU time and memory of a control plane without nodes or clients, soon after its start and later. */
 import { setTimeout as pause } from 'node:timers/promises'
-import { createCluster } from '../../src/index.js'
+import { createCluster } from '../../src/library/index.js'
 import { peerDirectory, startPeer } from './peer.js'
 import { report, reportRatio } from './report.js'
 import { ownUsage, type Usage } from './usage.js'

@@ -3,7 +3,7 @@
  * is given. `node dist/test/bench/scale.js NODES PODS` measures one size; without arguments, each standard size in turn.
  */
 import { setTimeout as pause } from 'node:timers/promises'
-import { createCluster } from '../../src/index.js'
+import { createCluster } from '../../src/library/index.js'
 import { apiOf, until } from '../support/cluster.js'
 import { runProgram } from './child.js'
 import { kwokBinary, startKwok } from './kwok.js'

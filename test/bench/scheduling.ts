@@ -1,5 +1,5 @@
 /** Time to create and bind 3,000 pods on 500 Node objects. There are no kubelets, so the node lifecycle controller is off. */
-import { createCluster } from '../../src/index.js'
+import { createCluster } from '../../src/library/index.js'
 import { until } from '../support/cluster.js'
 import { accessOf, ask, connect } from './client.js'
 import { peerDirectory, startPeer } from './peer.js'

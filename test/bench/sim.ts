@@ -3,11 +3,11 @@
  * cores.
  */
 import { setMaxListeners } from 'node:events'
-import { simulate, sweep } from '../../src/entry/sim.js'
-import { nextTurn } from '../../src/nodejs/event-loop.js'
-import { loadComponents } from '../../src/sim/mutants/load.js'
-import { executeRun } from '../../src/sim/run.js'
-import { scenarios } from '../../src/sim/scenarios/catalog.js'
+import { nextTurn } from '../../src/base/platform/event-loop.js'
+import { loadComponents } from '../../src/cluster/sim/mutants/load.js'
+import { executeRun } from '../../src/cluster/sim/run.js'
+import { scenarios } from '../../src/cluster/sim/scenarios/catalog.js'
+import { simulate, sweep } from '../../src/library/sim.js'
 import { report } from './report.js'
 import { scenario as atRest } from './rest-scenario.js'
 

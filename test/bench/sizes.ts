@@ -1,4 +1,4 @@
-import { createCluster } from '../../src/index.js'
+import { createCluster } from '../../src/library/index.js'
 import { peerDirectory, startPeer } from './peer.js'
 import { report, reportBesidePeer } from './report.js'
 import { type Measured, Server } from './sizes/server.js'

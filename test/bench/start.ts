@@ -4,7 +4,7 @@
  */
 import { Agent, get } from 'node:https'
 import { createServer } from 'node:net'
-import { createCluster } from '../../src/index.js'
+import { createCluster } from '../../src/library/index.js'
 import { runProgram } from './child.js'
 import { accessOf, ask, type Connection, connect } from './client.js'
 import { peerDirectory, startPeer } from './peer.js'

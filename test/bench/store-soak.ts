@@ -1,6 +1,6 @@
 /**
  * A soak test of the store on live threads, over gRPC. It runs until the given number of operations has been checked for linearizability
- * and the watch guarantees (src/checks/invariants/check-store.ts). In each round, concurrent clients operate on new keys while replicas are
+ * and the watch guarantees (src/faults/verdicts/invariants/check-store.ts). In each round, concurrent clients operate on new keys while replicas are
  * killed, paused, partitioned and given disk faults. A round ends once the store has recovered.
  *
  * Usage: `node dist/test/bench/store-soak.js [operations, default 100000] [seed]`
@@ -13,11 +13,11 @@ import { mkdtemp, rm, writeFile } from 'node:fs/promises'
 import { loadavg, tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { createRandom, type Random } from '../../src/base/random.js'
-import { createHistoryRecorder } from '../../src/checks/history.js'
-import { checkStoreHistory } from '../../src/checks/invariants/check-store.js'
-import { storeState } from '../../src/checks/invariants/models/store.js'
-import { type RecordedStore, recordStore, type StoreRecorder } from '../../src/checks/invariants/recorded-store.js'
-import { describeViolation } from '../../src/checks/invariants/violation.js'
+import { createHistoryRecorder } from '../../src/faults/verdicts/history.js'
+import { checkStoreHistory } from '../../src/faults/verdicts/invariants/check-store.js'
+import { storeState } from '../../src/faults/verdicts/invariants/models/store.js'
+import { type RecordedStore, recordStore, type StoreRecorder } from '../../src/faults/verdicts/invariants/recorded-store.js'
+import { describeViolation } from '../../src/faults/verdicts/invariants/violation.js'
 import type { FaultSpec } from '../../src/kernel/faults.js'
 import type { Operation, RangeParams, TxnParams } from '../../src/store/protocol.js'
 import { type EtcdThreads, etcdThreads } from '../support/etcd-threads.js'

@@ -40,8 +40,8 @@ async function shareFirst(kubeconfig: string, { connector, isShared, writers }):
 const troupeAt = (entry: URL) => async (replicas: number) =>
   (await import(entry.href)).createCluster({ runtime: 'sim', nodes: 0, replicas })
 const servers = {
-  Troupe: troupeAt(new URL('../../src/index.js', import.meta.url)),
-  ...(baseline && { baseline: troupeAt(pathToFileURL(`${baseline}/dist/src/index.js`)) }),
+  Troupe: troupeAt(new URL('../../src/library/index.js', import.meta.url)),
+  ...(baseline && { baseline: troupeAt(pathToFileURL(`${baseline}/dist/src/library/index.js`)) }),
   ...(peerDirectory && { upstream: (members: number) => startPeer({ members }) }),
 }
 

@@ -5,7 +5,7 @@
  * Usage: `node dist/test/bench/why.js [ROUNDS]`. The default is 40 rounds, after as many to warm up, which fills the history.
  */
 import { readFileSync } from 'node:fs'
-import { createCluster } from '../../src/index.js'
+import { createCluster } from '../../src/library/index.js'
 import { runProgram } from './child.js'
 import { accessOf, ask, connectAll } from './client.js'
 import { connectHttp2 } from './client-http2.js'

@@ -17,7 +17,10 @@ const loads = [
 ]
 const path = pathOf('default')
 const baseline = process.env['TROUPE_BENCH_BASELINE']
-const entries = [new URL('../../src/index.js', import.meta.url), ...(baseline ? [pathToFileURL(`${baseline}/dist/src/index.js`)] : [])]
+const entries = [
+  new URL('../../src/library/index.js', import.meta.url),
+  ...(baseline ? [pathToFileURL(`${baseline}/dist/src/library/index.js`)] : []),
+]
 const sum = (values: number[]): number => values.reduce((a, b) => a + b, 0)
 
 async function writesPerSecond(connections): Promise<number> {

@@ -6,7 +6,7 @@
  * This relies on modules without cycles, top-level await or exported variables that change.
  */
 // In a user's bundle, this file has lost its name. The guard then throws an error that says what to do.
-if (typeof __filename === 'undefined' || !__filename.endsWith('loader.cjs')) require('../nodejs/guard-unbundled.js')
+if (typeof __filename === 'undefined' || !__filename.endsWith('loader.cjs')) require('../base/platform/guard-unbundled.js')
 
 const hostProcess = require('node:vm').runInThisContext('process')
 // A test may have mocked these.

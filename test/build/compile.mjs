@@ -8,7 +8,7 @@ import { realTimeGlobals, realTimeSource } from './real-time.mjs'
 import { mustReplace } from './replacement.mjs'
 import { lastBuild, outputVersionOf } from './stamp.mjs'
 
-const etcdClientSource = existing('src/etcd/drivers/client.ts')
+const etcdClientSource = existing('src/store/etcd/drivers/client.ts')
 const tapSource = 'test/support/tap.ts'
 
 export async function transpile(source, typeScript) {

@@ -5,7 +5,7 @@ import { forPackage, outputOf, write } from './project.mjs'
 
 /** A patch that does not apply fails a package build. A development build only warns, so that the other tests can run meanwhile. */
 export async function writeMutants() {
-  const target = 'dist/src/sim/mutants/patched.mjs'
+  const target = 'dist/src/cluster/sim/mutants/patched.mjs'
   if (existsSync(target)) return
   const { code, problems } = await (await import('./mutants.mjs')).bundleMutants(transpile)
   if (forPackage && problems.length > 0) throw new Error(problems.join('\n'))
@@ -13,7 +13,7 @@ export async function writeMutants() {
   write(target, code)
 }
 
-export const descriptionsFile = 'dist/src/api/generated/descriptions.json.gz'
+export const descriptionsFile = 'dist/src/kubernetes/api/generated/descriptions.json.gz'
 
 /** The text that `kubectl explain` prints is Kubernetes' own, so it comes from an installed package and is not kept in the sources. */
 export async function writeDescriptions() {
@@ -21,13 +21,13 @@ export async function writeDescriptions() {
 }
 
 export async function writeBootstrapTemplates() {
-  const target = 'dist/src/apiserver/bootstrap/templates.json'
+  const target = 'dist/src/kubernetes/apiserver/bootstrap/templates.json'
   if (existsSync(target)) return
-  write(target, JSON.stringify((await import('../../dist/src/apiserver/bootstrap/templates.js')).bootstrapTemplates()))
+  write(target, JSON.stringify((await import('../../dist/src/kubernetes/apiserver/bootstrap/templates.js')).bootstrapTemplates()))
 }
 
 /** `troupe up --in` builds its image from this file. */
 export function copyContainerfile() {
-  const source = 'src/container/Containerfile'
+  const source = 'src/cli/container/Containerfile'
   if (!existsSync(outputOf(source))) write(outputOf(source), readFileSync(source, 'utf8').replaceAll('\r\n', '\n'))
 }

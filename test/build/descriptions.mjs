@@ -4,7 +4,7 @@
  * development dependency. They are not in the source tree. The build writes them to dist/.
  *
  *   import { writeDescriptions } from './test/build/descriptions.mjs'
- *   writeDescriptions('dist/src/api/generated/descriptions.json.gz')      // false when the dependency is not installed
+ *   writeDescriptions('dist/src/kubernetes/api/generated/descriptions.json.gz')      // false when the dependency is not installed
  *
  * The file is gzipped JSON: {"io.k8s.api.core.v1.Container": {"": "A single ...", "args": "Arguments ..."}, ...}.
  */
@@ -19,7 +19,7 @@ const root = join(here, '../..')
 /** Returns the full names of the definitions in the generated tables, keyed by their last segment. */
 function definitionNames() {
   const byLast = new Map()
-  const folder = join(root, 'src/api/generated')
+  const folder = join(root, 'src/kubernetes/api/generated')
   for (const file of readdirSync(folder)) {
     const table = /= `((?:io\.k8s\.)\S+) [^\n]*\n([\s\S]*)`/.exec(readFileSync(join(folder, file), 'utf8'))
     if (!table) continue
@@ -96,6 +96,6 @@ export function writeDescriptions(path) {
 }
 
 if (process.argv[1] === fileURLToPath(import.meta.url)) {
-  const path = process.argv[2] ?? 'dist/src/api/generated/descriptions.json.gz'
+  const path = process.argv[2] ?? 'dist/src/kubernetes/api/generated/descriptions.json.gz'
   console.log(writeDescriptions(path) ? path : 'No descriptions: k8s-gen is not installed')
 }

@@ -31,7 +31,7 @@ export function readInputs() {
     tools: digestOf(['build.mjs', 'package.json', 'package-lock.json', 'tsconfig.json', ...within('test/build')]),
     product: digestOf(within('src', 'actors').filter((file) => !isForBrowser(file))),
     browser: digestOf(files.filter(isForBrowser)),
-    apiTables: digestOf(within('src/api/generated')),
+    apiTables: digestOf(within('src/kubernetes/api/generated')),
     tests: digestOf(within('test').filter((file) => /\.(ts|tsv)$/.test(file))),
   }
 }

@@ -36,7 +36,7 @@ export const loadOnUse = (dir) => ({
 })
 
 /** The etcd client also runs on the caller's thread, so it imports a build of grpc-js with real timers. */
-export const grpcBundle = 'dist/src/etcd/drivers/grpc-js.cjs'
+export const grpcBundle = 'dist/src/store/etcd/drivers/grpc-js.cjs'
 
 export async function bundleGrpc() {
   if (existsSync(grpcBundle)) return

@@ -1,7 +1,7 @@
 /**
- * Builds dist/src/sim/mutants/patched.mjs, the copy of the simulated components that contains the planted bugs. Each patch of the mutant
+ * Builds dist/src/cluster/sim/mutants/patched.mjs, the copy of the simulated components that contains the planted bugs. Each patch of the mutant
  * tables becomes `enabledMutants.has(name) ? faulty : original`. The copy holds only the patched modules and their importers. It imports
- * all others from dist/, so classes such as CodedError exist once. See src/sim/mutants/README.md.
+ * all others from dist/, so classes such as CodedError exist once. See src/cluster/sim/mutants/README.md.
  */
 import { readFileSync } from 'node:fs'
 import { createRequire } from 'node:module'
@@ -11,7 +11,7 @@ import { build } from 'esbuild'
 // import() would first scan the compiler's 9 MB for export names.
 const ts = createRequire(import.meta.url)('typescript')
 
-const folder = 'dist/src/sim/mutants'
+const folder = 'dist/src/cluster/sim/mutants'
 const entry = `${folder}/components.js`
 
 const parse = (text) => ts.createSourceFile('source.ts', text, ts.ScriptTarget.Latest, true)
@@ -104,7 +104,7 @@ export function applyPatches(mutants, read) {
         const { source, sites } = files.get(patch.file)
         sites.push({ name, ...locate(source, patch) })
       } catch (error) {
-        broken[name] = `Mutant "${name}" does not apply to ${patch.file}: ${error.message}. Update its patch in src/sim/mutants/.`
+        broken[name] = `Mutant "${name}" does not apply to ${patch.file}: ${error.message}. Update its patch in src/cluster/sim/mutants/.`
       }
   return { patched: new Map([...files].map(([file, { source, sites }]) => [file, render(source, sites)])), broken }
 }

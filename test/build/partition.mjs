@@ -3,19 +3,23 @@ import { entryPoints, existing, outputOf } from './project.mjs'
 
 /** The package's entry for clusters, the test runners, the programs that a cluster starts, and what these soon import(). */
 export const startRoots = [
-  ...entryPoints.map(({ source }) => source).filter((source) => !source.startsWith('src/entry/')),
-  'src/entry/node-test.ts',
-  ...['cluster/handle/test-api', 'config/settings', 'cli/main', 'cli/envtest/main', 'envtest/etcd', 'envtest/kube-apiserver'].map(
-    (name) => `src/${name}.ts`,
-  ),
-  ...['oci', 'process'].map((name) => `src/node/runtime/drivers/${name}/server.ts`),
+  ...entryPoints.map(({ source }) => source).filter((source) => /^src\/library\/(index|runners\/)/.test(source)),
+  ...[
+    'cluster/threads/handle/test-api',
+    'cluster/config/settings',
+    'cli/main',
+    'cli/envtest/main',
+    'cli/envtest/etcd',
+    'cli/envtest/kube-apiserver',
+  ].map((name) => `src/${name}.ts`),
+  ...['oci', 'process'].map((name) => `src/kubernetes/node/runtime/drivers/${name}/server.ts`),
 ].map((source) => outputOf(existing(source)))
 
 /** The viewer's modules are read as text, so they stay as they are. */
-export const viewerRoot = outputOf(existing('src/trace/viewer/main.ts'))
+export const viewerRoot = outputOf(existing('src/kernel/trace/viewer/main.ts'))
 
 /** An entry point imports these first. In a chunk with other modules, they would run after the imports of those. */
-const guards = ['load', 'unbundled'].map((name) => outputOf(existing(`src/nodejs/guard-${name}.ts`)))
+const guards = ['load', 'unbundled'].map((name) => outputOf(existing(`src/base/platform/guard-${name}.ts`)))
 
 function loadedBy(graph, root) {
   const loaded = new Set([root])

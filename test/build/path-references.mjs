@@ -35,12 +35,12 @@ export function pathsIn(file, code) {
 /** Each `path` that the file `from` names. Call it before the modules are merged. */
 export function readPathReferences() {
   const modules = sources.filter((source) => !source.startsWith('test/')).map((source) => outputOf(source))
-  const containerfile = 'src/container/Containerfile'
+  const containerfile = 'src/cli/container/Containerfile'
   const named = [
     ...modules.map((file) => [file, pathsIn(file, readFileSync(file, 'utf8'))]),
     [containerfile, readFileSync(containerfile, 'utf8').match(/dist\/[\w/-]+\.js/g)],
     ['package.json', [...Object.values(manifest.bin), ...entryPoints.map(({ source }) => outputOf(source))]],
-    ['commonjs-loader.cjs', ['dist/src/nodejs/guard-unbundled.js']],
+    ['commonjs-loader.cjs', ['dist/src/base/platform/guard-unbundled.js']],
     ['A bundled dependency', [outputOf(realTimeSource)]],
     ["An earlier release's envtest folder", ['dist/src/cli/envtest/main.js']],
   ]

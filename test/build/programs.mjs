@@ -8,12 +8,12 @@ import { build } from 'esbuild'
 import { loadOnUse } from './libraries.mjs'
 import { basename, bundling, compact, dirname, existing, forPackage, has, outputOf, sources, write } from './project.mjs'
 
-export const simulator = existing('src/thread-tasks/simulator.ts')
+export const simulator = existing('src/library/tasks/simulator.ts')
 
 // Piscina loads actors/jobs.ts by its exports' names, so that one is not bundled.
 export const programs = [
   ...sources.filter((file) => dirname(file) === 'actors' && file !== existing('actors/jobs.ts')),
-  'src/node/runtime/drivers/process/agnhost/main.ts',
+  'src/kubernetes/node/runtime/drivers/process/agnhost/main.ts',
   simulator,
   'src/kernel/thread/bundle-entry.ts',
   'src/kernel/thread/shared-worker-entry.ts',

@@ -18,11 +18,11 @@ export function filesIn(dir) {
   }
 }
 
-export const dashboardUi = 'src/dashboard/ui'
+export const dashboardUi = 'src/study/dashboard/ui'
 /** Code that only runs in a browser is bundled, and not compiled file by file. */
 const browserFolders = [dashboardUi, ...['ui', 'worker', 'cluster'].map((name) => `src/study/site/${name}`)]
 export const isForBrowser = (file) => browserFolders.some((folder) => file.startsWith(`${folder}/`))
-export const dashboardAssets = 'dist/src/dashboard/assets'
+export const dashboardAssets = 'dist/src/study/dashboard/assets'
 export const studySiteAssets = 'dist/src/study/site/assets'
 export const sources = ['src', 'actors', ...(forPackage ? [] : ['test'])]
   .flatMap(filesIn)

@@ -1,6 +1,6 @@
 /** The guides to clusters, images and troubleshooting, without root or a network. clusters-cases.ts has the cases. */
 import t from 'tap'
-import { findTool } from '../../src/machine/host-tools.js'
+import { findTool } from '../../src/base/machine/host-tools.js'
 import { noKubectl } from '../support/kubectl.js'
 import { isolated, missingForOci } from '../support/oci.js'
 

@@ -1,11 +1,11 @@
 /** The options table of docs/reference/configuration.md is generated from cluster-options.ts. UPDATE=1 rewrites it. */
 import { readFileSync, writeFileSync } from 'node:fs'
 import t from 'tap'
-import { clusterOptions } from '../../src/config/cluster-options.js'
-import { entriesOf } from '../../src/config/option-table.js'
+import { clusterOptions } from '../../src/cluster/config/cluster-options.js'
+import { entriesOf } from '../../src/cluster/config/option-table.js'
 
 const page = new URL('../../../docs/reference/configuration.md', import.meta.url)
-const source = readFileSync(new URL('../../../src/config/cluster-options.ts', import.meta.url), 'utf8')
+const source = readFileSync(new URL('../../../src/cluster/config/cluster-options.ts', import.meta.url), 'utf8')
 const header = '| Option and flag | Type | Meaning |\n|---|---|---|\n'
 
 const comments = [...source.matchAll(/^ {2}\/\*\*((?:(?!\*\/).)*)\*\/\n {2}(\w+): option\(/gms)].map(({ 1: text, 2: name, index }) => ({

@@ -1,7 +1,7 @@
 /** The guide to Tilt, without root or a network. dev-loop-cases.ts has the cases. */
 import { dirname } from 'node:path'
 import t from 'tap'
-import { findTool } from '../../src/machine/host-tools.js'
+import { findTool } from '../../src/base/machine/host-tools.js'
 import { isolated, missingForOci } from '../support/oci.js'
 
 const tools = ['tilt', 'docker', 'podman', 'busybox']

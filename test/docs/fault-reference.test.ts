@@ -2,8 +2,8 @@
 import { readFileSync, writeFileSync } from 'node:fs'
 import { isDeepStrictEqual } from 'node:util'
 import t from 'tap'
-import { faultCatalog, faultTypes } from '../../src/chaos/catalog.js'
-import type { Parameter } from '../../src/chaos/vocabulary.js'
+import { faultCatalog, faultTypes } from '../../src/faults/catalog.js'
+import type { Parameter } from '../../src/faults/vocabulary.js'
 
 const introduction = `# Faults
 

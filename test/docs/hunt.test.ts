@@ -3,7 +3,7 @@ import { cpSync, readFileSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import t from 'tap'
 import { parse } from 'yaml'
-import { base, needsPython, python, widget } from '../hunt/fixtures.js'
+import { base, needsPython, python, widget } from '../finders/hunt/fixtures.js'
 import { docExamples } from '../support/doc-examples.js'
 import { noKubectl } from '../support/kubectl.js'
 

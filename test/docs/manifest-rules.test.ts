@@ -1,7 +1,7 @@
 /** The reference page documents exactly the rules that `troupe check` applies to manifests. */
 import { readFileSync } from 'node:fs'
 import t from 'tap'
-import { manifestRules } from '../../src/manifests/rules.js'
+import { manifestRules } from '../../src/finders/manifests/rules/catalog.js'
 
 const page = readFileSync(new URL('../../../docs/reference/manifests.md', import.meta.url), 'utf8')
 const tables = page.split(/\r?\n\r?\n/).filter((block) => block.startsWith('| Rule |'))

@@ -1,13 +1,13 @@
 /** The tables in docs/reference/pod-fields.md and process-and-sim.md are generated from the kubelet's data. UPDATE=1 rewrites them. */
 import { readFileSync, writeFileSync } from 'node:fs'
 import t from 'tap'
-import { groupVersions } from '../../src/api/generated/group-versions.js'
-import { tables } from '../../src/api/generated/tables.js'
-import { SchemaTable } from '../../src/api/schema/table.js'
-import { fieldSupport, type Support } from '../../src/node/kubelet/pod-fields.js'
-import { featuresOf as ociFeatures } from '../../src/node/runtime/drivers/oci/info.js'
-import { featuresOf as processFeatures } from '../../src/node/runtime/drivers/process/features.js'
-import { imageTable } from '../../src/node/runtime/images.js'
+import { groupVersions } from '../../src/kubernetes/api/generated/group-versions.js'
+import { tables } from '../../src/kubernetes/api/generated/tables.js'
+import { SchemaTable } from '../../src/kubernetes/api/schema/table.js'
+import { fieldSupport, type Support } from '../../src/kubernetes/node/kubelet/pod-fields.js'
+import { featuresOf as ociFeatures } from '../../src/kubernetes/node/runtime/drivers/oci/info.js'
+import { featuresOf as processFeatures } from '../../src/kubernetes/node/runtime/drivers/process/features.js'
+import { imageTable } from '../../src/kubernetes/node/runtime/images.js'
 import type { Loose } from '../support/resource-harness.js'
 
 /** AppArmor support is read from the machine, so it is set here. */

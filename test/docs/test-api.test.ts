@@ -1,8 +1,8 @@
 /** The table of methods in docs/reference/test-api.md is generated from the one that serves them. UPDATE=1 rewrites it. */
 import { readFileSync, writeFileSync } from 'node:fs'
 import t from 'tap'
-import { holders } from '../../src/cluster/control/held.js'
-import { type Method, methods, optionsOf } from '../../src/cluster/control/methods.js'
+import { holders } from '../../src/cluster/threads/control/held.js'
+import { type Method, methods, optionsOf } from '../../src/cluster/threads/control/methods.js'
 
 const page = new URL('../../../docs/reference/test-api.md', import.meta.url)
 const header = '| Method | Status | Required fields | Optional fields |\n|---|---|---|---|\n'

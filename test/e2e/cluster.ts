@@ -2,7 +2,7 @@
 import { spawn } from 'node:child_process'
 import { randomInt } from 'node:crypto'
 import { once } from 'node:events'
-import { createCluster } from '../../src/index.js'
+import { createCluster } from '../../src/library/index.js'
 
 export async function runOnCluster([program, ...args]: string[], { runtime, directory, killEverySeconds }) {
   await using cluster = await createCluster({ runtime })

@@ -1,6 +1,6 @@
 #!/usr/bin/env node
 /**
- * Generates src/api/generated/*.ts, the tables that src/api/schema reads, from Kubernetes' published API (OpenAPI, discovery, protobuf
+ * Generates src/kubernetes/api/generated/*.ts, the tables that src/kubernetes/api/schema reads, from Kubernetes' published API (OpenAPI, discovery, protobuf
  * field numbers, Table columns) and the field tags of its Go types. The tables contain no descriptions. Run it by hand when the API version
  * changes. GO is a folder that contains k8s.io's api, apimachinery, apiextensions-apiserver and kube-aggregator:
  *
@@ -12,7 +12,7 @@ import { goFolder, readEnums, readGoPackage } from './go-structs.mjs'
 
 const [reference, goRoot] = process.argv.slice(2)
 const readJson = (path) => JSON.parse(readFileSync(join(reference, path), 'utf8'))
-const out = 'src/api/generated'
+const out = 'src/kubernetes/api/generated'
 const { definitions } = readJson('swagger.json')
 const protobuf = readJson('protobuf-fields.json')
 const published = readJson('discovery/aggregated_v2.json')
@@ -36,7 +36,7 @@ const packages = [...new Set(Object.keys(definitions).map(packageOf))]
 const go = new Map(packages.map((pkg) => [goFolder(pkg) ?? pkg, goFolder(pkg) ? readGoPackage(goRoot, goFolder(pkg)) : new Map()]))
 const goPathOf = (path) => path.replace(/^k8s\.io\//, '')
 
-/** Types with a custom encoding, and their letters in the notation of src/api/schema/table.ts. */
+/** Types with a custom encoding, and their letters in the notation of src/kubernetes/api/schema/table.ts. */
 const special = {
   'io.k8s.apimachinery.pkg.apis.meta.v1.Time': 't',
   'io.k8s.apimachinery.pkg.apis.meta.v1.MicroTime': 'm',
@@ -202,7 +202,7 @@ function definitionLine(name, own) {
 
 const constant = (id) => id.replace(/\W(\w)/g, (_, c) => c.toUpperCase())
 const dashed = (id) => id.replace('.', '-')
-const header = (what, notation = 'src/api/schema/table.ts') =>
+const header = (what, notation = 'src/kubernetes/api/schema/table.ts') =>
   `/** ${what} Made by test/generators/api-tables.mjs; do not edit. Notation: ${notation}. */\n`
 mkdirSync(out, { recursive: true })
 // Removes only this generator's output, because another generator writes to the same folder.
@@ -233,7 +233,7 @@ const enumLines = packages.flatMap((pkg) => {
 })
 writeFileSync(
   join(out, 'enums.ts'),
-  `${header('The values of enumerations, by the package of their Go types.', 'src/api/openapi/enumerations.ts')}export const enums = \`${enumLines.join('\n')}\`\n`,
+  `${header('The values of enumerations, by the package of their Go types.', 'src/kubernetes/api/openapi/enumerations.ts')}export const enums = \`${enumLines.join('\n')}\`\n`,
 )
 
 /** All group-versions in the order of discovery, with their resources. */

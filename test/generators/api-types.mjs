@@ -1,6 +1,6 @@
 #!/usr/bin/env node
 /**
- * Generates src/api/types/*.ts, the TypeScript types of the Kubernetes API, from its OpenAPI v2 document. The output has only names and
+ * Generates src/kubernetes/api/types/*.ts, the TypeScript types of the Kubernetes API, from its OpenAPI v2 document. The output has only names and
  * types. Run it by hand when the API version changes:
  *
  *   node test/generators/api-types.mjs PATH/swagger.json
@@ -81,11 +81,11 @@ const emit = (name, definition) => {
 }
 for (const name of Object.keys(definitions).sort()) emit(name, definitions[name])
 
-mkdirSync('src/api/types', { recursive: true })
+mkdirSync('src/kubernetes/api/types', { recursive: true })
 for (const [file, { imports, lines }] of files) {
   const head = [...imports].sort().map(([from, names]) => `import type { ${[...names].sort().join(', ')} } from './${from}.js'`)
   writeFileSync(
-    `src/api/types/${file}.ts`,
+    `src/kubernetes/api/types/${file}.ts`,
     `/** Kubernetes' ${file.replace('-', '/')} as TypeScript sees it. Made by test/generators/api-types.mjs; do not edit. */\n\n${[...head, ...(head.length ? [''] : []), ...lines].join('\n')}\n`,
   )
 }

@@ -1,5 +1,5 @@
 /**
- * Generates src/etcd/generated/messages.ts from the .proto files of the installed etcd3 package, using only field names, numbers and types.
+ * Generates src/store/etcd/generated/messages.ts from the .proto files of the installed etcd3 package, using only field names, numbers and types.
  * That package lacks the lock and election services, so their published definitions are declared here.
  *
  *   node test/generators/etcd-messages.mjs
@@ -87,7 +87,7 @@ const methods = services.flatMap((service) =>
   }),
 )
 
-const target = new URL('../../src/etcd/generated/messages.ts', import.meta.url)
+const target = new URL('../../src/store/etcd/generated/messages.ts', import.meta.url)
 writeFileSync(
   target,
   `/**

@@ -1,6 +1,6 @@
 #!/usr/bin/env node
 /**
- * Generates src/api/generated/feature-gates.ts from the Go tables that upstream's versioned_feature_list.yaml is made from. The YAML lacks
+ * Generates src/kubernetes/api/generated/feature-gates.ts from the Go tables that upstream's versioned_feature_list.yaml is made from. The YAML lacks
  * client-go's gates and the dependencies, and names some gates by their Go constants. Each argument is a served release and its source
  * folder of k8s.io/kubernetes, oldest first. Run it by hand when a release is added or dropped:
  *
@@ -85,8 +85,8 @@ function line(name) {
 
 const names = [...new Set(releases.flatMap(({ gates }) => [...gates.keys()]))].sort()
 writeFileSync(
-  'src/api/generated/feature-gates.ts',
-  `/** Upstream's feature gates. Made by test/generators/feature-gates.mjs; do not edit. Notation: src/api/gates/history.ts. */
+  'src/kubernetes/api/generated/feature-gates.ts',
+  `/** Upstream's feature gates. Made by test/generators/feature-gates.mjs; do not edit. Notation: src/kubernetes/api/gates/history.ts. */
 export const featureGates = {
 ${names.map(line).join('\n')}
 }

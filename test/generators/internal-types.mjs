@@ -1,6 +1,6 @@
 #!/usr/bin/env node
 /**
- * Generates src/api/generated/internal-types.ts from Kubernetes' Go source: the field order, names and types of the internal structs of the
+ * Generates src/kubernetes/api/generated/internal-types.ts from Kubernetes' Go source: the field order, names and types of the internal structs of the
  * core, batch and resource groups. Errors about forbidden changes print these structs. Run it by hand when the API version changes.
  * KUBERNETES is the source folder of k8s.io/kubernetes, and API is that of k8s.io/api:
  *
@@ -89,8 +89,8 @@ function want(name) {
 
 roots.forEach(want)
 writeFileSync(
-  'src/api/generated/internal-types.ts',
-  `/** The internal structs of the core, batch and resource groups. Made by test/generators/internal-types.mjs; do not edit. Notation: src/api/schema/internal.ts. */
+  'src/kubernetes/api/generated/internal-types.ts',
+  `/** The internal structs of the core, batch and resource groups. Made by test/generators/internal-types.mjs; do not edit. Notation: src/kubernetes/api/schema/internal.ts. */
 export const internalTypes = \`${lines.sort().join('\n')}\`
 `,
 )

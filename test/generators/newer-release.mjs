@@ -1,7 +1,7 @@
 #!/usr/bin/env node
 /**
- * Generates src/api/generated/newer-release.ts, the types of a release that is newer than the tables, and adds its kinds and fields to
- * src/api/types. It needs only the release's Go types. REFERENCE is the tables' release as reference-data.mjs collects it. OLD and NEW are
+ * Generates src/kubernetes/api/generated/newer-release.ts, the types of a release that is newer than the tables, and adds its kinds and fields to
+ * src/kubernetes/api/types. It needs only the release's Go types. REFERENCE is the tables' release as reference-data.mjs collects it. OLD and NEW are
  * folders with k8s.io's api, apimachinery, apiextensions-apiserver and kube-aggregator, at the tables' release and at the new one.
  * Each PACKAGE is a stable version that the release adds:
  *
@@ -56,8 +56,8 @@ const output = {
   enums: Object.fromEntries(changed('enums')),
 }
 writeFileSync(
-  'src/api/generated/newer-release.ts',
-  `/** The types that the release after the tables' adds or changes. Made by test/generators/newer-release.mjs; do not edit. Notation: src/api/releases.ts. */
+  'src/kubernetes/api/generated/newer-release.ts',
+  `/** The types that the release after the tables' adds or changes. Made by test/generators/newer-release.mjs; do not edit. Notation: src/kubernetes/api/releases.ts. */
 export const newerTypes = ${JSON.stringify(output, null, 2)}\n`,
 )
 

@@ -1,17 +1,17 @@
 #!/usr/bin/env node
 /**
- * Generates src/apiserver/authz/bootstrap-*.ts, a cluster's default roles and bindings, from upstream's YAML
+ * Generates src/kubernetes/apiserver/authz/bootstrap-*.ts, a cluster's default roles and bindings, from upstream's YAML
  * (plugin/pkg/auth/authorizer/rbac/bootstrappolicy/testdata). Entries that a distribution added to that data are left out. Run it by hand
  * when the API version changes:
  *
- *   node test/generators/rbac-bootstrap.mjs DIRECTORY && npx biome format --write src/apiserver/authz
+ *   node test/generators/rbac-bootstrap.mjs DIRECTORY && npx biome format --write src/kubernetes/apiserver/authz
  */
 import { readFileSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { parse } from 'yaml'
 
 const directory = process.argv[2]
-const out = 'src/apiserver/authz'
+const out = 'src/kubernetes/apiserver/authz'
 const addedByOpenShift = /openshift|service-ca-cert-publisher/
 /** The rules that OpenShift's fork adds to upstream's roles. */
 const isAddedRule = (role, { resources = [] }) =>

@@ -5,7 +5,7 @@
  *   node test/generators/releases.mjs 1.34=PATH 1.35=PATH 1.36=PATH && npm run format
  *
  * It runs the other generators on each release. The newest release's output goes into src/. Of an older release it keeps the differences,
- * in src/api/generated/releases.ts and src/apiserver/authz/bootstrap-releases.ts. Troupe implements the newest release's kinds and fields,
+ * in src/kubernetes/api/generated/releases.ts and src/kubernetes/apiserver/authz/bootstrap-releases.ts. Troupe implements the newest release's kinds and fields,
  * so those that only an older release has are left out, and printed. Run newer-release.mjs afterwards.
  */
 import { execFileSync } from 'node:child_process'
@@ -26,7 +26,7 @@ function generate([version, path], cwd, isNewest) {
   const modules = join(source, 'staging/src/k8s.io')
   const run = (name, ...args) =>
     execFileSync(process.execPath, [join(import.meta.dirname, name), ...args], { cwd, stdio: ['ignore', 'ignore', 'inherit'] })
-  mkdirSync(join(cwd, 'src/apiserver/authz'), { recursive: true })
+  mkdirSync(join(cwd, 'src/kubernetes/apiserver/authz'), { recursive: true })
   run('reference-data.mjs', source, reference)
   run('api-tables.mjs', reference, modules)
   run('rbac-bootstrap.mjs', join(reference, 'rbac-bootstrap'))
@@ -37,7 +37,7 @@ function generate([version, path], cwd, isNewest) {
 
 function readOutput(root) {
   const roleFiles = ['cluster', 'controller', 'namespace'].map((kind) =>
-    readFileSync(join(root, `src/apiserver/authz/bootstrap-${kind}-roles.ts`), 'utf8'),
+    readFileSync(join(root, `src/kubernetes/apiserver/authz/bootstrap-${kind}-roles.ts`), 'utf8'),
   )
   const roles = roleFiles.flatMap((text) => [...text.matchAll(/^ {2}\{\n {4}name: '(.*)',\n(?: {4}namespace: '(.*)',)?[\s\S]*?^ {2}\},/gm)])
   return { ...readTables(root), roles: new Map(roles.map(([text, name, namespace = '']) => [`${namespace} ${name}`, text])) }
@@ -91,11 +91,11 @@ for (const release of releases.slice(0, -1)) {
 
 const header = (what, notation) => `/** ${what} Made by test/generators/releases.mjs; do not edit. Notation: ${notation}. */`
 writeFileSync(
-  'src/api/generated/releases.ts',
-  `${header("How each older release's API differs from the newest.", 'src/api/releases.ts')}\nexport const olderReleases = ${JSON.stringify(api, null, 2)}\n`,
+  'src/kubernetes/api/generated/releases.ts',
+  `${header("How each older release's API differs from the newest.", 'src/kubernetes/api/releases.ts')}\nexport const olderReleases = ${JSON.stringify(api, null, 2)}\n`,
 )
 writeFileSync(
-  'src/apiserver/authz/bootstrap-releases.ts',
+  'src/kubernetes/apiserver/authz/bootstrap-releases.ts',
   `${header('The default roles that an older release lacks, or has with other rules.', 'bootstrap-notation.ts')}
 import { on, type RoleSpec, url } from './bootstrap-notation.js'
 

@@ -2,7 +2,7 @@
 import { readdirSync, readFileSync } from 'node:fs'
 import { join } from 'node:path'
 
-/** Maps `SECTION KEY` to each line. src/api/releases.ts finds the lines in the same way. */
+/** Maps `SECTION KEY` to each line. src/kubernetes/api/releases.ts finds the lines in the same way. */
 function linesOf(table) {
   let section = ''
   return table.split('\n').flatMap((line) => {
@@ -14,7 +14,7 @@ function linesOf(table) {
 
 /** Reads the output of api-tables.mjs under a repository's root. */
 export function readTables(root) {
-  const folder = join(root, 'src/api/generated')
+  const folder = join(root, 'src/kubernetes/api/generated')
   const constants = readdirSync(folder).flatMap((file) => [
     ...readFileSync(join(folder, file), 'utf8').matchAll(/const (\w+) = `([^`]*)`/g),
   ])

@@ -1,6 +1,6 @@
 /** What a host and a supervisor can do at run time: advance clocks, hold children stopped, and collect problems. */
 import t from 'tap'
-import { describeActors } from '../../src/cluster/handle/actor-info.js'
+import { describeActors } from '../../src/cluster/threads/handle/actor-info.js'
 import { createTracer } from '../../src/kernel/tracer.js'
 import { hourMs, inBothModes, tree, worker } from './harness.js'
 

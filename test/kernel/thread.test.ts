@@ -1,12 +1,12 @@
 /** Actors on real worker threads: messages, deaths, hangs, supervision. */
 import t from 'tap'
 import { CodedError } from '../../src/base/errors.js'
+import { createSystemClock } from '../../src/base/platform/system-clock.js'
 import { createRandom } from '../../src/base/random.js'
 import type { Context } from '../../src/kernel/context.js'
 import type { ChildSpec, SupervisorSpec } from '../../src/kernel/supervision/child-spec.js'
 import { createSupervisor, type SupervisionEvent } from '../../src/kernel/supervision/supervisor.js'
 import { createThreadHost } from '../../src/kernel/thread/host.js'
-import { createSystemClock } from '../../src/nodejs/system-clock.js'
 import type { EchoProtocol } from '../support/echo.js'
 import { createObserver } from '../support/observer.js'
 import { noRetry } from './harness.js'

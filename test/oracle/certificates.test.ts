@@ -2,7 +2,7 @@
 import { renameSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import t from 'tap'
-import { pemOfDer } from '../../src/pki/der.js'
+import { pemOfDer } from '../../src/base/pki/der.js'
 import { certificateCases, clientCases, frontProxyCases, markerCase, pemOf, serveCase, userAt } from '../support/certificate-cases.js'
 import { until } from '../support/cluster.js'
 import { identityAt, identityBinding, identityCases, identityFlags, identityTokens } from '../support/identity-cases.js'

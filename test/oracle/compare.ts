@@ -1,7 +1,7 @@
 /** Compares Troupe with upstream's kube-apiserver of the same release: published documents, and responses to the same requests. */
-import { referenceLines } from '../api/reference.js'
-import { columnsOf, differences, firstLine, plain } from '../apiserver/golden/judge.js'
-import type { Loose, Row } from '../apiserver/golden/replay.js'
+import { referenceLines } from '../kubernetes/api/reference.js'
+import { columnsOf, differences, firstLine, plain } from '../kubernetes/apiserver/golden/judge.js'
+import type { Loose, Row } from '../kubernetes/apiserver/golden/replay.js'
 import { discovery, type Items, openApi, rbac } from './documents.js'
 import { releaseRequests } from './release-requests.js'
 import { type Response, responsesOf } from './requests.js'

@@ -1,5 +1,5 @@
 /** Reads what a server publishes about itself, as named items that another server's can be compared with. */
-import type { Loose } from '../apiserver/golden/replay.js'
+import type { Loose } from '../kubernetes/apiserver/golden/replay.js'
 import type { Send } from './servers.js'
 
 export type Items = Map<string, unknown>

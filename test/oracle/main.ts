@@ -3,7 +3,7 @@
  * options.
  */
 import { parseArgs } from 'node:util'
-import { noReference } from '../api/reference.js'
+import { noReference } from '../kubernetes/api/reference.js'
 import { compareCharts } from './charts/part.js'
 import { compare, type Score } from './compare.js'
 import { startPlanes } from './controllers/planes.js'

@@ -1,5 +1,5 @@
 /** Requests that the recording lacks, about what changed between the served releases. All but one are dry runs. */
-import type { Row } from '../apiserver/golden/replay.js'
+import type { Row } from '../kubernetes/apiserver/golden/replay.js'
 
 const create = (name: string, path: string, body: object, query = ''): Row => ({
   id: `release/${name}`,

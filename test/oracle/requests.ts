@@ -1,5 +1,5 @@
 /** Sends the recorded requests to a live server. Only the requests are used: the recorded responses are those of 1.26. */
-import { asServed, isBase, type Loose, type Row, tableOnly } from '../apiserver/golden/replay.js'
+import { asServed, isBase, type Loose, type Row, tableOnly } from '../kubernetes/apiserver/golden/replay.js'
 import type { Send } from './servers.js'
 
 export interface Response {

@@ -1,6 +1,6 @@
 /** A short seeded run of `npm run oracle`, and proof that it notices a server that differs. */
 import t from 'tap'
-import { builtinRegistry } from '../../src/api/registry.js'
+import { builtinRegistry } from '../../src/kubernetes/api/registry.js'
 import { enterOwnNetwork } from '../support/own-network.js'
 import { casesOf } from './seeded/cases.js'
 import { knownReasonOf } from './seeded/known.js'

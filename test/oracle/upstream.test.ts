@@ -1,6 +1,6 @@
 /** A short form of `npm run oracle`: all documents and the requests about releases, but only some of the recorded creates and updates. */
 import t from 'tap'
-import { noReference } from '../api/reference.js'
+import { noReference } from '../kubernetes/api/reference.js'
 import { enterOwnNetwork } from '../support/own-network.js'
 import { compare } from './compare.js'
 import { noOracle, Servers } from './servers.js'

@@ -22,7 +22,11 @@ t.test('the installed files', async (t) => {
   t.notOk(readdirSync(join(project, 'node_modules/troupe'), { recursive: true }).find((file) => /\.map$|^dist\/test/.test(file)))
   const { exports } = JSON.parse(readFileSync(join(root, 'package.json'), 'utf8'))
   const targets = (entry) => (typeof entry === 'string' ? [entry] : Object.values(entry).flatMap(targets))
-  for (const target of [...targets(exports), 'dist/src/api/generated/descriptions.json.gz', 'dist/src/container/Containerfile'])
+  for (const target of [
+    ...targets(exports),
+    'dist/src/kubernetes/api/generated/descriptions.json.gz',
+    'dist/src/cli/container/Containerfile',
+  ])
     t.ok(existsSync(join(project, 'node_modules/troupe', target)), target)
 })
 

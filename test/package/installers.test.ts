@@ -67,7 +67,7 @@ t.test('the newest Node is not older than this one', { skip: newest.skip }, asyn
 
 t.test("client certificates are verified alike on each Node, whose ways to read a peer's chain differ", async (t) => {
   for (const { node, skip } of [oldest, nodeFrom('TROUPE_OTHER_NODE'), newest])
-    t.test(node, { skip }, (t) => t.resolves(run(node, root, 'node', 'dist/test/apiserver/client-trust.test.js')))
+    t.test(node, { skip }, (t) => t.resolves(run(node, root, 'node', 'dist/test/kubernetes/apiserver/client-trust.test.js')))
 })
 
 t.test("pnpm on the newest Node, and Yarn's Plug'n'Play on the oldest", { timeout: 1_200_000 }, async (t) => {

@@ -15,5 +15,5 @@ for (const code of [
 ])
   t.throws(() => paths(code), /cannot tell which file .* in dist\/src\/a\/b\.js needs/, code)
 
-t.doesNotThrow(() => assertPresent([{ from: 'b.js', path: 'dist/src/index.js' }]))
+t.doesNotThrow(() => assertPresent([{ from: 'b.js', path: 'dist/src/library/index.js' }]))
 t.throws(() => assertPresent([{ from: 'b.js', path: 'dist/src/gone.js' }]), /b\.js needs dist\/src\/gone\.js/)

@@ -1,7 +1,7 @@
 import { readFileSync } from 'node:fs'
 import t from 'tap'
 import { troupeVersion } from '../../src/base/version.js'
-import { check, defineSystem, simulate, supervisor, sweep, worker } from '../../src/entry/actors.js'
+import { check, defineSystem, simulate, supervisor, sweep, worker } from '../../src/library/actors.js'
 
 const read = (file) => readFileSync(new URL(`../../../${file}`, import.meta.url), 'utf8')
 

@@ -1,6 +1,6 @@
 /** Hunt gives the findings of commit 86567b78 their ids again, so a file of accepted findings still accepts them. */
 import t from 'tap'
-import { interpreter, needsPython } from '../hunt/fixtures.js'
+import { interpreter, needsPython } from '../finders/hunt/fixtures.js'
 import { acceptingFlags, huntIn } from './run-hunt.js'
 import { unpack } from './unpack.js'
 

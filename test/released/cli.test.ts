@@ -1,7 +1,7 @@
 /** The remembered options, client histories and traces of the commits 0bc0581a and 86567b78 keep their meaning. */
 import { join } from 'node:path'
 import t from 'tap'
-import { isRestricted } from '../../src/chaos/resources/experiment.js'
+import { isRestricted } from '../../src/faults/resources/experiment.js'
 import { apiOf } from '../support/cluster.js'
 import { troupe } from '../support/troupe.js'
 import { linesOf, unpack } from './unpack.js'

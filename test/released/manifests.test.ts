@@ -1,7 +1,7 @@
 /** The manifest check still matches the ids of 0.3.0, so a file of accepted findings from then keeps working. */
 import { join } from 'node:path'
 import t from 'tap'
-import { checkManifests } from '../../src/entry/sim.js'
+import { checkManifests } from '../../src/library/sim.js'
 import { unpack } from './unpack.js'
 
 t.setTimeout(290_000)

@@ -2,7 +2,7 @@
 import { existsSync } from 'node:fs'
 import { join } from 'node:path'
 import t from 'tap'
-import { joinCluster, leaveCluster } from '../../src/entry/join.js'
+import { joinCluster, leaveCluster } from '../../src/library/join.js'
 import { startCluster, until } from '../support/cluster.js'
 import { enterOwnNetwork } from '../support/own-network.js'
 import { lastingPart, unpack } from './unpack.js'

@@ -2,7 +2,7 @@
 import { execFileSync } from 'node:child_process'
 import { mkdirSync } from 'node:fs'
 import t from 'tap'
-import { openImageStore } from '../../src/index.js'
+import { openImageStore } from '../../src/library/index.js'
 import { startCluster, until } from '../support/cluster.js'
 import { buildImage } from '../support/image-builder.js'
 import { baseLayer } from '../support/image-recipes.js'

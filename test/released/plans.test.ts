@@ -1,7 +1,7 @@
 /** The plans and chaos objects that 0.5.0 stored keep their meaning, although nobody may write them so today. See fixtures/README.md. */
 import { join } from 'node:path'
 import t from 'tap'
-import { mesh } from '../chaos/support.js'
+import { mesh } from '../faults/support.js'
 import { startCluster } from '../support/cluster.js'
 import { troupe } from '../support/troupe.js'
 import { unpack } from './unpack.js'

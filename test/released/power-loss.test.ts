@@ -1,6 +1,6 @@
 /** The power-loss volumes of commit 86567b78 keep their data. The cases are in power-loss-cases.ts. */
 import t from 'tap'
-import { loopObstacle } from '../../src/machine/loop-support.js'
+import { loopObstacle } from '../../src/base/machine/loop-support.js'
 import { isolated, missingForOci } from '../support/oci.js'
 
 const timeout = 400_000

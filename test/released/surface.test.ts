@@ -2,7 +2,7 @@
 import type { Command } from 'commander'
 import t from 'tap'
 import { buildProgram } from '../../src/cli/program/program.js'
-import { factsOf, type Method, optionsOf } from '../../src/cluster/control/methods.js'
+import { factsOf, type Method, optionsOf } from '../../src/cluster/threads/control/methods.js'
 import { unpack } from './unpack.js'
 
 const surfaces = [unpack('86567b78-surface'), unpack('511416de-surface'), unpack('acc79a6f-surface')]

@@ -6,13 +6,16 @@ import { pathsIn, suites, type TestFile } from './catalog.js'
 
 /** Code that a default cluster does not run, and the suites that reach it through an entry point, an option or the command line. */
 const features: readonly (readonly [RegExp, readonly string[]])[] = [
-  [/^src\/hunt\//, ['hunt', 'package']],
-  [/^src\/dashboard\//, ['browser', 'cluster', 'containers', 'package']],
-  [/^(src\/(study|user-actors)|docs\/study)\//, ['simulation', 'browser', 'docs', 'package']],
-  [/^src\/(sim|manifests(?!\/(helm|drivers)\/))\//, ['simulation', 'browser', 'docs', 'package', 'chaos', 'hunt', 'cluster']],
-  [/^src\/runners\//, ['cluster', 'docs', 'package']],
-  [/^src\/federation\//, ['cluster', 'upstream', 'docs']],
-  [/^src\/container\//, ['containers', 'cluster', 'package', 'stock-linux']],
+  [/^src\/finders\/hunt\//, ['hunt', 'package']],
+  [/^src\/study\/dashboard\//, ['browser', 'cluster', 'containers', 'package']],
+  [/^(src\/study|docs\/study)\//, ['simulation', 'browser', 'docs', 'package']],
+  [
+    /^src\/(cluster\/sim|finders\/manifests(?!\/(helm|drivers)\/))\//,
+    ['simulation', 'browser', 'docs', 'package', 'chaos', 'hunt', 'cluster'],
+  ],
+  [/^src\/library\/runners\//, ['cluster', 'docs', 'package']],
+  [/^src\/kubernetes\/federation\//, ['cluster', 'upstream', 'docs']],
+  [/^src\/cli\/container\//, ['containers', 'cluster', 'package', 'stock-linux']],
 ]
 
 /** Committed since `commit`, uncommitted or untracked. A renamed file counts under both names. */

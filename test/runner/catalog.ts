@@ -55,7 +55,7 @@ export function saveTimes(testDir: string, measured: readonly (Times & { file: s
   writeFileSync(tableIn(testDir), `file\tsuite\tclass\tseconds\tcpuSeconds\n${lines.join('\n')}\n`)
 }
 
-/** Each name is a suite or else a path prefix: `hunt` is the suite, and `hunt/` the folder. */
+/** Each name is a suite or else a path prefix: `cluster` is the suite, and `cluster/` the folder. */
 export function selectFiles(catalog: readonly TestFile[], names: readonly string[]): TestFile[] {
   const filesOf = (name: string): TestFile[] => {
     const prefix = name.replace(/^test\/|\.test\.ts$/g, '')

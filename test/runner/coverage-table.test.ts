@@ -10,7 +10,7 @@ t.test('a folder adds up the lines of all its files, and rounds down', async (t)
     [resolve('src/store/wal/a.ts')]: counts(999, 999),
     [resolve('src/store/b.ts')]: counts(0, 1),
     [resolve('src/raft/a.ts')]: counts(0, 500),
-    [resolve('src/index.ts')]: counts(1, 500),
+    [resolve('src/library/index.ts')]: counts(1, 500),
     [resolve('dist/src/chunk.js')]: counts(7, 7),
   }
   t.strictSame(coverageTable(summary, resolve('src')).split('\n').slice(2), [

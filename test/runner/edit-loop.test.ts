@@ -8,11 +8,11 @@ import { pathsIn } from './catalog.js'
 import { createScratchCheckout, startWatching, testFile } from './scratch-checkout.js'
 
 const { root, path, write, node, runTest, beforeWriting } = createScratchCheckout(t)
-const [source, output] = ['src/raft/answer.ts', 'dist/src/raft/answer.js']
+const [source, output] = ['src/store/raft/answer.ts', 'dist/src/store/raft/answer.js']
 const [right, wrong] = ['export const answer = 42\n', 'export const answer = 41\n']
 const passed = { status: 0, output: /1 passed, 0 failed/ }
 const failed = { status: 1, output: /failed: unit: the condition/ }
-write('test/unit.test.ts', testFile("import { answer } from '../src/raft/answer.js'", 'answer === 42'))
+write('test/unit.test.ts', testFile("import { answer } from '../src/store/raft/answer.js'", 'answer === 42'))
 
 t.beforeEach(() => {
   write(source, right)
@@ -26,7 +26,7 @@ t.test('an edit compiles one file and bundles nothing', async (t) => {
   write(source, wrong)
   t.match(runTest('unit'), failed)
   const written = [...writtenAt()].filter(([file, time]) => before.get(file) !== time).map(([file]) => file)
-  t.strictSame(written.sort(), ['raft/answer.js', 'raft/answer.js.map'])
+  t.strictSame(written.sort(), ['store/raft/answer.js', 'store/raft/answer.js.map'])
   t.notOk(existsSync(path('dist/actors/apiserver.cjs')))
 })
 
@@ -65,7 +65,7 @@ t.test('a module that a killed build left half written is compiled again', async
 })
 
 t.test("an editor's lock and backup files are not sources", async (t) => {
-  for (const name of ['.#answer.ts', '.answer.ts.swp', 'answer.ts~']) write(`src/raft/${name}`, 'not TypeScript')
+  for (const name of ['.#answer.ts', '.answer.ts.swp', 'answer.ts~']) write(`src/store/raft/${name}`, 'not TypeScript')
   t.strictSame(node(['build.mjs', '--only=modules']), { status: 0, output: '' })
 })
 

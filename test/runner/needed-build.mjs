@@ -27,7 +27,7 @@ function readReferences(file) {
   return references
 }
 
-/** Returns the flags for build.mjs. An empty list means a full build. `testFiles` are paths such as test/raft/core.test.ts. */
+/** Returns the flags for build.mjs. An empty list means a full build. `testFiles` are paths such as test/store/raft/core.test.ts. */
 export function buildFlagsFor(testFiles) {
   const reached = new Set(testFiles)
   let needsMutants = false
@@ -35,9 +35,9 @@ export function buildFlagsFor(testFiles) {
     const { sources, derived } = readReferences(file)
     for (const source of sources) reached.add(source)
     for (const path of derived) {
-      if (path === 'src/sim/mutants/patched.mjs') needsMutants = true
+      if (path === 'src/cluster/sim/mutants/patched.mjs') needsMutants = true
       // Every kind of build writes the descriptions of the API's fields.
-      else if (path !== 'src/api/generated/descriptions.json.gz') return []
+      else if (path !== 'src/kubernetes/api/generated/descriptions.json.gz') return []
     }
   }
   return [needsMutants ? '--only=mutants' : '--only=modules']

@@ -6,9 +6,9 @@ const [modules, mutants, everything] = [['--only=modules'], ['--only=mutants'], 
 
 t.test('unit tests need only modules, a fuzz test needs the mutants, and a cluster test needs the full build', async (t) => {
   const flagsFor = (...names) => buildFlagsFor(names.map((name) => `test/${name}.test.ts`))
-  t.strictSame(flagsFor('raft/core', 'controllers/deployment', 'apiserver/protobuf'), modules)
-  t.strictSame(flagsFor('raft/core', 'raft/fuzz'), mutants)
-  t.strictSame(flagsFor('raft/fuzz', 'cluster/reset'), everything)
+  t.strictSame(flagsFor('store/raft/core', 'kubernetes/controllers/deployment', 'kubernetes/apiserver/protobuf'), modules)
+  t.strictSame(flagsFor('store/raft/core', 'store/raft/fuzz'), mutants)
+  t.strictSame(flagsFor('store/raft/fuzz', 'cluster/threads/reset'), everything)
 })
 
 t.test('every way of loading a bundle selects the full build, and a type import does not', async (t) => {

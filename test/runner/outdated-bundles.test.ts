@@ -12,7 +12,7 @@ const { path, read, write, node, runTest, beforeWriting } = createScratchCheckou
 const passed = { status: 0, output: /1 passed, 0 failed/ }
 
 /** The sources that get a version marker. The build merges clock.ts into a shared chunk, and a mutant (a planted bug) patches leader.ts. */
-const marked = ['src/base/clock.ts', 'src/raft/leader.ts']
+const marked = ['src/base/clock.ts', 'src/store/raft/leader.ts']
 const originals = marked.map(read)
 const markerOf = (version: number) => `marker-of-version-${version}`
 const textOf = (at: number, version: number) => `${originals[at]}\nglobalThis.marker = '${markerOf(version)}'\n`
@@ -25,14 +25,14 @@ function save(version: number): void {
   for (const [at, file] of marked.entries()) write(file, textOf(at, version))
   const isCurrent = `globalThis.marker === '${markerOf(version)}'`
   write('test/unit.test.ts', testFile("import '../src/base/clock.js'", isCurrent))
-  write('test/mutant.test.ts', testFile("import { instantiate } from '../src/sim/mutants/patched.mjs'", 'instantiate(new Set())'))
+  write('test/mutant.test.ts', testFile("import { instantiate } from '../src/cluster/sim/mutants/patched.mjs'", 'instantiate(new Set())'))
   const actor = "import fs from 'node:fs'\nconst code = fs.readFileSync(new URL('../actors/store-replica.cjs', import.meta.url), 'utf8')"
   write('test/actor.test.ts', testFile(actor, `code.includes('${markerOf(version)}')`))
 }
 
 const builtFiles = () => pathsIn(path('dist')).filter((file) => statSync(path(`dist/${file}`)).isFile())
 const filesWith = (version: number) => builtFiles().filter((file) => readFileSync(path(`dist/${file}`)).includes(markerOf(version)))
-const derived = ['src/apiserver/bootstrap/templates.json', 'src/commonjs/index.json', 'src/dashboard/assets/licenses.txt']
+const derived = ['src/kubernetes/apiserver/bootstrap/templates.json', 'src/commonjs/index.json', 'src/study/dashboard/assets/licenses.txt']
 const existingDerived = () => derived.filter((file) => existsSync(path(`dist/${file}`)))
 
 function assertBundled(t, version: number): void {
@@ -57,11 +57,11 @@ t.test('an edit of a test keeps the bundles', async (t) => {
 })
 
 t.test('an edit of the dashboard deletes its bundle', async (t) => {
-  write('src/dashboard/ui/theme.css', `${read('src/dashboard/ui/theme.css')}\n.edited-rule { top: 0 }\n`)
+  write('src/study/dashboard/ui/theme.css', `${read('src/study/dashboard/ui/theme.css')}\n.edited-rule { top: 0 }\n`)
   t.match(runTest('unit'), passed)
   t.strictSame(existingDerived(), derived.slice(0, 2))
   t.match(runTest('actor'), passed)
-  t.match(read('dist/src/dashboard/assets/main.css'), 'edited-rule')
+  t.match(read('dist/src/study/dashboard/assets/main.css'), 'edited-rule')
 })
 
 t.test('a unit test after a full build leaves no old code', async (t) => {
@@ -75,7 +75,7 @@ t.test('a test that uses mutants builds their bundle and no other bundle', async
   t.match(runTest('mutant'), passed)
   t.strictSame(
     filesWith(2).filter((file) => /\.[cm]js$/.test(file)),
-    ['src/sim/mutants/patched.mjs'],
+    ['src/cluster/sim/mutants/patched.mjs'],
   )
 })
 
@@ -83,7 +83,7 @@ t.test('a full build includes a source that is saved while it bundles', async (t
   save(3)
   write(marked[1], textOf(1, 2))
   const saving = `writeFileSync('${marked[1]}', ${JSON.stringify(textOf(1, 3))})`
-  t.match(runTest('actor', beforeWriting('dist/src/sim/mutants/patched.mjs', saving)), passed)
+  t.match(runTest('actor', beforeWriting('dist/src/cluster/sim/mutants/patched.mjs', saving)), passed)
   t.strictSame(filesWith(2), [])
   assertBundled(t, 3)
 })

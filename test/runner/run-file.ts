@@ -57,7 +57,7 @@ takeChildCpuSeconds()
 
 export async function runFile(root: string, file: string): Promise<FileResult> {
   const startedAt = performance.now()
-  const timeoutSeconds = file.startsWith('machines/') ? 3_600 : 1_200
+  const timeoutSeconds = file.startsWith('platforms/') ? 3_600 : 1_200
   const crashLog = createCrashLog()
   // Extra certificates add 0.1 s to every start of Node, and only these tests download packages with npm.
   const certificates = /^(package|machines)\//.test(file) ? {} : { NODE_EXTRA_CA_CERTS: undefined }

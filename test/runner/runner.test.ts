@@ -60,7 +60,7 @@ t.test('the reference data is optional only where its folder is absent', async (
   const root = t.testdir({
     'package.json': '{"type":"module"}',
     'reading.test.js': `import t from 'tap'
-      const { noReference, referenceJson } = await import(${JSON.stringify(new URL('../api/reference.js', import.meta.url))})
+      const { noReference, referenceJson } = await import(${JSON.stringify(new URL('../kubernetes/api/reference.js', import.meta.url))})
       t.test('reads', { skip: noReference }, async (t) => t.ok(referenceJson('a.json')))`,
     fork: { checkout: {} },
     incomplete: { checkout: {}, shared: {} },

@@ -11,7 +11,7 @@ import { until } from '../support/until.js'
 
 const copied = [
   ...['src', 'actors', 'docs/study', 'build.mjs', 'package.json', 'package-lock.json', 'tsconfig.json'],
-  ...['test/build', 'test/run.mjs', 'test/all.ts', 'test/runner', 'test/support/crashes.ts', 'test/api/reference.ts'],
+  ...['test/build', 'test/run.mjs', 'test/all.ts', 'test/runner', 'test/support/crashes.ts', 'test/kubernetes/api/reference.ts'],
 ]
 
 /** Returns the text of a test file that passes if the expression `condition` is true. `head` contains its imports. */

@@ -4,7 +4,7 @@ import { renameSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { setImmediate as nextTurn } from 'node:timers/promises'
 import t from 'tap'
-import { findTool } from '../../src/machine/host-tools.js'
+import { findTool } from '../../src/base/machine/host-tools.js'
 import { affectedSuites, changedPaths } from './affected.js'
 import { classes, readCatalog, saveTimes, selectFiles, suites } from './catalog.js'
 import { runInClasses } from './schedule.js'
@@ -14,7 +14,7 @@ const select = (...names) => selectFiles(catalog, names).map(({ file }) => file)
 
 t.test('a name selects a suite, a folder or a file', async (t) => {
   t.strictSame(suites.flatMap((suite) => select(suite)).sort(), select(''), 'every file is in one suite, and no suite is empty')
-  t.same([select('hunt').includes('hunt/oracle'), select('hunt/').includes('hunt/oracle')], [false, true])
+  t.same([select('docs').includes('docs/links'), select('docs/').includes('docs/links')], [false, true])
   t.same(select('test/store/replica.test.ts'), ['store/replica'])
   t.throws(() => select('quick', 'nothing'), /"nothing" is neither a suite nor/)
 })
@@ -58,10 +58,10 @@ t.test('a change selects the suites that it can affect', async (t) => {
   t.same(affected(), [])
   for (const path of ['src/kernel/actor.ts', 'package-lock.json', 'src/new-folder/a.ts']) t.same(affected(path), suites, path)
   for (const [path, more] of Object.entries({
-    'src/hunt/run.ts': ['hunt', 'package'],
-    'test/etcd/rollback.test.ts': ['etcd'],
-    'test/node/oci/volumes-cases.ts': ['containers'],
-    'test/hunt/operators/app.py': ['hunt'],
+    'src/finders/hunt/run.ts': ['hunt', 'package'],
+    'test/store/etcd/rollback.test.ts': ['etcd'],
+    'test/kubernetes/node/oci/volumes-cases.ts': ['containers'],
+    'test/finders/hunt/operators/app.py': ['hunt'],
     'docs/guides/machines.md': ['hosts', 'docs'],
   }))
     t.same(affected(path), ['quick', 'gate', ...more], path)

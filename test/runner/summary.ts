@@ -1,5 +1,5 @@
 /** The closing lines of a test run: skips grouped by remedy, failures, and totals. */
-import { missingReference } from '../api/reference.js'
+import { missingReference } from '../kubernetes/api/reference.js'
 import type { FileResult } from './run-file.js'
 
 /** With `skipsFail`, only the reference data may be missing, because it cannot be installed. */

@@ -1,9 +1,9 @@
 /** When batches are forwarded to the leader, held back and resent. */
 import t from 'tap'
-import type { RaftNode } from '../../src/raft/node.js'
 import { createForwarding } from '../../src/store/forwarding.js'
 import type { PeerMessage } from '../../src/store/peer-message.js'
 import type { Peers } from '../../src/store/peers.js'
+import type { RaftNode } from '../../src/store/raft/node.js'
 import { Slabs } from '../../src/store/slabs.js'
 
 t.test('after a rejection, nothing is forwarded until the next tick or term', (t) => {

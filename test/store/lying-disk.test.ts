@@ -7,7 +7,7 @@
 import t from 'tap'
 import { sleep } from '../../src/base/clock.js'
 import { codeOf } from '../../src/base/errors.js'
-import { loadComponents } from '../../src/sim/mutants/load.js'
+import { loadComponents } from '../../src/cluster/sim/mutants/load.js'
 import { put, withStore } from '../support/store-harness.js'
 
 const first = Number(process.env['TROUPE_SEED'] ?? 1)

@@ -2,7 +2,7 @@
 import t, { type Test } from 'tap'
 import { sleep } from '../../src/base/clock.js'
 import { CodedError, codeOf } from '../../src/base/errors.js'
-import { createClusterStore } from '../../src/cluster/handle/store.js'
+import { createClusterStore } from '../../src/cluster/threads/handle/store.js'
 import type { StoreReplicaConfig } from '../../src/store/config.js'
 import { ordinalOf } from '../../src/store/repair/member-id.js'
 import { openWal } from '../../src/store/wal.js'

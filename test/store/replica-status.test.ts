@@ -1,7 +1,7 @@
 /** The role that a replica reports, given its view of the membership. */
 import t from 'tap'
-import type { RaftStatus } from '../../src/raft/node.js'
-import type { ConfState } from '../../src/raft/types.js'
+import type { RaftStatus } from '../../src/store/raft/node.js'
+import type { ConfState } from '../../src/store/raft/types.js'
 import { replicaStatus } from '../../src/store/replica-status.js'
 import { StoreState } from '../../src/store/state.js'
 

@@ -1,10 +1,10 @@
 /** The state besides the keyspace: its snapshots, auth guards and rejected commands. */
 import t from 'tap'
-import type { Entry } from '../../src/raft/types.js'
 import { applyEntry, type Outcome } from '../../src/store/apply.js'
 import { ByteReader, ByteWriter } from '../../src/store/bytes.js'
 import { type Command, encodeBatchId, encodeCommand } from '../../src/store/command.js'
 import { createKeyspaceLoader, takeSnapshot } from '../../src/store/mvcc/snapshot.js'
+import type { Entry } from '../../src/store/raft/types.js'
 import { type StateExtras, StoreState } from '../../src/store/state.js'
 import { always, bytes, put } from '../support/store-harness.js'
 

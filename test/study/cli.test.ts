@@ -5,7 +5,7 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { fileURLToPath } from 'node:url'
 import t from 'tap'
-import { parseTrace } from '../../src/trace/file.js'
+import { parseTrace } from '../../src/kernel/trace/file.js'
 
 const main = fileURLToPath(new URL('../../src/cli/main.js', import.meta.url))
 let folder = ''

@@ -1,8 +1,8 @@
 /** Each lesson's bug is found without help, its recorded steps reproduce it, and its fix holds in every state. */
 import { readFile } from 'node:fs/promises'
 import t from 'tap'
-import { check } from '../../src/entry/actors.js'
-import { nextTurn } from '../../src/nodejs/event-loop.js'
+import { nextTurn } from '../../src/base/platform/event-loop.js'
+import { check } from '../../src/library/actors.js'
 import { lessonOf, lessons } from '../../src/study/catalog.js'
 import { loadLesson, studyFile } from '../../src/study/drivers/lesson-files.js'
 import { parseLesson } from '../../src/study/lesson-file.js'

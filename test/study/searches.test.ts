@@ -1,7 +1,7 @@
 /** Tests `system.choose()`, with which a scenario lets the search pick an option, and the bounds of the labs' systematic search. */
 import assert from 'node:assert/strict'
 import t from 'tap'
-import { check, defineSystem, simulate, supervisor, worker } from '../../src/entry/actors.js'
+import { check, defineSystem, simulate, supervisor, worker } from '../../src/library/actors.js'
 import { runTestOn } from '../support/labs.js'
 
 const root = supervisor({ idle: worker(() => ({})) })

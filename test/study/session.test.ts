@@ -1,14 +1,14 @@
 import { setMaxListeners } from 'node:events'
 import t from 'tap'
+import { nextTurn } from '../../src/base/platform/event-loop.js'
 import { createRandom } from '../../src/base/random.js'
-import { studyRoutes } from '../../src/dashboard/drivers/study.js'
-import { nextTurn } from '../../src/nodejs/event-loop.js'
+import { formatRecord } from '../../src/kernel/trace/file.js'
+import { unpackTrace } from '../../src/kernel/trace/pack.js'
 import { lessons } from '../../src/study/catalog.js'
+import { studyRoutes } from '../../src/study/dashboard/drivers/study.js'
 import { loadLesson } from '../../src/study/drivers/lesson-files.js'
 import { runLesson } from '../../src/study/run-lesson.js'
 import { createStudySession } from '../../src/study/session.js'
-import { formatRecord } from '../../src/trace/file.js'
-import { unpackTrace } from '../../src/trace/pack.js'
 
 setMaxListeners(0)
 t.setTimeout(180_000)

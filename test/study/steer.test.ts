@@ -3,9 +3,9 @@
  * checks the counterexamples of the Raft labs' adversaries.
  */
 import t from 'tap'
-import { supervisor } from '../../src/entry/actors.js'
-import { castOnly, steer } from '../../src/entry/labs.js'
-import { explanationLines } from '../../src/user-actors/model/explain/lines.js'
+import { supervisor } from '../../src/library/actors.js'
+import { castOnly, steer } from '../../src/library/labs.js'
+import { explanationLines } from '../../src/study/user-actors/model/explain/lines.js'
 import { candidatesOf, runTestOn, solutionOf } from '../support/labs.js'
 
 t.setTimeout(200_000)

@@ -1,6 +1,6 @@
 /** A system whose scenario uses every feature of troupe/actors. It must pass on threads and in the simulator. */
 import assert from 'node:assert/strict'
-import { CodedError, defineSystem, supervisor, worker } from '../../src/entry/actors.js'
+import { CodedError, defineSystem, supervisor, worker } from '../../src/library/actors.js'
 
 function node(context, config) {
   const { actor, storage } = context

@@ -3,17 +3,18 @@
  * lose messages. The test arranges and reads objects with direct methods such as put() and get(), which take no time on the clock. A
  * collection has a name like 'pods' or 'deployments.apps', and an object has a key like 'default/web'.
  */
-import { aggregatedDiscovery, apiGroupList, apiResourceList, apiVersions } from '../../src/api/discovery/documents.js'
-import type { Kind } from '../../src/api/kind.js'
-import { ApiError } from '../../src/api/meta/status.js'
-import { builtinRegistry, type Registry, type ServedApis } from '../../src/api/registry.js'
-import type { User } from '../../src/apiserver/pipeline/request.js'
-import type { ResourceSettings, ResourcesOptions } from '../../src/apiserver/resource/resources.js'
+
 import { type Clock, sleep } from '../../src/base/clock.js'
 import { CodedError } from '../../src/base/errors.js'
 import type { Random } from '../../src/base/random.js'
-import { pathOf } from '../../src/client/resources.js'
-import type { ApiRequest, ApiResponse, Transport } from '../../src/client/transport.js'
+import { aggregatedDiscovery, apiGroupList, apiResourceList, apiVersions } from '../../src/kubernetes/api/discovery/documents.js'
+import type { Kind } from '../../src/kubernetes/api/kind.js'
+import { ApiError } from '../../src/kubernetes/api/meta/status.js'
+import { builtinRegistry, type Registry, type ServedApis } from '../../src/kubernetes/api/registry.js'
+import type { User } from '../../src/kubernetes/apiserver/pipeline/request.js'
+import type { ResourceSettings, ResourcesOptions } from '../../src/kubernetes/apiserver/resource/resources.js'
+import { pathOf } from '../../src/kubernetes/client/resources.js'
+import type { ApiRequest, ApiResponse, Transport } from '../../src/kubernetes/client/transport.js'
 import { createMemoryStore } from './memory-store.js'
 import { assembleResources, type Loose } from './resource-harness.js'
 import { jsonResponse, transportTo } from './resource-transport.js'

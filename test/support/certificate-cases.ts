@@ -3,7 +3,17 @@ import { constants, generateKeyPairSync, sign } from 'node:crypto'
 import { once } from 'node:events'
 import { createServer, request } from 'node:https'
 import { text } from 'node:stream/consumers'
-import { derBits, derBoolean, derExplicit, derOctets, derOid, derTime, derValue, pemOfDer, derSequence as seq } from '../../src/pki/der.js'
+import {
+  derBits,
+  derBoolean,
+  derExplicit,
+  derOctets,
+  derOid,
+  derTime,
+  derValue,
+  pemOfDer,
+  derSequence as seq,
+} from '../../src/base/pki/der.js'
 
 const integer = (value, tag = 2) => derValue(tag, Uint8Array.of(value))
 const extension = (id, value, critical = false) => seq(derOid(id), ...(critical ? [derBoolean(true)] : []), derOctets(value))

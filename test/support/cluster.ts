@@ -1,7 +1,7 @@
 /** Helpers to start a full cluster in a test, send it HTTPS requests as the administrator or another user, and wait for conditions. */
 import { Agent, type RequestOptions, request } from 'node:https'
 import { describeCrashes } from '../../src/base/crash-report.js'
-import { type Cluster, type ClusterOptions, createCluster } from '../../src/index.js'
+import { type Cluster, type ClusterOptions, createCluster } from '../../src/library/index.js'
 import { unexpectedCrashes } from './crashes.js'
 
 interface Teardown {

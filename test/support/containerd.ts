@@ -1,7 +1,7 @@
 /** containerd on a test host, at its default socket, with Debian's CNI plugins and locally built images. */
 import { mkdirSync, writeFileSync } from 'node:fs'
 import { dirname } from 'node:path'
-import { programFile } from '../../src/node/runtime/drivers/oci/programs.js'
+import { programFile } from '../../src/kubernetes/node/runtime/drivers/oci/programs.js'
 import type { Host } from './hosts.js'
 import { type BuiltImage, buildImage, ociArchiveOf } from './image-builder.js'
 import { baseLayer, recipes } from './image-recipes.js'

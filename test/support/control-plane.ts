@@ -2,9 +2,9 @@
 import { once } from 'node:events'
 import { copyFileSync, readFileSync } from 'node:fs'
 import { createInterface } from 'node:readline'
-import { createClient } from '../../src/client/client.js'
-import { createHttpTransport } from '../../src/client/drivers/http.js'
-import { createSystemClock } from '../../src/nodejs/system-clock.js'
+import { createSystemClock } from '../../src/base/platform/system-clock.js'
+import { createClient } from '../../src/kubernetes/client/client.js'
+import { createHttpTransport } from '../../src/kubernetes/client/drivers/http.js'
 import { apiOf, until } from './cluster.js'
 
 export const leaseNames = ['kube-controller-manager', 'kube-scheduler']

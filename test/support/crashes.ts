@@ -4,7 +4,7 @@
  */
 import { appendFileSync } from 'node:fs'
 import { createLogger, type Logger } from '../../src/base/log.js'
-import { Crashes } from '../../src/cluster/handle/crashes.js'
+import { Crashes } from '../../src/cluster/threads/handle/crashes.js'
 
 const declared: RegExp[] = []
 

@@ -2,7 +2,7 @@
 import { existsSync } from 'node:fs'
 import { join } from 'node:path'
 import { chromium } from 'playwright-core'
-import { startDashboard } from '../../src/entry/dashboard.js'
+import { startDashboard } from '../../src/library/dashboard.js'
 import { startCluster } from './cluster.js'
 
 const executablePath = process.env.TROUPE_CHROMIUM ?? ['/usr/bin/chromium', '/usr/bin/chromium-browser'].find(existsSync)

@@ -2,9 +2,9 @@
 import { mkdirSync, rmSync, writeFileSync } from 'node:fs'
 import { promisify } from 'node:util'
 import { Server, ServerCredentials } from '@grpc/grpc-js'
-import { registrationService } from '../../src/node/kubelet/csi/messages.js'
-import { draService } from '../../src/node/kubelet/dra/messages.js'
-import { decoderOf, encoderOf } from '../../src/node/runtime/drivers/grpc.js'
+import { registrationService } from '../../src/kubernetes/node/kubelet/csi/messages.js'
+import { draService } from '../../src/kubernetes/node/kubelet/dra/messages.js'
+import { decoderOf, encoderOf } from '../../src/kubernetes/node/runtime/drivers/grpc.js'
 
 export async function startDraDriver(name: string, socket: string, cdiDirectory: string) {
   const driver = { calls: [] as string[], error: '', stop: () => server.forceShutdown() }

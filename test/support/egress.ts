@@ -1,8 +1,8 @@
 /** The API server's real outgoing connections. */
-import { createAgents } from '../../src/apiserver/drivers/agents.js'
-import { createForwarding } from '../../src/apiserver/drivers/forwarding.js'
-import { createOutbound } from '../../src/apiserver/drivers/outbound.js'
-import { controlPlaneDialer } from '../../src/node/network/drivers/dial.js'
+import { createAgents } from '../../src/kubernetes/apiserver/drivers/agents.js'
+import { createForwarding } from '../../src/kubernetes/apiserver/drivers/forwarding.js'
+import { createOutbound } from '../../src/kubernetes/apiserver/drivers/outbound.js'
+import { controlPlaneDialer } from '../../src/kubernetes/node/network/drivers/dial.js'
 
 const agents = createAgents(controlPlaneDialer())
 export const httpOutbound = createOutbound(agents)

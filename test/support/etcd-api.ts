@@ -1,9 +1,9 @@
 /** Two etcd API clients for tests: a gRPC client for any server, and an in-process client for the simulator. */
 import { Client, type ClientDuplexStream, credentials, Metadata } from '@grpc/grpc-js'
-import type { EtcdApi, EtcdCall, MethodName } from '../../src/etcd/call.js'
-import { decode, encode, type Sent } from '../../src/etcd/codec.js'
-import { toEtcdError } from '../../src/etcd/errors.js'
-import { type Messages, methods } from '../../src/etcd/generated/messages.js'
+import type { EtcdApi, EtcdCall, MethodName } from '../../src/store/etcd/call.js'
+import { decode, encode, type Sent } from '../../src/store/etcd/codec.js'
+import { toEtcdError } from '../../src/store/etcd/errors.js'
+import { type Messages, methods } from '../../src/store/etcd/generated/messages.js'
 
 export type RequestOf<M extends MethodName> = Sent<Messages[(typeof methods)[M]['request']]>
 export type ResponseOf<M extends MethodName> = Messages[(typeof methods)[M]['response']]

@@ -6,7 +6,7 @@ import type { IncomingMessage } from 'node:http'
 import { createServer } from 'node:https'
 import type { AddressInfo } from 'node:net'
 import type { TLSSocket } from 'node:tls'
-import { createPki } from '../../src/cluster/pki/drivers/pki.js'
+import { createPki } from '../../src/cluster/threads/pki/drivers/pki.js'
 import type { Loose } from './resource-harness.js'
 
 export interface ExtensionServer {

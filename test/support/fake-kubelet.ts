@@ -1,7 +1,7 @@
 /** A fake kubelet. The test supplies its stream handlers, each of which receives one end of a stream pair. */
 import { ownStreams } from '../../src/kernel/own-streams.js'
 import type { Stream } from '../../src/kernel/stream.js'
-import type { KubeletProtocol } from '../../src/node/kubelet/protocol.js'
+import type { KubeletProtocol } from '../../src/kubernetes/node/kubelet/protocol.js'
 
 type Streams = KubeletProtocol['streams']
 export type StreamHandlers = {

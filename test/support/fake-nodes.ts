@@ -2,13 +2,13 @@
  * A fake scheduler and kubelets for controller tests. They bind pods, set the status that the test chooses, and remove terminating pods.
  */
 
-import { formatTime } from '../../src/api/meta/time.js'
-import type { Node, Pod } from '../../src/api/types/core-v1.js'
 import { sleep } from '../../src/base/clock.js'
-import type { Client } from '../../src/client/client.js'
-import { createInformer } from '../../src/client/informer.js'
-import { keyOf, nodes as nodesResource, pods as podsResource, resourceType } from '../../src/client/resources.js'
 import type { Context } from '../../src/kernel/context.js'
+import { formatTime } from '../../src/kubernetes/api/meta/time.js'
+import type { Node, Pod } from '../../src/kubernetes/api/types/core-v1.js'
+import type { Client } from '../../src/kubernetes/client/client.js'
+import { createInformer } from '../../src/kubernetes/client/informer.js'
+import { keyOf, nodes as nodesResource, pods as podsResource, resourceType } from '../../src/kubernetes/client/resources.js'
 
 /** The state that a pod is driven to: ready, running but not ready, left pending, succeeded, or failed with an exit code. */
 export type Fate = 'ready' | 'unready' | 'pending' | 'succeeded' | { readonly exitCode: number }

@@ -1,7 +1,7 @@
 /** A system whose scenario is chosen by the seed, so that one module serves many cases on threads and in the simulator. */
 import assert from 'node:assert'
 import { createRandom } from '../../src/base/random.js'
-import { CodedError, defineSystem, supervisor, worker } from '../../src/entry/actors.js'
+import { CodedError, defineSystem, supervisor, worker } from '../../src/library/actors.js'
 
 const agree = () => assert.equal(1, 2, 'Agreement broken')
 

@@ -1,6 +1,7 @@
 /** Requests whose response depends on a feature gate of the API server. Troupe alone answers them in one test, and upstream in another. */
-import { type GateName, gateAt, gateTable } from '../../src/api/gates/history.js'
-import { componentsOf, requiredApis } from '../../src/config/gate-effects.js'
+
+import { componentsOf, requiredApis } from '../../src/cluster/config/gate-effects.js'
+import { type GateName, gateAt, gateTable } from '../../src/kubernetes/api/gates/history.js'
 import { deployment, podSpec, service, widgetCrd } from './manifests.js'
 import type { Loose } from './resource-harness.js'
 

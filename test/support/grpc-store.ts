@@ -1,10 +1,10 @@
 /** Implements part of the store client's interface over gRPC, so that the usual checkers can validate the recorded history. */
 import type { CodedError } from '../../src/base/errors.js'
 import type { Random } from '../../src/base/random.js'
-import type { Event } from '../../src/etcd/generated/messages.js'
-import { storeError } from '../../src/etcd/proxy/outcome.js'
-import { createRequests, createResponses } from '../../src/etcd/proxy/requests.js'
 import type { StoreClient } from '../../src/store/client.js'
+import type { Event } from '../../src/store/etcd/generated/messages.js'
+import { storeError } from '../../src/store/etcd/proxy/outcome.js'
+import { createRequests, createResponses } from '../../src/store/etcd/proxy/requests.js'
 import type { StoreEvent, WatchItem } from '../../src/store/protocol.js'
 import { type EtcdClient, grpcClient, type Refusal } from './etcd-api.js'
 

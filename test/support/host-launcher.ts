@@ -4,7 +4,7 @@ import { once } from 'node:events'
 import { mkdtempSync, rmdirSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { basename, join } from 'node:path'
-import { toolPath } from '../../src/machine/host-tools.js'
+import { toolPath } from '../../src/base/machine/host-tools.js'
 import { removeHostCgroups } from './host-cgroups.js'
 import { childOf, marker } from './hosts.js'
 

@@ -7,7 +7,7 @@ import { once } from 'node:events'
 import { mkdirSync } from 'node:fs'
 import { basename, join } from 'node:path'
 import { fileURLToPath } from 'node:url'
-import { findTool, toolPath } from '../../src/machine/host-tools.js'
+import { findTool, toolPath } from '../../src/base/machine/host-tools.js'
 import { createHostCgroup } from './host-cgroups.js'
 import { type Exited, processes } from './troupe.js'
 

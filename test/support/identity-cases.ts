@@ -2,7 +2,7 @@
  * Credentials, each with the user that kube-apiserver derives from them. test/oracle/certificates checks these expectations against a real
  * kube-apiserver.
  */
-import { derOid, derSequence, derTags, derValue } from '../../src/pki/der.js'
+import { derOid, derSequence, derTags, derValue } from '../../src/base/pki/der.js'
 import { frontProxyCases, issue, reviewAt } from './certificate-cases.js'
 
 const { users, proxies } = frontProxyCases

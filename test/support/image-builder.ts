@@ -3,7 +3,7 @@ import { createHash } from 'node:crypto'
 import { buffer } from 'node:stream/consumers'
 import { gzipSync } from 'node:zlib'
 import { pack } from 'tar-stream'
-import { hostArchitecture } from '../../src/images/drivers/settings.js'
+import { hostArchitecture } from '../../src/kubernetes/images/drivers/settings.js'
 
 export interface Entry {
   name: string

@@ -7,9 +7,9 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { Readable } from 'node:stream'
 import type { Test } from 'tap'
-import { openImageStore } from '../../src/images/drivers/store.js'
-import type { ImageStore } from '../../src/images/types.js'
-import { removeTree } from '../../src/machine/user-namespace.js'
+import { removeTree } from '../../src/base/machine/user-namespace.js'
+import { openImageStore } from '../../src/kubernetes/images/drivers/store.js'
+import type { ImageStore } from '../../src/kubernetes/images/types.js'
 import { type BuiltImage, ociArchiveOf } from './image-builder.js'
 
 /** A store that can reach only loopback registries. On Linux its path is too long for a Unix socket, as some users' paths are. */

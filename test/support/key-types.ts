@@ -1,5 +1,5 @@
 import { generateKeyPairSync } from 'node:crypto'
-import { issueCertificate } from '../../src/pki/drivers/x509.js'
+import { issueCertificate } from '../../src/base/pki/drivers/x509.js'
 
 /** A server certificate and its key, as PEM, for RSA, ECDSA and Ed25519. Each is named PREFIX-TYPE. */
 export function keyPairsOfEachType(prefix: string) {

@@ -6,11 +6,11 @@
  * of replace(), and the test is the one to try first. Each failure must match the export `failures`, so that a typo is no catch.
  */
 import { readFileSync } from 'node:fs'
-import { nextTurn } from '../../src/nodejs/event-loop.js'
+import { nextTurn } from '../../src/base/platform/event-loop.js'
 import { labs } from '../../src/study/labs/catalog.js'
 import { runTest, type TestResult } from '../../src/study/labs/grade.js'
 import type { LabTest } from '../../src/study/labs/lab.js'
-import { modelScope } from '../../src/user-actors/drivers/model-scope.js'
+import { modelScope } from '../../src/study/user-actors/drivers/model-scope.js'
 
 const inCheckout = (path: string): URL => new URL(`../../../${path}`, import.meta.url)
 

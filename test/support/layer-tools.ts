@@ -1,6 +1,6 @@
 /** Writes tars and describes file trees with Python, which has what tar-stream and Node lack: every tar format, and extended attributes. */
 import { execFileSync } from 'node:child_process'
-import { findTool } from '../../src/machine/host-tools.js'
+import { findTool } from '../../src/base/machine/host-tools.js'
 
 /** Strings are byte strings: each character is one byte. */
 export interface RawEntry {

@@ -1,8 +1,8 @@
 /** An etcd client for benchmarks, on one connection without TLS. Requests are encoded in advance and responses are not decoded. */
 import { Client, credentials } from '@grpc/grpc-js'
-import type { MethodName } from '../../src/etcd/call.js'
-import { encode, type Sent } from '../../src/etcd/codec.js'
-import { type Messages, methods } from '../../src/etcd/generated/messages.js'
+import type { MethodName } from '../../src/store/etcd/call.js'
+import { encode, type Sent } from '../../src/store/etcd/codec.js'
+import { type Messages, methods } from '../../src/store/etcd/generated/messages.js'
 
 export interface LoadClient {
   /** Resolves when the response arrives. Rejects on an error response or a lost connection. */

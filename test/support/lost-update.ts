@@ -1,8 +1,9 @@
 /** A small scenario on a real store and API server: two tellers overwrite each other's deposit. */
-import { createClient } from '../../src/client/client.js'
-import { configMaps } from '../../src/client/resources.js'
-import { createActorTransport } from '../../src/client/transport-actor.js'
-import { mustHold } from '../../src/sim/scenarios/scenario.js'
+
+import { mustHold } from '../../src/cluster/sim/scenarios/scenario.js'
+import { createClient } from '../../src/kubernetes/client/client.js'
+import { configMaps } from '../../src/kubernetes/client/resources.js'
+import { createActorTransport } from '../../src/kubernetes/client/transport-actor.js'
 
 const options = { namespace: 'default' }
 

@@ -1,5 +1,5 @@
 /** Made-up results of a manifest check, of any size, for tests of the HTML report. */
-import type { ManifestFinding, ManifestResult, PodTimeline } from '../../src/manifests/types.js'
+import type { ManifestFinding, ManifestResult, PodTimeline } from '../../src/finders/manifests/types.js'
 
 /** Installs the workloads, restarts each, drains each node, and stops the first. */
 export function madeUpRun({ nodes: nodeCount = 3, workloads = 2, replicas = 3, restarts = 1, seed = '1' } = {}): PodTimeline {

@@ -2,7 +2,7 @@
 import { mkdtempSync, readdirSync, realpathSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
-import { removeTree } from '../../src/machine/user-namespace.js'
+import { removeTree } from '../../src/base/machine/user-namespace.js'
 import { startCluster, until } from './cluster.js'
 import { troupe } from './troupe.js'
 

@@ -6,7 +6,7 @@ import { chmodSync, chownSync, mkdirSync, mkdtempSync, readFileSync, rmSync, wri
 import { tmpdir } from 'node:os'
 import { dirname, join, relative } from 'node:path'
 import { fileURLToPath } from 'node:url'
-import { findTool, toolPath } from '../../src/machine/host-tools.js'
+import { findTool, toolPath } from '../../src/base/machine/host-tools.js'
 import { kubectlPath } from './kubectl.js'
 
 export type Identity = 'root' | 'subuids' | 'single-uid'

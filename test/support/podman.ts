@@ -4,7 +4,7 @@ import { existsSync, mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import t from 'tap'
-import { findTool, toolPath } from '../../src/machine/host-tools.js'
+import { findTool, toolPath } from '../../src/base/machine/host-tools.js'
 import { until } from './cluster.js'
 import { tarOf } from './image-builder.js'
 import { baseLayer, withLibraries } from './image-recipes.js'

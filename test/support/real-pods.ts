@@ -4,7 +4,7 @@
  */
 import type { Test } from 'tap'
 import WebSocket, { type ClientOptions } from 'ws'
-import type { ClusterOptions } from '../../src/index.js'
+import type { ClusterOptions } from '../../src/library/index.js'
 import { type Api, apiOf, startCluster, until } from './cluster.js'
 
 /** Untyped, so that tests can write objects as they would in YAML. */

@@ -1,16 +1,16 @@
 /**
- * Replays validation cases recorded from kube-apiserver 1.36. Each case applies one change to a valid object. test/apiserver/*-kinds.json
+ * Replays validation cases recorded from kube-apiserver 1.36. Each case applies one change to a valid object. test/kubernetes/apiserver/*-kinds.json
  * holds the cases by title, as pairs of a merge patch and the error message ('' if accepted). Values that differ between runs, such as keys
  * and times, appear as placeholders: `{{anchor}}`.
  */
 import { readFileSync } from 'node:fs'
 import { resolve } from 'node:path'
-import { applyMergePatch } from '../../src/api/patch/merge-patch.js'
+import { applyMergePatch } from '../../src/kubernetes/api/patch/merge-patch.js'
 import type { ResourceHarness } from './resource-harness.js'
 
 type Refusal = readonly [change: object, said: string]
 
-const directory = resolve(import.meta.dirname, '../../../test/apiserver')
+const directory = resolve(import.meta.dirname, '../../../test/kubernetes/apiserver')
 const recorded: Readonly<Record<string, readonly Refusal[]>> = Object.assign(
   {},
   ...['early', 'certificate', 'workload'].map((name) => JSON.parse(readFileSync(`${directory}/${name}-kinds.json`, 'utf8'))),

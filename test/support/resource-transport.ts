@@ -1,7 +1,7 @@
 /** A client transport that calls the resource handlers directly, as the handler chain would, and encodes responses as JSON. */
-import { ApiError } from '../../src/api/meta/status.js'
-import type { HandlerResult, Sender, ServedEvent } from '../../src/apiserver/pipeline/request.js'
-import type { ApiRequest, ApiResponse, Transport } from '../../src/client/transport.js'
+import { ApiError } from '../../src/kubernetes/api/meta/status.js'
+import type { HandlerResult, Sender, ServedEvent } from '../../src/kubernetes/apiserver/pipeline/request.js'
+import type { ApiRequest, ApiResponse, Transport } from '../../src/kubernetes/client/transport.js'
 import type { ResourceHarness } from './resource-harness.js'
 
 const encoder = new TextEncoder()

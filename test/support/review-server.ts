@@ -6,7 +6,7 @@ import type { IncomingMessage, ServerResponse } from 'node:http'
 import { createServer } from 'node:https'
 import type { AddressInfo } from 'node:net'
 import type { Test } from 'tap'
-import { createPki } from '../../src/cluster/pki/drivers/pki.js'
+import { createPki } from '../../src/cluster/threads/pki/drivers/pki.js'
 
 export const pki = createPki({ clusterName: 'elsewhere', dnsNames: ['localhost'], ipAddresses: ['127.0.0.1'] })
 

@@ -1,16 +1,16 @@
 /**
  * Measures how many seeds a scenario needs to detect each mutant, by running seeds 1, 2, 3, ... until one fails. Prints one JSON line per
- * mutant. The results are kept in test/sim/mutants.json and shown in src/sim/mutants/README.md.
+ * mutant. The results are kept in test/cluster/sim/mutants.json and shown in src/cluster/sim/mutants/README.md.
  *
  * - Given mutants, at most 40 seeds: `node dist/test/support/seeds-to-find.js store 40 votes-twice vote-ignores-log`
  * - All mutants of the scenario's actors: `node dist/test/support/seeds-to-find.js store 40`
  * - Set `PLAN='{"steps": ...}'` to use these faults instead of those generated from the seed.
  */
 import { setMaxListeners } from 'node:events'
-import { parsePlanText } from '../../src/chaos/plan/parse-plan.js'
-import { nextTurn } from '../../src/nodejs/event-loop.js'
-import { mutants } from '../../src/sim/mutants/catalog.js'
-import { executeRun } from '../../src/sim/run.js'
+import { nextTurn } from '../../src/base/platform/event-loop.js'
+import { mutants } from '../../src/cluster/sim/mutants/catalog.js'
+import { executeRun } from '../../src/cluster/sim/run.js'
+import { parsePlanText } from '../../src/faults/plan/parse-plan.js'
 
 const [scenario = 'store', bound = '40', ...wanted] = process.argv.slice(2)
 const layers = scenario === 'store' ? ['raft', 'store'] : ['apiserver', 'controllers', 'scheduler', 'kubelet', 'scenario']

@@ -1,6 +1,6 @@
 /** Test fixture: an API server with pods on a node whose fake kubelet serves three log lines and a few exec commands. */
 import { CodedError } from '../../src/base/errors.js'
-import type { ExecParams, LogsParams } from '../../src/kubelet-api/protocol.js'
+import type { ExecParams, LogsParams } from '../../src/kubernetes/kubelet-api/protocol.js'
 import { fakeKubelet } from './fake-kubelet.js'
 import { createServerHarness, type ServerHarness } from './server-harness.js'
 

@@ -1,10 +1,10 @@
 /** Runs controller scenarios against a full cluster in virtual time. The scenarios use the API and run in sequence on one cluster. */
 import { setMaxListeners } from 'node:events'
-import { type ApiObject, type ResourceType, serviceAccounts } from '../../src/client/resources.js'
-import type { ComponentSettings } from '../../src/config/options.js'
-import { nextTurn } from '../../src/nodejs/event-loop.js'
-import type { ScenarioContext } from '../../src/sim/scenario-context.js'
-import { simulate } from '../../src/sim/simulation.js'
+import { nextTurn } from '../../src/base/platform/event-loop.js'
+import type { ComponentSettings } from '../../src/cluster/config/options.js'
+import type { ScenarioContext } from '../../src/cluster/sim/scenario-context.js'
+import { simulate } from '../../src/cluster/sim/simulation.js'
+import { type ApiObject, type ResourceType, serviceAccounts } from '../../src/kubernetes/client/resources.js'
 import type { Loose } from './resource-harness.js'
 import { testedVersion } from './version.js'
 

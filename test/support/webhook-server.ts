@@ -1,7 +1,7 @@
 /** An admission and conversion webhook server for tests. It serves HTTPS with its own certificate and records every request. */
 import { createServer } from 'node:https'
 import type { AddressInfo } from 'node:net'
-import { createPki } from '../../src/cluster/pki/drivers/pki.js'
+import { createPki } from '../../src/cluster/threads/pki/drivers/pki.js'
 import type { Loose } from './resource-harness.js'
 
 /** An AdmissionResponse without its uid. `patch` is a list of JSON Patch operations. */

@@ -2,9 +2,9 @@
 
 import { existsSync } from 'node:fs'
 import { CodedError } from '../../base/errors.js'
-import { whyNoPowerLoss } from '../../chaos-search/deploy.js'
-import { mayHaveJobs, runtimeOf, type SearchSettings, searchesActors } from '../../chaos-search/settings.js'
-import { isShard, shardFormat } from '../../checks/search/shard.js'
+import { isShard, shardFormat } from '../../faults/verdicts/search/shard.js'
+import { whyNoPowerLoss } from '../../finders/chaos/deploy.js'
+import { mayHaveJobs, runtimeOf, type SearchSettings, searchesActors } from '../../finders/chaos/settings.js'
 
 export interface RunOptions extends SearchSettings {
   readonly name: string

@@ -1,6 +1,6 @@
 /** The progress lines of `troupe chaos run`, on stderr. */
-import { describeEvent } from '../../chaos/report/event.js'
-import type { ChaosEvent } from '../../chaos/result.js'
+import { describeEvent } from '../../faults/report/event.js'
+import type { ChaosEvent } from '../../faults/result.js'
 
 export const note = (line: string): void => void process.stderr.write(`${line}\n`)
 

@@ -3,13 +3,13 @@ import { existsSync, statSync } from 'node:fs'
 import { access, constants, lstat, readFile, realpath, rm, stat, truncate } from 'node:fs/promises'
 import { dirname, relative, resolve, sep } from 'node:path'
 import { parseArgs } from 'node:util'
-import { printable } from '../../api/causes/format.js'
 import { CodedError, messageOf } from '../../base/errors.js'
-import { makeDirectory } from '../../machine/make-directory.js'
-import { gitRootOf } from '../../manifests/gitops/drivers/git.js'
-import type { ManifestReportOptions } from '../../manifests/report/text.js'
-import type { ManifestResult } from '../../manifests/types.js'
-import { isInGitHubActions, writeWorkflowCommands } from '../../nodejs/workflow-commands.js'
+import { makeDirectory } from '../../base/machine/make-directory.js'
+import { isInGitHubActions, writeWorkflowCommands } from '../../base/platform/workflow-commands.js'
+import { gitRootOf } from '../../finders/manifests/gitops/drivers/git.js'
+import type { ManifestReportOptions } from '../../finders/manifests/report/text.js'
+import type { ManifestResult } from '../../finders/manifests/types.js'
+import { printable } from '../../kubernetes/why/format.js'
 
 export interface ReportFlags {
   readonly junit?: string
@@ -79,12 +79,12 @@ export async function writeReports(
 ): Promise<void> {
   const placed = { ...options, root: pathInRepository }
   if (isInGitHubActions())
-    writeWorkflowCommands((await import('../../manifests/report/annotations.js')).manifestAnnotations(result, placed))
+    writeWorkflowCommands((await import('../../finders/manifests/report/annotations.js')).manifestAnnotations(result, placed))
   if (!junit && !report && !sarif) return
-  const { writeText } = await import('../../trace/drivers/save.js')
-  if (junit) await writeText(junit, (await import('../../manifests/report/junit.js')).manifestReportJunit(result, options))
-  if (sarif) await writeText(sarif, (await import('../../manifests/report/sarif.js')).manifestReportSarif(result, placed))
+  const { writeText } = await import('../../kernel/trace/drivers/save.js')
+  if (junit) await writeText(junit, (await import('../../finders/manifests/report/junit.js')).manifestReportJunit(result, options))
+  if (sarif) await writeText(sarif, (await import('../../finders/manifests/report/sarif.js')).manifestReportSarif(result, placed))
   if (!report) return
-  await writeText(report, (await import('../../manifests/report/html.js')).manifestReportHtml(result, options))
+  await writeText(report, (await import('../../finders/manifests/report/html.js')).manifestReportHtml(result, options))
   process.stderr.write(`Report: ${printable(report)}\n`)
 }

@@ -1,10 +1,10 @@
 /** `troupe checkpoint`, `reset`, `clock`, `node` and `instance`. */
 
-import type { Method } from '../../cluster/control/methods.js'
-import type { Fields } from '../../cluster/control/wire.js'
-import { registrationOf } from '../../local-clusters/registry.js'
-import { callWithin, type Result } from '../../local-clusters/socket/call.js'
+import type { Method } from '../../cluster/threads/control/methods.js'
+import type { Fields } from '../../cluster/threads/control/wire.js'
 import { exitCodes } from '../exit-codes.js'
+import { registrationOf } from '../local-clusters/registry.js'
+import { callWithin, type Result } from '../local-clusters/socket/call.js'
 import { print, table } from '../output.js'
 
 export interface ControlOptions {

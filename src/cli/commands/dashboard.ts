@@ -1,9 +1,9 @@
 /** `troupe dashboard`. The cluster's own process serves the page, so the command returns at once. */
-import { openBrowser } from '../../dashboard/drivers/browser.js'
-import { registrationOf } from '../../local-clusters/registry.js'
-import { send } from '../../local-clusters/socket/client.js'
-import type { DashboardAddress } from '../../local-clusters/socket/dashboard.js'
+import { openBrowser } from '../../study/dashboard/drivers/browser.js'
 import { exitCodes } from '../exit-codes.js'
+import { registrationOf } from '../local-clusters/registry.js'
+import { send } from '../local-clusters/socket/client.js'
+import type { DashboardAddress } from '../local-clusters/socket/dashboard.js'
 import { print } from '../output.js'
 
 interface DashboardFlags {

@@ -4,16 +4,16 @@ import { rm, rmdir } from 'node:fs/promises'
 import { join, resolve } from 'node:path'
 import { CodedError } from '../../base/errors.js'
 import { shellOf } from '../../base/shell.js'
-import { peekState } from '../../cluster/drivers/data-dir.js'
-import { contentOf, deleteDataDir } from '../../cluster/drivers/delete-data-dir.js'
-import { currentContextOf, kubectlFiles } from '../../cluster/pki/drivers/kubeconfig-file.js'
-import { type EarlierContext, earlierContexts, removeMerged } from '../../cluster/pki/drivers/merged-kubeconfigs.js'
-import { originalOf } from '../../container/copies.js'
-import { containerOf, removeFromEngine } from '../../local-clusters/container-record.js'
-import { removeKindRecord } from '../../local-clusters/kind-record.js'
-import { dataDirOf, type KnownCluster, knownClusters, realPathOf, removeFromIndex } from '../../local-clusters/known-clusters.js'
-import { defaultDataDir, find, findStarting, unregister } from '../../local-clusters/registry.js'
+import { peekState } from '../../cluster/threads/drivers/data-dir.js'
+import { contentOf, deleteDataDir } from '../../cluster/threads/drivers/delete-data-dir.js'
+import { currentContextOf, kubectlFiles } from '../../cluster/threads/pki/drivers/kubeconfig-file.js'
+import { type EarlierContext, earlierContexts, removeMerged } from '../../cluster/threads/pki/drivers/merged-kubeconfigs.js'
+import { originalOf } from '../container/copies.js'
 import { exitCodes } from '../exit-codes.js'
+import { containerOf, removeFromEngine } from '../local-clusters/container-record.js'
+import { removeKindRecord } from '../local-clusters/kind-record.js'
+import { dataDirOf, type KnownCluster, knownClusters, realPathOf, removeFromIndex } from '../local-clusters/known-clusters.js'
+import { defaultDataDir, find, findStarting, unregister } from '../local-clusters/registry.js'
 import { down } from './inspect.js'
 
 export interface DeleteOptions {
@@ -116,7 +116,7 @@ async function removeVolume(dataDir: string): Promise<void> {
 /** What lies beside a data directory: the node of `--runtime cri`, and the log of `--detach`. */
 async function removeCompanions(dataDir: string): Promise<void> {
   if (peekState(dataDir)['multiHost'] && contentOf(`${dataDir}.node`) === 'node')
-    await (await import('../../entry/join.js')).leaveCluster({ dataDir: `${dataDir}.node` })
+    await (await import('../../library/join.js')).leaveCluster({ dataDir: `${dataDir}.node` })
   await removeLog(dataDir)
 }
 

@@ -1,9 +1,9 @@
 /** `troupe federation`. */
 import { CodedError } from '../../base/errors.js'
-import { federationOf } from '../../federation/drivers/members.js'
-import type { Federation, MemberCallOptions } from '../../federation/protocol.js'
-import { ownKubeconfigOf, registrationOf } from '../../local-clusters/registry.js'
+import { federationOf } from '../../kubernetes/federation/drivers/members.js'
+import type { Federation, MemberCallOptions } from '../../kubernetes/federation/protocol.js'
 import { exitCodes } from '../exit-codes.js'
+import { ownKubeconfigOf, registrationOf } from '../local-clusters/registry.js'
 import { print, table } from '../output.js'
 
 interface HubOptions {

@@ -1,17 +1,17 @@
 /** `troupe image`: works on the images of one cluster, or on those that this machine's clusters share. */
 
 import { CodedError, codeOf, messageOf } from '../../base/errors.js'
-import { peekState } from '../../cluster/drivers/data-dir.js'
-import { type ChosenStore, imageStoreOf } from '../../container/image-store.js'
-import { type StoreChoice, storeFlag, withPullAdvice } from '../../images/advice.js'
-import { openImageStore } from '../../images/drivers/store.js'
-import { shortName } from '../../images/reference.js'
-import type { Image, ImageRemoval, ImageStore, ImportOptions, TransferOptions } from '../../images/types.js'
-import { dataDirOf, knownClusters } from '../../local-clusters/known-clusters.js'
-import { find } from '../../local-clusters/registry.js'
-import type { ImageCommands } from '../../local-clusters/socket/images.js'
+import { peekState } from '../../cluster/threads/drivers/data-dir.js'
+import { type StoreChoice, storeFlag, withPullAdvice } from '../../kubernetes/images/advice.js'
+import { openImageStore } from '../../kubernetes/images/drivers/store.js'
+import { shortName } from '../../kubernetes/images/reference.js'
+import type { Image, ImageRemoval, ImageStore, ImportOptions, TransferOptions } from '../../kubernetes/images/types.js'
+import { type ChosenStore, imageStoreOf } from '../container/image-store.js'
 import { exitCodeOf, exitCodes } from '../exit-codes.js'
 import { ImageProgressView, shortId } from '../image-progress.js'
+import { dataDirOf, knownClusters } from '../local-clusters/known-clusters.js'
+import { find } from '../local-clusters/registry.js'
+import type { ImageCommands } from '../local-clusters/socket/images.js'
 import { megabytes, print, table } from '../output.js'
 
 interface Options extends StoreChoice {

@@ -2,13 +2,16 @@
 
 import { readFile } from 'node:fs/promises'
 import { setTimeout as sleep } from 'node:timers/promises'
-import { printable } from '../../api/causes/format.js'
 import { hostName } from '../../base/cluster-names.js'
+import { openToPods } from '../../base/machine/internal-servers.js'
 import { shellOf } from '../../base/shell.js'
-import { isAlive, isSuspended } from '../../cluster/drivers/process-identity.js'
-import { describePorts } from '../../config/published-ports.js'
-import type { ActorInfo } from '../../index.js'
-import { type ServiceUrl, urlOf } from '../../local-clusters/exposed.js'
+import { describePorts } from '../../cluster/config/published-ports.js'
+import { isAlive, isSuspended } from '../../cluster/threads/drivers/process-identity.js'
+import { printable } from '../../kubernetes/why/format.js'
+import type { ActorInfo } from '../../library/index.js'
+import { fullTable, terminalTable } from '../actor-table.js'
+import { exitCodes } from '../exit-codes.js'
+import { type ServiceUrl, urlOf } from '../local-clusters/exposed.js'
 import {
   find,
   findStarting,
@@ -18,12 +21,9 @@ import {
   registrationOf,
   stoppingStep,
   unregister,
-} from '../../local-clusters/registry.js'
-import { send } from '../../local-clusters/socket/client.js'
-import type { ClusterStatus } from '../../local-clusters/socket/status.js'
-import { openToPods } from '../../machine/internal-servers.js'
-import { fullTable, terminalTable } from '../actor-table.js'
-import { exitCodes } from '../exit-codes.js'
+} from '../local-clusters/registry.js'
+import { send } from '../local-clusters/socket/client.js'
+import type { ClusterStatus } from '../local-clusters/socket/status.js'
 import { print } from '../output.js'
 
 export interface InspectOptions {

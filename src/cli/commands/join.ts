@@ -1,14 +1,14 @@
 /** `troupe join` and `troupe leave`. */
 import { CodedError } from '../../base/errors.js'
-import { type JoinedNode, type JoinOptions, joinCluster, leaveCluster } from '../../entry/join.js'
-import { storedNodeName } from '../../join/lifecycle.js'
-import { defaultNodeName } from '../../join/settings.js'
-import { commandSocket, defaultDataDir, find, noteStarting, register, unregister } from '../../local-clusters/registry.js'
-import { serveCommands } from '../../local-clusters/socket/server.js'
-import { createLogWriter } from '../../nodejs/log-writer.js'
+import { createLogWriter } from '../../base/platform/log-writer.js'
+import { storedNodeName } from '../../cluster/join/lifecycle.js'
+import { defaultNodeName } from '../../cluster/join/settings.js'
+import { type JoinedNode, type JoinOptions, joinCluster, leaveCluster } from '../../library/join.js'
 import { mergeComponentFlags } from '../component-flags.js'
 import { exitCodes } from '../exit-codes.js'
 import { onInterrupt } from '../interrupt.js'
+import { commandSocket, defaultDataDir, find, noteStarting, register, unregister } from '../local-clusters/registry.js'
+import { serveCommands } from '../local-clusters/socket/server.js'
 import { print } from '../output.js'
 
 const writeLog = createLogWriter(process.stderr)

@@ -1,7 +1,7 @@
 /** `troupe kind`: writes the `kind` program, and prints its folder. */
 import { CodedError } from '../../base/errors.js'
-import { writeKindLaunchers } from '../../kind/launchers.js'
 import { exitCodes } from '../exit-codes.js'
+import { writeKindLaunchers } from '../kind/launchers.js'
 
 export async function kind(): Promise<number> {
   if (process.platform === 'win32')

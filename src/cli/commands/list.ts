@@ -1,10 +1,10 @@
 /** `troupe list`. */
-import { peekState } from '../../cluster/drivers/data-dir.js'
-import { contentOf } from '../../cluster/drivers/delete-data-dir.js'
-import { isLocked } from '../../cluster/drivers/directory-lock.js'
-import { containerOf } from '../../local-clusters/container-record.js'
-import { type KnownCluster, knownClusters } from '../../local-clusters/known-clusters.js'
+import { peekState } from '../../cluster/threads/drivers/data-dir.js'
+import { contentOf } from '../../cluster/threads/drivers/delete-data-dir.js'
+import { isLocked } from '../../cluster/threads/drivers/directory-lock.js'
 import { exitCodes } from '../exit-codes.js'
+import { containerOf } from '../local-clusters/container-record.js'
+import { type KnownCluster, knownClusters } from '../local-clusters/known-clusters.js'
 import { print, table } from '../output.js'
 
 /** An item of `troupe list --json`. */

@@ -1,9 +1,9 @@
 /** `troupe logs` and `troupe events`. */
 import { CodedError } from '../../base/errors.js'
-import type { JournalEntry, JournalQuery } from '../../index.js'
-import { registrationOf } from '../../local-clusters/registry.js'
-import { isCutOff, send } from '../../local-clusters/socket/client.js'
+import type { JournalEntry, JournalQuery } from '../../library/index.js'
 import { exitCodes } from '../exit-codes.js'
+import { registrationOf } from '../local-clusters/registry.js'
+import { isCutOff, send } from '../local-clusters/socket/client.js'
 
 export interface LogsOptions extends JournalQuery {
   readonly name: string

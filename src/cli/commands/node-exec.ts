@@ -1,7 +1,7 @@
 /** `troupe node exec`. */
-import { kindClusters } from '../../local-clusters/kind-record.js'
-import { execOnNode } from '../../local-clusters/node-exec.js'
-import { find, registrationOf } from '../../local-clusters/registry.js'
+import { kindClusters } from '../local-clusters/kind-record.js'
+import { execOnNode } from '../local-clusters/node-exec.js'
+import { find, registrationOf } from '../local-clusters/registry.js'
 import { type ControlOptions, send } from './control.js'
 
 interface Options extends ControlOptions {

@@ -1,10 +1,10 @@
 /** Reads the manifests that a plan's `apply` steps name. The cluster and the simulator get only data, so a saved plan is complete. */
 import { resolve } from 'node:path'
-import { checkManifestCount } from '../../chaos/operations/parse.js'
-import { parseFault } from '../../chaos/plan/parse-fault.js'
-import type { Plan, Step } from '../../chaos/plan/plan.js'
-import { countObjects } from '../../client/manifest-skim.js'
-import { readManifests } from '../../cluster/handle/drivers/manifests.js'
+import { readManifests } from '../../cluster/threads/handle/drivers/manifests.js'
+import { checkManifestCount } from '../../faults/operations/parse.js'
+import { parseFault } from '../../faults/plan/parse-fault.js'
+import type { Plan, Step } from '../../faults/plan/plan.js'
+import { countObjects } from '../../kubernetes/client/manifest-skim.js'
 
 export async function withManifests(plan: Plan, folder: string): Promise<Plan> {
   const read = async (step: Step, i: number): Promise<Step> => {

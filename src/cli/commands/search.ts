@@ -1,8 +1,8 @@
 /** `troupe search`. */
-import type { CollectedLog, LogQuery } from '../../index.js'
-import { registrationOf } from '../../local-clusters/registry.js'
-import { callWithin } from '../../local-clusters/socket/call.js'
+import type { CollectedLog, LogQuery } from '../../library/index.js'
 import { exitCodes } from '../exit-codes.js'
+import { registrationOf } from '../local-clusters/registry.js'
+import { callWithin } from '../local-clusters/socket/call.js'
 
 const timeoutMs = 300_000
 

@@ -1,7 +1,7 @@
 /** Collects the log of one simulated run, with its faults and violations, and formats it as columns or NDJSON. */
 import type { LogRecord } from '../../base/log.js'
-import { formatLogColumns, type LogLine } from '../../trace/log-columns.js'
-import { createTraceRecorder, type TraceRecorder } from '../../trace/recorder.js'
+import { formatLogColumns, type LogLine } from '../../kernel/trace/log-columns.js'
+import { createTraceRecorder, type TraceRecorder } from '../../kernel/trace/recorder.js'
 
 export type LogForm = 'columns' | 'ndjson'
 

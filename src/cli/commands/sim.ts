@@ -6,18 +6,18 @@ import { dirname } from 'node:path'
 import { CodedError } from '../../base/errors.js'
 import type { LogRecord } from '../../base/log.js'
 import { type Outcome, unmeasured } from '../../base/obligations.js'
+import { nextTurn } from '../../base/platform/event-loop.js'
 import { troupeVersion } from '../../base/version.js'
-import { parsePlanText } from '../../chaos/plan/parse-plan.js'
-import { formatPlan, type Plan } from '../../chaos/plan/plan.js'
-import { inPlanFile } from '../../chaos/plan/plan-reader.js'
-import { readTextFile } from '../../client/drivers/user-file.js'
-import { nextTurn } from '../../nodejs/event-loop.js'
-import type { Coverage } from '../../sim/coverage.js'
-import type { CheckedScenario, RunSpec } from '../../sim/run.js'
-import type { Scenario } from '../../sim/scenarios/scenario.js'
-import { seedAt } from '../../sim/seeds.js'
-import { DirectedTally, hasFailed, isNotable, Tally } from '../../sim/tally.js'
-import { writeText } from '../../trace/drivers/save.js'
+import type { Coverage } from '../../cluster/sim/coverage.js'
+import type { CheckedScenario, RunSpec } from '../../cluster/sim/run.js'
+import type { Scenario } from '../../cluster/sim/scenarios/scenario.js'
+import { seedAt } from '../../cluster/sim/seeds.js'
+import { DirectedTally, hasFailed, isNotable, Tally } from '../../cluster/sim/tally.js'
+import { parsePlanText } from '../../faults/plan/parse-plan.js'
+import { formatPlan, type Plan } from '../../faults/plan/plan.js'
+import { inPlanFile } from '../../faults/plan/plan-reader.js'
+import { writeText } from '../../kernel/trace/drivers/save.js'
+import { readTextFile } from '../../kubernetes/client/drivers/user-file.js'
 import { exitCodes, simExitCodes } from '../exit-codes.js'
 import { table } from '../output.js'
 import { withManifests } from './plan-manifests.js'
@@ -68,12 +68,12 @@ async function search(options: SimOptions): Promise<number> {
   // An actor's stop signal has many listeners, and here all actors are in one thread.
   setMaxListeners(0)
   checkOptions(options)
-  const { checkerOf, checkSpec } = await import('../../sim/run.js')
+  const { checkerOf, checkSpec } = await import('../../cluster/sim/run.js')
   const plan = await planOf(options.plan)
   const own =
     options.scenarioFile === undefined
       ? undefined
-      : await (await import('../../thread-tasks/drivers/scenario-file.js')).loadScenario(options.scenarioFile)
+      : await (await import('../../library/tasks/drivers/scenario-file.js')).loadScenario(options.scenarioFile)
   const spec = specOf(options, 0, plan)
   const scenario = checkSpec(spec, own)
   if (options.strategy === 'directed') return directed(options, spec, own)
@@ -82,7 +82,7 @@ async function search(options: SimOptions): Promise<number> {
     return checker ? exhaustModel(options, spec, scenario, checker) : exhaustive(options, spec, scenario)
   const { seeds, untilFail = false, json = false, verbose = false } = options
   if ((seeds ?? 1) === 1 && !untilFail) {
-    const log = options.log && createRunLog(options.log, (await import('../../sim/simulation.js')).epochMs)
+    const log = options.log && createRunLog(options.log, (await import('../../cluster/sim/simulation.js')).epochMs)
     const completed = await runOnThisThread(spec, own, verbose, log)
     if (log) process.stdout.write(log.text())
     show(completed, json)
@@ -179,7 +179,7 @@ function specOf(options: SimOptions, number: number, plan: Plan | undefined): Ru
 
 /** Runs on this thread, so that the log can be printed as it is written. */
 async function runOnThisThread(spec: RunSpec, scenario: Scenario | undefined, verbose: boolean, kept?: RunLog): Promise<CompletedRun> {
-  const { executeRun } = await import('../../sim/run.js')
+  const { executeRun } = await import('../../cluster/sim/run.js')
   const log = (record: LogRecord): void => {
     kept?.onLog(record)
     const { at, level, actor, message, fields } = record
@@ -201,7 +201,7 @@ const pointsDefault = 250
 
 /** One run for each fault injection point, up to --points. The most informative points come first. */
 async function directed(options: SimOptions, spec: RunSpec, own: Scenario | undefined): Promise<number> {
-  const { directedPoints } = await import('../../sim/run.js')
+  const { directedPoints } = await import('../../cluster/sim/run.js')
   const { json = false, untilFail = false, points: most = pointsDefault } = options
   const prepared = await directedPoints(spec, { turn: nextTurn, scenario: own })
   const all = prepared.points
@@ -255,7 +255,7 @@ async function exhaustModel(options: SimOptions, spec: RunSpec, scenario: Scenar
 
 /** One run for each interleaving of a small scenario. */
 async function exhaustive(options: SimOptions, spec: RunSpec, scenario: Scenario): Promise<number> {
-  const { exhaust } = await import('../../sim/exhaustive.js')
+  const { exhaust } = await import('../../cluster/sim/exhaustive.js')
   const { json = false, orders: ordersMax, depth = 12 } = options
   if (options.states !== undefined) refuse('states', 'it requires a system that sets `faults`')
   if (spec.skip) refuse('skip-faults', 'with --strategy exhaustive it requires a system that sets `faults`')
@@ -278,7 +278,7 @@ async function exhaustive(options: SimOptions, spec: RunSpec, scenario: Scenario
     return simExitCodes[found.outcome]
   }
   // Run the failure again exactly as the printed replay command would.
-  const { planWithoutFaults } = await import('../../sim/exhaustive.js')
+  const { planWithoutFaults } = await import('../../cluster/sim/exhaustive.js')
   const completed = await runOnThisThread(
     { ...spec, strategy: 'random', schedule: failed.schedule, plan: planWithoutFaults(spec.seed) },
     scenario,
@@ -307,8 +307,8 @@ async function finish(
 }
 
 async function showShrunk(first: CompletedRun, own: Scenario | undefined, json: boolean): Promise<void> {
-  const { minimize } = await import('../../sim/minimize.js')
-  const checker = (await import('../../sim/run.js')).checkerOf(own)
+  const { minimize } = await import('../../cluster/sim/minimize.js')
+  const checker = (await import('../../cluster/sim/run.js')).checkerOf(own)
   const run = async (spec: RunSpec) => (await runOnThisThread(spec, own, false)).result
   const byChecker = async ({ schedule, tries }: { readonly schedule: string; readonly tries: number }) => {
     const spec = { ...first.spec, schedule }

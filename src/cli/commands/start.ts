@@ -1,11 +1,11 @@
 /** `troupe start`: `troupe up --detach`, with the cluster as kubectl's current context. */
 import { basename, dirname, resolve } from 'node:path'
 import { CodedError } from '../../base/errors.js'
-import { contentOf } from '../../cluster/drivers/delete-data-dir.js'
-import { currentContextOf, kubectlFiles } from '../../cluster/pki/drivers/kubeconfig-file.js'
-import { recordReplaced } from '../../cluster/pki/drivers/merged-kubeconfigs.js'
-import { knownClusters } from '../../local-clusters/known-clusters.js'
+import { contentOf } from '../../cluster/threads/drivers/delete-data-dir.js'
+import { currentContextOf, kubectlFiles } from '../../cluster/threads/pki/drivers/kubeconfig-file.js'
+import { recordReplaced } from '../../cluster/threads/pki/drivers/merged-kubeconfigs.js'
 import { isBackgroundProcess } from '../detach.js'
+import { knownClusters } from '../local-clusters/known-clusters.js'
 import type { UpFlags } from '../up-options.js'
 import { configOf, upWith } from './up.js'
 

@@ -2,13 +2,13 @@
 import { setMaxListeners } from 'node:events'
 import { createInterface } from 'node:readline'
 import { CodedError, codeOf, messageOf } from '../../base/errors.js'
+import { nextTurn } from '../../base/platform/event-loop.js'
 import { shellOf } from '../../base/shell.js'
-import { nextTurn } from '../../nodejs/event-loop.js'
-import { replayLine } from '../../sim/replay-line.js'
-import type { RunSpec } from '../../sim/run.js'
-import type { Stepper } from '../../sim/stepper/stepper.js'
+import { replayLine } from '../../cluster/sim/replay-line.js'
+import type { RunSpec } from '../../cluster/sim/run.js'
+import type { Stepper } from '../../cluster/sim/stepper/stepper.js'
+import { saveTrace } from '../../kernel/trace/drivers/save.js'
 import { ignoreAbandonedCalls } from '../../study/drivers/abandoned-calls.js'
-import { saveTrace } from '../../trace/drivers/save.js'
 import { exitCodes } from '../exit-codes.js'
 import { planOf } from './sim.js'
 
@@ -33,8 +33,8 @@ export interface StepOptions {
 
 /** Reads commands from stdin until its end or "quit". A script exits with 1 if any of its commands was refused. */
 export async function step(options: StepOptions): Promise<number> {
-  const { parseCommand, perform } = await import('../../sim/stepper/commands.js')
-  const { formatResult } = await import('../../sim/stepper/format.js')
+  const { parseCommand, perform } = await import('../../cluster/sim/stepper/commands.js')
+  const { formatResult } = await import('../../cluster/sim/stepper/format.js')
   // An actor's stop signal has many listeners, and here all actors are in one thread.
   setMaxListeners(0)
   ignoreAbandonedCalls()
@@ -70,17 +70,17 @@ export async function step(options: StepOptions): Promise<number> {
 }
 
 async function simulation(options: StepOptions): Promise<Stepper> {
-  const { createStepper } = await import('../../sim/stepper/stepper.js')
+  const { createStepper } = await import('../../cluster/sim/stepper/stepper.js')
   const { seed = '1', scenario, scenarioFile, strategy, schedule, plan, mutant, skipFaults: skip } = options
-  const { checkerOf, executeRun } = await import('../../sim/run.js')
-  const { steppableRun } = await import('../../sim/stepper/run-spec.js')
+  const { checkerOf, executeRun } = await import('../../cluster/sim/run.js')
+  const { steppableRun } = await import('../../cluster/sim/stepper/run-spec.js')
   if (strategy === 'directed' || strategy === 'exhaustive')
     throw new CodedError(
       'InvalidOption',
       `Cannot step through --strategy ${strategy}: it produces several runs. Use the options of the replay command printed for the failed run.`,
     )
   const own =
-    scenarioFile === undefined ? undefined : await (await import('../../thread-tasks/drivers/scenario-file.js')).loadScenario(scenarioFile)
+    scenarioFile === undefined ? undefined : await (await import('../../library/tasks/drivers/scenario-file.js')).loadScenario(scenarioFile)
   const spec: RunSpec = { seed, scenario, scenarioFile, strategy, plan: await planOf(plan), mutants: mutant, skip }
   const run = steppableRun(spec, { turn: nextTurn, scenario: own, replay: (stepped) => replayLine(stepped, shellOf(process)) })
   // The model checker's seed decides the order, where the timeline's only varies latencies.

@@ -3,21 +3,14 @@
 import { readdir } from 'node:fs/promises'
 import { join } from 'node:path'
 import { CodedError, codeOf, messageOf } from '../../base/errors.js'
-import { openDataDir } from '../../cluster/drivers/data-dir.js'
-import { writeSnapshot } from '../../cluster/store/drivers/backup-files.js'
-import {
-  describeState,
-  isReplica,
-  type RestoreOptions,
-  readSnapshotFile,
-  refuseContainer,
-  restoreFile,
-} from '../../local-clusters/restore.js'
+import { openDataDir } from '../../cluster/threads/drivers/data-dir.js'
+import { writeSnapshot } from '../../cluster/threads/store/drivers/backup-files.js'
 import { mostUpToDate, type ReplicaCopy, readReplica, replay, snapshotBytes } from '../../store/backup/replica-copy.js'
 import { defragment } from '../../store/backup/write-replica.js'
 import { openDisk } from '../../store/drivers/disk.js'
 import { readWal } from '../../store/wal.js'
 import { exitCodes } from '../exit-codes.js'
+import { describeState, isReplica, type RestoreOptions, readSnapshotFile, refuseContainer, restoreFile } from '../local-clusters/restore.js'
 import { megabytes, print, table } from '../output.js'
 
 interface Point {

@@ -2,7 +2,7 @@
 
 import { resolve } from 'node:path'
 import { shellOf } from '../../base/shell.js'
-import { createStore } from '../../index.js'
+import { createStore } from '../../library/index.js'
 import { onInterrupt } from '../interrupt.js'
 import { print } from '../output.js'
 

@@ -1,10 +1,10 @@
 /** The `troupe store` commands for a running cluster: status, members, move-leader, defrag and snapshot save. See also store-files.ts. */
 import { CodedError } from '../../base/errors.js'
-import { writeSnapshot } from '../../cluster/store/drivers/backup-files.js'
-import { registrationOf } from '../../local-clusters/registry.js'
-import { call } from '../../local-clusters/socket/call.js'
-import { send } from '../../local-clusters/socket/client.js'
+import { writeSnapshot } from '../../cluster/threads/store/drivers/backup-files.js'
 import { exitCodes } from '../exit-codes.js'
+import { registrationOf } from '../local-clusters/registry.js'
+import { call } from '../local-clusters/socket/call.js'
+import { send } from '../local-clusters/socket/client.js'
 import { megabytes, print, table } from '../output.js'
 
 interface LiveOptions {

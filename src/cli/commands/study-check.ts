@@ -1,10 +1,10 @@
 /** `troupe study check`: searches a system of actors for a failing run, or replays one. */
 import { CodedError } from '../../base/errors.js'
 import { shellOf } from '../../base/shell.js'
+import { saveTrace, traceFormatOf } from '../../kernel/trace/drivers/save.js'
 import { counterexampleLines } from '../../study/counterexample-lines.js'
 import { type CheckRequest, checkFile, type SearchProgress } from '../../study/drivers/grader.js'
 import type { Counterexample } from '../../study/labs/grade.js'
-import { saveTrace, traceFormatOf } from '../../trace/drivers/save.js'
 import { exitCodes } from '../exit-codes.js'
 import { print } from '../output.js'
 import { versionLine } from './sim-show.js'

@@ -1,6 +1,7 @@
 /** `troupe study grade`: grades a solution, one of its tests, or a folder of submissions. */
 import { CodedError } from '../../base/errors.js'
 import { shellOf } from '../../base/shell.js'
+import { saveTrace, traceFormatOf } from '../../kernel/trace/drivers/save.js'
 import { counterexampleLines } from '../../study/counterexample-lines.js'
 import { accessOf } from '../../study/drivers/confinement.js'
 import { type GradeListener, type GradeRequest, gradeFile, gradeTest, labOfSolution, readLab } from '../../study/drivers/grading.js'
@@ -15,7 +16,6 @@ import {
 } from '../../study/drivers/submissions.js'
 import type { Checked, Grade } from '../../study/labs/grade.js'
 import { shownTest } from '../../study/labs/score.js'
-import { saveTrace, traceFormatOf } from '../../trace/drivers/save.js'
 import { exitCodes } from '../exit-codes.js'
 import { print, table } from '../output.js'
 import { replayFlags } from './study-check.js'

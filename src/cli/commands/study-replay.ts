@@ -1,7 +1,7 @@
 /** `troupe study replay`: replays a link from the study site's cluster, and prints its feed and hash. */
 import { setMaxListeners } from 'node:events'
 import { CodedError } from '../../base/errors.js'
-import { nextTurn } from '../../nodejs/event-loop.js'
+import { nextTurn } from '../../base/platform/event-loop.js'
 import type { Entry } from '../../study/playground/feed.js'
 import { parseLink } from '../../study/playground/link.js'
 import { openSession } from '../../study/playground/session.js'

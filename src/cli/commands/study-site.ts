@@ -1,7 +1,7 @@
 /** `troupe study open` and `troupe study export`. */
 import { resolve } from 'node:path'
 import { CodedError } from '../../base/errors.js'
-import { openBrowser } from '../../dashboard/drivers/browser.js'
+import { openBrowser } from '../../study/dashboard/drivers/browser.js'
 import { isPath } from '../../study/drivers/lesson-files.js'
 import { exportSite } from '../../study/site/drivers/export.js'
 import { readSite } from '../../study/site/drivers/files.js'

@@ -2,16 +2,16 @@
 import { setMaxListeners } from 'node:events'
 import { readFile } from 'node:fs/promises'
 import { CodedError, messageOf } from '../../base/errors.js'
-import { find } from '../../local-clusters/registry.js'
-import { send } from '../../local-clusters/socket/client.js'
-import { nextTurn } from '../../nodejs/event-loop.js'
-import { nameCreatedObjects } from '../../trace/created.js'
-import { firstDivergence, formatDivergence } from '../../trace/difference.js'
-import { renderTrace, type TraceFormat, writeText } from '../../trace/drivers/save.js'
-import type { TraceFile } from '../../trace/event.js'
-import { parseTrace } from '../../trace/file.js'
-import { keepTrace } from '../../trace/recorder.js'
+import { nextTurn } from '../../base/platform/event-loop.js'
+import { nameCreatedObjects } from '../../kernel/trace/created.js'
+import { firstDivergence, formatDivergence } from '../../kernel/trace/difference.js'
+import { renderTrace, type TraceFormat, writeText } from '../../kernel/trace/drivers/save.js'
+import type { TraceFile } from '../../kernel/trace/event.js'
+import { parseTrace } from '../../kernel/trace/file.js'
+import { keepTrace } from '../../kernel/trace/recorder.js'
 import { exitCodes } from '../exit-codes.js'
+import { find } from '../local-clusters/registry.js'
+import { send } from '../local-clusters/socket/client.js'
 import { print } from '../output.js'
 import { planOf } from './sim.js'
 
@@ -74,10 +74,10 @@ function traceOf(word: string, { schedule: _, skipFaults: __, ...options }: Part
 
 async function recordSimulation(seed: string, options: Partial<TraceExportOptions>): Promise<TraceFile> {
   const { scenario, scenarioFile, strategy, schedule, mutant: mutants, skipFaults: skip } = options
-  const { executeRun } = await import('../../sim/run.js')
-  const { simulationHeader } = await import('../../sim/simulation.js')
+  const { executeRun } = await import('../../cluster/sim/run.js')
+  const { simulationHeader } = await import('../../cluster/sim/simulation.js')
   const own =
-    scenarioFile === undefined ? undefined : await (await import('../../thread-tasks/drivers/scenario-file.js')).loadScenario(scenarioFile)
+    scenarioFile === undefined ? undefined : await (await import('../../library/tasks/drivers/scenario-file.js')).loadScenario(scenarioFile)
   // An actor's stop signal has many listeners, and here all actors are in one thread.
   setMaxListeners(0)
   const trace = keepTrace()

@@ -4,21 +4,29 @@ import { readFile } from 'node:fs/promises'
 import { constants } from 'node:os'
 import { join, resolve } from 'node:path'
 import { setTimeout as sleep } from 'node:timers/promises'
-import { isAddonEnabled } from '../../addons/framework/names.js'
 import { describeCrashes } from '../../base/crash-report.js'
 import { CodedError, messageOf } from '../../base/errors.js'
-import { contentOf } from '../../cluster/drivers/delete-data-dir.js'
-import { clusterOptions } from '../../config/cluster-options.js'
-import type { ConfigFile } from '../../config/config-file.js'
-import { withAbsolutePaths } from '../../config/drivers/absolute-paths.js'
-import { withDefaults } from '../../config/option-table.js'
-import { checkRanges } from '../../config/options.js'
-import { type Cluster, type ClusterOptions, createCluster } from '../../index.js'
-import type { ContainerCluster } from '../../local-clusters/container-record.js'
-import { containerOf } from '../../local-clusters/container-record.js'
-import { removeKindRecord } from '../../local-clusters/kind-record.js'
-import { addToIndex, dataDirOf } from '../../local-clusters/known-clusters.js'
-import { publish } from '../../local-clusters/publish.js'
+import { CommandGuard, withoutOtherClusters } from '../../base/machine/command-guard.js'
+import { spawnCommand, spawnProblem } from '../../base/machine/spawn-command.js'
+import { createLogWriter } from '../../base/platform/log-writer.js'
+import { clusterOptions } from '../../cluster/config/cluster-options.js'
+import type { ConfigFile } from '../../cluster/config/config-file.js'
+import { withAbsolutePaths } from '../../cluster/config/drivers/absolute-paths.js'
+import { withDefaults } from '../../cluster/config/option-table.js'
+import { checkRanges } from '../../cluster/config/options.js'
+import { contentOf } from '../../cluster/threads/drivers/delete-data-dir.js'
+import { isAddonEnabled } from '../../kubernetes/addons/framework/names.js'
+import { type Cluster, type ClusterOptions, createCluster } from '../../library/index.js'
+import { countCertificateRequests } from '../certificate-requests.js'
+import type { Config } from '../config.js'
+import { isBackgroundProcess, type Launcher, launcherOfThisProcess, startDetached } from '../detach.js'
+import { exitCodes } from '../exit-codes.js'
+import { onInterrupt } from '../interrupt.js'
+import type { ContainerCluster } from '../local-clusters/container-record.js'
+import { containerOf } from '../local-clusters/container-record.js'
+import { removeKindRecord } from '../local-clusters/kind-record.js'
+import { addToIndex, dataDirOf } from '../local-clusters/known-clusters.js'
+import { publish } from '../local-clusters/publish.js'
 import {
   defaultDataDir,
   detachedLogOf,
@@ -30,15 +38,7 @@ import {
   type StartOptions,
   stoppingStep,
   unregister,
-} from '../../local-clusters/registry.js'
-import { CommandGuard, withoutOtherClusters } from '../../machine/command-guard.js'
-import { spawnCommand, spawnProblem } from '../../machine/spawn-command.js'
-import { createLogWriter } from '../../nodejs/log-writer.js'
-import { countCertificateRequests } from '../certificate-requests.js'
-import type { Config } from '../config.js'
-import { isBackgroundProcess, type Launcher, launcherOfThisProcess, startDetached } from '../detach.js'
-import { exitCodes } from '../exit-codes.js'
-import { onInterrupt } from '../interrupt.js'
+} from '../local-clusters/registry.js'
 import { applyClusterFlags } from '../program/cluster-flags.js'
 import { createProgressView } from '../progress.js'
 import { recall } from '../remembered.js'
@@ -63,8 +63,7 @@ export async function upWith(config: Config<UpFlags>, command: readonly string[]
   checkCombinations(options, command)
   if (config.metricsFields?.length && !isAddonEnabled(options.cluster.addons, 'system') && !isBackgroundProcess())
     process.stderr.write(`Warning: ${config.metricsFields.join(', ')}: these metrics ports stay closed without --addons system\n`)
-  if (options.cluster.container)
-    (await import('../../container/options.js')).checkContainerOptions(startOptions(options, command.length > 0))
+  if (options.cluster.container) (await import('../container/options.js')).checkContainerOptions(startOptions(options, command.length > 0))
   if (command.length > 0) return runCommand(options, command)
   const running = await find(options.name)
   if (running && options.restore !== undefined)
@@ -87,7 +86,7 @@ export async function upWith(config: Config<UpFlags>, command: readonly string[]
   if (!launcher && dataDir && contentOf(dataDir) === 'other' && !findStarting(options.name)) removeKindRecord(resolve(dataDir))
   if (!launcher && dataDir) await options.recalled?.forgetInheritedMounts()
   if (options.restore !== undefined && !launcher && !options.cluster.container) {
-    const { restoreFile } = await import('../../local-clusters/restore.js')
+    const { restoreFile } = await import('../local-clusters/restore.js')
     checkRanges(options.cluster)
     const { replicas } = withDefaults(clusterOptions, options.cluster)
     await restoreFile(options.restore, { dataDir: dataDir ?? defaultDataDir(options.name), replicas, startsNext: true })
@@ -112,7 +111,7 @@ async function comparable({ cluster, ephemeral, isCri, containerRuntimeEndpoint 
 }
 
 async function mergeRunning(running: Registration, path: string): Promise<void> {
-  const { mergeAndRecord } = await import('../../cluster/pki/drivers/merged-kubeconfigs.js')
+  const { mergeAndRecord } = await import('../../cluster/threads/pki/drivers/merged-kubeconfigs.js')
   await mergeAndRecord(running.dataDir, path, await readFile(ownKubeconfigOf(running), 'utf8'))
   if (running.ephemeral && running.kubeconfig !== path)
     process.stderr.write(`Warning: the cluster was not started with "${path}", so its entries stay there when it stops\n`)
@@ -188,7 +187,7 @@ const printWarning: NonNullable<ClusterOptions['onLog']> = ({ level, actor, mess
 type UpCluster = Cluster | ContainerCluster
 
 async function factoryOf({ cluster: { container }, isCri, containerRuntimeEndpoint, restore, quiet }: UpOptions) {
-  if (container) return (await import('../../container/cluster.js')).containerClusterFactory({ ...container, restore, quiet })
+  if (container) return (await import('../container/cluster.js')).containerClusterFactory({ ...container, restore, quiet })
   return isCri ? (await import('../cri-cluster.js')).criClusterFactory(containerRuntimeEndpoint) : createCluster
 }
 
@@ -250,7 +249,7 @@ async function detach(options: UpOptions, configText: string | undefined, onRead
   const { container } = options.cluster
   // A build can take minutes, so its output belongs here and not in the log.
   if (container)
-    await (await import('../../container/image.js')).ensureImage({ ...container, quiet: options.quiet, signal: onInterrupt().signal })
+    await (await import('../container/image.js')).ensureImage({ ...container, quiet: options.quiet, signal: onInterrupt().signal })
   const view = createProgressView(process.stderr, options.quiet === true)
   const outcome = await startDetached(options.name, detachedLogOf(options.name, options.cluster.dataDir), configText)
   if (typeof outcome === 'number') return outcome

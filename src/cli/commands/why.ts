@@ -1,10 +1,11 @@
 /** `troupe why`. */
-import { formatExplanation } from '../../api/causes/format.js'
+
 import { CodedError, codeOf, messageOf } from '../../base/errors.js'
-import type { WhyOptions } from '../../index.js'
-import { registrationOf } from '../../local-clusters/registry.js'
-import { callWithin } from '../../local-clusters/socket/call.js'
+import { formatExplanation } from '../../kubernetes/why/format.js'
+import type { WhyOptions } from '../../library/index.js'
 import { exitCodes } from '../exit-codes.js'
+import { registrationOf } from '../local-clusters/registry.js'
+import { callWithin } from '../local-clusters/socket/call.js'
 import { print } from '../output.js'
 
 const timeoutMs = 30_000

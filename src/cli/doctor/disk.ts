@@ -3,9 +3,9 @@ import { accessSync, constants, existsSync, statfsSync, statSync } from 'node:fs
 import { tmpdir } from 'node:os'
 import { dirname, resolve } from 'node:path'
 import { messageOf } from '../../base/errors.js'
-import type { Check } from '../../cluster/drivers/runtime-checks.js'
-import { readSettings } from '../../images/drivers/settings.js'
-import { stateDir } from '../../local-clusters/registry.js'
+import type { Check } from '../../cluster/threads/drivers/runtime-checks.js'
+import { readSettings } from '../../kubernetes/images/drivers/settings.js'
+import { stateDir } from '../local-clusters/registry.js'
 
 /** Below this, a start or the first pod fails. */
 const freeBytesMin = 100e6

@@ -2,9 +2,9 @@
 import { type ExecFileException, execFile } from 'node:child_process'
 import { promisify } from 'node:util'
 import { defaultKubernetesVersion, minorOf } from '../../base/kubernetes-version.js'
+import { isNotInstalled } from '../../base/machine/spawn-command.js'
 import { timedOut, timeoutAdvice, trialTimeoutMs } from '../../base/trial-timeout.js'
-import type { Check } from '../../cluster/drivers/runtime-checks.js'
-import { isNotInstalled } from '../../machine/spawn-command.js'
+import type { Check } from '../../cluster/threads/drivers/runtime-checks.js'
 
 export async function checkKubectl(timeoutMs: number = trialTimeoutMs): Promise<Check> {
   const name = 'kubectl'

@@ -2,14 +2,14 @@
 import { X509Certificate } from 'node:crypto'
 import { readFileSync } from 'node:fs'
 import { CodedError, messageOf } from '../../base/errors.js'
-import type { Check } from '../../cluster/drivers/runtime-checks.js'
-import { shellImage } from '../../images/advice.js'
-import { proxyFor } from '../../images/drivers/connections.js'
-import { type Endpoint, endpointsFor } from '../../images/drivers/endpoints.js'
-import { errnoOf } from '../../images/drivers/files.js'
-import { HttpClient, isUntrusted, lacksTls, needsClientCertificate, type Response } from '../../images/drivers/http.js'
-import { readSettings, type Settings } from '../../images/drivers/settings.js'
-import { canonicalRegistry } from '../../images/reference.js'
+import type { Check } from '../../cluster/threads/drivers/runtime-checks.js'
+import { shellImage } from '../../kubernetes/images/advice.js'
+import { proxyFor } from '../../kubernetes/images/drivers/connections.js'
+import { type Endpoint, endpointsFor } from '../../kubernetes/images/drivers/endpoints.js'
+import { errnoOf } from '../../kubernetes/images/drivers/files.js'
+import { HttpClient, isUntrusted, lacksTls, needsClientCertificate, type Response } from '../../kubernetes/images/drivers/http.js'
+import { readSettings, type Settings } from '../../kubernetes/images/drivers/settings.js'
+import { canonicalRegistry } from '../../kubernetes/images/reference.js'
 
 const offline = `Without a registry, use "troupe image import" or the image ${shellImage}`
 

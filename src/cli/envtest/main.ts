@@ -1,9 +1,9 @@
 /** The program behind the scripts of `troupe envtest`. Arguments: the script's name, its Settings as JSON, and its own arguments. */
 import { CodedError, messageOf } from '../../base/errors.js'
 import { defaultKubernetesVersion } from '../../base/kubernetes-version.js'
-import type { Settings } from '../../envtest/launchers.js'
-import { notify } from '../../envtest/notify.js'
 import { exitCodeOf, exitCodes } from '../exit-codes.js'
+import type { Settings } from './launchers.js'
+import { notify } from './notify.js'
 
 const parentPollMs = 1_000
 
@@ -22,11 +22,11 @@ async function run(name: string, settings: Settings, args: readonly string[], si
   // envtest passes --insecure-port and --unsafe-no-fsync only if this text lists them.
   if (args.includes('--help') || args.includes('-h')) return print(`Troupe's ${name} for envtest. See Troupe's docs/guides/envtest.md.`)
   if (settings.refusal) throw new CodedError('InvalidOption', settings.refusal)
-  if (name === 'setup-envtest') return (await import('../../envtest/setup-envtest.js')).runSetupEnvtest(args, settings)
+  if (name === 'setup-envtest') return (await import('./setup-envtest.js')).runSetupEnvtest(args, settings)
   if (args.includes('--version'))
     return print(name === 'etcd' ? "Troupe's etcd for envtest" : `Kubernetes v${settings.kubernetesVersion ?? defaultKubernetesVersion}.0`)
-  if (name === 'etcd') return (await import('../../envtest/etcd.js')).runEtcd(args, warn, signal)
-  return (await import('../../envtest/kube-apiserver.js')).runApiServer(args, settings, warn, signal)
+  if (name === 'etcd') return (await import('./etcd.js')).runEtcd(args, warn, signal)
+  return (await import('./kube-apiserver.js')).runApiServer(args, settings, warn, signal)
 }
 
 async function main([name = '', settings = '{}', ...args]: readonly string[]): Promise<number> {

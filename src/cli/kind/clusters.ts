@@ -1,13 +1,13 @@
 /** Looks up the clusters that the `kind` command created: whether they run, their nodes and their kubeconfigs. */
 import { readFile } from 'node:fs/promises'
 import { resolve } from 'node:path'
-import { kubectlFiles } from '../../cluster/pki/drivers/kubeconfig-file.js'
-import { findKindCluster, type KindCluster } from '../../local-clusters/kind-record.js'
-import { realPathOf } from '../../local-clusters/known-clusters.js'
-import { find, ownKubeconfigOf, type Registration, registrationOf } from '../../local-clusters/registry.js'
-import { isFile } from '../../machine/host-tools.js'
+import { isFile } from '../../base/machine/host-tools.js'
+import { kubectlFiles } from '../../cluster/threads/pki/drivers/kubeconfig-file.js'
 import { send } from '../commands/control.js'
 import { forPods } from '../commands/inspect.js'
+import { findKindCluster, type KindCluster } from '../local-clusters/kind-record.js'
+import { realPathOf } from '../local-clusters/known-clusters.js'
+import { find, ownKubeconfigOf, type Registration, registrationOf } from '../local-clusters/registry.js'
 import { quoted } from './output.js'
 
 /** Returns the running cluster's registration. Undefined if it is stopped, even if a cluster in another directory runs under its name. */

@@ -1,7 +1,7 @@
 /** kind's commands and flags. As in any Cobra program, a flag may come before, between or after the words of its command. */
 import { parseArgs } from 'node:util'
-import { durationError, parseDuration } from '../../api/meta/duration.js'
 import { getOwn } from '../../base/records.js'
+import { durationError, parseDuration } from '../../kubernetes/api/meta/duration.js'
 import { quoted } from './output.js'
 
 const flagTable = {

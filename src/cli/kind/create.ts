@@ -1,19 +1,19 @@
 import { fileURLToPath } from 'node:url'
-import { formatDuration, parseDuration } from '../../api/meta/duration.js'
 import { codeOf, messageOf } from '../../base/errors.js'
 import { defaultKubernetesVersion } from '../../base/kubernetes-version.js'
 import { posixShell } from '../../base/shell.js'
-import { openKubeconfig } from '../../cluster/pki/drivers/kubeconfig-file.js'
-import type { ConfigFile } from '../../config/config-file.js'
-import { translateKindFile } from '../../kind/translate.js'
-import { addKindRecord, findKindCluster, type KindCluster, troupeNameOf } from '../../local-clusters/kind-record.js'
-import { knownClusters } from '../../local-clusters/known-clusters.js'
-import { detachedLogOf, find, findStarting } from '../../local-clusters/registry.js'
+import type { ConfigFile } from '../../cluster/config/config-file.js'
+import { openKubeconfig } from '../../cluster/threads/pki/drivers/kubeconfig-file.js'
+import { formatDuration, parseDuration } from '../../kubernetes/api/meta/duration.js'
 import { readConfigText } from '../config.js'
 import { launchDetached } from '../detach.js'
+import { addKindRecord, findKindCluster, type KindCluster, troupeNameOf } from '../local-clusters/kind-record.js'
+import { knownClusters } from '../local-clusters/known-clusters.js'
+import { detachedLogOf, find, findStarting } from '../local-clusters/registry.js'
 import { isReduced, runtimeBanner } from '../runtime-banner.js'
 import { pathForMerge } from './clusters.js'
 import type { CommandLine } from './command-line.js'
+import { translateKindFile } from './config/translate.js'
 import { removeKindCluster } from './delete.js'
 import { mergeKubeconfigOf } from './export.js'
 import { log, quoted } from './output.js'
@@ -92,7 +92,7 @@ function containerEngine(): 'docker' | 'podman' | undefined {
 async function start({ name, dataDir }: KindCluster, options: ConfigFile, { flags }: CommandLine): Promise<void> {
   const engine = containerEngine()
   // Building the image can take minutes, so it is done here, where the user sees its output, and not in the background process.
-  if (engine) await (await import('../../container/image.js')).ensureImage({ engine, quiet: flags.quiet })
+  if (engine) await (await import('../container/image.js')).ensureImage({ engine, quiet: flags.quiet })
   const step = `Starting Troupe with Kubernetes ${options.kubernetesVersion ?? defaultKubernetesVersion}`
   log(` • ${step}  ...`)
   const startedAt = Date.now()

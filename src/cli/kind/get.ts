@@ -1,6 +1,6 @@
 /** `kind get clusters`, `nodes` and `kubeconfig`. */
-import { toYaml } from '../../api/codec/yaml-text.js'
-import { findKindCluster, kindClusters } from '../../local-clusters/kind-record.js'
+import { toYaml } from '../../kubernetes/api/codec/yaml-text.js'
+import { findKindCluster, kindClusters } from '../local-clusters/kind-record.js'
 import { kubeconfigOf, nodesOf, notRunning, runningOf } from './clusters.js'
 import type { CommandLine } from './command-line.js'
 import { log, printLines, quoted } from './output.js'

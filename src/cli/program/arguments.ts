@@ -1,7 +1,7 @@
 /** Argument parsers and options shared by the commands. */
 
 import { InvalidArgumentError, Option } from 'commander'
-import { parseInterval } from '../../api/meta/duration.js'
+import { parseInterval } from '../../kubernetes/api/meta/duration.js'
 
 /** Runs a command's action and records its exit code. */
 export type Run = (work: () => Promise<number>) => Promise<void>

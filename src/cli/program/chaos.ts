@@ -1,8 +1,8 @@
 /** Subcommands of `troupe chaos`. */
 
 import { type Command, Option } from 'commander'
-import { searchBudgetMsDefault } from '../../chaos-search/types.js'
-import { modelNames } from '../../checks/histories/signatures.js'
+import { modelNames } from '../../faults/verdicts/histories/signatures.js'
+import { searchBudgetMsDefault } from '../../finders/chaos/types.js'
 import { clusterName, collected, duration, integer, listed, type Run } from './arguments.js'
 import { takeSeveralManifests } from './trailing-command.js'
 

@@ -1,7 +1,7 @@
 /** Options of `troupe check`. */
 import { type Command, InvalidArgumentError, Option } from 'commander'
 import { defaultKubernetesVersion, kubernetesVersions } from '../../base/kubernetes-version.js'
-import { loadRecorder } from '../../manifests/helm/drivers/load.js'
+import { loadRecorder } from '../../finders/manifests/helm/drivers/load.js'
 import { integer, type Run, repeated } from './arguments.js'
 
 export function addCheck(program: Command, run: Run): void {

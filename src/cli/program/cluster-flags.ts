@@ -1,11 +1,11 @@
 /** Derives the flags of `troupe up` from the table of cluster options, and applies their values over the configuration file. */
 import { resolve } from 'node:path'
 import { Option as Flag, InvalidArgumentError, type OptionValues } from 'commander'
-import { formatDuration } from '../../api/meta/duration.js'
 import { CodedError } from '../../base/errors.js'
-import { clusterOptions } from '../../config/cluster-options.js'
-import type { ConfigFile } from '../../config/config-file.js'
-import { entriesOf, type FlagFormat, isKeyed, type Option, valueAt, withValue } from '../../config/option-table.js'
+import { clusterOptions } from '../../cluster/config/cluster-options.js'
+import type { ConfigFile } from '../../cluster/config/config-file.js'
+import { entriesOf, type FlagFormat, isKeyed, type Option, valueAt, withValue } from '../../cluster/config/option-table.js'
+import { formatDuration } from '../../kubernetes/api/meta/duration.js'
 import { mergeAddonOptions } from '../addon-options.js'
 import { mergeComponentFlags } from '../component-flags.js'
 import { collected, duration, integer, listed } from './arguments.js'
@@ -36,7 +36,7 @@ const formats: Readonly<Record<FlagFormat, Format>> = {
   addedList: { parse: repeatedList, merge: added },
   publishedPorts: {
     parse: repeatedList,
-    merge: async (items, fromFile) => (await import('../../config/published-ports.js')).mergePublish(items, fromFile),
+    merge: async (items, fromFile) => (await import('../../cluster/config/published-ports.js')).mergePublish(items, fromFile),
   },
   nodeMounts: { parse: repeated, merge: added },
   runtimes: { parse: runtimes },

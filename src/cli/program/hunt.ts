@@ -1,7 +1,7 @@
 /** `troupe hunt`. */
 
 import { type Command, Option } from 'commander'
-import { harms, huntFaults } from '../../hunt/types.js'
+import { harms, huntFaults } from '../../finders/hunt/types.js'
 import { collected, duration, integer, type Run, repeated, wordsOf } from './arguments.js'
 import { takeTrailingCommand } from './trailing-command.js'
 

@@ -1,7 +1,7 @@
 /** Options of `troupe sim`. */
 import { type Command, Option } from 'commander'
 import { CodedError } from '../../base/errors.js'
-import { loadRecorder } from '../../manifests/helm/drivers/load.js'
+import { loadRecorder } from '../../finders/manifests/helm/drivers/load.js'
 import { integer, integers, type Run } from './arguments.js'
 import { manifestFlags } from './check.js'
 

@@ -4,7 +4,7 @@
  */
 import { statSync } from 'node:fs'
 import type { Command } from 'commander'
-import { isRunnable } from '../../machine/spawn-command.js'
+import { isRunnable } from '../../base/machine/spawn-command.js'
 
 function isDirectory(path: string): boolean {
   try {

@@ -4,7 +4,7 @@
  */
 import { randomUUID } from 'node:crypto'
 import type { LogRecord } from '../../base/log.js'
-import { createSystemClock } from '../../nodejs/system-clock.js'
+import { createSystemClock } from '../../base/platform/system-clock.js'
 import { type ActorMonitorOptions, createActorMonitor } from '../actor-monitor.js'
 import type { Behaviour } from '../behaviour.js'
 import { type ClockHost, createClockOffsets } from '../clock-advance.js'

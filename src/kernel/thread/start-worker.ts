@@ -2,7 +2,7 @@
 import { type ResourceLimits, Worker, type WorkerOptions } from 'node:worker_threads'
 import { limits } from '../../base/limits.js'
 import { pnpFlags } from '../../base/node-flags.js'
-import { reserveStdioListeners } from '../../nodejs/stdio-listeners.js'
+import { reserveStdioListeners } from '../../base/platform/stdio-listeners.js'
 
 const sharedWorkerEntry = new URL('./shared-worker-entry.cjs', import.meta.url)
 

@@ -6,7 +6,7 @@ import { closeSync, fstatSync, lstatSync, mkdirSync, openSync, readdirSync, rmSy
 import { userInfo } from 'node:os'
 import { dirname, isAbsolute, join } from 'node:path'
 import { crc32 } from 'node:zlib'
-import { cacheDirectory } from '../../machine/cache-directory.js'
+import { cacheDirectory } from '../../base/machine/cache-directory.js'
 import { type CodeCache, readCodeCache, writeCodeCache } from './code-cache.js'
 
 /** For all installations and Node versions together. */

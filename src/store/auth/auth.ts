@@ -1,6 +1,6 @@
 /**
  * Users, roles and permissions, modelled on etcd's server/auth/store.go. They are part of the replicated state. Only password hashes are
- * stored. The etcd API (src/etcd) authenticates callers, and asks this module to authorize them.
+ * stored. The etcd API (src/store/etcd) authenticates callers, and asks this module to authorize them.
  *
  * Errors have code 'AuthRefused' and etcd's message.
  */

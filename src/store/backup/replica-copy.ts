@@ -4,11 +4,11 @@
  */
 import { joinBytes } from '../../base/bytes.js'
 import { CodedError } from '../../base/errors.js'
-import { changeMembers, decodeConfigChange } from '../../raft/membership.js'
-import { type ConfState, confState } from '../../raft/types.js'
 import { applyEntry } from '../apply.js'
 import type { Disk } from '../disk.js'
 import { takeSnapshot } from '../mvcc/snapshot.js'
+import { changeMembers, decodeConfigChange } from '../raft/membership.js'
+import { type ConfState, confState } from '../raft/types.js'
 import { loadSnapshotFile, snapshotFrames } from '../snapshot-file.js'
 import { StoreState } from '../state.js'
 import { readWal, type SnapshotMarker, type WalState } from '../wal.js'

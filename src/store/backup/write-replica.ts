@@ -1,8 +1,8 @@
 /** Offline writes to a replica's disk: restoring a state as a founding member of a new cluster, and defragmenting a stopped replica. */
 import { CodedError } from '../../base/errors.js'
-import { confState } from '../../raft/types.js'
 import type { Disk } from '../disk.js'
 import { takeSnapshot } from '../mvcc/snapshot.js'
+import { confState } from '../raft/types.js'
 import { ordinalOf } from '../repair/member-id.js'
 import { contentsOf } from '../repair/quarantine.js'
 import { snapshotIndex, writeSnapshotFile } from '../snapshot-file.js'

@@ -6,8 +6,8 @@ import { constants, writevSync } from 'node:fs'
 import { type FileHandle, mkdir, open, readdir, rm } from 'node:fs/promises'
 import { join } from 'node:path'
 import { CodedError, messageOf } from '../../base/errors.js'
-import { renameWhenFree, retryWhileInUse } from '../../machine/file-in-use.js'
-import { syncData, syncDirectory } from '../../machine/sync-directory.js'
+import { renameWhenFree, retryWhileInUse } from '../../base/machine/file-in-use.js'
+import { syncData, syncDirectory } from '../../base/machine/sync-directory.js'
 import type { Disk, DiskFile } from '../disk.js'
 
 /** Opens a directory as a Disk, creating it with mode 0700 if needed. Without `syncs`, data and names are left to the page cache. */

@@ -8,11 +8,12 @@
  * Requests may be repeated and responses lost. A repeated attempt gets the same member id. A new leader does not know of the attempt and
  * assigns another id, and a replica still using the first id is then told that it was replaced.
  */
-import { memberIds } from '../../raft/membership.js'
-import type { RaftNode, RaftStatus } from '../../raft/node.js'
-import type { ConfState } from '../../raft/types.js'
+
 import type { PeerMessage } from '../peer-message.js'
 import type { Peers } from '../peers.js'
+import { memberIds } from '../raft/membership.js'
+import type { RaftNode, RaftStatus } from '../raft/node.js'
+import type { ConfState } from '../raft/types.js'
 import { isFounder, memberId, ordinalOf } from './member-id.js'
 
 export interface Admissions {

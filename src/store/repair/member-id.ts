@@ -4,8 +4,8 @@
  * admission, which makes it unique. The ordinal can be computed from any id, so no table is needed.
  */
 import { assert } from '../../base/assert.js'
-import { memberIds } from '../../raft/membership.js'
-import type { ConfState } from '../../raft/types.js'
+import { memberIds } from '../raft/membership.js'
+import type { ConfState } from '../raft/types.js'
 
 /** The distance between ids with the same ordinal. */
 const ordinalsMax = 1024

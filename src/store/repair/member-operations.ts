@@ -1,11 +1,11 @@
 /** Membership operations for operators: list, remove, add and promote. Any replica accepts them, and forwards them to the leader. */
 import { CodedError } from '../../base/errors.js'
 import type { Context } from '../../kernel/context.js'
-import { type ConfigChange, isVoter, memberIds } from '../../raft/membership.js'
-import { type ConfState, noNode } from '../../raft/types.js'
 import { awaitLeader } from '../await-leader.js'
 import type { ReplicaSettings } from '../config.js'
 import type { MemberStatus, StoreProtocol } from '../protocol.js'
+import { type ConfigChange, isVoter, memberIds } from '../raft/membership.js'
+import { type ConfState, noNode } from '../raft/types.js'
 import type { Replica } from '../replica.js'
 import { memberAt, memberId, ordinalOf } from './member-id.js'
 

@@ -1,5 +1,5 @@
 import { codeOf } from '../../base/errors.js'
-import { isInRejectionScope } from '../../nodejs/rejection-scope.js'
+import { isInRejectionScope } from '../../base/platform/rejection-scope.js'
 
 /**
  * For a thread that only steps through simulations. Going back ends a simulation in the middle of its scenario, which rejects the calls that

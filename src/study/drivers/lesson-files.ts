@@ -3,11 +3,11 @@ import { existsSync } from 'node:fs'
 import { basename, extname } from 'node:path'
 import { fileURLToPath } from 'node:url'
 import { defined } from '../../base/assert.js'
-import { readTextFile } from '../../client/drivers/user-file.js'
-import { exportedSystem } from '../../user-actors/definition.js'
+import { readTextFile } from '../../kubernetes/client/drivers/user-file.js'
 import { lessonOf, lessons } from '../catalog.js'
 import { type Lesson, parseLesson } from '../lesson-file.js'
 import type { LoadedLesson } from '../run-lesson.js'
+import { exportedSystem } from '../user-actors/definition.js'
 
 /** The path of a file in the package's docs/study folder. */
 export const studyFile = (name: string): string => fileURLToPath(new URL(`../../../../docs/study/${name}`, import.meta.url))
@@ -29,7 +29,7 @@ export const readLessons = (): Lesson[] => lessons.map(({ name }) => readLesson(
 export async function loadLesson(name: string, fixed = false): Promise<LoadedLesson> {
   const lesson = readLesson(studyFile(`${lessonOf(name).name}.mjs`))
   // The fixed code is in no file, and a data: URL cannot resolve a package's name.
-  const actors = JSON.stringify(new URL('../../entry/actors.js', import.meta.url).href)
+  const actors = JSON.stringify(new URL('../../library/actors.js', import.meta.url).href)
   const code = defined(fixed ? lesson.fixedCode : lesson.code, 'every lesson has a fix').replace("'troupe/actors'", () => actors)
   // webpack would take a template inside import() for a folder, and fail before a guard can explain.
   const url = `data:text/javascript,${encodeURIComponent(code)}`

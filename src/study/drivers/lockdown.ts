@@ -8,7 +8,7 @@ import { Console } from 'node:console'
 import process from 'node:process'
 import { inspect } from 'node:util'
 import { runInNewContext } from 'node:vm'
-import { rejectionScope } from '../../nodejs/rejection-scope.js'
+import { rejectionScope } from '../../base/platform/rejection-scope.js'
 import { allowShadowing, harden, hiddenIntrinsics } from './harden.js'
 import * as actors from './submission-actors.js'
 

@@ -2,7 +2,7 @@
 import { existsSync, readdirSync, realpathSync, statSync } from 'node:fs'
 import { dirname, join, resolve } from 'node:path'
 import { CodedError, codeOf, messageOf } from '../../base/errors.js'
-import { unreadable } from '../../client/drivers/user-file.js'
+import { unreadable } from '../../kubernetes/client/drivers/user-file.js'
 import type { Grade } from '../labs/grade.js'
 import { accessOf, confinedRunner, contains, type LabAccess, moduleFiles, packageFolders } from './confinement.js'
 import { type GradeRequest, type Grading, gradeFile, labOfSolution } from './grading.js'

@@ -1,5 +1,5 @@
 /** A scenario for servers that remember a fixed number of requests. */
-import type { Names, System } from '../../user-actors/types.js'
+import type { Names, System } from '../user-actors/types.js'
 import { requests } from './lab.js'
 
 /** The replies to c1 are lost for up to a second, while c2 makes many requests. */

@@ -3,8 +3,8 @@
  * of quick retries would fill that time with thousands of steps.
  */
 import { CodedError } from '../../base/errors.js'
-import { scenarioName } from '../../user-actors/definition.js'
-import type { Actor, ActorContext } from '../../user-actors/types.js'
+import { scenarioName } from '../user-actors/definition.js'
+import type { Actor, ActorContext } from '../user-actors/types.js'
 
 const sendsMax = 100
 

@@ -3,9 +3,9 @@
  * of some kinds leaves a copy, and the copies arrive in bursts long after. Some links are slow, so that old replies can overtake new requests.
  */
 import { createRandom } from '../../base/random.js'
-import type { Choice } from '../../user-actors/model/choices.js'
-import type { Model, Position } from '../../user-actors/model/model.js'
-import { runAtRandom } from '../../user-actors/model/random.js'
+import type { Choice } from '../user-actors/model/choices.js'
+import type { Model, Position } from '../user-actors/model/model.js'
+import { runAtRandom } from '../user-actors/model/random.js'
 
 /** Half of the seeds make an ordinary random run. */
 export async function runWithEchoes(model: Model, start: Position, seed: string): Promise<Position> {

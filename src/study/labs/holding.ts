@@ -1,8 +1,8 @@
 /** Helpers for the searches that delay chosen events: stragglers.ts and systematic.ts. */
-import type { Choice } from '../../user-actors/model/choices.js'
-import { isOption } from '../../user-actors/model/message.js'
-import type { Position } from '../../user-actors/model/model.js'
-import type { Flight } from '../../user-actors/model/world.js'
+import type { Choice } from '../user-actors/model/choices.js'
+import { isOption } from '../user-actors/model/message.js'
+import type { Position } from '../user-actors/model/model.js'
+import type { Flight } from '../user-actors/model/world.js'
 
 /** A key that identifies a message while it is in flight. All options of one `choose()` share a key. */
 export const flightKey = ({ message, serial, isCopy }: Flight): string =>

@@ -1,6 +1,6 @@
 /** A teacher's lab is a module whose default export comes from defineLab(). */
 import { CodedError, messageOf } from '../../base/errors.js'
-import { defineSystem } from '../../user-actors/definition.js'
+import { defineSystem } from '../user-actors/definition.js'
 import { defineLab } from './lab.js'
 import type { Lab, LabTest } from './types.js'
 

@@ -1,8 +1,8 @@
 /** defineLab(), and what the labs share. A grader sees only what the student's actors return, so it accepts any correct design. */
 import { CodedError } from '../../base/errors.js'
 import { callback, list, object, required, string, strings, where } from '../../base/schema.js'
-import { checkOptions, positiveInteger, worker } from '../../user-actors/definition.js'
-import type { Actor, ActorContext, SequentialSpec, System, WorkerDefinition, WorkerOptions } from '../../user-actors/types.js'
+import { checkOptions, positiveInteger, worker } from '../user-actors/definition.js'
+import type { Actor, ActorContext, SequentialSpec, System, WorkerDefinition, WorkerOptions } from '../user-actors/types.js'
 import type { Lab } from './types.js'
 import { violation } from './violation.js'
 

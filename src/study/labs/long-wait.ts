@@ -1,5 +1,5 @@
 /** Helpers for tests with long-lasting faults. These tests find solutions that give up, forget or trust something after a timeout. */
-import type { System } from '../../user-actors/types.js'
+import type { System } from '../user-actors/types.js'
 
 /**
  * The length of a long fault. It exceeds two of the longest timeouts that withShortTimeouts() allows, but is short enough that a solution

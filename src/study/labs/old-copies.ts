@@ -1,9 +1,9 @@
 /** A runner that duplicates messages and delivers each copy as late as possible, when the receiver may have forgotten the original. */
 import { createRandom } from '../../base/random.js'
-import { cached } from '../../user-actors/model/cached.js'
-import { type Choice, isBetweenActors } from '../../user-actors/model/choices.js'
-import type { Model, Position } from '../../user-actors/model/model.js'
-import { canonical } from '../../user-actors/values.js'
+import { cached } from '../user-actors/model/cached.js'
+import { type Choice, isBetweenActors } from '../user-actors/model/choices.js'
+import type { Model, Position } from '../user-actors/model/model.js'
+import { canonical } from '../user-actors/values.js'
 
 export async function runWithOldCopies(model: Model, start: Position, seed: string): Promise<Position> {
   const random = createRandom(`old copies/${seed}`)

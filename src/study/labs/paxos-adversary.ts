@@ -7,7 +7,7 @@
  */
 
 import type { Random } from '../../base/random.js'
-import { canonical } from '../../user-actors/values.js'
+import { canonical } from '../user-actors/values.js'
 import { steer } from './steer.js'
 import type { MessageInFlight, Runner, SteeredRun } from './types.js'
 

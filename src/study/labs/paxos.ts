@@ -1,7 +1,7 @@
 /** The grader of docs/study/labs/paxos.md. */
 
-import { supervisor } from '../../user-actors/definition.js'
-import type { FaultBudget, Heal, System } from '../../user-actors/types.js'
+import { supervisor } from '../user-actors/definition.js'
+import type { FaultBudget, Heal, System } from '../user-actors/types.js'
 import { withDeadline } from './deadline.js'
 import { ask, castOnly, defineLab, type Lab, type LabTest } from './lab.js'
 import { longMs, outwait } from './long-wait.js'

@@ -1,7 +1,7 @@
 /** The grader of docs/study/labs/primary-backup.md. Its scenario is the view service. */
 
-import { supervisor } from '../../user-actors/definition.js'
-import type { FaultBudget, System } from '../../user-actors/types.js'
+import { supervisor } from '../user-actors/definition.js'
+import type { FaultBudget, System } from '../user-actors/types.js'
 import { retryAfterBurst } from './burst.js'
 import { withDeadline } from './deadline.js'
 import { runWithEchoes } from './echoes.js'

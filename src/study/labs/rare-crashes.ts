@@ -3,10 +3,10 @@
  * a snapshot, so a crash at a random time seldom hits those rare steps.
  */
 import { createRandom } from '../../base/random.js'
-import type { Choice } from '../../user-actors/model/choices.js'
-import { type Model, type Position, pathTo } from '../../user-actors/model/model.js'
-import { complete } from '../../user-actors/model/runs.js'
-import { visibleOf } from '../../user-actors/model/transition.js'
+import type { Choice } from '../user-actors/model/choices.js'
+import { type Model, type Position, pathTo } from '../user-actors/model/model.js'
+import { complete } from '../user-actors/model/runs.js'
+import { visibleOf } from '../user-actors/model/transition.js'
 
 /** The most crashes that one seed tries. The rarest kinds of step come first. */
 const crashesMax = 20

@@ -1,11 +1,11 @@
 /** Runs the search that a lab's test asks for, and counts the messages of its runs. */
-import { type CheckOptions, checkModel } from '../../user-actors/model/check.js'
-import { isBetweenActors } from '../../user-actors/model/choices.js'
-import { type Position, pathTo, withModel } from '../../user-actors/model/model.js'
-import type { CheckResult } from '../../user-actors/model/protocol.js'
-import { runAtRandom } from '../../user-actors/model/random.js'
-import { complete } from '../../user-actors/model/runs.js'
-import type { SystemDefinition } from '../../user-actors/types.js'
+import { type CheckOptions, checkModel } from '../user-actors/model/check.js'
+import { isBetweenActors } from '../user-actors/model/choices.js'
+import { type Position, pathTo, withModel } from '../user-actors/model/model.js'
+import type { CheckResult } from '../user-actors/model/protocol.js'
+import { runAtRandom } from '../user-actors/model/random.js'
+import { complete } from '../user-actors/model/runs.js'
+import type { SystemDefinition } from '../user-actors/types.js'
 import { SystematicSearch } from './systematic.js'
 import type { LabTest, SystematicBounds } from './types.js'
 

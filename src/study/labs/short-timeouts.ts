@@ -1,8 +1,8 @@
 /**
  * Shortens a solution's long timeouts. A run cannot wait for a timeout of an hour, because retries and heartbeats would use up its steps.
  */
-import { epochMs } from '../../sim/timeline.js'
-import type { Actor, ActorContext } from '../../user-actors/types.js'
+import { epochMs } from '../../cluster/sim/timeline.js'
+import type { Actor, ActorContext } from '../user-actors/types.js'
 import type { LabTest } from './types.js'
 
 const timeoutMsMax = 5_000

@@ -5,11 +5,11 @@
  * Each pending event has a weight, and each step draws one event by weight.
  */
 import { createRandom, type Random } from '../../base/random.js'
-import { cached } from '../../user-actors/model/cached.js'
-import { type Choice, isBetweenActors } from '../../user-actors/model/choices.js'
-import type { Model, Position } from '../../user-actors/model/model.js'
-import { endsOutage } from '../../user-actors/model/outages.js'
-import { paceOf } from '../../user-actors/model/pace.js'
+import { cached } from '../user-actors/model/cached.js'
+import { type Choice, isBetweenActors } from '../user-actors/model/choices.js'
+import type { Model, Position } from '../user-actors/model/model.js'
+import { endsOutage } from '../user-actors/model/outages.js'
+import { paceOf } from '../user-actors/model/pace.js'
 import { eventKey, flightKey, isChosenByScenario, isImmediate, isProgress } from './holding.js'
 
 /**

@@ -4,13 +4,13 @@
  * designs whose timers never stop.
  */
 import { createRandom, type Random } from '../../base/random.js'
-import { checkSignal, hasEventually } from '../../user-actors/definition.js'
-import { cached } from '../../user-actors/model/cached.js'
-import { type Choice, isBetweenActors } from '../../user-actors/model/choices.js'
-import { Fingerprinter } from '../../user-actors/model/exhaustive/fingerprint.js'
-import { Parts } from '../../user-actors/model/exhaustive/parts.js'
-import type { Model, Position } from '../../user-actors/model/model.js'
-import { endsOutage } from '../../user-actors/model/outages.js'
+import { checkSignal, hasEventually } from '../user-actors/definition.js'
+import { cached } from '../user-actors/model/cached.js'
+import { type Choice, isBetweenActors } from '../user-actors/model/choices.js'
+import { Fingerprinter } from '../user-actors/model/exhaustive/fingerprint.js'
+import { Parts } from '../user-actors/model/exhaustive/parts.js'
+import type { Model, Position } from '../user-actors/model/model.js'
+import { endsOutage } from '../user-actors/model/outages.js'
 import { eventKey, flightKey, isChosenByScenario, isImmediate, isProgress } from './holding.js'
 import type { SystematicBounds } from './types.js'
 

@@ -1,6 +1,6 @@
 /** The public types of `troupe/labs`. */
 import type { Random } from '../../base/random.js'
-import type { Actor, States, SystemOptions } from '../../user-actors/types.js'
+import type { Actor, States, SystemOptions } from '../user-actors/types.js'
 
 export interface Lab {
   /** Names the lab's files. A solution has the line `export const lab = 'NAME'`. Lower-case letters, digits and "-". */

@@ -1,10 +1,10 @@
 /** One object in detail: its YAML, its events and why it exists or was deleted. Building it cannot affect the run. */
 
-import { explainFrom } from '../../api/causes/explain.js'
-import type { Explanation } from '../../api/causes/explanation.js'
-import { type BlockerLine, type ExplanationLine, explanationLines } from '../../api/causes/format.js'
-import { toYaml } from '../../api/codec/yaml-text.js'
 import { messageOf } from '../../base/errors.js'
+import { toYaml } from '../../kubernetes/api/codec/yaml-text.js'
+import { explainFrom } from '../../kubernetes/why/explain.js'
+import type { Explanation } from '../../kubernetes/why/explanation.js'
+import { type BlockerLine, type ExplanationLine, explanationLines } from '../../kubernetes/why/format.js'
 import type { ObjectRef } from './actions.js'
 import type { Session } from './session.js'
 import { type Status, statusOf } from './status.js'

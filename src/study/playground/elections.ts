@@ -1,5 +1,5 @@
 /** Describes Raft elections in words, by comparing each member's state with its previous state. Raft itself reports no events. */
-import { type NodeId, noNode, type Role } from '../../raft/types.js'
+import { type NodeId, noNode, type Role } from '../../store/raft/types.js'
 import type { Remark } from './remark.js'
 
 interface MemberState {

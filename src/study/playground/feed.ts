@@ -1,9 +1,10 @@
 /** The playground's history: the user's actions, the writes to the API, the actors that went down or came back, and the store's elections. */
-import type { CauseStep } from '../../api/causes/explanation.js'
-import { explanationLines } from '../../api/causes/format.js'
-import type { KubeObject } from '../../api/meta/object.js'
+
 import type { Clock } from '../../base/clock.js'
-import type { ActorEvent } from '../../chaos/fault-target.js'
+import type { ActorEvent } from '../../faults/fault-target.js'
+import type { KubeObject } from '../../kubernetes/api/meta/object.js'
+import type { CauseStep } from '../../kubernetes/why/explanation.js'
+import { explanationLines } from '../../kubernetes/why/format.js'
 import { describeAction, type ObjectRef, type TimedAction } from './actions.js'
 import { type Change, isEvent } from './objects.js'
 import type { Output } from './perform.js'

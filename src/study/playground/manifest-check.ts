@@ -1,14 +1,15 @@
 /** Checks pasted YAML as `troupe check` does with its default options, on the calling thread. */
-import { parseLocatedDocuments } from '../../api/codec/yaml.js'
+
 import { CodedError, messageOf } from '../../base/errors.js'
 import { posixShell } from '../../base/shell.js'
-import { invalidManifest, objectsOf } from '../../client/manifest-objects.js'
-import { skimManifests } from '../../client/manifest-skim.js'
-import { type Manifest, parseManifestText } from '../../client/manifest-text.js'
-import { ReleaseSize, runManifestCheck } from '../../manifests/check.js'
-import { manifestReportHtml } from '../../manifests/report/html.js'
-import { rehearse } from '../../manifests/scenario.js'
-import type { ManifestFinding } from '../../manifests/types.js'
+import { ReleaseSize, runManifestCheck } from '../../finders/manifests/check.js'
+import { manifestReportHtml } from '../../finders/manifests/report/html.js'
+import { rehearse } from '../../finders/manifests/scenario.js'
+import type { ManifestFinding } from '../../finders/manifests/types.js'
+import { parseLocatedDocuments } from '../../kubernetes/api/codec/yaml.js'
+import { invalidManifest, objectsOf } from '../../kubernetes/client/manifest-objects.js'
+import { skimManifests } from '../../kubernetes/client/manifest-skim.js'
+import { type Manifest, parseManifestText } from '../../kubernetes/client/manifest-text.js'
 import { limits } from './limits.js'
 import type { Environment } from './run.js'
 

@@ -1,7 +1,8 @@
 /** Reads the objects of an apply. */
-import { parseYamlDocuments } from '../../api/codec/yaml.js'
-import type { KubeObject } from '../../api/meta/object.js'
+
 import { CodedError, messageOf } from '../../base/errors.js'
+import { parseYamlDocuments } from '../../kubernetes/api/codec/yaml.js'
+import type { KubeObject } from '../../kubernetes/api/meta/object.js'
 
 const invalid = (reason: string): CodedError => new CodedError('InvalidManifest', `Cannot apply: ${reason}`)
 

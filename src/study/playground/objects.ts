@@ -1,7 +1,8 @@
 /** A copy of the cluster's objects, kept from the store's changes. Reading it sends no message, so it cannot affect the run. */
-import type { KubeObject } from '../../api/meta/object.js'
-import type { Event, Node } from '../../api/types/core-v1.js'
-import type { ObjectEvent } from '../../checks/invariants/observed.js'
+
+import type { ObjectEvent } from '../../faults/verdicts/invariants/observed.js'
+import type { KubeObject } from '../../kubernetes/api/meta/object.js'
+import type { Event, Node } from '../../kubernetes/api/types/core-v1.js'
 import { keyOf, type ObjectRef } from './actions.js'
 
 export interface Tracked {

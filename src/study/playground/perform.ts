@@ -1,10 +1,11 @@
 /** Carries out an action inside the simulation, as kubectl or as the operator of the machines. */
-import { type KubeObject, parseApiVersion } from '../../api/meta/object.js'
-import { ApiError } from '../../api/meta/status.js'
+
 import { CodedError, messageOf } from '../../base/errors.js'
-import { type Client, createClient } from '../../client/client.js'
-import { type ResourceType, resourceType } from '../../client/resources.js'
-import type { ScenarioContext } from '../../sim/scenario-context.js'
+import type { ScenarioContext } from '../../cluster/sim/scenario-context.js'
+import { type KubeObject, parseApiVersion } from '../../kubernetes/api/meta/object.js'
+import { ApiError } from '../../kubernetes/api/meta/status.js'
+import { type Client, createClient } from '../../kubernetes/client/client.js'
+import { type ResourceType, resourceType } from '../../kubernetes/client/resources.js'
 import { type Action, nameOf, type ObjectRef } from './actions.js'
 import { readManifests } from './manifests.js'
 

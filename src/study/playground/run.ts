@@ -3,9 +3,9 @@
  * caller divides the time into calls of advance() has no effect on the run.
  */
 import { CodedError, messageOf } from '../../base/errors.js'
-import type { ScenarioContext } from '../../sim/scenario-context.js'
-import { observeObjects } from '../../sim/scenarios/observer.js'
-import { type DrivenSimulation, type SimulateOptions, simulate } from '../../sim/simulation.js'
+import type { ScenarioContext } from '../../cluster/sim/scenario-context.js'
+import { observeObjects } from '../../cluster/sim/scenarios/observer.js'
+import { type DrivenSimulation, type SimulateOptions, simulate } from '../../cluster/sim/simulation.js'
 import { describeAction, type TimedAction } from './actions.js'
 import { Elections } from './elections.js'
 import { Feed } from './feed.js'

@@ -1,12 +1,12 @@
 /** An object's state in a few words, as in the columns of `kubectl get`. */
-import type { KubeObject } from '../../api/meta/object.js'
-import { nodeRow } from '../../api/printers/cluster.js'
-import { podRow } from '../../api/printers/pod.js'
-import { jobRow } from '../../api/printers/workloads.js'
-import type { DaemonSet, Deployment } from '../../api/types/apps-v1.js'
-import type { CronJob, Job } from '../../api/types/batch-v1.js'
-import type { Node, PersistentVolumeClaim, Pod, ResourceQuota, Service } from '../../api/types/core-v1.js'
-import type { EndpointSlice } from '../../api/types/discovery-v1.js'
+import type { KubeObject } from '../../kubernetes/api/meta/object.js'
+import { nodeRow } from '../../kubernetes/api/printers/cluster.js'
+import { podRow } from '../../kubernetes/api/printers/pod.js'
+import { jobRow } from '../../kubernetes/api/printers/workloads.js'
+import type { DaemonSet, Deployment } from '../../kubernetes/api/types/apps-v1.js'
+import type { CronJob, Job } from '../../kubernetes/api/types/batch-v1.js'
+import type { Node, PersistentVolumeClaim, Pod, ResourceQuota, Service } from '../../kubernetes/api/types/core-v1.js'
+import type { EndpointSlice } from '../../kubernetes/api/types/discovery-v1.js'
 
 type Tone = 'ok' | 'warn' | 'bad' | 'neutral'
 

@@ -1,6 +1,7 @@
 /** What the page shows of a paused run, as plain data. Building it sends no message, so it cannot affect the run. */
-import type { Pod } from '../../api/types/core-v1.js'
+
 import type { TreeNode } from '../../kernel/supervision/supervisor.js'
+import type { Pod } from '../../kubernetes/api/types/core-v1.js'
 import type { ObjectRef } from './actions.js'
 import type { ActionEntry, Entry } from './feed.js'
 import type { Tracked } from './objects.js'

@@ -1,14 +1,15 @@
 /**
  * Finds what an object is waiting for, as `troupe why` does. It reads the playground's copy of the objects, so it cannot affect the run.
  */
-import { findBlockers } from '../../api/causes/blockers/find.js'
-import type { ClusterView, Type } from '../../api/causes/blockers/inquiry.js'
-import type { ObjectName } from '../../api/causes/explanation.js'
-import { type BlockerLine, blockerLines } from '../../api/causes/format.js'
-import { ObjectWrites } from '../../api/causes/writes.js'
-import { type ApiObject, parseApiVersion } from '../../api/meta/object.js'
+
 import { defined } from '../../base/assert.js'
-import { withComponents } from '../../chaos/why/explain.js'
+import { withComponents } from '../../faults/explain.js'
+import { type ApiObject, parseApiVersion } from '../../kubernetes/api/meta/object.js'
+import { findBlockers } from '../../kubernetes/why/blockers/find.js'
+import type { ClusterView, Type } from '../../kubernetes/why/blockers/inquiry.js'
+import type { ObjectName } from '../../kubernetes/why/explanation.js'
+import { type BlockerLine, blockerLines } from '../../kubernetes/why/format.js'
+import { ObjectWrites } from '../../kubernetes/why/writes.js'
 import type { ObjectRef } from './actions.js'
 import type { Session } from './session.js'
 

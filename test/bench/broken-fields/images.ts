@@ -5,8 +5,8 @@
 import { readFileSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join, posix } from 'node:path'
-import { openImageStore } from '../../../src/images/drivers/store.js'
-import { parseReference } from '../../../src/images/reference.js'
+import { openImageStore } from '../../../src/kubernetes/images/drivers/store.js'
+import { parseReference } from '../../../src/kubernetes/images/reference.js'
 import { type BuiltImage, buildImage, type Entry, ociArchiveOf } from '../../support/image-builder.js'
 import { isBatch, isWorkload, type Manifest, probesOf, selects, templateOf } from './applications.js'
 

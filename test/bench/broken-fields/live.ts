@@ -2,8 +2,8 @@
  * Installs changed versions of an application on a live cluster, one at a time. It labels each installation as refused, harmless or a
  * failure, and records what `troupe why` reports about it.
  */
-import { parseReference } from '../../../src/images/reference.js'
-import { type Cluster, createCluster, type Explanation } from '../../../src/index.js'
+import { parseReference } from '../../../src/kubernetes/images/reference.js'
+import { type Cluster, createCluster, type Explanation } from '../../../src/library/index.js'
 import { startRegistry } from '../../support/registry.js'
 import { type Application, containersOf, isWorkload, type Manifest, namespaceOf, refOf } from './applications.js'
 import { provideImages } from './images.js'

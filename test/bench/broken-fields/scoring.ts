@@ -1,5 +1,5 @@
 /** Decides whether an answer of `why` names a change, and what the check of manifests says that it did not say before the change. */
-import type { Blocker, ManifestResult } from '../../../src/entry/sim.js'
+import type { Blocker, ManifestResult } from '../../../src/library/sim.js'
 import type { Manifest } from './applications.js'
 import { type Change, keyOf } from './changes.js'
 import type { Answer } from './live.js'

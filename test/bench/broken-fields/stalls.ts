@@ -1,6 +1,6 @@
 /** Decides whether the workloads of an installed application come up and stay up. The cluster's clock skips delays and back-offs. */
 import { setTimeout as sleep } from 'node:timers/promises'
-import type { Cluster } from '../../../src/index.js'
+import type { Cluster } from '../../../src/library/index.js'
 import { containersOf, isWorkload, type Manifest, namespaceOf, probesOf, refOf } from './applications.js'
 
 export interface Stall {

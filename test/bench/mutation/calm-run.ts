@@ -6,8 +6,8 @@ import { join } from 'node:path'
 import { createInterface } from 'node:readline'
 import { setTimeout as sleep } from 'node:timers/promises'
 import { parse } from 'yaml'
-import { createCluster } from '../../../src/index.js'
-import { operators } from '../../hunt/fixtures.js'
+import { createCluster } from '../../../src/library/index.js'
+import { operators } from '../../finders/hunt/fixtures.js'
 
 const steps = parse(readFileSync(join(operators, 'bucket-workload.yaml'), 'utf8'))
 const stepLimitMs = 5_000

@@ -32,7 +32,7 @@ export function buildWithMutants(folder, sites) {
     ...Object.fromEntries(sites.map((site) => [mutantName(site), { about: site.operator, patches: [patchOf(site, site.replace)] }])),
     [reachProbe]: { about: '', patches: sites.map((site) => patchOf(site, `globalThis.reachedSites.add('${site.id}'), $0`)) },
   }
-  edit(join(folder, 'src/sim/mutants/catalog.ts'), (text) =>
+  edit(join(folder, 'src/cluster/sim/mutants/catalog.ts'), (text) =>
     text.replace('  raft: raftMutants,', (line) => `${line}\n  generated: ${JSON.stringify(table)},`),
   )
   // The build of an earlier commit may not know `occurrence`.

@@ -1,5 +1,5 @@
 /**
- * Scores the search of actor faults on generated bugs. See src/sim/mutants/README.md#generated-mutants. Run it in the checkout's root:
+ * Scores the search of actor faults on generated bugs. See src/cluster/sim/mutants/README.md#generated-mutants. Run it in the checkout's root:
  *
  *   node dist/test/bench/mutation/main.js [--revision COMMIT] [--seed SEED] [--count N] [--jobs N] [--live N] FOLDER
  *

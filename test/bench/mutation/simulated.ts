@@ -30,7 +30,7 @@ const noFaults = { name: 'none', stage: 'sim', seed: '1', duration: '5s', steps:
 
 /** Runs the commit without a mutant, and records the cost of each run and the sites that it reaches. */
 export async function reference(folder) {
-  const hasOneSearch = existsSync(join(folder, 'src/sim/scenarios/everything.ts'))
+  const hasOneSearch = existsSync(join(folder, 'src/cluster/sim/scenarios/everything.ts'))
   // A commit without the scenario `everything` runs its other scenarios in turn.
   const scenarios = hasOneSearch ? ['everything'] : ['store', 'contention', 'storm', 'store', 'contention', 'controllers', 'tour']
   const calm = [

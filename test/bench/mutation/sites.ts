@@ -10,15 +10,15 @@ const { SyntaxKind } = ts
 
 /** The files to mutate, by area. The excluded files of the store only inject faults or observe it. */
 export const areas = {
-  raft: /^src\/raft\//,
-  store: /^src\/store\/(?!faults\/|raft-probe|raft-history|instruments|replica-status)/,
+  raft: /^src\/store\/raft\//,
+  store: /^src\/store\/(?!raft\/|etcd\/|faults\/|raft-probe|raft-history|instruments|replica-status)/,
   writes:
-    /^src\/apiserver\/(resource\/(commit|create|update|delete|delete-collection|patch|put|distinct-versions|fencing|reset-fence)|subresources\/(binding|eviction)|pipeline\/stale-refusals)\.ts/,
-  watches: /^src\/apiserver\/(resource\/(watch|read|progress|compaction)\.ts|watch-cache\/)/,
-  allocation: /^src\/apiserver\/(allocation\/(service-allocation|allocation|addresses)|admission\/resource-quota)\.ts/,
-  informers: /^src\/client\/(informer|reflector|indexer|consistency|kept-watches|workqueue|key-timers)\.ts/,
-  framework: /^src\/controllers\/framework\/[\w-]+\.ts/,
-  binder: /^src\/controllers\/persistentvolume-binder\//,
+    /^src\/kubernetes\/apiserver\/(resource\/(commit|create|update|delete|delete-collection|patch|put|distinct-versions|fencing|reset-fence)|subresources\/(binding|eviction)|pipeline\/stale-refusals)\.ts/,
+  watches: /^src\/kubernetes\/apiserver\/(resource\/(watch|read|progress|compaction)\.ts|watch-cache\/)/,
+  allocation: /^src\/kubernetes\/apiserver\/(allocation\/(service-allocation|allocation|addresses)|admission\/resource-quota)\.ts/,
+  informers: /^src\/kubernetes\/client\/(informer|reflector|indexer|consistency|kept-watches|workqueue|key-timers)\.ts/,
+  framework: /^src\/kubernetes\/controllers\/framework\/[\w-]+\.ts/,
+  binder: /^src\/kubernetes\/controllers\/persistentvolume-binder\//,
 }
 
 const boundaries = { '<': '<=', '<=': '<', '>': '>=', '>=': '>' }
@@ -80,7 +80,7 @@ export function sitesIn(root, file, changesOf = changesAt) {
 /** The files that the simulator loads from its patched copy of the components. */
 async function simulatedFiles(root) {
   const options = { bundle: true, packages: 'external', platform: 'node', format: 'esm', logLevel: 'silent', write: false, metafile: true }
-  const { metafile } = await build({ ...options, absWorkingDir: root, entryPoints: ['src/sim/mutants/components.ts'] })
+  const { metafile } = await build({ ...options, absWorkingDir: root, entryPoints: ['src/cluster/sim/mutants/components.ts'] })
   return Object.keys(metafile.inputs).sort()
 }
 

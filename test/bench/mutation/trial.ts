@@ -16,8 +16,8 @@ const cpuSeconds = () => {
 process.once('message', async ({ folder, mutant, runs, budget }) => {
   setMaxListeners(0)
   const load = (path) => import(pathToFileURL(join(folder, 'dist/src', path)).href)
-  const [{ executeRun }, { loadComponents }] = await Promise.all([load('sim/run.js'), load('sim/mutants/load.js')])
-  const { parsePlan } = await load('chaos/plan/parse-plan.js')
+  const [{ executeRun }, { loadComponents }] = await Promise.all([load('cluster/sim/run.js'), load('cluster/sim/mutants/load.js')])
+  const { parsePlan } = await load('faults/plan/parse-plan.js')
   globalThis.reachedSites = new Set()
   await loadComponents([mutant])
   const atLoad = [...globalThis.reachedSites]

@@ -1,12 +1,12 @@
 /** Finds every list, map, count and text in the schemas of the served kinds, and builds objects around them. */
 
-import { apiVersionOf } from '../../../src/api/meta/object.js'
-import { enumValuesOf } from '../../../src/api/openapi/enumerations.js'
-import { childType, typeOf } from '../../../src/api/patch/typed-value.js'
-import { builtinRegistry } from '../../../src/api/registry.js'
-import type { TypeSchema } from '../../../src/api/schema/types.js'
 import { defaultKubernetesVersion } from '../../../src/base/kubernetes-version.js'
 import { isRecord } from '../../../src/base/records.js'
+import { apiVersionOf } from '../../../src/kubernetes/api/meta/object.js'
+import { enumValuesOf } from '../../../src/kubernetes/api/openapi/enumerations.js'
+import { childType, typeOf } from '../../../src/kubernetes/api/patch/typed-value.js'
+import { builtinRegistry } from '../../../src/kubernetes/api/registry.js'
+import type { TypeSchema } from '../../../src/kubernetes/api/schema/types.js'
 import { hasSubresource, type Sample, samplesOf, subresourceFields } from '../../oracle/seeded/samples.js'
 
 type Form = 'list' | 'map' | 'count' | 'text'

@@ -1,5 +1,5 @@
 /** Sends one field's values to a cluster, and resets the cluster after each value. */
-import type { Checkpoint, Cluster } from '../../../src/index.js'
+import type { Checkpoint, Cluster } from '../../../src/library/index.js'
 import { until } from '../../support/cluster.js'
 import { ownUsage } from '../usage.js'
 import type { Measured, Server } from './server.js'

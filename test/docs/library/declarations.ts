@@ -36,7 +36,7 @@ export const entryPoints: EntryPoint[] = sources.map(({ name, file }) => {
 export const fileOf = (node: ts.Node): string => relative(root, node.getSourceFile().fileName).replaceAll('\\', '/')
 
 /** False for the declarations of JavaScript, Node, other packages and the Kubernetes API. */
-export const isOwn = (node: ts.Node): boolean => /^src\/(?!api\/types\/|api\/meta\/status)/.test(fileOf(node))
+export const isOwn = (node: ts.Node): boolean => /^src\/(?!kubernetes\/api\/(types\/|meta\/status))/.test(fileOf(node))
 
 /** The doc comment as Markdown. */
 export function proseOf(documented: ts.Symbol | ts.Signature): string {

@@ -4,7 +4,7 @@
  */
 import { appendFileSync, existsSync, mkdtempSync, rmSync } from 'node:fs'
 import { join } from 'node:path'
-import { type Cluster, createCluster } from '../../../src/index.js'
+import { type Cluster, createCluster } from '../../../src/library/index.js'
 import { until } from '../../support/until.js'
 import type { Case } from './cases.js'
 import { type Helm, type RunningHelm, releaseName, startHelm } from './helm.js'

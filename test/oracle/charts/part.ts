@@ -5,7 +5,7 @@
 import { existsSync } from 'node:fs'
 import { resolve } from 'node:path'
 import { parseArgs } from 'node:util'
-import type { Cluster } from '../../../src/index.js'
+import type { Cluster } from '../../../src/library/index.js'
 import { type Case, caseIn, chartsIn, writeCase } from './cases.js'
 import { runCheck } from './check.js'
 import { type Helm, helmAt } from './helm.js'

@@ -2,7 +2,7 @@
  * Moves a live cluster forward by releasing pods and advancing its clock, and decides when the cluster is at rest and will not change
  * again.
  */
-import type { Cluster } from '../../../src/index.js'
+import type { Cluster } from '../../../src/library/index.js'
 import type { Manifest } from './draft.js'
 
 export const patiently = { timeoutMs: 600_000 }

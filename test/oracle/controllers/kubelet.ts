@@ -1,6 +1,6 @@
 /** Writes the statuses of nodes and pods. The same writes reach both control planes, so that only their controllers are compared. */
 import { isDeepStrictEqual } from 'node:util'
-import type { Loose } from '../../apiserver/golden/replay.js'
+import type { Loose } from '../../kubernetes/apiserver/golden/replay.js'
 import { pathOf } from './kinds.js'
 import type { Plane } from './plane.js'
 import { comparable, sorted } from './snapshot.js'

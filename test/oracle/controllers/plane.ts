@@ -1,7 +1,7 @@
 /** One control plane, as the sequences see it: its watches, its nodes' heartbeats, and a measure of how promptly its controllers react. */
 import { createInterface } from 'node:readline'
 import { setTimeout } from 'node:timers/promises'
-import type { Loose } from '../../apiserver/golden/replay.js'
+import type { Loose } from '../../kubernetes/apiserver/golden/replay.js'
 import { until } from '../../support/until.js'
 import type { Open, Send } from '../servers.js'
 import { apiVersions, pathOf } from './kinds.js'

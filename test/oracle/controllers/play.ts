@@ -1,6 +1,6 @@
 /** Plays one sequence on two control planes in step, and compares them whenever both have come to rest. */
 import { setTimeout } from 'node:timers/promises'
-import { type Difference, differences } from '../../apiserver/golden/judge.js'
+import { type Difference, differences } from '../../kubernetes/apiserver/golden/judge.js'
 import { until } from '../../support/until.js'
 import { actAsKubelet, addNode } from './kubelet.js'
 import type { Plane } from './plane.js'

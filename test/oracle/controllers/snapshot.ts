@@ -1,5 +1,5 @@
 /** What is compared: a sequence's objects, their field managers and their events, without what differs between two runs of upstream. */
-import type { Loose } from '../../apiserver/golden/replay.js'
+import type { Loose } from '../../kubernetes/apiserver/golden/replay.js'
 import { namespacePattern } from './plane.js'
 import type { Space } from './space.js'
 

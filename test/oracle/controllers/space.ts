@@ -1,6 +1,6 @@
 /** One run of a sequence on one control plane. It has a namespace, whose name replaces `{ns}` in every request. */
 import { setTimeout } from 'node:timers/promises'
-import type { Loose } from '../../apiserver/golden/replay.js'
+import type { Loose } from '../../kubernetes/apiserver/golden/replay.js'
 import { apiVersions, pathOf } from './kinds.js'
 import { type Observer, type Plane, Refusal } from './plane.js'
 

@@ -1,7 +1,7 @@
 /** The steps that several families of sequences use. A step does not depend on the steps before it, so that any can be left out. */
 import { messageOf } from '../../../src/base/errors.js'
 import type { Random } from '../../../src/base/random.js'
-import type { Loose } from '../../apiserver/golden/replay.js'
+import type { Loose } from '../../kubernetes/apiserver/golden/replay.js'
 import { endPod, hostLabel, isActive, type NodeSpec, podsOf, runPod, zoneLabel } from './kubelet.js'
 import { sorted } from './snapshot.js'
 import { type Space, unlessRefused } from './space.js'

@@ -1,6 +1,7 @@
 /** Seeded Services of every kind with their endpoints, and the names to query. */
-import { parseIp } from '../../../src/api/validation/ip.js'
+
 import type { Random } from '../../../src/base/random.js'
+import { parseIp } from '../../../src/kubernetes/api/validation/ip.js'
 import { isOld } from './servers.js'
 
 const serviceNameLabel = 'kubernetes.io/service-name'

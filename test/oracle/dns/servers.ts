@@ -5,11 +5,11 @@ import { once } from 'node:events'
 import { connect } from 'node:net'
 import { buffer } from 'node:stream/consumers'
 import packet from 'dns-packet'
-import { dnsActor } from '../../../src/node/dns/actor.js'
-import { addressResponse } from '../../../src/node/dns/addresses.js'
-import { createNameSockets, dnsPorts } from '../../../src/node/dns/drivers/sockets.js'
-import { emptyResponse } from '../../../src/node/dns/message.js'
-import { realContext } from '../../node/support/kubelet-harness.js'
+import { dnsActor } from '../../../src/kubernetes/node/dns/actor.js'
+import { addressResponse } from '../../../src/kubernetes/node/dns/addresses.js'
+import { createNameSockets, dnsPorts } from '../../../src/kubernetes/node/dns/drivers/sockets.js'
+import { emptyResponse } from '../../../src/kubernetes/node/dns/message.js'
+import { realContext } from '../../kubernetes/node/support/kubelet-harness.js'
 
 export const version = /CoreDNS-(\S+)/.exec(String(spawnSync('coredns', ['-version']).stdout))?.[1]
 /** Whether CoreDNS is the release from 2021, which is the only one on conda-forge. */

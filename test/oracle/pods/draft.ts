@@ -1,6 +1,6 @@
 /** A pod under construction. Its containers obey files in a hostPath directory, so that a step can end them or fail their probes. */
 
-import type { Loose } from '../../apiserver/golden/replay.js'
+import type { Loose } from '../../kubernetes/apiserver/golden/replay.js'
 import { busyboxImage } from '../../support/containerd.js'
 
 /** In the order of the manifest, which is not alphabetical. */

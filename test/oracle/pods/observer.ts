@@ -1,6 +1,6 @@
 /** Watches the pods and their events. Each run of a sequence has one pod, in its own namespace. */
-import type { Event, Pod } from '../../../src/api/types/core-v1.js'
-import type { Cluster } from '../../../src/index.js'
+import type { Event, Pod } from '../../../src/kubernetes/api/types/core-v1.js'
+import type { Cluster } from '../../../src/library/index.js'
 
 export interface Observed {
   pod?: Pod

@@ -1,6 +1,6 @@
 /** Waits until two runs of a pod have both come to rest, and compares them. A kubelet cannot report that it has finished. */
 import { setTimeout as sleep } from 'node:timers/promises'
-import type { ContainerStatus } from '../../../src/api/types/core-v1.js'
+import type { ContainerStatus } from '../../../src/kubernetes/api/types/core-v1.js'
 import { type Name, roles } from './draft.js'
 import type { Observer } from './observer.js'
 import type { PodRun } from './pod-run.js'

@@ -1,7 +1,7 @@
 /** What is compared of a pod: its status and events, without the values that differ between two runs on upstream's kubelet. */
-import type { ContainerStatus, Event, Pod } from '../../../src/api/types/core-v1.js'
-import { differences } from '../../apiserver/golden/judge.js'
-import type { Loose } from '../../apiserver/golden/replay.js'
+import type { ContainerStatus, Event, Pod } from '../../../src/kubernetes/api/types/core-v1.js'
+import { differences } from '../../kubernetes/apiserver/golden/judge.js'
+import type { Loose } from '../../kubernetes/apiserver/golden/replay.js'
 import type { PodRun } from './pod-run.js'
 
 export interface Snapshot {

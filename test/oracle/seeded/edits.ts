@@ -1,10 +1,11 @@
 /** Seeded changes to one field of an object. The schema supplies the fields that the object lacks, so any field can be chosen. */
-import { enumValuesOf } from '../../../src/api/openapi/enumerations.js'
-import { childType, typeOf } from '../../../src/api/patch/typed-value.js'
-import type { TypeSchema } from '../../../src/api/schema/types.js'
+
 import type { Random } from '../../../src/base/random.js'
 import { isRecord } from '../../../src/base/records.js'
-import type { Loose } from '../../apiserver/golden/replay.js'
+import { enumValuesOf } from '../../../src/kubernetes/api/openapi/enumerations.js'
+import { childType, typeOf } from '../../../src/kubernetes/api/patch/typed-value.js'
+import type { TypeSchema } from '../../../src/kubernetes/api/schema/types.js'
+import type { Loose } from '../../kubernetes/apiserver/golden/replay.js'
 import type { Sample } from './samples.js'
 
 type Path = readonly (string | number)[]

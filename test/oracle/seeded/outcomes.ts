@@ -1,6 +1,6 @@
 /** Describes how two servers' outcomes of one step differ, in a few short lines. */
-import { differences } from '../../apiserver/golden/judge.js'
-import type { Loose } from '../../apiserver/golden/replay.js'
+import { differences } from '../../kubernetes/apiserver/golden/judge.js'
+import type { Loose } from '../../kubernetes/apiserver/golden/replay.js'
 import type { Outcome } from './subject.js'
 
 export const abbreviated = (text: string): string => text.replace(/x{40,}/g, ({ length }) => `x{${length}}`)

@@ -2,13 +2,13 @@
 
 import { readFileSync } from 'node:fs'
 import { parse } from 'yaml'
-import { customKinds } from '../../../src/api/custom/kinds.js'
-import type { Kind } from '../../../src/api/kind.js'
-import { apiVersionOf } from '../../../src/api/meta/object.js'
-import { builtinRegistry } from '../../../src/api/registry.js'
 import type { KubernetesVersion } from '../../../src/base/kubernetes-version.js'
 import type { Random } from '../../../src/base/random.js'
-import type { Loose } from '../../apiserver/golden/replay.js'
+import { customKinds } from '../../../src/kubernetes/api/custom/kinds.js'
+import type { Kind } from '../../../src/kubernetes/api/kind.js'
+import { apiVersionOf } from '../../../src/kubernetes/api/meta/object.js'
+import { builtinRegistry } from '../../../src/kubernetes/api/registry.js'
+import type { Loose } from '../../kubernetes/apiserver/golden/replay.js'
 import { until } from '../../support/cluster.js'
 import type { Send } from '../servers.js'
 

@@ -1,5 +1,5 @@
 /** One generated write, as data that does not depend on a server, and the HTTP request that it becomes. */
-import type { Loose } from '../../apiserver/golden/replay.js'
+import type { Loose } from '../../kubernetes/apiserver/golden/replay.js'
 import { type Edit, printEdit, withEdit } from './edits.js'
 import { collectionOf, type Sample } from './samples.js'
 

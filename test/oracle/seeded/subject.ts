@@ -1,5 +1,5 @@
 /** One object on one server. It runs steps, and replaces the values that the server chose, so that two servers' outcomes compare. */
-import type { Loose } from '../../apiserver/golden/replay.js'
+import type { Loose } from '../../kubernetes/apiserver/golden/replay.js'
 import { type Answer, until } from '../../support/cluster.js'
 import type { Both, Send } from '../servers.js'
 import { hasOwnController, type Sample } from './samples.js'

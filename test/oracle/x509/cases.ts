@@ -2,8 +2,9 @@
  * Generates the cases for the comparison with Go's X.509 code. A family is one generator, such as for name constraints. A case is named
  * `SEED/FAMILY/NUMBER`, and its name seeds all its random choices, so it can be replayed alone.
  */
+
+import { derOctets, nameTags, derSequence as seq } from '../../../src/base/pki/der.js'
 import { createRandom, type Random } from '../../../src/base/random.js'
-import { derOctets, nameTags, derSequence as seq } from '../../../src/pki/der.js'
 import { authorityOf, type Draft, draftOf, integer, now, signCertificate, signRequest, text } from './drafts.js'
 import { keyOf } from './keys.js'
 import { type Mutate, mutateBytes, mutateStructure } from './mutations.js'

@@ -1,6 +1,6 @@
 /** DER as a tree that can be edited and encoded again. It does not use the parser under test. */
 import { joinBytes } from '../../../src/base/bytes.js'
-import { derTags, derValue } from '../../../src/pki/der.js'
+import { derTags, derValue } from '../../../src/base/pki/der.js'
 
 export interface DerNode {
   tag: number

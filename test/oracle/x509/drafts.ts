@@ -9,7 +9,7 @@ import {
   derTime,
   derValue,
   derSequence as seq,
-} from '../../../src/pki/der.js'
+} from '../../../src/base/pki/der.js'
 import type { Key } from './keys.js'
 
 export interface Algorithm {

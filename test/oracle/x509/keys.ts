@@ -11,8 +11,8 @@ import {
   generateKeyPairSync,
   sign,
 } from 'node:crypto'
+import { derBits, derInteger, derOctets, derOid, derValue, derSequence as seq } from '../../../src/base/pki/der.js'
 import { createRandom, type Random } from '../../../src/base/random.js'
-import { derBits, derInteger, derOctets, derOid, derValue, derSequence as seq } from '../../../src/pki/der.js'
 import { treeOf } from './der-tree.js'
 
 export interface Key {

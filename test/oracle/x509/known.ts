@@ -1,7 +1,7 @@
 /** The differences from Go that Troupe keeps. They are printed and counted, but do not fail a run. */
 import { isDeepStrictEqual } from 'node:util'
-import { algorithmIdentifierOf } from '../../../src/pki/parse/algorithms.js'
-import { signedOf } from '../../../src/pki/parse/signed.js'
+import { algorithmIdentifierOf } from '../../../src/base/pki/parse/algorithms.js'
+import { signedOf } from '../../../src/base/pki/parse/signed.js'
 import { treeOf } from './der-tree.js'
 import type { GoOutcome } from './go.js'
 import type { Input, Outcome } from './troupe.js'

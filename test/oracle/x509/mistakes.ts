@@ -1,10 +1,10 @@
-/** Bugs that the X.509 fuzzer must find. Each bug is planted in a copy of src/pki that exists only in memory. */
+/** Bugs that the X.509 fuzzer must find. Each bug is planted in a copy of src/base/pki that exists only in memory. */
 import { readFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { build, type PluginBuild } from 'esbuild'
 import type { troupeOutcome } from './troupe.js'
 
-/** The bug replaces the text `correct` with `wrong` in src/pki/`file`.ts. `family` names a group of fuzzer cases that finds the bug. */
+/** The bug replaces the text `correct` with `wrong` in src/base/pki/`file`.ts. `family` names a group of fuzzer cases that finds the bug. */
 type Mistake = readonly [family: string, file: string, correct: string, wrong: string]
 
 export const mistakes: readonly Mistake[] = [
@@ -42,7 +42,7 @@ const root = join(import.meta.dirname, '../../../..')
 
 /** Bundles troupe.ts with the bug in place, and returns that bundle's troupeOutcome(). */
 export async function plant([, file, correct, wrong]: Mistake): Promise<typeof troupeOutcome> {
-  const target = join(root, 'src/pki', `${file}.ts`)
+  const target = join(root, 'src/base/pki', `${file}.ts`)
   const source = readFileSync(target, 'utf8')
   if (!source.includes(correct)) throw new Error(`${target} does not contain ${correct}`)
   const setup = ({ onLoad }: PluginBuild): void =>

@@ -1,6 +1,7 @@
 /** Damages DER in two ways: mutateBytes() edits raw bytes, and mutateStructure() edits one element and corrects the enclosing lengths. */
+
+import { derTags } from '../../../src/base/pki/der.js'
 import type { Random } from '../../../src/base/random.js'
-import { derTags } from '../../../src/pki/der.js'
 import { type DerNode, descendants, encode, treeOf } from './der-tree.js'
 
 export type Mutate = (der: Uint8Array, random: Random) => Uint8Array

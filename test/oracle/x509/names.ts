@@ -1,7 +1,8 @@
 /** Random names for certificates. The vocabulary is small, so that a name often matches a name constraint or a requested host. */
+
+import { derOid, derTags, derValue, nameTags, derSequence as seq } from '../../../src/base/pki/der.js'
+import { ipBytes } from '../../../src/base/pki/x509.js'
 import type { Random } from '../../../src/base/random.js'
-import { derOid, derTags, derValue, nameTags, derSequence as seq } from '../../../src/pki/der.js'
-import { ipBytes } from '../../../src/pki/x509.js'
 import { attributeIds, set, text } from './drafts.js'
 
 export const several = <Item>(random: Random, min: number, max: number, make: () => Item): Item[] =>

@@ -1,6 +1,6 @@
-/** `npm run oracle -- x509`: a differential fuzzer that compares src/pki with Go's crypto/x509. */
+/** `npm run oracle -- x509`: a differential fuzzer that compares src/base/pki with Go's crypto/x509. */
 import { parseArgs } from 'node:util'
-import { pemOfDer } from '../../../src/pki/der.js'
+import { pemOfDer } from '../../../src/base/pki/der.js'
 import { caseNames, familyOf } from './cases.js'
 import { type Comparison, casesNamed, compare, describe, isAccepted, isFailure } from './compare.js'
 import { goVersion, noGo } from './go.js'

@@ -2,7 +2,7 @@
  * Random variations of a draft, which is a certificate or request that has not been signed yet. A trait is a function that sets one field
  * or extension of a draft, to a value that may or may not be valid.
  */
-import type { Random } from '../../../src/base/random.js'
+
 import {
   derBits,
   derBoolean,
@@ -14,7 +14,8 @@ import {
   derValue,
   nameTags,
   derSequence as seq,
-} from '../../../src/pki/der.js'
+} from '../../../src/base/pki/der.js'
+import type { Random } from '../../../src/base/random.js'
 import { type Algorithm, type Draft, type ExtensionName, integer, now, text } from './drafts.js'
 import { keyKinds, keyOf } from './keys.js'
 import { mutateStructure } from './mutations.js'

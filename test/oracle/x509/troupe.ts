@@ -1,12 +1,12 @@
 /** Runs a case through the functions that Troupe's listeners, webhook clients and signers call. */
-import { DerError } from '../../../src/pki/der.js'
-import { checkPoint, verifySignature } from '../../../src/pki/drivers/signatures.js'
-import { parseSent } from '../../../src/pki/drivers/verify.js'
-import { type Certificate, certificateOf } from '../../../src/pki/parse/certificate.js'
-import { type CertificateRequest, certificateRequestIn } from '../../../src/pki/parse/certificate-request.js'
-import { unlessMalformed } from '../../../src/pki/parse/der-reader.js'
-import { clientProblem, serverProblem } from '../../../src/pki/verify/chain.js'
-import { signatureProblem } from '../../../src/pki/verify/signature.js'
+import { DerError } from '../../../src/base/pki/der.js'
+import { checkPoint, verifySignature } from '../../../src/base/pki/drivers/signatures.js'
+import { parseSent } from '../../../src/base/pki/drivers/verify.js'
+import { type Certificate, certificateOf } from '../../../src/base/pki/parse/certificate.js'
+import { type CertificateRequest, certificateRequestIn } from '../../../src/base/pki/parse/certificate-request.js'
+import { unlessMalformed } from '../../../src/base/pki/parse/der-reader.js'
+import { clientProblem, serverProblem } from '../../../src/base/pki/verify/chain.js'
+import { signatureProblem } from '../../../src/base/pki/verify/signature.js'
 
 /** A certificate chain (`sent` and `roots`) to verify or, if `request` is set, a certificate request. All of them are in DER. */
 export interface Input {

@@ -5,12 +5,12 @@
 import { openSync, readSync } from 'node:fs'
 import { PerformanceObserver } from 'node:perf_hooks'
 import { BroadcastChannel } from 'node:worker_threads'
-import { serveEtcd } from '../../../src/etcd/drivers/server.js'
+import { createMutualTlsServer } from '../../../src/base/pki/drivers/client-certificates.js'
 import { runActor } from '../../../src/kernel/thread/entry.js'
 import { ownThreadId } from '../../../src/kernel/thread/thread-time.js'
-import { createMutualTlsServer } from '../../../src/pki/drivers/client-certificates.js'
 import { storeActor } from '../../../src/store/actor.js'
 import { openDisk } from '../../../src/store/drivers/disk.js'
+import { serveEtcd } from '../../../src/store/etcd/drivers/server.js'
 
 /** Times are in milliseconds. */
 export interface Vitals {

@@ -1,5 +1,5 @@
 /** The actor `api` of the controller lab. It serves the controller and the scenario, and exposes the first broken rule. */
-import type { ActorContext } from '../../../user-actors/types.js'
+import type { ActorContext } from '../../user-actors/types.js'
 import { type ApiObject, backup, type Child, type Database, find, type Kind, kinds, type Spec, type Target } from './objects.js'
 import { workLeft } from './rules.js'
 import { ObjectStore } from './store.js'

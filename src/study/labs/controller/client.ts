@@ -1,5 +1,5 @@
 /** Runs the student's controller with an API client and a cache, as a library such as controller-runtime does. */
-import type { Actor, ActorContext } from '../../../user-actors/types.js'
+import type { Actor, ActorContext } from '../../user-actors/types.js'
 import { type ApiObject, type Child, type Database, find, type Kind, kinds, type Objects, type Target } from './objects.js'
 import { type CacheUpdate, type Listing, requestTimeoutMs } from './watches.js'
 

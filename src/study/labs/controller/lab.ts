@@ -1,7 +1,7 @@
 /** The grader of docs/study/labs/controller.md. Its faults follow Sieve (Sun et al., OSDI 2022): intermediate, stale and unobserved states. */
 
-import { supervisor, worker } from '../../../user-actors/definition.js'
-import type { FaultBudget, States, SystemOptions } from '../../../user-actors/types.js'
+import { supervisor, worker } from '../../user-actors/definition.js'
+import type { FaultBudget, States, SystemOptions } from '../../user-actors/types.js'
 import { defineLab, type Lab, type LabTest } from '../lab.js'
 import { withShortTimeouts } from '../short-timeouts.js'
 import { runWithStragglers } from '../stragglers.js'

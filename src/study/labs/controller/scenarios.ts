@@ -1,5 +1,5 @@
 /** What the user does in the tests of the controller lab, and when the controller crashes or its cache stalls. */
-import type { System } from '../../../user-actors/types.js'
+import type { System } from '../../user-actors/types.js'
 import { ask } from '../lab.js'
 import { longMs } from '../long-wait.js'
 import { violation } from '../violation.js'

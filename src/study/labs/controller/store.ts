@@ -1,6 +1,6 @@
 /** The objects in the lab's API server. It keeps every revision, and the first rule that a write broke. */
 import { CodedError } from '../../../base/errors.js'
-import { canonical } from '../../../user-actors/values.js'
+import { canonical } from '../../user-actors/values.js'
 import { type ApiObject, type Child, type Database, find, type Objects, type Spec, type Target } from './objects.js'
 import { checkDeletion, checkObjects, checkUpdate, SpecHistory } from './rules.js'
 

@@ -1,6 +1,6 @@
 /** Feeds the controller's cache from the API server. Each kind has its own watch, which can stall and skip revisions. */
 import { codeOf } from '../../../base/errors.js'
-import type { ActorContext } from '../../../user-actors/types.js'
+import type { ActorContext } from '../../user-actors/types.js'
 import { longMs } from '../long-wait.js'
 import { type ApiObject, type Kind, kinds, type Objects } from './objects.js'
 

@@ -1,6 +1,6 @@
 /** Clocks that do not run at the normal speed. Raft must be safe at any speed. */
 import type { Timer } from '../../../base/clock.js'
-import type { ActorContext } from '../../../user-actors/types.js'
+import type { ActorContext } from '../../user-actors/types.js'
 
 interface Waiting {
   readonly due: number

@@ -1,5 +1,5 @@
 /** The operations that the Raft labs' scenarios perform on the student's servers: partitions, crashes and status queries. */
-import type { Heal, System } from '../../../user-actors/types.js'
+import type { Heal, System } from '../../user-actors/types.js'
 import { violation } from '../violation.js'
 import type { Copies, Copy, Muting } from './copies.js'
 import type { Leadership } from './observer.js'

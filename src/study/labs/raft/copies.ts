@@ -1,5 +1,5 @@
 /** Records a server's outgoing messages so that a scenario can repeat them, and drops them while it is muted. It ignores their content. */
-import type { ActorContext } from '../../../user-actors/types.js'
+import type { ActorContext } from '../../user-actors/types.js'
 
 export interface Copy {
   readonly from: string

@@ -1,6 +1,6 @@
 /** The grader of docs/study/labs/raft-kv.md. */
 
-import type { SequentialSpec } from '../../../user-actors/types.js'
+import type { SequentialSpec } from '../../user-actors/types.js'
 import { ask, defineLab, type Lab, type LabTest } from '../lab.js'
 import { withShortTimeouts } from '../short-timeouts.js'
 import { type Cluster, deadlineMs, without } from './cluster.js'

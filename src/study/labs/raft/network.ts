@@ -2,7 +2,7 @@
  * An adversary's control over one run: its messages, timers and crashes. It reads only the sender and the receiver of a message, so it
  * works with any protocol. Once the run has a verdict, no method has an effect.
  */
-import { canonical } from '../../../user-actors/values.js'
+import { canonical } from '../../user-actors/values.js'
 import type { MessageInFlight, SteeredRun } from '../types.js'
 import { faultsEnd, isServer } from './cluster.js'
 

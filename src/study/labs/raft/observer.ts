@@ -1,5 +1,5 @@
 /** Records what a student's server announces and applies, and states Raft's safety properties over those records. */
-import type { Properties, StableStorage, States } from '../../../user-actors/types.js'
+import type { Properties, StableStorage, States } from '../../user-actors/types.js'
 import { violation } from '../violation.js'
 
 /** What a server has reported over all its incarnations. It is kept in the server's storage under `grader`, so it survives crashes. */

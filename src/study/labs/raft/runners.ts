@@ -1,5 +1,5 @@
 /** Turns an adversary's plans into the runners of tests. One kind samples random attacks, and the other tries every sequence of moves. */
-import { canonical } from '../../../user-actors/values.js'
+import { canonical } from '../../user-actors/values.js'
 import { steer } from '../steer.js'
 import type { LabTest, Runner, SteeredRun } from '../types.js'
 import { Adversary, type ElectionStyle } from './adversary.js'

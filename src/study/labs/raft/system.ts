@@ -1,6 +1,6 @@
 /** Puts a student's servers and clients in a system, and gives them the handlers through which a scenario inspects and stops them. */
-import { supervisor } from '../../../user-actors/definition.js'
-import type { Actor, ActorContext, FaultBudget, SystemOptions, WorkerDefinition } from '../../../user-actors/types.js'
+import { supervisor } from '../../user-actors/definition.js'
+import type { Actor, ActorContext, FaultBudget, SystemOptions, WorkerDefinition } from '../../user-actors/types.js'
 import { castOnly } from '../lab.js'
 import { clockAt, StoppedClock } from './clock.js'
 import { Cluster, type Status } from './cluster.js'

@@ -1,7 +1,7 @@
 /** The grader of docs/study/labs/shards.md. One actor with storage stands for a replicated group. */
 
-import { supervisor } from '../../../user-actors/definition.js'
-import type { FaultBudget, SystemOptions } from '../../../user-actors/types.js'
+import { supervisor } from '../../user-actors/definition.js'
+import type { FaultBudget, SystemOptions } from '../../user-actors/types.js'
 import { withDeadline } from '../deadline.js'
 import { castOnly, defineLab, type Lab, type LabTest } from '../lab.js'
 import { longMs } from '../long-wait.js'

@@ -1,5 +1,5 @@
 /** The scenarios of the shards lab. Most requests and moves concern the shard x, so that they overlap with each other and with faults. */
-import type { Heal, Names, System } from '../../../user-actors/types.js'
+import type { Heal, Names, System } from '../../user-actors/types.js'
 import { longMs, outwait } from '../long-wait.js'
 import { clients, groups, ShardedStore } from './store.js'
 

@@ -1,6 +1,6 @@
 /** The scenario's handle on a sharded store. It makes the clients' requests, and announces the configurations. */
 import { codeOf } from '../../../base/errors.js'
-import type { SequentialSpec, System } from '../../../user-actors/types.js'
+import type { SequentialSpec, System } from '../../user-actors/types.js'
 import { ask } from '../lab.js'
 import { violation } from '../violation.js'
 

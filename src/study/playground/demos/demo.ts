@@ -1,5 +1,5 @@
 /** A demo runs one part of Troupe alone, in virtual time. Its seed, its settings and the user's actions determine the run. */
-import type { Turn } from '../../../sim/timeline.js'
+import type { Turn } from '../../../cluster/sim/timeline.js'
 import type { Remark } from '../remark.js'
 
 export interface DemoAction {

@@ -1,6 +1,6 @@
 /** A position in a demo's run. Going back starts a new run and replays the actions. Call one method at a time. */
 import { CodedError } from '../../../base/errors.js'
-import type { Turn } from '../../../sim/timeline.js'
+import type { Turn } from '../../../cluster/sim/timeline.js'
 import { limits } from '../limits.js'
 import type { Demo, DemoAction, DemoRun } from './demo.js'
 import { type DemoLink, parseDemoLink } from './link.js'

@@ -1,5 +1,5 @@
 /** The cluster's actors, with the buttons that take them down. */
-import { Card } from '../../../dashboard/ui/components/basics.js'
+import { Card } from '../../dashboard/ui/components/basics.js'
 import type { ActorView } from '../../playground/view.js'
 import { act } from './connection.js'
 

@@ -1,6 +1,6 @@
 /** The YAML editor, and the output of the user's last action. */
 import { useState } from 'preact/hooks'
-import { Card } from '../../../dashboard/ui/components/basics.js'
+import { Card } from '../../dashboard/ui/components/basics.js'
 import { examples } from '../../playground/examples.js'
 import type { PlayerState, Shown } from '../../playground/player.js'
 import { Editor } from '../ui/editor.js'

@@ -1,5 +1,5 @@
 /** The page's side of the worker. The worker outlives the page, so a visit to the lessons does not lose the cluster. */
-import { Store } from '../../../dashboard/ui/lib/store.js'
+import { Store } from '../../dashboard/ui/lib/store.js'
 import type { Action, ObjectRef } from '../../playground/actions.js'
 import type { Command, PlayerState } from '../../playground/player.js'
 

@@ -1,8 +1,8 @@
 /** Play, step, speed, the timeline and the link. The demos' pages use them too. */
 import { useState } from 'preact/hooks'
-import { Dialog } from '../../../dashboard/ui/components/basics.js'
-import { useShortcuts } from '../../../dashboard/ui/lib/keyboard.js'
-import { useRoute } from '../../../dashboard/ui/lib/router.js'
+import { Dialog } from '../../dashboard/ui/components/basics.js'
+import { useShortcuts } from '../../dashboard/ui/lib/keyboard.js'
+import { useRoute } from '../../dashboard/ui/lib/router.js'
 import { limits } from '../../playground/limits.js'
 import type { Command, PlayerState, Shown } from '../../playground/player.js'
 

@@ -1,8 +1,8 @@
 /** Who did what, oldest first. It follows the end unless the user has scrolled up since their last action. */
 import type { ComponentChildren } from 'preact'
 import { useLayoutEffect, useRef } from 'preact/hooks'
-import { Card, Empty } from '../../../dashboard/ui/components/basics.js'
-import { useSize } from '../../../dashboard/ui/lib/size.js'
+import { Card, Empty } from '../../dashboard/ui/components/basics.js'
+import { useSize } from '../../dashboard/ui/lib/size.js'
 import type { Entry } from '../../playground/feed.js'
 import type { View } from '../../playground/view.js'
 import { select, send } from './connection.js'

@@ -1,6 +1,6 @@
 /** The selected object: why it exists or was deleted, its events and its YAML. */
 import { useState } from 'preact/hooks'
-import { Badge, Empty, Notice } from '../../../dashboard/ui/components/basics.js'
+import { Badge, Empty, Notice } from '../../dashboard/ui/components/basics.js'
 import { keyOf, type ObjectRef } from '../../playground/actions.js'
 import type { Details } from '../../playground/details.js'
 import { act, select } from './connection.js'

@@ -1,5 +1,5 @@
 /** The nodes with their pods, and the other objects under their owners. */
-import { Badge, Card, Empty } from '../../../dashboard/ui/components/basics.js'
+import { Badge, Card, Empty } from '../../dashboard/ui/components/basics.js'
 import { keyOf, type ObjectRef } from '../../playground/actions.js'
 import { limits } from '../../playground/limits.js'
 import type { PodView, View, WorkloadView } from '../../playground/view.js'

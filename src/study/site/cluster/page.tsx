@@ -1,7 +1,7 @@
 /** A whole simulated Kubernetes cluster. The address always holds the link to the last paused moment or action. */
 import { useEffect, useLayoutEffect, useRef } from 'preact/hooks'
-import { Empty, Notice } from '../../../dashboard/ui/components/basics.js'
-import { useStore } from '../../../dashboard/ui/lib/store.js'
+import { Empty, Notice } from '../../dashboard/ui/components/basics.js'
+import { useStore } from '../../dashboard/ui/lib/store.js'
 import type { PlayerState, Shown } from '../../playground/player.js'
 import { Actors } from './actors.js'
 import { Apply } from './apply.js'

@@ -3,7 +3,7 @@
 import { readFile } from 'node:fs/promises'
 import { resolve } from 'node:path'
 import { CodedError } from '../../../base/errors.js'
-import { readAssetFolder } from '../../../dashboard/drivers/assets.js'
+import { readAssetFolder } from '../../dashboard/drivers/assets.js'
 import { readLab } from '../../drivers/grading.js'
 import { readLesson, readLessons, studyFile } from '../../drivers/lesson-files.js'
 import { labs } from '../../labs/catalog.js'

@@ -1,8 +1,8 @@
 /** The servers of a Raft lab at one step of a run: their own variables, and what they have passed to announce() and apply(). */
 import { isRecord } from '../../../base/records.js'
-import { parseValue } from '../../../trace/value.js'
-import type { ActorView, ModelRun } from '../../../user-actors/model/protocol.js'
+import { parseValue } from '../../../kernel/trace/value.js'
 import { historyOf, type Leadership } from '../../labs/raft/observer.js'
+import type { ActorView, ModelRun } from '../../user-actors/model/protocol.js'
 import { type LogEntry, type Variables, variablesOf } from './variables.js'
 
 export interface LabServer extends Omit<Variables, 'log' | 'commitIndex'> {

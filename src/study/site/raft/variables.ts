@@ -2,7 +2,7 @@
  * Finds Raft's variables in what a student's server exposes and stores. Students choose their own names and shapes, so any may be absent.
  */
 import { isRecord } from '../../../base/records.js'
-import { formatValue } from '../../../trace/value.js'
+import { formatValue } from '../../../kernel/trace/value.js'
 
 /** 'notLeader': the server exposes only `isLeader: false`, so it may be a follower or a candidate. */
 type Role = 'follower' | 'preCandidate' | 'candidate' | 'leader' | 'notLeader'

@@ -1,6 +1,6 @@
 /** Each actor with its state. What the last step changed is marked, and so are the actors involved in a failure, which come first. */
-import { Badge } from '../../../dashboard/ui/components/basics.js'
-import type { ActorView, ModelRun } from '../../../user-actors/model/protocol.js'
+import { Badge } from '../../dashboard/ui/components/basics.js'
+import type { ActorView, ModelRun } from '../../user-actors/model/protocol.js'
 import { ChoiceButton } from './choices.js'
 import type { Session } from './session.js'
 import { formatValue } from './values.js'

@@ -1,5 +1,5 @@
 /** The state of the manifest check, which outlives its page. The YAML can hold Secrets, so it is never stored or put in the address. */
-import { Store } from '../../../dashboard/ui/lib/store.js'
+import { Store } from '../../dashboard/ui/lib/store.js'
 import { checkExamples } from '../../playground/examples.js'
 import type { CheckRequest, CheckState } from '../../playground/manifest-check.js'
 

@@ -1,7 +1,7 @@
 /** The page that checks pasted manifests. It shows the HTML report of `troupe check` in a frame that runs no scripts. */
 import { useEffect, useState } from 'preact/hooks'
-import { Card, Empty, Notice } from '../../../dashboard/ui/components/basics.js'
-import { useStore } from '../../../dashboard/ui/lib/store.js'
+import { Card, Empty, Notice } from '../../dashboard/ui/components/basics.js'
+import { useStore } from '../../dashboard/ui/lib/store.js'
 import { checkExamples } from '../../playground/examples.js'
 import { cancelCheck, check, input, startCheck } from './check-session.js'
 import { download } from './download.js'

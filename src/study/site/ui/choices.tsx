@@ -1,5 +1,5 @@
 /** What can happen next: the messages in flight, timers and faults. */
-import { type ChoiceView, faultKinds, type MessageView, type ModelRun } from '../../../user-actors/model/protocol.js'
+import { type ChoiceView, faultKinds, type MessageView, type ModelRun } from '../../user-actors/model/protocol.js'
 import type { Session } from './session.js'
 import { formatJson } from './values.js'
 

@@ -1,6 +1,6 @@
 /** The lesson's code, the student's edit of it, and the Check button with its result. */
 import { useState } from 'preact/hooks'
-import { Dialog, Notice } from '../../../dashboard/ui/components/basics.js'
+import { Dialog, Notice } from '../../dashboard/ui/components/basics.js'
 import { download } from './download.js'
 import { Editor } from './editor.js'
 import { outcomes } from './outcomes.js'

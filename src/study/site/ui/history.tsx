@@ -1,8 +1,8 @@
 /** What has happened: a sequence diagram, the list of steps, a failure's summary, or the timeline of a history that is not linearizable. */
 import type { ComponentChildren } from 'preact'
 import { useLayoutEffect, useRef, useState } from 'preact/hooks'
-import { TraceViewer } from '../../../trace/viewer/viewer.js'
-import type { ModelRun } from '../../../user-actors/model/protocol.js'
+import { TraceViewer } from '../../../kernel/trace/viewer/viewer.js'
+import type { ModelRun } from '../../user-actors/model/protocol.js'
 import type { Session } from './session.js'
 import { Summary } from './summary.js'
 import { Timeline } from './timeline.js'

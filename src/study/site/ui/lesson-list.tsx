@@ -1,7 +1,7 @@
 /** The first page: the lessons and labs as a course, in the order of their catalogs. */
 import type { ComponentChildren } from 'preact'
-import { Badge } from '../../../dashboard/ui/components/basics.js'
-import { href } from '../../../dashboard/ui/lib/router.js'
+import { Badge } from '../../dashboard/ui/components/basics.js'
+import { href } from '../../dashboard/ui/lib/router.js'
 import type { Lesson } from '../../lesson-file.js'
 import { pagesOf, type Site } from '../protocol.js'
 import { readDraft } from './drafts.js'

@@ -1,8 +1,8 @@
 /** The run: its controls, the actors, what can happen next, and what has happened. */
 import { useLayoutEffect, useRef, useState } from 'preact/hooks'
 import { messageOf } from '../../../base/errors.js'
-import { Dialog, Empty, Notice } from '../../../dashboard/ui/components/basics.js'
-import { useShortcuts } from '../../../dashboard/ui/lib/keyboard.js'
+import { Dialog, Empty, Notice } from '../../dashboard/ui/components/basics.js'
+import { useShortcuts } from '../../dashboard/ui/lib/keyboard.js'
 import { serverNamesOf } from '../raft/servers.js'
 import { Actors } from './actors.js'
 import { Choices } from './choices.js'

@@ -1,9 +1,9 @@
 /** Shows one step of a Raft lab's run, with the ring of servers and the log grid of the Raft demo page. */
 import { useMemo } from 'preact/hooks'
 import { isRecord } from '../../../base/records.js'
-import type { TraceRecord } from '../../../trace/event.js'
-import { parseValue, shorten } from '../../../trace/value.js'
-import type { MessageView, ModelRun } from '../../../user-actors/model/protocol.js'
+import type { TraceRecord } from '../../../kernel/trace/event.js'
+import { parseValue, shorten } from '../../../kernel/trace/value.js'
+import type { MessageView, ModelRun } from '../../user-actors/model/protocol.js'
 import { firstConflict, isCut, type LabServer, missingVariables, serversOf } from '../raft/servers.js'
 import { Logs } from './demos/raft-logs.js'
 import { Ring, type RingArrow, type RingPacket, type RingServer } from './demos/raft-ring.js'

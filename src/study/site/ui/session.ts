@@ -1,10 +1,10 @@
 /** The state of one open lesson or lab: which code is shown, the run so far, and the last check. */
 import { codeOf, messageOf } from '../../../base/errors.js'
-import { href, type Params } from '../../../dashboard/ui/lib/router.js'
-import { Store } from '../../../dashboard/ui/lib/store.js'
-import type { ChoiceView, ModelRun } from '../../../user-actors/model/protocol.js'
+import { href, type Params } from '../../dashboard/ui/lib/router.js'
+import { Store } from '../../dashboard/ui/lib/store.js'
 import type { TestResult } from '../../labs/grade.js'
 import { shownTest } from '../../labs/score.js'
+import type { ChoiceView, ModelRun } from '../../user-actors/model/protocol.js'
 import type { LabOutline, SiteLesson } from '../protocol.js'
 import type { Position, Request, Results } from '../worker/protocol.js'
 import { readDraft, saveDraft } from './drafts.js'

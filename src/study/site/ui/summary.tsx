@@ -2,8 +2,8 @@
  * A failed run as the terminal prints it, with routine steps folded and the values that changed. A click on an entry jumps to that step.
  */
 import { useLayoutEffect, useRef } from 'preact/hooks'
-import { foldText, remarksAfter } from '../../../user-actors/model/explain/lines.js'
-import type { Explanation } from '../../../user-actors/model/protocol.js'
+import { foldText, remarksAfter } from '../../user-actors/model/explain/lines.js'
+import type { Explanation } from '../../user-actors/model/protocol.js'
 import './summary.css'
 
 interface Props {

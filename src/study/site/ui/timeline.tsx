@@ -1,7 +1,7 @@
 /** A history that is not linearizable. Each operation is a bar from its call to its return. */
 import './timeline.css'
 import { useLayoutEffect, useRef } from 'preact/hooks'
-import type { OperationView } from '../../../user-actors/model/protocol.js'
+import type { OperationView } from '../../user-actors/model/protocol.js'
 import { formatInput, formatJson } from './values.js'
 
 export function Timeline({ operations }: { operations: readonly OperationView[] }) {

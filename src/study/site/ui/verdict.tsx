@@ -1,6 +1,6 @@
 /** The end of a run, and what to do next. In a lesson's original code, a failure is the student's goal. */
 import { useLayoutEffect, useRef } from 'preact/hooks'
-import type { ModelRun, Verdict as RunVerdict } from '../../../user-actors/model/protocol.js'
+import type { ModelRun, Verdict as RunVerdict } from '../../user-actors/model/protocol.js'
 import { lessonHref } from './lesson-list.js'
 import { outcomes } from './outcomes.js'
 import type { Session } from './session.js'

@@ -3,8 +3,6 @@ import { type ImportDeclaration, type Literal, type Node, parse } from 'acorn'
 import { simple } from 'acorn-walk'
 import assert from 'assert/'
 import { CodedError } from '../../../base/errors.js'
-import { defineSystem, reloadableSystem, supervisor, worker } from '../../../user-actors/definition.js'
-import type { SystemDefinition } from '../../../user-actors/types.js'
 import { withDeadline } from '../../labs/deadline.js'
 import { runWithEchoes } from '../../labs/echoes.js'
 import * as lab from '../../labs/lab.js'
@@ -13,6 +11,8 @@ import { runWithRareCrashes } from '../../labs/rare-crashes.js'
 import { withShortTimeouts } from '../../labs/short-timeouts.js'
 import { steer } from '../../labs/steer.js'
 import { runWithStragglers } from '../../labs/stragglers.js'
+import { defineSystem, reloadableSystem, supervisor, worker } from '../../user-actors/definition.js'
+import type { SystemDefinition } from '../../user-actors/types.js'
 
 const modules = new Map<string, object>([
   ['troupe/actors', { CodedError, defineSystem, supervisor, worker }],

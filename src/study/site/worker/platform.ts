@@ -1,6 +1,6 @@
-/** What the model checker needs from a browser's event loop. Node's counterparts are in src/nodejs/. */
+/** What the model checker needs from a browser's event loop. Node's counterparts are in src/base/platform/. */
 import { watchAmbient } from '../../../base/ambient-watch.js'
-import type { RejectionScope } from '../../../sim/own-actor.js'
+import type { RejectionScope } from '../../../cluster/sim/own-actor.js'
 
 const waiting: (() => void)[] = []
 const turns = new MessageChannel()

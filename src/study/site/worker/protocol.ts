@@ -1,7 +1,7 @@
 /** What the page and the lesson worker send each other. The page sends one request at a time. */
 
-import type { ModelRun } from '../../../user-actors/model/protocol.js'
 import type { TestResult } from '../../labs/grade.js'
+import type { ModelRun } from '../../user-actors/model/protocol.js'
 import type { LabOutline } from '../protocol.js'
 
 export interface Position {

@@ -1,6 +1,6 @@
 /** Jobs and CronJobs. */
 import type { Random } from '../../../../src/base/random.js'
-import type { Loose } from '../../../apiserver/golden/replay.js'
+import type { Loose } from '../../../kubernetes/apiserver/golden/replay.js'
 import { runPod } from '../kubelet.js'
 import type { Space } from '../space.js'
 import {

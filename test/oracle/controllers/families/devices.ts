@@ -1,5 +1,5 @@
 /** The allocation of devices by the scheduler, and their release. */
-import type { Loose } from '../../../apiserver/golden/replay.js'
+import type { Loose } from '../../../kubernetes/apiserver/golden/replay.js'
 import { endPod } from '../kubelet.js'
 import { create, createPod, type Family, hurried, isRunning, nodeNames, onNodes, onPod, remove, type Step } from '../steps.js'
 

@@ -1,6 +1,6 @@
 /** Taints, drains, lost nodes, and the scheduler's choices. */
 import type { Random } from '../../../../src/base/random.js'
-import type { Loose } from '../../../apiserver/golden/replay.js'
+import type { Loose } from '../../../kubernetes/apiserver/golden/replay.js'
 import { hostLabel, nodeCondition, podsOf, zoneLabel } from '../kubelet.js'
 import { type Space, unlessRefused } from '../space.js'
 import {

@@ -1,7 +1,7 @@
 /** The servers, their network and their clock. One tick of Raft is one virtual millisecond. */
 import { createRandom } from '../../../../base/random.js'
-import type { RaftOptions } from '../../../../raft/config.js'
-import type { Entry, Message } from '../../../../raft/types.js'
+import type { RaftOptions } from '../../../../store/raft/config.js'
+import type { Entry, Message } from '../../../../store/raft/types.js'
 import { Elections } from '../../elections.js'
 import type { Remark } from '../../remark.js'
 import type { DemoEvent } from '../demo.js'

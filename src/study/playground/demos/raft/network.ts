@@ -1,6 +1,6 @@
 /** The messages in flight between the servers, and the partition. */
 import type { Random } from '../../../../base/random.js'
-import type { Message, NodeId } from '../../../../raft/types.js'
+import type { Message, NodeId } from '../../../../store/raft/types.js'
 
 export interface Packet {
   readonly id: number

@@ -1,9 +1,9 @@
 /** One server: the store's RaftNode, driven through its public interface, and a disk that survives the node's restarts. */
 import type { Random } from '../../../../base/random.js'
-import type { RaftOptions } from '../../../../raft/config.js'
-import { createMemoryStorage, type MemoryStorage } from '../../../../raft/memory-storage.js'
-import { createRaftNode, type RaftNode } from '../../../../raft/node.js'
-import { confState, type Entry, type Message, type NodeId } from '../../../../raft/types.js'
+import type { RaftOptions } from '../../../../store/raft/config.js'
+import { createMemoryStorage, type MemoryStorage } from '../../../../store/raft/memory-storage.js'
+import { createRaftNode, type RaftNode } from '../../../../store/raft/node.js'
+import { confState, type Entry, type Message, type NodeId } from '../../../../store/raft/types.js'
 
 export const nameOf = (id: NodeId): string => `S${id}`
 

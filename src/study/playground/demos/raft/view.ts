@@ -1,6 +1,6 @@
 /** What the Raft page shows, read from the nodes and their disks. */
-import type { RaftState } from '../../../../raft/state.js'
-import { type Entry, type Message, type NodeId, noNode, type Role } from '../../../../raft/types.js'
+import type { RaftState } from '../../../../store/raft/state.js'
+import { type Entry, type Message, type NodeId, noNode, type Role } from '../../../../store/raft/types.js'
 import type { RaftCluster } from './cluster.js'
 import type { Packet } from './network.js'
 import { nameOf, type Server } from './server.js'

@@ -1,10 +1,10 @@
 /** The cluster's supervisor, over four small actors on the simulator's host. */
 import { CodedError } from '../../../../base/errors.js'
+import { createSimHost } from '../../../../cluster/sim/host.js'
+import { createWire } from '../../../../cluster/sim/link.js'
+import { createTimeline, type Timeline } from '../../../../cluster/sim/timeline.js'
 import type { Strategy, SupervisorSpec } from '../../../../kernel/supervision/child-spec.js'
 import { type ChildState, createSupervisor, type Supervisor, type TreeNode } from '../../../../kernel/supervision/supervisor.js'
-import { createSimHost } from '../../../../sim/host.js'
-import { createWire } from '../../../../sim/link.js'
-import { createTimeline, type Timeline } from '../../../../sim/timeline.js'
 import type { Demo, DemoAction, DemoEvent, DemoRun } from '../demo.js'
 import { History, type Lane } from './history.js'
 import { treeOf } from './tree.js'

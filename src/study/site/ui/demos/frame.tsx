@@ -1,8 +1,8 @@
 /** The parts that all demo pages share: the controls, the settings, the event feed, and the link in the address bar. */
 import type { ComponentChildren } from 'preact'
 import { useEffect, useLayoutEffect, useMemo, useRef } from 'preact/hooks'
-import { Card, Empty, Notice } from '../../../../dashboard/ui/components/basics.js'
-import { useStore } from '../../../../dashboard/ui/lib/store.js'
+import { Card, Empty, Notice } from '../../../dashboard/ui/components/basics.js'
+import { useStore } from '../../../dashboard/ui/lib/store.js'
 import { formatDemoLink } from '../../../playground/demos/link.js'
 import { limits } from '../../../playground/limits.js'
 import { Controls } from '../../cluster/controls.js'

@@ -1,6 +1,6 @@
 /** Plays a demo in real time. A demo is cheap enough to run on the page's main thread. */
 import { messageOf } from '../../../../base/errors.js'
-import { Store } from '../../../../dashboard/ui/lib/store.js'
+import { Store } from '../../../dashboard/ui/lib/store.js'
 import type { Demo, DemoAction, DemoEvent } from '../../../playground/demos/demo.js'
 import type { DemoLink } from '../../../playground/demos/link.js'
 import { type DemoSession, openDemo } from '../../../playground/demos/session.js'

@@ -1,7 +1,7 @@
 /** A grid of the servers' logs, aligned by index. The Raft page and the Raft labs both use it. */
 import { useLayoutEffect, useRef } from 'preact/hooks'
-import { Card } from '../../../../dashboard/ui/components/basics.js'
-import { shorten } from '../../../../trace/value.js'
+import { shorten } from '../../../../kernel/trace/value.js'
+import { Card } from '../../../dashboard/ui/components/basics.js'
 import type { LogEntry } from '../../raft/variables.js'
 import './raft-logs.css'
 

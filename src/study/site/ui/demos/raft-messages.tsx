@@ -1,6 +1,6 @@
 /** The messages in flight. The selected one shows all its fields. */
 import { useLayoutEffect, useRef } from 'preact/hooks'
-import { Card } from '../../../../dashboard/ui/components/basics.js'
+import { Card } from '../../../dashboard/ui/components/basics.js'
 import type { PacketView } from '../../../playground/demos/raft/view.js'
 import { ActionButton } from './frame.js'
 import { toneOf } from './raft-tones.js'

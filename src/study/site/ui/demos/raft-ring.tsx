@@ -3,7 +3,7 @@
  * facts as text.
  */
 import type { ComponentChildren } from 'preact'
-import { shorten } from '../../../../trace/value.js'
+import { shorten } from '../../../../kernel/trace/value.js'
 import type { ServerView } from '../../../playground/demos/raft/view.js'
 import { roles } from './raft-tones.js'
 import './raft-ring.css'

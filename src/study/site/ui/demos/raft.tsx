@@ -1,6 +1,6 @@
 /** The store's Raft in slow motion. */
 import { useState } from 'preact/hooks'
-import { Card } from '../../../../dashboard/ui/components/basics.js'
+import { Card } from '../../../dashboard/ui/components/basics.js'
 import { raftDemo } from '../../../playground/demos/raft/demo.js'
 import { nameOf } from '../../../playground/demos/raft/server.js'
 import type { PacketView, RaftView } from '../../../playground/demos/raft/view.js'

@@ -1,6 +1,7 @@
 /** The recent states of each worker and supervisor, to scale, so that a growing back-off is a growing bar. */
-import { Card } from '../../../../dashboard/ui/components/basics.js'
+
 import type { ChildState } from '../../../../kernel/supervision/supervisor.js'
+import { Card } from '../../../dashboard/ui/components/basics.js'
 import type { NodeView } from '../../../playground/demos/supervision/demo.js'
 import { seconds } from '../../../playground/demos/supervision/history.js'
 

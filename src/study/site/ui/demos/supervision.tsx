@@ -1,6 +1,7 @@
 /** The cluster's supervisor over a small tree: restart, back-off and escalation. */
-import { Card } from '../../../../dashboard/ui/components/basics.js'
+
 import type { SupervisorSpec } from '../../../../kernel/supervision/child-spec.js'
+import { Card } from '../../../dashboard/ui/components/basics.js'
 import { type NodeView, supervisionDemo } from '../../../playground/demos/supervision/demo.js'
 import { seconds } from '../../../playground/demos/supervision/history.js'
 import type { PageProps } from '../../cluster/page.js'

@@ -1,0 +1,131 @@
+/**
+ * Maps each actor entry point to its behaviour and simulated ports, as actors/ does for threads. State that survives an actor's restart on
+ * a real machine, such as a disk or a node's containers, is kept here.
+ */
+
+import { CodedError } from '../../base/errors.js'
+import type { Random } from '../../base/random.js'
+import type { StartSpec } from '../../kernel/host.js'
+import { metricsActor } from '../../kubernetes/addons/metrics/actor.js'
+import { activatorActor } from '../../kubernetes/controllers/framework/activation/actor.js'
+import { electorActor } from '../../kubernetes/controllers/framework/election/actor.js'
+import { createSimulatedProber, createSimulatedVolumes } from '../../kubernetes/node/kubelet/simulated.js'
+import { createSimulatedForwarder } from '../../kubernetes/node/network/forwarder.js'
+import { proxyActor } from '../../kubernetes/node/proxy/actor.js'
+import {
+  createSimulatedMachine,
+  createSimulatedRuntime,
+  powerOffMachine,
+  type SimulatedMachine,
+} from '../../kubernetes/node/runtime/simulated.js'
+import { CauseHistory } from '../../kubernetes/why/history.js'
+import type { StorePorts } from '../../store/actor.js'
+import { createSimCiphers } from './ciphers.js'
+import { createSimControllerCrypto, createSimCrypto } from './crypto.js'
+import { createSimDisk, type SimDisk } from './disk.js'
+import type { ActorBinding } from './host.js'
+import type { Components } from './mutants/load.js'
+import { createRaftInspector, type RaftInspector, type StoreInspector } from './raft-probe.js'
+import { withSharedWatches } from './shortcuts/shared-watches.js'
+import type { Surroundings } from './surroundings.js'
+import type { Timeline } from './timeline.js'
+import type { TreeOptions } from './tree.js'
+
+export interface SimulatedPorts {
+  bind(spec: StartSpec): ActorBinding
+  /** Returns a store replica's disk, for fault injection. */
+  disk(name: string): SimDisk
+  /** Ends a stopped node's containers. */
+  endContainers(node: string): void
+  /** Exposes the Raft state of the store replicas. */
+  readonly raft: RaftInspector & StoreInspector
+  /** The API servers' history of causes. Unlike on threads, it survives their restarts. */
+  readonly causes: CauseHistory
+}
+
+export function createSimulatedPorts(
+  timeline: Timeline,
+  components: Components,
+  {
+    isLean = false,
+    takesShortcuts,
+    surroundings,
+  }: Pick<TreeOptions, 'isLean' | 'takesShortcuts'> & { readonly surroundings?: Surroundings },
+): SimulatedPorts {
+  const { apiServerActor, controllerActor, kubeletActor, schedulerActor, storeActor } = components
+  const disks = new Map<string, SimDisk>()
+  const machines = new Map<string, { readonly machine: SimulatedMachine; readonly random: Random }>()
+  const disk = (name: string): SimDisk => {
+    const found = disks.get(name) ?? createSimDisk(timeline.random.fork(`disk/${name}`))
+    disks.set(name, found)
+    return found
+  }
+  // The runtime's random generator survives a kubelet restart, so that it does not repeat the ids of existing containers.
+  const machine = (node: string) => {
+    const found = machines.get(node) ?? { machine: createSimulatedMachine(), random: timeline.random.fork(`runtime/${node}`) }
+    machines.set(node, found)
+    return found
+  }
+  const raft = createRaftInspector()
+  const causes = new CauseHistory()
+  const controllerCrypto = createSimControllerCrypto(timeline.random.fork('controller-crypto'))
+  /** Counts API server starts. Each start gets its own random stream, so that nonces do not repeat. */
+  let servers = 0
+  const kubelets = new Set<string>()
+  const controllerPorts = {
+    crypto: async () => controllerCrypto,
+    ...(isLean && { isKubeletRunning: (node: string) => kubelets.has(node) }),
+  }
+  const bindings: Readonly<Record<string, (spec: StartSpec) => unknown>> = {
+    'store-replica': ({ name }) => ({
+      behaviour: storeActor,
+      ports: { openDisk: async () => disk(name).mount(timeline.clock), probe: raft.probe } satisfies StorePorts,
+      ended: () => disk(name).detach(),
+    }),
+    apiserver: () => ({
+      behaviour: takesShortcuts ? withSharedWatches(apiServerActor) : apiServerActor,
+      ports: {
+        createCrypto: async (keys: Parameters<typeof createSimCrypto>[0]) => createSimCrypto(keys),
+        compression: noCompression,
+        causes,
+        store: surroundings?.store,
+        ciphers: createSimCiphers(timeline.random.fork(`ciphers/${++servers}`)),
+      },
+    }),
+    elector: () => ({ behaviour: electorActor, ports: {} }),
+    activator: () => ({ behaviour: activatorActor, ports: {} }),
+    scheduler: () => ({ behaviour: schedulerActor, ports: { preferNodes: surroundings?.preferNodes } }),
+    controller: () => ({ behaviour: controllerActor, ports: controllerPorts }),
+    'metrics-addon': () => ({ behaviour: metricsActor, ports: {} }),
+    kubelet: ({ config }) => ({
+      behaviour: kubeletActor,
+      ended: () => kubelets.delete((config as { readonly node: string }).node),
+      ports: {
+        // Containers outlive their kubelet, so they use the timeline's clock and not the kubelet's.
+        runtime({ node }: { readonly node: string }) {
+          kubelets.add(node)
+          return createSimulatedRuntime({ clock: timeline.clock, node, assumesSuccess: isLean, ...machine(node) })
+        },
+        volumes: () => ({ ...createSimulatedVolumes(), attach: surroundings?.attach }),
+        prober: () => ({ ...createSimulatedProber(), failureOf: surroundings?.failureOf }),
+        forwarder: () => createSimulatedForwarder(),
+      },
+    }),
+    proxy: () => ({ behaviour: proxyActor, ports: { forwarder: () => createSimulatedForwarder() } }),
+  }
+  return {
+    disk,
+    endContainers: (node) => powerOffMachine(machine(node).machine, timeline.clock.now()),
+    raft,
+    causes,
+    bind(spec) {
+      const binding = bindings[spec.entry]
+      if (!binding) throw new CodedError('InvalidChildSpec', `Cannot start "${spec.entry}": unknown entry point`)
+      return binding(spec) as ActorBinding
+    },
+  }
+}
+
+function noCompression(): never {
+  throw new CodedError('Unsupported', 'Cannot compress headers: the simulator has no sockets')
+}

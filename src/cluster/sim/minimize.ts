@@ -1,0 +1,56 @@
+/** Shrinks a failing run: first its faults, then its schedule. A smaller run is kept only if it fails with the same symptom. */
+
+import { shrink } from '../../base/shrink.js'
+import type { Plan } from '../../faults/plan/plan.js'
+import { shrinkPlan } from '../../faults/plan/random-plan.js'
+import type { RunResult, RunSpec } from './run.js'
+import { formatDeviations, parseDeviations } from './schedule/script.js'
+
+export interface Minimized {
+  readonly spec: RunSpec
+  /** The result of the smallest failing run. */
+  readonly result: RunResult
+  /** The number of runs tried. */
+  readonly tries: number
+}
+
+/** `failed` is the result of `spec`. `run` is called at most `triesMax` times for the faults, and as often for the schedule. */
+export async function minimize(
+  spec: RunSpec,
+  failed: RunResult,
+  run: (spec: RunSpec) => Promise<RunResult>,
+  triesMax = 80,
+): Promise<Minimized> {
+  let tries = 0
+  let smallest = { spec, result: failed }
+  const kind = kindOf(failed)
+  const stillFails = async (candidate: RunSpec): Promise<boolean> => {
+    tries++
+    const result = await run(candidate)
+    if (result.outcome !== 'failed' || kindOf(result) !== kind) return false
+    smallest = { spec: candidate, result }
+    return true
+  }
+  // First try the default schedule, because the strategy would decide differently once faults are removed.
+  if (failed.deviations !== '' && spec.schedule === undefined) await stillFails({ ...spec, schedule: '' })
+  if (failed.plan) {
+    const withPlan = (plan: Plan): RunSpec => ({ ...smallest.spec, plan })
+    await shrinkPlan(failed.plan, (plan) => stillFails(withPlan(plan)), triesMax)
+  }
+  const numbers = (failed.injected ?? []).map((_, index) => index + 1)
+  const keeping = (kept: readonly number[]): RunSpec => ({ ...smallest.spec, skip: numbers.filter((number) => !kept.includes(number)) })
+  const active = numbers.filter((number) => !spec.skip?.includes(number))
+  await shrink(active, (kept) => stillFails(keeping(kept)), { trialsMax: triesMax })
+  const deviations = parseDeviations(smallest.spec.schedule ?? smallest.result.deviations)
+  if (deviations.length > 0)
+    await shrink(deviations, (some) => stillFails({ ...smallest.spec, schedule: formatDeviations(some) }), {
+      trialsMax: triesMax,
+    })
+  return { ...smallest, tries }
+}
+
+/** An exception or a crash has no symptom. Its first line stands for it, without the numbers and the lists of values. */
+function kindOf({ symptom, message }: RunResult): string {
+  const [line = ''] = message.split('\n')
+  return symptom ?? line.replace(/\[.*\]|\{.*\}/g, '').replace(/[\w-]+/g, (word) => (/\d/.test(word) ? 'N' : word))
+}

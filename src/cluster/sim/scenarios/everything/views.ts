@@ -1,0 +1,75 @@
+/** A view is a resource with selectors, as in a list or a watch request. The commit log determines what a client must see in a view. */
+
+import type { Random } from '../../../../base/random.js'
+import type { KubeObject } from '../../../../kubernetes/api/meta/object.js'
+import type { ListOptions } from '../../../../kubernetes/client/client.js'
+import * as api from '../../../../kubernetes/client/resources.js'
+import type { CommitLog } from './commit-log.js'
+
+export interface View {
+  readonly resource: api.ResourceType
+  readonly select: Pick<ListOptions, 'namespace' | 'labelSelector' | 'fieldSelector'>
+  matches(object: KubeObject): boolean
+}
+
+const resources: readonly api.ResourceType[] = [
+  ...[api.configMaps, api.pods, api.services, api.endpointSlices, api.ipAddresses, api.resourceQuotas, api.leases],
+  ...[api.replicaSets, api.deployments, api.persistentVolumes, api.persistentVolumeClaims, api.controllerRevisions],
+]
+
+/** Picks a random view. It contains an object that has changed recently, because such an object is likely to change again. */
+export function drawView(log: CommitLog, random: Random): View {
+  const recent = log.objects.slice(-200).filter(({ object }) => resources.some(({ kind }) => kind === object.kind))
+  const kinds = [...new Set(recent.map(({ object }) => object.kind))]
+  const kind = kinds.length > 0 ? random.pick(kinds) : 'Pod'
+  const resource = resources.find((one) => one.kind === kind) ?? api.pods
+  const { object } = recent.findLast((change) => change.object.kind === kind) ?? {}
+  if (!object || random.chance(0.4)) return { resource, select: {}, matches: () => true }
+  const { name, labels = {} } = object.metadata
+  const namespace = random.chance(0.6) ? object.metadata.namespace : undefined
+  const nodeOf = (pod: KubeObject): string => (pod['spec'] as { nodeName?: string } | undefined)?.nodeName ?? ''
+  const selectors: (readonly [View['select'], View['matches']])[] = [
+    [{}, () => true],
+    [{ fieldSelector: `metadata.name=${name}` }, ({ metadata }) => metadata.name === name],
+    ...Object.entries(labels)
+      .slice(0, 2)
+      .map(
+        ([key, value]) => [{ labelSelector: `${key}=${value}` }, ({ metadata }: KubeObject) => metadata.labels?.[key] === value] as const,
+      ),
+  ]
+  if (kind === 'Pod') selectors.push([{ fieldSelector: `spec.nodeName=${nodeOf(object)}` }, (pod) => nodeOf(pod) === nodeOf(object)])
+  const [select, matches] = random.pick(selectors)
+  return {
+    resource,
+    select: { ...select, ...(namespace && { namespace }) },
+    matches: (one) => (!namespace || one.metadata.namespace === namespace) && matches(one),
+  }
+}
+
+export const describeView = ({ resource, select }: View): string => [resource.resource, ...Object.values(select)].join(' ')
+
+/** Identifies one version of an object. */
+export const versionOf = (object: api.ApiObject): string =>
+  `${api.keyOf(object)} at ${object.metadata.resourceVersion} (uid ${object.metadata.uid?.slice(0, 8)})`
+
+/** Returns how the objects differ from the view at a revision, or undefined if they do not. */
+export function differenceAt(log: CommitLog, view: View, revision: number, objects: readonly api.ApiObject[]): string | undefined {
+  const expected = log.objectsAt(view.resource.kind, revision).filter(view.matches).map(versionOf)
+  const actual = objects.map(versionOf)
+  const missing = expected.find((one) => !actual.includes(one))
+  if (missing) return `lacks ${missing}, which the store had at revision ${revision}`
+  const surplus = actual.find((one, i) => !expected.includes(one) || actual.indexOf(one) !== i)
+  return surplus && `has ${surplus}, which the store did not have at revision ${revision}, or has it twice`
+}
+
+/**
+ * Returns the first event after a revision that a watch of the view must deliver. An object that starts or stops matching the view's
+ * selectors appears as ADDED or DELETED.
+ */
+export function nextEvent(log: CommitLog, view: View, after: number): { readonly revision: number; readonly text: string } | undefined {
+  for (const { type, object, previous, revision } of log.changesOf(view.resource.kind, after)) {
+    const [was, is] = [previous !== undefined && view.matches(previous), type !== 'DELETED' && view.matches(object)]
+    if (was || is) return { revision, text: `${is ? (was ? 'MODIFIED' : 'ADDED') : 'DELETED'} ${versionOf(object)}` }
+  }
+  return undefined
+}

@@ -1,0 +1,69 @@
+/** The user activity in a run with a whole cluster, during the faults. A Deployment always runs, and the seed adds a few other tasks. */
+import { sleep } from '../../../../base/clock.js'
+import type { Plan } from '../../../../faults/plan/plan.js'
+import * as api from '../../../../kubernetes/client/resources.js'
+import type { ScenarioContext } from '../../scenario-context.js'
+import { clusterTasks } from '../controllers/cluster.js'
+import { credentialTasks } from '../controllers/credentials.js'
+import { storageTasks } from '../controllers/storage.js'
+import { template, User } from '../controllers/user.js'
+import { workloadTasks } from '../controllers/workloads.js'
+import type { Run } from './run.js'
+import { lifecycleTasks } from './tasks/lifecycles.js'
+import { ownershipTasks } from './tasks/ownership.js'
+import { requestTasks } from './tasks/requests.js'
+import { sequenceTasks } from './tasks/sequences.js'
+import { passingSelectors, serviceTasks } from './tasks/services.js'
+import { volumeTasks } from './tasks/volumes.js'
+
+export const deploymentName = 'front'
+
+type Task = (user: User, plan: Plan) => Promise<void>
+
+/** `share` is the probability with which each task of a group is included in a run. */
+const taskGroups: readonly { readonly tasks: readonly Task[]; readonly share: number }[] = [
+  { tasks: [...ownershipTasks, ...lifecycleTasks, ...serviceTasks, ...volumeTasks, ...sequenceTasks, ...requestTasks], share: 0.4 },
+  { tasks: [...workloadTasks, ...storageTasks, ...credentialTasks, ...clusterTasks, passingSelectors], share: 0.25 },
+]
+
+const userOf = (sim: ScenarioContext, clockFaultsMs = 0): User => new User(sim, sleep(sim.context.clock, clockFaultsMs))
+
+function awaitReplicas(user: User, replicas: number): Promise<void> {
+  return user.expect(api.deployments, deploymentName, `has ${replicas} current pods`, ({ metadata, status = {} }) => {
+    const counts = [status.replicas, status.updatedReplicas, status.availableReplicas]
+    return status.observedGeneration === metadata.generation && counts.every((count) => count === replicas)
+  })
+}
+
+export async function deploy(sim: ScenarioContext): Promise<void> {
+  const user = userOf(sim)
+  const spec = { replicas: 2, selector: { matchLabels: { app: deploymentName } }, template: template(deploymentName) }
+  await user.create(api.deployments, deploymentName, { spec })
+  await user.create(api.services, deploymentName, { spec: { selector: { app: deploymentName }, ports: [{ port: 80 }] } })
+  await awaitReplicas(user, spec.replicas)
+}
+
+export async function scale(sim: ScenarioContext, replicas: number): Promise<void> {
+  const user = userOf(sim)
+  await user.patch(api.deployments, deploymentName, { spec: { replicas } })
+  await awaitReplicas(user, replicas)
+}
+
+export async function runWorkloads({ sim, shape }: Run, plan: Plan): Promise<void> {
+  const { durationMs } = plan
+  const { clock } = sim.context
+  const random = sim.context.random.fork('workloads')
+  const types = [...shape.types, ...plan.steps.map(({ fault }) => fault.type)]
+  const user = userOf(sim, types.some((type) => type.startsWith('clock-')) ? durationMs : 0)
+  const soon = (): Promise<void> => sleep(clock, random.below(durationMs / 3))
+  const changeDeployment: Task = async (): Promise<void> => {
+    await user.patch(api.deployments, deploymentName, { spec: { replicas: random.between(3, 4) } })
+    await soon()
+    if (random.chance(0.5))
+      await user.patch(api.deployments, deploymentName, { spec: { template: { metadata: { labels: { version: '2' } } } } })
+    await soon()
+    await scale(sim, random.between(1, 2))
+  }
+  const tasks = [changeDeployment, ...taskGroups.flatMap(({ tasks, share }) => tasks.filter(() => random.chance(share)))]
+  await Promise.all(tasks.map((task) => soon().then(() => task(user, plan))))
+}

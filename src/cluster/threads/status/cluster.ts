@@ -1,0 +1,75 @@
+/** Finds what keeps a cluster from working. It needs no working API server or store, and writes nothing. */
+
+import type { Clock } from '../../../base/clock.js'
+import { messageOf } from '../../../base/errors.js'
+import { createSystemClock } from '../../../base/platform/system-clock.js'
+import { findCondition } from '../../../kubernetes/api/meta/conditions.js'
+import { joinedLabel } from '../../../kubernetes/api/meta/joined-nodes.js'
+import type { Node } from '../../../kubernetes/api/types/core-v1.js'
+import { createClient } from '../../../kubernetes/client/client.js'
+import { nodes } from '../../../kubernetes/client/resources.js'
+import { type ActorInfo, describeActors } from '../handle/actor-info.js'
+import type { Started } from '../lifecycle.js'
+import { actorProblems } from './actors.js'
+import { certificateProblems, dataDirProblems } from './drivers/host.js'
+import { probe } from './probe.js'
+import { checkEtcd, lostQuorum, replicaProblems, stalledReplicas } from './store.js'
+import type { Problem } from './types.js'
+
+export async function clusterProblems(started: Started): Promise<Problem[]> {
+  const { supervisor, journal, dataDir, environment } = started
+  const { pki, frontProxy } = environment
+  const clock = createSystemClock()
+  const actors = await describeActors(supervisor)
+  const replicas = actors.filter(({ role }) => role === 'store-replica')
+  const certificates = {
+    CA: pki.caCertificate,
+    "API server's": pki.serverCertificate,
+    "administrator's": pki.adminCertificate,
+    ...(frontProxy && { "front proxy's": frontProxy.certificate }),
+  }
+  const quorum = lostQuorum(replicas)
+  const canServe = quorum.length === 0 && actors.some((one) => one.role === 'apiserver' && one.state === 'running' && !one.paused)
+  const folders = replicas.filter(({ state }) => state === 'running').map(({ name }) => name)
+  const [stalled, requests] = await Promise.all([
+    quorum.length === 0 ? stalledReplicas(replicas, started.store) : [],
+    canServe ? requestProblems(started, actors, clock) : [],
+  ])
+  return [
+    ...(await dataDirProblems(dataDir.path, ['pki', ...folders])),
+    ...certificateProblems(certificates, clock.now(), 'Restart the cluster, which renews those that it issued'),
+    ...[started.standIns?.failure() ?? []].flat().map(({ message }) => ({ actor: 'stand-ins', message })),
+    ...quorum,
+    ...replicaProblems(replicas),
+    ...stalled,
+    ...requests,
+    ...actorProblems(actors, supervisor.tree(), journal.crashes.list(), clock.now()),
+  ]
+}
+
+/** Makes a request that needs the API server and the store. */
+async function requestProblems(
+  { context, transport, environment }: Started,
+  actors: readonly ActorInfo[],
+  clock: Clock,
+): Promise<Problem[]> {
+  const { externalEtcd } = environment
+  const proxy = actors.find(({ role, state }) => role === 'store-proxy' && state === 'running')
+  const client = createClient({ transport, clock, userAgent: 'troupe' })
+  const listJoinedNodes = async (timeoutMs: number): Promise<Problem[]> => {
+    try {
+      return (await client.list(nodes, { labelSelector: joinedLabel, timeoutMs })).items.flatMap(nodeProblems)
+    } catch (cause) {
+      throw new Error(`Requests fail: ${messageOf(cause)}`, { cause })
+    }
+  }
+  const etcd = proxy && externalEtcd ? await probe(clock, 'store', (ms) => checkEtcd(context, proxy.name, externalEtcd.endpoints, ms)) : []
+  return etcd.length > 0 ? etcd : probe(clock, 'api', listJoinedNodes)
+}
+
+/** A Node without the condition is still joining. */
+export function nodeProblems({ metadata, status }: Node): Problem[] {
+  const ready = findCondition(status?.conditions, 'Ready')
+  if (!ready || ready.status === 'True') return []
+  return [{ actor: 'node', message: `The Node "${metadata.name}" is not Ready: ${ready.message ?? ready.reason}` }]
+}

@@ -1,0 +1,82 @@
+/**
+ * The pods that the scheduler binds to a node must fit. The check runs at each binding, because a node can shrink later. Pods created with
+ * a nodeName bypass the scheduler and are not counted. Pods that had started before monitoring began are counted.
+ */
+
+import { Quantity } from '../../../../kubernetes/api/meta/quantity.js'
+import { isPodTerminal } from '../../../../kubernetes/api/pods/phase.js'
+import type { Container, Node, Pod } from '../../../../kubernetes/api/types/core-v1.js'
+import { type ClusterState, describeObject, uidOf } from '../cluster-state.js'
+import type { Invariant } from '../invariant.js'
+import { ofKind } from '../kinds.js'
+
+export const nodeCapacity: Invariant = {
+  name: 'NodeNotOverCapacity',
+  description: 'The pods that the scheduler binds to a node never exceed its allocatable resources or pod count.',
+  source: 'Kubernetes docs, "How Pods with resource requests are scheduled"; plugins/noderesources/fit.go',
+  begin() {
+    const bound = new Set<string>()
+    return {
+      observe({ object, previous, isInitial }, cluster) {
+        const pod = ofKind('Pod', object)
+        if (!pod) return undefined
+        const node = pod.spec?.nodeName
+        if (isInitial && pod.status?.startTime) bound.add(uidOf(object))
+        if (!node || !previous || ofKind('Pod', previous)?.spec?.nodeName) return undefined
+        bound.add(uidOf(object))
+        return overcommitted(node, pod, cluster, bound).map((message) => ({ objects: [`Node ${node}`, describeObject(object)], message }))
+      },
+    }
+  },
+}
+
+/** Like the scheduler, it checks only the resources that the added pod requests. */
+function overcommitted(node: string, added: Pod, cluster: ClusterState, bound: ReadonlySet<string>): string[] {
+  const allocatable = cluster.get<Node>('Node', undefined, node)?.status?.allocatable
+  if (!allocatable) return []
+  const pods = cluster.all<Pod>('Pod').filter((pod) => pod.spec?.nodeName === node && !isPodTerminal(pod) && bound.has(uidOf(pod)))
+  const sums = new Map<string, Quantity>([['pods', Quantity.of(pods.length)]])
+  for (const pod of pods)
+    for (const [resource, amount] of podRequests(pod)) sums.set(resource, (sums.get(resource) ?? Quantity.zero).add(amount))
+  const requested = podRequests(added).set('pods', Quantity.of(1))
+  return [...sums].flatMap(([resource, sum]) => {
+    if (!requested.get(resource)?.cmp(Quantity.zero)) return []
+    const room = Quantity.tryParse(allocatable[resource]) ?? Quantity.zero
+    return sum.cmp(room) > 0 ? [`${sum} of ${resource} requested by ${pods.length} pods, but only ${room} allocatable`] : []
+  })
+}
+
+/**
+ * Returns a pod's effective requests (resourcehelper.PodRequests): the maximum of all long-running containers together and of each init
+ * container with the sidecars before it, plus overhead. Pod-level requests override those of the containers.
+ */
+function podRequests({ spec }: Pod): Map<string, Quantity> {
+  const together = new Map<string, Quantity>()
+  const peak = new Map<string, Quantity>()
+  for (const container of spec?.initContainers ?? []) {
+    const own = requestsOf(container)
+    if (container.restartPolicy === 'Always') addTo(together, own)
+    else for (const [resource, amount] of own) raise(peak, resource, amount.add(together.get(resource) ?? Quantity.zero))
+  }
+  for (const container of spec?.containers ?? []) addTo(together, requestsOf(container))
+  for (const [resource, amount] of peak) raise(together, resource, amount)
+  for (const [resource, text] of Object.entries(spec?.resources?.requests ?? {})) together.set(resource, Quantity.parse(text))
+  addTo(together, quantities(spec?.overhead))
+  return together
+}
+
+function requestsOf({ resources }: Container): [string, Quantity][] {
+  return quantities(resources?.requests)
+}
+
+function quantities(list: Readonly<Record<string, string | number>> | undefined): [string, Quantity][] {
+  return Object.entries(list ?? {}).map(([resource, text]) => [resource, Quantity.parse(text)])
+}
+
+function addTo(sums: Map<string, Quantity>, amounts: readonly [string, Quantity][]): void {
+  for (const [resource, amount] of amounts) sums.set(resource, (sums.get(resource) ?? Quantity.zero).add(amount))
+}
+
+function raise(sums: Map<string, Quantity>, resource: string, amount: Quantity): void {
+  if (amount.cmp(sums.get(resource) ?? Quantity.zero) > 0) sums.set(resource, amount)
+}

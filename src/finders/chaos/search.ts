@@ -1,0 +1,187 @@
+/**
+ * Runs a chaos search from start to end: it opens the clusters, runs plans within the time budget, and reports its progress. A try is one
+ * run of one generated plan. Side clusters are extra temporary clusters on which tries run in parallel with the main cluster.
+ */
+import { defined } from '../../base/assert.js'
+import { createSystemClock } from '../../base/platform/system-clock.js'
+import { readManifests } from '../../cluster/threads/handle/drivers/manifests.js'
+import type { Unstructured } from '../../cluster/threads/handle/kinds.js'
+import type { SearchPlans } from '../../faults/candidates/candidate.js'
+import { faultTypesOf } from '../../faults/candidates/fault-groups.js'
+import type { SearchScope } from '../../faults/candidates/search-plans.js'
+import { isProven } from '../../faults/confirmation.js'
+import type { Plan } from '../../faults/plan/plan.js'
+import { describeEvent } from '../../faults/report/event.js'
+import type { ChaosEvent, ChaosResult } from '../../faults/result.js'
+import { Budget } from '../../faults/verdicts/search/budget.js'
+import { measureRunQueue } from '../hunt/drivers/machine.js'
+import { namespaceOf, whyNoPowerLoss } from './deploy.js'
+import type { Job } from './job-pool.js'
+import type { PlanCluster } from './plan-cluster.js'
+import { keepSearch, readSavedSearch } from './resume.js'
+import { inShard } from './rounds.js'
+import { searchable } from './searchable.js'
+import { mayHaveJobs, runtimeOf, type SearchSettings, searchesActors } from './settings.js'
+import { shardOf } from './shard.js'
+import { sideJobs } from './side-jobs.js'
+import { ephemeralCluster } from './temporary-cluster.js'
+import { type SearchResult, search } from './tries.js'
+import type { ChaosSearchProgress, ChaosSearchReport } from './types.js'
+
+const earlierRelease =
+  'an earlier release of Troupe started the cluster, and does not report the strong faults that cannot run. Restart it with "troupe down" and "troupe up", or use --allow-partial'
+
+export interface SearchRequest<Settings> {
+  readonly settings: Settings
+  /** The seed, clients and probes of every try. */
+  readonly base: Plan
+  /** The minimum duration of a try that injects faults into pods. */
+  readonly podTryMsMin: number
+  readonly signal: AbortSignal
+  /** Connects to a running cluster. It is needed unless `settings.ephemeral` is set. */
+  readonly connect?: (signal: AbortSignal) => Promise<PlanCluster>
+  readonly onProgress: (progress: ChaosSearchProgress) => void
+  /** Called when the application does not start. `isFirst` is true only for the first start of the main cluster, unless it was aborted. */
+  readonly onFailedStart?: (error: unknown, isFirst: boolean) => Promise<void>
+  /** Called with each failed run that the result might not show, because the result holds only one run. */
+  readonly onOtherFailure?: (run: ChaosResult) => Promise<void>
+}
+
+/** A search whose cluster is available. */
+export interface OpenSearch<Settings> {
+  /** The request's settings, with the defaults for a temporary cluster filled in. */
+  readonly settings: Settings
+  readonly cluster: PlanCluster
+  /** For work after the search, such as shrinking. The signal aborts at the budget's deadline too. */
+  readonly limits: { readonly signal: AbortSignal; readonly isOutOfTime: () => boolean }
+  /** The plans that run() would try. */
+  plans(): Promise<SearchPlans>
+  /** Runs the search. `onFailure` is called with the result so far when a try fails, and again when the failure is confirmed. */
+  run(
+    onFailure?: (soFar: SearchResult) => Promise<void>,
+  ): Promise<{ readonly run: ChaosResult; readonly summary: ChaosSearchReport['search']; readonly found: SearchResult }>
+}
+
+type Report = (progress: Omit<ChaosSearchProgress, 'spentMs'>) => void
+
+/** Opens the search and passes it to `use`. The temporary clusters are stopped when `use` has settled. */
+export async function withSearch<Settings extends SearchSettings, T>(
+  request: SearchRequest<Settings>,
+  use: (search: OpenSearch<Settings>) => Promise<T>,
+): Promise<T> {
+  const budget = new Budget(createSystemClock(), request.settings.budget ?? 0)
+  try {
+    const opened = await open(request, budget)
+    return await use(opened).finally(() => opened.cluster.close())
+  } finally {
+    budget.stop()
+  }
+}
+
+async function open<Settings extends SearchSettings>(request: SearchRequest<Settings>, budget: Budget): Promise<OpenSearch<Settings>> {
+  const { settings: given, base, podTryMsMin, connect, onFailedStart } = request
+  const { resume, namespace, shard, faults = [], allowPartial = false } = given
+  const signal = AbortSignal.any([request.signal, budget.deadline])
+  const report: Report = (progress) => request.onProgress({ ...progress, spentMs: Math.round(budget.spentMs()) })
+  const onNotice = (message: string): void => report({ type: 'notice', message })
+  const objects = await readManifests(given.manifests ?? [], signal)
+  const settings = given.ephemeral ? withClusterDefaults(given, objects) : given
+  const earlier = resume === undefined ? undefined : await readSavedSearch(resume)
+  const onProgress = resume === undefined ? undefined : await keepSearch(resume, earlier, { base, options: settings, objects })
+  const placed = objects.filter(({ kind, metadata, spec }) => metadata.namespace || kind === 'Pod' || spec?.template)
+  const scope = { namespaces: namespace ? [namespace] : placed.map(namespaceOf).filter((name) => name !== 'kube-system') }
+  const temporary = (until: AbortSignal, isSide: boolean) =>
+    ephemeralCluster({ ...settings, isSide }, base, until, { onNotice, ...(onFailedStart && { onFailedStart }) })
+  const first = given.ephemeral ? temporary(signal, false) : undefined
+  const cluster = searchable(first ?? (await defined(connect, 'a search has a cluster')(signal)), given, podTryMsMin)
+  const jobOf = reportingJobs(scope, report, request.onOtherFailure)
+  const jobsUnless = sideJobs(given.jobs, onNotice, (cancelled) => {
+    const side = temporary(AbortSignal.any([signal, cancelled]), true)
+    return { ...side, ...jobOf(searchable(side, given, podTryMsMin)) }
+  })
+  onNotice(`Seed ${base.seed}`)
+  if (earlier) onNotice(`Resuming the search in ${resume}, after try ${Math.max(0, ...earlier.tries.map(({ number }) => number))}`)
+  const { isOutOfTime, deadline, onFirstResult } = budget
+  return {
+    settings,
+    cluster,
+    limits: { signal, isOutOfTime },
+    async plans() {
+      const all = await cluster.searchPlans(base, scope)
+      return { ...all, candidates: inShard(all.candidates, shard) }
+    },
+    async run(onFailure) {
+      if (!cluster.isFresh) onNotice('The data is kept between tries. To start each from empty data, use --ephemeral or --delete-data.')
+      const job = jobOf(cluster)
+      let offered: SearchPlans | undefined
+      const found = await search(base, {
+        ...{ isOutOfTime, deadline, onFirstResult, signal: request.signal, faults, shard, allowPartial, earlier, isFresh: cluster.isFresh },
+        ...job,
+        async plansFor(plan) {
+          const plans = await job.plansFor(plan)
+          offered ??= plans
+          return plans
+        },
+        ...(onProgress && { onProgress }),
+        ...(onFailure && { onFailure }),
+        sideJobs: first && mayHaveJobs(given) ? () => first.reasonForOneJob().then(jobsUnless) : undefined,
+        load: { clock: createSystemClock(), slowdown: measureRunQueue() },
+        onVoid: (number, reason) => report({ type: 'verdict', try: number, message: `does not count, because ${reason}` }),
+        onFinding: (title) => report({ type: 'finding', message: `Found: ${title}` }),
+      })
+      const { run = emptyRun(base), ...summary } = { ...found, searchMs: Math.round(budget.spentMs()) }
+      const own = shard && { shard: shardOf(shard, { base, settings, objects, offered, found, isFinished: !request.signal.aborted }) }
+      return { run, summary: { ...summary, ...own }, found }
+    },
+  }
+}
+
+function withClusterDefaults<Settings extends SearchSettings>(given: Settings, objects: readonly Unstructured[]): Settings {
+  const { manifests = [], faults = [] } = given
+  const runtime = runtimeOf(given)
+  const powerLoss = faultTypesOf(faults).includes('power-loss') && !whyNoPowerLoss(runtime, objects)
+  // Without faults of Troupe's actors, more store replicas and API servers would only take CPU time from the application.
+  const [replicas, apiServers] = searchesActors(given) === 'no' ? [1, 1] : [3, 2]
+  return { nodes: 3, replicas, apiServers, sharesThreads: replicas === 1, runtime, powerLoss, clientNode: manifests.length > 0, ...given }
+}
+
+/** Returns a function that wraps a cluster as a job that reports its progress. Once there are several jobs, reports name their try. */
+function reportingJobs(
+  scope: SearchScope,
+  report: Report,
+  onOtherFailure?: (run: ChaosResult) => Promise<void>,
+): (cluster: PlanCluster) => Job {
+  const warned = new Set<string>()
+  let jobs = 0
+  return (cluster) => {
+    jobs++
+    return {
+      async plansFor(plan) {
+        const plans = await cluster.searchPlans(plan, scope)
+        if (!plans.missing) return { ...plans, doubt: earlierRelease }
+        for (const { fault, reason } of plans.missing)
+          if (!warned.has(fault) && warned.add(fault)) report({ type: 'notice', message: `Warning: ${fault} cannot run: ${reason}` })
+        return plans
+      },
+      async run(plan, title, ofTry) {
+        const named = () => (ofTry && jobs > 1 ? { try: ofTry.number } : {})
+        const onEvent = (event: ChaosEvent): void => {
+          const message = (event.type === 'injected' || event.type === 'phase') && describeEvent(event)
+          if (message) report({ type: 'event', message, event, ...named() })
+        }
+        report({ type: 'try', message: title })
+        const result = await cluster.run(plan, { mayIdle: false, onEvent, signal: ofTry?.signal })
+        report({ type: 'verdict', message: [result.verdict.outcome, ...result.verdict.reasons.slice(0, 1)].join(': '), ...named() })
+        // The search's result holds only one run. This failed run may be replaced if it still needs confirming or if tries run in parallel,
+        // so it is passed on now.
+        if (result.verdict.outcome === 'failed' && (!isProven(result) || (ofTry && jobs > 1))) await onOtherFailure?.(result)
+        return result
+      },
+    }
+  }
+}
+
+function emptyRun(plan: Plan): ChaosResult {
+  const verdict = { outcome: 'inconclusive', within: 'safe', reasons: ['no plan was tried'] } as const
+  return { plan, verdict, stage: 'threads', startedAt: Date.now(), lengthMs: 0, events: [], steps: [], probes: [], recoveries: [] }
+}

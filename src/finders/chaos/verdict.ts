@@ -1,0 +1,163 @@
+/**
+ * Decides a search's verdict from its obligations, which are the conditions for a pass (base/obligations.ts). A try is one run of a
+ * generated plan. A strong fault is one that the search must try in order to pass, and its plan is marked `required`.
+ */
+
+import { type Decision, decide, type HiddenCount, type Obligation, outOfScope, unmeasured } from '../../base/obligations.js'
+import type { OfferedPlans } from '../../faults/candidates/candidate.js'
+import { hasFault, namedFaults } from '../../faults/candidates/fault-groups.js'
+import { faultCatalog } from '../../faults/catalog.js'
+import { type ContentionResult, resumptionOf, summaryOf, winnersOf } from '../../faults/contention/result.js'
+import { noProgramRan } from '../../faults/coverage.js'
+import type { Plan } from '../../faults/plan/plan.js'
+import { formatDuration } from '../../faults/verdicts/duration.js'
+import { hiddenLine } from '../../faults/verdicts/hidden.js'
+import { count } from '../../faults/verdicts/report/parts.js'
+
+export interface Try {
+  /** The try's number, counted from 1 in the order in which the tries began. */
+  readonly number: number
+  /** A short description of the try's faults. */
+  readonly title: string
+  /** The try's outcome. 'unconfirmed' is a failure that did not repeat, and 'no-effect' means that the faults had no effect. */
+  readonly outcome: 'passed' | 'failed' | 'unconfirmed' | 'no-effect' | 'inconclusive'
+  /** Why it did not pass. */
+  readonly reasons: readonly string[]
+  /** The generated plan. */
+  readonly plan: Plan
+  /** The names of its steps that had no effect. */
+  readonly idleSteps: readonly string[]
+  /** How long its run took. */
+  readonly lengthMs: number
+  /** The length of its observation period, if it had one. */
+  readonly observedMs?: number
+  /** For a failure: whether another run had the same symptom. */
+  readonly repeated?: boolean
+  /** For a failure: the symptom by which it is compared with other runs. */
+  readonly symptom?: string
+  /** For an inconclusive try: what had not recovered long after its faults were healed. */
+  readonly unrecovered?: string
+}
+
+interface SearchFacts {
+  readonly base: Plan
+  /** The plans of the first round. */
+  readonly plans: OfferedPlans
+  readonly tries: readonly Try[]
+  readonly contention: readonly ContentionResult[]
+  /** Why the search stopped early, if it did. */
+  readonly stopped: string | undefined
+  readonly hidden: readonly HiddenCount[]
+  readonly faults?: readonly string[]
+  readonly allowPartial: boolean
+  /** The number of the first round's plans that belong to other shards. */
+  readonly inOtherShards?: number
+}
+
+export function assessSearch(facts: SearchFacts): Decision {
+  const { base, plans, tries, contention, stopped, allowPartial, inOtherShards } = facts
+  const open = plans.candidates.filter(({ title }) => !tries.some((one) => one.title === title && hasResult(one)))
+  const typesOf = (all: readonly { readonly plan: Plan }[]): string[] =>
+    all.flatMap(({ plan }) => plan.steps.map(({ fault }) => fault.type))
+  const untried = [...new Set(typesOf(open))].filter((type) => !typesOf(tries).includes(type))
+  const isBlind = !base.clients && !base.probes.some(({ phases }) => phases.includes('during'))
+  const ofContention =
+    contention.length > 0 ? [summaryOf(contention), ...winnersOf(contention, base.optionalContests), resumptionOf(contention)] : []
+  const ofStrongFaults = open
+    .filter(({ required }) => required)
+    .map(({ title }) => unmeasured(`no result for a strong fault: ${title}. Raise --budget, or use --allow-partial`))
+  const waivable = (one: Obligation): Obligation => ({ ...one, optional: one.optional || allowPartial })
+  return decide(tries.filter(({ outcome }) => outcome === 'failed').map(describeFailure), [
+    ...(stopped ? [unmeasured(stopped)] : []),
+    // A try that had not recovered may have found a hang, so it prevents a pass unless a later try of the same plan has a result.
+    ...tries
+      .filter(
+        (one) => one.unrecovered && !tries.some((other) => other.title === one.title && other.number > one.number && hasResult(other)),
+      )
+      .map(({ title, unrecovered }) => unmeasured(`a try had not recovered ${unrecovered} (${title}). Raise --budget to let it finish`)),
+    ...ofFaults(facts),
+    ...(plans.doubt ? [waivable(unmeasured(plans.doubt))] : []),
+    { measured: tries.filter(isEffective).length, unmet: 'no try passed' },
+    // A watch or a final read that never completes may be a bug, so it prevents a pass whatever the other tries show.
+    ...contention.flatMap(({ doubts }) => doubts.map((doubt) => unmeasured(doubt))),
+    // The totals come before the tries, because the summary shows only the start of each list.
+    ...ofContention.map(waivable),
+    ...(plans.isSimulated ? [noProgramRan] : []),
+    ...tries.flatMap(obligationOf),
+    ...(isBlind ? [outOfScope(`your application under the faults: add a client, or a probe with the phase "during"`)] : []),
+    ...(open.length > 0 ? [outOfScope(`${open.length} of ${count(plans.candidates.length, 'plan')}`)] : []),
+    ...(inOtherShards ? [outOfScope(`${count(inOtherShards, 'plan')} of other shards`)] : []),
+    ...(untried.length > 0 ? [outOfScope(`faults that were never tried: ${untried.join(', ')}`)] : []),
+    ...hiddenLine(facts.hidden),
+    ...plans.skipped.map((line) => outOfScope(`left out: ${line}`)),
+    ...ofStrongFaults.map(waivable),
+  ])
+}
+
+const isEffective = ({ outcome }: Try): boolean => outcome === 'passed' || outcome === 'failed'
+
+/**
+ * Whether the try settles its plan, so that the plan need not run again. A network fault without effect is a result, because pods that
+ * exchange no traffic cannot be partitioned. A kill or file damage that missed its target is not a result.
+ */
+export function hasResult({ outcome, plan, idleSteps }: Try): boolean {
+  if (outcome === 'no-effect') return plan.steps.every(({ fault }) => faultCatalog[fault.type].needs === 'pod-network')
+  const hasMissed = plan.steps.some(({ name, fault }) => {
+    const { kills, group } = faultCatalog[fault.type]
+    return idleSteps.includes(name) && (kills !== 'nothing' || group === 'file-damage')
+  })
+  return outcome === 'passed' ? !hasMissed : outcome !== 'inconclusive'
+}
+
+/** Returns the obligations that each strong fault can run, and that each fault named in --faults has also had an effect. */
+function ofFaults({ plans: { candidates, missing = [] }, tries, faults, allowPartial, inOtherShards }: SearchFacts): Obligation[] {
+  const named = namedFaults(faults)
+  const ofMissing = missing.map(({ fault, reason }) =>
+    named.includes(fault)
+      ? unmeasured(`${fault} cannot run: ${reason}. Or leave it out of --faults`)
+      : { ...unmeasured(`${fault} cannot run: ${reason}. To search without it, add --faults no-${fault}`), optional: allowPartial },
+  )
+  const acted = tries
+    .filter(isEffective)
+    .map(({ plan, idleSteps }) => ({ steps: plan.steps.filter(({ name }) => !idleSteps.includes(name)) }))
+  // A fault whose required plan has no result yet is skipped here, because assessSearch() already reports that plan.
+  const isWaiting = (name: string): boolean =>
+    candidates.some(
+      ({ title, plan, required }) => required && hasFault(plan, name) && !tries.some((one) => one.title === title && hasResult(one)),
+    )
+  const idle = named.filter(
+    (name) =>
+      candidates.length > 0 &&
+      // In a sharded search, the fault is required here only if one of this shard's required plans contains it.
+      (!inOtherShards || candidates.some(({ plan, required }) => required && hasFault(plan, name))) &&
+      !missing.some(({ fault }) => fault === name) &&
+      !isWaiting(name) &&
+      !acted.some((one) => hasFault(one, name)),
+  )
+  return [...ofMissing, ...idle.map((name) => unmeasured(`${name} had nothing to act on. Give it a target, or leave it out of --faults`))]
+}
+
+export function describeFailure({ title, reasons, repeated }: Try): string {
+  const confirmation = repeated === undefined ? 'seen once' : repeated ? 'confirmed by another run' : 'not repeated by another run'
+  return `${title} (${confirmation}): ${reasons[0]}`
+}
+
+function obligationOf(tried: Try): Obligation[] {
+  const { title, outcome, reasons, observedMs, idleSteps } = tried
+  const observed = observedMs ? `, observed for ${formatDuration(observedMs)} afterwards` : ''
+  switch (outcome) {
+    case 'passed':
+      return [
+        { measured: 1, met: title + observed, unmet: title },
+        ...idleSteps.map((name) => outOfScope(`${title}: step "${name}" had no effect`)),
+      ]
+    case 'failed':
+      return []
+    case 'unconfirmed':
+      return [unmeasured(`a failure: ${describeFailure(tried)}`)]
+    case 'no-effect':
+      return [outOfScope(`${title}: it had no effect`)]
+    case 'inconclusive':
+      return [outOfScope(`${title}: ${reasons[0]}`)]
+  }
+}

@@ -1,0 +1,158 @@
+/** Checks the applications of a repository side by side. With a base revision, it checks only those that differ from it. */
+import { availableParallelism } from 'node:os'
+import { CodedError, messageOf } from '../../../../base/errors.js'
+import { createLimiter } from '../../../../base/limiter.js'
+import { tally } from '../../../../base/lists.js'
+import { count, some } from '../../../../faults/verdicts/report/parts.js'
+import { isDns1123Label } from '../../../../kubernetes/api/validation/names.js'
+import { deployerOf, isDeployer } from '../../input/gitops.js'
+import { isKind, isWorkload } from '../../objects.js'
+import type { ManifestFinding, ManifestResult } from '../../types.js'
+import { type Check, checkChange, isAboutInput } from '../change.js'
+import type { CheckedApplication } from '../combine.js'
+import { isDeclaration } from '../dependencies.js'
+import { cannotFollow } from '../fields.js'
+import type { Application } from './application.js'
+import { applicationName, type Discovery, plainRoot } from './discovery.js'
+import type { Locations } from './locations.js'
+import { pairRevisions } from './pairs.js'
+import type { Tools } from './tools.js'
+import { Units } from './unit.js'
+import { changeOf, type Recorder } from './unit-change.js'
+
+export interface ApplicationsCheck extends Recorder {
+  readonly current: Discovery
+  readonly previous: Discovery | undefined
+  /** True if the caller checks the input's own manifests, so that only the applications that they declare are checked here. */
+  readonly skipsPlain: boolean
+  readonly tools: Tools
+  readonly locations: Locations
+  /** The names of the applications to check. Default: all. */
+  readonly selected: readonly string[] | undefined
+  readonly nameOf: (option: string) => string
+  /** Returns the function that checks one application. `namespace` is the default for objects that name none. */
+  readonly checkIn: (namespace: string, hasWorkloads: boolean, application: string) => Check
+  readonly onProgress: ((message: string) => void) | undefined
+}
+
+/** The applications to report. It leaves out a root that only declares other applications, because it has nothing of its own to check. */
+const listed = ({ applications }: Discovery): Application[] =>
+  applications.filter(
+    ({ declaration, content, problem }) =>
+      declaration || problem || content?.manifests.some(({ object }) => !isDeclaration(object) && !isKind(object, 'Node')),
+  )
+
+/** Chooses display names. If several roots (usually clusters) have an application with the same name, each gets its root as a prefix. */
+function namesOf(applications: readonly Application[]): Map<Application, string> {
+  const uses = tally(applications.map(({ name }) => name))
+  return new Map(applications.map((one) => [one, uses.get(one.name) === 1 ? one.name : `${one.root}:${one.name}`]))
+}
+
+export async function checkApplications(settings: ApplicationsCheck): Promise<CheckedApplication[]> {
+  const { current, previous, tools, locations, selected, onProgress } = settings
+  const toCheck = (all: Discovery): Application[] => listed(all).filter(({ name }) => !settings.skipsPlain || name !== plainRoot)
+  const [now, before] = [toCheck(current), previous ? toCheck(previous) : []]
+  const earlierOf = pairRevisions(now, before, { now: current.applications, before: previous?.applications ?? [] })
+  const names = namesOf(now)
+  const isNamed = (one: Application, name: string): boolean => name === one.name || name === names.get(one)
+  const unknown = selected?.find((name) => !now.some((one) => isNamed(one, name)))
+  if (unknown !== undefined) {
+    const problem = `there is no application "${unknown}". There are ${some([...names.values()])}`
+    throw new CodedError('InvalidOption', `Cannot use ${settings.nameOf('applications')}: ${problem}`, {
+      details: { option: 'applications' },
+    })
+  }
+  const [units, oldUnits] = [new Units(current, tools), previous && new Units(previous, tools)]
+  const limited = createLimiter(availableParallelism())
+  const lent = new Set<string>()
+  let finished = 0
+
+  async function isUnchanged(one: Application, old: Application | undefined): Promise<boolean> {
+    if (!old || !oldUnits) return false
+    // If an ApplicationSet's generators failed, it is unknown which files it uses, so it cannot be shown to be unchanged.
+    if (!one.content && one.declaration?.object.kind === 'ApplicationSet') return false
+    if (!one.content || !old.content) return units.problemDigest(one) === oldUnits.problemDigest(old)
+    if (units.ownDigest(one) !== oldUnits.ownDigest(old)) return false
+    if (units.surroundingsDigest(one) === oldUnits.surroundingsDigest(old)) return true
+    const digests = await Promise.allSettled([units.dependenciesDigest(one), oldUnits.dependenciesDigest(old)])
+    const [a, b] = digests.map((digest) => (digest.status === 'fulfilled' ? digest.value : undefined))
+    return a !== undefined && a === b
+  }
+
+  async function checkOne(one: Application, old: Application | undefined): Promise<CheckedApplication[]> {
+    const name = names.get(one) ?? one.name
+    const location = locations.of(one)
+    const head = { name, ...(location && { location }) }
+    if (one.isExcluded || (selected && !selected.some((given) => isNamed(one, given)))) return [{ ...head, status: 'excluded' }]
+    if (await isUnchanged(one, old)) return [{ ...head, status: 'unchanged' }]
+    if (one.problem !== undefined || !one.content) return [{ ...head, status: 'left-out', reason: one.problem ?? '' }]
+    try {
+      tools.signal?.throwIfAborted()
+      const { namespace } = one.content
+      if (isDns1123Label(namespace).length > 0) throw cannotFollow(`its namespace "${namespace}" is not a valid name`)
+      const unit = await units.of(one)
+      for (const { object } of unit.dependencies) lent.add(`${object.kind}/${object.metadata.namespace}/${object.metadata.name}`)
+      const earlier = old?.content && oldUnits && { application: old, unit: () => oldUnits.of(old) }
+      const change = await changeOf({ application: one, unit: async () => unit }, earlier, settings)
+      const result = await checkChange(
+        change,
+        settings.checkIn(namespace, unit.release !== undefined || unit.objects.some(isWorkload), name),
+      )
+      // An application's `charts` are rendered only after discovery has ended, so the applications that they declare are reported as left
+      // out.
+      const late = unit.objects.filter((object) => isDeployer(object) && object.kind !== 'FluxInstance')
+      const unfollowed = late.filter(
+        (object) => !current.applications.some(({ name }) => name === applicationName(object)) && one.content?.charts?.length,
+      )
+      return [
+        { ...head, ...statusOf(result), result: located(result, name, one, settings) },
+        ...unfollowed.map((object): CheckedApplication => {
+          const reason = `the chart of ${name} declares it, and a check does not follow ${deployerOf(object)} from there`
+          return { ...head, name: applicationName(object), status: 'left-out', reason }
+        }),
+      ]
+    } catch (error) {
+      tools.signal?.throwIfAborted()
+      if (!isAboutInput(error)) throw error
+      return [{ ...head, status: 'left-out', reason: tools.workspace.withoutPaths(messageOf(error)) }]
+    }
+  }
+
+  onProgress?.(`Found ${count(now.length, 'application')}`)
+  const failures: unknown[] = []
+  const checked = await Promise.all(
+    now.map((one) =>
+      limited(async () => {
+        // After an error, the running checks must still end before their files are deleted.
+        const outcome =
+          failures.length > 0 ? [] : await checkOne(one, earlierOf.get(one)).catch((error: unknown) => void failures.push(error))
+        const [{ name, status } = { name: '', status: 'excluded' }] = outcome ?? []
+        if (++finished && status !== 'unchanged' && status !== 'excluded') onProgress?.(`${finished} of ${now.length}: ${name}: ${status}`)
+        return outcome ?? []
+      }),
+    ),
+  )
+  if (failures.length > 0) throw failures[0]
+  const continued = new Set(earlierOf.values())
+  const removed = before.filter((old) => !continued.has(old) && !old.isExcluded && !selected)
+  // Drop the note that a budget or Service selects nothing, if another application took it as a dependency for its own pods.
+  const isExplained = ({ rule, object, field }: ManifestFinding): boolean =>
+    rule === 'selects-nothing' && !field.startsWith('spec.ports') && lent.has(`${object.kind}/${object.namespace}/${object.name}`)
+  const explained = (one: CheckedApplication): CheckedApplication =>
+    one.result ? { ...one, result: { ...one.result, notes: one.result.notes.filter((note) => !isExplained(note)) } } : one
+  return [...checked.flat().map(explained), ...removed.map(({ name }): CheckedApplication => ({ name, status: 'removed' }))]
+}
+
+export const statusOf = ({ outcome, notChecked }: ManifestResult): Pick<CheckedApplication, 'status' | 'reason'> =>
+  outcome === 'inconclusive' ? { status: outcome, reason: notChecked[0] ?? '' } : { status: outcome }
+
+function located(result: ManifestResult, name: string, application: Application, { locations, tools }: ApplicationsCheck): ManifestResult {
+  const inOwnFile = (finding: ManifestFinding): ManifestFinding => ({
+    ...finding,
+    message: tools.workspace.withoutPaths(finding.message),
+    application: name,
+    location: locations.ofFinding(finding.location, finding.field, application),
+  })
+  const notChecked = result.notChecked.map((line) => tools.workspace.withoutPaths(line))
+  return { ...result, notChecked, findings: result.findings.map(inOwnFile), notes: result.notes.map(inOwnFile) }
+}

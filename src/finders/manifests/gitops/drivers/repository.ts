@@ -1,0 +1,91 @@
+/**
+ * Reads the files of one repository. Every path that a Flux or Argo CD object names goes through this class, which refuses paths outside
+ * it.
+ */
+import { existsSync, lstatSync, readdirSync, readFileSync, realpathSync, statSync } from 'node:fs'
+import { isAbsolute, join, relative, resolve, sep } from 'node:path'
+import { manifestMiBMax } from '../../../../cluster/threads/handle/drivers/manifests.js'
+import { readTextFile } from '../../../../kubernetes/client/drivers/user-file.js'
+import { cannotFollow } from '../fields.js'
+
+export function isWithin(folder: string, path: string): boolean {
+  const way = relative(folder, path)
+  return way.split(sep)[0] !== '..' && !isAbsolute(way)
+}
+
+/** Undefined if the path leads to nothing that has a name, such as a pipe. */
+export function realPathOf(path: string): string | undefined {
+  try {
+    return realpathSync.native(path)
+  } catch {
+    return undefined
+  }
+}
+
+/** Whether a path is inside `root` after links are resolved. `.git` does not count, because CI keeps its token there. */
+export function leadsInto(root: string, path: string): boolean {
+  const realRoot = realPathOf(root)
+  const real = realPathOf(path)
+  return realRoot !== undefined && real !== undefined && isWithin(realRoot, real) && !relative(realRoot, real).split(sep).includes('.git')
+}
+
+export class Repository {
+  readonly root: string
+  readonly #used: Set<string>
+
+  /** Each file that is read is added to `used`. */
+  constructor(root: string, used = new Set<string>()) {
+    this.#used = used
+    this.root = resolve(root)
+  }
+
+  /** The path from the root, with forward slashes. */
+  nameOf(path: string): string {
+    return relative(this.root, path).replaceAll(sep, '/') || '.'
+  }
+
+  /** Whether the path exists and is inside the repository, even after symbolic links are resolved. */
+  has(path: string): boolean {
+    return isWithin(this.root, path) && leadsInto(this.root, path)
+  }
+
+  hasFile(path: string): boolean {
+    return this.has(path) && statSync(path).isFile()
+  }
+
+  hasFolder(path: string): boolean {
+    return this.has(path) && statSync(path).isDirectory()
+  }
+
+  /** Returns `path` if has() accepts it, and otherwise throws 'InvalidManifest'. */
+  require(path: string): string {
+    if (this.has(path)) return path
+    const isMissing = isWithin(this.root, path) && !existsSync(path)
+    throw cannotFollow(`"${this.nameOf(path)}" ${isMissing ? 'does not exist' : 'is outside the repository'}`)
+  }
+
+  read(path: string): Buffer {
+    const stats = statSync(this.require(path))
+    if (!stats.isFile() || stats.size > manifestMiBMax * 2 ** 20)
+      throw cannotFollow(`"${this.nameOf(path)}" is not a file of at most ${manifestMiBMax} MiB`)
+    this.#used.add(path)
+    return readFileSync(path)
+  }
+
+  readText(path: string): string {
+    this.#used.add(this.require(path))
+    return readTextFile(path, { maxMiB: manifestMiBMax, regularOnly: true })
+  }
+
+  /** Yields the files and folders below a folder, sorted by name. It descends only where `enters` is true, and never follows a link. */
+  *walk(folder: string, enters: (folder: string) => boolean = () => true): Generator<{ path: string; isFolder: boolean }> {
+    if (!statSync(this.require(folder)).isDirectory()) throw cannotFollow(`"${this.nameOf(folder)}" is not a folder`)
+    for (const name of readdirSync(folder).sort()) {
+      if (name === '.git') continue
+      const path = join(folder, name)
+      const isFolder = lstatSync(path).isDirectory()
+      yield { path, isFolder }
+      if (isFolder && enters(path)) yield* this.walk(path, enters)
+    }
+  }
+}

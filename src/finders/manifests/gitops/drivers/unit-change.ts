@@ -1,0 +1,161 @@
+/**
+ * Turns an application's unit (its rendered objects and dependencies, see unit.ts), in one or two revisions, into the inputs of its checks.
+ */
+
+import { some } from '../../../../faults/verdicts/report/parts.js'
+import type { KubeObject } from '../../../../kubernetes/api/meta/object.js'
+import { isHook } from '../../../../kubernetes/api/meta/release-hooks.js'
+import { type CheckInput, decrypted } from '../../check.js'
+import type { loadRecorder } from '../../helm/drivers/load.js'
+import { unknownFields } from '../../input/unknown-values.js'
+import { annotationOf, identityOf, isManifestOf, isWorkload } from '../../objects.js'
+import { needsOf } from '../../references.js'
+import type { Manifest, ManifestFinding } from '../../types.js'
+import type { Change } from '../change.js'
+import { permitsRequests } from '../dependencies.js'
+import { fieldsAt, listAt, textAt, textsAt } from '../fields.js'
+import type { Application } from './application.js'
+import type { Unit } from './unit.js'
+
+export interface Revision {
+  readonly application: Application
+  unit(): Promise<Unit>
+}
+
+export interface Recorder {
+  readonly loadRecorder: typeof loadRecorder
+  readonly kubernetesVersion: string
+  /** The steps of the check. Default: all. */
+  readonly steps: readonly string[] | undefined
+}
+
+export async function changeOf(now: Revision, before: Revision | undefined, recorder: Recorder): Promise<Change> {
+  const [unit, old] = [await now.unit(), await before?.unit().catch(() => undefined)]
+  // Flux replaces a release whose name or namespace changes, and does not upgrade it.
+  const isReplaced =
+    old?.release && unit.release && (['name', 'namespace'] as const).some((field) => old.release?.[field] !== unit.release?.[field])
+  return {
+    current: () => inputOf(now, undefined, recorder),
+    base: before && {
+      previous: () => inputOf(before, undefined, recorder),
+      upgrade: isReplaced ? undefined : () => inputOf(before, now, recorder),
+    },
+    isRecreated: (finding) => isForced(finding, now.application, unit),
+    doubtOf: (finding) => doubtOf(finding, now.application, unit),
+  }
+}
+
+async function inputOf(first: Revision, next: Revision | undefined, recorder: Recorder): Promise<CheckInput> {
+  const units = [await first.unit(), await next?.unit()] as const
+  // If Helm installs only one of the two revisions, as when a post-renderer is added, the upgrade is between their rendered objects.
+  const isMixed = units[1] !== undefined && !units[0].release !== !units[1].release
+  const comparable = (unit: Unit): Unit => (isMixed ? { ...unit, applied: unit.rendered, release: undefined } : unit)
+  const [from, to] = [comparable(units[0]), units[1] && comparable(units[1])]
+  const { application } = next ?? first
+  const manifests = manifestsOf(first.application, from)
+  const upgradeTo = to && manifestsOf(application, { ...to, dependencies: [...to.dependencies, ...noLongerNeeded(from, to)] })
+  const input: CheckInput = {
+    manifests,
+    upgradeTo,
+    prunes: application.content?.prunes,
+    deployers: application.declaration ? 'resolved' : 'followed',
+    requiresNamespaces: application.content?.requiresNamespaces,
+    remarks: remarksOf(application),
+  }
+  if (!from.release) return input
+  const installed = (all: readonly Manifest[]): KubeObject[] => decrypted(all).map(({ object }) => object)
+  const install = { ...from.release, installed: installed(manifests) }
+  const upgrade = to?.release && { ...to.release, isUpgrade: true, installed: installed([...manifests, ...(upgradeTo ?? [])]) }
+  const recordChart = await recorder.loadRecorder()
+  return { ...input, recording: await recordChart(install, upgrade, recorder.kubernetesVersion, recorder.steps) }
+}
+
+/**
+ * Returns the dependencies of `from` that `to` no longer needs, which stay in the cluster during the upgrade. If the pods still need a
+ * dependency that `to` lacks, the change has deleted it, so it is not returned.
+ */
+function noLongerNeeded(from: Unit, to: Unit): Manifest[] {
+  const wanted = [...to.objects.filter(isWorkload).flatMap(needsOf), ...to.dependencies].map(({ object }) => object)
+  const identities = new Set([...to.objects, ...wanted].map(identityOf))
+  return from.dependencies.filter(({ object }) => !identities.has(identityOf(object)) && !permitsRequests(object))
+}
+
+function manifestsOf(application: Application, { applied, dependencies }: Unit): Manifest[] {
+  const existing = dependencies.map(({ helm: _, ...one }) => ({ ...one, object: withoutOrder(one.object), exists: true }))
+  return [...existing, ...(application.content?.isSynced ? asSynced(applied, application.declaration?.object) : applied)]
+}
+
+/** Removes the hook and sync wave annotations from another application's object, because they do not order this application. */
+function withoutOrder(object: KubeObject): KubeObject {
+  const kept = Object.entries(fieldsAt(object, 'metadata', 'annotations')).filter(
+    ([key]) => !/^(helm\.sh\/hook|argocd\.argoproj\.io\/)/.test(key),
+  )
+  return object.metadata.annotations
+    ? ({ ...object, metadata: { ...object.metadata, annotations: Object.fromEntries(kept) } } as KubeObject)
+    : object
+}
+
+const waveAnnotation = 'argocd.argoproj.io/sync-wave'
+
+/**
+ * Gives each hook without a sync wave its Helm weight, or 0, as the wave, so that the check uses Argo CD's order. It also removes the
+ * `replicas` of an autoscaled workload if Argo CD is told to leave that field alone.
+ */
+function asSynced(manifests: readonly Manifest[], application: KubeObject | undefined): Manifest[] {
+  const ignoring = listAt(application, 'spec', 'ignoreDifferences').filter(
+    (rule) => textsAt(rule, 'jsonPointers').includes('/spec/replicas') || textsAt(rule, 'jqPathExpressions').includes('.spec.replicas'),
+  )
+  const respects = textsAt(application, 'spec', 'syncPolicy', 'syncOptions').includes('RespectIgnoreDifferences=true')
+  const hasHooks = manifests.some(({ object }) => isHook(object))
+  const autoscaled = manifests.flatMap(({ object }) => textAt(object, 'spec', 'scaleTargetRef', 'name') ?? [])
+  return manifests.map((manifest) => {
+    let { object } = manifest
+    const { kind, metadata } = object
+    const isIgnored = ignoring.some((rule) => textAt(rule, 'kind') === kind && (textAt(rule, 'name') ?? metadata.name) === metadata.name)
+    if (respects && isIgnored && isWorkload(object) && autoscaled.includes(metadata.name))
+      object = { ...object, spec: { ...fieldsAt(object, 'spec'), replicas: undefined } }
+    if (hasHooks && isHook(object) && !annotationOf(object, waveAnnotation)) {
+      const annotations = { ...metadata.annotations, [waveAnnotation]: annotationOf(object, 'helm.sh/hook-weight') || '0' }
+      object = { ...object, metadata: { ...metadata, annotations } }
+    }
+    return object === manifest.object ? manifest : { ...manifest, object }
+  })
+}
+
+/** The guessed values of an application and of its ancestors, because a parent's guess can end up in the application's objects. */
+const guessesOf = (application: Application | undefined): [string, string][] =>
+  application ? [...application.guesses, ...guessesOf(application.parent)] : []
+
+function remarksOf({ assumed, guesses, unknownValues }: Application): CheckInput['remarks'] {
+  for (const name of guesses.values()) assumed.assume('unknown-value', 'These values are not in the repository, and are made up', name)
+  for (const name of unknownValues)
+    assumed.assume('unknown-value', 'These have values for the chart, which are unknown and change nothing', name)
+  return { assumed: assumed.lines(), hidden: assumed.counts(), skipped: [] }
+}
+
+const objectOf = ({ object }: ManifestFinding, { objects }: Unit): KubeObject | undefined =>
+  objects.find((one) => isManifestOf(one, { kind: object.kind, metadata: object }, 'default'))
+
+/** Whether Flux or Argo CD is told to delete and create an object again if the API server refuses a change to it. */
+function isForced(finding: ManifestFinding, { declaration }: Application, unit: Unit): boolean {
+  const options = textsAt(declaration?.object, 'spec', 'syncPolicy', 'syncOptions')
+  if (declaration?.object.kind !== 'Kustomization') return options.includes('Force=true') && options.includes('Replace=true')
+  const marks = ['labels', 'annotations'].map((field) =>
+    textAt(objectOf(finding, unit), 'metadata', field, 'kustomize.toolkit.fluxcd.io/force'),
+  )
+  return fieldsAt(declaration.object, 'spec')['force'] === true || marks.some((mark) => mark?.toLowerCase() === 'enabled')
+}
+
+/** Returns an explanation if the API server or Helm may have refused the object only because of a guessed or missing value. */
+function doubtOf(finding: ManifestFinding, application: Application, unit: Unit): string | undefined {
+  const { rule, field, message } = finding
+  if (rule !== 'refused' && rule !== 'upgrade-refused' && rule !== 'helm-failed') return undefined
+  const written = objectOf(finding, unit)
+  const path = field && `.${field.replace(/\[(\d+)\]/g, '.$1')}`
+  const causes = guessesOf(application).filter(([value]) => {
+    const fields = unknownFields(written, (text) => text.includes(value))
+    return message.includes(value) || fields.some((one) => one.startsWith(path))
+  })
+  const unknown = [...causes.map(([, name]) => name), ...application.unknownValues]
+  return unknown.length > 0 ? `it needs ${some(unknown)}, which the repository does not show. With made-up values: ${message}` : undefined
+}

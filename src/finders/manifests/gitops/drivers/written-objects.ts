@@ -1,0 +1,60 @@
+/**
+ * Finds objects in the unbuilt YAML files of a whole repository. A check of one folder uses this to find sources that other folders define.
+ */
+import { basename } from 'node:path'
+import { orNone } from '../../../../cluster/threads/handle/drivers/kustomize-tree.js'
+import type { KubeObject } from '../../../../kubernetes/api/meta/object.js'
+import { parseManifestText } from '../../../../kubernetes/client/manifest-text.js'
+import { normalizedUrl } from './git.js'
+import { Repository } from './repository.js'
+
+/** Limits the search, because without Git the root can be a whole home directory. Objects beyond the limit count as missing. */
+const foldersMax = 5_000
+
+export class WrittenObjects {
+  readonly #root: string
+  readonly #parsed = new Map<string, KubeObject[]>()
+  #addresses: Set<string> | undefined
+  #texts: readonly string[] | undefined
+
+  constructor(root: string) {
+    this.#root = root
+  }
+
+  /** The addresses of the repositories that Flux and Argo CD objects name, as normalizedUrl() writes them. */
+  addresses(): ReadonlySet<string> {
+    this.#addresses ??= new Set(
+      this.#allTexts()
+        .flatMap((text) => text.match(/(?<=\b(url|repoURL): *["']?)[^\s"',}]+/g) ?? [])
+        .map(normalizedUrl),
+    )
+    return this.#addresses
+  }
+
+  /** The text of every YAML file. */
+  #allTexts(): readonly string[] {
+    const repository = new Repository(this.#root)
+    let folders = 0
+    const enters = (folder: string): boolean => !/^(\.|node_modules$)/.test(basename(folder)) && ++folders <= foldersMax
+    this.#texts ??= orNone(() => [...repository.walk(this.#root, enters)])
+      .filter(({ path, isFolder }) => !isFolder && /\.ya?ml$/.test(path))
+      .flatMap(({ path }) => orNone(() => [repository.readText(path)]))
+    return this.#texts
+  }
+
+  /** Returns the matching objects. An object without a namespace matches too, because a kustomization may give it one. */
+  find(kind: string, namespace: string, name: string): KubeObject[] {
+    const kindLine = new RegExp(`^kind: *["']?${kind.replace(/\W/g, '')}\\b`, 'm')
+    return this.#allTexts()
+      .filter((text) => text.includes(name) && kindLine.test(text))
+      .flatMap((text) => {
+        if (!this.#parsed.has(text))
+          this.#parsed.set(
+            text,
+            orNone(() => parseManifestText(text, '').map(({ object }) => object)),
+          )
+        return this.#parsed.get(text) ?? []
+      })
+      .filter((one) => one.kind === kind && one.metadata.name === name && (one.metadata.namespace ?? namespace) === namespace)
+  }
+}

@@ -1,0 +1,101 @@
+/** Applies the `postBuild` variables of a Flux Kustomization. A value that the repository does not show is replaced by a guess. */
+
+import { messageOf } from '../../../base/errors.js'
+import { stringsIn } from '../../../base/records.js'
+import { describeObject } from '../../../faults/verdicts/invariants/cluster-state.js'
+import { parseYamlDocuments } from '../../../kubernetes/api/codec/yaml.js'
+import { toYaml } from '../../../kubernetes/api/codec/yaml-text.js'
+import type { KubeObject } from '../../../kubernetes/api/meta/object.js'
+import { objectsOf } from '../../../kubernetes/client/manifest-objects.js'
+import { isEncrypted } from '../input/unknown-values.js'
+import { isKind, valueAt } from '../objects.js'
+import type { Manifest } from '../types.js'
+import { envsubst } from './envsubst.js'
+import { cannotFollow, fieldsAt, listAt, mapStrings, textAt } from './fields.js'
+
+export interface Variables {
+  /** A variable whose value is encrypted maps to undefined. */
+  readonly values: ReadonlyMap<string, string | undefined>
+  /** Whether a Secret or ConfigMap that the repository lacks may define more. */
+  readonly mayHaveMore: boolean
+}
+
+/** Maps each guessed value to the name of the variable or Helm value that it replaces. */
+export type Guesses = Map<string, string>
+
+/** Finds a ConfigMap or a Secret in the namespace of the object that refers to it. */
+export type FindData = (kind: string, name: string) => KubeObject | undefined
+
+/** The entries of a ConfigMap or a Secret. One that SOPS has encrypted maps to undefined. */
+export function dataOf(object: KubeObject): Map<string, string | undefined> {
+  const decode = (text: string): string => {
+    try {
+      return new TextDecoder().decode(Uint8Array.from(atob(text), (character) => character.charCodeAt(0)))
+    } catch {
+      throw cannotFollow(`${describeObject(object)} has data that is not base64`)
+    }
+  }
+  const entries = ['data', 'stringData'].flatMap((field) =>
+    Object.entries(fieldsAt(object, field)).map(([key, value]): [string, string | undefined] => {
+      const text = String(value ?? '')
+      return [key, isEncrypted(text) ? undefined : isKind(object, 'Secret') && field === 'data' ? decode(text) : text]
+    }),
+  )
+  return new Map(entries)
+}
+
+export function variablesOf(kustomization: KubeObject, find: FindData): Variables {
+  const postBuild = valueAt(kustomization, 'spec', 'postBuild')
+  const sources = listAt(postBuild, 'substituteFrom').map((one) => find(textAt(one, 'kind') ?? '', textAt(one, 'name') ?? ''))
+  const inline = Object.entries(fieldsAt(postBuild, 'substitute')).map(([name, value]) => [name, String(value ?? '')] as const)
+  const all = [...sources.flatMap((source) => (source ? [...dataOf(source)] : [])), ...inline]
+  return { values: new Map(all.map(([name, value]) => [name, value?.replaceAll('\n', '')])), mayHaveMore: sources.includes(undefined) }
+}
+
+/** Makes up a value for `name`, and records it in `guesses`. The name decides whether it is a CIDR, an IP address, a port or a word. */
+export function guess(name: string, guesses: Guesses): string {
+  const words = name.toLowerCase().split(/[^a-z\d]+/)
+  const has = (...some: string[]): boolean => some.some((word) => words.includes(word))
+  // Derived from the name, so that both revisions of a repository get the same value.
+  const number = [...name].reduce((sum, character) => (sum * 31 + character.charCodeAt(0)) % 2_750, 0)
+  const forms: [boolean, string][] = [
+    [has('cidr', 'subnet', 'network'), `198.18.${number % 250}.0/24`],
+    [has('ip', 'ipv4', 'vip', 'addr', 'address'), `198.19.${Math.floor(number / 250)}.${(number % 250) + 1}`],
+    [has('port'), String(30_001 + number)],
+  ]
+  const value = forms.find(([applies]) => applies)?.[1] ?? `unknown-${words.filter(Boolean).join('-').slice(0, 24).replace(/-$/, '')}`
+  guesses.set(value, name)
+  return value
+}
+
+const optOut = 'kustomize.toolkit.fluxcd.io/substitute'
+
+/** As in Flux, the variables are replaced in each object's YAML, so `replicas: ${COUNT}` becomes a number. Throws 'InvalidManifest'. */
+export function substitute(manifest: Manifest, { values, mayHaveMore }: Variables, guesses: Guesses): Manifest {
+  const { object } = manifest
+  const isDisabled = ['labels', 'annotations'].some((field) => valueAt(object, 'metadata', field, optOut) === 'disabled')
+  if (
+    isDisabled ||
+    (values.size === 0 && !mayHaveMore) ||
+    !/\$[${]/.test(stringsIn([object, Object.keys(fieldsAt(object, 'data'))]).join())
+  )
+    return manifest
+  const lookUp = (name: string, hasDefault: boolean): string | undefined =>
+    values.get(name) ?? (values.has(name) || (mayHaveMore && !hasDefault) ? guess(name, guesses) : undefined)
+  try {
+    const [document] = parseYamlDocuments(envsubst(toYaml(object), lookUp))
+    return { ...manifest, object: objectsOf(document?.value, 'the result')[0]?.object ?? object }
+  } catch (error) {
+    throw cannotFollow(`the variables of ${describeObject(object)} cannot be substituted: ${messageOf(error)}`)
+  }
+}
+
+/**
+ * Replaces the variables in a root application's Flux object with guesses. Whatever applies the root is outside the repository, and may
+ * substitute them. Variables in a Kustomization's patches are kept, because its own `postBuild` can define them.
+ */
+export function withGuessedVariables(declaration: Manifest, guesses: Guesses): Manifest {
+  const replace = (text: string): string => text.replace(/(?<!\$)\$\{([A-Z][A-Z\d_]*)\}/g, (_, name: string) => guess(name, guesses))
+  const { patches, ...spec } = fieldsAt(declaration.object, 'spec')
+  return { ...declaration, object: { ...declaration.object, spec: { ...fieldsAt(mapStrings(spec, replace)), patches } } }
+}

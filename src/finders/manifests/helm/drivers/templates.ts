@@ -1,0 +1,88 @@
+/** Reads Helm's output, and finds the template of each object in it. */
+import { existsSync } from 'node:fs'
+import { join } from 'node:path'
+import { CodedError } from '../../../../base/errors.js'
+import { type HelmRelease, helmTemplate } from '../../../../cluster/threads/handle/drivers/helm.js'
+import { readText } from '../../../../cluster/threads/handle/drivers/manifests.js'
+import type { Manifest } from '../../types.js'
+import { sourceInChart } from './chart-sources.js'
+
+/**
+ * Returns the file of a template that Helm's output names, or `template` unchanged if there is no such file. Helm starts the path with the
+ * chart's name, which can differ from the name of the chart's folder.
+ */
+export function templateFile(chart: string, template: string): string {
+  const onDisk = join(chart, template.replace(/^[^/]+\/(?=(templates|charts|crds)\/)/, ''))
+  return existsSync(onDisk) ? onDisk : template
+}
+
+export const outputOrigin = (chart: string): string => `the output of the chart "${chart}"`
+
+const parse = async (chart: string, text: string): Promise<Manifest[]> => (await readText(text, chart, { origin: outputOrigin(chart) }))()
+
+/**
+ * Returns a copy of the manifest whose locate() points into the chart's templates. `text` is the part of Helm's output that the manifest
+ * was parsed from, and `linesBefore` is the number of output lines before that part.
+ */
+function inChart(chart: string, manifest: Manifest, text: string, linesBefore = 0): Manifest {
+  return {
+    object: { ...manifest.object },
+    helm: 'output',
+    locate(field) {
+      const { file, line = 1, renderedBy } = manifest.locate(field)
+      const shown = templateFile(chart, renderedBy ? file : chart)
+      const { sourceFile = shown, ...source } = renderedBy ? sourceInChart(chart, file, text, line) : {}
+      return { file: shown, line: linesBefore + line, renderedBy: 'helm', ...(sourceFile !== shown && { sourceFile }), ...source }
+    },
+  }
+}
+
+export const readOutput = async (chart: string, output: string): Promise<Manifest[]> =>
+  (await parse(chart, output)).map((manifest) => inChart(chart, manifest, output))
+
+function mayHaveAlias(text: string): boolean {
+  const marked = new Set(text.match(/[&*][^\s,:[\]{}]+/g))
+  return [...marked].some((word) => word.startsWith('&') && marked.has(`*${word.slice(1)}`))
+}
+
+/**
+ * Returns a version of readOutput() that caches each parsed YAML document. Most documents are the same in the output of `helm template`, in
+ * the stored release, and after an upgrade.
+ */
+export function createOutputReader(): typeof readOutput {
+  const parsed = new Map<string, Promise<Manifest[]>>()
+  async function readParts(chart: string, output: string): Promise<Manifest[]> {
+    const manifests: Manifest[] = []
+    let linesBefore = 0
+    for (const part of output.split(/(?<=\n)(?=---\n# Source: )/)) {
+      const parsing = parsed.get(part) ?? parse(chart, part)
+      parsed.set(part, parsing)
+      for (const manifest of await parsing) manifests.push(inChart(chart, manifest, part, linesBefore))
+      linesBefore += part.match(/\r\n?|\n/g)?.length ?? 0
+    }
+    return manifests
+  }
+  // The limit on expanded YAML aliases applies to the whole output, and an error must give its line in the whole output. So the output is
+  // parsed in one piece if it may have an alias, or if a part fails to parse.
+  return (chart, output) =>
+    mayHaveAlias(output) ? readOutput(chart, output) : readParts(chart, output).catch(() => readOutput(chart, output))
+}
+
+/** Runs `helm template`, and returns the objects that it prints. Throws 'InvalidManifest'. */
+export async function renderChart(release: HelmRelease): Promise<Manifest[]> {
+  const output = await helmTemplate(release)
+  release.checkSize?.(output)
+  return readOutput(release.chart, output)
+}
+
+export const emptyChart = (chart: string): CodedError =>
+  new CodedError('InvalidManifest', `The chart "${chart}" renders no Kubernetes object with these values`)
+
+const helmTimeoutMs = 120_000
+
+/** Returns the Helm settings that all releases in a manifest check share. */
+export const helmSettings = (kubernetesVersion: string): Pick<HelmRelease, 'kubeVersion' | 'timeoutMs' | 'wording'> => ({
+  kubeVersion: `v${kubernetesVersion}.0`,
+  timeoutMs: helmTimeoutMs,
+  wording: { timeout: `${helmTimeoutMs / 1_000} s`, instead: 'rendered manifests' },
+})

@@ -1,9 +1,0 @@
-/** Gives a hunt access to all API servers. Each remembers only its own writes and refusals, so all of them must be queried. */
-import type { ApiServerProtocol } from '../apiserver/protocol.js'
-import type { Started } from '../cluster/lifecycle.js'
-import type { ActorRef } from '../kernel/context.js'
-
-export const apiCallOptions = { timeoutMs: 5_000 } as const
-
-export const apiServersOf = ({ context }: Started): ActorRef<ApiServerProtocol>[] =>
-  context.running().flatMap(({ role, name }) => (role === 'apiserver' ? [context.actor<ApiServerProtocol>(name)] : []))

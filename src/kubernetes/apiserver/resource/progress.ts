@@ -1,0 +1,30 @@
+/** The API server's part of the barrier (client/barrier.ts). */
+
+import { CodedError, messageOf } from '../../../base/errors.js'
+import { resourceKeyOf } from '../../api/meta/object.js'
+import type { WriteProgress } from '../protocol.js'
+import type { RequestScope } from './request-scope.js'
+
+/** Throws 'Unavailable' if the store does not respond. */
+export async function writeProgress(
+  { reader, registry, watchCache, committer }: RequestScope,
+  atLeast: number | undefined,
+): Promise<WriteProgress> {
+  await reader
+    .fresh(atLeast === undefined ? '' : String(Math.max(atLeast, committer.lastOwnWrite?.revision ?? 1)))
+    .catch((error: unknown) => {
+      throw new CodedError('Unavailable', messageOf(error))
+    })
+  const goals: Record<string, number> = {}
+  let watchedRevision = 0
+  for (const kind of registry.kinds()) {
+    if (!kind.verbs.includes('watch')) continue
+    const cache = watchCache.resource(kind)
+    goals[resourceKeyOf({ group: kind.group, version: kind.version, resource: kind.plural })] = cache.changedAt
+    for (const { confirm } of cache.followers)
+      if (!confirm) watchedRevision = Math.max(watchedRevision, cache.changedAt)
+      else confirm()
+  }
+  const { lastOwnWrite } = committer
+  return { revision: watchCache.revision, goals, watchedRevision, ...(lastOwnWrite && { lastOwnWrite }) }
+}

@@ -1,0 +1,47 @@
+/** Buttons that call the server, and the messages that report the outcome. */
+import type { ComponentChildren } from 'preact'
+import { useState } from 'preact/hooks'
+import { messageOf } from '../../../../base/errors.js'
+import { Store, useStore } from '../lib/store.js'
+
+const latest = new Store<{ text: string; tone: 'ok' | 'bad' } | undefined>(undefined)
+let timer = 0
+
+export function toast(text: string, tone: 'ok' | 'bad' = 'ok'): void {
+  latest.set({ text, tone })
+  clearTimeout(timer)
+  timer = setTimeout(() => latest.set(undefined), tone === 'ok' ? 3_000 : 10_000)
+}
+
+export function Toast() {
+  const message = useStore(latest)
+  return <output aria-live="polite">{message && <span class={`toast ${message.tone}`}>{message.text}</span>}</output>
+}
+
+interface ActionProps {
+  run(): Promise<unknown>
+  /** Shown after success. */
+  done?: string
+  class?: string
+  title?: string
+  disabled?: boolean
+  /** Enter in a field of the surrounding form presses it. */
+  submit?: boolean
+  children: ComponentChildren
+}
+
+export function Action({ run, done, submit, ...rest }: ActionProps) {
+  const [isBusy, setBusy] = useState(false)
+  const press = async (event: MouseEvent): Promise<void> => {
+    event.preventDefault()
+    // The second half of a double click could hit the next step's button, such as Save after Review.
+    if (isBusy || event.detail > 1) return
+    setBusy(true)
+    await run().then(
+      () => done && toast(done),
+      (error: unknown) => toast(messageOf(error), 'bad'),
+    )
+    setBusy(false)
+  }
+  return <button type={submit ? 'submit' : 'button'} aria-busy={isBusy} onClick={press} {...rest} />
+}
