@@ -131,10 +131,16 @@ export const components: Readonly<Record<string, readonly Part[]>> = {
 }
 
 /** The code that assembles a program on the caller's thread. It may use Node and choose drivers. */
-export const programs = 'cluster/join|finders/chaos|library(?!/runners/(?!node-test)|/index|/tasks/)|cli'
+export const programs = 'cluster/join|finders/chaos(?!/tries/)|library(?!/runners/(?!node-test)|/index|/tasks/)|cli'
 
 /** Code that imports nothing from Node and only the packages listed below, so that it is deterministic for a given seed. */
-export const pure = ['base(?!/(machine|platform|pki/drivers)/)', 'store/raft', 'kubernetes/(api|why|flags)', 'faults']
+export const pure = [
+  'base(?!/(machine|platform|pki/drivers)/)',
+  'store/raft',
+  'kubernetes/(api|why|flags)',
+  'faults',
+  'finders/chaos/tries',
+]
 
 /** Libraries that know nothing of actors. */
 export const withoutActors = '^src/(store/raft|kubernetes/(api|why|flags|images|http)|faults/verdicts)/'

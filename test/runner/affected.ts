@@ -40,6 +40,8 @@ function readTestModules(root: string): Module[] {
   })
 }
 
+const roomOf = (path: string): string => posix.dirname(path).split('/').slice(1, 3).join('/')
+
 export function affectedSuites(root: string, catalog: readonly TestFile[], changed: readonly string[]): string[] {
   const modules = readTestModules(root)
   const suitesUsing = (isTouched: (module: Module) => boolean): string[] => {
@@ -54,7 +56,7 @@ export function affectedSuites(root: string, catalog: readonly TestFile[], chang
     if (path.startsWith('test/')) {
       const users = suitesUsing((module) => module.path === path || module.uses.includes(path))
       // A fixture, or a module whose name is computed, belongs to its folder.
-      return users.length > 0 ? users : suitesUsing((module) => module.path.split('/')[1] === path.split('/')[1] || mentionsIt(module))
+      return users.length > 0 ? users : suitesUsing((module) => roomOf(module.path) === roomOf(path) || mentionsIt(module))
     }
     const [feature, declared = []] = features.find(([pattern]) => pattern.test(path)) ?? []
     if (feature) return [...declared, ...suitesUsing(({ uses }) => uses.some((used) => feature.test(used)))]

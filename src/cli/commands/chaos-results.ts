@@ -8,7 +8,6 @@ import { shellOf } from '../../base/shell.js'
 import { type LiveShrinkOptions, type Shrunk, shrinkLive } from '../../faults/live-shrink.js'
 import { describeStep } from '../../faults/plan/describe-fault.js'
 import { formatPlan, type Plan } from '../../faults/plan/plan.js'
-import { reportHtml } from '../../faults/report/html.js'
 import { reportJunit } from '../../faults/report/junit.js'
 import type { ChaosResult } from '../../faults/result.js'
 import { formatDuration } from '../../faults/verdicts/duration.js'
@@ -16,8 +15,8 @@ import { historyFiles } from '../../faults/verdicts/histories/elle.js'
 import { failedStartHtml } from '../../faults/verdicts/report/diagnostics.js'
 import { formatSections } from '../../faults/verdicts/report/parts.js'
 import type { PlanCluster } from '../../finders/chaos/plan-cluster.js'
-import type { SearchSummary } from '../../finders/chaos/report.js'
 import { shrinkRunsDefault } from '../../finders/chaos/settings.js'
+import { type SearchSummary, searchHtml } from '../../finders/chaos/tries/report.js'
 import { ifRewritable, writeText } from '../../kernel/trace/drivers/save.js'
 import type { RunOptions } from './chaos-options.js'
 import { note } from './chaos-progress.js'
@@ -69,7 +68,7 @@ export const failedStartKeeper =
 /** Writes the files that the flags ask for, and the report of a failure whose cluster will not show it later. Resolves with the report's path. */
 export async function writeReports(options: RunOptions, run: ChaosResult, search?: SearchSummary): Promise<string | undefined> {
   const { report, junit, histories, ephemeral } = options
-  if (report) await writeText(report, reportHtml(run, {}, search))
+  if (report) await writeText(report, searchHtml(run, search))
   if (junit)
     await writeText(
       junit,
@@ -77,7 +76,7 @@ export async function writeReports(options: RunOptions, run: ChaosResult, search
     )
   if (histories) await writeHistories(histories, run)
   const hasEvidence = run.diagnostics && (search ? search.outcome !== 'passed' : ephemeral)
-  return report ?? (hasEvidence ? keepReport(options, run.plan, 'report', reportHtml(run, {}, search)) : undefined)
+  return report ?? (hasEvidence ? keepReport(options, run.plan, 'report', searchHtml(run, search)) : undefined)
 }
 
 /** Programs read the verdict of a search that did not fail in the same fields as that of a run. */

@@ -3,12 +3,11 @@ import { readFile, realpath, stat } from 'node:fs/promises'
 import { join } from 'node:path'
 import { CodedError, messageOf } from '../../base/errors.js'
 import { formatPlan } from '../../faults/plan/plan.js'
-import { reportHtml } from '../../faults/report/html.js'
 import { reportJunit } from '../../faults/report/junit.js'
 import { formatDuration } from '../../faults/verdicts/duration.js'
 import { formatSections } from '../../faults/verdicts/report/parts.js'
 import { isSearchReport, mergeSearches } from '../../finders/chaos/merge.js'
-import { searchText } from '../../finders/chaos/report.js'
+import { searchHtml, searchText } from '../../finders/chaos/tries/report.js'
 import type { ChaosSearchReport } from '../../finders/chaos/types.js'
 import { isHuntResult, mergeHunts } from '../../finders/hunt/search/merge.js'
 import { writeText } from '../../kernel/trace/drivers/save.js'
@@ -72,7 +71,7 @@ async function reportSearch(flags: MergeFlags & { readonly report: string }, sha
   const plans = [...new Set(failed.map(({ shrunk, plan }) => formatPlan(shrunk?.plan ?? plan)))]
   const fileOf = (i: number): string => join(out, `finding-${i + 1}.json`)
   for (const [i, plan] of plans.entries()) await writeText(fileOf(i), `${plan}\n`)
-  await writeText(report, reportHtml(merged, {}, search))
+  await writeText(report, searchHtml(merged, search))
   if (junit) await writeText(junit, reportJunit(merged, search.shown ? [`The figures below are of one try. ${search.shown}`] : []))
   const files = formatSections({ Report: [report], Plans: plans.map((_, i) => fileOf(i)) })
   print(merged, json, () => `${searchText({ ...search, run: merged }, formatDuration(search.searchMs))}\n${files}`)

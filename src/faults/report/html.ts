@@ -3,7 +3,7 @@
  * figures. The page is a pure function of the result, and has no scripts or external resources.
  */
 import { producerOf } from '../../base/version.js'
-import { type SearchSummary, searchSection } from '../../finders/chaos/report.js'
+
 import { causeLines } from '../causes.js'
 import { violationLines } from '../contention/result.js'
 import type { ChaosResult } from '../result.js'
@@ -21,10 +21,18 @@ import { checksSection, commandsSection, memorySection, type ReportMore } from '
 import { dataFacts, lossCharts, lossLines, savedLossChart } from './loss.js'
 import { stepTable } from './steps.js'
 
+/** The search that the run was a try of. */
+export interface SearchHeader {
+  readonly outcome: ChaosResult['verdict']['outcome']
+  /** Says which try the report shows. */
+  readonly shown?: string | undefined
+  readonly html: string
+}
+
 export function reportHtml(
   result: ChaosResult,
   { checks = [], commands = [], memory = [] }: ReportMore = {},
-  search?: SearchSummary,
+  search?: SearchHeader,
 ): string {
   const { plan, verdict, stage, startedAt, lengthMs, workload } = result
   const title = `${plan.name}: ${(search ?? verdict).outcome}`
@@ -32,7 +40,7 @@ export function reportHtml(
   const diagnostics = diagnosticsHtml(result.diagnostics)
   return page(
     title,
-    `${search ? searchSection(plan.name, search) : ''}<header><h1>${text(search?.shown ?? plan.name)}</h1><p class="verdict ${verdict.outcome}">${text(headline(result))}</p>
+    `${search?.html ?? ''}<header><h1>${text(search?.shown ?? plan.name)}</h1><p class="verdict ${verdict.outcome}">${text(headline(result))}</p>
 <p class="meta">${text(producerOf(result))} · ${stage === 'sim' ? 'simulated, virtual time' : 'real threads'} · ${new Date(startedAt).toISOString()} · ${formatDuration(lengthMs)} · seed ${text(plan.seed)} · ${
       verdict.within === 'safe' ? 'all faults are within the fault model' : 'unsafe faults: failures and data loss are possible'
     }</p></header>

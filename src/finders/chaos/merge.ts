@@ -6,8 +6,8 @@ import { hasFault } from '../../faults/candidates/fault-groups.js'
 import { highestCounts } from '../../faults/verdicts/hidden.js'
 import { count } from '../../faults/verdicts/report/parts.js'
 import { byShard, isListOf, isShardRecord, isTextList, obligationsOfShards, problemsOfShards } from '../../faults/verdicts/search/merge.js'
+import { describeFailure, hasResult, type Try } from './tries/verdict.js'
 import type { ChaosSearchReport, ChaosSearchShard } from './types.js'
-import { describeFailure, hasResult, type Try } from './verdict.js'
 
 export function isSearchReport(value: unknown): value is ChaosSearchReport {
   const { search, plan, verdict, events, steps, probes, recoveries } = Object(value)

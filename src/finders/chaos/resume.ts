@@ -7,7 +7,7 @@ import { isRecord } from '../../base/records.js'
 import { troupeVersion } from '../../base/version.js'
 import type { Plan } from '../../faults/plan/plan.js'
 import type { SearchSettings } from './settings.js'
-import type { SearchProgress } from './tries.js'
+import type { SearchProgress } from './tries/run.js'
 
 export interface SavedSearch extends SearchProgress {
   /** The version of this format. */

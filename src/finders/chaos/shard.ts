@@ -5,11 +5,11 @@ import { namedFaults } from '../../faults/candidates/fault-groups.js'
 import type { Plan } from '../../faults/plan/plan.js'
 import { without } from '../../faults/verdicts/report/parts.js'
 import { hashOf } from './resume.js'
-import { inShard } from './rounds.js'
 import type { SearchSettings } from './settings.js'
-import type { SearchResult } from './tries.js'
+import { inShard } from './tries/rounds.js'
+import type { SearchResult } from './tries/run.js'
+import { assessSearch } from './tries/verdict.js'
 import type { ChaosSearchShard } from './types.js'
-import { assessSearch } from './verdict.js'
 
 interface Searched {
   readonly base: Plan

@@ -4,7 +4,7 @@ import { CodedError } from '../../base/errors.js'
 import { createSystemClock } from '../../base/platform/system-clock.js'
 import { JobCost, Load } from '../../faults/verdicts/search/load.js'
 import { readMachine } from '../hunt/drivers/machine.js'
-import type { SideJobs } from './job-pool.js'
+import type { SideJobs } from './tries/job-pool.js'
 
 /** The default limit on jobs. It is low because the probes and histories of all tries share one thread. */
 const jobsMaxDefault = 8

@@ -14,8 +14,8 @@ import { deploy, enablePowerLoss, separateClients } from './deploy.js'
 import type { PlanCluster, PlanRunOptions } from './plan-cluster.js'
 import { rolloutMsDefault } from './rollout.js'
 import { type EphemeralOptions, runtimeOf } from './settings.js'
-import { hasHostCommands, reasonForOneJob } from './sharing.js'
 import { startInTurn } from './starts.js'
+import { hasHostCommands, reasonForOneJob } from './tries/sharing.js'
 
 export interface StartListener {
   onNotice(message: string): void

@@ -3,7 +3,7 @@ import type { Shrunk } from '../../faults/live-shrink.js'
 import type { PlanInput } from '../../faults/plan/plan-input.js'
 import type { ChaosEvent, ChaosResult } from '../../faults/result.js'
 import type { ShardRecord } from '../../faults/verdicts/search/merge.js'
-import type { SearchResult } from './tries.js'
+import type { SearchResult } from './tries/run.js'
 
 export const searchBudgetMsDefault = 120_000
 

@@ -4,7 +4,7 @@ import { join } from 'node:path'
 import t from 'tap'
 import { parsePlan } from '../../../src/faults/plan/parse-plan.js'
 import { shardOf } from '../../../src/finders/chaos/shard.js'
-import { search } from '../../../src/finders/chaos/tries.js'
+import { search } from '../../../src/finders/chaos/tries/run.js'
 import { mergeChaosSearches } from '../../../src/library/index.js'
 import { troupe } from '../../support/troupe.js'
 

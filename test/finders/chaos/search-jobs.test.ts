@@ -7,8 +7,8 @@ import t from 'tap'
 import { sleep } from '../../../src/base/clock.js'
 import { parsePlan } from '../../../src/faults/plan/parse-plan.js'
 import { JobCost } from '../../../src/faults/verdicts/search/load.js'
-import { reasonForOneJob } from '../../../src/finders/chaos/sharing.js'
-import { search } from '../../../src/finders/chaos/tries.js'
+import { search } from '../../../src/finders/chaos/tries/run.js'
+import { reasonForOneJob } from '../../../src/finders/chaos/tries/sharing.js'
 import { scriptedStage } from '../../faults/scripted-stage.js'
 
 const planWith = (client, more = {}) =>

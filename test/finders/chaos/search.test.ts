@@ -1,8 +1,8 @@
 /** The decisions of a search, with scripted runs. */
 import t from 'tap'
 import { parsePlan } from '../../../src/faults/plan/parse-plan.js'
-import { searchText } from '../../../src/finders/chaos/report.js'
-import { search } from '../../../src/finders/chaos/tries.js'
+import { searchText } from '../../../src/finders/chaos/tries/report.js'
+import { search } from '../../../src/finders/chaos/tries/run.js'
 
 const base = parsePlan({ name: 'p', duration: '1s', clients: [{ name: 'c', model: 'set', command: 'c' }] })
 const candidates = [...'abc'].map((title) => ({

@@ -2,8 +2,8 @@
  * Detects whether the machine was overloaded during a try, which is one run of a search. Under overload, clients send fewer requests and
  * failovers come late, so a pass would prove less. Overload is measured as lost time: the elapsed time minus LoadMeter's working time.
  */
-import type { Clock } from '../../base/clock.js'
-import { LoadMeter, type Slowdown } from '../../faults/load.js'
+import type { Clock } from '../../../base/clock.js'
+import { LoadMeter, type Slowdown } from '../../../faults/load.js'
 
 const sampleMs = 1_000
 /** The length of the sliding window. It is longer than the start of another cluster, and about as long as a fault. */

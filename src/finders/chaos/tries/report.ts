@@ -1,17 +1,24 @@
 /** Formats the result of a whole search, as HTML and as text. The reports show it separately from the figures of a single try. */
 
-import { violationLines } from '../../faults/contention/result.js'
-import { lossLines } from '../../faults/report/loss.js'
-import { anomalyLines } from '../../faults/verdicts/report/history.js'
-import { listSection, reasonList } from '../../faults/verdicts/report/page.js'
-import { formatSections, limited, table, text, without } from '../../faults/verdicts/report/parts.js'
-import type { SearchResult } from './tries.js'
+import { violationLines } from '../../../faults/contention/result.js'
+import { reportHtml } from '../../../faults/report/html.js'
+import { lossLines } from '../../../faults/report/loss.js'
+import type { ChaosResult } from '../../../faults/result.js'
+import { anomalyLines } from '../../../faults/verdicts/report/history.js'
+import { listSection, reasonList } from '../../../faults/verdicts/report/page.js'
+import { formatSections, limited, table, text, without } from '../../../faults/verdicts/report/parts.js'
+import type { SearchResult } from './run.js'
 
 export type SearchSummary = Omit<SearchResult, 'run'>
 
 const linesMax = 5
 
-export function searchSection(name: string, { outcome, reasons, seed, tries, notChecked }: SearchSummary): string {
+/** Returns the report of one try, below the summary of its search if it had one. */
+export function searchHtml(run: ChaosResult, search: SearchSummary | undefined): string {
+  return reportHtml(run, {}, search && { outcome: search.outcome, shown: search.shown, html: searchSection(run.plan.name, search) })
+}
+
+function searchSection(name: string, { outcome, reasons, seed, tries, notChecked }: SearchSummary): string {
   const rows = tries.map((one) => [String(one.number), one.title, one.outcome, one.reasons[0] ?? ''])
   return `<header><h1>Search of ${text(name)}</h1><p class="verdict ${outcome}">${outcome}</p><p class="meta">seed ${text(seed)}</p></header>
 ${reasonList(reasons)}<details class="inline"><summary>All tries (${tries.length})</summary>${table(['try', 'faults', 'outcome', 'reason'], rows)}</details>

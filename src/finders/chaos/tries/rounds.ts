@@ -1,9 +1,9 @@
 /** Hands out the plans of a search, each to one job. When all plans have been handed out, a new round generates them with a new seed. */
-import { tally } from '../../base/lists.js'
-import { createRandom } from '../../base/random.js'
-import type { Candidate, OfferedPlans } from '../../faults/candidates/candidate.js'
-import type { Plan } from '../../faults/plan/plan.js'
-import { isInShard } from '../../faults/verdicts/search/shard.js'
+import { tally } from '../../../base/lists.js'
+import { createRandom } from '../../../base/random.js'
+import type { Candidate, OfferedPlans } from '../../../faults/candidates/candidate.js'
+import type { Plan } from '../../../faults/plan/plan.js'
+import { isInShard } from '../../../faults/verdicts/search/shard.js'
 import type { Job } from './job-pool.js'
 
 /** Selects a shard's plans by a hash of the title. Positions would not work, because each shard's cluster can produce a different list. */

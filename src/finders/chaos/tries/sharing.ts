@@ -1,10 +1,10 @@
 /** Finds resources of the machine that parallel tries would share although each has its own cluster, such as files and ports. */
 
-import { engineHostNames, hostName } from '../../base/cluster-names.js'
-import type { Plan } from '../../faults/plan/plan.js'
-import { describeObject } from '../../faults/verdicts/invariants/cluster-state.js'
-import { ofKind } from '../../faults/verdicts/invariants/kinds.js'
-import type { KubeObject } from '../../kubernetes/api/meta/object.js'
+import { engineHostNames, hostName } from '../../../base/cluster-names.js'
+import type { Plan } from '../../../faults/plan/plan.js'
+import { describeObject } from '../../../faults/verdicts/invariants/cluster-state.js'
+import { ofKind } from '../../../faults/verdicts/invariants/kinds.js'
+import type { KubeObject } from '../../../kubernetes/api/meta/object.js'
 
 /** Whether the plan's clients or probes run commands on the host. Such commands share the machine's files. */
 export const hasHostCommands = ({ clients = [], probes }: Plan): boolean =>

@@ -11,10 +11,10 @@
  * Two changes outlast each(). `#jobsMax` only decreases. `#isForced`, which opens jobs without checking for room because the user chose
  * their number, becomes false at the first overload of a parallel try.
  */
-import { type Clock, sleep } from '../../base/clock.js'
-import type { OfferedPlans } from '../../faults/candidates/candidate.js'
-import type { Plan } from '../../faults/plan/plan.js'
-import type { ChaosResult } from '../../faults/result.js'
+import { type Clock, sleep } from '../../../base/clock.js'
+import type { OfferedPlans } from '../../../faults/candidates/candidate.js'
+import type { Plan } from '../../../faults/plan/plan.js'
+import type { ChaosResult } from '../../../faults/result.js'
 import { type MachineLoad, watchOverload } from './overload.js'
 
 export interface Job {

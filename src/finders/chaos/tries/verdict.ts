@@ -3,16 +3,16 @@
  * generated plan. A strong fault is one that the search must try in order to pass, and its plan is marked `required`.
  */
 
-import { type Decision, decide, type HiddenCount, type Obligation, outOfScope, unmeasured } from '../../base/obligations.js'
-import type { OfferedPlans } from '../../faults/candidates/candidate.js'
-import { hasFault, namedFaults } from '../../faults/candidates/fault-groups.js'
-import { faultCatalog } from '../../faults/catalog.js'
-import { type ContentionResult, resumptionOf, summaryOf, winnersOf } from '../../faults/contention/result.js'
-import { noProgramRan } from '../../faults/coverage.js'
-import type { Plan } from '../../faults/plan/plan.js'
-import { formatDuration } from '../../faults/verdicts/duration.js'
-import { hiddenLine } from '../../faults/verdicts/hidden.js'
-import { count } from '../../faults/verdicts/report/parts.js'
+import { type Decision, decide, type HiddenCount, type Obligation, outOfScope, unmeasured } from '../../../base/obligations.js'
+import type { OfferedPlans } from '../../../faults/candidates/candidate.js'
+import { hasFault, namedFaults } from '../../../faults/candidates/fault-groups.js'
+import { faultCatalog } from '../../../faults/catalog.js'
+import { type ContentionResult, resumptionOf, summaryOf, winnersOf } from '../../../faults/contention/result.js'
+import { noProgramRan } from '../../../faults/coverage.js'
+import type { Plan } from '../../../faults/plan/plan.js'
+import { formatDuration } from '../../../faults/verdicts/duration.js'
+import { hiddenLine } from '../../../faults/verdicts/hidden.js'
+import { count } from '../../../faults/verdicts/report/parts.js'
 
 export interface Try {
   /** The try's number, counted from 1 in the order in which the tries began. */
