@@ -2,7 +2,8 @@
 export function matchesGlob(glob: string, text: string): boolean {
   if (!glob.includes('*')) return glob === text
   const parts = glob.split('*')
-  const [first = '', last = ''] = [parts[0], parts.at(-1)]
+  const first = parts[0] ?? ''
+  const last = parts.at(-1) ?? ''
   if (!text.startsWith(first) || !text.endsWith(last) || text.length < first.length + last.length) return false
   let at = first.length
   for (const part of parts.slice(1, -1)) {

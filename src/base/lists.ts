@@ -26,7 +26,8 @@ export function repeats(values: readonly unknown[]): boolean[] {
 
 /** The first index in [from, to) for which `isPast` holds, or `to`. It must hold for all later ones. */
 export function bisect(from: number, to: number, isPast: (at: number) => boolean): number {
-  let [low, high] = [from, to]
+  let low = from
+  let high = to
   while (low < high) {
     const middle = (low + high) >>> 1
     if (isPast(middle)) high = middle

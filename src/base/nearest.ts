@@ -28,7 +28,8 @@ export const wordsOf = (name: string): string[] => name.toLowerCase().split(/[-.
  * count, because db-1 and db-2, or db-ro and db-rw, are different objects.
  */
 export function isMisspelling(a: string, b: string): boolean {
-  const [left, right] = [wordsOf(a), wordsOf(b)]
+  const left = wordsOf(a)
+  const right = wordsOf(b)
   if (left.join('') === right.join('')) return true
   const [pair, another] = left.map((word, i) => [word, right[i] ?? ''] as const).filter(([one, other]) => one !== other)
   if (!pair || another || left.length !== right.length) return false

@@ -30,7 +30,8 @@ export function createQueueMetrics(metrics: Metrics, clock: Pick<Clock, 'monoton
 
   metrics.onCollect(`workqueue ${name}`, () => {
     const set = (suffix: string, help: string, value: number) => metrics.gauge(`workqueue_${suffix}`, help).set(value, labels)
-    let [total, longest] = [0, 0]
+    let total = 0
+    let longest = 0
     for (const at of startedAt.values()) {
       const seconds = secondsSince(at)
       total += seconds

@@ -66,7 +66,10 @@ export function createRandom(seed: number | string): Random {
 
 /** Hashes a string to four 32-bit words (cyrb128 by bryc, a public domain algorithm). */
 function scramble(text: string): [number, number, number, number] {
-  let [h1, h2, h3, h4] = [1779033703, 3144134277, 1013904242, 2773480762]
+  let h1 = 1779033703
+  let h2 = 3144134277
+  let h3 = 1013904242
+  let h4 = 2773480762
   for (let i = 0; i < text.length; i++) {
     const k = text.charCodeAt(i)
     h1 = h2 ^ Math.imul(h1 ^ k, 597399067)

@@ -12,7 +12,8 @@ const verbs: Readonly<Record<ImageProgress['phase'], readonly [active: string, d
   verify: ['Verifying', 'Verified'],
   unpack: ['Unpacking', 'Unpacked'],
 }
-const [barWidth, redrawMs] = [24, 80]
+const barWidth = 24
+const redrawMs = 80
 
 /** The first 12 digits of a digest. */
 export const shortId = (text: string): string => text.replace(/^sha\d+:(\w{12})\w+$/, '$1')

@@ -45,7 +45,10 @@ const shortMs = 2_000
 export async function shrinkLive(failed: ChaosResult, options: LiveShrinkOptions): Promise<Shrunk> {
   const { run, isFresh, runsMax, signal, isOutOfTime, onSmaller, symptom = worstSymptomOf(failed) } = options
   let isDamaged = false
-  let [plan, runs, undecided, needsControl] = [failed.plan, 0, 0, true]
+  let plan = failed.plan
+  let runs = 0
+  let undecided = 0
+  let needsControl = true
   const counted = async (candidate: Plan): Promise<ChaosResult> => {
     if (runs === runsMax) throw new Error(`the budget of ${runsMax} runs is used up, so fewer steps may do`)
     if (isOutOfTime?.()) throw new Error('the time budget is used up, so fewer steps may do')
@@ -111,7 +114,8 @@ function suspectedSteps(failed: ChaosResult): Step[][] {
   const { application, lengthMs, plan } = failed
   const slots = application?.sources.find(({ writes }) => writes)?.writes
   if (!slots) return []
-  const [injections, slotMs] = [injectionsOf(failed), lengthMs / slots.length]
+  const injections = injectionsOf(failed)
+  const slotMs = lengthMs / slots.length
   const sets = [slots.findIndex(({ lost }) => lost > 0), slots.findLastIndex(({ lost }) => lost > 0)].map((slot) => {
     const later = injections.filter(({ toMs }) => toMs >= slot * slotMs)
     const untilMs = Math.max(slot * slotMs, later[0]?.beganMs ?? 0) + slotMs

@@ -34,7 +34,9 @@ export const observationMsOf = ({ observeMs, stableForMs = 0 }: Plan): number =>
 /** Restarts, and the ways in which applications publish a role. */
 export function* signsOf(objects: readonly KubeObject[]): Signs {
   for (const object of objects) {
-    const [pod, service, lease] = [ofKind('Pod', object), ofKind('Service', object), ofKind('coordination.k8s.io/Lease', object)]
+    const pod = ofKind('Pod', object)
+    const service = ofKind('Service', object)
+    const lease = ofKind('coordination.k8s.io/Lease', object)
     if (pod && isService(pod)) {
       yield [`a restart or change of readiness of ${describeObject(object)}`, `${pod.metadata.uid} ${restartsOf(pod)} ${isUp(pod)}`]
       yield [`new labels of ${describeObject(object)}`, JSON.stringify(pod.metadata.labels ?? {})]
@@ -82,7 +84,9 @@ export class Observation {
     while (!signal.aborted && quietMs() < this.#periodMs && meter.awakeMs() < limitMs) await sleep(cluster.clock, 100)
     this.stop()
     if (signal.aborted) return
-    const [periodMs, observedMs, lastChange] = [this.#periodMs, Math.round(meter.awakeMs() - this.#beganMs), this.#lastChange]
+    const periodMs = this.#periodMs
+    const observedMs = Math.round(meter.awakeMs() - this.#beganMs)
+    const lastChange = this.#lastChange
     this.result = { periodMs, observedMs, quietMs: Math.round(quietMs()), ...(lastChange && { lastChange }) }
     const observed = `${formatDuration(observedMs)} after the faults`
     const isQuiet = quietMs() >= periodMs

@@ -56,7 +56,8 @@ function gapsOf(samples: readonly Sample[], endsWith: 'success' | 'failure'): In
       gaps.push({ ...open, endUnknown: true })
       open = undefined
     }
-    const [fromMs, toMs] = [Math.max(lastSuccessMs, sample.atMs), endOf(sample)]
+    const fromMs = Math.max(lastSuccessMs, sample.atMs)
+    const toMs = endOf(sample)
     const evidentMs = Math.min(toMs, Math.ceil(fromMs + overdueMs), open?.evidentMs ?? toMs)
     if (!sample.ok || toMs - fromMs >= blockedMs) open = { fromMs: Math.min(fromMs, open?.fromMs ?? fromMs), toMs, evidentMs }
     if (!sample.ok) continue

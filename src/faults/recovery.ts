@@ -47,7 +47,8 @@ const writeMsMin = 1_000
 const killReportMs = 2_000
 
 function problemOf(kind: 'invariant' | 'convergence', violation: Violation): Problem {
-  const [label, subject] = [kind === 'invariant' ? 'invariant violated' : 'not converged', violation.invariant]
+  const label = kind === 'invariant' ? 'invariant violated' : 'not converged'
+  const subject = violation.invariant
   return { kind, subject, symptom: `${label}: ${subject}`, message: `${label}: ${describeViolation(violation)}` }
 }
 
@@ -128,7 +129,8 @@ export class RecoveryCheck {
     for (let before = '[]'; !signal.aborted; await sleep(cluster.clock, pollMs)) {
       // Taken first, so that a slow check cannot turn an old state into a missed deadline.
       const deadline = canWrite() ? settle : firstWrite
-      const [isLate, isOver] = [deadline.isLate(), deadline.isOver()]
+      const isLate = deadline.isLate()
+      const isOver = deadline.isOver()
       const { problems, isOnProbation, unknown } = await this.#state(canWrite, isLate)
       if (signal.aborted) break
       this.lastProblems = unknown ? [...problems, problemWith({ kind: 'convergence' }, unknown)] : problems

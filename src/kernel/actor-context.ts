@@ -31,7 +31,10 @@ export function createContext(parts: ActorParts): Context {
     finish: () => platform.finished?.(),
     supervise: (request) => actor.guard(() => platform.supervise?.(request)),
     problem(key, message) {
-      if (message === undefined) return void problems.delete(key)
+      if (message === undefined) {
+        problems.delete(key)
+        return
+      }
       if (!problems.has(key)) log.warn(message)
       problems.set(key, message)
     },

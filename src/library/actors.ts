@@ -167,11 +167,13 @@ export async function runOnThreads(module: string | URL, options: RunOptions = {
   requireThreads()
   checkOptions('runOnThreads()', options, runSchemas)
   const { signal, onLog = () => {} } = options
-  const [file, seed] = [pathOf(module), String(options.seed ?? 1)]
+  const file = pathOf(module)
+  const seed = String(options.seed ?? 1)
   const definition = await loadSystem(file)
   const trace = await openTrace(options.trace)
   const { runThreads } = await import('../study/user-actors/drivers/threads.js')
-  const [epochMs, originMs] = [Date.now(), performance.timeOrigin + performance.now()]
+  const epochMs = Date.now()
+  const originMs = performance.timeOrigin + performance.now()
   const run = { file, seed, originMs, recorder: trace?.recorder, signal, onLog }
   const { failure, ...found } = await runThreads(definition, run).finally(() => checkSignal(signal))
   await trace?.save({ troupeTrace: 1, troupeVersion, source: 'cluster', epochMs, ...presentationOf(definition) })

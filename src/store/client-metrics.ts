@@ -48,7 +48,8 @@ export function countOperations(service: StoreService, { metrics }: Context): vo
   failedProposals.add(0)
   for (const [name, [group, method, type = 'unary']] of Object.entries(methods)) {
     const labels: Labels = { grpc_service: `etcdserverpb.${group}`, grpc_method: method, grpc_type: type }
-    const [starts, successes] = [started.series(labels), handled.series({ ...labels, grpc_code: 'OK' })]
+    const starts = started.series(labels)
+    const successes = handled.series({ ...labels, grpc_code: 'OK' })
     for (const series of [starts, successes, handled.series({ ...labels, grpc_code: 'Unavailable' })]) series.add(0)
     const succeeded = (): void => successes.add()
     const failed = (error: unknown): void => {

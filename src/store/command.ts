@@ -144,7 +144,9 @@ export function decodeCommand(reader: ByteReader): Command {
     case commandType.leaseCheckpoint:
       return { type: 'leaseCheckpoint', remaining: list(reader, () => ({ id: reader.uint(), remaining: reader.uint() })) }
     case commandType.alarm: {
-      const [action, member, alarm] = [reader.byte() === 1 ? 'raise' : 'disarm', reader.uint(), alarms[reader.byte()]] as const
+      const action = reader.byte() === 1 ? 'raise' : 'disarm'
+      const member = reader.uint()
+      const alarm = alarms[reader.byte()]
       return { type: 'alarm', action, member, ...(alarm ? { alarm } : {}) }
     }
     case commandType.auth:
@@ -273,7 +275,8 @@ function decodeOperation(reader: ByteReader): NestedOperation {
   const end = (flags & flag.end) !== 0 ? reader.text() : undefined
   if (type === operationType.delete) return { type: 'delete', key, end, previous: (flags & flag.previous) !== 0 }
   if (type !== operationType.range) throw unknown(`unknown operation type ${type}`)
-  const [revision, limit] = [reader.uint(), reader.uint()]
+  const revision = reader.uint()
+  const limit = reader.uint()
   const isSortedOrFiltered = (flags & flag.sortedOrFiltered) !== 0
   return {
     type: 'range',

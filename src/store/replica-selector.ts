@@ -47,7 +47,8 @@ export class ReplicaSelector {
 
   /** Call it for each item of a watch. A steady stream of items does not show how late they are. */
   sample(): void {
-    const [replica, now] = [this.current, this.#clock.monotonic()]
+    const replica = this.current
+    const now = this.#clock.monotonic()
     if (this.#isSampling || now - this.#measuredAt < sampleMs || this.#handles.length === 1) return
     this.#isSampling = true
     void replica.ref

@@ -125,7 +125,9 @@ export function decodeBatch(name: string, bytes: Uint8Array, offset: number, cha
   if (offset === bytes.length) return { type: 'end' }
   if (bytes.length - offset < batchHeaderBytes) return { type: isZeros(bytes, offset) ? 'end' : 'torn' }
   const reader = new ByteReader(bytes, offset)
-  const [length, crc, headCrc] = [reader.fixed32(), reader.fixed32(), reader.fixed32()]
+  const length = reader.fixed32()
+  const crc = reader.fixed32()
+  const headCrc = reader.fixed32()
   const start = offset + batchHeaderBytes
   if (headCrc !== crc32c(bytes.subarray(offset, offset + 8)) || length === 0) {
     if (isZeros(bytes, offset)) return { type: 'end' }
@@ -233,7 +235,8 @@ function decodeRecord(reader: ByteReader, slabs: Slabs): WalRecord {
       return { type: 'hardState', hardState: { term: reader.uint(), vote: reader.uint(), commit: reader.uint() } }
     case recordType.normalEntry:
     case recordType.configEntry: {
-      const [index, term] = [reader.uint(), reader.uint()]
+      const index = reader.uint()
+      const term = reader.uint()
       // Copy the data, because the segment's memory is reused.
       const data = slabs.keep(reader.blob())
       return { type: 'entry', entry: { index, term, type: type === recordType.normalEntry ? 'normal' : 'config', data } }

@@ -26,7 +26,8 @@ export interface SubordinateIds {
 export function parseIdRanges(text: string, owners: readonly string[]): IdRange[] {
   const ranges: IdRange[] = []
   for (const [, owner = '', first, size] of text.matchAll(/^([^:\n]+):(\d+):([1-9]\d*)\s*$/gm)) {
-    const [start, count] = [Number(first), Number(size)]
+    const start = Number(first)
+    const count = Number(size)
     const overlaps = ranges.some((other) => start < other.start + other.count && other.start < start + count)
     if (owners.includes(owner) && !overlaps) ranges.push({ start, count })
   }

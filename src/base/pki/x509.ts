@@ -125,7 +125,8 @@ export function ipBytes(ip: string): Uint8Array {
   if (!ip.includes(':')) return Uint8Array.from(ip.split('.').map(Number))
   const [head = '', tail = ''] = ip.split('::')
   const bytesOfGroups = (text: string): number[] => text.split(':').filter(Boolean).flatMap(bytesOfGroup)
-  const [left, right] = [bytesOfGroups(head), bytesOfGroups(tail)]
+  const left = bytesOfGroups(head)
+  const right = bytesOfGroups(tail)
   return Uint8Array.of(...left, ...new Uint8Array(16 - left.length - right.length), ...right)
 }
 

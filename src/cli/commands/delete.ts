@@ -100,7 +100,10 @@ async function findByName(name: string): Promise<KnownCluster | undefined> {
 async function findByDirectory(path: string): Promise<KnownCluster | undefined> {
   const dataDir = realPathOf(path)
   const isEmpty = !existsSync(dataDir) || (statSync(dataDir).isDirectory() && readdirSync(dataDir).length === 0)
-  if (isEmpty) return void (await removeFromIndex(dataDir))
+  if (isEmpty) {
+    await removeFromIndex(dataDir)
+    return undefined
+  }
   return (await knownClusters()).find((one) => one.dataDir === dataDir) ?? { name: dataDir, dataDir }
 }
 

@@ -51,7 +51,8 @@ export async function runHunt(flags: HuntFlags, command: readonly string[]): Pro
       ...(!quiet && { onProgress: showProgress, onProject: showChoices }),
     })
   } catch (error) {
-    const [html, file] = [failedStartHtml(error), join(out, 'failed-start.html')]
+    const html = failedStartHtml(error)
+    const file = join(out, 'failed-start.html')
     if (html) await writeText(file, html)
     if (html && !quiet) process.stderr.write(`${process.stderr.isTTY ? '\r\x1b[2K' : ''}The pods, events and logs are in ${file}\n`)
     if (!stopped.signal.aborted) throw error

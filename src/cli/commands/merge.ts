@@ -29,7 +29,8 @@ export async function merge(flags: MergeFlags, paths: readonly string[]): Promis
   const { out, report = join(out, 'report.html'), junit, json = false } = flags
   const inputs = (await Promise.all(paths.map(readResult))).flat()
   const results = inputs.map(({ result }) => result)
-  const [hunts, searches] = [results.filter(isHuntResult), results.filter(isSearchReport)]
+  const hunts = results.filter(isHuntResult)
+  const searches = results.filter(isSearchReport)
   if (results.length === 0) throw new CodedError('FileUnusable', 'Cannot merge the results: no shard has left one')
   if (hunts.length > 0 && searches.length > 0) throw invalid('some are of a hunt, and some of a chaos search')
   for (const output of [join(out, resultName), report, ...(junit ? [junit] : [])]) {

@@ -51,7 +51,11 @@ export async function sweep({ specs, of, what, untilFail, onRun }: SweepOptions)
   const failed: CompletedRun[] = []
   const progress = createProgress(what, of)
   let coverage: Coverage | undefined
-  let [runs, inconclusive, crashed, events, virtualMs] = [0, 0, 0, 0, 0]
+  let runs = 0
+  let inconclusive = 0
+  let crashed = 0
+  let events = 0
+  let virtualMs = 0
   let judged: number | undefined
   try {
     const start = (spec: RunSpec): Promise<CompletedRun> =>

@@ -317,8 +317,10 @@ async function showShrunk(first: CompletedRun, own: Scenario | undefined, json: 
   const { spec, result, tries } = checker
     ? await byChecker(await checker.shrink(first.spec, { turn: nextTurn }))
     : await minimize(first.spec, first.result, run)
-  if (tries === 0)
-    return void process.stderr.write('Nothing to shrink: the run has no faults or scheduling decisions that could be removed\n')
+  if (tries === 0) {
+    process.stderr.write('Nothing to shrink: the run has no faults or scheduling decisions that could be removed\n')
+    return
+  }
   process.stderr.write(`Smallest failing run after ${tries} attempts:\n`)
   show({ spec, result }, json)
   if (result.plan && !json) process.stdout.write(`${formatPlan(result.plan)}\n`)
@@ -326,6 +328,9 @@ async function showShrunk(first: CompletedRun, own: Scenario | undefined, json: 
 
 async function reportCoverage({ coverage: where }: SimOptions, coverage: Coverage | undefined): Promise<void> {
   if (where === undefined || !coverage) return
-  if (where === true) return void process.stdout.write(`${describeCoverage(coverage)}\n`)
+  if (where === true) {
+    process.stdout.write(`${describeCoverage(coverage)}\n`)
+    return
+  }
   await writeText(where, `${JSON.stringify(coverage, null, 2)}\n`)
 }

@@ -46,7 +46,9 @@ export async function run(name: string, { trace, json = false, fixed = false, ..
   if (trace !== undefined) traceFormatOf(trace)
   const { result, file } = await runLesson(loaded, options, nextTurn)
   if (trace !== undefined) await saveTrace(trace, file)
-  const [{ title, question }, { bug }, { seed }] = [loaded.lesson, lessonOf(name), options]
+  const { title, question } = loaded.lesson
+  const { bug } = lessonOf(name)
+  const { seed } = options
   const step = [
     'troupe step',
     `--lesson ${name}`,
@@ -107,7 +109,8 @@ async function handoutOf(name: string): Promise<Handout> {
 
 /** The page that describes what a lab's code can call. Several labs can share a directory, so it is left out if the name is taken. */
 function apiPageFor(name: string, directory: string): { readonly text: string; readonly to: string }[] {
-  const [text, to] = [readFileSync(studyFile('labs/api.md'), 'utf8'), join(directory, 'api.md')]
+  const text = readFileSync(studyFile('labs/api.md'), 'utf8')
+  const to = join(directory, 'api.md')
   if (name !== 'api' && !existsSync(to)) return [{ text, to }]
   process.stderr.write(`${to} was not replaced. The current page of what a lab's code can call is ${studyFile('labs/api.md')}\n`)
   return []

@@ -130,7 +130,8 @@ export interface TraceDiffOptions {
 
 /** Shows the first difference between two traces. Like diff(1), it exits with 1 if there is one. */
 export async function diffTraces(a: string, b: string, { json = false, ignore }: TraceDiffOptions): Promise<number> {
-  const [one, other] = [await traceOf(a), await traceOf(b)]
+  const one = await traceOf(a)
+  const other = await traceOf(b)
   const divergence = firstDivergence(one.records, other.records, ignore)
   print({ same: divergence === undefined, records: [one.records.length, other.records.length], divergence }, json, () =>
     divergence ? formatDivergence(divergence) : `The runs are the same: ${one.records.length} records`,

@@ -22,7 +22,8 @@ import { installCredentialHelper, leaveRootGroup, listenerAddress } from './mach
 import { type AgentEvent, inputPath, requestName, type Started, type StartRequest, volumePath } from './protocol.js'
 import { serveTunnel } from './tunnel.js'
 
-const [commandSocket, credentialSocket] = [`${inputPath}/commands.sock`, `${inputPath}/credentials.sock`]
+const commandSocket = `${inputPath}/commands.sock`
+const credentialSocket = `${inputPath}/credentials.sock`
 const request: StartRequest = JSON.parse(readFileSync(`${inputPath}/${requestName}`, 'utf8'))
 const starting = new AbortController()
 let running: Promise<Cluster | undefined> | undefined
@@ -108,7 +109,8 @@ Object.assign(process.env, request.env, directories, installCredentialHelper(inp
 const listeners = new Map([['credentials', await listen({ path: credentialSocket })]])
 for (const port of request.hostPorts) listeners.set(String(port), await listen({ host: '127.0.0.1', port }))
 await serveRoutes(commandSocket, routes)
-const [input, output] = [new Socket({ fd: 3, writable: false }), new Socket({ fd: 4, readable: false })]
+const input = new Socket({ fd: 3, writable: false })
+const output = new Socket({ fd: 4, readable: false })
 // `docker stop` sends SIGTERM. The host then closes the tunnel.
 process.on('SIGTERM', () => void stop([]))
 await serveTunnel(input, output, { dial, listeners })

@@ -24,7 +24,8 @@ export interface NativeBuild {
 
 /** `layout` is the result of packageFiles(). Undefined if that lacks koffi, or no fault would use it on `platform`. */
 export function nativeBuildFor(layout: ReadonlyMap<string, string>, platform: string): NativeBuild | undefined {
-  const [name, manifest] = [buildNames[platform], layout.get('node_modules/koffi/package.json')]
+  const name = buildNames[platform]
+  const manifest = layout.get('node_modules/koffi/package.json')
   if (!name || !manifest) return undefined
   const { version } = JSON.parse(readFileSync(manifest, 'utf8'))
   return {

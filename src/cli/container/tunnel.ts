@@ -98,7 +98,10 @@ export async function serveTunnel(readable: Readable, writable: Writable, { dial
     stream.on('error', () => {})
     const [, verb, name = ''] = String(headers[':path']).split('/')
     const socket = verb === 'connect' ? dial(name) : await backlogs.get(name)?.()
-    if (!socket || stream.destroyed) return void socket?.destroy()
+    if (!socket || stream.destroyed) {
+      socket?.destroy()
+      return
+    }
     stream.respond()
     relay(socket, stream)
   })

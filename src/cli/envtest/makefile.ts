@@ -31,7 +31,8 @@ export async function writeMakefile(settings: Settings): Promise<{ path: string;
       'InvalidOption',
       `make cannot use "${directory}", which contains ${JSON.stringify(character)}. Choose another --dir`,
     )
-  const [path, setupEnvtest] = [join(directory, 'troupe.mk'), join(directory, standInName)]
+  const path = join(directory, 'troupe.mk')
+  const setupEnvtest = join(directory, standInName)
   await launchers.write(directory, { [standInName]: standIn, 'troupe.mk': rules(path, setupEnvtest) })
   return { path, setupEnvtest }
 }

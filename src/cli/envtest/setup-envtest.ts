@@ -6,7 +6,8 @@ import { defaultKubernetesVersion, type KubernetesVersion, kubernetesVersions, m
 import { posixShell } from '../../base/shell.js'
 import { type Settings, writeLaunchers } from './launchers.js'
 
-const [text, toggle] = [{ type: 'string' }, { type: 'boolean' }] as const
+const text = { type: 'string' } as const
+const toggle = { type: 'boolean' } as const
 
 /** All flags but --print choose what to download and where to keep it, so they have no effect. */
 const options = {

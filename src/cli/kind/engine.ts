@@ -149,7 +149,10 @@ async function networkAction(engine: string, verb: string, args: readonly string
       ? ['connect', 'inspect'].includes(subcommand) && rest.includes('kind')
       : /(^| )--net(work)?[ =]kind( |$)/.test(args.join(' '))
   if (!usesNetwork) return undefined
-  if ((await outputOf(engine, 'network', 'inspect', 'kind')) !== undefined) return void log(`Warning: ${networkNote}`)
+  if ((await outputOf(engine, 'network', 'inspect', 'kind')) !== undefined) {
+    log(`Warning: ${networkNote}`)
+    return undefined
+  }
   return async () => {
     const container = verb === 'network' && subcommand === 'connect' ? rest.at(-1) : undefined
     const ports = container && (await outputOf(engine, 'port', container))?.trim()

@@ -68,7 +68,10 @@ export async function restoreFile(file: string, { dataDir, replicas, revision, s
     const { restoring, restored, ...state } = await opened.readState()
     const id = JSON.stringify({ ...describeState(copy), replicas })
     if (!restoring && (await opened.hasStore())) {
-      if (startsNext && restored === id) return void process.stderr.write(`This snapshot is already restored to "${dir}"\n`)
+      if (startsNext && restored === id) {
+        process.stderr.write(`This snapshot is already restored to "${dir}"\n`)
+        return
+      }
       throw notEmpty
     }
     skipLaterRevisions(copy.state, Date.now())

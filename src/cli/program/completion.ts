@@ -56,7 +56,9 @@ async function printCandidates(program: Command, words: string[]): Promise<numbe
     const own = command.parent ? root.command(pathOf(command), summaryOf(command.description())) : root
     const help = command.createHelp()
     for (const flag of help.visibleOptions(command)) {
-      const [name, summary, short] = [flag.name(), summaryOf(flag.description), flag.short?.slice(1)]
+      const name = flag.name()
+      const summary = summaryOf(flag.description)
+      const short = flag.short?.slice(1)
       if (flag.required) own.option(name, summary, offer(flag.argChoices), short)
       else own.option(name, summary, short)
     }

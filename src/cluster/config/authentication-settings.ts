@@ -39,7 +39,8 @@ export function authenticationSettings(values: KubeApiServerValues, read: ReadFi
   const oidc = configured ? undefined : oidcSettings(values, file('oidc-ca-file', 'CERTIFICATE'))
   const jwtAuthenticators = configured?.jwtAuthenticators ?? (oidc ? [oidc] : [])
   const frontProxy = frontProxySettings(values, authorities('requestheader-client-ca-file'))
-  const [certificate, key] = [file('proxy-client-cert-file', 'CERTIFICATE'), file('proxy-client-key-file', 'KEY')]
+  const certificate = file('proxy-client-cert-file', 'CERTIFICATE')
+  const key = file('proxy-client-key-file', 'KEY')
   if ((certificate === undefined) !== (key === undefined))
     refuse('proxy-client-cert-file', `${flagOf('proxy-client-cert-file')} and --proxy-client-key-file must be given together`)
   const webhook = tokenWebhook(values, read)

@@ -26,7 +26,8 @@ const authenticatorsMax = 64
 export function checkJwtAuthenticators(authenticators: readonly JwtAuthenticator[], ownIssuers: readonly string[]): FieldError[] {
   const root = field('jwt')
   if (authenticators.length > authenticatorsMax) return [tooMany(root, authenticators.length, authenticatorsMax)]
-  const [urls, discoveries] = [new Set<string>(), new Set<string>()]
+  const urls = new Set<string>()
+  const discoveries = new Set<string>()
   return authenticators.flatMap((one, i) => {
     const at = root.index(i).child('issuer')
     const { url = '', discoveryURL = '' } = one.issuer
@@ -149,7 +150,8 @@ function checkClaimRules(
   errors: FieldError[],
   compile: Compile,
 ): AuthenticationExpression[] {
-  const [claims, expressions] = [new Set<string>(), new Set<string>()]
+  const claims = new Set<string>()
+  const expressions = new Set<string>()
   return rules.flatMap(({ claim = '', requiredValue, expression = '', message }, i) => {
     const at = path.index(i)
     if (claim && expression) errors.push(invalid(at, claim, "claim and expression can't both be set"))

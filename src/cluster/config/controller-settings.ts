@@ -83,8 +83,10 @@ function pairOf(
   read: ReadFile,
   name: 'cluster-signing' | `cluster-signing-${keyof typeof signers}`,
 ): SigningPair | undefined {
-  const [certificateFlag, keyFlag] = [`${name}-cert-file`, `${name}-key-file`] as const
-  const [certificate, key] = [values[certificateFlag], values[keyFlag]]
+  const certificateFlag = `${name}-cert-file` as const
+  const keyFlag = `${name}-key-file` as const
+  const certificate = values[certificateFlag]
+  const key = values[keyFlag]
   if (certificate === undefined && key === undefined) return undefined
   if (certificate === undefined || key === undefined)
     return refuse(certificateFlag, `${flagOf(certificateFlag)} and --${keyFlag} must be given together`)

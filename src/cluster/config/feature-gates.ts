@@ -56,7 +56,8 @@ export class GateReader {
     for (const [name, on] of wanted)
       if (isGateName(name) && (on !== this.#defaultOf(name) || (on && reasonIn(notImplemented, name))))
         this.#named.set(name, [...(this.#named.get(name) ?? []), component])
-    const [gatesOn, gatesOff] = [turned(true), turned(false)]
+    const gatesOn = turned(true)
+    const gatesOff = turned(false)
     return { ...(gatesOn.length > 0 ? { gatesOn } : {}), ...(gatesOff.length > 0 ? { gatesOff } : {}) }
   }
 
@@ -160,7 +161,8 @@ function parseGates(flag: string, given: Readonly<Record<string, string>>, takes
   const prefixes = new Set<string>()
   for (const [key, text] of Object.entries(given)) {
     const colon = takesPrefix ? key.indexOf(':') : -1
-    const [prefix, name] = [key.slice(0, Math.max(0, colon)).trim(), key.slice(colon + 1).trim()]
+    const prefix = key.slice(0, Math.max(0, colon)).trim()
+    const name = key.slice(colon + 1).trim()
     if (prefix !== '' && prefix !== 'kube') refuse(flag, `${flag}: component not registered: ${prefix}`)
     if (prefixes.add(prefix).size > 1)
       refuse(flag, `${flag}: set kube feature gates with default empty prefix or kube: prefix consistently, do not mix use`)

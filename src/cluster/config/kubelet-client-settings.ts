@@ -14,7 +14,8 @@ export function kubeletClientSettings(values: KubeApiServerValues, read: ReadFil
     const path = values[name]
     return path === undefined ? undefined : checkPem(flagOf(name), path, read(flagOf(name), path), label)
   }
-  const [certificate, key] = [pem('kubelet-client-certificate', 'CERTIFICATE'), pem('kubelet-client-key', 'KEY')]
+  const certificate = pem('kubelet-client-certificate', 'CERTIFICATE')
+  const key = pem('kubelet-client-key', 'KEY')
   if ((certificate === undefined) !== (key === undefined))
     refuse('kubelet-client-certificate', `${flagOf('kubelet-client-certificate')} and --kubelet-client-key must be given together`)
   const typesFlag = 'kubelet-preferred-address-types'

@@ -17,7 +17,8 @@ export function parsePublish(text: string): PublishedPort {
   if (!inner || (loadBalancer && node)) throw cannotPublish(text, `it must be ${syntax}`)
   const protocol = suffix.toUpperCase()
   if (protocol !== 'TCP' && protocol !== 'UDP') throw cannotPublish(text, 'only TCP and UDP ports can be published')
-  const [hostPort, port] = [Number(outer ?? inner), Number(inner)]
+  const hostPort = Number(outer ?? inner)
+  const port = Number(inner)
   if (port === 0 || Math.max(hostPort, port) > 65_535) throw cannotPublish(text, 'PORT must be from 1 to 65535, and HOST_PORT from 0')
   const address = ipv4 ?? ipv6 ?? '127.0.0.1'
   for (const ip of [address, loadBalancer]) if (ip && !parseIp(ip)) throw cannotPublish(text, `${ip} is not an IP address`)

@@ -73,7 +73,8 @@ function covers(actual: unknown, wanted: unknown, option: Option): boolean {
   if (option.format === 'switch') return Boolean(actual) === Boolean(wanted)
   const isAddons = option === clusterOptions.addons
   const itemsOf = (value: unknown): string[] => (isAddons ? namesOf(value as string) : [value ?? []].flat().map(textOf))
-  const [has, wants] = [itemsOf(actual), itemsOf(wanted)]
+  const has = itemsOf(actual)
+  const wants = itemsOf(wanted)
   if (isKeyed(option) || wants.length === 0) return has.join() === wants.join()
   return wants.every((item) => (isAddons ? isAddonEnabled(has, item) : has.includes(item)))
 }

@@ -50,7 +50,8 @@ export async function fetchClusterInfo(options: HttpTransportOptions, signal: Ab
 
 /** The server read its clock between `sentAt` and now. */
 function checkClock(serverTime: number, sentAt: number): void {
-  const [ahead, behind] = [sentAt - serverTime, serverTime - Date.now()]
+  const ahead = sentAt - serverTime
+  const behind = serverTime - Date.now()
   if (!(ahead > skewMsMax || behind > skewMsMax)) return
   const skew = `${Math.round(Math.max(ahead, behind) / 1000)} s ${ahead > 0 ? 'ahead of' : 'behind'}`
   throw new CodedError('ClockSkew', `this host's clock is ${skew} the API server's; the limit is 60 s. Synchronize the clocks.`)

@@ -328,8 +328,10 @@ class SimActor implements Incarnation {
   /** Simulates a thread fault. A hang is a pause, followed by the watchdog's kill if it lasts long enough. */
   #injectFatalFault(fault: { readonly id?: string; readonly type: 'hang' | 'out-of-memory'; readonly forMs?: number }): void {
     const { timeline } = this.#shared
-    if (fault.type === 'out-of-memory')
-      return void timeline.after(1, `${this.address.name} is full`, () => this.kill('out-of-memory', 'reached the heap limit'))
+    if (fault.type === 'out-of-memory') {
+      timeline.after(1, `${this.address.name} is full`, () => this.kill('out-of-memory', 'reached the heap limit'))
+      return
+    }
     const ms = fault.forMs ?? Number.POSITIVE_INFINITY
     const id = `standing still/${this.address.name}`
     this.#actor?.fault({ id, layer: 'actor', type: 'pause' })

@@ -55,7 +55,8 @@ const isInconclusive = ({ outcome }: Run): boolean => outcome === 'inconclusive'
 export const isNotable = (run: Run): boolean => hasFailed(run) || hasCrashed(run) || isInconclusive(run)
 
 export function groupRuns<T extends Run>(runs: readonly T[]): { failed: T[]; crashed?: T[]; inconclusive?: T[] } {
-  const [crashed, inconclusive] = [runs.filter(hasCrashed), runs.filter(isInconclusive)]
+  const crashed = runs.filter(hasCrashed)
+  const inconclusive = runs.filter(isInconclusive)
   return { failed: runs.filter(hasFailed), ...(crashed.length > 0 && { crashed }), ...(inconclusive.length > 0 && { inconclusive }) }
 }
 
@@ -76,13 +77,17 @@ export class Tally {
     for (const goal of run.goals ?? [])
       this.#goals.set(goal.unmet, { ...goal, measured: goal.measured + (this.#goals.get(goal.unmet)?.measured ?? 0) })
     const isOwn = (line: string): boolean => !this.#goals.has(line)
-    const [notChecked, unchecked] = [run.notChecked.filter(isOwn), run.unchecked?.filter(isOwn) ?? []]
+    const notChecked = run.notChecked.filter(isOwn)
+    const unchecked = run.unchecked?.filter(isOwn) ?? []
     const outcome = run.goals && !hasFailed(run) && unchecked.length === 0 ? 'passed' : run.outcome
     const counts = this.groups.get(group) ?? { runs: 0, passed: 0, failed: 0, inconclusive: 0 }
     this.groups.set(group, counts)
     counts.runs++
     counts[outcome]++
-    if (outcome === 'failed') return void this.#failures.push(run.message)
+    if (outcome === 'failed') {
+      this.#failures.push(run.message)
+      return
+    }
     for (const reason of run.escapes ?? []) this.#escapes.add(reason)
     for (const reason of unchecked) if (this.#reasons.size < reasonsMax || this.#escapes.has(reason)) this.#reasons.add(reason)
     this.#neverChecked = this.#neverChecked?.filter((line) => notChecked.includes(line)) ?? notChecked

@@ -71,7 +71,8 @@ export function treeOf(options: TreeOptions): SupervisorSpec {
   const pruned = isLean ? leanTree(whole) : whole
   const apiServerOf = (name: string): object | undefined => {
     if (!options.spreadsApiServers) return options.apiServer
-    const [names, first] = [replicaNames(replicas), (Number(name.split('-')[1] ?? 1) - 1) % replicas]
+    const names = replicaNames(replicas)
+    const first = (Number(name.split('-')[1] ?? 1) - 1) % replicas
     return { ...options.apiServer, replicas: [...names.slice(first), ...names.slice(0, first)] }
   }
   const configured = withSettings(options.takesShortcuts ? shortcutTree(pruned) : pruned, ({ role, name }) =>

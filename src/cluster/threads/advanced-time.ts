@@ -87,7 +87,8 @@ export class AdvancedTime {
     const { context, signal } = this.#parts
     for (let attempt = 1; !signal.aborted && offsetMs >= this.#offsetMs; attempt++)
       try {
-        return void (await this.#write(raiseOffset(offsetMs), signal))
+        await this.#write(raiseOffset(offsetMs), signal)
+        return
       } catch (error) {
         if (attempt === 1 && !signal.aborted)
           context.log.warn('Cannot record the advance of the clock in the store, so snapshots lack it; retrying', {

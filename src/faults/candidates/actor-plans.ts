@@ -80,7 +80,8 @@ function coveringSets(types: readonly FaultType[], random: Random): FaultType[][
 
 /** A fixed first plan. While writes are in flight, it kills and pauses the store's leader, and kills the whole store and an API server. */
 function failovers(actors: readonly TargetActor[], types: readonly FaultType[]): Episode[] {
-  const [store, servers] = [namesWithRole(actors, 'store-replica', 'store-proxy'), namesWithRole(actors, 'apiserver')]
+  const store = namesWithRole(actors, 'store-replica', 'store-proxy')
+  const servers = namesWithRole(actors, 'apiserver')
   const leader = { actors: store, pick: 'leader' }
   const episode = (title: string, ...steps: readonly Omit<DrawnStep, 'optional'>[]): Episode => ({
     title,

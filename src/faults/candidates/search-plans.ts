@@ -40,14 +40,16 @@ const pairsMax = 40
 /** The same seed and the same workloads give the same plans. Throws code 'InvalidPlan'. */
 export async function searchPlans(cluster: FaultTarget, base: Plan, scope: SearchScope): Promise<SearchPlans> {
   const types = faultTypesOf(scope.faults)
-  const [ofActors, ofApplication] = [types.filter((type) => actorTypes.includes(type)), types.filter((type) => !actorTypes.includes(type))]
+  const ofActors = types.filter((type) => actorTypes.includes(type))
+  const ofApplication = types.filter((type) => !actorTypes.includes(type))
   const parts = [
     ...(ofApplication.length > 0 ? [await applicationPlans(cluster, base, scope, ofApplication)] : []),
     ...(ofActors.length > 0 ? [actorPlans(cluster.actors(), base, ofActors)] : []),
   ]
   const mixed = (required: boolean): Candidate[] =>
     alternate(parts.map(({ candidates }) => candidates.filter((one) => one.required === required)))
-  const [first, others] = [mixed(true), mixed(false)]
+  const first = mixed(true)
+  const others = mixed(false)
   for (const name of namedFaults(scope.faults)) {
     const [simplest] = others.filter(({ plan }) => hasFault(plan, name)).sort((a, b) => a.plan.steps.length - b.plan.steps.length)
     if (!simplest || first.some(({ plan }) => hasFault(plan, name))) continue

@@ -158,7 +158,8 @@ const leases: Contest = {
   name: 'Leases',
   kind: leaseHolder,
   begin: async (round) => () => {
-    const [name, holder] = ['a', round.random.pick(['x', 'y'])]
+    const name = 'a'
+    const holder = round.random.pick(['x', 'y'])
     const known = round.latest(name)
     if (round.random.chance(0.2)) return { type: 'get', name }
     if (!known) return { type: 'create', name, value: holder }

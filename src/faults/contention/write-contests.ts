@@ -25,7 +25,8 @@ export const createsAndDeletes: Contest = {
   name: 'creates and deletes',
   kind: configMapData,
   begin: async (round) => () => {
-    const [known, value] = [round.latest(name), round.random.pick(values)]
+    const known = round.latest(name)
+    const value = round.random.pick(values)
     const precondition = round.random.pick([{}, { ifVersion: known?.version }, { ifUid: known?.uid }])
     return round.random.pick<ApiInput>([
       { type: 'create', name, value },

@@ -128,7 +128,8 @@ export class OperationRun {
     const { cluster, isDisturbed } = this.context
     for (let attempts = 0; ; await sleep(cluster.clock, pollMs, cluster.signal))
       try {
-        return void (await send())
+        await send()
+        return
       } catch (error) {
         if (!isDisturbed()) attempts++
         if (!isTransient(error) || attempts === undoAttempts) return this.context.onUndoFailed(`Cannot ${what}: ${messageOf(error)}`)

@@ -80,7 +80,8 @@ class Episodes {
     const left = this.#random.shuffle(types.filter((type) => type !== 'disk-lost-fsync' && this.#targetsOf(type).length > 0))
     const starters: ((atMs: number) => Episode)[] = []
     for (let first = left.shift(); first; first = left.shift()) {
-      const [type, target] = [first, this.#pickTarget(first, this.#targetsOf(first))]
+      const type = first
+      const target = this.#pickTarget(first, this.#targetsOf(first))
       const related = (other: FaultType): TargetActor[] => this.#targetsOf(other).filter((one) => areRelated(target, one))
       const at = this.#random.chance(0.8) ? left.findIndex((other) => related(other).length > 0) : -1
       const [second] = at < 0 ? [] : left.splice(at, 1)
@@ -158,7 +159,8 @@ class Episodes {
   #pair(one: readonly [FaultType, TargetActor], other: readonly [FaultType, TargetActor], atMs: number): Episode {
     const random = this.#random
     const [[type, target], [secondType, secondTarget]] = random.shuffle([one, other]) as [typeof one, typeof one]
-    const [first, second] = [this.#step(type, target, atMs), this.#step(secondType, secondTarget, atMs)]
+    const first = this.#step(type, target, atMs)
+    const second = this.#step(secondType, secondTarget, atMs)
     const joined = (moment: string, timing: Partial<DrawnStep>): Episode => ({
       title: `${titleOf(first, target)} and ${moment} ${titleOf(second, secondTarget)}`,
       steps: [first, { ...second, ...timing }],
@@ -174,7 +176,8 @@ class Episodes {
     }
     if (first.for === undefined)
       return joined('then', { at: atMs + random.below(Math.min(this.#options.electionMs, this.#options.durationMs - atMs)) })
-    const [healedMs, { durationMs }] = [atMs + first.for + soonMs, this.#options]
+    const healedMs = atMs + first.for + soonMs
+    const { durationMs } = this.#options
     return healedMs < durationMs && random.chance(0.5)
       ? joined('as it catches up', { at: healedMs })
       : joined('meanwhile', { at: atMs + random.below(Math.min(first.for, durationMs - atMs)) })

@@ -140,7 +140,8 @@ function durationOf(reader: PlanReader, name: string, fallback?: number): number
 function parseStep(value: unknown, i: number): Step {
   const reader = new PlanReader(value, `steps[${i}]`)
   const fault = parseFault(reader.required('fault'), reader.at('fault'))
-  const [forMs, everyMs] = [durationOf(reader, 'for'), durationOf(reader, 'every')]
+  const forMs = durationOf(reader, 'for')
+  const everyMs = durationOf(reader, 'every')
   if (everyMs === 0) refusePlan(reader.at('every'), 'must be greater than 0')
   const step: Step = {
     name: reader.text('name', `${i + 1}-${fault.type}`),

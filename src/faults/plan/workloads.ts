@@ -52,7 +52,8 @@ export async function workloadsIn(
           ? { expressionSelectors: matchExpressions.map(({ values, ...rest }) => ({ ...rest, ...(values ? { values } : {}) })) }
           : {}),
       }
-      const [name, pods] = [`${type.kind} ${item.metadata.name}`, await running(selector)]
+      const name = `${type.kind} ${item.metadata.name}`
+      const pods = await running(selector)
       const object = { ...item, apiVersion: 'apps/v1', kind: type.kind } as Rollout
       if (pods.length === 0 && unconverged(object)) down.push(name)
       if (pods.length === 0) skipped.push(`${name}: it has no running pod`)

@@ -38,9 +38,11 @@ export const isValidGlob = (glob: string): boolean =>
   typeof regexOf(pathPattern(glob)) !== 'string' && glob.split('/').every((name) => name === '**' || !name.includes('**'))
 
 export function parsePathGlob(reader: PlanReader, name: string): string {
-  const [glob, volumePath] = [parseAbsolutePath(reader, name), parseAbsolutePath(reader, 'volumePath')]
+  const glob = parseAbsolutePath(reader, name)
+  const volumePath = parseAbsolutePath(reader, 'volumePath')
   if (!isValidGlob(glob)) refusePlan(reader.at(name), `is ${show(glob)}, which is not a valid glob`)
-  const [literal = '', directory] = [`${glob}/`.split(/[*?[]/)[0], volumePath.replace(/\/?$/, '/')]
+  const literal = `${glob}/`.split(/[*?[]/)[0] ?? ''
+  const directory = volumePath.replace(/\/?$/, '/')
   if (!literal.startsWith(directory) && !(/[*?[]/.test(glob) && directory.startsWith(literal)))
     refusePlan(reader.at(name), `is ${show(glob)}, which is outside volumePath ${show(volumePath)}`)
   return glob

@@ -62,7 +62,8 @@ async function checkRole({ cluster, signal }: Context, pod: Pod, role: PodRole):
 /** Keeps only as much stdout as a match across two chunks needs. */
 async function runCommand(cluster: FaultTarget, pod: Pod, role: PodRole, signal: AbortSignal): Promise<Outcome> {
   const { command, output = '' } = role
-  let [stdout, stderr] = ['', '']
+  let stdout = ''
+  let stderr = ''
   const onOutput: ProgramOptions['onOutput'] = (text, stream) => {
     if (stream === 'stderr') stderr = (stderr + text).slice(-stderrLengthMax)
     else if (!stdout.includes(output)) stdout = stdout.slice(-output.length) + text

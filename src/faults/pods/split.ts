@@ -37,7 +37,8 @@ export function splitMembers(shape: Shape, members: readonly Pod[]): Split {
   if (members.length < membersMin[shape]) return noSplit(`shape ${shape} needs ${membersMin[shape]} pods, but found ${members.length}`)
   const start = shape === 'bridge' ? 1 : 0
   const end = start + (shape === 'one' ? 1 : Math.floor((members.length - 1) / 2))
-  const [few, many] = [members.slice(start, end), members.slice(end)]
+  const few = members.slice(start, end)
+  const many = members.slice(end)
   const bridge = shape === 'bridge' ? `, while ${list(members.slice(0, 1))} reaches both sides` : ''
   return { sides: [few, many], detail: `${list(few)} cut off from ${list(many)}${bridge}` }
 }

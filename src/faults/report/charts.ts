@@ -137,7 +137,8 @@ export function latencyPlot(workload: WorkloadResult, bands: readonly Band[], le
 /** Plots duration against start time, with a logarithmic duration axis. */
 export function dotPlot(all: readonly Dot[], bands: readonly Band[], lengthMs: number, label: string): string {
   const height = 220
-  const [top, bottom] = [8, height - 24]
+  const top = 8
+  const bottom = height - 24
   const times = all.map(({ ms }) => Math.max(0.5, ms))
   const floor = 10 ** Math.floor(Math.log10(times.reduce((least, ms) => Math.min(least, ms), 1_000)))
   const ceiling = 10 ** Math.ceil(Math.log10(times.reduce((most, ms) => Math.max(most, ms), 10)))
@@ -165,7 +166,8 @@ export function curves(
   lengthMs: number,
 ): string {
   const height = 180
-  const [top, bottom] = [8, height - 24]
+  const top = 8
+  const bottom = height - 24
   const mib = 1024 * 1024
   const most = Math.max(1, ...all.map(({ samples }) => samples.reduce((peak, { bytes }) => Math.max(peak, bytes), 0)))
   const y = (bytes: number) => round(bottom - (bytes / most) * (bottom - top))
@@ -202,7 +204,8 @@ export function stackedBars<Outcome extends string>(
   labels: { readonly chart: string; readonly peak: (most: number) => string; readonly format?: (ms: number) => string },
 ): string {
   const height = 130
-  const [top, bottom] = [8, height - 24]
+  const top = 8
+  const bottom = height - 24
   const slots = counts.length
   const most = Math.max(1, ...counts.map((slot) => outcomes.reduce((sum, outcome) => sum + slot[outcome], 0)))
   const bars = counts.map((slot, i) => {

@@ -7,7 +7,8 @@ export function mergePatchOf(from: Record<string, unknown>, to: Record<string, u
   const changed = [...new Set([...Object.keys(from), ...Object.keys(to)])].filter((key) => !isSame(from[key], to[key]))
   return Object.fromEntries(
     changed.map((key) => {
-      const [before, after] = [getOwn(from, key), getOwn(to, key)]
+      const before = getOwn(from, key)
+      const after = getOwn(to, key)
       return [key, isRecord(before) && isRecord(after) ? mergePatchOf(before, after) : (after ?? null)]
     }),
   )

@@ -94,7 +94,8 @@ export class SecretValues {
         return isSpared ? [] : [decoded.sourceOf({ start, end })]
       }),
     )
-    let [masked, done] = ['', 0]
+    let masked = ''
+    let done = 0
     for (const { start, end } of spans.sort((a, b) => a.start - b.start)) {
       if (start >= done) masked += text.slice(done, start) + secretMark
       done = Math.max(done, end)

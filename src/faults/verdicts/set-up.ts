@@ -31,7 +31,8 @@ export function whyUnready(applied: KubeObject, current: KubeObject | undefined,
     const warning = own.findLast(({ type, reason }) => type === 'Warning' && reason !== 'FailedCreate')
     return warning ? { message: `${name} failed: ${warning.message}`, isFinal: true } : { message: `${name} was deleted` }
   }
-  const [pod, job] = [ofKind('Pod', current), ofKind('batch/Job', current)]
+  const pod = ofKind('Pod', current)
+  const job = ofKind('batch/Job', current)
   if (pod) {
     const isDone = conditionIs(pod.status?.conditions, 'Ready', 'True') || hasCompleted(pod)
     return isDone ? undefined : { message: describeProblem(pod), isFinal: pod.status?.phase === 'Failed' }

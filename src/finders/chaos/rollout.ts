@@ -52,7 +52,9 @@ export async function awaitRollout(
   const began = performance.now()
   const reported = new Set<string | undefined>()
   const isNews = ({ uid }: { readonly uid?: string | undefined }): boolean => !reported.has(uid) && Boolean(reported.add(uid))
-  let [awaited, readyAt, movedAt] = [applied, began, began]
+  let awaited = applied
+  let readyAt = began
+  let movedAt = began
   for (; ; await sleep(pollMs, undefined, { signal })) {
     const current = await Promise.all(awaited.map((one) => currentOf(cluster, one, { signal })))
     const [allPods, allEvents] = await Promise.all([recorder.list(pods, signal), recorder.list(events, signal)])

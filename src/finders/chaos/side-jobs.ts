@@ -22,7 +22,9 @@ export function sideJobs(
   onNotice: (message: string) => void,
   open: SideJobs['open'],
 ): (obstacle: string | undefined) => SideJobs | undefined {
-  const [machine, clock, freeBefore] = [readMachine(), createSystemClock(), freemem()]
+  const machine = readMachine()
+  const clock = createSystemClock()
+  const freeBefore = freemem()
   const load = new Load(machine, clock)
   const cost = new JobCost(readMachine(), clock)
   const onLimit = (jobsMax: number, reason: string): void =>
@@ -37,7 +39,10 @@ export function sideJobs(
   return (obstacle) => {
     if (jobs === 1) return undefined
     if (obstacle && jobs) throw new CodedError('InvalidOption', `Cannot use --jobs ${jobs}: ${obstacle}`)
-    if (obstacle) return void onLimit(1, obstacle)
+    if (obstacle) {
+      onLimit(1, obstacle)
+      return undefined
+    }
     return { jobsMax: jobs ?? jobsMaxDefault, isFixed: jobs !== undefined, clock, hasRoom, open, onLimit }
   }
 }

@@ -33,7 +33,8 @@ function startCluster(options: EphemeralOptions, signal: AbortSignal): Promise<C
   const { nodes = 1, replicas, apiServers = 1, startTimeout, sharesThreads, isSide } = options
   return startInTurn(isSide === true, signal, () => {
     // A cancelled run still reads its logs, so the signal stops only a cluster that is starting.
-    const [cancelStart, started] = [new AbortController(), new AbortController()]
+    const cancelStart = new AbortController()
+    const started = new AbortController()
     signal.throwIfAborted()
     onAbort(signal, () => cancelStart.abort(), started.signal)
     return (isSide ? createSideCluster : createCluster)({

@@ -65,7 +65,8 @@ type Objects = { readonly objects: readonly KubeObject[]; readonly deleted: read
 export function leftoversOf(reference: Objects, actual: Objects): KubeObject[] {
   const deleted = actual.detour?.skip?.deletedSince
   if (!deleted) return []
-  const [mounted, existed] = [new Set(reference.objects.flatMap(claimsOf)), new Set([...actual.objects.map(describeObject), ...deleted])]
+  const mounted = new Set(reference.objects.flatMap(claimsOf))
+  const existed = new Set([...actual.objects.map(describeObject), ...deleted])
   const isExcused = (id: string): boolean => exceptions['retained-claim']({ isMounted: mounted.has(id), hasExisted: existed.has(id) })
   const claims = new Set(reference.deleted.flatMap(claimsOf).filter(isExcused))
   return reference.objects.filter((object) => {

@@ -121,12 +121,16 @@ function maskFor(globs: readonly string[]): (path: string) => boolean {
 
 function flatten(object: KubeObject, ignored: readonly string[], exact: boolean): Fields {
   const fields = new Map<string, string>()
-  const [literals, omitted] = [new Map<string, string>(), new Map<string, FilterName>()]
+  const literals = new Map<string, string>()
+  const omitted = new Map<string, FilterName>()
   const isMasked = maskFor([...ignored, ...maskOf(object, exact)])
   const isIgnored = (path: string): boolean => ignored.some((glob) => matchesGlob(glob, path))
   function setAside(value: unknown, path: string): void {
     if (exact || identity.test(path) || isIgnored(path)) return
-    if (bookkeeping.test(path) || !(counter.test(path) || isAllocated(path))) return void omitted.set(path, 'assigned-field')
+    if (bookkeeping.test(path) || !(counter.test(path) || isAllocated(path))) {
+      omitted.set(path, 'assigned-field')
+      return
+    }
     for (const one of scalarsOf(value, path)) if (!isIgnored(one.path)) literals.set(one.path, JSON.stringify(one.value))
   }
   function setScalar(value: unknown, path: string): void {

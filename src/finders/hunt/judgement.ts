@@ -57,7 +57,9 @@ export function inOrderOfCause(
   run: Recording & { readonly faultOffset: number | undefined },
   reference: Recording,
 ): Difference[] {
-  const [roots, since, usual] = [rootsOf(symptoms), run.events.slice(run.faultOffset), eventsOf(reference, run.changes.length)]
+  const roots = rootsOf(symptoms)
+  const since = run.events.slice(run.faultOffset)
+  const usual = eventsOf(reference, run.changes.length)
   function placeOf({ object, type }: Difference): readonly [number, number] {
     const isRoot = roots.some((one) => one.subject === object && (one.type === type || one.isLost))
     const isLoss = type === 'recreated' || type === 'missing'

@@ -152,7 +152,8 @@ export class Oracle {
 
   #updates(state: State | undefined): IdentifiedUpdate[] {
     return (state?.updates ?? []).flatMap(({ before, after }) => {
-      const [old, fields] = [this.#read(before), this.#read(after)]
+      const old = this.#read(before)
+      const fields = this.#read(after)
       return old && fields ? [{ id: this.#identify(after, new Map()), before: old, after: fields }] : []
     })
   }
@@ -230,7 +231,8 @@ export class Oracle {
   #learn(stage: number, id: string, groups: readonly Group[]): void {
     if (new Set(groups.map(({ count }) => count)).size > 1) {
       this.#varyingCounts.add(`${stage} ${id}`)
-      return void this.varying.add(id)
+      this.varying.add(id)
+      return
     }
     const samples = groups.map(({ fields }) => fields)
     if (new Set(samples).size === 1) return
@@ -252,7 +254,8 @@ export class Oracle {
     const parts = this.#parts(subject)
     const keyed = parts?.generatedKeys()
     const changed = keysOf([...samples, found]).flatMap((path) => {
-      const [values, actual] = [samples.map((fields) => fields.get(path)), found.get(path)]
+      const values = samples.map((fields) => fields.get(path))
+      const actual = found.get(path)
       const expected = values.find(Boolean)
       if (keyed?.paths.has(path)) return []
       const isVarying = actual && varies(`${id}: ${expected ? path : patternOf(path, samples)}`)

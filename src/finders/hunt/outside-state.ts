@@ -27,7 +27,8 @@ async function runCommand(
   limitMs: number,
   signal: AbortSignal,
 ): Promise<Outcome | undefined> {
-  const [lines, stdout]: [string[], string[]] = [[], []]
+  const lines: string[] = []
+  const stdout: string[] = []
   let length = 0
   const onOutput: ShortCommandOptions['onOutput'] = (some, stream) => {
     for (const line of some) {

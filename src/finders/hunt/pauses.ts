@@ -41,7 +41,9 @@ export async function outlastPauses(testbed: Testbed, run: Recording, work: Paus
   const start = run.writes.length
   for (let round = 0; round < roundsMax; round++) {
     if (work.isEnough?.()) return undefined
-    const [offset, lastChange, deadline] = [run.writes.length, observer.lastChange, clock.monotonic() + margin * work.pauseMs - work.idleMs]
+    const offset = run.writes.length
+    const lastChange = observer.lastChange
+    const deadline = clock.monotonic() + margin * work.pauseMs - work.idleMs
     const repeated = new Set(run.writes.slice(start, offset).map(shapeOf))
     const hasWorked = (): boolean => run.writes.slice(offset).some((write) => isWork(write, read) && !repeated.has(shapeOf(write)))
     const limit = Math.max(deadline, clock.monotonic()) + settings.timeoutMs

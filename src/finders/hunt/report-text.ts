@@ -65,7 +65,8 @@ export function headline({ object, type, fields }: Difference): string {
 function fromDifference(field: Field): Field {
   const { expected = '', actual = '' } = field
   if (Math.min(expected.length, actual.length) === 0 || Math.max(expected.length, actual.length) <= valueLengthMax) return field
-  let [inExpected, inActual] = [0, 0]
+  let inExpected = 0
+  let inActual = 0
   for (const [index, part] of expected.split(varyingMark).entries()) {
     const find = (length: number): number => actual.indexOf(part.slice(0, length), inActual)
     const length = bisect(0, part.length, (at) => find(at + 1) < 0 || (index === 0 && find(at + 1) > 0))
@@ -101,7 +102,8 @@ export function summary({ findings, points, durationMs, jobs = 1 }: ReportedResu
   const counts = [...new Set(outcomes)].map((outcome) => `${outcomes.filter((one) => one === outcome).length} ${outcome.replace('-', ' ')}`)
   if (jobs > 1) counts.push(`${jobs} jobs`)
   const accepted = findings.filter((finding) => finding.accepted).length
-  const [failing, ran] = [findings.filter(failsHunt).length, outcomes.filter((outcome) => outcome !== 'skipped').length]
+  const failing = findings.filter(failsHunt).length
+  const ran = outcomes.filter((outcome) => outcome !== 'skipped').length
   const milder = findings.length - failing - accepted
   const found = [
     count(failing, 'finding'),

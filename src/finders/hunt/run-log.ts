@@ -123,7 +123,8 @@ export class RunLog implements Recording {
     for await (const frame of send()) frames.push(frame)
     await observer.catchUp()
     this.#signal.throwIfAborted()
-    const [status, event] = [statusOf(frames), effectOf(request, frames, this.events.slice(offset))]
+    const status = statusOf(frames)
+    const event = effectOf(request, frames, this.events.slice(offset))
     const object = event ? objectId(event.object.metadata) : request.object
     if (event && read(event.object)) this.writes.push({ change, request, status, object: stableId(event.object), event })
     if ((event && read(event.object)) || status >= 300) this.#recordRequest(request, object, status)

@@ -126,7 +126,8 @@ export class Run extends RunLog implements RunControl, OperatorListener {
 
   /** What is wrong with the last state that was compared, with the cause first. */
   judge(oracle: Oracle): Judgement {
-    const [compared, reference] = [this.compared, this.references[0]]
+    const compared = this.compared
+    const reference = this.references[0]
     if (!compared || !reference) return { differences: [], symptoms: [] }
     const { differences, symptoms } = judge(this, this.testbed.read, oracle, compared)
     return { differences: inOrderOfCause(differences, symptoms, this, reference), symptoms }

@@ -105,7 +105,8 @@ export function actionsOf({ events, changes, writes }: Recording, objects: reado
 }
 
 function doneBy({ change, event: { type, object, previous } }: Write, read: FieldReader): Actions['done'] {
-  const [id, kind] = [idOf(object), groupKindOf(object)]
+  const id = idOf(object)
+  const kind = groupKindOf(object)
   const isTask = kind === 'batch/Job' || (kind === 'Pod' && !isService(object as Pod))
   if (isTask && type === 'ADDED') return [{ id, change, path: actionPaths.ran }]
   if (kind !== 'Secret' || type === 'DELETED') return []

@@ -106,7 +106,8 @@ export class StateChecker {
     const { clock, observer, settings } = this.#testbed
     if (this.#run.failures.length > 0) return false
     if (this.#run.faultOffset === undefined || !this.#isRepairable()) return false
-    const [symptoms, lastChange] = [this.symptoms(), observer.lastChange]
+    const symptoms = this.symptoms()
+    const lastChange = observer.lastChange
     const deadline = began + (this.#options.test?.repairMs(symptoms) ?? 0)
     for (let seen = lastChange; clock.monotonic() < deadline; seen = observer.lastChange) {
       this.#options.test?.onUnrepaired(symptoms, clock.monotonic() - began)

@@ -60,7 +60,10 @@ export async function untilIdle(testbed: Testbed, neededMs: () => number, signal
   const { observer, operator, clock, settings } = testbed
   const began = clock.monotonic()
   await observer.catchUp()
-  let [seen, progress, idleMs, longestMs] = [observer.lastChange, operator.progress, 0, 0]
+  let seen = observer.lastChange
+  let progress = operator.progress
+  let idleMs = 0
+  let longestMs = 0
   let goalMs: number | undefined
   while (!isEnough()) {
     const stepMs = idleMs < longIdleMs ? tickMs : longTickMs

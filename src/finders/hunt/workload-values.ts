@@ -24,7 +24,8 @@ const known = new WeakMap<KubeObject, Written[]>()
  */
 export function settingsOf(one: KubeObject): Written[] {
   const { status: _, metadata, ...rest } = one
-  const [{ name, labels, annotations }, object] = [metadata, describeObject(one)]
+  const { name, labels, annotations } = metadata
+  const object = describeObject(one)
   const settings =
     known.get(one) ??
     scalarsOf({ ...rest, metadata: { name, labels, annotations } })

@@ -113,7 +113,8 @@ export type KindRef = Pick<KubeObject, 'apiVersion' | 'kind'>
 /** Returns the kind that a CRD defines, once for each served version. Returns [] for an object that is not a CRD. */
 export function kindsDefinedBy(definition: KubeObject): KindRef[] {
   if (!isDefinition(definition)) return []
-  const [group, kind] = [valueAt(definition, 'spec', 'group'), String(valueAt(definition, 'spec', 'names', 'kind'))]
+  const group = valueAt(definition, 'spec', 'group')
+  const kind = String(valueAt(definition, 'spec', 'names', 'kind'))
   const versions = itemsOf(valueAt(definition, 'spec', 'versions') as { name: string; served?: boolean }[])
   return versions.filter(({ served }) => served).map(({ name }) => ({ apiVersion: `${group}/${name}`, kind }))
 }

@@ -69,7 +69,8 @@ function saveAtExit(userCache: UserCodeCache, script: Script, runs: number, runs
     // Saving would delay the restart of a crashed actor.
     if (exitCode !== 0) return
     userCache.write(() => {
-      const [code, saved] = [script.createCachedData(), userCache.read()]
+      const code = script.createCachedData()
+      const saved = userCache.read()
       return saved && saved.runs > runsAtStart && saved.code.length > code.length ? saved : { code, runs }
     })
   })

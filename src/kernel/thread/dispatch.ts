@@ -15,7 +15,8 @@ export function isRecordingMessage(message: ToThread): message is RecordingMessa
 export function controlRecording(traces: TraceStream, message: RecordingMessage): void {
   switch (message.type) {
     case 'record':
-      return void traces.begin(message.order)
+      void traces.begin(message.order)
+      return
     case 'recorded':
       return traces.taken(message.events)
     case 'record-end':

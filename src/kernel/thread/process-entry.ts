@@ -21,7 +21,8 @@ async function runProcessActor({ entry, start }: ProcessStart): Promise<void> {
     found = registered
   })
   await runEntry(entry)
-  const [control, host] = [new MessageChannel(), new MessageChannel()]
+  const control = new MessageChannel()
+  const host = new MessageChannel()
   bridge.adopt(control.port2, 0)
   bridge.adopt(host.port2, 1)
   started = true

@@ -179,7 +179,8 @@ export class ThreadIncarnation implements Incarnation, Member {
       case 'connect':
         return this.#services.members.connect(this, message.request, message.address)
       case 'finish':
-        return void this.stop(finishMs)
+        void this.stop(finishMs)
+        return
       case 'supervise':
         return this.#services.onRequest?.(message.request)
       case 'waiting':

@@ -96,9 +96,15 @@ export function readVitalSigns(signs: SharedArrayBuffer): VitalSigns {
 /** Publishes the message whose handler is about to run. Undefined clears it. */
 export function publishCurrentMessage(signs: SharedArrayBuffer, message: Culprit | undefined): void {
   const cells = new Int32Array(signs)
-  if (!message) return void Atomics.store(cells, 3, 0)
+  if (!message) {
+    Atomics.store(cells, 3, 0)
+    return
+  }
   const bytes = new TextEncoder().encode(JSON.stringify(message))
-  if (bytes.length > messageBytesMax) return void Atomics.store(cells, 3, 0)
+  if (bytes.length > messageBytesMax) {
+    Atomics.store(cells, 3, 0)
+    return
+  }
   new Uint8Array(signs, headBytes).set(bytes)
   Atomics.store(cells, 3, bytes.length)
 }

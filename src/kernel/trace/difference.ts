@@ -25,7 +25,8 @@ export function firstDivergence(
 ): Divergence | undefined {
   const fields = compared.filter((field) => !ignore.includes(field === 'value' ? 'detail' : field))
   for (let at = 0; at < Math.max(a.length, b.length); at++) {
-    const [one, other] = [a[at], b[at]]
+    const one = a[at]
+    const other = b[at]
     if (!one || !other) return { at, a: one, b: other, fields: [] }
     const different = fields.filter((field) => !same(one[field], other[field]))
     if (different.length > 0) return { at, a: one, b: other, fields: different }

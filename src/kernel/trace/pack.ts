@@ -82,7 +82,8 @@ export function unpackTrace(packed: PackedTrace): TraceFile {
     const clock = changed(previous.get(actor) ?? [], packed.clock[i] ?? [])
     previous.set(actor, clock)
     const [peer, type, method, request, span, detail, value] = textFields.slice(1).map(text)
-    const [id = -1, sent = -1] = [packed.id[i], packed.sent[i]]
+    const id = packed.id[i] ?? -1
+    const sent = packed.sent[i] ?? -1
     const objects = (packed.objects[i] ?? []).map((index) => texts[index] ?? '')
     return {
       at: micros / 1000,

@@ -33,7 +33,8 @@ export function createTraceRecorder(emit: (record: TraceRecord) => void): TraceR
       switch (event.type) {
         case 'messages':
           for (const one of event.events) (one.isOutside ? emitWithClient : emit)(recordOf(one, address, slot))
-          return void actors.set(address.name, { address, slot, clock: event.events.at(-1)?.clock ?? [] })
+          actors.set(address.name, { address, slot, clock: event.events.at(-1)?.clock ?? [] })
+          return undefined
         case 'dropped':
           return lifecycle('note', event.at, address, slot, `${event.events} events were not recorded: the trace reader was too slow`)
         case 'started':

@@ -25,7 +25,8 @@ export interface States {
 export function splitStates(records: readonly TraceRecord[]): { readonly events: readonly TraceRecord[]; readonly states: States } {
   const events: TraceRecord[] = []
   const latest = new Map<string, number>()
-  const [byActor, byEvent] = [new Map<string, StateChange[]>(), new Map<number, StateChange>()]
+  const byActor = new Map<string, StateChange[]>()
+  const byEvent = new Map<number, StateChange>()
   for (const record of records) {
     const { kind, actor, at, value = 'null' } = record
     if (kind !== 'state') {

@@ -45,7 +45,8 @@ export class TellingFields {
   }
 
   #add(record: TraceRecord, field: Field): void {
-    const [key, text] = [keyOf(record, field), formatValue(field.value)]
+    const key = keyOf(record, field)
+    const text = formatValue(field.value)
     const usage = this.#usages.get(key) ?? { first: text, varies: false, isAddress: true }
     usage.varies ||= text !== usage.first
     usage.isAddress &&= field.value === record.actor || field.value === record.peer

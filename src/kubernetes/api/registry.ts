@@ -147,7 +147,8 @@ export class Registry {
 
 /** Sorts versions by priority, like apimachinery's version.CompareKubeAwareVersionStrings: v2, v1, v2beta1, v1alpha1, foo. */
 export function compareVersions(a: string, b: string): number {
-  const [x, y] = [rankOf(a), rankOf(b)]
+  const x = rankOf(a)
+  const y = rankOf(b)
   for (let i = 0; i < 3; i++) if (x[i] !== y[i]) return (y[i] ?? 0) - (x[i] ?? 0)
   return a < b ? -1 : a > b ? 1 : 0
 }

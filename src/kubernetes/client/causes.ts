@@ -90,7 +90,8 @@ function rankOf(current: Handling, isOwn: boolean): number {
 
 /** Whether only labels or annotations changed. The generation does not show this, because a Deployment's annotations raise it. */
 function isRelabelled(old: ApiObject, object: ApiObject): boolean {
-  const [a, b] = [old.metadata, object.metadata]
+  const a = old.metadata
+  const b = object.metadata
   if (semanticallyEqual(a.labels, b.labels) && semanticallyEqual(a.annotations, b.annotations)) return false
   return semanticallyEqual({ ...old, metadata: b }, object)
 }
@@ -99,7 +100,8 @@ function isRelabelled(old: ApiObject, object: ApiObject): boolean {
 export function stronger(first: RankedTrigger | undefined, second: RankedTrigger): RankedTrigger {
   if (!first) return second
   if (first.rank !== second.rank) return first.rank > second.rank ? first : second
-  const [a, b] = [first.trigger.source, second.trigger.source]
+  const a = first.trigger.source
+  const b = second.trigger.source
   const isSame = a && b && a.kind === b.kind && a.namespace === b.namespace && a.name === b.name
   return isSame && Number(b.resourceVersion) > Number(a.resourceVersion) ? second : first
 }

@@ -98,7 +98,10 @@ export function createEventSender(context: Context, source: string): EventSender
       return { name: subdomain.test(name) ? name : context.ids.uid(), namespace: reference.namespace || 'default' }
     },
     send(event) {
-      if (queue.length >= queueEventsMax) return void dropped++
+      if (queue.length >= queueEventsMax) {
+        dropped++
+        return
+      }
       queue.push(event)
       wake?.()
     },

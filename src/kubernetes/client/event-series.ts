@@ -73,7 +73,8 @@ export function createSeriesRecorder(context: Context, client: Client, controlle
     event(object, { related: other, ...occurrence }) {
       if (!sender.isOpen() || (skipsNormal && occurrence.type === 'Normal')) return
       const now = clock.now()
-      const [regarding, related] = [referenceTo(object), other && referenceTo(other)]
+      const regarding = referenceTo(object)
+      const related = other && referenceTo(other)
       const key = [occurrence.type, occurrence.reason, occurrence.action, regarding.uid, regarding.resourceVersion, related?.uid].join('/')
       let one = known().get(key)
       if (!one || now - one.lastAt > finishMs) {

@@ -65,7 +65,8 @@ export class KeyTimers {
     const now = this.#clock.monotonic()
     const until = (at: number): number => Math.max(0, Math.ceil(at - now))
     return [...this.#timers].flatMap(([key, pending]): Task | [] => {
-      const [wanted, isKept] = [this.#wanted.get(key), this.#kept.has(key)]
+      const wanted = this.#wanted.get(key)
+      const isKept = this.#kept.has(key)
       if (!wanted) return isKept ? { kind: 'check', what: `reconciling ${key}`, inMs: until(pending.at) } : []
       const { kind, what, dueAt = isKept ? pending.at : nextEffectAt(wanted, pending) } = wanted.purpose
       return kind === 'heartbeat' ? [] : { kind, what, inMs: until(dueAt) }

@@ -46,7 +46,8 @@ export function parseManifestText(text: string, file: string, { origin = `"${fil
       ...(isHelms && { helm: 'output' as const }),
       locate(field: FieldPath): SourceLocation {
         templates ??= isSaved ? [] : templatesOf(content, documents)
-        const [template, line] = [templates[i], lineOf([...path, ...field])]
+        const template = templates[i]
+        const line = lineOf([...path, ...field])
         return template ? { file: template, line, renderedBy: 'helm' } : { file, line }
       },
     })),

@@ -23,7 +23,8 @@ export interface PollOptions {
 export async function pollUntil({ context, resource, firstMs, maxMs, purpose }: PollOptions, check: () => Promise<boolean>): Promise<void> {
   const polling = new AbortController()
   let pause = new AbortController()
-  let [named, seen] = [0, 0]
+  let named = 0
+  let seen = 0
   onAbort(context.signal, () => pause.abort(), polling.signal)
   context.activity.declare((goals) => {
     named = Math.max(named, goals[resourceKeyOf(resource)] ?? 0)
@@ -47,7 +48,8 @@ export async function pollUntil({ context, resource, firstMs, maxMs, purpose }: 
 
 /** Runs `read` when settled() names a change of the resource that no earlier read has seen, and makes it wait. `read` must not reject. */
 export function readWhenSettling(context: Context, resource: ResourceType, read: () => Promise<void>): void {
-  let [seen, isReading] = [0, false]
+  let seen = 0
+  let isReading = false
   context.activity.declare((goals, kinds) => {
     const goal = goals[resourceKeyOf(resource)] ?? 0
     if (!kinds.includes('check') || seen >= goal) return []

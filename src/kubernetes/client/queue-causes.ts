@@ -45,7 +45,10 @@ export class QueueCauses {
   offer(key: string, offered: RankedTrigger | undefined): void {
     if (!offered) return
     const arrived = this.#running.get(key)?.arrived
-    if (arrived && arrived.length < eventsMax) return void arrived.push(offered)
+    if (arrived && arrived.length < eventsMax) {
+      arrived.push(offered)
+      return
+    }
     const version = (offered.trigger.type === 'event' && offered.trigger.source?.resourceVersion) || ''
     const isEcho = (this.#written.get(version) ?? this.#writtenBefore.get(version)) === key
     this.#next.set(key, stronger(this.#next.get(key), isEcho ? { ...offered, rank: Math.min(offered.rank, ranks.echo) } : offered))
@@ -87,7 +90,8 @@ export class QueueCauses {
     const running = this.#running.get(key)
     if (running) running.keepsDeadlines = true
     const now = this.#clock.now()
-    const [earliest, latest] = [Math.min(running?.startedAt ?? now, now) + delayMs - roundingMs, now + delayMs + roundingMs]
+    const earliest = Math.min(running?.startedAt ?? now, now) + delayMs - roundingMs
+    const latest = now + delayMs + roundingMs
     const known = this.#deadlines.get(key) ?? []
     const nearest = known.at(-1)
     const isPeriodic = nearest?.delayMs === delayMs

@@ -138,7 +138,8 @@ export class BindingController {
     const isIndivisible = placement.replicaScheduling?.replicaSchedulingType === 'Divided' && replicas === undefined && hasOwnCount
     if (isIndivisible || next.clusters.length === 0) {
       const kept = await this.#bind(subject, before, before?.spec ?? { clusters: [], gracefulEvictionTasks: [] })
-      return void (await this.#report(subject, kept, isIndivisible ? 'Unschedulable' : 'NoClusterFit'))
+      await this.#report(subject, kept, isIndivisible ? 'Unschedulable' : 'NoClusterFit')
+      return undefined
     }
     const tasks = evictionTasks(before?.spec, next, ready, this.#kit.now())
     let binding = await this.#bind(subject, before, { ...next, gracefulEvictionTasks: tasks })

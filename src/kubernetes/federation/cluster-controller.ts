@@ -32,16 +32,25 @@ export class ClusterController {
   async reconcile(name: string): Promise<ReconcileResult | undefined> {
     const kit = this.#kit
     const cluster = this.#connections.clusters.cache.get(name)
-    if (!cluster) return void this.#contradictedAt.delete(name)
+    if (!cluster) {
+      this.#contradictedAt.delete(name)
+      return undefined
+    }
     const { deletionTimestamp, finalizers } = cluster.metadata
     const spaceName = executionSpaceOf(name)
     if (deletionTimestamp) {
       // The namespace goes once the execution controller has finalized its Works.
       const space = await kit.client.get(namespaces, spaceName).catch(ignoreNotFound)
-      if (!space) return void (await removeFinalizer(kit, clusters, cluster, clusterFinalizer))
+      if (!space) {
+        await removeFinalizer(kit, clusters, cluster, clusterFinalizer)
+        return undefined
+      }
       if (!space.metadata.deletionTimestamp) await kit.client.delete(namespaces, spaceName)
     } else if (finalizers?.includes(clusterFinalizer)) await ensureNamespace(kit.client, spaceName)
-    else return void (await addFinalizer(kit, clusters, cluster, clusterFinalizer))
+    else {
+      await addFinalizer(kit, clusters, cluster, clusterFinalizer)
+      return undefined
+    }
     await this.#updateStatus(cluster)
     return {
       requeueAfterMs: Math.min(deletionTimestamp ? removalPollMs : probeIntervalMsMax, this.#thresholdMs / 3),

@@ -40,13 +40,22 @@ export class ExecutionController {
 
   async reconcile(key: string): Promise<ReconcileResult | undefined> {
     const work = this.#works.cache.get(key)
-    if (!work) return void this.#applied.delete(key)
+    if (!work) {
+      this.#applied.delete(key)
+      return undefined
+    }
     const cluster = this.#connections.clusters.cache.get(memberOf(work))
     const isDeleted = work.metadata.deletionTimestamp !== undefined
     const isAbandoned =
       !cluster || (cluster.metadata.deletionTimestamp && cluster.metadata.annotations?.[keepResourcesAnnotation] === 'true')
-    if (isDeleted && isAbandoned) return void (await removeFinalizer(this.#kit, works, work, workFinalizer))
-    if (!cluster || !isReady(cluster)) return void (await this.#report(work, 'ClusterNotReady', 'The member is not ready'))
+    if (isDeleted && isAbandoned) {
+      await removeFinalizer(this.#kit, works, work, workFinalizer)
+      return undefined
+    }
+    if (!cluster || !isReady(cluster)) {
+      await this.#report(work, 'ClusterNotReady', 'The member is not ready')
+      return undefined
+    }
     this.#hubId ??= await clusterIdOf(this.#kit.client)
     const owner = `${this.#hubId}/${cluster.metadata.name}`
     let own: Manifest | undefined

@@ -35,7 +35,8 @@ export function scopeOf(key: string): { host: string; path: string } {
 
 /** `*` matches within one label of the host name, and never a port. */
 function hostMatches(pattern: string, host: string): boolean {
-  const [globs, labels] = [pattern.split(/(?=[.:])/), host.split(/(?=[.:])/)]
+  const globs = pattern.split(/(?=[.:])/)
+  const labels = host.split(/(?=[.:])/)
   return globs.length === labels.length && globs.every((glob, i) => labelMatches(glob, labels[i] ?? ''))
 }
 

@@ -67,7 +67,9 @@ const whiteoutPrefix = '.wh.'
 const opaqueWhiteout = '.wh..wh..opq'
 const setgid = 0o2000
 /** containerd's limit on links in one path, and Linux's NAME_MAX and PATH_MAX. */
-const [symlinksMax, nameLengthMax, pathLengthMax] = [255, 255, 4096]
+const symlinksMax = 255
+const nameLengthMax = 255
+const pathLengthMax = 4096
 
 const isDirectory = (node: Directory | Leaf | undefined): node is Directory => node !== undefined && 'children' in node
 

@@ -126,7 +126,10 @@ function pairs(connections: Connections): (stream: SpdyStream) => void {
   return (stream) => {
     const id = stream.headers.get('requestid') ?? String(stream.headers.get('streamtype') === 'data' ? stream.id - 2 : stream.id)
     const other = waiting.get(id)
-    if (!other) return void waiting.set(id, stream)
+    if (!other) {
+      waiting.set(id, stream)
+      return
+    }
     waiting.delete(id)
     const [data, error] = stream.headers.get('streamtype') === 'data' ? [stream, other] : [other, stream]
     void connections.forward(Number(data.headers.get('port')), { received: data.received, data, error })

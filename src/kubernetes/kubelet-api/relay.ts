@@ -25,7 +25,8 @@ export type Upgrade = (request: RelayedRequest) => Promise<Upgraded>
 
 /** Only these are passed on, so that a node never sees a user's credentials. */
 const requestHeaders = ['accept', 'accept-encoding', 'content-type', 'range', 'user-agent', 'sec-websocket-key', 'sec-websocket-version']
-const [v4, v5] = ['v4.channel.k8s.io', 'v5.channel.k8s.io']
+const v4 = 'v4.channel.k8s.io'
+const v5 = 'v5.channel.k8s.io'
 
 export async function relayExec(upgrade: Upgrade, { stdin }: ExecParams, incoming: HttpRequest): Promise<HttpResponse> {
   if (!incoming.upgrade) throw badRequest('Upgrade request required')

@@ -67,7 +67,8 @@ function scoreTable({ feasible, scoring }: Evidence, chosen: string | undefined)
   const { totals, byPlugin } = scoring
   const best = [feasible.findIndex(({ name }) => name === chosen)]
   while (best.length < Math.min(nodesMax, feasible.length)) {
-    let [next, highest] = [0, Number.NEGATIVE_INFINITY]
+    let next = 0
+    let highest = Number.NEGATIVE_INFINITY
     for (let i = 0; i < totals.length; i++) if ((totals[i] ?? 0) > highest && !best.includes(i)) [next, highest] = [i, totals[i] ?? 0]
     best.push(next)
   }

@@ -63,7 +63,8 @@ function compareLists(old: readonly unknown[], now: readonly unknown[], path: Se
   const byType = isConditions(path) && [...old, ...now].every((one) => typeof typeOf(one) === 'string')
   const keyed = (list: readonly unknown[]) => new Map(list.map((one, i) => [byType ? (typeOf(one) as string) : String(i), one]))
   if (old.length === now.length && old.every((one, i) => isEqual(one, now[i]))) return
-  const [before, after] = [keyed(old), keyed(now)]
+  const before = keyed(old)
+  const after = keyed(now)
   for (const element of new Set([...after.keys(), ...before.keys()])) {
     path.push({ element })
     const value = after.get(element)

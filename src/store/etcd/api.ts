@@ -53,7 +53,8 @@ export function createEtcdApi(
 
 /** Derives the cluster id from the replicas' names, so that it is stable and the same on all of them. */
 function clusterIdOf(peers: StoreService['peers']): number {
-  let [a, b] = [0x811c9dc5, 0x01000193]
+  let a = 0x811c9dc5
+  let b = 0x01000193
   for (const { id, name } of peers)
     for (const unit of `${id}=${name};`) {
       a = Math.imul(a ^ unit.charCodeAt(0), 0x01000193)

@@ -223,7 +223,8 @@ const compareTargets = ['version', 'createRevision', 'modRevision', 'value', 'le
 function compareOf(compare: Compare): RangeCompare {
   const { result, target, version, create_revision, mod_revision, value, lease } = compare
   if (compare.key.length === 0) throw etcdError('etcdserver: key is not provided')
-  const [is, name] = [relations[result], compareTargets[target]]
+  const is = relations[result]
+  const name = compareTargets[target]
   if (!is || !name) throw new EtcdError(status.invalidArgument, 'etcdserver: invalid comparison')
   const { key, end } = rangeOf(compare)
   if (name === 'value') return { key, end, target: name, is, value }

@@ -48,7 +48,8 @@ function sorted(items: readonly KeyValue[], { by, descending = false }: RangeSor
 function order(a: KeyValue, b: KeyValue, by: RangeSort['by']): number {
   switch (by) {
     case 'key': {
-      const [left, right] = [orderOf(a.key), orderOf(b.key)]
+      const left = orderOf(a.key)
+      const right = orderOf(b.key)
       return left < right ? -1 : left > right ? 1 : 0
     }
     case 'value':

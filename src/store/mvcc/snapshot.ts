@@ -124,7 +124,8 @@ export function createKeyspaceLoader(): KeyspaceLoader {
 
   function end(filled: Keyspace, reader: ByteReader): void {
     if (target.compactRevision > 0) filled.compact(target.compactRevision)
-    const [keys, hash] = [reader.uint(), reader.uint()]
+    const keys = reader.uint()
+    const hash = reader.uint()
     if (filled.revision !== target.revision || filled.keys !== keys || filled.hash !== hash)
       throw corrupt(`found revision ${filled.revision} with ${filled.keys} keys, expected revision ${target.revision} with ${keys}`)
     ended = true
@@ -173,7 +174,10 @@ function writeItem(out: ByteWriter, { key, value, createRevision, modRevision, v
 
 function readItem(reader: ByteReader, slabs: Slabs): KeyValue {
   const key = reader.text()
-  const [createRevision, modRevision, version, lease] = [reader.uint(), reader.uint(), reader.uint(), reader.uint()]
+  const createRevision = reader.uint()
+  const modRevision = reader.uint()
+  const version = reader.uint()
+  const lease = reader.uint()
   return { key, value: slabs.keep(reader.blob()), createRevision, modRevision, version, lease }
 }
 

@@ -64,7 +64,8 @@ export class ReadyBuilder {
   /** Compares field by field to avoid allocations, because it runs after every message and every tick. */
   get #hasNewState(): boolean {
     const { term, vote, leader, role, log } = this.#state
-    const [hard, soft] = [this.#hardState, this.#softState]
+    const hard = this.#hardState
+    const soft = this.#softState
     return term !== hard.term || vote !== hard.vote || log.committed !== hard.commit || leader !== soft.leader || role !== soft.role
   }
 
@@ -73,7 +74,8 @@ export class ReadyBuilder {
     assert(this.#outstanding === undefined, 'advance() must be called before the next ready()')
     const state = this.#state
     const { log } = state
-    const [hardState, softState] = [hardStateOf(state), softStateOf(state)]
+    const hardState = hardStateOf(state)
+    const softState = softStateOf(state)
     const entries = log.unstable.nextEntries
     const snapshot = log.unstable.nextSnapshot
     const committedEntries = log.nextCommitted(this.#allowUnstable)

@@ -79,7 +79,9 @@ export function watchJob(
   end: (result: JobResult) => void,
   onProgress?: (progress: SearchProgress) => void,
 ): NodeJS.Timeout {
-  let [seen, blocked, seconds] = [0, 0, 0]
+  let seen = 0
+  let blocked = 0
+  let seconds = 0
   return setInterval(() => {
     const { turns, runs, failures } = read()
     blocked = turns === seen ? blocked + 1 : 0
@@ -97,7 +99,9 @@ export function watchJob(
 }
 
 export const inThread: JobRunner = (job, onProgress) => {
-  const [turns, runs, failures] = [counter(), counter(), counter()]
+  const turns = counter()
+  const runs = counter()
+  const failures = counter()
   const isExhaustive = job.strategy === 'exhaustive'
   const worker = new Worker(new URL('./grader-entry.js', import.meta.url), {
     workerData: { job, turns, runs, failures } satisfies ThreadData,

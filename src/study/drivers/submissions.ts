@@ -47,7 +47,8 @@ function namesIn(folder: string): string[] {
  * `<labName>.mjs`. Throws 'FileUnusable'.
  */
 export function findSubmissions(folder: string, labName: string, labFile: string): { submissions: Submission[]; skipped: string[] } {
-  const [submissions, skipped]: [Submission[], string[]] = [[], []]
+  const submissions: Submission[] = []
+  const skipped: string[] = []
   for (const name of namesIn(folder).sort()) {
     const path = join(folder, name)
     if (isFolder(path)) submissions.push({ name, file: join(path, `${labName}.mjs`) })
@@ -76,7 +77,9 @@ const modulesIn = (folder: string): string[] =>
 function filesOf(folder: string, { name, file }: Submission): [string, ...string[]] {
   const unusable = (why: string) => new CodedError('FileUnusable', `Cannot load the solution "${file}": ${why}`)
   if (!existsSync(file)) throw unusable('file not found')
-  const [all, own, main] = [realpathSync(folder), realpathSync(join(folder, name)), realpathSync(file)]
+  const all = realpathSync(folder)
+  const own = realpathSync(join(folder, name))
+  const main = realpathSync(file)
   const isLinkToOthers = own !== join(all, name) && (contains(all, own) || contains(own, all))
   if (isLinkToOthers || !contains(own, main)) throw unusable('it is a symbolic link to a file that is not its own')
   if (!statSync(main).isFile()) throw unusable('it is not a regular file')

@@ -225,7 +225,8 @@ class Trial {
       const broadcast = this.#latest.get(proposer)
       const hasMovedOn = (): boolean => this.#latest.get(proposer) !== broadcast
       const requests = this.#random.shuffle(this.#newest(proposer))
-      let [asked, old] = [0, 0]
+      let asked = 0
+      let old = 0
       for (const request of requests.filter((message) => message.to !== absent)) {
         old += await this.#deliverSome((message) => message.to === proposer, oldReplies)
         // A proposer that waits would get the fresh replies too, which hide that it counts old ones.

@@ -53,7 +53,8 @@ interface Failover {
 /** A view ends as soon as an operation returns, or has no operation at all, because a later one could repair the backup. */
 async function play(system: System, { views, kills, burstChance }: Failover): Promise<void> {
   const { random } = system
-  const [announce, inOrder] = [viewService(system), queues()]
+  const announce = viewService(system)
+  const inOrder = queues()
   const c1 = (...works: string[]) => inOrder('c1', () => requests(system, 'c1', random.pick(works)))
   const c2 = (...works: string[]) => inOrder('c2', () => requests(system, 'c2', random.pick(works)))
   const race = () => Promise.race([c1('a', 'a', 'aa', '?'), c2('x', 'x', '?')])
@@ -159,7 +160,8 @@ class ChosenRun {
 
   /** The old primary and c1 stay in the old view for `ms`, while c2 changes the text in the new one. */
   async #split(number: number, ms: number): Promise<void> {
-    const [system, old] = [this.#system, servers[number - 2]]
+    const system = this.#system
+    const old = servers[number - 2]
     await this.#endOfView(`view ${number} begins without ${old} and c1`)
     const told = system.sleep(ms)
     await Promise.all([
@@ -181,7 +183,8 @@ class ChosenRun {
   }
 
   async #replace(number: number): Promise<void> {
-    const [system, old] = [this.#system, servers[number - 2] as string]
+    const system = this.#system
+    const old = servers[number - 2] as string
     const fails = `${old} fails`
     if ((await this.#endOfView(fails, `${old} is suspected`)) === fails) await system.kill(old)
     for (const client of clients) void this.#work(client, system.random.pick(['', 'n']))

@@ -57,7 +57,8 @@ export async function search(system: SystemDefinition, test: LabTest, options: C
 
 async function checkSystematically(system: SystemDefinition, bounds: SystematicBounds, options: CheckOptions): Promise<TestResult> {
   const { onProgress, ...others } = options
-  let [schedules, covered] = [0, bounds.deviations]
+  let schedules = 0
+  let covered = bounds.deviations
   const onSchedule = (): void => {
     schedules++
     onProgress?.(schedules)

@@ -87,7 +87,8 @@ class Status implements ActorStatus {
 
 /** The key in which two versions of an actor's storage differ. */
 function changedKey(before: string, after: string): string {
-  const [old, now] = [JSON.parse(before), JSON.parse(after)]
+  const old = JSON.parse(before)
+  const now = JSON.parse(after)
   return Object.keys({ ...old, ...now }).find((key) => JSON.stringify(old[key]) !== JSON.stringify(now[key])) ?? ''
 }
 

@@ -63,7 +63,8 @@ class Stragglers {
   }
 
   async step(position: Position): Promise<Position> {
-    const [model, random] = [this.#model, this.#random]
+    const model = this.#model
+    const random = this.#random
     const choice = this.#outage(position) ?? this.#ambush(position) ?? this.#draw(position)
     const attacked = choice.type === 'deliver' && (await this.#attack(position, choice))
     if (attacked) return attacked
@@ -83,7 +84,8 @@ class Stragglers {
     if (!cached(this.#targets, flight.message.label, () => random.chance(0.3))) return undefined
     const offered = (type: Choice['type'], at = position) => at.choices.find((one) => one.type === type && one.flight === flight)
     const isFresh = !flight.late && !this.#held.has(flightKey(flight))
-    const [drop, copy] = [offered('drop'), offered('duplicate')]
+    const drop = offered('drop')
+    const copy = offered('duplicate')
     if (isFresh && drop && random.chance(this.#chances.drop)) return this.#model.take(position, drop)
     if (isFresh && this.#mayHold() && random.chance(this.#chances.hold)) {
       this.#hold(flightKey(flight))

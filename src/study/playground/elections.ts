@@ -40,7 +40,8 @@ export class Elections {
 
   /** Records the current state of a running member, and reports what has changed. */
   observe({ id, role, term, vote }: MemberState): void {
-    const [before, now] = [this.#running.get(id), { id, role, term, vote }]
+    const before = this.#running.get(id)
+    const now = { id, role, term, vote }
     if (before?.role === role && before.term === term && before.vote === vote) return
     this.#running.set(id, now)
     if (before) this.#describeChange(before, now)

@@ -100,8 +100,14 @@ export class Player {
   }
 
   async #handle(command: Command): Promise<void> {
-    if (command.type === 'speed') return void (this.#speed = command.speed)
-    if (command.type === 'select') return void (this.#question = command.question)
+    if (command.type === 'speed') {
+      this.#speed = command.speed
+      return
+    }
+    if (command.type === 'select') {
+      this.#question = command.question
+      return
+    }
     this.#error = undefined
     if (command.type === 'open') return this.#open(command.link)
     const session = this.#session

@@ -24,7 +24,8 @@ export async function waitsOf(session: Session, ref: ObjectRef): Promise<Blocker
   const { objects, sim } = session.run
   const tracked = objects.get(ref)
   if (!tracked || tracked.isDeleted) return []
-  const [object, notChecked] = [objectNameOf(ref), new Set<string>()]
+  const object = objectNameOf(ref)
+  const notChecked = new Set<string>()
   const blockers = await findBlockers(viewOf(session, notChecked), { object }, tracked.object)
   const states = defined(sim.faultTarget.components, 'a simulated cluster knows its components').states()
   return blockerLines(withComponents({ object, question: 'existence', steps: [], blockers, notChecked: [...notChecked] }, states))

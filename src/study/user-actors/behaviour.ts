@@ -209,7 +209,8 @@ export async function startWorker(
   const actorContext = createActorContext(context, [...workers.keys()], { file, enter, onExpose: expose })
   const handlers = await enter(() => definition.actor(actorContext, structuredClone(definition.config) as never))
   checkUsage(() => checkHandlers(name, handlers))
-  const [calls, casts] = [Object.create(null), Object.create(null)]
+  const calls = Object.create(null)
+  const casts = Object.create(null)
   for (const [method, handler] of handlersOf(handlers)) {
     // Not async: a handler that throws at once must crash the actor before it takes its next message.
     const handle = (message: never, { from }: Received): unknown => {

@@ -96,7 +96,9 @@ export class ConvergenceWatch {
     for (let busyPolls = 0, changes = states.changes; ;) {
       const before = this.#steps
       await sleep(clock, pollMs)
-      const [now, steps, unmet] = [clock.monotonic(), this.#steps, states.unmet()]
+      const now = clock.monotonic()
+      const steps = this.#steps
+      const unmet = states.unmet()
       busyPolls = unmet ? busyPolls + 1 : 0
       if (unmet && steps > before && busyPolls < busyPollsMax) continue
       for (const timer of this.#timers) if (timer.signal.aborted) this.#timers.delete(timer)

@@ -81,7 +81,8 @@ export function isUnchanged(value: unknown, copy: unknown): boolean {
   if (prototype !== Object.getPrototypeOf(copy)) return false
   if (prototype === Array.prototype && isDense(value) && isDense(copy)) return hasSameItems(value, copy)
   if (prototype === Set.prototype || prototype === Map.prototype) {
-    const [now, before] = [value as Set<unknown>, copy as Set<unknown>]
+    const now = value as Set<unknown>
+    const before = copy as Set<unknown>
     if (!hasSameItems([...now.keys()], [...before.keys()])) return false
     if (prototype === Map.prototype && !hasSameItems([...now.values()], [...before.values()])) return false
   } else if (prototype !== Object.prototype) return false

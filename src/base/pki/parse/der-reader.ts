@@ -133,7 +133,8 @@ export class DerReader {
   /** Reads a BIT STRING. `padding` counts the unused bits of the last byte. */
   bits(): { bytes: Uint8Array; padding: number } {
     const { content } = this.element(derTags.bitString)
-    const [padding, bytes] = [content[0], content.subarray(1)]
+    const padding = content[0]
+    const bytes = content.subarray(1)
     if (padding === undefined || padding > (bytes.length > 0 ? 7 : 0)) this.fail('invalid bit string')
     if ((bytes.at(-1) ?? 0) % 2 ** padding !== 0) this.fail('padding bits are set')
     return { bytes, padding }

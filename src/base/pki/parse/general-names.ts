@@ -42,7 +42,8 @@ export function readAlternativeNames(value: DerReader): GeneralNames {
 export function readNameConstraints(value: DerReader): NameConstraints {
   const fields = value.enter()
   const readSubtrees = (tag: number): DerElement[] => (fields.nextTag === tag ? fields.list((items) => items.enter().element(), tag) : [])
-  const [permitted, excluded] = [readSubtrees(subtreeTags.permitted), readSubtrees(subtreeTags.excluded)]
+  const permitted = readSubtrees(subtreeTags.permitted)
+  const excluded = readSubtrees(subtreeTags.excluded)
   fields.expectEnd()
   value.expectEnd()
   if (permitted.length + excluded.length === 0) value.fail('it is empty')

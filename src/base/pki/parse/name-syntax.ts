@@ -52,7 +52,8 @@ export function uriHostOf(uri: string): string | undefined {
 
 function hostOfAuthority(authority: string, scheme: string): string | undefined {
   const hostStart = authority.lastIndexOf('@') + 1
-  const [user, host] = [authority.slice(0, hostStart), authority.slice(hostStart)]
+  const user = authority.slice(0, hostStart)
+  const host = authority.slice(hostStart)
   if (/[^\w\-.:~!$&'()*+,;=%@]/.test(user) || hasBadEscape(user)) return undefined
   if (/[\\^`{|}]|%(?!25)/.test(host) || !isDomain(host)) return undefined
   const isValid = host.includes('[') ? isIpv6Literal(host) : hasValidPort(host, scheme)

@@ -18,7 +18,8 @@ export function ipText(bytes: Uint8Array): string {
 
 /** A wildcard stands for exactly the whole first label. */
 function matches(pattern: string, host: string): boolean {
-  const [allowed, wanted] = [pattern.toLowerCase(), host.toLowerCase()]
+  const allowed = pattern.toLowerCase()
+  const wanted = host.toLowerCase()
   const name = wanted.replace(/\.$/, '')
   if (name === '') return false
   return allowed === wanted || (isHostName(name) && (allowed === name || allowed === name.replace(/^[^.]+\./, '*.')))

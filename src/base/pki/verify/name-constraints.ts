@@ -59,7 +59,8 @@ function formProblem<Name extends string | Uint8Array, Parsed>(
   issued: GeneralNames,
   constraints: NameConstraints,
 ): string | undefined {
-  const [permitted, excluded] = [form.select(constraints.permitted), form.select(constraints.excluded)]
+  const permitted = form.select(constraints.permitted)
+  const excluded = form.select(constraints.excluded)
   for (const name of form.select(issued)) {
     const shown = `${form.label} ${JSON.stringify(typeof name === 'string' ? name : ipText(name))}`
     const parsed = form.parse(name)
@@ -73,7 +74,8 @@ function formProblem<Name extends string | Uint8Array, Parsed>(
 
 /** A constraint that starts with a dot covers only subdomains. */
 function inDomain(given: string, constraint: string): boolean {
-  const [name, domain] = [given.toLowerCase(), constraint.toLowerCase()]
+  const name = given.toLowerCase()
+  const domain = constraint.toLowerCase()
   return domain === '' || name === domain || name.endsWith(domain.startsWith('.') ? domain : `.${domain}`)
 }
 
@@ -94,7 +96,8 @@ function uriDomainOf(uri: string): string | undefined {
 
 /** A range is an address followed by its mask. IPv4, IPv6 and IPv4 mapped into IPv6 never match each other. */
 function inRange(ip: Uint8Array, range: Uint8Array): boolean {
-  const [network, mask] = [range.subarray(0, range.length / 2), range.subarray(range.length / 2)]
+  const network = range.subarray(0, range.length / 2)
+  const mask = range.subarray(range.length / 2)
   const isSameFamily = ip.length === network.length && isMappedIpv4(ip) === isMappedIpv4(network)
   return isSameFamily && ip.every((byte, i) => ((byte ^ (network[i] ?? 0)) & (mask[i] ?? 0)) === 0)
 }

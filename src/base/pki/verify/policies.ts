@@ -16,7 +16,9 @@ export function hasValidPolicies(chain: readonly Certificate[]): boolean {
   let expected: ReadonlySet<PolicyId> = new Set([anyPolicy])
   let allHavePolicies = true
   // Each counts the certificates that may follow before its restriction applies.
-  let [untilExplicit, untilNoMapping, untilNoAny] = [Number.POSITIVE_INFINITY, Number.POSITIVE_INFINITY, Number.POSITIVE_INFINITY]
+  let untilExplicit = Number.POSITIVE_INFINITY
+  let untilNoMapping = Number.POSITIVE_INFINITY
+  let untilNoAny = Number.POSITIVE_INFINITY
   for (const certificate of chain.slice(0, -1).reverse()) {
     const isLeaf = certificate === chain[0]
     const isSelfIssuedCa = !isLeaf && sameBytes(certificate.subject, certificate.issuer)

@@ -6,7 +6,8 @@ import type { Translation } from './translation.js'
 
 /** For the `kind` command, this variable names the version to run if the node image has a version that Troupe does not serve. */
 const fallbackVariable = 'TROUPE_KIND_FALLBACK_VERSION'
-const [oldest, newest = oldest] = [kubernetesVersions[0], kubernetesVersions.at(-1)]
+const oldest = kubernetesVersions[0]
+const newest = kubernetesVersions.at(-1) ?? oldest
 
 const minorIn = (tag: string): string | undefined => /^v?(1\.\d+)(\.\d+(-[\w.]+)?)?$/.exec(tag)?.[1]
 const tagOf = (image: string): string => /(?:^|\/)kindest\/node:([^@]+)/.exec(image)?.[1] ?? ''

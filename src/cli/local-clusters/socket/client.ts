@@ -72,7 +72,10 @@ function open(socketPath: string, route: string, { body, upload, timeoutMs = 10_
     const outgoing = request({ socketPath, method, path, signal, ...(timeoutMs ? { timeout: timeoutMs } : {}) }, resolve)
     if (timeoutMs) outgoing.on('timeout', () => outgoing.destroy(new Error(`no response within ${timeoutMs / 1000} s`)))
     outgoing.on('error', (error) => reject(new CodedError('NotRunning', `Cannot reach the cluster: ${messageOf(error)}`)))
-    if (!upload) return void outgoing.end(exactJson(body))
+    if (!upload) {
+      outgoing.end(exactJson(body))
+      return
+    }
     Readable.from(upload)
       .on('error', (error) => {
         reject(error)

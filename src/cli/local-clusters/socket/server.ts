@@ -77,7 +77,10 @@ function sendJson(response: ServerResponse, status: number, body: unknown): void
 
 function sendError(response: ServerResponse, error: unknown): void {
   // Once the status is sent, only a broken connection shows the client that the body is incomplete.
-  if (response.headersSent) return void response.destroy()
+  if (response.headersSent) {
+    response.destroy()
+    return
+  }
   const code = error instanceof CodedError ? error.code : 'Internal'
   sendJson(response, code === 'NoSuchActor' || code === 'NotFound' ? 404 : 500, { code, message: messageOf(error) })
 }

@@ -63,9 +63,12 @@ export class Ending {
   async awaitRest(hasUserCode: boolean): Promise<Obligation[]> {
     const { context, supervisor } = this.#sim
     const watch = new TimerWatch()
-    for (let [idleAt, restedAt] = [this.#now, this.#now]; ;) {
+    let idleAt = this.#now
+    let restedAt = this.#now
+    for (;;) {
       const { busy, timers } = await barrier({ context, clock: context.clock, supervisor }, { kinds: everyTask, patienceMs: horizonMs })
-      const [now, changedAt] = [this.#now, this.#history.last.atMs]
+      const now = this.#now
+      const changedAt = this.#history.last.atMs
       const watched = watch.update(timers, now, changedAt)
       const isBusy = busy.length > 0 && !(now - Math.max(idleAt, changedAt) > blockedMs && this.#areOwn(busy))
       const isQuiet = now >= changedAt + horizonMs
@@ -92,7 +95,8 @@ export class Ending {
 
   /** Returns early after a change, or when the last rule is decided. */
   async #sleepUntil(at: number): Promise<void> {
-    const [{ last }, hadPendingRule] = [this.#history, this.#hasPendingRule]
+    const { last } = this.#history
+    const hadPendingRule = this.#hasPendingRule
     do await sleep(this.#sim.context.clock, Math.min(stepMs, Math.ceil(at - this.#now)))
     while (this.#now < at && this.#history.last === last && this.#hasPendingRule === hadPendingRule)
   }

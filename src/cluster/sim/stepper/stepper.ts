@@ -94,7 +94,8 @@ export class Stepper {
 
   /** Runs this event of list(), and drops the rest of the script. Throws 'NoSuchChoice'. */
   async choose(number: number): Promise<Move> {
-    const [candidates, { decision }] = [this.list(), this.#session]
+    const candidates = this.list()
+    const { decision } = this.#session
     if (number >= candidates.length) throw noSuchChoice(number, candidates.length)
     const { length } = this.#session.records
     this.#script = this.#deviationsSoFar()

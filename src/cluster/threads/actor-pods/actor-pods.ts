@@ -149,7 +149,10 @@ export class ActorPods {
     const { supervisor, signal, onKill } = this.#parts
     const name = nameOf(worker)
     if (signal.aborted || worker.state === 'stopping' || worker.state === 'stopped') return
-    if (worker.state !== 'running' && worker.state !== 'starting') return void supervisor.restart(name).catch(() => {})
+    if (worker.state !== 'running' && worker.state !== 'starting') {
+      void supervisor.restart(name).catch(() => {})
+      return
+    }
     onKill(name, killMessage)
     await supervisor.kill(name, killMessage)
   }

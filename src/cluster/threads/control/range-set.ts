@@ -11,7 +11,8 @@ export class RangeSet {
   add(value: number): void {
     if (this.has(value)) return
     const at = this.ranges.findLastIndex(({ first }) => first < value) + 1
-    const [before, after] = [this.ranges[at - 1], this.ranges[at]]
+    const before = this.ranges[at - 1]
+    const after = this.ranges[at]
     const joinsAfter = after?.first === value + 1
     const last = joinsAfter ? after.last : value
     if (joinsAfter) this.ranges.splice(at, 1)

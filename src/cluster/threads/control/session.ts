@@ -80,7 +80,8 @@ export class Session {
     if (method === 'held.close') return this.finish(Number(fields['call']))
     // reset() refuses an object that is not its checkpoint.
     if (method === 'reset' && 'checkpoint' in fields) fields['checkpoint'] = held('checkpoint')?.checkpoint ?? {}
-    const [cluster, { signal }] = [this.#cluster, call.cancel]
+    const cluster = this.#cluster
+    const { signal } = call.cancel
     const run = <T>() => invoke(cluster, method, fields, signal, (text) => this.#warnings.add(text)) as T
     const hold = Object.hasOwn(holders, method) && holders[method]
     if (!hold) return run()

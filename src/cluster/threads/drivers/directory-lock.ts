@@ -101,7 +101,10 @@ async function tryLock(dir: string): Promise<DirectoryLock | undefined> {
     closeSync(fd)
   }
   // Without a kernel lock, another start can have claimed the directory during these checks.
-  if (!isFree || socket === 'busy' || !isCurrent() || readLock(dir) !== record) return void close()
+  if (!isFree || socket === 'busy' || !isCurrent() || readLock(dir) !== record) {
+    close()
+    return undefined
+  }
   let isHeld = true
   const release = () => {
     if (!isHeld) return

@@ -47,7 +47,10 @@ export async function openApiGateway(cluster: Started, options: GatewayOptions):
     socket.on('error', () => {}).unshift(head)
     authenticate(request)
       .then((client) => {
-        if (!client) return void socket.destroy()
+        if (!client) {
+          socket.destroy()
+          return
+        }
         const { pathname, searchParams } = new URL(request.url ?? '/', url)
         if (pathname.endsWith('/exec')) lastExec = searchParams.getAll('command').join(' ')
         tunnel(cluster, client, request, socket)
@@ -84,7 +87,8 @@ export async function openApiGateway(cluster: Started, options: GatewayOptions):
 }
 
 function isSame(text: string, token: string): boolean {
-  const [given, expected] = [Buffer.from(text), Buffer.from(token)]
+  const given = Buffer.from(text)
+  const expected = Buffer.from(token)
   return given.length === expected.length && timingSafeEqual(given, expected)
 }
 
@@ -97,7 +101,10 @@ async function forward(
   const closed = new AbortController()
   response.once('close', () => closed.abort())
   const body = await readAtMost(request, bodyBytesMax, { drain: true })
-  if (!body) return void response.writeHead(413).end('Request entity too large\n')
+  if (!body) {
+    response.writeHead(413).end('Request entity too large\n')
+    return
+  }
   const { method = 'GET', url: path = '/' } = request
   const headers = Object.fromEntries(
     Object.entries(request.headers).flatMap(([name, value]) => (localHeaders.includes(name) ? [] : [[name, String(value)]])),
@@ -111,7 +118,10 @@ async function forward(
 }
 
 function tunnel({ server, environment: { pki } }: Started, { user }: GatewayClient, request: IncomingMessage, socket: Duplex): void {
-  if (!socket.readable) return void socket.destroy()
+  if (!socket.readable) {
+    socket.destroy()
+    return
+  }
   const { certificate: cert, key } = issueByClusterCa(pki, {
     subject: { commonName: user.name, organizations: user.groups },
     usage: 'client',
@@ -129,7 +139,10 @@ function tunnel({ server, environment: { pki } }: Started, { user }: GatewayClie
 function copy(from: Duplex, to: Duplex): void {
   from.on('error', () => {}).pipe(to)
   from.once('close', () => {
-    if (!from.readableEnded || to.destroyed) return void to.destroy()
+    if (!from.readableEnded || to.destroyed) {
+      to.destroy()
+      return
+    }
     const timer = setTimeout(() => to.destroy(), lingerMsMax).unref()
     to.once('close', () => clearTimeout(timer))
     to.unpipe(from).resume()

@@ -263,7 +263,8 @@ export function createClusterChaos(
     monitor: async () => running().monitor(),
     install: async () => {
       const { installChaosKinds, startChaosController } = await import('../../../faults/resources/controller.js')
-      const [target, self] = [running(), context()]
+      const target = running()
+      const self = context()
       if (!self) throw new CodedError('NotRunning', 'Cannot install the chaos CRDs: the cluster is not running')
       // Each time, because a reset can delete the CRDs.
       await installChaosKinds(self, target)

@@ -81,7 +81,8 @@ export class KwokNodes {
   }
 
   #stepFor(name: string, node: Node | undefined): 'start' | 'remove' | undefined {
-    const [member, uid] = [this.#pool.find(name), kwokUidOf(node)]
+    const member = this.#pool.find(name)
+    const uid = kwokUidOf(node)
     if (!member) return uid && !this.#failed.has(uid) ? 'start' : undefined
     const runningUid = member.kubelet?.kwokUid
     return runningUid && runningUid !== uid ? 'remove' : undefined

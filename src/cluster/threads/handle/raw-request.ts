@@ -18,7 +18,8 @@ const invalid = (message: string): CodedError => new CodedError('InvalidOption',
 
 /** Throws 'InvalidOption'. */
 export function rawRequest(path: string, options: RawOptions): ApiRequest {
-  const [method, body] = [options.method ?? 'GET', options.body ?? undefined]
+  const method = options.method ?? 'GET'
+  const body = options.body ?? undefined
   if (typeof path !== 'string' || !/^\/(?!\/)[!-~]*$/.test(path))
     throw invalid("expected a URL-encoded path, such as '/apis/apps/v1?limit=1'")
   const query = new URLSearchParams(path.split('?').slice(1).join('?'))

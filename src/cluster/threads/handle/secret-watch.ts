@@ -84,7 +84,9 @@ export class SecretWatch {
     const { clock, stopping } = this.#connection
     while (!stopping.aborted) {
       this.#attempt = new AbortController()
-      const [turn, replica, { signal }] = [this.#turn, this.#replica(), this.#attempt]
+      const turn = this.#turn
+      const replica = this.#replica()
+      const { signal } = this.#attempt
       try {
         if (this.#revision === 0) await this.#list()
         for await (const { events, revision } of replica.stream(
@@ -113,7 +115,10 @@ export class SecretWatch {
 
   #learnStored({ value }: KeyValue): void {
     // A stored value that is not JSON is encrypted.
-    if (value[0] !== '{'.charCodeAt(0)) return void this.#watchApi()
+    if (value[0] !== '{'.charCodeAt(0)) {
+      void this.#watchApi()
+      return
+    }
     try {
       this.#learn(JSON.parse(Buffer.from(value).toString()))
     } catch {

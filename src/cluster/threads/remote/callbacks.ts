@@ -18,7 +18,8 @@ export async function waitForPredicate(
 ): Promise<unknown> {
   const request = requestOf('waitFor', [ref, undefined, options])
   const call = calls.subscribe({ ...request, method: 'waitFor.versions' })
-  let [note, isOver] = ['', false]
+  let note = ''
+  let isOver = false
   async function firstMatch(): Promise<unknown> {
     for await (const object of calls.items(call)) {
       note = ''

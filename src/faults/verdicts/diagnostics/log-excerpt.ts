@@ -41,7 +41,10 @@ export class LogExcerpt {
 
   #add(line: string): void {
     this.#headChars += line.length
-    if (this.#headChars <= headCharsMax) return void this.#head.push(line)
+    if (this.#headChars <= headCharsMax) {
+      this.#head.push(line)
+      return
+    }
     this.#tail.push(line)
     for (this.#tailChars += line.length; this.#tailChars > tailCharsMax; this.#dropped++) this.#tailChars -= this.#tail.shift()?.length ?? 0
   }

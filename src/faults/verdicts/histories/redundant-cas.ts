@@ -19,7 +19,8 @@ export function withoutRedundantCas(all: readonly ClientOperation[]): ClientOper
   for (const attempts of grouped(all.filter(isCas), ({ input }) => JSON.stringify(input.value)).values()) {
     // If no attempt succeeded, the earliest one is kept, because it can take effect whenever a later one can.
     const winner = attempts.find(isOk) ?? (attempts[0] as ClientOperation)
-    const [from, to] = [valueBefore(winner), valueAfter(winner)]
+    const from = valueBefore(winner)
+    const to = valueAfter(winner)
     const changesNothing = from === to
     const canHappenOnlyOnce = timesWritten.get(from) === 1
     // If the new value was seen before the winner was called, another attempt may have taken effect, and a counterexample should show both.
@@ -38,7 +39,8 @@ export function withoutRedundantCas(all: readonly ClientOperation[]): ClientOper
 function firstSightings(all: readonly ClientOperation[]): Map<unknown, number> {
   const lines = new Map<unknown, number>()
   for (const operation of all.filter(isOk)) {
-    const [value, line] = [valueBefore(operation), operation.return as number]
+    const value = valueBefore(operation)
+    const line = operation.return as number
     lines.set(value, Math.min(line, lines.get(value) ?? line))
   }
   return lines

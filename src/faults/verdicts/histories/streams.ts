@@ -53,7 +53,8 @@ export function lastFailures({ operations }: Stream): ClientOperation[] {
  * that were not read after `line`.
  */
 export function exposedKeys({ model, operations, lastFaultLine }: HistoryReader, line: number): { all: string[]; unread: string[] } {
-  const [written, read] = [new Set<string>(), new Set<string>()]
+  const written = new Set<string>()
+  const read = new Set<string>()
   for (const operation of operations.filter(isOk)) {
     const { input, call } = operation
     if (!isRead(model, input) && call < lastFaultLine) written.add(input.key)

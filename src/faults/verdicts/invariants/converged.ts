@@ -31,7 +31,8 @@ export function convergenceProblems(cluster: ClusterState): Violation[] {
 
 /** The invariant Converges does this for the other kinds. */
 function missingReplicas(controller: ReplicationController & KubeObject): Violation[] {
-  const [wanted, available] = [controller.spec?.replicas ?? 1, controller.status?.availableReplicas ?? 0]
+  const wanted = controller.spec?.replicas ?? 1
+  const available = controller.status?.availableReplicas ?? 0
   if (wanted === available || controller.metadata.deletionTimestamp) return []
   return [{ invariant: 'Converges', objects: [describeObject(controller)], message: `wants ${wanted}, has ${available} available` }]
 }

@@ -15,7 +15,8 @@ export function isInRange(key: string, { key: low, end }: KeyRange): boolean {
 export function compareKeys(a: string, b: string): number {
   const length = Math.min(a.length, b.length)
   for (let i = 0; i < length; i++) {
-    const [left, right] = [a.charCodeAt(i), b.charCodeAt(i)]
+    const left = a.charCodeAt(i)
+    const right = b.charCodeAt(i)
     // A surrogate pair encodes a code point above that of any single UTF-16 unit.
     if (left !== right) return Number(isSurrogate(left)) - Number(isSurrogate(right)) || left - right
   }

@@ -80,7 +80,8 @@ export function inOrder(events: readonly Observed[]): Observed[] {
   const changes = events.filter(isObjectEvent).sort((a, b) => versionOf(a) - versionOf(b))
   const others = events.filter((event) => !isObjectEvent(event)).sort((a, b) => a.timeMs - b.timeMs)
   const merged: Observed[] = []
-  let [time, next] = [Number.NEGATIVE_INFINITY, 0]
+  let time = Number.NEGATIVE_INFINITY
+  let next = 0
   for (const change of changes) {
     time = Math.max(time, change.timeMs)
     for (let other = others[next]; other && other.timeMs <= time; other = others[++next]) merged.push(other)

@@ -79,7 +79,8 @@ export class PodLog {
     this.#entries.set(workload, entry)
     const { log, ready, spare } = entry
     const { uid = '', name } = pod.metadata
-    const [atMs, outage] = [this.#now(), log.outages.at(-1)]
+    const atMs = this.#now()
+    const outage = log.outages.at(-1)
     if (!isUp(pod) || restartsOf(pod) !== this.#stale.get(uid)) this.#stale.delete(uid)
     if (!isDeleted && isUp(pod) && !this.#stale.has(uid)) ready.set(uid, pod)
     else if (ready.delete(uid) && ready.size === 0 && !hasCompleted(pod)) log.outages.push({ fromMs: atMs })

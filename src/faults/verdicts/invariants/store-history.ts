@@ -55,7 +55,8 @@ const valueBytesMax = 64
  */
 export function recordValue(value: Uint8Array): string {
   if (value.length <= valueBytesMax) return String.fromCharCode(...value)
-  let [a, b] = [0x811c9dc5, 0x9747b28c]
+  let a = 0x811c9dc5
+  let b = 0x9747b28c
   for (const byte of value) {
     a = Math.imul(a ^ byte, 0x01000193)
     b = Math.imul(b ^ (byte + 1), 0x85ebca6b)

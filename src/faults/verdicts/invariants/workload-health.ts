@@ -109,7 +109,8 @@ export class WorkloadHealth {
   /** Call it after the event has been applied to the cluster state. */
   observe(event: ObjectEvent, previous: KubeObject | undefined): void {
     const kind = groupKindOf(event.object)
-    const [pod, job] = [ofKind('Pod', event.object), ofKind('batch/Job', event.object)]
+    const pod = ofKind('Pod', event.object)
+    const job = ofKind('batch/Job', event.object)
     if (pod) this.#observePod(event, pod)
     if (event.type === 'ADDED' && replicated.some((one) => kind === one || kind === `apps/${one}`)) {
       const name = describeObject(event.object)
@@ -239,7 +240,8 @@ export class WorkloadHealth {
     const uid = uidOf(object)
     const known = this.#members.get(uid)
     const workload = this.#workloadOf(object)
-    const [isAlive, restarts] = [type !== 'DELETED' && isUp(pod), restartsOf(pod)]
+    const isAlive = type !== 'DELETED' && isUp(pod)
+    const restarts = restartsOf(pod)
     this.#byName.set(describeObject(object), workload)
     known?.workload.members.delete(uid)
     let uptime = known?.uptime
@@ -250,7 +252,10 @@ export class WorkloadHealth {
     if (isAlive) uptime ??= { sinceMs: this.#clock.elapsedMs(), restarts, isFromBeforeRun: false }
     if (isInitial) uptime = this.#beforeRun(workload, pod, uptime)
     if (pod.status?.phase !== known?.pod.status?.phase) this.#observePhase(workload, pod)
-    if (type === 'DELETED') return void this.#members.delete(uid)
+    if (type === 'DELETED') {
+      this.#members.delete(uid)
+      return
+    }
     const member = { pod, workload, uptime, hasRun: known?.hasRun || isAlive || restarts > 0 }
     this.#members.set(uid, member)
     workload.members.set(uid, member)

@@ -44,10 +44,12 @@ export class PublicNames {
 
   /** Whether this range of the text is in a field path, in a longer name, or in a reference such as 'pod/NAME'. */
   covers(text: string, start: number, end: number): boolean {
-    const [before, after] = [text.slice(Math.max(0, start - contextLength), start), text.slice(end, end + contextLength)]
+    const before = text.slice(Math.max(0, start - contextLength), start)
+    const after = text.slice(end, end + contextLength)
     const part = text.slice(start, end)
     if (fieldPath.test(before)) return true
-    const [head, tail] = [/[\w.-]*$/.exec(before)?.[0] ?? '', /^[\w.-]*[\w-]/.exec(after)?.[0] ?? '']
+    const head = /[\w.-]*$/.exec(before)?.[0] ?? ''
+    const tail = /^[\w.-]*[\w-]/.exec(after)?.[0] ?? ''
     if (head || tail) return this.#isInLongerName(head, part, tail)
     const scope = /([\w.-]+)\/$/.exec(before) ?? /\b(?!Secret )([A-Z]\w+) $/.exec(before)
     // The API server writes 'deployments.apps "NAME"', and 'Deployment.apps "NAME"'.

@@ -80,7 +80,8 @@ export class ValueIndex {
       for (const { value, offset } of anchors) {
         if (next <= (compared.get(value) ?? 0)) continue
         const origin = next - lengthMin - offset
-        let [start, end] = [next - lengthMin, next - lengthMin]
+        let start = next - lengthMin
+        let end = next - lengthMin
         while (end < text.length && text[end] === value.text[end - origin]) end++
         if (end < next) continue
         while (start > 0 && text[start - 1] === value.text[start - 1 - origin]) start--
@@ -113,8 +114,10 @@ function isRemnant(text: string, { start, end }: Span, value: Value, offset: num
   const part = text.slice(start, end)
   const isOrdinary = /^[A-Z]?[a-z\s./:_-]*$/.test(part)
   if (!isOrdinary && part.length >= piece.lengthMin && isToken(value.text)) return true
-  const [before, after] = [text.slice(Math.max(0, start - 4), start), text.slice(end, end + 4)]
-  const [isHead, isTail] = [offset === 0, offset + part.length === length]
+  const before = text.slice(Math.max(0, start - 4), start)
+  const after = text.slice(end, end + 4)
+  const isHead = offset === 0
+  const isTail = offset + part.length === length
   if ((isHead && /^ ?(?:\.\.|…)/.test(after)) || (isTail && /(?:\.\.|…) ?$/.test(before))) return true
   const isAtEdge = (isHead && /^(?:$|[\s"])/.test(after)) || (isTail && /(?:^|[\s"])$/.test(before))
   return isAtEdge && part.length >= (isOrdinary ? 16 : 8) && !(isOrdinary && value.sparesNames)

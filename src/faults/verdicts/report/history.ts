@@ -18,7 +18,11 @@ export function anomalyLines({ operations }: Anomaly): string[] {
   })
 }
 
-const [width, left, right, rowHeight, top] = [1000, 110, 20, 38, 22]
+const width = 1000
+const left = 110
+const right = 20
+const rowHeight = 38
+const top = 22
 
 /** One row for each operation. The axis has the line numbers in order, evenly spaced, because only their order matters. */
 function diagram({ operations }: Anomaly): string {

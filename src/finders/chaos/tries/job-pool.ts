@@ -133,7 +133,8 @@ export class JobPool {
    */
   async run(job: Job, plan: Plan, title: string, number?: number): Promise<Conditions & { readonly run: ChaosResult }> {
     this.#starting.delete(job)
-    const [open, opened] = [this.#open, this.#opened]
+    const open = this.#open
+    const opened = this.#opened
     const hasMetOthers = (): boolean => open > 1 || this.#opened > opened
     // An overloaded parallel try is aborted early, because its pass would not count and the time is needed to repeat it.
     const overload = new AbortController()

@@ -191,7 +191,8 @@ class Search {
 
   #result(stopped?: string): SearchResult {
     const others = [...this.#tries.values()].filter(({ outcome }) => outcome !== 'failed').sort((a, b) => a.number - b.number)
-    const [base, tries] = [this.#base, [...others, ...this.#failures()]]
+    const base = this.#base
+    const tries = [...others, ...this.#failures()]
     const candidates = inShard(this.#first.candidates, this.#options.shard)
     const decision = assessSearch({
       ...this.#options,
@@ -222,7 +223,8 @@ class Search {
 
   /** An error ends the search only if other jobs cannot have caused it. */
   async #tryNext(job: Job): Promise<Attempt | undefined> {
-    let [candidate, attempt]: [Candidate?, (Attempt | undefined)?] = []
+    let candidate: Candidate | undefined
+    let attempt: Attempt | undefined
     try {
       candidate = await this.#rounds.take(job)
       if (!this.#pool.isDraining) attempt = await this.#try(job, candidate)
@@ -302,7 +304,8 @@ class Search {
   /** Throws if the last try has left nothing to try the next one on. */
   async #checkAftermath(): Promise<void> {
     if (!this.#latest || this.#latest.isParallel || this.#failures().length > 0 || this.#options.signal.aborted) return
-    const [{ outcome }, run] = [this.#latest.tried, this.#latest.run]
+    const { outcome } = this.#latest.tried
+    const run = this.#latest.run
     if (outcome !== 'unconfirmed' && (!hasStarted(run) || run.verdict.outcome === 'aborted'))
       throw new Error(run.verdict.reasons.join('; '))
     this.#isUnchecked = outcome === 'inconclusive'

@@ -22,7 +22,8 @@ const bytesMax = 256 * 2 ** 20
 /** The key of format 1 followed from the inputs alone. */
 const format = 2
 const algorithm = 'aes-256-gcm'
-const [nonceBytes, tagBytes] = [12, 16]
+const nonceBytes = 12
+const tagBytes = 16
 
 /** What a file belongs to. */
 export interface Identity {

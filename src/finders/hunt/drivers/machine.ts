@@ -49,7 +49,8 @@ export function readMachine(): Machine {
   return {
     cores,
     idleShare() {
-      const [earlier, now] = [before, readTimes()]
+      const earlier = before
+      const now = readTimes()
       before = now
       const availableMs = cores * (now.wallMs - earlier.wallMs)
       // The machine can have idle cores that this process may not use.
@@ -84,8 +85,10 @@ function countRunnable(hasQuota: boolean): number {
  * what pods suffer, because the kernel prefers a thread that mostly sleeps.
  */
 export function measureRunQueue(): () => number {
-  const [{ cores, idleShare }, hasQuota] = [readMachine(), readQuota() !== undefined]
-  let [sampledAt, perCore] = [performance.now(), 1]
+  const { cores, idleShare } = readMachine()
+  const hasQuota = readQuota() !== undefined
+  let sampledAt = performance.now()
+  let perCore = 1
   function readQueue(): number {
     const runnable = countRunnable(hasQuota)
     // This thread is one of them.

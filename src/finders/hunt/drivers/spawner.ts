@@ -59,12 +59,16 @@ function startHelper(): ChildProcess {
 
 export function startShortCommand(words: readonly string[], { env, onOutput, lineLengthMax }: ShortCommandOptions): ShortCommand {
   helper ??= startHelper()
-  const [own, id] = [helper, ++lastId]
+  const own = helper
+  const id = ++lastId
   const streams = { stdout: new PassThrough(), stderr: new PassThrough() }
   const read = (['stdout', 'stderr'] as const).map((name) => readLines(streams[name], (lines) => onOutput(lines, name), lineLengthMax))
   const ended: ShortCommand['exit'] = new Promise((resolve) =>
     listeners.set(id, (event) => {
-      if ('text' in event) return void streams[event.stream].write(event.text)
+      if ('text' in event) {
+        streams[event.stream].write(event.text)
+        return
+      }
       listeners.delete(id)
       // An idle helper must not keep this process alive.
       if (listeners.size === 0) own.channel?.unref()

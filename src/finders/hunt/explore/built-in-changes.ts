@@ -38,7 +38,8 @@ const fieldsByKind: Readonly<Record<string, { readonly lasting: readonly Path[];
  * Fixed texts for new values. A hunt's plans are not masked, so a Secret's new values must not be derived from its old ones. Reports mask
  * these texts wherever they occur.
  */
-const [changedValue, addedValue] = ['changed-by-hunt', 'added-by-hunt']
+const changedValue = 'changed-by-hunt'
+const addedValue = 'added-by-hunt'
 const addedKey = 'explored'
 /** Matches the label and annotation keys that tools add or that only describe the object, and so are unlikely to control an operator. */
 const plainKey =

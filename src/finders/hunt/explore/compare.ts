@@ -146,7 +146,8 @@ export class Comparer {
   #differencesInParts(created: readonly Snapshot[], actual: Snapshot): Difference[] {
     const [first, ...others] = new Set(created)
     const models = first && others.length > 0 ? [first, ...others] : first && !this.changesVaryingValue(first) ? this.#baselines : []
-    const [whole, parts] = [this.#differences(created, actual), this.#steadyPartDifferences(models, actual)]
+    const whole = this.#differences(created, actual)
+    const parts = this.#steadyPartDifferences(models, actual)
     const isSame = (a: Difference, b: Difference): boolean => a.object === b.object && a.type === b.type
     const merged = whole.map((one) => {
       const more = parts.find((other) => isSame(one, other))?.fields ?? []

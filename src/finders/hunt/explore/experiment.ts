@@ -76,7 +76,9 @@ export class Experiment {
     const { recoveryMs } = testbed.settings
     const patienceMs = recoveryMs + (patience?.isFinal ? repairTimeoutOf(testbed.settings) : timer.waitMs)
     const latest = { ...this.rounds.at(-1)?.at }
-    const [apply, patch, change] = [`apply ${subject.ref}`, `patch ${subject.ref}`, describeEdit(this.point)]
+    const apply = `apply ${subject.ref}`
+    const patch = `patch ${subject.ref}`
+    const change = describeEdit(this.point)
     const undo = `${patch}: undo the change of ${this.name}`
     const version = (stage: Stage, description: string): Version => ({
       description,
@@ -87,7 +89,8 @@ export class Experiment {
     const forward = await this.trial([version('a', apply), version('ab', `${patch}: ${change}`), version('aba', undo)])
     const isDone = this.point.check === 'rollback' || baseline.crashOf(forward)
     const backward = isDone ? undefined : await this.trial([version('b', `${apply}, and ${change}`), version('ba', undo)])
-    const [[a, ab, aba], [b, ba]] = [forward.snapshots, backward?.snapshots ?? []]
+    const [a, ab, aba] = forward.snapshots
+    const [b, ba] = backward?.snapshots ?? []
     const round = { forward, backward, at: { a, ab, aba, b, ba } }
     this.rounds.push(round)
     // An operator that got there only after a wait has a timer. Later rounds allow for its period.

@@ -112,7 +112,8 @@ function ignoredUpdate(experiment: Experiment, { a, ab, b }: Stages): Mismatch |
 
 /** Compares the objects after an update with those after a creation with the same spec. */
 function traceAt(experiment: Experiment, at: Stages, stage: Update): Mismatch | undefined {
-  const [reached, model] = [at[stage], at[modelOf(stage)]]
+  const reached = at[stage]
+  const model = at[modelOf(stage)]
   const check = checkAt(experiment, at, stage)
   if (!reached || !model || !check) return undefined
   const created = [...experiment.created(modelOf(stage)), model]
@@ -134,7 +135,8 @@ function traceAt(experiment: Experiment, at: Stages, stage: Update): Mismatch | 
 /** Returns the check that a difference at this stage would fail, or undefined if a correct operator may differ there too. */
 function checkAt(experiment: Experiment, at: Stages, stage: Update): 'UpdateDiffers' | 'NotReverted' | 'NotRecovered' | undefined {
   const { baseline } = experiment.bench
-  const [before, after] = [{ ab: at.a, ba: at.b, aba: at.ab }[stage], at[stage]]
+  const before = { ab: at.a, ba: at.b, aba: at.ab }[stage]
+  const after = at[stage]
   if (!at.a || !before || !after || !baseline.isWorking(at.a) || isTrigger(experiment, at)) return undefined
   const refusal = baseline.refusal(after, before)
   if (stage === 'aba') {

@@ -12,7 +12,8 @@ const partsOf = (label: string): string[] => label.split(/([ /?:&])/)
 
 /** Whether a call matches a place's change and label. A `*` in `request` matches one word, such as a generated id in a path. */
 export function selectsCall({ change, request }: Pick<RequestPosition, 'change' | 'request'>, call: Call): boolean {
-  const [wanted, parts] = [partsOf(request), partsOf(call.label)]
+  const wanted = partsOf(request)
+  const parts = partsOf(call.label)
   return change === call.change && wanted.length === parts.length && wanted.every((part, i) => part === '*' || part === parts[i])
 }
 

@@ -112,7 +112,9 @@ function announcesRetry({ headers }: HttpRequest): boolean {
 
 function injectErrors(point: CallPoint, run: RunControl): Injector {
   const { clock } = run.testbed
-  let [errors, isOver, retryDeadline] = [0, false, 0]
+  let errors = 0
+  let isOver = false
+  let retryDeadline = 0
   async function last(): Promise<void> {
     const { exits } = run
     const isRetryDue = (): boolean => clock.monotonic() < retryDeadline && errors < errorsMax && run.exits === exits

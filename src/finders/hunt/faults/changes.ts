@@ -27,7 +27,8 @@ export function nextChangeOf(
 
 /** The compared fields that an update changed. */
 export function editedPaths({ object, previous }: StoredEvent, read: FieldReader): string[] {
-  const [before, after] = [previous && read(previous), read(object)]
+  const before = previous && read(previous)
+  const after = read(object)
   if (!before || !after) return []
   // An edit also outdates the observedGeneration in the status.
   return [...before.keys(), ...after.keys()].filter((path) => !path.startsWith('status.') && before.get(path) !== after.get(path))
@@ -35,7 +36,8 @@ export function editedPaths({ object, previous }: StoredEvent, read: FieldReader
 
 /** Like editedPaths(), for a write of the workload. A uid, time or counter that it changes is a setting, and so counts too. */
 export function editedSettings(event: StoredEvent, read: FieldReader): string[] {
-  const [before, after] = [event.previous && read(event.previous), read(event.object)]
+  const before = event.previous && read(event.previous)
+  const after = read(event.object)
   const literals = before && after ? [before, after].flatMap((fields) => [...(fields.literals?.keys() ?? [])]) : []
   const isEdited = (path: string): boolean => !path.startsWith('status.') && literalOf(before, path) !== literalOf(after, path)
   return [...editedPaths(event, read), ...literals.filter(isEdited)]

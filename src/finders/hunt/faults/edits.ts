@@ -27,7 +27,8 @@ export function createEditReader({ testbed, varying }: Learned): EditReader {
     return new Map(fields.map(([path, text]) => [path, varying.has(`${id}: ${path}`) ? '*' : maskGenerated(text)]))
   }
   return ({ type, object, previous }) => {
-    const [old, now] = [fieldsOf(previous), fieldsOf(type === 'DELETED' ? undefined : object)]
+    const old = fieldsOf(previous)
+    const now = fieldsOf(type === 'DELETED' ? undefined : object)
     const edits = [...new Set([...old.keys(), ...now.keys()])]
       .map((path) => ({ path, before: old.get(path) ?? '', after: now.get(path) ?? '' }))
       .filter(({ before, after }) => before !== after)

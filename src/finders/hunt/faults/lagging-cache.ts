@@ -79,7 +79,8 @@ function checkDuplicates(change: number, run: RunControl): void {
   const countIn = (recording: Recording, kind: string): number =>
     new Set(created(recording).flatMap(({ event }) => (event.object.kind === kind ? [event.key] : []))).size
   for (const kind of new Set(created(run).map(({ event }) => event.object.kind))) {
-    const [actual, expected] = [countIn(run, kind), Math.max(...run.references.map((reference) => countIn(reference, kind)))]
+    const actual = countIn(run, kind)
+    const expected = Math.max(...run.references.map((reference) => countIn(reference, kind)))
     if (actual > expected) run.fail('Duplicates', `The operator created ${count(actual, 'object')} of kind ${kind} instead of ${expected}`)
   }
 }

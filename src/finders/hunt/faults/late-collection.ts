@@ -36,7 +36,8 @@ function collectsIn(run: Recording, change: number): boolean {
 }
 
 function inject({ change }: ChangePoint, run: RunControl): Injector {
-  let [kept, hasStepEnded] = [0, false]
+  let kept = 0
+  let hasStepEnded = false
   function countOrphans(): number {
     const gone = new Set(run.events.flatMap(({ type, object }) => (type === 'DELETED' ? [object.metadata.uid] : [])))
     return run.testbed.observer.objects().filter(({ metadata }) => metadata.ownerReferences?.some(({ uid }) => gone.has(uid))).length

@@ -68,7 +68,8 @@ function injectHandOver(change: number, run: RunControl): Injector {
     async beforeChange() {
       const old = operator.leader()
       if (run.changes.length + 1 !== change || !old?.process) return
-      const [process, watches] = [old.process, operator.watches(old)]
+      const process = old.process
+      const watches = operator.watches(old)
       run.acted(`Killed replica ${old.index + 1}, the leader`)
       operator.kill(old)
       const takenOver = untilTakenOver(run, process, watches)
@@ -121,7 +122,10 @@ function injectDeposition(change: number, run: RunControl): Injector {
       if (operator.leader()?.process === survivor) survivor = undefined
       if (!survivor || hasWritten) return
       // If the new leader did the work first, the old one would find nothing to do.
-      if (operator.senderOf(request) !== survivor) return void (await (headStart ??= until(run, settings.settleMs, () => hasWritten)))
+      if (operator.senderOf(request) !== survivor) {
+        await (headStart ??= until(run, settings.settleMs, () => hasWritten))
+        return
+      }
       if (operator.standbyWrites.has(request.label)) return
       hasWritten = true
       run.fail('DeposedLeaderWrote', `The deposed leader sent "${request.label}" more than two lease durations after it lost its lock`)

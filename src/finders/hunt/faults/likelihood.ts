@@ -87,7 +87,8 @@ function ofWrite(write: Write | undefined, substantial: readonly Write[], fault:
  * likewise takes a workload's absence as proof that its claims are gone.
  */
 function ofPair(write: Write, next: Write | undefined, all: readonly Write[]): number {
-  const [kind, nextKind] = [write.event.object.kind, next?.event.object.kind]
+  const kind = write.event.object.kind
+  const nextKind = next?.event.object.kind
   if (next && isDeletion(write) && isDeletion(next)) return nextKind === 'PersistentVolumeClaim' && kind !== nextKind ? 2.5 : 1
   const isFirstTime = all.find(({ event }) => event.key === write.event.key) === write
   if (write.event.type !== 'ADDED' || next?.event.type !== 'ADDED' || !isFirstTime) return 1

@@ -43,7 +43,8 @@ export function deletesItsObject(run: Recording, change: number): boolean {
  * only concern objects that this change names and leaves in place, and that the operator did not create.
  */
 export function canHurryAfter(run: Recording, change: number): boolean {
-  const [names, nextNames] = [namesIn(run, change), namesIn(run, change + 1)]
+  const names = namesIn(run, change)
+  const nextNames = namesIn(run, change + 1)
   if (deletesItsObject(run, change) || !nextNames.every((name) => names.includes(name))) return false
   const nextTarget = eventsOf(run, change + 1).find(({ object }) => nextNames.includes(object.metadata.name))
   const isCreatedByOperator = run.writes.some(({ event }) => event.type === 'ADDED' && event.key === nextTarget?.key)

@@ -21,7 +21,8 @@ export const writeFault = (fault: WritePoint['fault']): Fault<WritePoint> => ({
     commonWrites(learned)
       .filter(({ exchange }) => fault !== 'conflict' || exchange.request.isConditional)
       .flatMap(({ place, text, exchange }) => {
-        const [description, point] = [`${kinds[fault].opening} ${text}`, { fault, ...place }]
+        const description = `${kinds[fault].opening} ${text}`
+        const point = { fault, ...place }
         const lasting = fault === 'crash-before' && addsFinalizer(exchange) ? untilDeletion(learned, description, point) : []
         return [{ description, point }, ...lasting]
       }),

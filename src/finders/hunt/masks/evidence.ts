@@ -115,7 +115,8 @@ export class MaskEvidence {
 
   /** Whether the time between the runs can explain a difference between two times, as it does for an expiry 90 days from now. */
   #followsClock(state: State, expected: string, actual: string): boolean {
-    const [usual, own] = [spanOf(this.#objects()), spanOf(state.objects)]
+    const usual = spanOf(this.#objects())
+    const own = spanOf(state.objects)
     const times = [Date.parse(expected), Date.parse(actual)] as const
     // A time at or before 1970 is accepted, because programs write their zero time for an event that has not happened.
     if (!usual || !own || !times.every((ms) => ms > 0)) return true

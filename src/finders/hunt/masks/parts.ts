@@ -58,7 +58,8 @@ export class PartComparer {
   maskedSettings(): Field[] {
     const { samples, found, stage, state } = this.#subject
     return pathsOf([...samples, found].map(({ literals }) => literals)).flatMap((path) => {
-      const [values, actual] = [samples.map((fields) => literalOf(fields, path)), literalOf(found, path)]
+      const values = samples.map((fields) => literalOf(fields, path))
+      const actual = literalOf(found, path)
       if (values.includes(actual) || samples.some((fields) => fields.get(path) !== found.get(path))) return []
       const [expected] = values
       if (!isCounter(path) && !isAllocated(path)) return this.steadyParts(path)
@@ -87,10 +88,12 @@ export class PartComparer {
    */
   steadyParts(path: string, shownPath = path, paths = this.#subject.samples.map(() => path)): Field[] {
     const { samples, found } = this.#subject
-    const [values, actual] = [samples.flatMap((fields, i) => literalOf(fields, paths[i] ?? path) ?? []), literalOf(found, path)]
+    const values = samples.flatMap((fields, i) => literalOf(fields, paths[i] ?? path) ?? [])
+    const actual = literalOf(found, path)
     if (actual === undefined || values.length < samples.length || values.includes(actual) || path.endsWith(orderKey)) return []
     if (isOfMachine(this.#subject.id, path)) return []
-    const [versions, text] = [values.map((json) => this.#textOf(path, json)), this.#textOf(path, actual)]
+    const versions = values.map((json) => this.#textOf(path, json))
+    const text = this.#textOf(path, actual)
     const isSteady = new Set(values).size === 1
     // Varying values are compared in parts only if they are single strings, and neither huge nor binary.
     if (!isSteady && (!actual.startsWith('"') || versions.some((one) => one.length > textLengthMax || one.includes('\ufffd')))) return []
@@ -108,7 +111,8 @@ export class PartComparer {
     const countOf = (path: string): number => samples.filter((fields) => fields.has(path)).length
     const looseIn = (fields: Fields): string[] => [...fields.keys()].filter((path) => countOf(path) < samples.length)
     const loose = samples.map(looseIn)
-    const [first = [], own] = [loose[0], looseIn(found)]
+    const first = loose[0] ?? []
+    const own = looseIn(found)
     if (!loose.every((paths) => paths.length === first.length && paths.some((path) => countOf(path) === 1))) return undefined
     const featuresOf = (fields: Fields | undefined) => (path: string) =>
       new Map([...wordsOf(path).map((word) => [word, 1] as const), [`=${fields?.get(path)}`, 0.5]])
@@ -154,7 +158,8 @@ export class PartComparer {
 
   #templateOf(versions: readonly string[]): Template {
     const [owner = this.#subject.found] = this.#subject.samples
-    const [known, key] = [templates.get(owner) ?? new Map<string, Template>(), JSON.stringify(versions)]
+    const known = templates.get(owner) ?? new Map<string, Template>()
+    const key = JSON.stringify(versions)
     const template = known.get(key) ?? new Template(versions)
     templates.set(owner, known.set(key, template))
     return template

@@ -82,7 +82,8 @@ function align(versions: Part): Part[] {
   if (isFixed(versions)) return [versions]
   const shortest = Math.min(...versions.map(({ length }) => length))
   const isSameAt = (index: number): boolean => areEqual(versions.map((tokens) => tokens.at(index)?.text))
-  let [head, tail] = [0, 0]
+  let head = 0
+  let tail = 0
   while (head < shortest && isSameAt(head)) head++
   while (head + tail < shortest && isSameAt(-1 - tail)) tail++
   const middles = versions.map((tokens) => tokens.slice(head, tokens.length - tail))
@@ -212,7 +213,8 @@ export class Template {
 
   /** Whether the text has each item, such as 'size=3', that all versions have. */
   #hasSharedItems(text: string, excuse: Excuse): boolean {
-    const [versions, items] = [this.#versions.map(itemsOf), itemsOf(text)]
+    const versions = this.#versions.map(itemsOf)
+    const items = itemsOf(text)
     // A random password can contain separators, so the number of items is compared only if the versions differ in nothing but their order.
     if (this.#differOnlyInOrder() && items.length !== versions[0]?.length) return false
     const own = new Set(items)
@@ -223,7 +225,8 @@ export class Template {
 
   /** Whether the text matches if its lines are reordered. The few versions can agree on the order of a Go map by coincidence. */
   matchesReordered(text: string, excuse: Excuse): boolean {
-    const [versions, lines] = [this.#versions.map(linesOf), linesOf(text)]
+    const versions = this.#versions.map(linesOf)
+    const lines = linesOf(text)
     if (lines.length < 2 || this.#words || versions.some(({ length }) => length !== lines.length)) return false
     const byLine = lines.map((_, index) => versions.map((all) => all[index] ?? ''))
     // The lines that are the same in all versions are matched first, because the template of a varying line could take their match.
@@ -240,7 +243,8 @@ export class Template {
     const isAlike = (expected: Token, actual: Token | undefined): boolean =>
       expected.text === actual?.text ||
       (expected.shape !== undefined && expected.shape === actual?.shape && excuse(expected.shape, expected.text, actual.text))
-    let [at, varying] = [0, undefined as Part | undefined]
+    let at = 0
+    let varying = undefined as Part | undefined
     for (const [index, part] of this.#parts.entries()) {
       if (!isFixed(part)) {
         varying = part

@@ -145,7 +145,8 @@ export class Installer {
   /** The operator may still be creating certificates and webhook configurations. */
   async #untilSetUp(): Promise<void> {
     const { clock, observer, operator, host, release, settings } = this.#parts
-    let [seen, idleMs] = [observer.lastChange, 0]
+    let seen = observer.lastChange
+    let idleMs = 0
     let latest = Number.POSITIVE_INFINITY
     await this.#until(() => {
       host.ports = webhookPorts(observer.objects() as Unstructured[], release.deployment)

@@ -57,7 +57,10 @@ export class Locks {
     await this.#observer.catchUp()
     const event = this.#observer.events.slice(offset).findLast((one) => one.type !== 'DELETED' && concerns(request, one))
     if (!event || !isLeaderLock(event.object)) return
-    if (!recordOf(event.object).holderIdentity) return void this.#held.delete(event.key)
+    if (!recordOf(event.object).holderIdentity) {
+      this.#held.delete(event.key)
+      return
+    }
     this.#held.set(event.key, { replica, lock: event.object })
     this.#hasHadLeader = true
     this.#wereShared ||= this.leader() === undefined

@@ -111,7 +111,9 @@ export class OwnPods {
 
   /** The Pods come first and are adopted, because a ReplicaSet would give them random names. */
   async #create(deployment: Unstructured, names: readonly string[], settle: () => Promise<unknown>): Promise<void> {
-    const [cluster, namespace, replicas] = [this.#cluster, this.#namespace, names.length]
+    const cluster = this.#cluster
+    const namespace = this.#namespace
+    const replicas = names.length
     const { selector, template } = deployment.spec
     const metadata = { ...template.metadata, namespace, labels: { ...template.metadata?.labels, ...hashLabel } }
     for (const [kind, name] of Object.entries({ Namespace: namespace, ServiceAccount: template.spec.serviceAccountName }))
@@ -154,7 +156,8 @@ export class OwnPods {
         if (!(error instanceof ConfigError)) throw error
         this.notes.add(`The operator lacks a variable of its Deployment: ${error.message}.`)
       })
-    const [env, envFrom] = [[], []] as [NonNullable<Container['env']>[number][], NonNullable<Container['envFrom']>[number][]]
+    const env = [] as NonNullable<Container['env']>[number][]
+    const envFrom = [] as NonNullable<Container['envFrom']>[number][]
     for (const one of container.envFrom ?? []) if (await resolves({ envFrom: [one] })) envFrom.push(one)
     for (const one of container.env ?? []) {
       const value = this.#given[one.name]

@@ -21,7 +21,8 @@ export function standInRoutes(view: ClusterView, list: readonly StandIn[]): Map<
       .filter(({ name }) => status?.podIP && statuses.some((one) => one.name === name && one.state?.running))
       .map(({ name, image = '' }) => ({ namespace: metadata.namespace ?? '', pod: metadata.name, container: name, image }))
     for (const port of list.flatMap(({ ports = [] }) => ports)) {
-      const [standIn, target] = [standInForPort(list, running, port), `${status?.podIP}:${port}`]
+      const standIn = standInForPort(list, running, port)
+      const target = `${status?.podIP}:${port}`
       if (standIn) routes.set(target, { standIn, pod: metadata.uid, target })
     }
   }

@@ -72,9 +72,13 @@ export class ListingReader {
   read(output: unknown, isCompared: (path: string) => boolean): Listing {
     const listing: Listing = { resources: [], rest: new Map() }
     const visit = (value: unknown, list: string, source: string): void => {
-      if (Array.isArray(value)) return void listing.resources.push(...itemsOf(value, list, source, isCompared))
+      if (Array.isArray(value)) {
+        listing.resources.push(...itemsOf(value, list, source, isCompared))
+        return
+      }
       for (const [key, item] of Object.entries(value ?? {})) {
-        const [path, from] = [joined(list, key), `${source}.${key}`]
+        const path = joined(list, key)
+        const from = `${source}.${key}`
         if (!isCompared(from)) continue
         // A key that comes and goes may be a resource even if its value is a list, as with a bucket and its objects.
         if (isWord(key) && (item === null || Array.isArray(item))) {
@@ -131,7 +135,10 @@ function entryOf(key: string, value: unknown, list: string, source: string, isCo
 
 function addFields(resource: Resource, value: unknown, path: string, source: string, isCompared: Filter): void {
   if (value === null || value === undefined || !isCompared(source)) return
-  if (isScalar(value)) return void resource.fields.set(path, value)
+  if (isScalar(value)) {
+    resource.fields.set(path, value)
+    return
+  }
   const list = joined(resource.list, path)
   if (!Array.isArray(value)) {
     for (const [key, item] of Object.entries(value))

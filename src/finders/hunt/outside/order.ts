@@ -46,7 +46,8 @@ export function reordering(usual: readonly Sequence[], own: readonly Sequence[])
   for (const sequence of own) {
     const model = usual.find(({ owner }) => owner === sequence.owner)
     if (!model) continue
-    const [expected, actual] = [sharedLabels(model, sequence), sharedLabels(sequence, model)]
+    const expected = sharedLabels(model, sequence)
+    const actual = sharedLabels(sequence, model)
     // If both lists are sorted, assume that the check command sorted them. Lines of text are always sorted.
     if (expected.keys === actual.keys || (isSorted(expected.labels) && isSorted(actual.labels))) continue
     return { expected: JSON.stringify(expected.labels), actual: JSON.stringify(actual.labels) }

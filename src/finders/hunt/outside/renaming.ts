@@ -53,7 +53,8 @@ export class Renamer {
     if (typeof value !== 'string' && typeof value !== 'number') return value
     const text = String(value)
     const renamed = text.replace(this.#pattern, (id, at: number) => {
-      const [aliases, before] = [this.#aliases.get(id) ?? [], text.slice(0, at)]
+      const aliases = this.#aliases.get(id) ?? []
+      const before = text.slice(0, at)
       const isNamed = (list: string): boolean => mentions(`${path.replace(/\.\d+$/, '').replace(/.*\./, '')} ${before}`, list)
       const named = aliases.find(({ list }) => isNamed(list))
       // A small number is an id only in a field for ids, or in a URL such as /buckets/7.

@@ -155,7 +155,8 @@ export class Baseline {
   }
 
   evidence(run: Run): Evidence {
-    const [differences, failures] = [run.judge(this.oracle).differences, this.failures(run)]
+    const differences = run.judge(this.oracle).differences
+    const failures = this.failures(run)
     const keys = [...failures.map(({ check }) => check), ...differences.map(({ object }) => object)]
     const causes = [...new Set(keys.flatMap((key) => run.causes.get(key) ?? []))]
     return {

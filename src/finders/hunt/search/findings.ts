@@ -69,7 +69,8 @@ export class Findings {
     this.#rules = rules
     // Only this hunt's options decide what fails it.
     this.#entries = earlier.map(({ accepted: _, isBelowThreshold: __, aliases = [], partIds, ...finding }) => {
-      const [id, harm] = [idOfSaved(finding), finding.harm ?? harms[0]]
+      const id = idOfSaved(finding)
+      const harm = finding.harm ?? harms[0]
       const ids = new Set([id, ...aliases])
       return { id, ids, harm, roots: [], damage: [], places: new Set(), partIds: new Set(partIds), finding, isSavedWithOwnId }
     })
@@ -161,7 +162,8 @@ export class Findings {
   }
 
   #sightingOf(plan: AnyPlan, symptoms: readonly Symptom[]): Sighting {
-    const [id, roots] = [findingId(plan, symptoms), rootsOf(symptoms)]
+    const id = findingId(plan, symptoms)
+    const roots = rootsOf(symptoms)
     const former = formerOf(symptoms)
     const steady = former.filter((one) => !this.#rules.varies(one))
     const aliases = former.length > 0 ? [findingId(plan, former), releasedId(plan, former)] : []

@@ -143,7 +143,10 @@ export class JobPool {
     const isChosen = this.#options.settings.jobs === undefined
     if (this.#jobsMax === 1 || (jobs === 'shared' && !isChosen)) return undefined
     const reason = isChosen && (reasonForOneJob(testbed) ?? (typeof jobs === 'object' && jobs.reasonForOne))
-    if (reason) return void (await this.#keepOneJob(reason))
+    if (reason) {
+      await this.#keepOneJob(reason)
+      return undefined
+    }
     if (jobs !== 'isolated') return { reason: 'it does not show that the operator works in several jobs' }
     const obstacle = await this.#beginIsolating()
     if (obstacle && !isChosen) return { reason: obstacle }

@@ -112,7 +112,8 @@ function disagreement(runs: readonly Run[], others: readonly Run[], read: Testbe
 async function recordTogether(runners: Runners, record: (runner: Runner) => Promise<Run>): Promise<Trial> {
   const { clock, system } = runners[0].testbed
   for (let attempt = 1; ; attempt++) {
-    let [isOver, haveMet] = [false, false]
+    let isOver = false
+    let haveMet = false
     const recordings = runners.map(record)
     Promise.all(recordings).catch((error: unknown) => isReferenceFailure(error) && announceRetry(runners[0].testbed, error))
     const settled = Promise.allSettled(recordings).finally(() => (isOver = true))

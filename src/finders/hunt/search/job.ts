@@ -79,7 +79,8 @@ export class Job {
     const { testbed, baseline } = this.runner
     const unreachable = (): number => testbed.network?.failures().unreachable ?? 0
     for (let attempt = 1; ; attempt++) {
-      const [ownCrash, before] = [watchOwnCrashes(testbed), unreachable()]
+      const ownCrash = watchOwnCrashes(testbed)
+      const before = unreachable()
       const tested = await this.#test(plan, context)
       const crash = ownCrash()
       // If the runs without faults miss the network too and are right, only a new finding is in doubt.

@@ -32,7 +32,8 @@ export async function watchLearning(
   const explained = new Set<Step>()
   const ungiven = new Set(applicationAdvice)
   const newObstacles = followObstacles(testbed)
-  let [shown, shownAt]: [Step | undefined, number] = [undefined, 0]
+  let shown: Step | undefined
+  let shownAt: number = 0
   for (; ; await sleep(clock, pollMs, signal)) {
     if (mayAddNodes) checkNodes(testbed.observer.objects())
     const step = firstRunner().reference?.workload.step

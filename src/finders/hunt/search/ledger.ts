@@ -72,7 +72,10 @@ export class Ledger {
     const point = { ...titleOf(plan), outcome }
     for (const note of notes) this.notes.add(note)
     if (outcome === 'failed') this.failures.push({ plan, symptoms })
-    if (outcome === 'failed') return void this.#points.set(point.id, { ...point, findingId: this.found.add(plan, symptoms, evidence) })
+    if (outcome === 'failed') {
+      this.#points.set(point.id, { ...point, findingId: this.found.add(plan, symptoms, evidence) })
+      return
+    }
     const lines = [...new Set([...reasons, ...symptoms.map(keyOf)])]
     const isTolerated = outcome === 'unconfirmed' && symptoms.length > 0 && this.found.tolerates(plan, symptoms)
     const kept = outcome === 'unconfirmed' && (evidence ?? this.#points.get(point.id)?.evidence)

@@ -131,7 +131,8 @@ function mergeFindings(
       idOfSaved,
     ),
   ].map(([id, same]) => {
-    const [aliases, partIds] = [union(same, 'aliases'), union([...same, ...regrouped.filter((one) => one.id === id)], 'partIds')]
+    const aliases = union(same, 'aliases')
+    const partIds = union([...same, ...regrouped.filter((one) => one.id === id)], 'partIds')
     const best = same.reduce((one, other) => (byWeight(other, one) < 0 ? other : one))
     return { ...best, id, ...(aliases.length > 0 && { aliases }), ...(partIds.length > 0 && { partIds }) }
   })

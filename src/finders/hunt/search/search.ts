@@ -362,14 +362,18 @@ export class Search {
   }
 
   #conclude(job: Job, plan: AnyPlan, tested: Tested): void {
-    if (!this.#pool.isUsable(job)) return void this.#queue.unshift(plan, ...this.#suspects.release(plan).map((other) => other.plan))
+    if (!this.#pool.isUsable(job)) {
+      this.#queue.unshift(plan, ...this.#suspects.release(plan).map((other) => other.plan))
+      return
+    }
     if (tested.needsNetwork && !this.#pool.jobs[0].runner.testbed.network?.isIsolated) {
       this.#ledger.notes.add(
         "Job 1, which has the machine's network, took over the points whose result may have been due to a host that was out of reach.",
       )
       if (tested.symptoms) this.#ledger.add(plan, { outcome: 'unconfirmed', symptoms: tested.symptoms })
       this.#forFirstJob.push(plan)
-      return void this.#queue.unshift(...this.#suspects.release(plan).map((other) => other.plan))
+      this.#queue.unshift(...this.#suspects.release(plan).map((other) => other.plan))
+      return
     }
     const isInDoubt = tested.needsNetwork && tested.outcome === 'failed'
     if (isInDoubt)

@@ -124,7 +124,10 @@ export class Tester {
     const orders = baseline.symptoms(run).filter(({ detail }) => detail.endsWith(orderKey))
     if (orders.length > 0) baseline.addVarying(orders.map(keyOf))
     if (baseline.symptoms(run).length === 0) return
-    if (!start || changes.length >= start.change) return void (await this.#runner.learnAgain(compared))
+    if (!start || changes.length >= start.change) {
+      await this.#runner.learnAgain(compared)
+      return
+    }
     await this.#runner.control(compared)
     if (baseline.symptoms(run).length > 0) this.#distrust(start.change)
   }

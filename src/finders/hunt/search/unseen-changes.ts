@@ -20,7 +20,9 @@ import { type Step, stepsFrom, stepsThrough } from '../workload.js'
 /** Whether the symptoms do no harm, provided that a run without faults has them too. */
 export function areTraces(symptoms: readonly Symptom[], differences: readonly Difference[], run: Run, { detour }: State): boolean {
   const { read, workload } = run.testbed
-  const [first, last, reference] = [detour?.skip?.change, run.changes.length, run.references[0]]
+  const first = detour?.skip?.change
+  const last = run.changes.length
+  const reference = run.references[0]
   if (first === undefined || first >= last || !reference || !('steps' in workload)) return false
   const written = workloadWritesOf(run, read)
   const edits = workloadWritesOf(run, read, first).flatMap((event) =>
@@ -65,7 +67,8 @@ function netStep(writes: readonly StoredEvent[]): Step {
     async run(cluster, options) {
       for (const key of new Set(writes.map((event) => event.key))) {
         const own = writes.filter((event) => event.key === key)
-        const [before, deletion] = [own[0]?.previous && manifestOf(own[0].previous), own.findLastIndex(isDeletion)]
+        const before = own[0]?.previous && manifestOf(own[0].previous)
+        const deletion = own.findLastIndex(isDeletion)
         const [created, ...edits] = own.slice(deletion + 1)
         if (before && deletion >= 0) await cluster.delete(before, options)
         if (before && deletion < 0) await cluster.client.patch(before, mergePatchOf(before, withEdits(before, own)), options)

@@ -77,7 +77,8 @@ export async function readInput(
   const first = await readPlain(source, 'install')
   const hasOtherValues = Boolean(options.upgradeValues?.length || options.upgradeSet?.length)
   const second = upgradeTo !== undefined ? await readPlain(upgradeTo, 'upgrade') : hasOtherValues ? [] : undefined
-  const [plain, next] = [parseAll(first), second && parseAll(second)]
+  const plain = parseAll(first)
+  const next = second && parseAll(second)
   const remarks = filter.remarks()
   const [nextChart] = upgradeTo === undefined && hasOtherValues ? [chart] : chartsIn(upgradeTo ?? [])
   const install = chart === undefined ? undefined : releaseOf(chart, options, plain, false)

@@ -196,7 +196,8 @@ class RepositoryRun {
 
   async #changeOfInput(): Promise<PlainChange> {
     const { options, caller } = this.#check
-    const [{ input }, { base }] = [this.#check, this.#locations]
+    const { input } = this.#check
+    const { base } = this.#locations
     if (input || !base) return { current: async () => input as CheckInput }
     const { chart, values, exclude } = options
     return plainChange({
@@ -211,7 +212,8 @@ class RepositoryRun {
     const { options, caller, runner } = this.#check
     const checkIn = runner.checkIn.bind(runner)
     const { kubernetesVersion = defaultKubernetesVersion, onProgress, steps, applications: selected } = options
-    const [tools, locations] = [this.#tools, this.#locations]
+    const tools = this.#tools
+    const locations = this.#locations
     return checkApplications({
       ...caller,
       current,

@@ -93,10 +93,12 @@ const generators: Readonly<Record<string, (settings: Fields, context: Context) =
 }
 
 async function fromGit(settings: Fields, context: Context): Promise<Fields[]> {
-  const [url, revision] = [textAt(settings, 'repoURL') ?? '', textAt(settings, 'revision')]
+  const url = textAt(settings, 'repoURL') ?? ''
+  const revision = textAt(settings, 'revision')
   const { sources } = context
   const select = async <T>(field: string, find: (pattern: string) => Promise<T[]>, pathOf: (one: T) => string): Promise<T[]> => {
-    const [included, excluded] = [new Map<string, T>(), new Map<string, T>()]
+    const included = new Map<string, T>()
+    const excluded = new Map<string, T>()
     for (const rule of listAt(settings, field))
       for (const one of await find(textAt(rule, 'path') ?? '')) (valueAt(rule, 'exclude') ? excluded : included).set(pathOf(one), one)
     return [...included].flatMap(([path, one]) => (excluded.has(path) ? [] : [one]))

@@ -11,7 +11,8 @@ const nestingMax = 16
 export function envsubst(text: string, lookUp: LookUp, depth = 0): string {
   if (depth > nestingMax) throw cannotFollow(`its variables are nested more than ${nestingMax} deep`)
   const marks = /\$[${]/g
-  let [output, at] = ['', 0]
+  let output = ''
+  let at = 0
   for (let mark = marks.exec(text); mark; mark = marks.exec(text)) {
     output += text.slice(at, mark.index)
     const isEscape = mark[0] === '$$'

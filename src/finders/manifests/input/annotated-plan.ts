@@ -58,7 +58,8 @@ export function annotatedPlan(given: readonly Entry[], event: ReleaseEvent, prun
   const isFirst = ({ object, manifest }: Entry): boolean =>
     isExported(manifest.object) || existsAlready(manifest) || isKind(object, 'Namespace')
   const runs = (entry: Entry): boolean => (isFirst(entry) && !isWorkload(entry.object)) || phasesOf(entry.object, events).length > 0
-  const [entries, idleHooks] = [given.filter(runs), objectsOf(given.filter((entry) => !runs(entry)))]
+  const entries = given.filter(runs)
+  const idleHooks = objectsOf(given.filter((entry) => !runs(entry)))
   for (const hook of idleHooks.filter(isWorkload))
     assumed.assume('idle-hook', `These hooks do not run at an ${event}`, describeObject(hook))
   const active = entries.filter(({ object }) => affectsPods(object))
@@ -87,7 +88,8 @@ const argoActions = (inPhase: InPhase, pruning: readonly Action[]): Action[] => 
 ]
 
 function helmActions(inPhase: InPhase, pruning: readonly Action[]): Action[] {
-  const [release, postHooks] = [inPhase('Sync'), inPhase('PostSync')]
+  const release = inPhase('Sync')
+  const postHooks = inPhase('PostSync')
   const afterwards = postHooks.length > 0 ? [releaseWait(release), ...helmHooks(postHooks)] : []
   return [...helmHooks(inPhase('PreSync')), ...creation(release), ...pruning, ...afterwards]
 }

@@ -151,7 +151,8 @@ function judge(link: ResolvedLink, evidence: Evidence): BrokenLink[] {
   // An object without a target, such as an autoscaler or a role binding, has no effect. The pods still run and serve.
   const stopsSomething = link.effect === 'blocks' && (link.reason ?? link.link.reason) !== 'NoTarget'
   const object = stubOf(fault?.object ?? source)
-  const [holder, linking] = [describeObject(object), describeObject(stubOf(source))]
+  const holder = describeObject(object)
+  const linking = describeObject(stubOf(source))
   const isNote = verdict === 'doubt' || !stopsSomething
   const isMissing = link.targets.length === 0 && (link.link.by === 'name' || link.link.by === 'selector')
   const elsewhere = isMissing ? ` If the ${wanted.kind} is made elsewhere, add it to the manifests of the check.` : ''

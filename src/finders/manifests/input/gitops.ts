@@ -81,7 +81,8 @@ export function asDelivered(
   const rollouts = all.filter((one) => deployerOf(one) && !isDeployer(one)).map(deployedBy)
   const deliver = (given: readonly Manifest[]): Manifest[] =>
     withSecrets(given, ofChart, delivery).flatMap((one) => resolved(one, delivery) ?? [])
-  const [manifests, upgradeTo] = [deliver(input.manifests), input.upgradeTo && deliver(input.upgradeTo)]
+  const manifests = deliver(input.manifests)
+  const upgradeTo = input.upgradeTo && deliver(input.upgradeTo)
   const missing = listLines([...delivery.leftOut, ...(remarks.unread ?? [])])
   const notChecked = listLines([...rollouts, ...remarks.skipped])
   if (!recording && !input.deployers && manifests.length === 0 && missing.length + notChecked.length > 0)

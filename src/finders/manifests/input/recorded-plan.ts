@@ -75,7 +75,8 @@ function startOfPostHooks(actions: readonly Action[], event: ReleaseEvent): numb
   const written = new Set<string>()
   for (const [i, action] of actions.entries()) {
     if (action.type !== 'apply' && action.type !== 'create') continue
-    const [events, identity] = [eventsOf(action.object), identityOf(action.object)]
+    const events = eventsOf(action.object)
+    const identity = identityOf(action.object)
     // An object that is both a pre hook and a post hook is written twice. Only its second write is the post hook.
     const runsAsPreHook = events.includes(`pre-${event}`) && !written.has(identity)
     if (events.includes(`post-${event}`) && !runsAsPreHook) {

@@ -125,7 +125,8 @@ export function completeReleases(plans: Plans, assumed: Assumptions): Pick<Rehea
   const upgraded = next(installed, upgrade, 'upgrade')
   const current = upgraded ?? installed
   const again = next(current, later.upgrade, 'upgrade')
-  const [rollback, uninstall] = [next(again ?? current, later.rollback, 'rollback'), next(current, later.uninstall, 'uninstall')]
+  const rollback = next(again ?? current, later.rollback, 'rollback')
+  const uninstall = next(current, later.uninstall, 'uninstall')
   const release = (stage: Stage): Release => releaseOf(plans, stage.plan, stage.supply)
   const removed = [...deletedBy(upgrade?.actions ?? []).values()].filter((object) => !isHook(object))
   return {

@@ -27,7 +27,8 @@ const storageClass = (metadata: KubeObject['metadata']): KubeObject => ({
 export function* neededStorage(objects: readonly KubeObject[], assumed: Assumptions): Generator<KubeObject> {
   const volumes = objects.filter((object) => isKind(object, 'PersistentVolume'))
   const classes = objects.filter((object) => isKind(object, 'storage.k8s.io/StorageClass'))
-  const [claims, mounted] = [objects.flatMap(claimsIn), objects.filter(isWorkload).flatMap(mountedClaimsOf)]
+  const claims = objects.flatMap(claimsIn)
+  const mounted = objects.filter(isWorkload).flatMap(mountedClaimsOf)
   if (claims.length + mounted.length === 0) return
   assumed.assume(
     'provisioned-volume',

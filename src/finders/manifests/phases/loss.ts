@@ -84,7 +84,10 @@ export async function lose(run: Rehearsal, scope: Scope, atFirst: ReadonlyMap<st
   )
   // Nodes without a zone label belong to no zone.
   domains.delete('')
-  if (domains.size < 2) return void ledger.skipped.add(`the loss of a ${scope}: the cluster has fewer than two`)
+  if (domains.size < 2) {
+    ledger.skipped.add(`the loss of a ${scope}: the cluster has fewer than two`)
+    return
+  }
   if (scope === 'zone' && nodesAreZones(run))
     return ledger.assumed.assume('one-node-zone', 'Each zone has one node, so stopping a node also stops a zone')
   await run.stopAutoscaling()

@@ -96,7 +96,10 @@ async function scaleByHand(run: Rehearsal, workload: KubeObject): Promise<void> 
   const step = workloadStep('scale', workload)
   const start = replicasOf(workload)
   // nodeName bypasses the scheduler, so a full node would reject one new pod after another.
-  if (podSpecOf(workload).nodeName) return void run.ledger.skipped.add(`scaling ${name}: it names its node`)
+  if (podSpecOf(workload).nodeName) {
+    run.ledger.skipped.add(`scaling ${name}: it names its node`)
+    return
+  }
   const resize = (replicas: number): Promise<boolean> => {
     run.ledger.act(`${name} is scaled from ${numberAt(run.live(workload), 'spec', 'replicas')} to ${replicas} replicas`, workload)
     return run.operate(step, { type: 'scale', ...workloadRef(workload), replicas }, name)

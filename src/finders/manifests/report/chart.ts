@@ -90,7 +90,8 @@ function drawPods(
 /** Stacks the rows, with a heading for each zone. A row is shaded while its node is cordoned or stopped. */
 function drawRows(rows: readonly NodeRow[], drawings: readonly Drawing[], x: TimeAxis): Drawing {
   const padding = 4
-  let [svg, y] = ['', 0]
+  let svg = ''
+  let y = 0
   for (const [i, { name, zone, outages }] of rows.entries()) {
     const startsZone = zone !== (rows[i - 1]?.zone ?? '')
     if (startsZone) {

@@ -47,7 +47,8 @@ function positionsOf(times: readonly number[], phaseEdges: ReadonlySet<number>):
 
 /** Finds the index i for which times[i] <= ms < times[i + 1], by binary search. */
 function gapIndexOf(times: readonly number[], ms: number): number {
-  let [low, high] = [0, times.length - 1]
+  let low = 0
+  let high = times.length - 1
   while (high - low > 1) {
     const middle = Math.floor((low + high) / 2)
     if ((times[middle] ?? 0) <= ms) low = middle

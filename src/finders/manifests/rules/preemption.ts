@@ -49,7 +49,8 @@ export async function checkPreemptions(
   const { all } = run.pods
   const victims = all.filter((pod) => wasPreempted(pod) && endOf(pod) >= sinceMs).sort((a, b) => endOf(a) - endOf(b))
   for (const [name, cascade] of grouped(victims, (victim) => originOf(victim, victims, all).workload)) {
-    const [first, last] = [cascade[0], cascade.at(-1)] as [TrackedPod, TrackedPod]
+    const first = cascade[0] as TrackedPod
+    const last = cascade.at(-1) as TrackedPod
     const origin = originOf(first, victims, all)
     const direct = workloadsOf(cascade.filter((victim) => preemptorOf(victim, all).workload === name))
     const further = workloadsOf(cascade.filter((victim) => preemptorOf(victim, all).workload !== name))

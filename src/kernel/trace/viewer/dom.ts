@@ -12,7 +12,8 @@ export function attachRoot(host: HTMLElement, style: string, children: readonly 
 
 /** Calls `changed` when the element's size or the page's theme may have changed. Returns a function that stops observing. */
 export function observeAppearance(target: HTMLElement, changed: () => void): () => void {
-  const [size, theme] = [new ResizeObserver(changed), new MutationObserver(changed)]
+  const size = new ResizeObserver(changed)
+  const theme = new MutationObserver(changed)
   const system = window.matchMedia('(prefers-color-scheme: dark)')
   size.observe(target)
   theme.observe(document.documentElement, { attributes: true })

@@ -102,7 +102,8 @@ function drawArrows(
   for (let n = 0; n < arrows.length; n += step) {
     const to = arrows[n] as number
     const from = run.partner[to] as number
-    const [x1, x2] = [laneX.get(run.actorOf[from] as number), laneX.get(run.actorOf[to] as number)]
+    const x1 = laneX.get(run.actorOf[from] as number)
+    const x2 = laneX.get(run.actorOf[to] as number)
     if (x1 === undefined || x2 === undefined) continue
     drawn++
     const related = shade(from) !== 'apart' && shade(to) !== 'apart' && sameSide(shade(from), shade(to))
@@ -110,7 +111,8 @@ function drawArrows(
     pen.globalAlpha = strong ? 1 : related ? (step > 1 ? 0.35 : 0.9) : faded
     pen.strokeStyle = palette.of(run.records[from]?.type ?? 'cast')
     pen.lineWidth = strong ? 2.2 : 1.3
-    const [y1, y2] = [model.yOf(from), model.yOf(to)]
+    const y1 = model.yOf(from)
+    const y2 = model.yOf(to)
     line(pen, x1, y1, x2, y2)
     if (model.zoom > 5 || strong) arrowHead(pen, x1, y1, x2, y2)
   }
@@ -124,7 +126,8 @@ function sameSide(a: string, b: string): boolean {
 
 function arrowHead(pen: CanvasRenderingContext2D, x1: number, y1: number, x2: number, y2: number): void {
   const angle = Math.atan2(y2 - y1, x2 - x1)
-  const [x, y] = [x2 - 4 * Math.cos(angle), y2 - 4 * Math.sin(angle)]
+  const x = x2 - 4 * Math.cos(angle)
+  const y = y2 - 4 * Math.sin(angle)
   pen.fillStyle = pen.strokeStyle
   pen.beginPath()
   pen.moveTo(x, y)

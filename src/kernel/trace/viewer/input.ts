@@ -91,7 +91,8 @@ function keyOf({ key, shiftKey }: KeyboardEvent, commands: Commands): (() => voi
 
 function listenToPointer(commands: Commands): void {
   const { root, viewport } = commands
-  const [diagram, map] = [element<HTMLCanvasElement>(root, 'diagram'), element<HTMLCanvasElement>(root, 'map')]
+  const diagram = element<HTMLCanvasElement>(root, 'diagram')
+  const map = element<HTMLCanvasElement>(root, 'map')
   diagram.addEventListener(
     'wheel',
     (event) => {
@@ -111,7 +112,8 @@ function listenToPointer(commands: Commands): void {
   })
   diagram.addEventListener('pointermove', (event) => {
     if (!dragged || event.buttons === 0) return commands.hover(event.offsetX, event.offsetY)
-    const [dx, dy] = [dragged.x - event.offsetX, dragged.y - event.offsetY]
+    const dx = dragged.x - event.offsetX
+    const dy = dragged.y - event.offsetY
     if (!dragged.moved && Math.abs(dx) + Math.abs(dy) < 5) return
     diagram.setPointerCapture(event.pointerId)
     viewport.scrollBy(dy)

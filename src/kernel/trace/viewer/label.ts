@@ -41,7 +41,8 @@ function changeText({ model }: Scene, record: TraceRecord, i: number, { fields, 
 function messageParts({ model, palette }: Scene, record: TraceRecord, i: number, content: string, hasRoute: boolean): Part[] {
   const { kind, actor, peer, type = 'cast', method = type } = record
   const name = type === 'result' ? `${method} ↩` : type === 'failure' ? `${method} failed` : method
-  const [soft, ink] = [palette.of('soft'), palette.of('ink')]
+  const soft = palette.of('soft')
+  const ink = palette.of('ink')
   if (kind === 'received') return [hasRoute ? `${actor} gets ${name}` : name, content].map((text) => ({ text, colour: soft }))
   const isUndelivered = (model.run.partner[i] as number) < 0
   return [

@@ -16,7 +16,8 @@ export function drawRoleBars(pen: CanvasRenderingContext2D, { model, palette }: 
   const changes = model.roles[a] ?? []
   for (const [n, { record, role }] of changes.entries()) {
     const next = changes[n + 1]
-    const [from, to] = [Math.max(top, model.yOf(record)), Math.min(bottom, next ? model.yOf(next.record) : model.height())]
+    const from = Math.max(top, model.yOf(record))
+    const to = Math.min(bottom, next ? model.yOf(next.record) : model.height())
     if (role === 'unknown' || to <= from) continue
     pen.fillStyle = palette.of(role)
     pen.fillRect(x - 6, from, 12, to - from)
@@ -97,7 +98,8 @@ export function drawLifeline(pen: CanvasRenderingContext2D, { model, palette }: 
   // An actor that appears before its start record was already running when the recording began.
   let alive = records[events[0] ?? 0]?.kind !== 'started'
   const stretch = (to: number): void => {
-    const [y1, y2] = [Math.max(top - 5, from), Math.min(bottom + 5, to)]
+    const y1 = Math.max(top - 5, from)
+    const y2 = Math.min(bottom + 5, to)
     if (y2 <= y1) return
     pen.setLineDash(alive ? [] : [2, 6])
     pen.strokeStyle = palette.of(alive ? 'alive' : 'faint')

@@ -21,7 +21,8 @@ export interface Layout {
 
 /** With `hasTwoLines`, there is room under each name for its second half or a Raft role. */
 export function layoutOf(names: readonly string[], width: number, hasTwoLines: boolean): Layout {
-  const [lanes, room] = [Math.max(1, names.length), width - gutter]
+  const lanes = Math.max(1, names.length)
+  const room = width - gutter
   const roomMax = Math.max(room / 3, room - labelsWidth.min)
   const preferred = Math.min(laneWidths.max, (room - Math.max(labelsWidth.preferred, room * labelsWidth.share)) / lanes)
   // On one line, the last name can reach into the labels' heading.

@@ -28,7 +28,8 @@ export function drawMap(canvas: HTMLCanvasElement, scene: Scene): void {
     pen.fillRect(width - 16, y - 1, 16, 3)
   }
   const seen = height - scene.layout.headHeight
-  const [top, size] = [(model.top / total) * height, Math.max(6, (seen / total) * height)]
+  const top = (model.top / total) * height
+  const size = Math.max(6, (seen / total) * height)
   pen.strokeStyle = palette.of('accent')
   pen.lineWidth = 2
   pen.strokeRect(1, Math.min(height - 7, top) + 1, width - 2, Math.min(height - 2, size) - 2)

@@ -33,7 +33,8 @@ function lifecycleText(record: TraceRecord): string {
 
 export function rowText({ model, palette }: Scene, record: TraceRecord, i: number, hasRoute: boolean): Part[] {
   const { kind, actor, peer, type = 'cast', request = '', objects } = record
-  const [soft, ink] = [palette.of('soft'), palette.of('ink')]
+  const soft = palette.of('soft')
+  const ink = palette.of('ink')
   const folded = model.folds.get(i)
   if (folded) {
     const what = objects ? 'Lease' : model.filter.foldsRaft && isRaft(record) ? 'Raft' : 'heartbeat'

@@ -47,7 +47,8 @@ export function ellipsize(pen: CanvasRenderingContext2D, text: string, width: nu
 export function preparePen(canvas: HTMLCanvasElement): { pen: CanvasRenderingContext2D; width: number; height: number } {
   const { width, height } = canvas.getBoundingClientRect()
   const ratio = window.devicePixelRatio
-  const [w, h] = [Math.round(width * ratio), Math.round(height * ratio)]
+  const w = Math.round(width * ratio)
+  const h = Math.round(height * ratio)
   if (canvas.width !== w || canvas.height !== h) {
     canvas.width = w
     canvas.height = h

@@ -52,7 +52,8 @@ function tablesOf(rows: readonly Row[], { run }: Model): { readonly keys: Set<st
 
 function cellOf({ fields, before }: Row, key: string): HTMLElement {
   const textOf = (value: unknown) => (value === undefined ? '–' : formatValue(value))
-  const [old, now] = [textOf(getOwn(before ?? fields, key)), textOf(getOwn(fields, key))]
+  const old = textOf(getOwn(before ?? fields, key))
+  const now = textOf(getOwn(fields, key))
   const title = now.length > cellCharsMax ? { title: now } : {}
   if (old === now) return make('td', title, shorten(now, cellCharsMax))
   const was = make('span', { class: 'before' }, `${shorten(old, cellCharsMax)} → `)

@@ -123,7 +123,8 @@ export class Viewport {
     const inside = y - headHeight + model.top
     if (model.axis === 'order' && model.zoom >= 12) return model.rows[model.rowAt(inside)] ?? -1
     const reach = 14
-    let [best, bestDistance] = [-1, reach]
+    let best = -1
+    let bestDistance = reach
     for (const record of model.rows.subarray(model.rowAt(inside - reach), model.rowAt(inside + reach) + 1)) {
       const distance = Math.hypot(x < labelX ? this.#xOf(record) - x : 0, model.yOf(record) - inside)
       if (distance < bestDistance) [best, bestDistance] = [record, distance]

@@ -41,7 +41,10 @@ export const serviceController = (balancers: LoadBalancers): Controller => ({
       hasAdopted = true
       const service = informer.cache.get(key)
       const replacement = otherManager() ?? metalLb()
-      if (!service || service.spec?.loadBalancerClass || !balancers.owns(service)) return void (await balancers.delete(key))
+      if (!service || service.spec?.loadBalancerClass || !balancers.owns(service)) {
+        await balancers.delete(key)
+        return undefined
+      }
       if (service.spec?.type !== 'LoadBalancer' || replacement) {
         // An address is withdrawn only once, since the replacement may assign a loopback address too.
         if (balancers.has(key) || hostPortsOf(service).size > 0)
@@ -52,7 +55,8 @@ export const serviceController = (balancers: LoadBalancers): Controller => ({
             'DeletedLoadBalancer',
             `Deleted load balancer${replacement ? `: ${replacement} takes over` : ''}`,
           )
-        return void (await balancers.delete(key))
+        await balancers.delete(key)
+        return undefined
       }
       const balancer = await ensure(kit, balancers, service)
       if (!balancer) return { requeueAfterMs: retryMs }

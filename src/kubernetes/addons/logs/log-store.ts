@@ -125,7 +125,8 @@ export class LogStore {
   }
 
   #advance({ stream, lines }: Batch): void {
-    const [first, last] = [lines[0], lines.at(-1)]
+    const first = lines[0]
+    const last = lines.at(-1)
     if (!first || !last) return
     const [before = first[0], , known = 0] = this.cursors.get(stream) ?? []
     const latestMs = Math.max(known, Date.parse(before), Date.parse(first[0]))

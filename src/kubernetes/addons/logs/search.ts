@@ -71,7 +71,8 @@ export class LogSearch {
   async run(query: LogQuery, isCancelled: () => boolean): Promise<LogSearchResult> {
     validate(query)
     const { since = 0, until = Number.POSITIVE_INFINITY, limit = 1_000 } = query
-    const [matchesOrigin, matchesMessage] = [originFilter(query), messageFilter(query)]
+    const matchesOrigin = originFilter(query)
+    const matchesMessage = messageFilter(query)
     let records: CollectedLog[] = []
     let truncated = false
     for (const [index, segment] of this.#store.segments.toReversed().entries()) {

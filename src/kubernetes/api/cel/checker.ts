@@ -257,7 +257,8 @@ class Checker {
   }
 
   #map(expression: MapLiteral): Expression {
-    let [keyType, valueType]: (Type | undefined)[] = []
+    let keyType: Type | undefined
+    let valueType: Type | undefined
     const entries = expression.entries.map((entry) => {
       const key = this.check(entry.key)
       keyType = this.#joinTypes(keyType, this.#typeOf(key))

@@ -63,7 +63,8 @@ export function equalMaps(a: Mapping, b: Mapping): boolean | CelError {
 
 /** Returns -1, 0 or 1, or an error if the values have no ordering. */
 export function compare(a: Value, b: Value): number | CelError {
-  const [left, right] = [numberOf(a), numberOf(b)]
+  const left = numberOf(a)
+  const right = numberOf(b)
   if (left !== undefined && right !== undefined) {
     if (Number.isNaN(left) || Number.isNaN(right)) return new CelError('NaN values cannot be ordered')
     const [one, other] = toCommonType(left, right)
@@ -82,7 +83,8 @@ function compareStrings(a: string, b: string): number {
   if (a === b) return 0
   let i = 0
   while (i < a.length && a.charCodeAt(i) === b.charCodeAt(i)) i++
-  const [left, right] = [a.charCodeAt(i), b.charCodeAt(i)]
+  const left = a.charCodeAt(i)
+  const right = b.charCodeAt(i)
   if (Number.isNaN(left)) return -1
   if (Number.isNaN(right)) return 1
   // A surrogate is part of a code point above U+FFFF, so it must sort after every other code unit.

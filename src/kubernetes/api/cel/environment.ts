@@ -50,7 +50,8 @@ export interface Environment {
   readonly macros?: Macros
 }
 
-const [a, b] = [parameter('A'), parameter('B')]
+const a = parameter('A')
+const b = parameter('B')
 /** The placeholder implementation of operators that the planner implements itself. */
 const planned = noOverload
 const operators: Library = {

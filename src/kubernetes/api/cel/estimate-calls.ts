@@ -64,7 +64,8 @@ const selector = ofFirst((size) => ({
 
 const replace = ofTarget((size, { args: [old, by], size: sizeOf }) => {
   if (!old || !by) return { cost: scaled(size, 2 * traversalCostFactor) }
-  const [from, to] = [sizeOf(old), sizeOf(by)]
+  const from = sizeOf(old)
+  const to = sizeOf(by)
   const count = { min: 0, max: 0 }
   const kept = { min: 0, max: 0 }
   if (from.min === 0) [count.max, kept.max] = [Math.min(size.max + 1, uint64Max), size.max]

@@ -143,7 +143,8 @@ class Estimator {
   }
 
   #joinEntries(call: Call, left: Expression, right: Expression): void {
-    const [a, b] = [this.#entriesOf(left), this.#entriesOf(right)]
+    const a = this.#entriesOf(left)
+    const b = this.#entriesOf(right)
     if (a && b) this.#entries.set(call.id, { isList: a.isList, key: union(a.key, b.key), value: union(a.value, b.value) })
   }
 
@@ -184,7 +185,8 @@ class Estimator {
     return known ?? (expression.kind === 'identifier' ? this.#local(expression.name)?.entries : undefined)
   }
   #copySizes(to: Expression, from: Expression): void {
-    const [size, entries] = [this.#size(from), this.#entriesOf(from)]
+    const size = this.#size(from)
+    const entries = this.#entriesOf(from)
     if (size) this.#sizes.set(to.id, size)
     if (entries) this.#entries.set(to.id, entries)
   }

@@ -48,7 +48,8 @@ const keywords = new Set(['in', 'true', 'false', 'null'])
 export function tokenize(text: string): { readonly tokens: readonly Token[]; readonly issues: readonly Issue[] } {
   const tokens: Token[] = []
   const issues: Issue[] = []
-  let [at, offset] = [0, 0]
+  let at = 0
+  let offset = 0
   const match = (pattern: RegExp, from = at): string | undefined => {
     pattern.lastIndex = from
     return pattern.exec(text)?.[0]

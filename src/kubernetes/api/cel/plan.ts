@@ -184,7 +184,8 @@ class Planner {
     const make = (values: readonly Value[]): Value => {
       const pairs: [Value, Value][] = []
       for (const [i, { isOptional }] of entries.entries()) {
-        const [key, value] = [values[2 * i] as Value, values[2 * i + 1] as Value]
+        const key = values[2 * i] as Value
+        const value = values[2 * i + 1] as Value
         if (key instanceof CelError) return key
         if (value instanceof CelError) return value
         if (keyOf(key) === undefined) return new CelError(`unsupported key type: ${typeNameOf(key)}`)
@@ -222,7 +223,9 @@ class Planner {
   #fold(fold: Fold): Eval {
     const range = this.plan(fold.range).run
     const init = this.plan(fold.init).run
-    const [accu, first, second] = [this.slots++, this.slots++, this.slots++]
+    const accu = this.slots++
+    const first = this.slots++
+    const second = this.slots++
     const isMacroAccumulator = fold.accumulator === accumulatorName
     // The accumulator is initialized lazily, so an unused cel.bind() variable costs nothing.
     const accumulated: Eval = (activation) => {

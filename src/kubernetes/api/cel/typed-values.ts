@@ -205,7 +205,8 @@ class TypedMap extends Mapping {
     for (const [name, value] of Object.entries(this.#data)) {
       if (this.#schemaOf(name)) {
         const key = this.#isObject ? (escapeName(name) ?? name) : name
-        const [own, others] = [this.find(key), other.find(key)]
+        const own = this.find(key)
+        const others = other.find(key)
         if (own === undefined && others === undefined) continue
         if (own === undefined || others === undefined) return false
         const isEqual = equal(own, others)

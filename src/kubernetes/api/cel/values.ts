@@ -131,7 +131,8 @@ export class JoinedList extends List {
     this.size = left.size + right.size
   }
   at(index: number): Value {
-    let [list, i]: [List, number] = [this, index]
+    let list: List = this
+    let i: number = index
     while (list instanceof JoinedList) {
       const inLeft = i < list.left.size
       if (!inLeft) i -= list.left.size

@@ -240,7 +240,8 @@ function checkCustom({ gvk, text, bytes }: Document, target: BodyTarget): void {
   }
   const { apiVersion, metadata } = (text?.value ?? {}) as { readonly apiVersion?: unknown; readonly metadata?: { readonly name?: unknown } }
   if (apiVersion === null) throw cannotBeHandled(gvk, target, '.apiVersion accessor error: <nil> is of the type <nil>, expected string')
-  const [given, expected] = [apiVersionOf(gvk), apiVersionOf(target.gvk)]
+  const given = apiVersionOf(gvk)
+  const expected = apiVersionOf(target.gvk)
   if (given !== expected) throw badRequest(`the API version in the data (${given}) does not match the expected API version (${expected})`)
   if (gvk.kind === target.gvk.kind) return
   throw invalidObject(gvk, String(metadata?.name ?? ''), [invalid(field('kind'), gvk.kind, `must be ${target.gvk.kind}`)])

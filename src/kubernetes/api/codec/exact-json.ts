@@ -34,7 +34,8 @@ const digitsMin = 16
 function hasLongNumber(text: string): boolean {
   for (let at = digitsMin - 1; at < text.length; at += digitsMin) {
     if (!isDigit(text, at)) continue
-    let [first, last] = [at, at]
+    let first = at
+    let last = at
     while (isDigit(text, first - 1)) first--
     while (isDigit(text, last + 1)) last++
     if (last - first + 1 >= digitsMin) return true

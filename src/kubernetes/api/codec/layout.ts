@@ -49,7 +49,8 @@ export function withoutEmbeddedStructs(message: string): string {
 
 /** Returns a field's name, prefixed with the embedded structs that contain it. */
 function pathOf(struct: string, { name, protobuf = [] }: FieldSchema): string {
-  let [path, within] = ['', embedded[struct]]
+  let path = ''
+  let within = embedded[struct]
   for (let depth = 1; depth < protobuf.length && within !== undefined; depth++) {
     path += `${within}.`
     within = embedded[within]

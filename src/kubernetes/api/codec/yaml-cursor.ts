@@ -11,7 +11,13 @@ function tableOf(characters: string): Uint8Array {
 
 const blanks = tableOf(' \t\r\n')
 const plainEnds = { block: tableOf('\n'), flow: tableOf(',[]{}') }
-const [tab, lineFeed, carriageReturn, space, hash, colon, backslash] = [9, 10, 13, 32, 35, 58, 92]
+const tab = 9
+const lineFeed = 10
+const carriageReturn = 13
+const space = 32
+const hash = 35
+const colon = 58
+const backslash = 92
 
 /** `flow` is between brackets, and `block` is outside them. */
 export type Style = keyof typeof plainEnds
@@ -106,7 +112,8 @@ export class Cursor {
 
   /** Whether the line ends here, and the next text is right of `column` and is no comment. */
   continuesRightOf(column: number): boolean {
-    let [lineStart, start] = [-1, this.at]
+    let lineStart = -1
+    let start = this.at
     while (start < this.text.length && this.#codeAt(start) === lineFeed) start = this.#endOfSpaces((lineStart = start + 1))
     return lineStart >= 0 && start < this.text.length && start - lineStart > column && this.#codeAt(start) !== hash
   }

@@ -25,7 +25,8 @@ function edit(text: string, before: Fields, after: Fields): string {
   const document = parseDocument(text, { schema: 'failsafe' })
   const nodeOf = (value: unknown) => parseDocument(toYaml({ value }), { schema: 'failsafe' }).get('value', true)
   for (const [key, value] of Object.entries(after)) {
-    const [node, old] = [document.get(key, true), before[key]]
+    const node = document.get(key, true)
+    const old = before[key]
     if (value === old) continue
     if (isSeq(node) && Array.isArray(old) && Array.isArray(value) && old.length > 0)
       node.items = value.map((item) => node.items[old.indexOf(item)] ?? nodeOf(item))

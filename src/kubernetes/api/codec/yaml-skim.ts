@@ -255,7 +255,8 @@ class Skimmer {
     cursor.skipBlank()
     if (!property || cursor.next === '&' || cursor.next === '!') return this.#giveUp()
     const isAnchor = property.startsWith('&')
-    const [size, before] = [{ nodes: 0 }, this.#nodes]
+    const size = { nodes: 0 }
+    const before = this.#nodes
     if (isAnchor) this.#anchors.set(property.slice(1), size)
     const value = read()
     size.nodes = this.#nodes - before

@@ -30,7 +30,8 @@ export class YamlSource {
   /** Counted from 1. */
   lineOf(offset: number): number {
     const starts = (this.#lineStarts ??= [0, ...Array.from(this.text.matchAll(/\n/g), ({ index }) => index + 1)])
-    let [low, high] = [0, starts.length]
+    let low = 0
+    let high = starts.length
     while (high - low > 1) {
       const middle = (low + high) >> 1
       if ((starts[middle] ?? 0) <= offset) low = middle
@@ -113,7 +114,8 @@ function* lexemesOf({ text, rules }: YamlSource, parser: ParserState): Generator
       yield* [CST.SCALAR, scalar]
       continue
     }
-    const [first, end] = [lexeme.charAt(0), parser.offset + lexeme.length]
+    const first = lexeme.charAt(0)
+    const end = parser.offset + lexeme.length
     // As in `[cat, -]`.
     if (lexeme === '-' && endsItem(end)) yield CST.SCALAR
     if (first === '|' || first === '>') placeBlockScalar(lexeme, lexer, parser)

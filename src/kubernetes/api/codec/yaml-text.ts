@@ -48,9 +48,11 @@ const letter = /^\p{L}/u
 function compareKeys(a: string, b: string): number {
   let at = 0
   while (at < a.length && a[at] === b[at]) at++
-  const [x, y] = [a.slice(at), b.slice(at)]
+  const x = a.slice(at)
+  const y = b.slice(at)
   if (x === '' || y === '') return x.length - y.length
-  const [letterX, letterY] = [letter.test(x), letter.test(y)]
+  const letterX = letter.test(x)
+  const letterY = letter.test(y)
   if (letterX !== letterY) return letterX ? 1 : -1
   const byText = x < y ? -1 : 1
   if (letterX) return byText

@@ -181,9 +181,11 @@ function filter(text: string, isStrict: boolean): Step {
   }
   const compare = comparisons[operator]
   if (!compare) return failing(`unrecognized filter operator ${operator}`, isStrict)
-  const [leftSteps, rightSteps] = [new Parser(left, isStrict).steps(), new Parser(right, isStrict).steps()]
+  const leftSteps = new Parser(left, isStrict).steps()
+  const rightSteps = new Parser(right, isStrict).steps()
   const passes = (one: unknown): boolean => {
-    const [a, b] = [follow(leftSteps, [one]), follow(rightSteps, [one])]
+    const a = follow(leftSteps, [one])
+    const b = follow(rightSteps, [one])
     if (a.length === 0 || b.length === 0) return false
     if (a.length > 1 || b.length > 1) throw new JsonPathError('can only compare one element at a time')
     if (typeof a[0] !== typeof b[0] || typeof a[0] === 'object') throw new JsonPathError('incompatible types for comparison')

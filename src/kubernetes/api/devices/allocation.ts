@@ -79,7 +79,8 @@ function configurationsOfClaim({ spec }: ResourceClaim, satisfied: readonly Sati
 
 /** Returns the nodes that can access all the devices: this node only, the nodes that match their selectors, or all nodes (undefined). */
 function selectorOf(devices: readonly AllocatedDevice[], node: string): NodeSelector | undefined {
-  const [matchFields, matchExpressions]: [NodeSelectorRequirement[], NodeSelectorRequirement[]] = [[], []]
+  const matchFields: NodeSelectorRequirement[] = []
+  const matchExpressions: NodeSelectorRequirement[] = []
   for (const { device, slice } of devices) {
     const { nodeName, nodeSelector } = slice.perDeviceNodeSelection ? device : slice
     if (nodeName || device.bindsToNode)

@@ -34,7 +34,8 @@ function amountOf(requested: string | undefined, { value, requestPolicy: policy 
     const min = Quantity.parse(range.min)
     if (amount.cmp(min) < 0) return min
     if (range.step === undefined) return amount
-    const [from, step] = [min.value(), Quantity.parse(range.step).value()]
+    const from = min.value()
+    const step = Quantity.parse(range.step).value()
     const steps = (amount.value() - from + step - 1n) / step
     return Quantity.of(from + steps * step, 'BinarySI')
   }

@@ -16,7 +16,8 @@ export function countersOf({ counterSets, slices, others }: Pool, { whole, share
   const add = ({ consumesCounters = [] }: Device, sign: 1 | -1): void => {
     for (const { counterSet, counters } of consumesCounters)
       for (const [name, { value }] of Object.entries(counters)) {
-        const [key, amount] = [`${counterSet}/${name}`, Quantity.parse(value)]
+        const key = `${counterSet}/${name}`
+        const amount = Quantity.parse(value)
         left.set(key, (left.get(key) ?? Quantity.zero).add(sign > 0 ? amount : amount.neg()))
       }
   }

@@ -20,7 +20,9 @@ export const deviceKey = ({ driver, pool, device }: Pick<DeviceRequestAllocation
 
 /** Returns the devices allocated to the claims. Admin access does not count as use. */
 export function devicesInUse(claims: Iterable<ResourceClaim>): DevicesInUse {
-  const [whole, shared, consumed] = [new Set<string>(), new Set<string>(), new Map<string, Consumed>()]
+  const whole = new Set<string>()
+  const shared = new Set<string>()
+  const consumed = new Map<string, Consumed>()
   for (const { status } of claims)
     for (const result of status?.allocation?.devices?.results ?? []) {
       if (result.adminAccess) continue

@@ -27,7 +27,9 @@ export interface SliceIndex {
 const poolOf = ({ spec }: ResourceSlice): string => `${spec.driver}/${spec.pool.name}`
 
 export function indexSlices(slices: Iterable<ResourceSlice>): SliceIndex {
-  const [ofNode, ofPool, ofNoNode] = [new Map<string, ResourceSlice[]>(), new Map<string, ResourceSlice[]>(), [] as ResourceSlice[]]
+  const ofNode = new Map<string, ResourceSlice[]>()
+  const ofPool = new Map<string, ResourceSlice[]>()
+  const ofNoNode = [] as ResourceSlice[]
   const append = (map: Map<string, ResourceSlice[]>, key: string, slice: ResourceSlice): void => {
     const list = map.get(key)
     if (list) list.push(slice)

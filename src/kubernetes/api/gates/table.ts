@@ -15,7 +15,11 @@ export interface GateEntry {
   readonly needs?: Readonly<Record<string, string>>
 }
 
-const [alpha, betaOff, beta, stable, locked] = ['Alpha off', 'Beta off', 'Beta on', 'GA on', 'GA on locked']
+const alpha = 'Alpha off'
+const betaOff = 'Beta off'
+const beta = 'Beta on'
+const stable = 'GA on'
+const locked = 'GA on locked'
 
 const addedGates = {
   APIServerWebhookAuthenticationToken: alpha,

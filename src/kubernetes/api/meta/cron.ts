@@ -145,7 +145,8 @@ function search(fields: Fields, local: (ms: number) => Local, after: number): nu
 /** If day of month or day of week is `*`, both must match. Otherwise either is enough. */
 function matchesDay({ month, day, weekday }: Fields, time: Local): boolean {
   if (!month.values.has(time.month)) return false
-  const [byDay, byWeekday] = [day.values.has(time.day), weekday.values.has(time.weekday)]
+  const byDay = day.values.has(time.day)
+  const byWeekday = weekday.values.has(time.weekday)
   return day.isAny || weekday.isAny ? byDay && byWeekday : byDay || byWeekday
 }
 

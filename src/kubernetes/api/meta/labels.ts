@@ -44,7 +44,8 @@ function meets({ operator, values }: LabelRequirement, value: string | undefined
       return value === undefined
     case 'gt':
     case 'lt': {
-      const [number, bound] = [integer(value), integer(values[0])]
+      const number = integer(value)
+      const bound = integer(values[0])
       if (number === undefined || bound === undefined) return false
       return operator === 'gt' ? number > bound : number < bound
     }

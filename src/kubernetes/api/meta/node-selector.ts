@@ -41,7 +41,8 @@ export function meetsRequirement({ operator, values = [] }: NodeSelectorRequirem
       return value === undefined
     case 'Gt':
     case 'Lt': {
-      const [number, bound] = [integer(value), integer(values[0])]
+      const number = integer(value)
+      const bound = integer(values[0])
       if (number === undefined || bound === undefined) return false
       return operator === 'Gt' ? number > bound : number < bound
     }

@@ -15,7 +15,8 @@ export function tolerates({ key, operator = 'Equal', value = '', effect }: Toler
     // KEP-5471: numeric comparison.
     case 'Lt':
     case 'Gt': {
-      const [wanted, is] = [Number(value), Number(taint.value)]
+      const wanted = Number(value)
+      const is = Number(taint.value)
       if (!Number.isInteger(wanted) || !Number.isInteger(is)) return false
       return operator === 'Lt' ? is < wanted : is > wanted
     }

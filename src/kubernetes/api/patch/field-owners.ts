@@ -60,12 +60,14 @@ export function compareWithOwners(change: {
   const { before, after, version, managed, filter, literally } = change
   const comparison = compareTyped(typeOf(version.schema), before, after, literally)
   const effects = new Map([[version.apiVersion, effectOf(comparison, filter)]])
-  const [conflicts, removed] = [new Map<string, FieldSet>(), new Map<string, FieldSet>()]
+  const conflicts = new Map<string, FieldSet>()
+  const removed = new Map<string, FieldSet>()
   for (const [id, record] of managed) {
     if (id === change.writer) continue
     let seen = effects.get(record.apiVersion)
     if (seen === undefined) {
-      const [old, next] = [inVersion(before, version, record.apiVersion), inVersion(after, version, record.apiVersion)]
+      const old = inVersion(before, version, record.apiVersion)
+      const next = inVersion(after, version, record.apiVersion)
       if (old === undefined || next === undefined) {
         // The version is no longer served, so its managers are dropped.
         managed.delete(id)

@@ -64,7 +64,8 @@ export function union(a: FieldSet, b: FieldSet): FieldSet {
   if (isEmptySet(a)) return b
   const out: Record<string, FieldSet> = { ...a }
   for (const element in b) {
-    const [left, right] = [a[element], b[element] as FieldSet]
+    const left = a[element]
+    const right = b[element] as FieldSet
     out[element] = left === undefined ? right : unionNode(left, right)
   }
   return out
@@ -110,7 +111,8 @@ export function recursiveDifference(a: FieldSet, b: FieldSet): FieldSet {
 function subtract(a: FieldSet, b: FieldSet, recursive: boolean): FieldSet {
   let out: Record<string, FieldSet> | undefined
   for (const element in b) {
-    const [left, right] = [a[element], b[element] as FieldSet]
+    const left = a[element]
+    const right = b[element] as FieldSet
     if (element === '.' || left === undefined) continue
     const node = recursive && isMember(right) ? undefined : subtractNode(left, right, recursive)
     if (node === left) continue

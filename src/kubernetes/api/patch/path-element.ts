@@ -148,7 +148,8 @@ function sortKeysOf(element: string): readonly [string, unknown][] {
 
 function compareKeys(a: readonly [string, unknown][], b: readonly [string, unknown][]): number {
   for (let i = 0; ; i++) {
-    const [left, right] = [a[i], b[i]]
+    const left = a[i]
+    const right = b[i]
     if (left === undefined || right === undefined) return (left === undefined ? 0 : 1) - (right === undefined ? 0 : 1)
     if (left[0] !== right[0]) return left[0] < right[0] ? -1 : 1
     const order = compareScalars(left[1], right[1])

@@ -155,7 +155,8 @@ function applyElementOrder(
   delete patch[directiveKey]
   if (!Array.isArray(order)) throw wrongType([], order)
   const key = afterSlash(directiveKey, setOrder, badOrder)
-  const [current, changes] = [getOwn(original, key), getOwn(patch, key)]
+  const current = getOwn(original, key)
+  const changes = getOwn(patch, key)
   if (current !== undefined && !Array.isArray(current)) throw wrongType([], current)
   if (changes !== undefined && !Array.isArray(changes)) throw wrongType([], changes)
   const { field, items } = listAt(patchSchema, key)
@@ -192,7 +193,8 @@ function checkOrder(changes: readonly unknown[], order: readonly unknown[], merg
 
 function sameKey(a: unknown, b: unknown, mergeKey: string | undefined): boolean {
   if (mergeKey === undefined) return a === b
-  const [left, right] = [asFields(a), asFields(b)]
+  const left = asFields(a)
+  const right = asFields(b)
   if (!Object.hasOwn(left, mergeKey)) throw noMergeKey(left, mergeKey)
   if (!Object.hasOwn(right, mergeKey)) throw noMergeKey(right, mergeKey)
   return left[mergeKey] === right[mergeKey]
@@ -207,7 +209,9 @@ function mergeList(current: unknown[], changes: unknown[], list: ListMerge, dele
   const mergeKey = list.field?.patchMergeKey
   list.work.add(current.length)
   if (current.length === 0 && changes.length === 0) return current
-  let [original, patch, merged] = [current, changes, [] as unknown[]]
+  let original = current
+  let patch = changes
+  let merged = [] as unknown[]
   if (elementKind([current, changes]) !== 'object') {
     if (deletion) return partition(current, changes, undefined)[1]
     merged = [...new Set([...current, ...changes])]

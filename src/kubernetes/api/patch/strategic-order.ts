@@ -71,13 +71,16 @@ export function orderElements(lists: {
     }
     return (item) => ranks.get(mergeKey === undefined ? item : keyOf(item, mergeKey)) ?? -1
   }
-  const [patchRank, serverRank] = [rank(lists.patchOrder), rank(lists.serverOrder)]
+  const patchRank = rank(lists.patchOrder)
+  const serverRank = rank(lists.serverOrder)
   const patch = sortByRank(lists.patch, patchRank)
   const others = sortByRank(lists.others, serverRank)
   const merged: unknown[] = []
-  let [i, j] = [0, 0]
+  let i = 0
+  let j = 0
   while (i < others.length && j < patch.length) {
-    const [left, right] = [serverRank(others[i]), serverRank(patch[j])]
+    const left = serverRank(others[i])
+    const right = serverRank(patch[j])
     merged.push(left >= 0 && right >= 0 && left < right ? others[i++] : patch[j++])
   }
   return [...merged, ...others.slice(i), ...patch.slice(j)]

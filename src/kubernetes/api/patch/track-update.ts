@@ -71,7 +71,8 @@ export function withoutManagedFields(object: KubeObject): KubeObject {
  * object's. Those in a subresource request are ignored.
  */
 function managedBefore(old: KubeObject | undefined, updated: KubeObject, subresource: string): Managed {
-  const [live, sent] = [old?.metadata.managedFields, updated.metadata.managedFields]
+  const live = old?.metadata.managedFields
+  const sent = updated.metadata.managedFields
   if (subresource !== '') return decodeManagedOrNone(live)
   if (isReset(sent)) return new Map()
   try {

@@ -4,7 +4,8 @@ import { asFields, asList, namedField, shapeOf } from './typed-value.js'
 
 /** Returns the paths of the atomic lists, maps and structs in `value`. */
 export function atomicPaths(type: TypeSchema, value: unknown, path = ''): string[] {
-  const [fields, items] = [asFields(value), asList(value)]
+  const fields = asFields(value)
+  const items = asList(value)
   const here = (fields || items) && shapeOf(type, value) === 'atomic' ? [path] : []
   const inside = Object.entries(fields ?? {}).flatMap(([name, child]) => {
     const field = namedField(type, name)

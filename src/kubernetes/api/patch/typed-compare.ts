@@ -72,13 +72,15 @@ class Comparer {
   /** Compares the children and returns true, or compares the values as leaves and returns false. */
   #parts(shape: ReturnType<typeof shapeOf>, type: TypeSchema, before: unknown, after: unknown): boolean {
     if (shape === 'fields') {
-      const [left, right] = [asFields(before), asFields(after)]
+      const left = asFields(before)
+      const right = asFields(after)
       if (hasNoFields(left) && hasNoFields(right) && (this.#literally || writtenAsNull(type).length === 0)) return this.#leaf(before, after)
       this.#fields(type, left, right)
       return true
     }
     if (shape === 'items' && type.type === 'list') {
-      const [left, right] = [asList(before), asList(after)]
+      const left = asList(before)
+      const right = asList(after)
       if (!left?.length && !right?.length) return this.#leaf(before, after)
       this.#items(type, left ?? [], right ?? [])
       return true

@@ -19,12 +19,14 @@ export function mergeTyped(type: TypeSchema, live: unknown, applied: unknown): u
   if (applied === undefined || applied === live) return live
   const shape = shapeOf(type, applied ?? live)
   if (shape === 'fields') {
-    const [left, right] = [asFields(live), asFields(applied)]
+    const left = asFields(live)
+    const right = asFields(applied)
     if (hasNoFields(left) && hasNoFields(right)) return applied
     return mergeFields(type, left ?? {}, right ?? {})
   }
   if (shape === 'items' && type.type === 'list') {
-    const [left, right] = [asList(live) ?? [], asList(applied) ?? []]
+    const left = asList(live) ?? []
+    const right = asList(applied) ?? []
     if (left.length === 0 && right.length === 0) return applied
     const items = mergeItems(type, left, right)
     return items.length === left.length && items.every((item, i) => item === left[i]) ? left : items
@@ -67,9 +69,11 @@ function mergeItems(type: ListType, live: readonly unknown[], applied: readonly 
     out.push(mergeTyped(type.items, liveValues.get(element), value))
     if (shared[nextShared] === element) nextShared++
   }
-  let [i, j] = [0, 0]
+  let i = 0
+  let j = 0
   while (i < left.length || j < right.length) {
-    const [liveItem, appliedItem] = [left[i], right[j]]
+    const liveItem = left[i]
+    const appliedItem = right[j]
     if (liveItem !== undefined && appliedItem !== undefined) {
       if (liveItem.element === appliedItem.element) {
         put(appliedItem)

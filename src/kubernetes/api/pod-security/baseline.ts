@@ -103,7 +103,8 @@ const hosts: CheckPod = ({ spec }) => {
     return used.length > 0
   })
   if (names.length === 0) return undefined
-  const [who, what] = [sorted(names), sorted(found)]
+  const who = sorted(names)
+  const what = sorted(found)
   const verb = plural('uses', 'use', who.length)
   const title = plural('probe or lifecycle host', 'probe or lifecycle hosts', what.length)
   return { reason: 'probe or lifecycle host', detail: `${containers(who)} ${verb} ${title} ${quoted(what)}` }

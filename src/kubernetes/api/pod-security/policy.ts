@@ -78,7 +78,8 @@ export function policyOfLabels(
   const errors: FieldError[] = []
   const policy: Record<Mode, Standard> = { ...defaults }
   for (const mode of ['enforce', 'audit', 'warn'] as const) {
-    const [level, version] = [labels[labelOf(mode)], labels[`${labelOf(mode)}-version`]]
+    const level = labels[labelOf(mode)]
+    const version = labels[`${labelOf(mode)}-version`]
     if (level !== undefined) policy[mode] = { ...policy[mode], level: parseLevel(level, mode, errors) }
     if (version !== undefined) policy[mode] = { ...policy[mode], version: parseVersion(version, mode, errors) }
   }

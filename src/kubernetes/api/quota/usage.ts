@@ -83,7 +83,8 @@ function claimUsage(claim: PersistentVolumeClaim, usage: Amounts): void {
   if (prefix) usage.set(`${prefix}persistentvolumeclaims`, one)
   const request = claim.spec?.resources?.requests?.storage
   if (request === undefined) return
-  const [requested, allocated] = [Quantity.parse(request), Quantity.parse(claim.status?.allocatedResources?.['storage'] ?? 0)]
+  const requested = Quantity.parse(request)
+  const allocated = Quantity.parse(claim.status?.allocatedResources?.['storage'] ?? 0)
   const larger = allocated.cmp(requested) > 0 ? allocated : requested
   // A quota's status takes only whole bytes.
   const storage = Quantity.of(larger.value(), larger.format)

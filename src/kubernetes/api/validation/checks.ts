@@ -100,7 +100,8 @@ export function same(a: unknown, b: unknown): boolean {
   if (typeof a !== 'object' || typeof b !== 'object' || a === null || b === null) return false
   if (Array.isArray(a) || Array.isArray(b))
     return Array.isArray(a) && Array.isArray(b) && a.length === b.length && a.every((item, i) => same(item, b[i]))
-  const [x, y] = [a as Record<string, unknown>, b as Record<string, unknown>]
+  const x = a as Record<string, unknown>
+  const y = b as Record<string, unknown>
   return [...new Set([...Object.keys(x), ...Object.keys(y)])].every((key) => same(getOwn(x, key), getOwn(y, key)))
 }
 

@@ -10,7 +10,8 @@ export function validateDomainPrefixedPath(value: string, path: FieldPath): Fiel
   const slash = value.indexOf('/')
   if (slash < 0 || slash === 0 || slash === value.length - 1)
     return [invalid(path, value, 'must be a domain-prefixed path (such as "acme.io/foo")')]
-  const [domain, rest] = [value.slice(0, slash), value.slice(slash + 1)]
+  const domain = value.slice(0, slash)
+  const rest = value.slice(slash + 1)
   return [
     ...isDns1123Subdomain(domain).map((text) => invalid(path, domain, text)),
     ...isHttpPath(rest).map((text) => invalid(path, rest, text)),

@@ -27,7 +27,8 @@ interface Change {
 
 /** Returns '' if the values are equal. */
 export function unifiedDiff(old: unknown, now: unknown): string {
-  const [a, b] = [linesOf(old), linesOf(now)]
+  const a = linesOf(old)
+  const b = linesOf(now)
   const changes = changesOf(a, b)
   if (!changes.some(({ equal }) => !equal)) return ''
   return `${hunksOf(changes)
@@ -38,7 +39,8 @@ export function unifiedDiff(old: unknown, now: unknown): string {
 const linesOf = (value: unknown): string[] => goJson(value, 1).split('\n')
 
 function textOf(hunk: readonly Change[], a: readonly string[], b: readonly string[]): string {
-  const [first, last] = [hunk[0], hunk.at(-1)]
+  const first = hunk[0]
+  const last = hunk.at(-1)
   const header = `@@ -${rangeText(first?.a[0] ?? 0, last?.a[1] ?? 0)} +${rangeText(first?.b[0] ?? 0, last?.b[1] ?? 0)} @@`
   const lines = hunk.flatMap(({ equal, a: old, b: now }) =>
     equal
@@ -80,7 +82,8 @@ function hunksOf(changes: readonly Change[]): Change[][] {
 
 function changesOf(a: readonly string[], b: readonly string[]): Change[] {
   const changes: Change[] = []
-  let [i, j] = [0, 0]
+  let i = 0
+  let j = 0
   for (const block of [...blocksOf(a, b), { a: a.length, b: b.length, size: 0 }]) {
     if (i < block.a || j < block.b) changes.push({ equal: false, a: [i, block.a], b: [j, block.b] })
     i = block.a + block.size

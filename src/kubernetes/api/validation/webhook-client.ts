@@ -15,7 +15,8 @@ export function validateWebhookClient(
   configPath: FieldPath,
   missing = 'exactly one of url or service is required',
 ): FieldError[] {
-  const [hasUrl, hasService] = [url !== undefined, service !== undefined]
+  const hasUrl = url !== undefined
+  const hasService = service !== undefined
   if (hasUrl === hasService) return [required(configPath, missing)]
   if (url !== undefined) return validateWebhookUrl(url, configPath.child('url'))
   return service ? validateWebhookService(service, configPath.child('service')) : []

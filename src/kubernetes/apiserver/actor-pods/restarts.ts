@@ -75,7 +75,8 @@ function effectOnWorkload(kind: string, old: KubeObject, object: KubeObject | un
   const subject = subjectOfOwnWorkload(kind, old)
   if (!subject || old.metadata.deletionTimestamp) return {}
   const what = `${old.metadata.name} stands for Troupe's ${subject} actor`
-  const [before, after] = [old['spec'] as WorkloadSpec, object?.['spec'] as WorkloadSpec | undefined]
+  const before = old['spec'] as WorkloadSpec
+  const after = object?.['spec'] as WorkloadSpec | undefined
   const isReplaced = !object || beginsDeletion(old, object) || subjectOfOwnWorkload(kind, object) !== subject
   if (isReplaced || (after?.replicas === 0 && before.replicas !== 0))
     return { warning: `${what}, which keeps running. To turn it off, start the cluster with --disable ${subject}` }

@@ -115,7 +115,8 @@ function errorsOf(measured: Measured, { type, min = {}, max = {}, maxLimitReques
 
 function minErrors({ requests, limits }: Measured, label: string, name: string, bound: string): string[] {
   const least = Quantity.parse(bound)
-  const [request, limit] = [requests.get(name), limits.get(name)]
+  const request = requests.get(name)
+  const limit = limits.get(name)
   if (!request) return [`${label} ${least}.  No request is specified`]
   if (request.cmp(least) < 0) return [`${label} ${least}, but request is ${request}`]
   return limit && limit.cmp(least) < 0 ? [`${label} ${least}, but limit is ${limit}`] : []
@@ -123,7 +124,8 @@ function minErrors({ requests, limits }: Measured, label: string, name: string, 
 
 function maxErrors({ requests, limits }: Measured, label: string, name: string, bound: string): string[] {
   const most = Quantity.parse(bound)
-  const [request, limit] = [requests.get(name), limits.get(name)]
+  const request = requests.get(name)
+  const limit = limits.get(name)
   if (!limit) return [`${label} ${most}.  No limit is specified`]
   if (limit.cmp(most) > 0) return [`${label} ${most}, but limit is ${limit}`]
   return request && request.cmp(most) > 0 ? [`${label} ${most}, but request is ${request}`] : []
@@ -131,7 +133,8 @@ function maxErrors({ requests, limits }: Measured, label: string, name: string, 
 
 function ratioErrors({ requests, limits }: Measured, label: string, name: string, bound: string): string[] {
   const most = Quantity.parse(bound)
-  const [request, limit] = [requests.get(name), limits.get(name)]
+  const request = requests.get(name)
+  const limit = limits.get(name)
   if (!request || request.isZero()) return [`${label} ${most}, but no request is specified or request is 0`]
   if (!limit || limit.isZero()) return [`${label} ${most}, but no limit is specified or limit is 0`]
   const ratio = limit.toNumber() / request.toNumber()

@@ -138,7 +138,8 @@ function apiObjectReference({ metadata, spec }: Pod & KubeObject): string | unde
 function admitNode({ operation, name, object, old }: Attributes, node: string): string | undefined {
   const requested = name || object?.metadata.name || ''
   if (requested !== node) return `node ${quote(node)} is not allowed to modify node ${quote(requested)}`
-  const [now, before] = [object, old] as [(Node & KubeObject) | undefined, (Node & KubeObject) | undefined]
+  const now = object as (Node & KubeObject) | undefined
+  const before = old as (Node & KubeObject) | undefined
   const labels = changedLabels(now?.metadata.labels, before?.metadata.labels).filter(isForbiddenLabel).sort().join(', ')
   if (operation === 'CREATE') {
     if (now?.spec?.configSource) return `node ${quote(node)} is not allowed to create pods with a non-nil configSource`
@@ -200,7 +201,8 @@ function admitToken(attributes: Attributes, node: string, context: AdmissionCont
 function admitClaim({ operation, subresource, object, old }: Attributes, node: string): string | undefined {
   if (subresource !== 'status') return 'may only update PVC status'
   if (operation !== 'UPDATE') return `unexpected operation ${quote(operation)}`
-  const [is, was] = [withoutProgress(object), withoutProgress(old)]
+  const is = withoutProgress(object)
+  const was = withoutProgress(old)
   return same(is, was)
     ? undefined
     : `node ${quote(node)} is not allowed to update fields other than status.quantity and status.conditions: ${unifiedDiff(was, is)}`

@@ -17,7 +17,8 @@ export const ownerReferencesPermission: AdmissionPlugin = {
     const { operation, kind, subresource, namespace, name, user, object, old } = attributes
     if (operation !== 'CREATE' && operation !== 'UPDATE') return
     if (kind.group === '' && kind.plural === 'pods' && subresource === 'status') return
-    const [owners, before] = [object?.metadata?.ownerReferences ?? [], old?.metadata.ownerReferences ?? []]
+    const owners = object?.metadata?.ownerReferences ?? []
+    const before = old?.metadata.ownerReferences ?? []
     if (sameData(owners, before)) return
     const deletion = { user, verb: 'delete', group: kind.group, resource: kind.plural, subresource, namespace, name }
     if (operation === 'UPDATE' && !context.authorize(deletion))

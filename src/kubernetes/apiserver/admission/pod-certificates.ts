@@ -24,7 +24,8 @@ export const podCertificateSigner: AdmissionPlugin = {
   validate(attributes, context) {
     const { kind, operation, subresource, name, user } = attributes
     if (operation !== 'UPDATE' || subresource !== 'status' || kind.kind !== 'PodCertificateRequest') return
-    const [now, old] = [attributes.object, attributes.old] as (PodCertificateRequest | undefined)[]
+    const now = attributes.object as PodCertificateRequest | undefined
+    const old = attributes.old as PodCertificateRequest | undefined
     const signer = old?.spec.signerName ?? ''
     if (same(now?.status, old?.status) || maySign(attributes, context, 'sign', signer)) return
     const why = `User ${quote(user.name)} is not permitted to "sign" for signer ${quote(signer)}`

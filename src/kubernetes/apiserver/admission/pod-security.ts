@@ -107,7 +107,8 @@ function subjectOf({ metadata, spec }: { metadata?: unknown; spec?: unknown }): 
 
 /** Whether a Pod update adds containers or changes images. */
 function isSignificant(object: KubeObject, before: KubeObject): boolean {
-  const [now, old] = [subjectOf(object).spec, subjectOf(before).spec]
+  const now = subjectOf(object).spec
+  const old = subjectOf(before).spec
   const differ = (is: readonly Container[] = [], was: readonly Container[] = []): boolean =>
     is.length !== was.length || is.some(({ image }, i) => image !== was[i]?.image)
   const { ephemeralContainers: added = [] } = now
@@ -171,7 +172,8 @@ function violationsOfPods(
 /** Moves one Pod of each controller to the front, because its siblings are likely identical. */
 function oneOfEachController(all: readonly (Pod & KubeObject)[]): (Pod & KubeObject)[] {
   const seen = new Set<string>()
-  const [first, others]: [(Pod & KubeObject)[], (Pod & KubeObject)[]] = [[], []]
+  const first: (Pod & KubeObject)[] = []
+  const others: (Pod & KubeObject)[] = []
   for (const pod of all) {
     const uid = controllerOf(pod)?.uid
     if (uid !== undefined && seen.has(uid)) others.push(pod)

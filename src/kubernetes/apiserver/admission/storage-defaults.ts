@@ -30,7 +30,8 @@ export const defaultStorageClass: AdmissionPlugin = {
 function defaultClass(context: AdmissionContext): KubeObject | undefined {
   const isDefault = ({ metadata }: KubeObject): boolean => defaultAnnotations.some((name) => metadata.annotations?.[name] === 'true')
   const newestFirst = (a: KubeObject, b: KubeObject): number => {
-    const [x, y] = [a.metadata.creationTimestamp ?? '', b.metadata.creationTimestamp ?? '']
+    const x = a.metadata.creationTimestamp ?? ''
+    const y = b.metadata.creationTimestamp ?? ''
     return x === y ? (a.metadata.name < b.metadata.name ? -1 : 1) : x > y ? -1 : 1
   }
   return context.lookup.list(classes).filter(isDefault).sort(newestFirst)[0]

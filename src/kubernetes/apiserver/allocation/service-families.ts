@@ -57,8 +57,10 @@ const other = (family: string | undefined): Family => (family === 'IPv4' ? 'IPv6
 
 /** Handles a dual-stack downgrade. SingleStack drops the secondary address. Removing it under any other policy is an error. */
 function downgrade(service: ServiceSpec, old: ServiceSpec): FieldError[] {
-  const [ips, families] = [service.clusterIPs ?? [], service.ipFamilies ?? []]
-  const [oldIps, oldFamilies] = [old.clusterIPs ?? [], old.ipFamilies ?? []]
+  const ips = service.clusterIPs ?? []
+  const families = service.ipFamilies ?? []
+  const oldIps = old.clusterIPs ?? []
+  const oldFamilies = old.ipFamilies ?? []
   if (service.ipFamilyPolicy === 'SingleStack') {
     if (ips.length > 1 && sameList(ips, oldIps)) service.clusterIPs = ips.slice(0, 1)
     if (families.length > 1 && sameList(families, oldFamilies)) service.ipFamilies = families.slice(0, 1)

@@ -67,7 +67,8 @@ export function alignAddresses(spec: ServiceSpec, old: ServiceSpec | undefined):
     if (spec.clusterIP && !spec.clusterIPs?.length) spec.clusterIPs = [spec.clusterIP]
     return
   }
-  const [is, was] = [spec.clusterIP ?? '', old.clusterIP ?? '']
+  const is = spec.clusterIP ?? ''
+  const was = old.clusterIP ?? ''
   if (is === was) {
     if (old.clusterIPs?.length && !spec.clusterIPs?.length) spec.clusterIPs = [...old.clusterIPs]
     return

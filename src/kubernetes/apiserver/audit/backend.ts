@@ -95,7 +95,10 @@ function batchBackend({ batching, clock }: BackendOptions, delivery: Delivery): 
   return {
     mode,
     record(event) {
-      if (buffer.length >= bufferEvents) return void delivery.drop()
+      if (buffer.length >= bufferEvents) {
+        delivery.drop()
+        return undefined
+      }
       buffer.push(event)
       sendIfDue()
       if (buffer.length > 0) timer ??= clock.after(batchWaitMs, sendAll)

@@ -46,7 +46,8 @@ export function bootstrapPolicy(
     const extra = parts.flatMap(({ rules }) => rules?.[role.name] ?? [])
     return extra.length > 0 ? { ...role, rules: [...role.rules, ...extra] } : role
   }
-  const [roles, bindings] = [parts.flatMap((part) => part.roles ?? []), parts.flatMap((part) => part.bindings ?? [])]
+  const roles = parts.flatMap((part) => part.roles ?? [])
+  const bindings = parts.flatMap((part) => part.bindings ?? [])
   return [
     ...[...upstream.clusterRoles, ...componentRoles, ...upstream.roles, ...roles].map((role) => roleObject(withExtraRules(role))),
     ...[...upstream.clusterRoleBindings, ...componentBindings, ...roleBindings, ...bindings].map(bindingObject),

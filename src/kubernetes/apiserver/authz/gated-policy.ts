@@ -44,7 +44,8 @@ export function isRoleEnabled(name: string, { gatesOn = [], gatesOff = [] }: Gat
 
 export function withGatedRules(role: RoleSpec, { gatesOn = [], gatesOff = [] }: Gates): RoleSpec {
   const rulesOf = (gates: readonly string[]): PolicyRule[] => gates.flatMap((gate) => gatedRules[gate as GateName]?.[role.name] ?? [])
-  const [added, removed] = [rulesOf(gatesOn), rulesOf(gatesOff)]
+  const added = rulesOf(gatesOn)
+  const removed = rulesOf(gatesOff)
   if (added.length + removed.length === 0) return role
   return { ...role, rules: [...role.rules, ...added].flatMap((rule) => without(rule, removed)) }
 }

@@ -53,7 +53,8 @@ export const createCrypto: CreateCrypto = async ({ signing, verifying = [] }) =>
       ),
     sha512: (text) => createHash('sha512').update(text).digest('hex').toUpperCase(),
     sameSecret(a, b) {
-      const [left, right] = [Buffer.from(a), Buffer.from(b)]
+      const left = Buffer.from(a)
+      const right = Buffer.from(b)
       // Like Go's subtle.ConstantTimeCompare, it does not hide the length.
       return left.length === right.length && timingSafeEqual(left, right)
     },

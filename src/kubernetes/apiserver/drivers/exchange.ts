@@ -39,7 +39,10 @@ export function exchange(connection: ByteDuplex, { method, target, headers, body
       if (head.length > 0) socket.unshift(head)
       resolve({ status: 101, headers: headersOf(message), body: socket.on('error', () => {}).iterator({ destroyOnReturn: false }) })
     })
-    if (!body) return void request.end()
+    if (!body) {
+      request.end()
+      return
+    }
     request.flushHeaders()
     const source = Readable.from(body, { objectMode: false })
     source.on('error', (error) => request.destroy(error)).pipe(request)

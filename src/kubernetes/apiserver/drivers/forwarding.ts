@@ -50,7 +50,10 @@ export const createForwarding = (agents: Agents): Forwarding => ({
         if (head.length > 0) socket.unshift(head)
         resolve({ ...toForwardedResponse(response), connection: duplexOf(signal ? addAbortSignal(signal, socket) : socket) })
       })
-      if (!body) return void request.end()
+      if (!body) {
+        request.end()
+        return
+      }
       void (async () => {
         try {
           for await (const bytes of body) if (!request.write(bytes)) await drained(request)

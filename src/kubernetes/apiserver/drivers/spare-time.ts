@@ -46,7 +46,10 @@ export const spareTime: SpareTime = {
       // Let the callbacks that the step has queued run first, so that they do not make the thread look busy.
       if (isIdle) await setImmediate()
       isIdle = (await staysIdle(isIdle ? probeMs : quietMs)) && countRequests() === requests
-      if (signal.aborted) return void (await steps.return?.())
+      if (signal.aborted) {
+        await steps.return?.()
+        return
+      }
     }
   },
 }

@@ -127,7 +127,8 @@ function parsed(body: string): Partial<Review> {
 
 /** The error of upstream's serializer for a response of the wrong kind or version. */
 function mismatch({ kind = '', apiVersion = '' }: Partial<Review>, sent: Pick<Review, 'kind' | 'apiVersion'>): string {
-  const [was, is] = [parseApiVersion(apiVersion), parseApiVersion(sent.apiVersion)]
+  const was = parseApiVersion(apiVersion)
+  const is = parseApiVersion(sent.apiVersion)
   if (kind === sent.kind && was && was.group === is?.group && /^v1(beta1)?$/.test(was.version))
     return `converting (${was.version}.${kind}) to (${is.version}.${kind}): unknown conversion`
   return `no kind ${JSON.stringify(kind)} is registered for version ${JSON.stringify(apiVersion)} in scheme "pkg/runtime/scheme.go:111"`

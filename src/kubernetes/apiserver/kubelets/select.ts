@@ -37,7 +37,9 @@ export function createKubelets({ context, lookup, compression, forwarding, kubel
     ...client,
     ...(ca ? { ca } : { insecure: true }),
   })
-  const [unverified, standard, joined] = [trusting(), trusting(ca), trusting([kubeletPki?.ca, ca].join('\n'))]
+  const unverified = trusting()
+  const standard = trusting(ca)
+  const joined = trusting([kubeletPki?.ca, ca].join('\n'))
   return (name, options) => {
     const node = lookup.get<Node>({ group: '', resource: 'nodes' }, '', name)
     if (!forwarding || !node?.status?.addresses?.length || isLocal(node, context)) return messageKubelet(context, compression, name)

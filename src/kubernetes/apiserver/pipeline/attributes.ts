@@ -5,7 +5,8 @@ import type { RequestInfo } from './router.js'
 
 export function attributesOf(info: RequestInfo, user: User, query: URLSearchParams): Attributes {
   if (info.type === 'path') return { user, verb: info.verb, path: info.path }
-  const [fieldSelector, labelSelector] = [query.get('fieldSelector'), query.get('labelSelector')]
+  const fieldSelector = query.get('fieldSelector')
+  const labelSelector = query.get('labelSelector')
   return {
     user,
     verb: info.verb,

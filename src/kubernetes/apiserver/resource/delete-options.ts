@@ -94,7 +94,8 @@ function fromQuery(query: URLSearchParams): RawDeleteOptions {
   const policy = query.get('propagationPolicy')
   const gracePeriodSeconds = integerParameter(query, 'gracePeriodSeconds')
   const orphanDependents = booleanParameter(query, 'orphanDependents')
-  const [uid, resourceVersion] = [query.get('uid'), query.get('resourceVersion')]
+  const uid = query.get('uid')
+  const resourceVersion = query.get('resourceVersion')
   return {
     ...(uid || resourceVersion ? { preconditions: { ...(uid ? { uid } : {}), ...(resourceVersion ? { resourceVersion } : {}) } } : {}),
     [unsafeOption]: booleanParameter(query, unsafeOption),

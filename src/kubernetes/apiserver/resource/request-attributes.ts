@@ -28,7 +28,8 @@ export function warnTo({ warnings }: Pick<ApiCall, 'warnings'>): (text: string) 
 const everything = ['All']
 
 function optionsFromQuery(kind: 'CreateOptions' | 'UpdateOptions', query: URLSearchParams): OperationOptions {
-  const [manager, validation] = [query.get('fieldManager'), query.get('fieldValidation')]
+  const manager = query.get('fieldManager')
+  const validation = query.get('fieldValidation')
   return {
     kind,
     apiVersion: 'meta.k8s.io/v1',

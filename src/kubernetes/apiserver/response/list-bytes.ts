@@ -6,7 +6,8 @@ import type { Served } from '../pipeline/request.js'
 
 /** Shorter lists are faster to encode than to look up. */
 const itemsMin = 16
-const [comma, bracket] = [0x2c, 0x5d]
+const comma = 0x2c
+const bracket = 0x5d
 const encoder = new TextEncoder()
 const end = encoder.encode('}\n')
 

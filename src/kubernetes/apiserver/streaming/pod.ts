@@ -33,7 +33,9 @@ export async function podOf({ namespace, name }: Pick<ResourceTarget, 'namespace
 export function containerOf(pod: KubeObject, requested: string): string {
   const spec = specOf(pod)
   const names = (list: readonly { readonly name: string }[] | undefined): string[] => (list ?? []).map(({ name }) => name)
-  const [main, init, ephemeral] = [names(spec.containers), names(spec.initContainers), names(spec.ephemeralContainers)]
+  const main = names(spec.containers)
+  const init = names(spec.initContainers)
+  const ephemeral = names(spec.ephemeralContainers)
   const name = pod.metadata.name ?? ''
   if (requested !== '') {
     if ([...main, ...init, ...ephemeral].includes(requested)) return requested

@@ -6,7 +6,8 @@ const link = new RegExp(`(<[a-zA-Z][^<>]*?\\s(?:${attributes})\\s*=\\s*["'])/(?!
 
 /** `base` has no trailing slash. */
 export function relink(html: string, base: string): string {
-  let [text, before] = [html, '']
+  let text = html
+  let before = ''
   // A tag may have several URLs, and each pass rewrites only one per tag.
   while (text !== before) {
     before = text

@@ -71,7 +71,8 @@ function bound(
     ['UID', 'uid'],
     ['ResourceVersion', 'resourceVersion'],
   ] as const) {
-    const [wanted, is] = [metadata[member], old.metadata?.[member]]
+    const wanted = metadata[member]
+    const is = old.metadata?.[member]
     if (!wanted || wanted === is) continue
     const why = `Precondition failed: ${name} in precondition: ${wanted}, ${name} in object meta: ${is}`
     const key = keyOf(target.kind, target.namespace, target.name)

@@ -86,7 +86,8 @@ export class ResourceCache {
   /** Whether this revision may have changed several objects that pass the filter. It must not be below `start`. */
   mayBeShared(revision: number, filter: (event: CacheEvent) => boolean = () => true): boolean {
     if (revision === this.#start) return this.#mayShareStart
-    const [from, to] = [this.positionAfter(revision - 1), this.positionAfter(revision)]
+    const from = this.positionAfter(revision - 1)
+    const to = this.positionAfter(revision)
     return to - from > 1 && this.#log.slice(from - this.#first, to - this.#first).filter(filter).length > 1
   }
 

@@ -43,7 +43,8 @@ export function withoutManagedFields(text: string): string {
   return text.slice(0, start) + text.slice(endOfValue(text, start + managedFieldsOpening.length - 1))
 }
 
-const [quote, backslash] = [0x22, 0x5c]
+const quote = 0x22
+const backslash = 0x5c
 
 /** The end of the object or array that begins at `from`, or -1 if the text ends first. */
 function endOfValue(text: string, from: number): number {

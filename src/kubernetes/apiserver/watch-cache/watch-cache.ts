@@ -127,7 +127,8 @@ class StoreWatchCache implements WatchCache {
   }
 
   async storeRevision(): Promise<number> {
-    const [known, rebuilds] = [this.revision, this.#rebuilds]
+    const known = this.revision
+    const rebuilds = this.#rebuilds
     // Without a signal, so that concurrent callers share one request.
     const revision = await this.#store.readRevision()
     if (revision < known && rebuilds === this.#rebuilds) {

@@ -53,7 +53,8 @@ async function answer(scope: RequestScope, history: CauseHistory, setbacks: Setb
   while (!next.done) next = walk.next(await historiesOf(next.value))
   const chain = { ...next.value, steps: await redact(scope, call, next.value.steps) }
   if (chain.question === 'write' || (!stored && chain.field !== undefined)) return chain
-  const [checked, notChecked] = [new Set<string>(), new Set<string>()]
+  const checked = new Set<string>()
+  const notChecked = new Set<string>()
   const skip = (why: string): void => void notChecked.add(why)
   const view = { ...createClusterView(scope, call, historiesOf, skip, setbacks), checked: (what: string): void => void checked.add(what) }
   const blockers = stored ? await findBlockers(view, chain, stored) : await explainAbsence(view, object)

@@ -49,7 +49,8 @@ export function createClusterView(
   let types: StoredType[] | undefined
   async function authorized(verb: 'get' | 'list', object: ObjectName, purpose?: 'hint'): Promise<GroupResource | undefined> {
     call.signal.throwIfAborted()
-    const [resource, key] = [resourceOfType(scope, object), `${verb} ${historyKey(object)}`]
+    const resource = resourceOfType(scope, object)
+    const key = `${verb} ${historyKey(object)}`
     if (!decisions.has(key)) decisions.set(key, await may(scope, call, verb, object))
     if (decisions.get(key)) return resource
     if (purpose !== 'hint') skip(`you may not ${verb} ${resource.resource}`)

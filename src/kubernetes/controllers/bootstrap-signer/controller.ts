@@ -13,7 +13,8 @@ import type { Controller } from '../framework/controller.js'
 import type { ControllerCrypto } from '../framework/crypto.js'
 import { bootstrapSignerDefinition } from './definition.js'
 
-const [namespace, name] = ['kube-public', 'cluster-info']
+const namespace = 'kube-public'
+const name = 'cluster-info'
 const signaturePrefix = 'jws-kubeconfig-'
 
 export const bootstrapSignerController: Controller = {
@@ -32,7 +33,8 @@ export const bootstrapSignerController: Controller = {
       const signing = tokens.cache.list().filter((token) => maySign(token, kit.now()))
       const data = Object.fromEntries(Object.entries(info.data ?? {}).filter(([entry]) => !entry.startsWith(signaturePrefix)))
       for (const token of signing) {
-        const [id, secret] = [tokenField(token, 'token-id'), tokenField(token, 'token-secret')]
+        const id = tokenField(token, 'token-id')
+        const secret = tokenField(token, 'token-secret')
         data[signaturePrefix + id] = detachedSignature(await kit.crypto(), kubeconfig, id, secret)
       }
       if (semanticallyEqual(data, info.data)) return undefined
@@ -43,7 +45,8 @@ export const bootstrapSignerController: Controller = {
 }
 
 function maySign(token: Secret, now: number): boolean {
-  const [id, secret] = [tokenField(token, 'token-id'), tokenField(token, 'token-secret')]
+  const id = tokenField(token, 'token-id')
+  const secret = tokenField(token, 'token-secret')
   const isWellFormed = /^[a-z0-9]{6}$/.test(id) && secret !== '' && token.metadata.name === `bootstrap-token-${id}`
   return isWellFormed && tokenField(token, 'usage-bootstrap-signing') === 'true' && tokenLeftMs(token, now) > 0
 }

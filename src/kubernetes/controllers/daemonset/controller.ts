@@ -91,7 +91,8 @@ export const daemonSetController: Controller = {
 
 /** As upstream, a NoSchedule taint on a node that has the pod changes the counts only when something else causes a reconcile. */
 function isAffectedByChange({ pods }: State, set: DaemonSet, old: Node, node: Node): boolean {
-  const [before, after] = [nodeShouldRunPod(set, old), nodeShouldRunPod(set, node)]
+  const before = nodeShouldRunPod(set, old)
+  const after = nodeShouldRunPod(set, node)
   const hasPod = (): boolean => pods.cache.byIndex('claim', set.metadata.uid ?? '').some((pod) => nodeOf(pod) === node.metadata.name)
   if (before.stay !== after.stay) return true
   if (set.status?.numberMisscheduled) return before.start !== after.start || hasPod()

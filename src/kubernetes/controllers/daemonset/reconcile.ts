@@ -73,8 +73,14 @@ function planNode(observed: Observed, node: Node, pods: readonly Pod[] | undefin
   const { name } = node.metadata
   const should = nodeShouldRunPod(set, node)
   const staying = (pods ?? []).filter(({ metadata }) => !metadata.deletionTimestamp)
-  if (!should.stay) return void draft.remove.push(...staying)
-  if (should.start && !pods) return void draft.create.push(name)
+  if (!should.stay) {
+    draft.remove.push(...staying)
+    return
+  }
+  if (should.start && !pods) {
+    draft.create.push(name)
+    return
+  }
   for (const pod of staying.filter(isPodTerminal)) {
     const wait = pod.status?.phase === 'Failed' ? observed.waitMs(name) : 0
     if (wait > 0) draft.waits.push(wait)
@@ -84,7 +90,10 @@ function planNode(observed: Observed, node: Node, pods: readonly Pod[] | undefin
     }
   }
   const running = oldestFirst(staying.filter((pod) => !isPodTerminal(pod)))
-  if (surgeOf(set, 1) === 0) return void draft.remove.push(...running.slice(1))
+  if (surgeOf(set, 1) === 0) {
+    draft.remove.push(...running.slice(1))
+    return
+  }
   if (running.length === 0 && should.start) draft.create.push(name)
   if (running.length > 1) draft.remove.push(...surplusOf(observed, running))
 }

@@ -110,7 +110,8 @@ function fractionOf(deployment: Deployment, replicaSet: ReplicaSet): number {
 
 /** Orders by creation time, then by name. */
 export function compareCreation(a: ReplicaSet, b: ReplicaSet): number {
-  const [left, right] = [a.metadata.creationTimestamp ?? '', b.metadata.creationTimestamp ?? '']
+  const left = a.metadata.creationTimestamp ?? ''
+  const right = b.metadata.creationTimestamp ?? ''
   if (left !== right) return left < right ? -1 : 1
   return a.metadata.name < b.metadata.name ? -1 : a.metadata.name > b.metadata.name ? 1 : 0
 }

@@ -58,8 +58,10 @@ export const endpointsController: Controller = {
         [managedByLabel]: 'endpoint-controller',
       }
       const same = current && semanticallyEqual(current.subsets, subsets) && semanticallyEqual(current.metadata.labels, labels)
-      if (same && (current.metadata.annotations?.[overCapacityAnnotation] !== undefined) === truncated)
-        return void (await pace(kit, selected.length))
+      if (same && (current.metadata.annotations?.[overCapacityAnnotation] !== undefined) === truncated) {
+        await pace(kit, selected.length)
+        return undefined
+      }
       const trigger = lastTriggerTime(service, selected)
       const annotations: Record<string, string> = {
         ...current?.metadata.annotations,

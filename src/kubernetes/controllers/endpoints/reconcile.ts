@@ -25,10 +25,12 @@ export function planEndpoints(service: Service, pods: readonly Pod[]): Endpoints
     return publishNotReady || isPodReady(pod) ? subsetOf([address], [], ports) : subsetOf([], [address], ports)
   })
   const subsets = repackSubsets(ofPods)
-  const [ready, notReady] = [subsets.map(({ addresses = [] }) => addresses), subsets.map(({ notReadyAddresses = [] }) => notReadyAddresses)]
+  const ready = subsets.map(({ addresses = [] }) => addresses)
+  const notReady = subsets.map(({ notReadyAddresses = [] }) => notReadyAddresses)
   if (countOf(ready) + countOf(notReady) <= addressesMax) return { subsets, truncated: false }
   // Ready addresses come first.
-  const [keptReady, keptNotReady] = [truncate(ready, addressesMax), truncate(notReady, Math.max(0, addressesMax - countOf(ready)))]
+  const keptReady = truncate(ready, addressesMax)
+  const keptNotReady = truncate(notReady, Math.max(0, addressesMax - countOf(ready)))
   const kept = subsets.map(({ ports }, i) => subsetOf(keptReady[i] ?? [], keptNotReady[i] ?? [], ports))
   return { subsets: kept.filter(({ addresses, notReadyAddresses }) => addresses || notReadyAddresses), truncated: true }
 }

@@ -34,7 +34,8 @@ export const endpointSliceMirroringController: Controller = {
     const enqueueService = (slice: EndpointSlice) => kit.queue.add(serviceOf(slice))
     slices.addHandler({ add: enqueueService, update: (_old, slice) => enqueueService(slice), delete: enqueueService })
     return async (key, kit) => {
-      const [source, service] = [sources.cache.get(key), services.cache.get(key)]
+      const source = sources.cache.get(key)
+      const service = services.cache.get(key)
       const existing = slices.cache.byIndex('service', key)
       const mirrored = source && service && !service.spec?.selector && isMirrored(source)
       const plan: MirrorPlan = mirrored

@@ -100,7 +100,10 @@ async function reconcile(kit: ControllerKit, state: State, key: string): Promise
   const service = state.services.cache.get(key)
   if (!service || !wantsTopologyHints(service)) forgetHints(kit, state, key, service)
   // The garbage collector deletes the slices of a deleted Service.
-  if (!service) return void kit.writes.forget(key)
+  if (!service) {
+    kit.writes.forget(key)
+    return undefined
+  }
   const selector = podsOfService(service)?.labels
   // As upstream, a Service keeps the slices that it had before it lost its selector or became an ExternalName.
   if (!selector) return undefined

@@ -66,7 +66,8 @@ interface Zone {
 function lendEndpoints(zones: Zone[]): void {
   for (;;) {
     zones.sort((a, b) => b.surplus - a.surplus || (a.name < b.name ? -1 : 1))
-    const [giver, taker] = [zones[0], zones.at(-1)]
+    const giver = zones[0]
+    const taker = zones.at(-1)
     if (!giver || !taker || Math.min(giver.surplus, -taker.surplus) < 0.5 || Math.max(giver.surplus, -taker.surplus) < 1) return
     const lent = giver.own.pop()
     if (lent) lent.hints = { forZones: [{ name: taker.name }] }

@@ -72,7 +72,8 @@ const youngestFirst: DeletionOrder = { preference: () => 0, age: (timeA, timeB) 
 /** Sorts `pods` least valuable first. The default order is that of Jobs (ActivePods). */
 export function sortForDeletion(pods: readonly Pod[], { preference, age }: DeletionOrder = youngestFirst): Pod[] {
   function byTime(timeOf: (pod: Pod) => number | undefined, a: Pod, b: Pod): number {
-    const [timeA, timeB] = [timeOf(a), timeOf(b)]
+    const timeA = timeOf(a)
+    const timeB = timeOf(b)
     if (timeA === timeB) return 0
     return timeA === undefined ? -1 : timeB === undefined ? 1 : age(timeA, timeB, a, b)
   }
@@ -114,7 +115,8 @@ function readySince(pod: Pod): number | undefined {
 function compareAges(a: number, b: number, podA: Pod, podB: Pod, now: number): number {
   const difference = logarithmicAge(a, now) - logarithmicAge(b, now)
   if (difference !== 0) return difference
-  const [uidA, uidB] = [podA.metadata.uid ?? '', podB.metadata.uid ?? '']
+  const uidA = podA.metadata.uid ?? ''
+  const uidB = podB.metadata.uid ?? ''
   return uidA < uidB ? -1 : uidA > uidB ? 1 : 0
 }
 

@@ -3,7 +3,8 @@ import { canonicalJson } from '../../api/meta/equality.js'
 import { goJson } from '../../api/validation/go-text.js'
 
 const alphabet = 'bcdfghjklmnpqrstvwxz2456789'
-const [offsetBasis, prime] = [0x811c9dc5, 0x01000193]
+const offsetBasis = 0x811c9dc5
+const prime = 0x01000193
 
 /**
  * Returns the 32-bit FNV-1a hash of the template's canonical JSON and the collision count. It is stable across processes. Upstream hashes a

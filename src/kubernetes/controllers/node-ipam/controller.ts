@@ -43,9 +43,15 @@ export const nodeIpamController: Controller = {
     })
     return async (name, kit) => {
       const node = nodes.cache.get(name)
-      if (!node || node.spec?.podCIDR) return void pending.delete(name)
+      if (!node || node.spec?.podCIDR) {
+        pending.delete(name)
+        return undefined
+      }
       const podCIDR = pending.get(name) ?? freeRange(clusterCidr, maskSize, [...reserved, ...pending.values(), ...taken()])
-      if (!podCIDR) return void kit.events.event(node, 'Normal', 'CIDRNotAvailable', `Node ${name} status is now: CIDRNotAvailable`)
+      if (!podCIDR) {
+        kit.events.event(node, 'Normal', 'CIDRNotAvailable', `Node ${name} status is now: CIDRNotAvailable`)
+        return undefined
+      }
       pending.set(name, podCIDR)
       const patch = { metadata: { uid: node.metadata.uid }, spec: { podCIDR, podCIDRs: [podCIDR] } }
       await kit.client.patch(nodesResource, name, 'merge', patch).catch((error) => {

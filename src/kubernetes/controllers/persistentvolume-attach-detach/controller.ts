@@ -26,7 +26,10 @@ export const attachDetachController: Controller = {
     return async (key, kit) => {
       const id = parseUniqueVolumeName(key)
       if (!id) return undefined
-      if (caches.holders(id).size + caches.users(id).size === 0) return void volumes.delete(key)
+      if (caches.holders(id).size + caches.users(id).size === 0) {
+        volumes.delete(key)
+        return undefined
+      }
       const volume = volumes.get(key) ?? new VolumeReconciler(kit, caches, key, id)
       volumes.set(key, volume)
       return volume.reconcile()

@@ -37,7 +37,10 @@ export async function provision(
   const { provisioner, metadata, mountOptions = [] } = storageClass
   const { volumeDirectory } = binder.kit.settings
   if (volumeDirectory && canStandIn(storageClass)) return standIn(binder, claim, storageClass)
-  if (!provisioner.startsWith('kubernetes.io/')) return void (await leaveTo(binder, claim, provisioner))
+  if (!provisioner.startsWith('kubernetes.io/')) {
+    await leaveTo(binder, claim, provisioner)
+    return undefined
+  }
   if (provisioner !== hostPathProvisioner || !volumeDirectory) return fail(binder, claim, `no volume plugin matched name: ${provisioner}`)
   if (claim.spec?.dataSource)
     return fail(binder, claim, `plugin "${provisioner}" is not a CSI plugin. Only CSI plugin can provision a claim with a datasource`)

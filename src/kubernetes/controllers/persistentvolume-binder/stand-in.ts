@@ -37,7 +37,8 @@ export async function findRealProvisioner(
   provisioner: string,
 ): Promise<RealProvisioner | undefined> {
   if (kit.settings.simulatesPods) return undefined
-  const [last, at] = [searches.get(provisioner), kit.context.clock.monotonic()]
+  const last = searches.get(provisioner)
+  const at = kit.context.clock.monotonic()
   if (last && at - last.at < searchReuseMs && last.revision >= Number(claim.metadata.resourceVersion)) return last.found
   const containerIn = (spec: PodSpec | undefined) => spec?.containers.find((container) => isProvisioner(container, provisioner))
   const listed = await kit.client.list(pods, {})

@@ -15,13 +15,20 @@ export async function syncVolume(binder: Binder, key: string, volume: Persistent
   const { kit } = binder
   const { claimRef } = volume.spec ?? {}
   // After a change from Delete to Retain nothing else would remove the finalizer. The write queues the volume again.
-  if (volume.spec?.persistentVolumeReclaimPolicy !== 'Delete' && volume.metadata.finalizers?.includes(deletionFinalizer))
-    return void (await removeFinalizer(kit, persistentVolumes, volume, deletionFinalizer))
+  if (volume.spec?.persistentVolumeReclaimPolicy !== 'Delete' && volume.metadata.finalizers?.includes(deletionFinalizer)) {
+    await removeFinalizer(kit, persistentVolumes, volume, deletionFinalizer)
+    return
+  }
   const isOurs = volume.metadata.annotations?.[provisionedByAnnotation] === hostPathProvisioner && volume.status?.phase === 'Bound'
   const lacksFinalizer = !volume.metadata.deletionTimestamp && !volume.metadata.finalizers?.includes(deletionFinalizer)
-  if (isOurs && lacksFinalizer && volume.spec?.persistentVolumeReclaimPolicy === 'Delete')
-    return void (await addFinalizer(kit, persistentVolumes, volume, deletionFinalizer))
-  if (!claimRef?.uid) return void (await setVolumePhase(binder, key, volume, 'Available'))
+  if (isOurs && lacksFinalizer && volume.spec?.persistentVolumeReclaimPolicy === 'Delete') {
+    await addFinalizer(kit, persistentVolumes, volume, deletionFinalizer)
+    return
+  }
+  if (!claimRef?.uid) {
+    await setVolumePhase(binder, key, volume, 'Available')
+    return
+  }
   const claim = await claimOf(binder, key, volume)
   if (!claim) return release(binder, key, volume)
   const { volumeName } = claim.spec ?? {}
@@ -44,7 +51,10 @@ export async function syncVolume(binder: Binder, key: string, volume: Persistent
     return
   }
   if (claim.status?.phase !== 'Bound') kit.queue.add(`claim ${claimRef.namespace}/${claimRef.name}`)
-  if (volumeName === volume.metadata.name) return void (await setVolumePhase(binder, key, volume, 'Bound'))
+  if (volumeName === volume.metadata.name) {
+    await setVolumePhase(binder, key, volume, 'Bound')
+    return
+  }
   // The claim is bound to another volume. Delete this one if it was provisioned for the claim, and otherwise unbind it.
   if (volume.metadata.annotations?.[provisionedByAnnotation] && volume.spec?.persistentVolumeReclaimPolicy === 'Delete')
     return release(binder, key, volume)

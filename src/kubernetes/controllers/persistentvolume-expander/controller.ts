@@ -44,6 +44,7 @@ export const volumeExpanderController: Controller = {
 }
 
 function needsExpansion({ spec, status }: PersistentVolumeClaim): boolean {
-  const [wanted, has] = [spec?.resources?.requests?.['storage'], status?.capacity?.['storage']]
+  const wanted = spec?.resources?.requests?.['storage']
+  const has = status?.capacity?.['storage']
   return status?.phase === 'Bound' && wanted !== undefined && has !== undefined && Quantity.parse(wanted).cmp(Quantity.parse(has)) > 0
 }

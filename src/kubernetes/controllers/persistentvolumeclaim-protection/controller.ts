@@ -29,7 +29,10 @@ export const claimProtectionController: Controller = {
     pods.addHandler({ ...(tracksUse ? { add: enqueueClaims } : {}), update: (_old, pod) => enqueueClaims(pod), delete: enqueueClaims })
     return async (key, kit) => {
       const claim = claims.cache.get(key)
-      if (!claim) return void kit.writes.forget(key)
+      if (!claim) {
+        kit.writes.forget(key)
+        return undefined
+      }
       if (!claim.metadata.deletionTimestamp) {
         if (!claim.metadata.finalizers?.includes(finalizer)) await addFinalizer(kit, persistentVolumeClaims, claim, finalizer)
         else if (tracksUse) await recordUse(kit, claims, claim, pods.cache.byIndex('claim', key))

@@ -77,7 +77,8 @@ export const resourceClaimController: Controller = {
     templates.addHandler({ add: templateUpdated, update: (_old, template) => templateUpdated(template) })
     return async (key, kit) => {
       const colon = key.indexOf(':')
-      const [type, object] = [key.slice(0, colon), key.slice(colon + 1)]
+      const type = key.slice(0, colon)
+      const object = key.slice(colon + 1)
       const context = { kit, key, pods, claims, templates, groups }
       if (type === 'pod') await syncPod(context, pods.cache.get(object))
       else if (type === 'podgroup' && groups) await syncGroup(context, groups, groups.cache.get(object))

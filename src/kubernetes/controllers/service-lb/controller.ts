@@ -31,8 +31,13 @@ export const serviceLbController: Controller = {
     const waits = forgetful(kit.context.resets, () => new Map<string, Wait>())
     return async (key, kit) => {
       const service = informer.cache.get(key)
-      if (!service || !isUnserved(service)) return void waits().delete(key)
-      const [{ uid }, known, now] = [service.metadata, waits().get(key), kit.context.clock.monotonic()]
+      if (!service || !isUnserved(service)) {
+        waits().delete(key)
+        return undefined
+      }
+      const { uid } = service.metadata
+      const known = waits().get(key)
+      const now = kit.context.clock.monotonic()
       const wait = known && known.uid === uid ? known : { uid, endsAt: now + graceMs, isReported: false }
       waits().set(key, wait)
       if (now < wait.endsAt) return { requeueAfterMs: wait.endsAt - now }

@@ -23,7 +23,10 @@ function through(codec: Deflate | Inflate, bytes: Uint8Array, bytesMax: number):
     let size = 0
     const collect = (part: Buffer): void => {
       size += part.length
-      if (size <= bytesMax) return void parts.push(part)
+      if (size <= bytesMax) {
+        parts.push(part)
+        return
+      }
       reject(new Error(`Cannot read SPDY headers: they are larger than ${bytesMax} bytes`))
       codec.destroy()
     }

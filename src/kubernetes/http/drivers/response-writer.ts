@@ -29,7 +29,10 @@ export function http1Writer(response: ServerResponse): ResponseWriter {
     whole(status, headers, body) {
       response.writeHead(status, headers as Record<string, string>)
       // A warning may hold UTF-8 bytes, which Node would encode again if it sent the head as text.
-      if (headers['warning']) return void response.end(Buffer.from(body))
+      if (headers['warning']) {
+        response.end(Buffer.from(body))
+        return
+      }
       if (typeof body !== 'string' && body.length >= separateWriteBytes) response.flushHeaders()
       response.end(body)
     },

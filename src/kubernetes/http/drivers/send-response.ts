@@ -112,7 +112,10 @@ function sendFeed(
           if (next === later) return
           if (next === over) return end('finish')
           const room = writer.write(next)
-          if (room) return void room.then(send)
+          if (room) {
+            void room.then(send)
+            return
+          }
         }
       } catch {
         // The head has been sent, so breaking the connection is the only way to signal the error.

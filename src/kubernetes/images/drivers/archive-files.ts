@@ -138,7 +138,8 @@ export class ArchiveFiles {
   /** Records a link, or returns the name of a regular file. */
   #addEntry({ type, ...header }: TarHeader): string | undefined {
     if (++this.#entries > entriesMax) throw new CodedError('ImageTooLarge', `the archive has more than ${entriesMax} entries`)
-    const [name, linkname] = [readable(header.name), readable(header.linkname ?? '')]
+    const name = readable(header.name)
+    const linkname = readable(header.linkname ?? '')
     if (type === 'file') return entryName(name)
     if (linkname) this.#links.set(entryName(name), entryName(type === 'link' ? linkname : `${posix.dirname(name)}/${linkname}`))
     return undefined

@@ -70,7 +70,8 @@ export class Archive {
   }
 
   #blobName(digest: string): string {
-    const [inLayout, hex] = [`blobs/${digest.replace(':', '/')}`, digest.replace(/.*:/, '')]
+    const inLayout = `blobs/${digest.replace(':', '/')}`
+    const hex = digest.replace(/.*:/, '')
     return [inLayout, hex, `${hex}.manifest.json`].find((name) => this.#files.sizeOf(name) !== undefined) ?? inLayout
   }
 

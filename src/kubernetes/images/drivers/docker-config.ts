@@ -73,7 +73,8 @@ async function runHelper(program: string, registry: string, env: Environment, si
   // A helper may exit without reading; its exit status says what happened.
   running.child.stdin?.on('error', () => {}).end(registry === 'docker.io' ? 'https://index.docker.io/v1/' : registry)
   const answer = asObject(parseJson((await running).stdout))
-  const [username, secret] = [asString(answer['Username']), asString(answer['Secret'])]
+  const username = asString(answer['Username'])
+  const secret = asString(answer['Secret'])
   if (secret === '') return []
   return [username === '<token>' ? { identityToken: secret } : { username, password: secret }]
 }

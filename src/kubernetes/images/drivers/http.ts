@@ -14,7 +14,11 @@ import { errnoOf } from './files.js'
 import type { Settings } from './settings.js'
 import type { Chunks } from './tar.js'
 
-const [attemptsMax, firstBackoffMs, backoffMsMax, idleMsMax, redirectsMax] = [4, 250, 30_000, 30_000, 10]
+const attemptsMax = 4
+const firstBackoffMs = 250
+const backoffMsMax = 30_000
+const idleMsMax = 30_000
+const redirectsMax = 10
 /** A download that has received data has more to lose, so it outlasts an outage of about 15 s. */
 const resumeAttemptsMax = 7
 

@@ -34,7 +34,8 @@ export function entryOf(header: TarHeader): LayerEntry {
   const name = (sparseVersion(pax) && pax['GNU.sparse.name']) || header.name
   const type = entryTypes[header.type ?? '']
   if (type === undefined) throw invalidEntry(name, "has an unsupported type, such as GNU tar's old sparse format")
-  const [uid, gid] = [Number(pax['uid'] || header.uid), Number(pax['gid'] || header.gid)]
+  const uid = Number(pax['uid'] || header.uid)
+  const gid = Number(pax['gid'] || header.gid)
   if (![uid, gid, header.mode].every(Number.isInteger)) throw invalidEntry(name, 'has an invalid owner or mode')
   const seconds = pax['mtime'] ? Number(pax['mtime']) : header.mtime.getTime() / 1000
   const xattrs = Object.entries(pax).flatMap(([key, value]) => {
@@ -100,7 +101,8 @@ async function* sparsePieces(header: TarHeader, content: Chunks): AsyncGenerator
 
 /** One number on each line: how many regions there are, then each one's offset and length. It is padded to whole blocks. */
 async function readSparseMap(take: (most: number) => Promise<Uint8Array>): Promise<number[] | undefined> {
-  let [text, lines] = ['', 0]
+  let text = ''
+  let lines = 0
   while (text.length < sparseMapBytesMax) {
     const part = Buffer.from(await take(512 - (text.length % 512))).toString('latin1')
     text += part

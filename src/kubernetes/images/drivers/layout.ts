@@ -127,7 +127,8 @@ export class Layout {
     digest: string,
     fill: (writer: TreeWriter) => Promise<void>,
   ): Promise<void> {
-    const [temporary, staging] = [session.temporaryPath(), session.temporaryPath()]
+    const temporary = session.temporaryPath()
+    const staging = session.temporaryPath()
     try {
       for (const dir of [temporary, staging]) mkdirSync(dir)
       const writer = new TreeWriter(join(temporary, 'root'), staging, this.#ids, signal)

@@ -134,7 +134,8 @@ class LocalImageStore implements LayeredImageStore {
 
   /** Makes the built-in image, if `name` is in its registry, which does not exist. Its name is shared, and counts as imported. */
   async #assemble(operation: Operation, name: string): Promise<ReturnType<typeof findImage>> {
-    const [wanted, own] = [parseReference(name), parseReference(shellImage)]
+    const wanted = parseReference(name)
+    const own = parseReference(shellImage)
     if (wanted.registry !== own.registry) return undefined
     if (formatReference(wanted) !== formatReference(own)) throw new CodedError('ImageNotFound', `the only built-in image is ${shellImage}`)
     await this.#mutex.run(shellImage, operation.signal, async () => {

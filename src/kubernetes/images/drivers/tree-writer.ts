@@ -41,7 +41,8 @@ export interface TreeInfo {
 /** The directories of the image's unpacked layers, lowest first. */
 type LayerRoots = readonly string[]
 
-const [setuid, setgid] = [0o4000, 0o2000]
+const setuid = 0o4000
+const setgid = 0o2000
 /** Whiteouts are hard links to one device node. Filesystems limit the links to a file. */
 const linksPerWhiteout = 1000
 const run = (program: string, args: string[]) => promisify(execFile)(findTool(program) ?? program, args)
@@ -103,7 +104,8 @@ export class TreeWriter {
       if (item.kind === 'whiteout') return this.#makeWhiteout(target)
       if (item.kind === 'directory') {
         mkdirSync(target, 0o700)
-        return void this.#created.push({ path, type: 'directory', attributes: item.attributes })
+        this.#created.push({ path, type: 'directory', attributes: item.attributes })
+        return undefined
       }
       const { inode } = item
       const first = firstPaths.get(inode)
@@ -138,7 +140,8 @@ export class TreeWriter {
     const ids = this.#ids
     const xattrs: Xattr[] = []
     await forEachYielding(this.#created, this.#signal, ({ path, type, attributes: { uid, gid, xattrs: own = {} } }) => {
-      const [hasUid, hasGid] = [ids.has('uid', uid), ids.has('gid', gid)]
+      const hasUid = ids.has('uid', uid)
+      const hasGid = ids.has('gid', gid)
       if (!hasUid || !hasGid) this.info.ownersPreserved = false
       if (ids.canChown) lchownSync(pathIn(this.#root, path), hasUid ? uid : -1, hasGid ? gid : -1)
       if (type === 'file' || type === 'directory') for (const [name, value] of Object.entries(own)) xattrs.push([path, name, value])

@@ -26,7 +26,8 @@ export async function registryCertificates(env: Environment): Promise<Map<string
   const found = new Map<string, string>()
   for (const directory of await filesIn(certificateDirectories(env)))
     for (const path of (await filesIn([directory])).filter((file) => /[.](crt|cert|key)$/.test(file))) {
-      const [name, text] = [`${basename(directory)}/${basename(path)}`, await textOf(path)]
+      const name = `${basename(directory)}/${basename(path)}`
+      const text = await textOf(path)
       if (path.endsWith('.crt')) found.set(name, `${found.get(name) ?? ''}${text}\n`)
       else if (text && !found.has(name)) found.set(name, text)
     }

@@ -57,7 +57,8 @@ const distinct = (records: readonly DnsRecord[]): DnsRecord[] => [...new Map(rec
 
 /** In lower case. It is '' for the zone itself, and undefined outside it. */
 function relativeName(zone: Zone, name: string): string | undefined {
-  const [full, suffix] = [`.${name.toLowerCase()}`, `.${zone.name.toLowerCase()}`]
+  const full = `.${name.toLowerCase()}`
+  const suffix = `.${zone.name.toLowerCase()}`
   return full.endsWith(suffix) ? full.slice(1, -suffix.length) : undefined
 }
 

@@ -82,7 +82,8 @@ export function checkResizeFits(pod: Pod, others: readonly Pod[], node: Node): R
   const allocatable = node.status?.allocatable ?? {}
   const requests = podRequests(pod)
   for (const name of ['memory', 'cpu']) {
-    const [requested, capacity] = [requests[name] ?? Quantity.zero, Quantity.tryParse(allocatable[name]) ?? Quantity.zero]
+    const requested = requests[name] ?? Quantity.zero
+    const capacity = Quantity.tryParse(allocatable[name]) ?? Quantity.zero
     const amounts = `requested: ${formatAmount(name, requested)}, capacity: ${formatAmount(name, capacity)}`
     if (requested.cmp(capacity) > 0) return { reason: 'Infeasible', message: `Node didn't have enough capacity: ${name}, ${amounts}` }
   }

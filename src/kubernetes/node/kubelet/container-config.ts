@@ -168,7 +168,8 @@ function profileOf({ type, localhostProfile }: { type: string; localhostProfile?
 
 /** Merges the pod's and the container's security contexts. The container's takes precedence. */
 function securityOf(pod: Pod, container: Container, { config, info, volumes }: ContainerParts): ContainerSecurity {
-  const [podContext, own] = [pod.spec?.securityContext ?? {}, container.securityContext ?? {}]
+  const podContext = pod.spec?.securityContext ?? {}
+  const own = container.securityContext ?? {}
   const user = own.runAsUser ?? podContext.runAsUser
   const group = own.runAsGroup ?? podContext.runAsGroup
   const seccomp = own.seccompProfile ?? podContext.seccompProfile

@@ -183,7 +183,10 @@ function reportStartFailure(record: ContainerRecord, event: FailedEvent, now: nu
     return
   }
   record.retryAt = now + retryDelayMs(++record.failedStarts)
-  if (event.reason !== 'InvalidImageName' && event.reason !== 'ErrImageNeverPull') return void failed(`Error: ${event.message}`)
+  if (event.reason !== 'InvalidImageName' && event.reason !== 'ErrImageNeverPull') {
+    failed(`Error: ${event.message}`)
+    return
+  }
   const reason = event.reason === 'InvalidImageName' ? 'InspectFailed' : event.reason
   actions.push({ type: 'event', level: 'Warning', reason, message: event.message, container: record.name })
   failed(`Error: ${event.reason}`)

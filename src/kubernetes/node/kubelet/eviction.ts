@@ -138,7 +138,8 @@ export async function storageUsage(parts: KubeletParts, state: PodState) {
 /** A threshold applies to the machine, and to the part of the node that is not reserved (upstream's allocatableMemory.available). */
 function shortages(config: KubeletConfig, info: RuntimeInfo, podsMemoryBytes: number): Shortage[] {
   const size = capacityOf(config, info)
-  const [memory, disk] = [bytesOf(size['memory']), bytesOf(size['ephemeral-storage'])]
+  const memory = bytesOf(size['memory'])
+  const disk = bytesOf(size['ephemeral-storage'])
   const observations = [
     ['memory', 'MemoryPressure', info.memoryBytes, info.availableMemoryBytes],
     ['memory', 'MemoryPressure', memory, Math.max(0, memory - reservedOf(config, 'memory').toNumber() - podsMemoryBytes)],

@@ -126,7 +126,8 @@ function apply(state: PodState, event: PodEvent, now: number, actions: PodAction
         event.type === 'sandbox-failed'
           ? ['FailedCreatePodSandBox', 'create pod sandbox']
           : ['FailedPrepareDynamicResources', 'prepare dynamic resources']
-      return void actions.push({ type: 'event', level: 'Warning', reason, message: `Failed to ${what}: ${event.message}` })
+      actions.push({ type: 'event', level: 'Warning', reason, message: `Failed to ${what}: ${event.message}` })
+      return
     }
     case 'sandbox-abandoned':
       state.sandbox = 'none'

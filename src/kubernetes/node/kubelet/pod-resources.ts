@@ -65,7 +65,9 @@ export function needsPodGroup(pod: Pod): boolean {
 
 export function runtimeResources({ limits = {}, requests = {} }: ResourceRequirements = {}): ContainerResources {
   const millis = (text: string | undefined) => Number(Quantity.tryParse(text)?.milliValue() ?? 0)
-  const [memoryLimitBytes, cpuLimitMillis, cpuRequestMillis] = [bytesOf(limits['memory']), millis(limits['cpu']), millis(requests['cpu'])]
+  const memoryLimitBytes = bytesOf(limits['memory'])
+  const cpuLimitMillis = millis(limits['cpu'])
+  const cpuRequestMillis = millis(requests['cpu'])
   const hugePages = Object.entries(limits).flatMap(([name, text]) =>
     name.startsWith('hugepages-') ? [[name.slice('hugepages-'.length), bytesOf(text)] as const] : [],
   )

@@ -279,7 +279,9 @@ export class PodWorker {
   }
 
   #execute(action: PodAction): void {
-    const [parts, state, setup] = [this.#parts, this.state, this.#setup]
+    const parts = this.#parts
+    const state = this.state
+    const setup = this.#setup
     switch (action.type) {
       case 'set-up-volumes':
         return this.#inBackground(
@@ -402,7 +404,9 @@ export class PodWorker {
   }
 
   async #runSandbox(attempt: number): Promise<PodEvent> {
-    const [parts, state, setup] = [this.#parts, this.state, this.#setup]
+    const parts = this.#parts
+    const state = this.state
+    const setup = this.#setup
     if (this.#needsDevices) {
       await this.#allocateDevices()
       if (state.ending || state.terminal || this.#stopped) return { type: 'sandbox-abandoned' }

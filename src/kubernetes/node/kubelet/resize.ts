@@ -65,9 +65,13 @@ export function applyResize(state: PodState, event: ResizeEvent, now: number, ac
     if (!state.sandboxResize?.isRunning) return
     state.sandboxResize =
       event.message === undefined ? undefined : { isRunning: false, retryAt: now + backoff.syncMs, error: event.message }
-    if (event.message !== undefined) return void recordEvent('Warning', 'ResizeError', `Pod resize error: ${event.message}`)
+    if (event.message !== undefined) {
+      recordEvent('Warning', 'ResizeError', `Pod resize error: ${event.message}`)
+      return
+    }
     state.actual = state.allocated
-    return void recordEvent('Normal', 'ResizeCompleted', `Pod resize completed: ${describe(state)}`)
+    recordEvent('Normal', 'ResizeCompleted', `Pod resize completed: ${describe(state)}`)
+    return
   }
   if (event.type === 'container-resized') {
     const record = findNamed(state.containers, event.name)
@@ -177,7 +181,8 @@ function isOutdated(state: PodState, { phase, actual, inherited, allocated }: Co
 
 function needsRestart(state: PodState, record: ContainerRecord): boolean {
   const { name } = record
-  const [actual, allocated] = [withPodLimits(record.actual, record.inherited), withPodLimits(record.allocated, state.allocated)]
+  const actual = withPodLimits(record.actual, record.inherited)
+  const allocated = withPodLimits(record.allocated, state.allocated)
   const policies = containerSpec(state.pod, name)?.resizePolicy ?? []
   return policies.some(
     ({ resourceName, restartPolicy }) =>
@@ -196,7 +201,8 @@ function sameAmount(
   list: 'requests' | 'limits',
   name: Resizable,
 ): boolean {
-  const [one, other] = [a?.[list]?.[name], b?.[list]?.[name]]
+  const one = a?.[list]?.[name]
+  const other = b?.[list]?.[name]
   if (one === other) return true
   return one !== undefined && other !== undefined && Quantity.parse(one).cmp(Quantity.parse(other)) === 0
 }

@@ -51,7 +51,9 @@ export function podStatus(known: PodState, hostIp: string, now: number, previous
   if (state.rejected) return status
   const statuses = (...roles: string[]) =>
     state.containers.filter(({ role }) => roles.includes(role)).map((record) => containerStatus(state, record))
-  const [init, main, ephemeral] = [statuses('init', 'sidecar'), statuses('main').sort(byName), statuses('ephemeral').sort(byName)]
+  const init = statuses('init', 'sidecar')
+  const main = statuses('main').sort(byName)
+  const ephemeral = statuses('ephemeral').sort(byName)
   return {
     ...status,
     ...resourcesOf(state),

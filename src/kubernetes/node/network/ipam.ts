@@ -46,7 +46,8 @@ export function canonicalCidr(text: string): string | undefined {
 }
 
 export function isSubnetOf(range: string, outer: string): boolean {
-  const [part, whole] = [ipv4Range(range), ipv4Range(outer)]
+  const part = ipv4Range(range)
+  const whole = ipv4Range(outer)
   return part.base >= whole.base && part.base + part.size <= whole.base + whole.size
 }
 

@@ -174,7 +174,8 @@ export class Framework {
     if (nominated.length === 0) return this.filter(state, pod, node)
     const coming = nominated.filter((one) => one.uid !== pod.uid && one.priority >= pod.priority && !node.pods.has(one.uid))
     if (coming.length === 0) return this.filter(state, pod, node)
-    const [nodeWithNominated, stateWithNominated] = [node.clone(), state.clone()]
+    const nodeWithNominated = node.clone()
+    const stateWithNominated = state.clone()
     for (const one of coming) {
       nodeWithNominated.add(one)
       this.#addPod(stateWithNominated, pod, one, nodeWithNominated)

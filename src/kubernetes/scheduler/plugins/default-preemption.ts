@@ -118,7 +118,8 @@ function findCandidates(
   const { minCandidateNodesPercentage = 10, minCandidateNodesAbsolute = 100 } = handle.args?.DefaultPreemption ?? {}
   const wanted = Math.min(nodes.length, Math.max(Math.floor((nodes.length * minCandidateNodesPercentage) / 100), minCandidateNodesAbsolute))
   const offset = nodes.length > 0 ? handle.random.below(nodes.length) : 0
-  const [sparing, violating]: [Candidate[], Candidate[]] = [[], []]
+  const sparing: Candidate[] = []
+  const violating: Candidate[] = []
   for (let i = 0; i < nodes.length; i++) {
     const node = snapshot.get(nodes[(offset + i) % nodes.length]?.name ?? '')
     if (!node) continue
@@ -135,7 +136,9 @@ function findCandidates(
 function selectVictims(handle: Handle, cycleState: CycleState, pod: PodInfo, original: NodeInfo): Candidate | Status {
   const lowerPriority = [...original.pods.values()].filter(({ priority }) => priority < pod.priority)
   if (lowerPriority.length === 0) return unresolvable('No preemption victims found for incoming pod')
-  const [state, node, budgets] = [cycleState.clone(), original.clone(), budgetsOf(handle)]
+  const state = cycleState.clone()
+  const node = original.clone()
+  const budgets = budgetsOf(handle)
   const removePod = (other: PodInfo) => {
     node.remove(other.uid)
     handle.removePod(state, pod, other, node)

@@ -161,7 +161,8 @@ function podMayHelp(handle: Handle, pod: PodInfo, event: ClusterEvent): boolean 
     other !== undefined &&
     (pod.requiredAntiAffinity.some((term) => term.matches(other, handle.namespaceLabels(other.namespace))) ||
       other.requiredAntiAffinity.some((term) => term.matches(pod, own)))
-  const [old, now] = [event.old && podInfoOf(event.old), event.pod && podInfoOf(event.pod)]
+  const old = event.old && podInfoOf(event.old)
+  const now = event.pod && podInfoOf(event.pod)
   // A pod with affinity to itself can be scheduled anywhere once the last matching pod is gone.
   return (near(now) !== near(old) && (near(now) || near(pod))) || (apart(old) && !apart(now))
 }
@@ -170,7 +171,8 @@ function podMayHelp(handle: Handle, pod: PodInfo, event: ClusterEvent): boolean 
 function nodeMayHelp(pod: PodInfo, event: ClusterEvent): boolean {
   if (event.type !== 'Node' || !event.node) return false
   const labels = (node: Node | undefined) => node?.metadata.labels ?? {}
-  const [before, now] = [labels(event.old), labels(event.node)]
+  const before = labels(event.old)
+  const now = labels(event.node)
   if (pod.requiredAffinity.some(({ topologyKey: key }) => Object.hasOwn(now, key) && (!event.old || now[key] !== before[key]))) return true
   if (pod.requiredAntiAffinity.some(({ topologyKey: key }) => !event.old || now[key] !== before[key])) return true
   // Existing pods' anti-affinity may have rejected the pod, and any new node or domain may be free of those pods.

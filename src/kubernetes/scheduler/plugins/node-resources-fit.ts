@@ -87,6 +87,7 @@ function couldHold(node: Node, { requests }: PodInfo, isDelegated: IsDelegated):
 
 /** Reports whether no resource that the pod needs has increased. */
 function hasNoMoreCapacity(old: Node, node: Node, { requests }: PodInfo): boolean {
-  const [before, now] = [resourcesOf(old.status?.allocatable), resourcesOf(node.status?.allocatable)]
+  const before = resourcesOf(old.status?.allocatable)
+  const now = resourcesOf(node.status?.allocatable)
   return ['pods', ...requests.keys()].every((name) => (now.get(name) ?? 0) <= (before.get(name) ?? 0))
 }

@@ -192,10 +192,8 @@ function podMayHelp(handle: Handle, pod: PodInfo, event: ClusterEvent): boolean 
   const other = event.pod ?? event.old
   if (!other || (other.metadata.namespace ?? '') !== pod.namespace) return false
   return constraintsOf(handle, pod, 'DoNotSchedule').some(({ query }) => {
-    const [was, is] = [
-      event.old && matchesLabels(query, event.old.metadata.labels),
-      event.pod && matchesLabels(query, event.pod.metadata.labels),
-    ]
+    const was = event.old && matchesLabels(query, event.old.metadata.labels)
+    const is = event.pod && matchesLabels(query, event.pod.metadata.labels)
     return (was ?? false) !== (is ?? false)
   })
 }
@@ -204,11 +202,10 @@ function podMayHelp(handle: Handle, pod: PodInfo, event: ClusterEvent): boolean 
 function nodeMayHelp(handle: Handle, pod: PodInfo, event: ClusterEvent): boolean {
   if (event.type !== 'Node') return false
   const constraints = constraintsOf(handle, pod, 'DoNotSchedule')
-  const [old, now] = [event.old?.metadata.labels ?? {}, event.node?.metadata.labels ?? {}]
-  const [hadKeys, hasAllKeys] = [
-    event.old !== undefined && hasKeys(old, constraints),
-    event.node !== undefined && hasKeys(now, constraints),
-  ]
+  const old = event.old?.metadata.labels ?? {}
+  const now = event.node?.metadata.labels ?? {}
+  const hadKeys = event.old !== undefined && hasKeys(old, constraints)
+  const hasAllKeys = event.node !== undefined && hasKeys(now, constraints)
   if (event.old && event.node)
     return event.action === 'UpdateTaint' || hadKeys !== hasAllKeys || (hasAllKeys && constraints.some(({ key }) => old[key] !== now[key]))
   return hadKeys || hasAllKeys

@@ -25,7 +25,8 @@ export function splitByBudgets<T>(
   podsOf: (victim: T) => readonly PodInfo[],
   budgets: readonly Budget[],
 ): { readonly violating: readonly T[]; readonly sparing: readonly T[] } {
-  const [violating, sparing]: [T[], T[]] = [[], []]
+  const violating: T[] = []
+  const sparing: T[] = []
   for (const victim of victims) {
     if (podsOf(victim).some((pod) => isViolation(pod, budgets))) violating.push(victim)
     else sparing.push(victim)

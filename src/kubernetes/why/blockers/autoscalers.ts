@@ -127,7 +127,8 @@ async function overwrittenReplicas(inquiry: Inquiry, { metadata }: ApiObject, ob
   const countOf = ({ changes }: WriteRecord) => changes.find(({ path }) => path === 'spec.replicas')?.value
   const writes = (await inquiry.writes(object))?.records.filter((one) => one.uid === metadata.uid && countOf(one) !== undefined) ?? []
   const at = writes.findLastIndex(({ outside }, i) => outside && writes[i - 1]?.read?.kind === autoscalerType.kind)
-  const [before, write] = [writes[at - 1], writes[at]]
+  const before = writes[at - 1]
+  const write = writes[at]
   if (!before || !write || inquiry.nowMs - write.timeMs > windowMs) return undefined
   return `${write.manager ?? write.actor} (${write.user}) set spec.replicas to ${countOf(write)} after the autoscaler had set it to ${countOf(before)}`
 }

@@ -9,7 +9,8 @@ import { claimUsers, hostPath, provisionerOf, provisionerWork, volumeNamed } fro
 
 export const expansionRule: Rule<PersistentVolumeClaim> = async (inquiry, claim, object) => {
   const { spec, status } = claim
-  const [wanted, size] = [spec?.resources?.requests?.['storage'], status?.capacity?.['storage']]
+  const wanted = spec?.resources?.requests?.['storage']
+  const size = status?.capacity?.['storage']
   if (status?.phase !== 'Bound' || !wanted || !size || Quantity.parse(wanted).cmp(Quantity.parse(size)) <= 0) return []
   const finding = { object, reason: 'Resizing', message: `has ${size} of the requested ${wanted}` }
   const error = status.conditions?.find(({ type }) => type.endsWith('ResizeError'))

@@ -78,7 +78,8 @@ async function budgetsOf(inquiry: Inquiry, { metadata }: Pod): Promise<PodDisrup
 
 async function refusedEviction(inquiry: Inquiry, pod: Pod): Promise<Finding[]> {
   const budgets = ignoresBudgets(pod) ? [] : await budgetsOf(inquiry, pod)
-  const [object, refusal] = [named(core('Pod'), pod), `cannot be evicted from ${pod.spec?.nodeName}`]
+  const object = named(core('Pod'), pod)
+  const refusal = `cannot be evicted from ${pod.spec?.nodeName}`
   if (budgets.length > 1) {
     const message = `${refusal}, because more than one PodDisruptionBudget selects it: ${listed(budgets.map(({ metadata }) => metadata.name))}`
     return [{ object, reason: 'BudgetOverlap', message, stuck: true }]

@@ -32,7 +32,8 @@ async function mispublished(inquiry: Inquiry, { metadata, spec }: Service, publi
   if (!(await inquiry.list(core('Pod'), metadata.namespace ?? ''))) return []
   const serves = (pod: Pod): boolean => isActive(pod) && Boolean(spec?.publishNotReadyAddresses ? pod.status?.podIP : isReady(pod))
   const pods = await selectedPods(inquiry, metadata.namespace ?? '', { matchLabels: spec?.selector ?? {} })
-  const [ready, known] = [new Set(pods.filter(serves).map((pod) => pod.metadata.name)), new Set(published)]
+  const ready = new Set(pods.filter(serves).map((pod) => pod.metadata.name))
+  const known = new Set(published)
   return [
     ...[...ready].filter((name) => !known.has(name)),
     ...[...known].filter((name) => !ready.has(name) && !spec?.publishNotReadyAddresses),

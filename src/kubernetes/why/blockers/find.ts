@@ -50,7 +50,8 @@ export async function findBlockers(
       return []
     }
     const inquiry = inquiryAt([...path, key])
-    const [isAsked, isTerminating] = [path.length === 0, target.metadata.deletionTimestamp !== undefined]
+    const isAsked = path.length === 0
+    const isTerminating = target.metadata.deletionTimestamp !== undefined
     inquiry.checked(isTerminating ? 'its deletion' : (subjects[`${name.group}/${name.kind}`] ?? 'its status'))
     const found: Finding[] = []
     for (const rule of isTerminating ? [terminationRule] : rulesFor(name, isAsked))
@@ -84,7 +85,8 @@ export const explainAbsence = async (view: ClusterView, object: ObjectName): Pro
   Promise.all((await mistakenOwner(view, object)).map((finding) => toBlocker(view, finding)))
 
 function rulesFor({ group, kind }: ObjectName, isAsked: boolean): readonly Rule<never>[] {
-  const [shared, own] = [rules[`${group}/${kind}`], ownRules[`${group}/${kind}`]]
+  const shared = rules[`${group}/${kind}`]
+  const own = ownRules[`${group}/${kind}`]
   if (!isAsked) return shared ?? []
   return [...(shared || own ? [...(shared ?? []), ...(own ?? [])] : [fallbackRule]), leftoverRule]
 }

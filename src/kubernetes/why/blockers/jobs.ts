@@ -77,7 +77,8 @@ async function lastFailure(inquiry: Inquiry, pods: readonly Pod[]): Promise<Find
 }
 
 export const finishedJobRule: Rule<Job> = async (inquiry, job, object) => {
-  const [end, ttl] = [endOf(job), job.spec?.ttlSecondsAfterFinished]
+  const end = endOf(job)
+  const ttl = job.spec?.ttlSecondsAfterFinished
   if (end && ttl !== undefined && msOf(end.lastTransitionTime) + ttl * 1000 <= inquiry.nowMs) {
     const awaits: Work[] = [{ component: 'ttl-after-finished-controller', kinds: [], due: 'time' }]
     return [{ object, reason: 'NotDeleted', message: 'is past its ttlSecondsAfterFinished, and has not been deleted yet', awaits }]

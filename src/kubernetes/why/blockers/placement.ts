@@ -83,7 +83,8 @@ async function volumeObstacles(inquiry: Inquiry, { pod, namespace }: PodInfo, no
     const object = { ...core('PersistentVolume'), namespace: '', name: claim.spec?.volumeName ?? '' }
     const volume = object.name && (await inquiry.get<PersistentVolume>(object))
     if (typeof volume !== 'object') continue
-    const [required, zones] = [volume.spec?.nodeAffinity?.required, zonesOf(volume.metadata.labels)]
+    const required = volume.spec?.nodeAffinity?.required
+    const zones = zonesOf(volume.metadata.labels)
     const admits = (node: NodeView): boolean => reaches(node, volume) && isInZones(node.labels, zones)
     const limits = zones.map(({ key, values }) => `the label ${key}=${values.join('__')}`)
     if (required) limits.unshift(`the node affinity ${nodeSelectorText(required)}`)

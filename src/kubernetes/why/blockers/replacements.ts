@@ -100,7 +100,8 @@ export async function evictingTaints(inquiry: Inquiry, { spec }: Pod): Promise<F
 
 /** Why the pod's node would not admit one more pod like it. */
 async function misfits(inquiry: Inquiry, pod: Pod): Promise<Finding[]> {
-  const [info, name] = [podInfoOf(pod), pod.spec?.nodeName ?? '']
+  const info = podInfoOf(pod)
+  const name = pod.spec?.nodeName ?? ''
   const layout = await layoutOf(inquiry, info.namespace)
   const view = layout?.nodes.find((one) => one.name === name)
   if (!view) return layout ? [missing(nodeNamed(name))] : []

@@ -45,7 +45,8 @@ export const volumeRule: Rule<PersistentVolume> = async (inquiry, volume, object
         message: `${released}. With the reclaim policy Retain, no claim binds it until its claimRef is removed`,
       },
     ]
-  const [driver, stuck] = [provisionerOf(volume), isOverdue(inquiry, lastPhaseTransitionTime)]
+  const driver = provisionerOf(volume)
+  const stuck = isOverdue(inquiry, lastPhaseTransitionTime)
   return [
     { object, reason: 'Released', message: `${released}, and waits for ${driver} to delete it`, stuck, awaits: provisionerWork(driver) },
   ]

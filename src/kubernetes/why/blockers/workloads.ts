@@ -143,7 +143,8 @@ async function namesakes(inquiry: Inquiry, set: ApiObject, { kind, namespace, na
   const { replicas = 1, ordinals, selector } = (set as StatefulSet).spec ?? {}
   return ((await inquiry.list<Pod>(core('Pod'), namespace)) ?? []).flatMap((pod) => {
     const [, parent, ordinal] = /^(.+)-(0|[1-9]\d*)$/.exec(pod.metadata.name) ?? []
-    const [index, owner] = [Number(ordinal) - (ordinals?.start ?? 0), controllerOf(pod)]
+    const index = Number(ordinal) - (ordinals?.start ?? 0)
+    const owner = controllerOf(pod)
     const isOwn = owner ? owner.uid === set.metadata.uid : matchesLabels(queryOf(selector), pod.metadata.labels)
     if (parent !== name || index < 0 || index >= replicas || isOwn) return []
     const message = 'has a name that the StatefulSet needs, but the StatefulSet does not control it'

@@ -31,7 +31,8 @@ function unlikeness(wanted: string, name: string): number | undefined {
   const edits = Math.abs(wanted.length - name.length) > allowed ? allowed + 1 : distance(wanted, name)
   if (edits <= allowed && edits < wanted.length) return edits
   // The names are also related if one only adds a prefix or a suffix, such as a Helm release's name, to the other.
-  const [a, b] = [`-${wordsOf(wanted).join('-')}-`, `-${wordsOf(name).join('-')}-`]
+  const a = `-${wordsOf(wanted).join('-')}-`
+  const b = `-${wordsOf(name).join('-')}-`
   return a.includes(b) || b.includes(a) ? allowed + Math.abs(a.length - b.length) : undefined
 }
 

@@ -100,7 +100,8 @@ export const textBeside = (site: Site, path: string): string | undefined => {
 export const referencedType =
   (fallback: Partial<Type> = {}) =>
   (site: Site): Type | undefined => {
-    const [kind = fallback.kind, apiVersion] = [textBeside(site, 'kind') || undefined, textBeside(site, 'apiVersion')]
+    const kind = textBeside(site, 'kind') || fallback.kind
+    const apiVersion = textBeside(site, 'apiVersion')
     const group = apiVersion ? groupOf(apiVersion) : (textBeside(site, 'apiGroup') ?? textBeside(site, 'group') ?? fallback.group ?? '')
     return kind ? { group, kind } : undefined
   }

@@ -100,7 +100,8 @@ export function createFeed(context: Context, link: EtcdLink, responses: Response
     },
     close,
     from(revision) {
-      let [low, high] = [0, cache.length]
+      let low = 0
+      let high = cache.length
       while (low < high) {
         const middle = (low + high) >> 1
         if ((cache[middle] as Change).revision < revision) low = middle + 1

@@ -33,7 +33,8 @@ export class Credentials {
   }
 
   check(secret = ''): void {
-    const [given, expected] = [Buffer.from(secret), Buffer.from(this.token)]
+    const given = Buffer.from(secret)
+    const expected = Buffer.from(this.token)
     if (given.length !== expected.length || !timingSafeEqual(given, expected))
       throw new CodedError('Unauthorized', 'The token is missing or wrong. Open the URL that "troupe dashboard" prints')
   }

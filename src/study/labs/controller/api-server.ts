@@ -97,7 +97,8 @@ export class ApiServer {
    */
   async progress(writes?: number): Promise<string | undefined> {
     const { after, now } = this.#context
-    const [start, goal] = [now(), this.#store.revision + (writes ?? Number.POSITIVE_INFINITY)]
+    const start = now()
+    const goal = this.#store.revision + (writes ?? Number.POSITIVE_INFINITY)
     while (workLeft(this.#store.objects) && this.#store.revision < goal) {
       const leftMs = Math.max(start, this.#watches.resumeAt) + convergeMs - now()
       if (leftMs <= 0) return workLeft(this.#store.objects)

@@ -64,7 +64,10 @@ export class SpecHistory {
     const { name, specs } = this.#databases.get(pod.owner) ?? {}
     if (!name || !specs) return undefined
     const index = specs.findIndex((spec) => wants(name, spec, pod) === (action === 'created'))
-    if (index >= 0) return void specs.splice(0, index)
+    if (index >= 0) {
+      specs.splice(0, index)
+      return undefined
+    }
     return `No going back: Pod ${pod.name} of version ${pod.version} was ${action}, against ${JSON.stringify(specs[0])} and every later spec`
   }
 }

@@ -8,7 +8,8 @@ import type { Move, Plan } from './runners.js'
 async function duel(adversary: Adversary): Promise<void> {
   const { network, random, servers } = adversary
   const rivals = adversary.others().slice(0, random.pick([2, 2, 2, 3]))
-  const [crashChance, lateChance] = [random.pick([0, 0, 0.15, 0.4]), random.pick([0, 0.2, 0.4])]
+  const crashChance = random.pick([0, 0, 0.15, 0.4])
+  const lateChance = random.pick([0, 0.2, 0.4])
   const areApart = random.chance(0.6)
   for (let round = random.between(1, 3); round > 0; round--) {
     for (const rival of rivals) await network.timeOut(rival)
@@ -177,7 +178,8 @@ export async function longOutage({ network, servers }: Adversary): Promise<void>
 export function randomWalk(act?: Move): Move {
   return async (adversary) => {
     const { network, random, servers } = adversary
-    const [timerChance, crashChance] = [random.pick([0.03, 0.1]), random.pick([0, 0.03])]
+    const timerChance = random.pick([0.03, 0.1])
+    const crashChance = random.pick([0, 0.03])
     for (let i = act ? 100 : 50; i > 0; i--) {
       const flight = random.pick(random.chance(0.1) ? network.old() : network.fresh())
       const [leader] = adversary.leaders()

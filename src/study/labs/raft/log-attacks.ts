@@ -110,7 +110,8 @@ async function divergingLogs(adversary: Adversary): Promise<void> {
 export async function comeback(adversary: Adversary): Promise<void> {
   const { random, minority } = adversary
   const [leader = '', rival = '', ...rest] = adversary.others()
-  const [allies, voters] = [rest.slice(0, minority - 1), rest.slice(minority - 1)]
+  const allies = rest.slice(0, minority - 1)
+  const voters = rest.slice(minority - 1)
   await adversary.elect(leader, rest)
   if (random.chance(0.5)) await commit(adversary, leader, [rival, ...rest])
   await submit(adversary, leader, random.between(2, 5))

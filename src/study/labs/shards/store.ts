@@ -98,7 +98,8 @@ export class ShardedStore {
   async #configure(name: string, config: Config): Promise<void> {
     for (;;)
       try {
-        return void (await ask(this.#system, name, 'configure', config))
+        await ask(this.#system, name, 'configure', config)
+        return
       } catch (error) {
         const code = codeOf((error as Error).cause)
         if (code !== 'ActorDown' && code !== 'ActorNotRunning') throw error

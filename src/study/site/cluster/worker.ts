@@ -37,7 +37,10 @@ function check({ yaml }: CheckRequest): Promise<void> {
 }
 
 addEventListener('message', ({ data }: MessageEvent<Command | CheckRequest | 'drawn'>) => {
-  if (data !== 'drawn') return void (data.type === 'check' ? check(data) : player.send(data)).catch(reportError)
+  if (data !== 'drawn') {
+    void (data.type === 'check' ? check(data) : player.send(data)).catch(reportError)
+    return
+  }
   isPageReady = true
   flush()
 })

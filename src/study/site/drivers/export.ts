@@ -33,7 +33,8 @@ async function writeSite(dir: string, files: ReadonlyMap<string, string>): Promi
   const lines = [...files].map(([name, content]) => lineOf(name, content))
   const known = new Set([...(earlier ?? []), ...lines])
   const knownNames = new Set([...known].map((line) => line.split('  ')[1]))
-  const [conflicts, outdated] = [earlier ? [] : [manifestFile], [] as string[]]
+  const conflicts = earlier ? [] : [manifestFile]
+  const outdated = [] as string[]
   // Where the file system ignores case, Index.html is index.html.
   for (const name of existing.filter((one) => knownNames.has(one.toLowerCase()))) {
     const content = await contentOf(join(dir, name))

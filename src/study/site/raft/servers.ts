@@ -45,7 +45,8 @@ const hasStopped = ({ trace }: Run, name: string): boolean =>
 
 /** The length of the log's prefix that contains the applied commands. Entries without a command are skipped. */
 function appliedLength(log: readonly LogEntry[], applied: readonly string[]): number {
-  let [length, count] = [0, 0]
+  let length = 0
+  let count = 0
   for (const [i, { value }] of log.entries()) {
     if (value === '') continue
     if (value !== applied[count++]) break

@@ -82,7 +82,8 @@ function roleOf(value: unknown): Role | undefined {
 
 function roleIn(fields: readonly Field[]): Role | undefined {
   const flag = (pattern: RegExp) => find(fields, pattern, (value) => (typeof value === 'boolean' ? value : undefined))
-  const [isLeader, isCandidate] = [flag(/^(is|am)?lead(er|ing)$/), flag(/^(is|am)?candidate$/)]
+  const isLeader = flag(/^(is|am)?lead(er|ing)$/)
+  const isCandidate = flag(/^(is|am)?candidate$/)
   const role = find(fields, names.role, roleOf) ?? (isLeader ? 'leader' : isCandidate ? 'candidate' : undefined)
   if (role || isLeader === undefined) return role
   return isCandidate === undefined ? 'notLeader' : 'follower'

@@ -29,7 +29,8 @@ export function Grade({ lab: { tests }, session, onChoose }: Props & { onChoose(
   // A score needs every test, and says nothing about other code.
   if (grade?.code !== session.code || results.length < tests.length) return null
   const rows = tests.flatMap((test, i) => (results[i] ? [{ ...test, ...results[i], score: scoreOf(test.points, results[i]) }] : []))
-  const [score, maxScore] = [sum(rows.map((row) => row.score)), sum(rows.map((row) => row.points))]
+  const score = sum(rows.map((row) => row.score))
+  const maxScore = sum(rows.map((row) => row.points))
   return (
     <section ref={strip} class={`grade ${score === maxScore ? 'ok' : 'warn'}`} aria-label="Grade">
       <header>

@@ -51,7 +51,8 @@ export class Sandbox {
   #start(key: string) {
     const frame = Object.assign(document.createElement('iframe'), { hidden: true, src: 'sandbox.html' })
     frame.sandbox.add('allow-scripts')
-    const [requests, status] = [new MessageChannel(), new MessageChannel()]
+    const requests = new MessageChannel()
+    const status = new MessageChannel()
     const fail = (error: Error): void => void (this.#running?.frame === frame && this.stop(error))
     const noStart = setTimeout(
       () => fail(new Error('The worker did not start. The server must allow this site to show sandbox.html in a frame.')),

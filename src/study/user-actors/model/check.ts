@@ -81,8 +81,13 @@ export async function checkModel(definition: SystemDefinition, options: CheckOpt
     describeScope,
     ...environment
   } = options
-  const [evidence, runOn] = [new Evidence(definition), new RunOn()]
-  let [runs, steps, inconclusive, withFaults, reason] = [0, 0, 0, 0, '']
+  const evidence = new Evidence(definition)
+  const runOn = new RunOn()
+  let runs = 0
+  let steps = 0
+  let inconclusive = 0
+  let withFaults = 0
+  let reason = ''
   let isCutShort = false
   // The default order comes first, because a failure there is the easiest to understand.
   for (const schedule of [...schedules, '', ...Array.from({ length: seeds }, (_, i) => i + 1)]) {

@@ -33,7 +33,8 @@ export function hiddenChanges({ hiddenValues = {} }: SystemDefinition, { world, 
     const earlier = previous?.world.slots[index]?.snapshot
     if (earlier === snapshot) return []
     return Object.entries(hiddenValues).flatMap(([key, describe]) => {
-      const [before, after] = [earlier?.values[key], snapshot.values[key]]
+      const before = earlier?.values[key]
+      const after = snapshot.values[key]
       const text = describe !== true && canonical(before) !== canonical(after) && describe(before, after, actor)
       return text ? [{ actor, text }] : []
     })

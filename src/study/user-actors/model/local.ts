@@ -229,7 +229,8 @@ const stepsOf = (local: Local): Map<string, LocalStep> => (local.steps ??= new M
 export const withoutNotes = (effects: readonly Effect[]): Effect[] => effects.filter(({ type }) => type !== 'log' && type !== 'recorded')
 
 function areSame(first: readonly Effect[], second: readonly Effect[]): boolean {
-  const [ones, others] = [withoutNotes(first), withoutNotes(second)]
+  const ones = withoutNotes(first)
+  const others = withoutNotes(second)
   return ones.length === others.length && ones.every((one, i) => isSame(one, others[i] as Effect))
 }
 

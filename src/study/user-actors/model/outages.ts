@@ -117,7 +117,8 @@ export class OutageChain {
 
   /** Takes the last step again, so that the outage stops its messages. */
   async #silence(next: Position, outage: Choice): Promise<Position | undefined> {
-    const [model, before] = [this.#model, next.previous as Position]
+    const model = this.#model
+    const before = next.previous as Position
     const again = (from: Position, id: string | undefined): Awaitable<Position> | undefined => {
       const choice = from.choices.find((one) => one.id === id)
       return choice && model.take(from, choice)

@@ -224,7 +224,10 @@ export class Process {
     if (this.#exited) return
     if (type === 'result' || type === 'failure' || isOption(message)) return this.#calls.get(id)?.(message)
     if (type === 'monitor') return this.#monitors[id]?.({ type: method as 'up' | 'down', address: { role, name: from, incarnation } })
-    if (!this.#instance) return void this.#early.push(message)
+    if (!this.#instance) {
+      this.#early.push(message)
+      return
+    }
     const received = { from: { role, name: from, incarnation } } as Received
     if (type === 'cast') return this.#instance.casts?.[method]?.(message.payload, received)
     const reply = (as: 'result' | 'failure', value: unknown): void =>
@@ -252,7 +255,8 @@ export class Process {
   }
 
   #context(): WorkerContext {
-    const [name, incarnation] = [this.#name, this.#incarnation]
+    const name = this.#name
+    const incarnation = this.#incarnation
     const clocks = new Map<string, Clock>()
     const log = ({ at: _, ...record }: LogRecord): void => this.emit({ type: 'log', record })
     return {

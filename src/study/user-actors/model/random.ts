@@ -140,7 +140,8 @@ function ratesOf(budget: Budget, random: Random): Budget {
 function priorities(random: Random): (choice: Choice) => number {
   const mode = random.pick(['message', 'message', 'kind', 'link'] as const)
   // A duplicate has the serial number of its original, and should not follow it at once.
-  const [inOrder, loose] = [new Map<string | number, number>(), new Map<string | number, number>()]
+  const inOrder = new Map<string | number, number>()
+  const loose = new Map<string | number, number>()
   return ({ type, flight }) => {
     if (type === 'restart' || type === 'heal') return random.float() * random.float()
     if (type === 'extend') return 3 * random.float()

@@ -145,7 +145,8 @@ export class Transition {
         return
       case 'end':
         if (hasEventually(this.#rules.definition)) world.convergence = startConvergence(at)
-        return void Object.assign(world, { calmAt: at, budget: noBudget, rules: [] })
+        Object.assign(world, { calmAt: at, budget: noBudget, rules: [] })
+        return undefined
       case 'extend':
         return this.#extend()
       default:
@@ -226,7 +227,10 @@ export class Transition {
       this.#fault(message.from, `${message.method} to ${message.to} overtakes an earlier message`)
     }
     const { local, serving } = this.#slot(message.to)
-    if (!local) return void this.events.push({ type: 'note', actor: message.to, detail: `${message.method} from ${message.from} is lost` })
+    if (!local) {
+      this.events.push({ type: 'note', actor: message.to, detail: `${message.method} from ${message.from} is lost` })
+      return undefined
+    }
     if (isCopy) this.#rules.evidence.acted.add('duplicates')
     if (cost === 'reorders') this.#rules.evidence.acted.add(cost)
     if (message.type === 'call') this.#draft(message.to).serving = [...serving, message]
@@ -292,26 +296,33 @@ export class Transition {
       case 'send':
         return this.#send(effect.message)
       case 'store':
-        return void (slot.stored = effect.stored)
+        slot.stored = effect.stored
+        return
       case 'timer':
         evidence.timer(effect.site, 'set')
-        return void (slot.timers = withTimer(timers, { id: effect.id, site: effect.site, ms: effect.ms, due: world.now + effect.ms }))
+        slot.timers = withTimer(timers, { id: effect.id, site: effect.site, ms: effect.ms, due: world.now + effect.ms })
+        return
       case 'cancel':
         for (const { id, site } of timers) if (id === effect.id) evidence.timer(site, 'cancelled')
-        return void (slot.timers = timers.filter(({ id }) => id !== effect.id))
+        slot.timers = timers.filter(({ id }) => id !== effect.id)
+        return
       case 'monitor':
         slot.monitors = [...monitors, effect]
         return this.#slot(effect.name).local && this.#notify(name, effect, 'up')
       case 'exit':
         return this.#exit(name, effect.reason, 0)
       case 'log':
-        return void this.events.push(effect)
+        this.events.push(effect)
+        return
       case 'warning':
-        return void (world.warnings = [...new Set([...world.warnings, effect.text])])
+        world.warnings = [...new Set([...world.warnings, effect.text])]
+        return
       case 'unchecked':
-        return void (world.unchecked = [...new Set([...world.unchecked, effect.text])])
+        world.unchecked = [...new Set([...world.unchecked, effect.text])]
+        return
       case 'refused':
-        return void (world.refused ??= effect.text)
+        world.refused ??= effect.text
+        return
       default:
         return this.#performForScenario(effect)
     }
@@ -322,7 +333,8 @@ export class Transition {
     const { evidence, longestMs } = this.#rules
     switch (effect.type) {
       case 'asked':
-        return void (world.asked = [...world.asked, effect.text])
+        world.asked = [...world.asked, effect.text]
+        return
       case 'recorded':
         return // Only explanations read it.
       case 'offer':
@@ -333,19 +345,23 @@ export class Transition {
         return this.#slot(effect.name).local && this.#exit(effect.name, { type: 'killed', message: 'killed by the scenario' }, 0)
       case 'restart':
         this.#stop(effect.name, { type: 'shutdown', message: 'restarted by the scenario' })
-        return void (this.#draft(effect.name).restart = { due: world.now, by: world.now, after: undefined })
+        this.#draft(effect.name).restart = { due: world.now, by: world.now, after: undefined }
+        return
       case 'fault':
         world.rules = [...world.rules, { name: effect.name, spec: effect.spec, description: effect.description, draws: 0 }]
         evidence.injected(effect.description, 0)
         if (effect.spec.type === 'delay' && hidesDelays(this.#rules.definition)) return
         return this.#fault(effect.name, `${effect.spec.type} ${effect.spec.id}`)
       case 'heal':
-        return void (world.rules = world.rules.filter((rule) => rule.name !== effect.name || rule.spec.id !== effect.id))
+        world.rules = world.rules.filter((rule) => rule.name !== effect.name || rule.spec.id !== effect.id)
+        return
       case 'returned':
         if (effect.hasHistory && world.unchecked.length === 0) evidence.histories++
-        return void (world.returned = { faultsEndAt: world.now + longestMs, value: effect.value })
+        world.returned = { faultsEndAt: world.now + longestMs, value: effect.value }
+        return
       case 'failed':
-        return void (world.failure ??= effect.verdict)
+        world.failure ??= effect.verdict
+        return
       default:
         return unreachable(effect)
     }

@@ -26,7 +26,8 @@ export function authority(): SigningPair {
 
 /** A CertificateSigningRequest for a kubelet's client certificate. */
 function kubeletRequest(signerName: string): object {
-  const [utf8String, noAttributes] = [0x0c, derValue(0xa0)]
+  const utf8String = 0x0c
+  const noAttributes = derValue(0xa0)
   const part = (oid: string, text: string) => derValue(derTags.set, derSequence(derOid(oid), derValue(utf8String, encoder.encode(text))))
   const subject = derSequence(part('2.5.4.10', 'system:nodes'), part('2.5.4.3', 'system:node:joining'))
   const request = derSequence(derSequence(derInteger(Uint8Array.of(0)), subject, publicKey, noAttributes), ed25519, derBits(placeholder))

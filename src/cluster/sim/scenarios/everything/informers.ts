@@ -58,7 +58,8 @@ function startInformer({ sim, log, components, fail }: Run, view: View): () => P
    * `listsBeforeRestore` counts the lists that began before the store's latest restore from a backup. Such a list may contain changes that
    * the restore has discarded, so the informer is not checked until it has a newer list.
    */
-  let [restores, listsBeforeRestore] = [0, 0]
+  let restores = 0
+  let listsBeforeRestore = 0
   const timer = context.clock.every(checkEveryMs, () => {
     const { resourceVersion, listSeen, listsAsked } = informer.progress()
     if (log.restores !== restores) [restores, listsBeforeRestore] = [log.restores, listsAsked]

@@ -81,7 +81,8 @@ export class Readers {
 
   async #read(): Promise<void> {
     const { sim, log } = this.#run
-    const [random, { signal }] = [this.#random, this.#stopped]
+    const random = this.#random
+    const { signal } = this.#stopped
     // Any request may fail under the faults.
     const tolerate = (error: unknown): undefined => void (programmingErrorOf(error) && sim.context.crash(error))
     const pause = (): Promise<void> => sleep(sim.context.clock, random.below(random.pick([10, 300])), signal).catch(tolerate)
@@ -110,7 +111,8 @@ export class Readers {
     ])
     const common = { ...view.select, signal: this.#stopped.signal, timeoutMs: 5_000, limit: random.pick([0, 0, 2, 7]) }
     let page = await this.#connect().list(view.resource, { ...common, ...consistency })
-    const [revision, items] = [Number(page.resourceVersion), page.items]
+    const revision = Number(page.resourceVersion)
+    const items = page.items
     while (page.continue) {
       await sleep(sim.context.clock, random.below(50), common.signal)
       page = await this.#connect().list(view.resource, { ...common, continue: page.continue })
@@ -139,7 +141,10 @@ export class Readers {
     const path = `${pathOf(view.resource, namespace)}?${new URLSearchParams({ ...query, resourceVersion, timeoutSeconds: '3' })}`
     const { status, chunks } = await this.#transport().open({ method: 'GET', path }, { signal: this.#stopped.signal })
     const items: ApiObject[] = []
-    if (status !== 200) return void (await readAll(chunks))
+    if (status !== 200) {
+      await readAll(chunks)
+      return undefined
+    }
     for await (const { type, object } of decodeWatch(chunks)) {
       if (type === 'ADDED') {
         items.push(object)

@@ -68,7 +68,8 @@ export function differenceAt(log: CommitLog, view: View, revision: number, objec
  */
 export function nextEvent(log: CommitLog, view: View, after: number): { readonly revision: number; readonly text: string } | undefined {
   for (const { type, object, previous, revision } of log.changesOf(view.resource.kind, after)) {
-    const [was, is] = [previous !== undefined && view.matches(previous), type !== 'DELETED' && view.matches(object)]
+    const was = previous !== undefined && view.matches(previous)
+    const is = type !== 'DELETED' && view.matches(object)
     if (was || is) return { revision, text: `${is ? (was ? 'MODIFIED' : 'ADDED') : 'DELETED'} ${versionOf(object)}` }
   }
   return undefined

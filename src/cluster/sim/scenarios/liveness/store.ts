@@ -18,7 +18,8 @@ export async function storeMustServe(sim: ScenarioContext, minority: Minority): 
 async function prepareRounds({ context }: ScenarioContext, replicas: readonly string[]): Promise<Round[]> {
   const key = `liveness/${replicas[0]}`
   const connect = () => createStoreClient(context, replicas)
-  const [writer, reader] = [connect(), connect()]
+  const writer = connect()
+  const reader = connect()
   const open = connect().watch({ key })[Symbol.asyncIterator]()
   await open.next()
   let written = 0

@@ -64,7 +64,8 @@ export class KustomizationEdits {
 
   /** Finds the entry that last set the field, by trying the transformers in the reverse of kustomize's order. */
   editOf(subject: Subject, built: KubeObject, field: FieldPath): SourceLocation | undefined {
-    const [path, value] = [field.join('.'), valueAt(built, field)]
+    const path = field.join('.')
+    const value = valueAt(built, field)
     const entry = (key: string, matches: (entry: Entry) => boolean): SourceLocation | undefined => {
       const at = this.#entries(key).findLastIndex(matches)
       return at < 0 ? undefined : this.#locate([key, at])

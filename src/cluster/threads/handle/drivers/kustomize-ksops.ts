@@ -9,7 +9,8 @@ import { fieldsIn, type KustomizeTree } from './kustomize-tree.js'
 
 /** Calls `build` with the kustomization's folder or, if it has KSOPS generators, with a temporary copy that lacks them. */
 export async function withoutKsops<T>(tree: KustomizeTree, filter: FileFilter, build: (folder: string) => Promise<T>): Promise<T> {
-  const [folder, edited] = [dirname(tree.file), new Map<string, string>()]
+  const folder = dirname(tree.file)
+  const edited = new Map<string, string>()
   for (const [file, fields] of tree.kustomizations) {
     const generators = stringsIn(fields['generators'])
     const dropped = generators.filter((entry) => /^viaduct\.ai\//.test(String(fieldsIn(join(dirname(file), entry))['apiVersion'])))

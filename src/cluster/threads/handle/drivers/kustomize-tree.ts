@@ -26,7 +26,8 @@ export const folderFields = [...resourceFields, 'components', 'generators', 'tra
 export function treeOf(file: string): KustomizeTree {
   const root = resolve(file)
   const kustomizations = new Map([[root, fieldsIn(root)]])
-  const [uses, resources] = [new Set<string>(), new Set<string>()]
+  const uses = new Set<string>()
+  const resources = new Set<string>()
   // The loop also visits the entries that it adds.
   for (const [parent, fields] of kustomizations)
     for (const [field, entry] of Object.entries(fields).flatMap(([key, value]) => stringsIn(value).map((one) => [key, one] as const))) {

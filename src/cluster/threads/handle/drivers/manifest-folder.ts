@@ -56,7 +56,8 @@ export async function unusedIn(folder: string, used: readonly string[]): Promise
     if (entry.name.startsWith('.') || entry.name === 'node_modules') continue
     if (entry.isDirectory()) {
       // kustomize did not need the folder, so it may be unreadable.
-      const [within, prefix] = [await unusedIn(path, used).catch(() => [path]), resolve(path) + sep]
+      const within = await unusedIn(path, used).catch(() => [path])
+      const prefix = resolve(path) + sep
       unused.push(...(within.length === 0 || used.some((file) => file.startsWith(prefix)) ? within : [path]))
     } else if (/\.ya?ml$/.test(entry.name) && !used.includes(resolve(path))) unused.push(path)
   }

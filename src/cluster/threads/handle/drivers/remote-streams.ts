@@ -10,7 +10,8 @@ import type { ExecDown, ExecParams, ExecUp, PodName } from '../../../../kubernet
 import type { Connection } from '../connection.js'
 import type { ByteStream, PodStream } from './port-forward.js'
 
-const [v4, v5] = ['v4.channel.k8s.io', 'v5.channel.k8s.io']
+const v4 = 'v4.channel.k8s.io'
+const v5 = 'v5.channel.k8s.io'
 const closeStdin = Uint8Array.of(255, 0)
 const onFirstChannel = (bytes: Uint8Array): Uint8Array => joinBytes([Uint8Array.of(0), bytes])
 

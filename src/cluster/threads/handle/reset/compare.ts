@@ -40,7 +40,8 @@ export const isEndpointsKey = (key: string): boolean => key.startsWith(prefixes.
 export function compare(saved: Snapshot, current: Snapshot): Changed[] {
   const isLive = liveKeys(saved, current)
   const all = [...new Set([...saved.keys(), ...current.keys()])].flatMap((key): Changed[] => {
-    const [before, after] = [saved.get(key), current.get(key)]
+    const before = saved.get(key)
+    const after = current.get(key)
     if ((before && after && isSameValue(before.value, after.value)) || isLive(key)) return []
     return [{ key, change: before ? (after ? 'changed' : 'deleted') : 'created', before: decode(before), after: decode(after) }]
   })

@@ -21,7 +21,8 @@ export function liveKeys(saved: Snapshot, current: Snapshot): (key: string) => b
     const name = key.slice(prefixes.nodes.length)
     if (saved.has(key)) keys.add(prefixes.nodeLeases + name)
     if (!isJoined(decode(current.get(key) ?? saved.get(key)))) continue
-    const [before, now] = [decode(saved.get(key)), decode(current.get(key))]
+    const before = decode(saved.get(key))
+    const now = decode(current.get(key))
     hasJoined = true
     keys.add(prefixes.nodeLeases + name).add(prefixes.csiNodes + name)
     if (before?.metadata.uid !== now?.metadata.uid) keys.add(key)

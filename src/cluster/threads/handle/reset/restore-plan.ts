@@ -61,7 +61,8 @@ export function planRestore(checkpoint: Snapshot, current: Snapshot, facts: PodF
   const isLive = liveKeys(saved, current)
   const writes = deletions(current, saved, ({ key }) => !isLive(key))
   for (const [key, item] of saved) {
-    const [live, status] = [current.get(key), statuses.get(key)]
+    const live = current.get(key)
+    const status = statuses.get(key)
     const value = status ? encode({ ...(decode(item) as Unstructured), status }) : item.value
     if ((live && isSameValue(live.value, value)) || isLive(key)) continue
     writes.push({ operation: { type: 'put', key, value }, bytes: value.length + (live?.value.length ?? 0) })

@@ -22,7 +22,8 @@ const byUid = (snapshot: Snapshot): Map<string | undefined, Unstructured> =>
 
 /** The result tells whether an object belongs to an unfinished workload: it has the same top-level owner, or follows its pods. */
 export function unfinishedWork(saved: Snapshot, current: Snapshot): (object: Unstructured | undefined) => boolean {
-  const [before, after] = [byUid(saved), byUid(current)]
+  const before = byUid(saved)
+  const after = byUid(current)
   function rootOf(object: Unstructured): string | undefined {
     const seen = new Set<string | undefined>()
     for (let uid = object.metadata.uid; ;) {

@@ -126,7 +126,8 @@ function filesAfter(path: string, files: readonly string[]): string[] {
 
 /** The files that kubectl reads, in its order. */
 export function kubectlFiles(variable: string = process.env['KUBECONFIG'] ?? ''): string[] {
-  const [listed, home] = [variable.split(delimiter).filter(Boolean), homeDirectory()]
+  const listed = variable.split(delimiter).filter(Boolean)
+  const home = homeDirectory()
   return listed.length > 0 ? listed.map((path) => resolve(path)) : home ? [join(home, '.kube', 'config')] : []
 }
 

@@ -29,7 +29,8 @@ export async function dataDirProblems(path: string, expected: readonly string[])
 export function certificateProblems(certificates: Readonly<Record<string, string>>, now: number, advice: string): Problem[] {
   return Object.entries(certificates).flatMap(([name, pem]) => {
     const { validFrom, validTo } = new X509Certificate(pem)
-    const [from, to] = [new Date(validFrom), new Date(validTo)]
+    const from = new Date(validFrom)
+    const to = new Date(validTo)
     const problem = (text: string) => [{ actor: 'certificates', message: `The ${name} certificate ${text}` }]
     if (now < from.getTime()) return problem(`is not valid until ${from.toISOString()}. Check this host's clock`)
     return now > to.getTime() ? problem(`expired at ${to.toISOString()}. ${advice}`) : []

@@ -128,7 +128,8 @@ class Admission {
   #checkVersion(): void {
     if (!this.#record) return
     const { settings, options } = this.#applicant
-    const [stored, own] = [this.#record.shared[versionName] ?? unrecordedVersion, settings.kubernetesVersion]
+    const stored = this.#record.shared[versionName] ?? unrecordedVersion
+    const own = settings.kubernetesVersion
     if (minorOf(stored) > minorOf(own))
       this.#refuse(`it holds Kubernetes ${stored} and cannot move down to ${own}. Use --kubernetes-version ${stored}.`)
     if (stored !== own && !requestedVersion(options))
@@ -208,7 +209,8 @@ class Admission {
   async #checkShared(next: ClusterRecord): Promise<void> {
     if (!this.#record) return
     const valuesOf = ({ shared, serviceCidr }: ClusterRecord): ClusterRecord['shared'] => ({ ...shared, 'Service range': serviceCidr })
-    const [theirs, ours] = [valuesOf(this.#record), valuesOf(next)]
+    const theirs = valuesOf(this.#record)
+    const ours = valuesOf(next)
     const name = Object.keys(ours).find((one) => one in theirs && ours[one] !== theirs[one])
     if (name && (await this.#isRunning()))
       this.#refuse(

@@ -87,7 +87,8 @@ type Certain = Readonly<Record<'up' | 'down', number>>
  * and may count what was called before its return. If `add 5` has returned and `add -2` is running, it must lie between 3 and 5.
  */
 function findOutOfBounds(all: readonly ClientOperation[]): Anomaly | undefined {
-  const [up, down] = [new Total(), new Total()]
+  const up = new Total()
+  const down = new Total()
   const totalOf = (add: ClientOperation): Total => (amountOf(add) > 0 ? up : down)
   const certainAtCall = new Map<ClientOperation, Certain>()
   let called = 0

@@ -28,7 +28,8 @@ export const convergence: Invariant = {
           visited.delete(key)
         }
         if (wrong === undefined) return undefined
-        const [gaps, before] = [gapsOf(object), gapsOf(previous ?? object)]
+        const gaps = gapsOf(object)
+        const before = gapsOf(previous ?? object)
         const known = visited.get(key) ?? new Set()
         if (!known.has(gaps.join()) && gaps.some((gap, at) => gap < (before[at] ?? 0))) overdue.restart(key)
         visited.set(key, known.add(gaps.join()))

@@ -24,7 +24,8 @@ export const evictionsBudgeted: Invariant = {
         if (type === 'DELETED') return undefined
         const budget = ofKind('policy/PodDisruptionBudget', object)
         if (budget) return checkBudget(budget, ofKind('policy/PodDisruptionBudget', previous), disrupted)
-        const [pod, before] = [ofKind('Pod', object), ofKind('Pod', previous)]
+        const pod = ofKind('Pod', object)
+        const before = ofKind('Pod', previous)
         if (!pod || !before) return undefined
         if (!isEvicted(pod) || isEvicted(before) || !isReady(before) || isPodTerminal(before) || before.metadata.deletionTimestamp)
           return undefined

@@ -45,7 +45,8 @@ function wrongObserved(object: KubeObject, before: KubeObject | undefined): stri
 }
 
 function wrongGeneration(object: KubeObject, before: KubeObject): string[] {
-  const [now, was] = [object.metadata.generation, before.metadata.generation]
+  const now = object.metadata.generation
+  const was = before.metadata.generation
   if (now === undefined || was === undefined) return []
   if (now < was) return [`generation decreased from ${was} to ${now}`]
   const groupKind = groupKindOf(object)

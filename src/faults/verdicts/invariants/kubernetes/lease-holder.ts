@@ -20,7 +20,8 @@ export const leaseHolder: Invariant = {
         if (isInitial || !lease) return undefined
         const uid = uidOf(object)
         const last = renewedMs.get(uid)
-        const [{ spec }, before] = [lease, ofKind('coordination.k8s.io/Lease', previous)?.spec]
+        const { spec } = lease
+        const before = ofKind('coordination.k8s.io/Lease', previous)?.spec
         if (type === 'DELETED') {
           renewedMs.delete(uid)
           return undefined
@@ -28,8 +29,10 @@ export const leaseHolder: Invariant = {
         if (!before || spec?.renewTime !== before.renewTime || spec?.holderIdentity !== before.holderIdentity) renewedMs.set(uid, timeMs)
         if (!before) return undefined
         const found: string[] = []
-        const [holder, had] = [spec?.holderIdentity ?? '', before.holderIdentity ?? '']
-        const [transitions = 0, hadTransitions = 0] = [spec?.leaseTransitions, before.leaseTransitions]
+        const holder = spec?.holderIdentity ?? ''
+        const had = before.holderIdentity ?? ''
+        const transitions = spec?.leaseTransitions ?? 0
+        const hadTransitions = before.leaseTransitions ?? 0
         if (transitions < hadTransitions) found.push(`leaseTransitions decreased from ${hadTransitions} to ${transitions}`)
         if (holder !== '' && had !== '' && holder !== had) {
           // For a renewal before monitoring began, the holders' own timestamps are the only evidence.

@@ -44,7 +44,10 @@ export const podChurn: Invariant = {
         const pod = ofKind('Pod', object)
         if (!pod) return undefined
         const owner = ownerOf(pod, cluster)
-        if (!owner || groupKindOf(owner) === 'batch/Job') return void births.delete(uid)
+        if (!owner || groupKindOf(owner) === 'batch/Job') {
+          births.delete(uid)
+          return undefined
+        }
         const vacant = vacancies.get(uidOf(owner)) ?? []
         if (type === 'ADDED') births.set(uid, { chain: vacant.pop(), hadNodeName: Boolean(pod.spec?.nodeName) })
         const birth = births.get(uid)

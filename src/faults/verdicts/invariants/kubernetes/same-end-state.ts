@@ -104,9 +104,11 @@ export interface Difference {
 
 /** Lists the objects whose count or content differs between two final states. */
 export function compareEndStates(reference: readonly KubeObject[], actual: readonly KubeObject[], mask: EndStateMask = {}): Difference[] {
-  const [wanted, found] = [groupByName(reference, mask), groupByName(withoutClearedConditions(actual, reference), mask)]
+  const wanted = groupByName(reference, mask)
+  const found = groupByName(withoutClearedConditions(actual, reference), mask)
   const differences = [...new Set([...wanted.keys(), ...found.keys()])].sort().flatMap((object): Difference[] => {
-    const [want = [], have = []] = [wanted.get(object), found.get(object)]
+    const want = wanted.get(object) ?? []
+    const have = found.get(object) ?? []
     if (want.length !== have.length)
       return [{ object, message: `found ${have.length} at the end, but ${want.length} in the run without faults` }]
     const rest = [...want]
@@ -227,7 +229,8 @@ function firstDifference(a: unknown, b: unknown, path: string): string | undefin
   if (isSame(a, b)) return undefined
   if (typeof a !== 'object' || typeof b !== 'object' || a === null || b === null)
     return `${path || 'it'} is ${JSON.stringify(b)}, not ${JSON.stringify(a)}`
-  const [left, right] = [a, b] as [Record<string, unknown>, Record<string, unknown>]
+  const left = a as Record<string, unknown>
+  const right = b as Record<string, unknown>
   for (const field of [...new Set([...Object.keys(left), ...Object.keys(right)])]) {
     const found = firstDifference(left[field], right[field], path === '' ? field : `${path}.${field}`)
     if (found) return found

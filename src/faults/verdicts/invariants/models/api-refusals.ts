@@ -33,7 +33,8 @@ function isExcused(
   { hadOtherHolder, mayLag }: Circumstances,
 ): boolean {
   const { countMax, availableMin, hasUniqueValues } = rules
-  const [type, reason] = [refused.input.type, reasonOf(refused)]
+  const type = refused.input.type
+  const reason = reasonOf(refused)
   const begun = all.filter((other) => other.call < (refused.return ?? 0))
   // A request that was refused for the same reason has reserved nothing.
   const rivals = begun.filter((other) => other.input.type === type && reasonOf(other) !== reason)

@@ -22,7 +22,8 @@ export function keyValueModel(sortedTexts: readonly string[]): Model<Prefix, Key
   const empty: Prefix = { text: '', from: 0, to: sortedTexts.length }
 
   function append(prefix: Prefix, value: string): Prefix {
-    const [start, end] = [prefix.text.length, prefix.text.length + value.length]
+    const start = prefix.text.length
+    const end = prefix.text.length + value.length
     const continuation = (index: number): string => (sortedTexts[index] as string).slice(start, end)
     const from = bisect(prefix.from, prefix.to, (index) => continuation(index) >= value)
     const to = bisect(from, prefix.to, (index) => continuation(index) > value)

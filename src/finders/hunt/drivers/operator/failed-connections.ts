@@ -30,7 +30,9 @@ export async function countFailures(holder: ChildProcess, hasNameServer: boolean
   // It throws if /proc does not show the holder.
   readCounters(path)
   const newRefusals = await recordRefusals(holder).catch(() => undefined)
-  let [attempts, refused, unreachable] = [0, 0, 0]
+  let attempts = 0
+  let refused = 0
+  let unreachable = 0
   return () => {
     if (!existsSync(path)) return { refused, unreachable }
     const count = readCounters(path)

@@ -25,7 +25,8 @@ export const inheritedVariables = (): NodeJS.ProcessEnv => ({
 
 /** Throws 'InvalidOption' if this machine does not allow the namespaces. */
 export async function inCluster({ kubeconfigPath, access }: Gateway, pod: PodIdentity, notes: Set<string>): Promise<Wrapper> {
-  const [folder, run] = [`${kubeconfigPath}.run`, await realpath('/var/run')]
+  const folder = `${kubeconfigPath}.run`
+  const run = await realpath('/var/run')
   const account = join(folder, 'secrets/kubernetes.io/serviceaccount')
   for (const path of [account, join(folder, '.host')]) await mkdir(path, { recursive: true, mode: 0o700 })
   for (const name of await readdir(run))
@@ -33,7 +34,8 @@ export async function inCluster({ kubeconfigPath, access }: Gateway, pod: PodIde
   for (const [name, text] of Object.entries({ token: access.token, 'ca.crt': access.ca, namespace: pod.namespace }))
     await writeFile(join(account, name), text, { mode: 0o600 })
   await writeFile(join(folder, '.hosts'), `${await readFile('/etc/hosts', 'utf8').catch(() => '')}\n127.0.0.1 ${pod.name}\n`)
-  const [uid, gid] = [process.getuid?.(), process.getgid?.()]
+  const uid = process.getuid?.()
+  const gid = process.getgid?.()
   // Only root of a user namespace may mount. A second one gives the command the user's own ids back.
   const args = [uid === 0 ? '-mu' : '-Urmu', 'sh', '-c', script, 'sh', folder, run, pod.name]
   if (uid !== 0) args.push('unshare', `--map-user=${uid}`, `--map-group=${gid}`, '--')

@@ -7,7 +7,8 @@ import type { Server } from 'node:net'
 import { configure, inside, tool, untilEntered } from './namespace.js'
 
 /** From a range that is reserved for documentation. */
-const [operatorIp, podsIp] = ['192.0.2.1', '192.0.2.2']
+const operatorIp = '192.0.2.1'
+const podsIp = '192.0.2.2'
 /** It passes on a listening socket for each IP:PORT that it is sent, and ends when its channel closes. */
 const listenScript = `process.on('message', (address) => {
   const [host, port] = address.split(':')
@@ -36,7 +37,10 @@ export async function openPodNamespace(holder: ChildProcess, ranges: readonly st
       new Promise((resolve, reject) => {
         const onClose = (): void => onMessage('its helper process has ended')
         function onMessage(problem: string, server?: Server): void {
-          if (server) return void onServer(server)
+          if (server) {
+            onServer(server)
+            return
+          }
           helper.off('message', onMessage).off('close', onClose)
           if (problem) reject(new Error(problem))
           else resolve()

@@ -67,7 +67,10 @@ export class StandInRelay {
 
   async #relay(socket: Socket, address: string): Promise<void> {
     const route = this.#routes.get(address)
-    if (!route) return void socket.destroy()
+    if (!route) {
+      socket.destroy()
+      return
+    }
     const connection = { ...route, waitingSince: performance.now() as number | undefined }
     this.#connections.set(socket, connection)
     socket.allowHalfOpen = true

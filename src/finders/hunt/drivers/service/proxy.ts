@@ -118,7 +118,8 @@ export class ServiceProxy implements OutsideService {
     const request = await this.#read(incoming)
     if (typeof request === 'string') {
       this.problems.add(request)
-      return void response.writeHead(501, { connection: 'close' }).end(`${request}\n`)
+      response.writeHead(501, { connection: 'close' }).end(`${request}\n`)
+      return
     }
     const { status, headers, body } = await (handler as CallHandler)(request, closed.signal)
     this.#open.delete(response)

@@ -36,7 +36,8 @@ const repositoryOf = (source: Fields, path: string, follower: Follower): Promise
 /** Throws 'InvalidManifest' or 'FileUnusable'. */
 export async function followApplication(application: KubeObject, follower: Follower): Promise<Content> {
   const namespace = textAt(application, 'spec', 'destination', 'namespace') ?? 'default'
-  const [manifests, charts]: [Manifest[], Chart[]] = [[], []]
+  const manifests: Manifest[] = []
+  const charts: Chart[] = []
   for (const fields of sourcesOf(application)) {
     if (fields['plugin']) throw cannotFollow('it needs a plugin of Argo CD, and a check runs none')
     const path = textAt(fields, 'path')

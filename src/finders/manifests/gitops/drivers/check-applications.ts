@@ -51,7 +51,8 @@ function namesOf(applications: readonly Application[]): Map<Application, string>
 export async function checkApplications(settings: ApplicationsCheck): Promise<CheckedApplication[]> {
   const { current, previous, tools, locations, selected, onProgress } = settings
   const toCheck = (all: Discovery): Application[] => listed(all).filter(({ name }) => !settings.skipsPlain || name !== plainRoot)
-  const [now, before] = [toCheck(current), previous ? toCheck(previous) : []]
+  const now = toCheck(current)
+  const before = previous ? toCheck(previous) : []
   const earlierOf = pairRevisions(now, before, { now: current.applications, before: previous?.applications ?? [] })
   const names = namesOf(now)
   const isNamed = (one: Application, name: string): boolean => name === one.name || name === names.get(one)
@@ -62,7 +63,8 @@ export async function checkApplications(settings: ApplicationsCheck): Promise<Ch
       details: { option: 'applications' },
     })
   }
-  const [units, oldUnits] = [new Units(current, tools), previous && new Units(previous, tools)]
+  const units = new Units(current, tools)
+  const oldUnits = previous && new Units(previous, tools)
   const limited = createLimiter(availableParallelism())
   const lent = new Set<string>()
   let finished = 0

@@ -82,7 +82,8 @@ export async function entriesIn(paths: readonly string[], excludes: (path: strin
       .filter((one) => /\.(ya?ml|json)$/.test(one) && (!root || isWithin(root, one)) && !confinement.isLeftBy(one))
       .map(deployersIn)
     // Ignore parse errors within a kustomization, because its patches need not be whole objects.
-    const [deployers, isMalformed] = [parsed.flatMap((one) => one ?? []), !tree && parsed.includes(undefined)]
+    const deployers = parsed.flatMap((one) => one ?? [])
+    const isMalformed = !tree && parsed.includes(undefined)
     const urls = tree ? remoteEntriesOf(tree) : []
     return {
       file,

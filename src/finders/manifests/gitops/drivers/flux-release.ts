@@ -31,7 +31,8 @@ export async function followRelease(object: KubeObject, follower: Follower): Pro
     skipCrds: valueAt(spec, 'install', 'crds') === 'Skip' || valueAt(spec, 'install', 'skipCRDs') === true,
     wait: valueAt(spec, 'install', 'disableWait') !== true,
   }
-  const [renderers, skipsHooks] = [listAt(spec, 'postRenderers'), valueAt(spec, 'install', 'disableHooks') === true]
+  const renderers = listAt(spec, 'postRenderers')
+  const skipsHooks = valueAt(spec, 'install', 'disableHooks') === true
   const chart: Chart = {
     name: chartName,
     digest: digestOf([source.digest, name, namespace, defaults.digest, texts, settings, renderers, skipsHooks]),
@@ -69,7 +70,8 @@ async function chartOf(release: KubeObject, follower: Follower): Promise<NamedCh
   if (!chartRef && !valueAt(release, 'spec', 'chart')) throw cannotFollow('it names no chart')
   const owner = chartRef && textAt(chartRef, 'kind') !== 'ExternalArtifact' ? required(chartRef, release) : release
   if (owner.kind === 'OCIRepository') {
-    const [url = '', digest] = [textAt(owner, 'spec', 'url'), textAt(owner, 'spec', 'ref', 'digest')]
+    const url = textAt(owner, 'spec', 'url') ?? ''
+    const digest = textAt(owner, 'spec', 'ref', 'digest')
     const version = digest ? undefined : (textAt(owner, 'spec', 'ref', 'semver') ?? textAt(owner, 'spec', 'ref', 'tag')?.replace('_', '+'))
     const source = remoteChart({ repository: digest ? `${url}@${digest}` : url, version, isPlainHttp: isPlainHttp(owner) }, follower.tools)
     return { source, chartName: url.split('/').at(-1) ?? '', defaults: { digest: [], read: () => [] } }
@@ -95,10 +97,12 @@ async function chartOf(release: KubeObject, follower: Follower): Promise<NamedCh
 
 /** The texts of the values files in order, and the pairs for `--set`. A `targetPath` overrides even the inline values. */
 function valuesOf(release: KubeObject, { find, application }: Follower): { texts: string[]; set: string[] } {
-  const [texts, set]: [string[], string[]] = [[], []]
+  const texts: string[] = []
+  const set: string[] = []
   for (const reference of listAt(release, 'spec', 'valuesFrom')) {
     const [kind, namespace, name] = referenceOf(reference, release)
-    const [key, target] = [textAt(reference, 'valuesKey') ?? 'values.yaml', textAt(reference, 'targetPath')]
+    const key = textAt(reference, 'valuesKey') ?? 'values.yaml'
+    const target = textAt(reference, 'targetPath')
     const source = find(kind, namespace, name)
     const data = source && dataOf(source)
     if (!data?.has(key) && valueAt(reference, 'optional') === true) continue

@@ -12,7 +12,8 @@ interface Revisions {
 
 /** Maps each application of `now` to its predecessor in `before`. A new application has no entry. */
 export function pairRevisions(now: readonly Application[], before: readonly Application[], all: Revisions): Map<Application, Application> {
-  const [roots, oldRoots] = [new Set(all.now.map(({ root }) => root)), new Set(all.before.map(({ root }) => root))]
+  const roots = new Set(all.now.map(({ root }) => root))
+  const oldRoots = new Set(all.before.map(({ root }) => root))
   // A root usually corresponds to a cluster. If one root disappears and another appears, its folder has probably been moved.
   const isSameCluster = (one: Application, old: Application): boolean =>
     one.root === old.root || (!oldRoots.has(one.root) && !roots.has(old.root))

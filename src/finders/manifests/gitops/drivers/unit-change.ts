@@ -30,7 +30,8 @@ export interface Recorder {
 }
 
 export async function changeOf(now: Revision, before: Revision | undefined, recorder: Recorder): Promise<Change> {
-  const [unit, old] = [await now.unit(), await before?.unit().catch(() => undefined)]
+  const unit = await now.unit()
+  const old = await before?.unit().catch(() => undefined)
   // Flux replaces a release whose name or namespace changes, and does not upgrade it.
   const isReplaced =
     old?.release && unit.release && (['name', 'namespace'] as const).some((field) => old.release?.[field] !== unit.release?.[field])
@@ -50,7 +51,8 @@ async function inputOf(first: Revision, next: Revision | undefined, recorder: Re
   // If Helm installs only one of the two revisions, as when a post-renderer is added, the upgrade is between their rendered objects.
   const isMixed = units[1] !== undefined && !units[0].release !== !units[1].release
   const comparable = (unit: Unit): Unit => (isMixed ? { ...unit, applied: unit.rendered, release: undefined } : unit)
-  const [from, to] = [comparable(units[0]), units[1] && comparable(units[1])]
+  const from = comparable(units[0])
+  const to = units[1] && comparable(units[1])
   const { application } = next ?? first
   const manifests = manifestsOf(first.application, from)
   const upgradeTo = to && manifestsOf(application, { ...to, dependencies: [...to.dependencies, ...noLongerNeeded(from, to)] })

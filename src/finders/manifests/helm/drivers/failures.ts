@@ -57,7 +57,8 @@ export function failuresOf(evidence: Evidence): HelmFailure[] {
 function ofRefusal({ object: sent, exists, status }: RefusedRequest, { release, rendered, previous }: Evidence): HelmFailure {
   const manifestIn = (all: readonly Manifest[]): KubeObject | undefined =>
     all.findLast(({ object }) => isManifestOf(object, sent, release.namespace))?.object
-  const [object, refusal] = [manifestIn(rendered) ?? sent, refusalOf(status)]
+  const object = manifestIn(rendered) ?? sent
+  const refusal = refusalOf(status)
   if (exists && release.isUpgrade) return { rule: 'upgrade-refused', object, ...withChanges(refusal, manifestIn(previous), object) }
   const failure: HelmFailure = { rule: 'refused', object, ...refusal }
   return release.isUpgrade ? failure : (ofSharedNodePort(failure, rendered) ?? failure)
@@ -74,7 +75,8 @@ function ofSharedNodePort(failure: HelmFailure, rendered: readonly Manifest[]): 
       port && nodePort === port ? { object, field: ['spec', 'ports', i, 'nodePort'] } : [],
     ),
   )
-  const [first, last] = [uses[0], uses.at(-1)]
+  const first = uses[0]
+  const last = uses.at(-1)
   if (!first || !last || first.object === last.object) return undefined
   return {
     ...failure,

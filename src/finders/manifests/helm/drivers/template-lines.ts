@@ -105,7 +105,8 @@ function offer(paths: Paths, at: number, score: number, trail: Trail | undefined
 function advance(paths: Paths, steps: readonly Step[]): Paths {
   for (let pass = 0; pass < 2; pass++)
     steps.forEach((step, at) => {
-      const [score, trail] = [paths.scores[at] as number, paths.trails[at]]
+      const score = paths.scores[at] as number
+      const trail = paths.trails[at]
       if (step.kind === 'branch' || step.kind === 'else') offer(paths, step.to, score, trail)
       if (step.kind === 'branch') offer(paths, at + 1, score + scores.condition, trail)
       if (step.kind === 'text') offer(paths, at + 1, score + scores.skippedText, trail)
@@ -122,7 +123,8 @@ function explain(row: Row, before: Paths, steps: readonly Step[]): Paths {
     const previous = before.trails[at]
     const gain = step.kind === 'text' ? textScore(step, row) : blockScore(step, row, previous?.line === step.line)
     if (gain === undefined) return
-    const [score, trail] = [(before.scores[at] as number) + gain, { row, line: step.line, previous }]
+    const score = (before.scores[at] as number) + gain
+    const trail = { row, line: step.line, previous }
     offer(after, at + 1, score, trail)
     if (step.kind === 'block') offer(after, at, score, trail)
   })
@@ -130,7 +132,8 @@ function explain(row: Row, before: Paths, steps: readonly Step[]): Paths {
 }
 
 function textScore({ indent, pieces }: TextStep, row: Row): number | undefined {
-  const [first = '', last = ''] = [pieces[0], pieces.at(-1)]
+  const first = pieces[0] ?? ''
+  const last = pieces.at(-1) ?? ''
   if (indent !== row.indent || !row.text.startsWith(first) || !row.text.endsWith(last)) return undefined
   if (pieces.length === 1 && row.text !== first) return undefined
   let at = 0

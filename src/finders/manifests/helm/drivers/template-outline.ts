@@ -121,11 +121,17 @@ function applyControl(action: string, steps: Step[], open: OpenBlock[]): void {
     return jump
   }
   if (keyword === undefined) return
-  if (keyword !== 'else' && keyword !== 'end') return void open.push({ keyword, start: steps.length, branch: add('branch'), exits: [] })
+  if (keyword !== 'else' && keyword !== 'end') {
+    open.push({ keyword, start: steps.length, branch: add('branch'), exits: [] })
+    return
+  }
   const block = keyword === 'end' ? open.pop() : open.at(-1)
   if (!block) return
   // A named template writes nothing where it is defined.
-  if (block.keyword === 'define') return void steps.splice(block.start)
+  if (block.keyword === 'define') {
+    steps.splice(block.start)
+    return
+  }
   if (block.keyword === 'range' && block.exits.length === 0) add('branch', block.start)
   if (keyword === 'else') block.exits.push(add('else'))
   if (block.branch) block.branch.to = steps.length

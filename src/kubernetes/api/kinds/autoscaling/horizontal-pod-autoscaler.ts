@@ -48,7 +48,8 @@ export const horizontalPodAutoscalerV1Strategy: Strategy<HorizontalPodAutoscaler
   },
   prepareForCreate: (object) => assignFromV2(object, { ...toV2(object), status: {} }),
   prepareForUpdate: (object, old, gates) => {
-    const [autoscaler, before] = [toV2(object), toV2(old)]
+    const autoscaler = toV2(object)
+    const before = toV2(old)
     assignFromV2(object, { ...autoscaler, status: before.status })
     // Part of the spec is in annotations, so the change is found in v2.
     if (isGateOn('HPAGeneration', gates) && !same(autoscaler.spec, before.spec))

@@ -25,8 +25,10 @@ export const resourceQuotaStrategy: Strategy<ResourceQuota> = {
 function quotaWarnings(hard: ResourceList): string[] {
   return ['cpu', 'memory', 'storage', 'ephemeral-storage'].flatMap((name) => {
     const bare = hard[`requests.${name}`] === undefined && (name === 'cpu' || name === 'memory')
-    const [request, limit] = [bare ? name : `requests.${name}`, `limits.${name}`]
-    const [requestAmount, limitAmount] = [hard[request], hard[limit]]
+    const request = bare ? name : `requests.${name}`
+    const limit = `limits.${name}`
+    const requestAmount = hard[request]
+    const limitAmount = hard[limit]
     if (requestAmount === undefined || limitAmount === undefined || quantityOf(requestAmount).cmp(quantityOf(limitAmount)) <= 0) return []
     return [`ResourceQuota ${request} (${requestAmount}) should be less than ${limit} (${limitAmount})`]
   })

@@ -71,7 +71,8 @@ function isExternallyAccessible({ type, externalIPs }: ServiceSpec): boolean {
 
 function prepareForUpdate(object: Service, old: Service): void {
   keepStatus(object, old)
-  const [spec, before] = [object.spec, old.spec]
+  const spec = object.spec
+  const before = old.spec
   if (spec && before) dropTypeDependentFields(spec, before)
   if (spec?.type !== 'LoadBalancer' && object.status) object.status.loadBalancer = {}
   dropInternalPolicy(spec)

@@ -20,7 +20,8 @@ export const deviceTaintRuleStrategy: Strategy<DeviceTaintRule> = {
   },
   prepareForUpdate: (object, old, { now }) => {
     keepStatus(object, old)
-    const [current, previous] = [taintOf(object), taintOf(old)]
+    const current = taintOf(object)
+    const previous = taintOf(old)
     // Changing the effect resets timeAdded, unless the client also set a new time.
     if (current.effect !== previous.effect && current.timeAdded === previous.timeAdded) delete current.timeAdded
     current.timeAdded ??= formatTime(now)

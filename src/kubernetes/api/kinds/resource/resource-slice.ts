@@ -62,7 +62,8 @@ const hasMappings = ({ nodeAllocatableResourceMappings: mappings = {} }: Device)
 
 /** Drops the fields of DRAListTypeAttributes and DRANodeAllocatableResources, which are off by default, unless the old slice used them. */
 function dropDisabled(devices: readonly Device[], old: readonly Device[]): void {
-  const [keepsLists, keepsMappings] = [old.some(hasLists), old.some(hasMappings)]
+  const keepsLists = old.some(hasLists)
+  const keepsMappings = old.some(hasMappings)
   for (const device of devices) {
     if (!keepsMappings) delete device.nodeAllocatableResourceMappings
     if (!keepsLists) for (const attribute of Object.values(device.attributes ?? {})) for (const name of lists) delete attribute[name]

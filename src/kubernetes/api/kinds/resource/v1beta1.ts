@@ -16,7 +16,8 @@ interface Conversion<T> {
   readonly fromV1: Convert<T>
 }
 
-const [v1, v1beta1] = ['resource.k8s.io/v1', 'resource.k8s.io/v1beta1']
+const v1 = 'resource.k8s.io/v1'
+const v1beta1 = 'resource.k8s.io/v1beta1'
 
 /** Conversions by kind. The other kinds are the same in both versions. */
 export const v1beta1Conversions = {

@@ -237,7 +237,8 @@ function validateMutation(mutation: Mutation, path: FieldPath, variables: Compil
     return requiredOneOf(patchType, path.child('patchType'), ['ApplyConfiguration', 'JSONPatch'])
   const [name, other] =
     patchType === 'JSONPatch' ? [forms.JSONPatch, forms.ApplyConfiguration] : [forms.ApplyConfiguration, forms.JSONPatch]
-  const [form, at] = [mutation[name], path.child(name)]
+  const form = mutation[name]
+  const at = path.child(name)
   const errors = mutation[other] ? [invalid(path.child(other), `{${other}}`, `must not be specified when patchType is ${patchType}`)] : []
   if (!form) return [required(at, `must be specified when patchType is ${patchType}`), ...errors]
   if (isBlank(form.expression)) return [required(at.child('expression')), ...errors]

@@ -45,7 +45,8 @@ export function validateRuleWithOperations(rule: RuleWithOperations, path: Field
 /** Validates a rule's resources and subresources. No entry may be covered by a wildcard entry. */
 function validateResources(list: readonly string[], path: FieldPath): FieldError[] {
   if (list.length === 0) return [required(path)]
-  const [wholeResources, wholeSubresources] = [new Set<string>(), new Set<string>()]
+  const wholeResources = new Set<string>()
+  const wholeSubresources = new Set<string>()
   let namesPlain = false
   const errors = each(list, path, (name, at) => {
     if (!name) return [required(at)]
@@ -54,7 +55,8 @@ function validateResources(list: readonly string[], path: FieldPath): FieldError
       namesPlain = name !== '*'
       return []
     }
-    const [resource, sub] = [name.slice(0, slash), name.slice(slash + 1)]
+    const resource = name.slice(0, slash)
+    const sub = name.slice(slash + 1)
     const covered: FieldError[] = []
     if (wholeResources.has(resource)) covered.push(invalid(at, name, `if '${resource}/*' is present, must not specify ${name}`))
     if (wholeSubresources.has(sub)) covered.push(invalid(at, name, `if '*/${sub}' is present, must not specify ${name}`))

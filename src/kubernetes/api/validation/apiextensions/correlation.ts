@@ -30,7 +30,8 @@ export class Correlation {
 
   /** Correlates a field. Returns undefined if the field is new or has no schema. */
   key(name: string): Correlation | undefined {
-    const [value, old] = [fieldsOf(this.value), fieldsOf(this.old)]
+    const value = fieldsOf(this.value)
+    const old = fieldsOf(this.old)
     if (!value || !old || !Object.hasOwn(value, name) || !Object.hasOwn(old, name)) return undefined
     const { properties } = this.#schema
     const schema = properties && Object.hasOwn(properties, name) ? properties[name] : additionalOf(this.#schema)?.schema

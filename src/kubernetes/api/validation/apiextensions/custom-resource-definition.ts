@@ -54,7 +54,8 @@ export function validateCustomResourceDefinition(object: CustomResourceDefinitio
 }
 
 export function validateCustomResourceDefinitionUpdate(object: CustomResourceDefinition, old: CustomResourceDefinition): FieldError[] {
-  const [current, previous] = [specOf(object), specOf(old)]
+  const current = specOf(object)
+  const previous = specOf(old)
   const path = field('spec')
   const isEstablished = old.status?.conditions?.some(({ type, status }) => type === 'Established' && status === 'True')
   return [
@@ -162,7 +163,8 @@ function conversionErrors(
   { knownReviewVersion }: CrdValidationOptions,
 ): FieldError[] {
   const strategies = ['None', 'Webhook']
-  const [clientAt, versionsAt] = [path.child('webhookClientConfig'), path.child('conversionReviewVersions')]
+  const clientAt = path.child('webhookClientConfig')
+  const versionsAt = path.child('conversionReviewVersions')
   const errors = strategy ? [] : [required(path.child('strategy'))]
   if (strategy && !strategies.includes(strategy)) errors.push(notSupported(path.child('strategy'), strategy, strategies))
   const { clientConfig, conversionReviewVersions: versions = [] } = webhook ?? {}

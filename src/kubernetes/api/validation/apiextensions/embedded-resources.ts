@@ -32,7 +32,8 @@ export function embeddedErrors(value: unknown, schema: Schema | undefined, path:
 
 function resourceErrors({ apiVersion, kind, metadata }: Fields, path: FieldPath): FieldError[] {
   const errors: FieldError[] = []
-  const [versionAt, kindAt] = [path.child('apiVersion'), path.child('kind')]
+  const versionAt = path.child('apiVersion')
+  const kindAt = path.child('kind')
   if (apiVersion === undefined) errors.push(required(versionAt))
   if (kind === undefined) errors.push(required(kindAt))
   if (apiVersion === '') errors.push(invalid(versionAt, '', 'must not be empty'))

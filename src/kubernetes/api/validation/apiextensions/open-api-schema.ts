@@ -140,11 +140,9 @@ export function validateSetItems(schema: Schema, path: FieldPath): FieldError[] 
 /** A list of type map needs keys, which must be scalar properties of its items. */
 function validateMapKeys(schema: Schema, path: FieldPath): FieldError[] {
   const { 'x-kubernetes-list-type': listType, 'x-kubernetes-list-map-keys': keys = [] } = schema
-  const [typePath, keysPath, itemsPath] = [
-    path.child('x-kubernetes-list-type'),
-    path.child('x-kubernetes-list-map-keys'),
-    path.child('items'),
-  ]
+  const typePath = path.child('x-kubernetes-list-type')
+  const keysPath = path.child('x-kubernetes-list-map-keys')
+  const itemsPath = path.child('items')
   const errors: FieldError[] = []
   const message = 'must be map if x-kubernetes-list-map-keys is non-empty'
   if (keys.length > 0 && listType === undefined) errors.push(required(typePath, message))
@@ -207,7 +205,8 @@ function validateRules(schema: Schema, path: FieldPath): FieldError[] {
   return errorsOf(schema['x-kubernetes-validations'] ?? [], (rule, i) => {
     const at = path.child('x-kubernetes-validations').index(i)
     const { message = '', messageExpression = '', reason, fieldPath = '' } = rule
-    const [expression, text] = [(rule.rule ?? '').trim(), message.trim()]
+    const expression = (rule.rule ?? '').trim()
+    const text = message.trim()
     const errors: FieldError[] = []
     if (!expression) errors.push(required(at.child('rule'), 'rule is not specified'))
     else if (message && !text) errors.push(invalid(at.child('message'), message, 'must be non-empty if specified'))

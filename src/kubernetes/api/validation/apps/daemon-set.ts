@@ -49,8 +49,10 @@ function validateStrategy({ type = '', rollingUpdate }: DaemonSetUpdateStrategy,
 
 /** Exactly one of maxUnavailable and maxSurge must be non-zero. */
 function validateRollingUpdate({ maxUnavailable, maxSurge }: RollingUpdateDaemonSet, path: FieldPath): FieldError[] {
-  const [unavailablePath, surgePath] = [path.child('maxUnavailable'), path.child('maxSurge')]
-  const [hasUnavailable, hasSurge] = [intOrPercentValue(maxUnavailable) !== 0, intOrPercentValue(maxSurge) !== 0]
+  const unavailablePath = path.child('maxUnavailable')
+  const surgePath = path.child('maxSurge')
+  const hasUnavailable = intOrPercentValue(maxUnavailable) !== 0
+  const hasSurge = intOrPercentValue(maxSurge) !== 0
   const errors = [
     ...validateIntOrPercent(maxUnavailable, unavailablePath),
     ...validateIntOrPercent(maxSurge, surgePath),

@@ -30,7 +30,8 @@ const mutable = [
 ] as const
 
 export function validateStatefulSetUpdate(object: StatefulSet, old: StatefulSet, _warn: unknown, gates: Gates): FieldError[] {
-  const [current, previous] = [specOf(object), specOf(old)]
+  const current = specOf(object)
+  const previous = specOf(old)
   const kept = { ...current, ...Object.fromEntries(mutable.map((name) => [name, previous[name]])) }
   const hasSameClaims = (current.volumeClaimTemplates ?? []).every(({ spec = {} }, i) =>
     sameInternal('PersistentVolumeClaimSpec', spec, previous.volumeClaimTemplates?.[i]?.spec ?? {}),

@@ -26,8 +26,10 @@ export function validateHorizontalPodAutoscalerUpdate(
   before: HorizontalPodAutoscaler,
   gates: Gates,
 ): FieldError[] {
-  const [given, old] = [specOf(object), specOf(before)]
-  const [current, previous] = [given.scaleTargetRef, old.scaleTargetRef]
+  const given = specOf(object)
+  const old = specOf(before)
+  const current = given.scaleTargetRef
+  const previous = old.scaleTargetRef
   const keepsTarget = (current?.apiVersion ?? '') === (previous?.apiVersion ?? '') && current?.kind === previous?.kind
   const odd = (apiVersion: string | undefined): boolean => versionError(apiVersion ?? '', true) !== undefined
   const rules = {

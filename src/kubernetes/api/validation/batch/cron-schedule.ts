@@ -52,7 +52,8 @@ function descriptorError(text: string): string | undefined {
 function rangeError(expression: string, { min, max, names }: Bounds): string | undefined {
   const [range = '', step, ...slashes] = expression.split('/')
   const [low = '', high, ...hyphens] = range.split('-')
-  let [start, end] = [min, max]
+  let start = min
+  let end = max
   if (low !== '*' && low !== '?') {
     const first = numberOf(low, names, min)
     if (typeof first === 'string') return first

@@ -47,7 +47,8 @@ export const indexCount = (text: string, completions: number): number =>
 /** Returns the first index that is in both lists, or undefined if there is none or a list is invalid. */
 export function commonIndex(a: string, b: string, completions: number): number | undefined {
   try {
-    const [left, right] = [parseIndexes(a, completions), parseIndexes(b, completions)]
+    const left = parseIndexes(a, completions)
+    const right = parseIndexes(b, completions)
     for (const { first, last } of left) {
       const next = right[bisect(0, right.length, (at) => (right[at] as Interval).last >= first)]
       if (next && next.first <= last) return Math.max(first, next.first)

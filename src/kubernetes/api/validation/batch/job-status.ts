@@ -14,7 +14,8 @@ const isTrue = ({ conditions }: JobStatus, type: string): boolean =>
 const statusError = (name: string, message: string): FieldError => invalidWithoutValue(path.child(name), message)
 
 export function validateJobStatusUpdate(job: Job, old: Job, _warn: unknown, gates: Gates): FieldError[] {
-  const [status, previous] = [job.status ?? {}, old.status ?? {}]
+  const status = job.status ?? {}
+  const previous = old.status ?? {}
   // Most rules came with external controllers, whose writes the built-in controller must be able to rely on.
   const isStrict = isGateOn('JobManagedBy', gates)
   return [
@@ -48,7 +49,8 @@ function validateCounts(status: JobStatus): FieldError[] {
  * that a change of the spec has made invalid can still be written.
  */
 function validateCompletion({ spec, status = {} }: Job, previous: JobStatus): FieldError[] {
-  const [complete, failed] = [isTrue(status, 'Complete'), isTrue(status, 'Failed')]
+  const complete = isTrue(status, 'Complete')
+  const failed = isTrue(status, 'Failed')
   const isFinished = complete || failed
   const justFinished = isFinished && !(isTrue(previous, 'Complete') || isTrue(previous, 'Failed'))
   const { completionTime: ended, startTime: started, active = 0, terminating = 0, ready = 0, uncountedTerminatedPods: uncounted } = status
@@ -92,7 +94,8 @@ function validateCompletion({ spec, status = {} }: Job, previous: JobStatus): Fi
 function validateIndexes({ spec, status = {} }: Job, { status: previous = {} }: Job): FieldError[] {
   const { completedIndexes: completed = '', failedIndexes: failed } = status
   const errors: FieldError[] = []
-  const [completedChanged, failedChanged] = [completed !== (previous.completedIndexes ?? ''), failed !== previous.failedIndexes]
+  const completedChanged = completed !== (previous.completedIndexes ?? '')
+  const failedChanged = failed !== previous.failedIndexes
   if (!completedChanged && !failedChanged) return errors
   const completions = spec?.completions
   const list = (name: 'completedIndexes' | 'failedIndexes', text: string): void => {
@@ -154,7 +157,8 @@ function validateTransitions({ spec, status = {} }: Job, previous: JobStatus, ga
 
 function validateCriteriaTransition(status: JobStatus, previous: JobStatus): FieldError[] {
   const errors: FieldError[] = []
-  const [met, had] = [isTrue(status, 'SuccessCriteriaMet'), isTrue(previous, 'SuccessCriteriaMet')]
+  const met = isTrue(status, 'SuccessCriteriaMet')
+  const had = isTrue(previous, 'SuccessCriteriaMet')
   if (had && !met) errors.push(statusError('conditions', 'cannot disable the SuccessCriteriaMet=True condition'))
   if (isTrue(previous, 'Complete') && !had && met)
     errors.push(statusError('conditions', 'cannot set SuccessCriteriaMet=True for Job already has Complete=true conditions'))

@@ -47,7 +47,8 @@ function validateGeneratedSelector({ metadata, spec: given }: Job, old: Job | un
   const { manualSelector, selector, template }: JobSpec = given ?? { template: {} }
   if (manualSelector || !selector) return []
   const at = path.child('template', 'metadata')
-  const [uid, name] = [metadata.uid ?? '', metadata.name ?? '']
+  const uid = metadata.uid ?? ''
+  const name = metadata.name ?? ''
   // Older Jobs have only the labels without the batch.kubernetes.io prefix.
   const prefixed = !old || hasLabel(specOf(old).template, uidLabels[1])
   const errors = uid === '' ? [required(field('metadata', 'uid'))] : []
@@ -76,7 +77,8 @@ function validateLabelValue(template: PodTemplateSpec | undefined, label: string
 }
 
 export function validateJobUpdate(object: Job, before: Job, _warn: unknown, gates: Gates): FieldError[] {
-  const [spec, old] = [specOf(object), specOf(before)]
+  const spec = specOf(object)
+  const old = specOf(before)
   const kept = (['completionMode', 'podFailurePolicy', 'backoffLimitPerIndex', 'managedBy', 'successPolicy'] as const).flatMap((name) =>
     same(internalValue(name, spec[name]), internalValue(name, old[name]))
       ? []
@@ -116,7 +118,8 @@ function validateCompletions(spec: JobSpec, old: JobSpec): FieldError[] {
  * (validatePodTemplateUpdate).
  */
 function validateTemplateUpdate({ spec }: Job, old: Job, gates: Gates): FieldError[] {
-  const [template, previous] = [spec?.template ?? {}, old.spec?.template ?? {}]
+  const template = spec?.template ?? {}
+  const previous = old.spec?.template ?? {}
   const at = path.child('template')
   const mayRedirect = isGateOn('MutableSchedulingDirectivesForSuspendedJobs', gates)
     ? isSuspendedWithoutPods(old)

@@ -178,7 +178,8 @@ function validateCsrUpdate(object: Csr, before: Csr, writable: WritableFields): 
     errors.push(forbiddenField(certificateAt, 'updates may not modify existing certificate content'))
   if (writable.approval) return errors
   for (const type of decisions) {
-    const [now, then] = [ofType(conditionsOf(object), type), ofType(old, type)]
+    const now = ofType(conditionsOf(object), type)
+    const then = ofType(old, type)
     if (now.length > then.length) errors.push(forbiddenField(path, `updates may not add a condition of type "${type}"`))
     else if (now.length === then.length && !same(now, then))
       errors.push(

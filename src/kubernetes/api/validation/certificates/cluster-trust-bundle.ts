@@ -27,7 +27,8 @@ export const validateClusterTrustBundle = (object: ClusterTrustBundle): FieldErr
 
 /** An unchanged trustBundle is not parsed again. */
 export function validateClusterTrustBundleUpdate(object: ClusterTrustBundle, old: ClusterTrustBundle): FieldError[] {
-  const [current, previous] = [specOf(object), specOf(old)]
+  const current = specOf(object)
+  const previous = specOf(old)
   return [
     ...validateFullMetadata(object.metadata, { namespaced: false, nameRule: bundleNameRule(object) }),
     ...signerErrors(object),

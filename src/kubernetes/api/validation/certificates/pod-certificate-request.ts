@@ -55,7 +55,8 @@ export function validatePodCertificateRequest(object: PodCertificateRequest, con
 
 /** The spec is immutable. */
 export function validatePodCertificateRequestUpdate(object: PodCertificateRequest, old: PodCertificateRequest): FieldError[] {
-  const [current, previous] = [specOf(object), specOf(old)]
+  const current = specOf(object)
+  const previous = specOf(old)
   return [
     ...validateKubeFinalizers(object.metadata),
     ...(same(current, previous) ? [] : [invalid(path, internalSpec(current), fieldImmutable)]),
@@ -102,8 +103,10 @@ const proofAlgorithms = {
 
 /** Validates the older form of the proof: a public key and a signature of the Pod's UID. */
 function keyErrors({ pkixPublicKey = '', proofOfPossession = '', podUID }: Spec, { verify }: StrategyContext): FieldError[] {
-  const [at, proofAt] = [path.child('pkixPublicKey'), path.child('proofOfPossession')]
-  const [bytes, proof] = [bytesOfBase64(pkixPublicKey), bytesOfBase64(proofOfPossession)]
+  const at = path.child('pkixPublicKey')
+  const proofAt = path.child('proofOfPossession')
+  const bytes = bytesOfBase64(pkixPublicKey)
+  const proof = bytesOfBase64(proofOfPossession)
   if (bytes.length > keyBytesMax) return [tooLong(at, keyBytesMax)]
   if (proof.length > keyBytesMax) return [tooLong(proofAt, keyBytesMax)]
   const key = unlessMalformed(() => publicKeyOf(bytes))

@@ -40,7 +40,8 @@ export function validatePodCertificateStatus(
 ): FieldError[] {
   const metaErrors = validateKubeFinalizers(object.metadata)
   if (metaErrors.length > 0) return metaErrors
-  const [current, previous] = [statusOf(object), statusOf(old)]
+  const current = statusOf(object)
+  const previous = statusOf(old)
   const errors = [...validateTerminalConditions(current), ...validateConditions(current.conditions, path.child('conditions'))]
   if (errors.length > 0) return errors
   const unless = (good: boolean, text: string): FieldError[] => (good ? [] : [invalidWithoutValue(path, text)])
@@ -133,7 +134,9 @@ function timeErrors(
 ): FieldError | undefined {
   const [from = 0, to = 0, refresh = 0] = [notBefore, notAfter, beginRefreshAt].map(parseTime)
   const lifetime = leaf.notAfter - leaf.notBefore
-  const [fromAt, toAt, refreshAt] = [path.child('notBefore'), path.child('notAfter'), path.child('beginRefreshAt')]
+  const fromAt = path.child('notBefore')
+  const toAt = path.child('notAfter')
+  const refreshAt = path.child('beginRefreshAt')
   if (from !== leaf.notBefore) return invalid(fromAt, notBefore, 'must be set to the NotBefore time encoded in the leaf certificate')
   if (Math.abs(from - now) >= skewMs) return invalid(fromAt, notBefore, "must be set to within 5 minutes of kube-apiserver's current time")
   if (to !== leaf.notAfter) return invalid(toAt, notAfter, 'must be set to the NotAfter time encoded in the leaf certificate')

@@ -119,7 +119,8 @@ function validateSeries({ series: given }: EventFields): FieldError[] {
 
 /** Only the series may change. */
 export function validateEventsV1Update(object: EventsV1Event, before: EventsV1Event): FieldError[] {
-  const [event, old] = [fromEventsV1(object), fromEventsV1(before)]
+  const event = fromEventsV1(object)
+  const old = fromEventsV1(before)
   const unchanged = (name: string, current: unknown, previous: unknown): FieldError[] => immutable(current, previous, field(name))
   return [
     ...validateKubeFinalizers(object.metadata),

@@ -100,7 +100,8 @@ export function validatePersistentVolumeClaimUpdate(
   _warn: unknown,
   gates: Gates,
 ): FieldError[] {
-  const [spec, oldSpec] = [claim.spec ?? {}, old.spec ?? {}]
+  const spec = claim.spec ?? {}
+  const oldSpec = old.spec ?? {}
   const allowInvalidApiGroup = oldSpec.dataSource?.apiGroup !== undefined || oldSpec.dataSourceRef?.apiGroup !== undefined
   const errors = [
     ...validateKubeFinalizers(claim.metadata),

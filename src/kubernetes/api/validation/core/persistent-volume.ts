@@ -195,7 +195,8 @@ export function validatePersistentVolumeUpdate(
   _warn: unknown,
   gates: Gates,
 ): FieldError[] {
-  const [spec, old] = [specOf(object), specOf(before)]
+  const spec = specOf(object)
+  const old = specOf(before)
   // Upstream validates the volume twice in an update, so each error appears twice.
   const whole = [
     ...validateFullMetadata(object.metadata, { namespaced: false }),
@@ -205,7 +206,8 @@ export function validatePersistentVolumeUpdate(
     }),
   ]
   const errors = [...whole, ...whole]
-  const [current, previous] = [cloneJson(sourceOf(spec)), sourceOf(old)]
+  const current = cloneJson(sourceOf(spec))
+  const previous = sourceOf(old)
   // controllerExpandSecretRef may be added.
   if (current.csi && old.csi && !old.csi.controllerExpandSecretRef) delete current.csi.controllerExpandSecretRef
   if (!sameInternal('PersistentVolumeSource', current, previous))

@@ -61,7 +61,8 @@ function validateAnnotatedSeccomp(profile: string, path: FieldPath): FieldError[
 /** The AppArmor and mirror Pod annotations are immutable. */
 export function validatePodAnnotationsUpdate(pod: Pod, old: Pod, path: FieldPath, options: PodValidationOptions): FieldError[] {
   const errors: FieldError[] = []
-  const [current, previous] = [pod.metadata.annotations ?? {}, old.metadata.annotations ?? {}]
+  const current = pod.metadata.annotations ?? {}
+  const previous = old.metadata.annotations ?? {}
   const forbid = (name: string, verb: string): void => {
     if (name.startsWith(containerAppArmor)) errors.push(forbiddenField(path.key(name), `may not ${verb} AppArmor annotations`))
     if (name === mirror) errors.push(forbiddenField(path.key(name), `may not ${verb} mirror pod annotation`))

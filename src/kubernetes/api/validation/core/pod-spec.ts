@@ -185,7 +185,8 @@ function validateDnsConfig({ dnsConfig: config, dnsPolicy }: PodSpec, path: Fiel
 }
 
 function validateDnsParts({ nameservers = [], searches = [], options }: PodDNSConfig, path: FieldPath, gates: Gates): FieldError[] {
-  const [servers, list] = [path.child('nameservers'), path.child('searches')]
+  const servers = path.child('nameservers')
+  const list = path.child('searches')
   const errors: FieldError[] = []
   if (nameservers.length > nameserversMax)
     errors.push(invalid(servers, nameservers, `must not have more than ${nameserversMax} nameservers`))

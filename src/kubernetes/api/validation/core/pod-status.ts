@@ -37,8 +37,10 @@ const idMax = 2147483647
 const lists = ['containerStatuses', 'initContainerStatuses', 'ephemeralContainerStatuses'] as const
 
 export function validatePodStatusUpdate(pod: Pod, old: Pod, _warn: unknown, gates: Gates): FieldError[] {
-  const [spec, previous] = [pod.spec ?? { containers: [] }, old.spec ?? { containers: [] }]
-  const [current, oldStatus] = [pod.status ?? {}, old.status ?? {}]
+  const spec = pod.spec ?? { containers: [] }
+  const previous = old.spec ?? { containers: [] }
+  const current = pod.status ?? {}
+  const oldStatus = old.status ?? {}
   const generation = current.observedGeneration ?? 0
   return [
     ...validateKubeFinalizers(pod.metadata),

@@ -42,7 +42,8 @@ export function validateEphemeralContainersUpdate(pod: Pod, old: Pod, _warn: unk
  * (ValidatePodResize).
  */
 export function validatePodResize(pod: Pod, old: Pod, _warn: unknown, gates: Gates): FieldError[] {
-  const [spec, previous] = [specOf(pod), specOf(old)]
+  const spec = specOf(pod)
+  const previous = specOf(old)
   if (isStatic(old)) return [forbiddenField(field('[]'), 'static pods cannot be resized')]
   if (previous.os?.name === 'windows') return [forbiddenField(field('[]'), 'windows pods cannot be resized')]
   const { errors } = validatePodUpdateCommon(pod, old, gates)
@@ -102,7 +103,8 @@ function validatePodLevelResize(rest: PodSpec, previous: PodSpec): FieldError[] 
 }
 
 function validateSameOrder(spec: PodSpec, previous: PodSpec, list: 'containers' | 'initContainers'): FieldError[] {
-  const [current, before] = [spec[list] ?? [], previous[list] ?? []]
+  const current = spec[list] ?? []
+  const before = previous[list] ?? []
   const path = specPath.child(list)
   if (current.length !== before.length) return [forbiddenField(path, `${list} may not be added or removed on resize`)]
   return each(current, path, ({ name }, at, i) =>

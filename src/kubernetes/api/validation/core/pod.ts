@@ -77,7 +77,8 @@ const updatable = [
 ]
 
 export function validatePodUpdate(pod: Pod, old: Pod, _warn: unknown, gates: Gates): FieldError[] {
-  const [spec, previous] = [specOf(pod), specOf(old)]
+  const spec = specOf(pod)
+  const previous = specOf(old)
   const { errors, rules } = validatePodUpdateCommon(pod, old, gates)
   errors.push(...validatePodAnnotationsUpdate(pod, old, field('metadata', 'annotations'), rules))
   for (const list of ['containers', 'initContainers'] as const) {
@@ -199,7 +200,8 @@ function validateNodeAffinityUpdate(spec: PodSpec, previous: PodSpec, path: Fiel
 }
 
 function onlyAdds(term: NodeSelectorTerm, old: NodeSelectorTerm): boolean {
-  const [labels, fields] = [old.matchExpressions ?? [], old.matchFields ?? []]
+  const labels = old.matchExpressions ?? []
+  const fields = old.matchFields ?? []
   if (labels.length === 0 && fields.length === 0) return !term.matchExpressions?.length && !term.matchFields?.length
   return (
     same((term.matchExpressions ?? []).slice(0, labels.length), labels) && same((term.matchFields ?? []).slice(0, fields.length), fields)

@@ -13,7 +13,8 @@ export const validateResourceQuota = (object: ResourceQuota): FieldError[] => [
 ]
 
 export function validateResourceQuotaUpdate(object: ResourceQuota, old: ResourceQuota): FieldError[] {
-  const [current, previous] = [new Set(object.spec?.scopes), new Set(old.spec?.scopes)]
+  const current = new Set(object.spec?.scopes)
+  const previous = new Set(old.spec?.scopes)
   const errors = [...validateKubeFinalizers(object.metadata), ...validateQuotaSpec(object.spec ?? {}, field('spec'))]
   if (current.size === previous.size && [...current].every((scope) => previous.has(scope))) return errors
   return [...errors, invalid(field('spec', 'scopes'), object.spec?.scopes ?? null, fieldImmutable)]

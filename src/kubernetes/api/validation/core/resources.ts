@@ -133,7 +133,8 @@ function validateRequirements(
   { claims, allowIndivisibleHugePages }: ResourceValidationOptions,
 ): FieldError[] {
   const { limits = {}, requests = {} } = resources
-  const [limitsPath, requestsPath] = [path.child('limits'), path.child('requests')]
+  const limitsPath = path.child('limits')
+  const requestsPath = path.child('requests')
   const limitErrors = errorsOf(entriesOf(limits), ([resource, value]) => {
     const at = limitsPath.key(resource)
     return [

@@ -58,7 +58,8 @@ const immutableOnceSet = 'may not change once set'
 /** The primary IP is immutable. A secondary IP can be added, or removed if ipFamilyPolicy is SingleStack. */
 export function validateClusterIpsUpdate(spec: ServiceSpec, old: ServiceSpec): FieldError[] {
   if (spec.type === 'ExternalName' || old.type === 'ExternalName' || (isHeadless(old) && isHeadless(spec))) return []
-  const [current, previous] = [spec.clusterIPs ?? [], old.clusterIPs ?? []]
+  const current = spec.clusterIPs ?? []
+  const previous = old.clusterIPs ?? []
   if (current.length === previous.length)
     return previous.flatMap((ip, i) => (ip === current[i] ? [] : [invalid(clusterIpsPath.index(i), current, immutableOnceSet)]))
   const moved =
@@ -75,7 +76,8 @@ export function validateClusterIpsUpdate(spec: ServiceSpec, old: ServiceSpec): F
 
 export function validateIpFamiliesUpdate(spec: ServiceSpec, old: ServiceSpec): FieldError[] {
   if (spec.type === 'ExternalName' || old.type === 'ExternalName' || isHeadless(spec) || isHeadless(old)) return []
-  const [current, previous] = [spec.ipFamilies ?? [], old.ipFamilies ?? []]
+  const current = spec.ipFamilies ?? []
+  const previous = old.ipFamilies ?? []
   const at = familiesPath.index(0)
   if (current.length === previous.length)
     return previous.flatMap((family, i) => (family === current[i] ? [] : [invalid(at, current, immutableOnceSet)]))

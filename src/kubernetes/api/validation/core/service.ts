@@ -33,7 +33,8 @@ export const validateService = (object: Service, gates: Gates): FieldError[] => 
 ]
 
 export function validateServiceUpdate(object: Service, before: Service, _warn: unknown, gates: Gates): FieldError[] {
-  const [spec, old] = [specOf(object), specOf(before)]
+  const spec = specOf(object)
+  const old = specOf(before)
   const movesHealthCheck =
     needsHealthCheck(old) && needsHealthCheck(spec) && (spec.healthCheckNodePort ?? 0) !== (old.healthCheckNodePort ?? 0)
   return [
@@ -104,7 +105,8 @@ const hints = 'service.kubernetes.io/topology-aware-hints'
 const mode = 'service.kubernetes.io/topology-mode'
 
 function validateTopologyAnnotations({ metadata: { annotations } }: ApiObject): FieldError[] {
-  const [old, value] = [annotations?.[hints], annotations?.[mode]]
+  const old = annotations?.[hints]
+  const value = annotations?.[mode]
   if (old === undefined || value === undefined || old === value) return []
   return [invalid(annotationsPath.key(mode), value, `must match annotations[${hints}] when both are specified`)]
 }

@@ -66,7 +66,8 @@ function validateResponse({ type, queuing }: LimitResponse, path: FieldPath): Fi
 function queuingErrors({ queueLengthLimit = 0, queues = 0, handSize = 0 }: QueuingConfiguration, path: FieldPath): FieldError[] {
   const positive = 'must be positive'
   const errors = queueLengthLimit <= 0 ? [invalid(path.child('queueLengthLimit'), queueLengthLimit, positive)] : []
-  const [queuesAt, handAt] = [path.child('queues'), path.child('handSize')]
+  const queuesAt = path.child('queues')
+  const handAt = path.child('handSize')
   if (queues <= 0) errors.push(invalid(queuesAt, queues, positive))
   else if (queues > maxQueues) errors.push(invalid(queuesAt, queues, `must not be greater than ${maxQueues}`))
   if (handSize <= 0) errors.push(invalid(handAt, handSize, positive))

@@ -59,7 +59,8 @@ function validateCidrs(list: readonly string[]): FieldError[] {
 
 /** The only allowed change is adding a CIDR of the other IP family. */
 export function validateServiceCidrUpdate(object: ServiceCIDR, old: ServiceCIDR): FieldError[] {
-  const [current, previous] = [cidrsOf(object), cidrsOf(old)]
+  const current = cidrsOf(object)
+  const previous = cidrsOf(old)
   const changed = (length: number): FieldError[] =>
     current.slice(0, length).flatMap((cidr, i) => (cidr === previous[i] ? [] : [invalid(path.index(i), cidr, fieldImmutable)]))
   const meta = validateKubeFinalizers(object.metadata)

@@ -54,7 +54,8 @@ function validateSpec(
 
 function validatePort({ protocol, port: given, endPort }: NetworkPolicyPort, path: FieldPath): FieldError[] {
   const errors = protocol === undefined ? [] : oneOf(protocol, path.child('protocol'), ['TCP', 'UDP', 'SCTP'])
-  const [at, end] = [path.child('port'), path.child('endPort')]
+  const at = path.child('port')
+  const end = path.child('endPort')
   if (given === undefined)
     return endPort === undefined ? errors : [...errors, invalid(end, endPort, 'may not be specified when `port` is not specified')]
   if (typeof given === 'string')

@@ -25,7 +25,8 @@ const statusOf = (object: ResourceClaim): ResourceClaimStatus => object.status ?
 /** Authorizes a create or, with `old`, a status update. */
 export function authorizeClaimWrite(object: ResourceClaim, old: ResourceClaim | undefined, authorizer: WriteAuthorizer): FieldError[] {
   if (!old) return authorizeAdminRequests(object.spec?.devices?.requests, authorizer)
-  const [current, previous] = [statusOf(object), statusOf(old)]
+  const current = statusOf(object)
+  const previous = statusOf(old)
   const admin = authorizeAdminResults(current.allocation, previous.allocation, authorizer)
   if (!isGateOn('DRAResourceClaimGranularStatusAuthorization', authorizer.gates)) return admin
   return [

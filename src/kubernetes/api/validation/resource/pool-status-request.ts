@@ -40,7 +40,8 @@ export function validateResourcePoolStatusRequestStatusUpdate(
   object: ResourcePoolStatusRequest,
   old: ResourcePoolStatusRequest,
 ): FieldError[] {
-  const [current, previous] = [object.status, old.status]
+  const current = object.status
+  const previous = old.status
   const path = field('status')
   const errors = validateKubeFinalizers(object.metadata)
   // An empty status counts as written.
@@ -77,7 +78,9 @@ function validateStatus(
   previous: ResourcePoolStatusRequestStatus | undefined,
   path: FieldPath,
 ): FieldError[] {
-  const [countAt, poolsAt, conditionsAt] = [path.child('poolCount'), path.child('pools'), path.child('conditions')]
+  const countAt = path.child('poolCount')
+  const poolsAt = path.child('pools')
+  const conditionsAt = path.child('conditions')
   const { poolCount, pools = [], conditions: list = [] } = current
   const errors: FieldError[] = []
   if (!previous || poolCount !== previous.poolCount)

@@ -36,7 +36,8 @@ export function validateBindingParameters(
   { bindingConditions: conditions, bindingFailureConditions: failureConditions }: BindingParameters,
   path: FieldPath,
 ): FieldError[] {
-  const [conditionsPath, failurePath] = [path.child('bindingConditions'), path.child('bindingFailureConditions')]
+  const conditionsPath = path.child('bindingConditions')
+  const failurePath = path.child('bindingFailureConditions')
   const binding = new Set(conditions)
   const isRepeatedFailure = repeats(failureConditions ?? [])
   const errors = [

@@ -25,7 +25,8 @@ export function validatePodGroup(object: PodGroup): FieldError[] {
 
 /** The spec is immutable, except that a field of a disabled feature gate may be removed. */
 export function validatePodGroupUpdate(object: PodGroup, old: PodGroup, isGateEnabled: (field: GatedField) => boolean): FieldError[] {
-  const [current, previous] = [specOf(object), specOf(old)]
+  const current = specOf(object)
+  const previous = specOf(old)
   const changed = (name: keyof PodGroup['spec']): FieldError[] =>
     same(current[name], previous[name]) ? [] : [immutableField(path.child(name))]
   const gated = (name: GatedField): FieldError[] => {

@@ -20,7 +20,8 @@ export function validateWorkload(object: Workload): FieldError[] {
 }
 
 export function validateWorkloadUpdate(object: Workload, old: Workload): FieldError[] {
-  const [current, previous] = [specOf(object), specOf(old)]
+  const current = specOf(object)
+  const previous = specOf(old)
   const templatesAt = path.child('podGroupTemplates')
   return [
     ...validateKubeFinalizers(object.metadata),

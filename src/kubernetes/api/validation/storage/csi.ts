@@ -31,7 +31,8 @@ export const validateCsiDriver = (object: CSIDriver, gates: Gates): FieldError[]
 ]
 
 export function validateCsiDriverUpdate(object: CSIDriver, old: CSIDriver, _warn: unknown, gates: Gates): FieldError[] {
-  const [current, previous] = [driverOf(object), driverOf(old)]
+  const current = driverOf(object)
+  const previous = driverOf(old)
   return [
     ...validateKubeFinalizers(object.metadata),
     ...validateDriver(current, field('spec'), gates),

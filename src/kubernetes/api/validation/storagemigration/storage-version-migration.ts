@@ -36,9 +36,11 @@ function resourceErrors(object: StorageVersionMigration): FieldError[] {
 }
 
 export function validateStorageVersionMigrationStatus(object: StorageVersionMigration, old: StorageVersionMigration): FieldError[] {
-  const [current, previous] = [object.status ?? {}, old.status ?? {}]
+  const current = object.status ?? {}
+  const previous = old.status ?? {}
   const { resourceVersion: revision = '' } = current
-  const [path, revisionAt] = [field('status', 'conditions'), field('status', 'resourceVersion')]
+  const path = field('status', 'conditions')
+  const revisionAt = field('status', 'resourceVersion')
   const has = (list: readonly Condition[] | undefined, type: string): boolean =>
     list?.some((condition) => condition.type === type && condition.status === 'True') ?? false
   const invalidValue = (text: string): FieldError => invalid(path, (current.conditions ?? []).map(goCondition), text)

@@ -37,7 +37,8 @@ export function reviewOf(input: ReviewInput, accepted: readonly string[], regist
 export function requestOf(input: ReviewInput, registry: Registry): Readonly<Record<string, unknown>> {
   const { attributes, kind, uid, object, old } = input
   const { subresource, operation, user, dryRun, options } = attributes
-  const [name, namespace] = [nameOf(attributes), namespaceOf(attributes)]
+  const name = nameOf(attributes)
+  const namespace = namespaceOf(attributes)
   const body = bodyKind(kind, subresource)
   const schema = registry.schemaOf(body)
   const wire = (one: KubeObject | undefined): unknown =>

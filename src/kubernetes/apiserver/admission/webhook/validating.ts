@@ -39,7 +39,10 @@ async function validate(hooks: readonly Hook[], attributes: Attributes, context:
           invoke(invocation, attributes, context, ports, 'validating'),
         )
       } catch (error) {
-        if (!(error instanceof CallFailure)) return void errors.push(error)
+        if (!(error instanceof CallFailure)) {
+          errors.push(error)
+          return
+        }
         ports.onFailure(invocation.hook, attributes, error)
         if (invocation.hook.webhook.failurePolicy !== 'Ignore') errors.push(internalError(error.message))
         else attributes.annotate?.(`failed-open.${prefix}round_0_index_${i}`, invocation.hook.webhook.name)

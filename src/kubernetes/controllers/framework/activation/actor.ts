@@ -106,7 +106,8 @@ export const activatorActor: Behaviour<GroupMetricsProtocol, ActivatorConfig> = 
   init(context, config) {
     context.activity.reportOnlyDeclared()
     const client = createClient({ transport: createActorTransport(context), clock: context.clock, userAgent: context.self.name })
-    const [always, asLeader] = [new Collections(), new Collections()]
+    const always = new Collections()
+    const asLeader = new Collections()
     const isElected = (name: string): boolean => config.elected?.names.includes(name) ?? false
     const collectionsOf = (name: string): Collections => (isElected(name) ? asLeader : always)
     const metrics = new ManagerMetrics(context, Object.keys(config.triggers))

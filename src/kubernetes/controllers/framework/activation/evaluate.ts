@@ -27,7 +27,10 @@ export function followHint(hint: Hint, collections: Collections, target: Trigger
       matching = new Set(items.filter(matches).map(keyOf))
     },
     changed(key, object) {
-      if (!object || !matches(object)) return void matching.delete(key)
+      if (!object || !matches(object)) {
+        matching.delete(key)
+        return
+      }
       if (!matching.has(key)) target.fire()
       matching.add(key)
     },

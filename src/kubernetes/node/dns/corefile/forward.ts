@@ -42,7 +42,8 @@ function parseUpstream(text: string, { isIsolated }: Setup): Upstream {
   const plain = text.replace(/^dns:\/\//, '')
   if (plain.includes('://')) throw new CorefileError(`${text} is not supported, only plain DNS`)
   const [, address = plain, digits = '53'] = /^\[(.*)\]:(\d+)$/.exec(plain) ?? /^([^:]*):(\d+)$/.exec(plain) ?? []
-  const [ip, port] = [canonicalAddress(address), Number(digits)]
+  const ip = canonicalAddress(address)
+  const port = Number(digits)
   if (!ip || port < 1 || port > 65_535)
     throw new CorefileError(`"${text}" is not an IP address with an optional port, or ${hostResolvConf}`)
   if (isIsolated && /^(127\.|0\.|169\.254\.|::|fe[89ab].:)/.test(ip) && !(ip === '127.0.0.1' && port === 53))

@@ -37,7 +37,8 @@ function regexRewriter(pattern: string, replacement: string): Rewriter {
 }
 
 function nameRewriter(kind: string, pattern: string, replacement: string): Rewriter {
-  const [from, to] = [absolute(pattern), absolute(replacement)]
+  const from = absolute(pattern)
+  const to = absolute(replacement)
   switch (kind.toLowerCase()) {
     case 'exact':
       return (name) => (name === from ? to : undefined)

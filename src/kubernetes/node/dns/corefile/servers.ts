@@ -149,7 +149,8 @@ class Compiler {
       block.flatMap(
         (one) => (one.name === name && this.attempt(one.origin, `${name}: `, '; it is left out', () => create(one, setup))) || [],
       )
-    const [cluster, forwards] = [all('kubernetes', kubernetes), all('forward', forward)]
+    const cluster = all('kubernetes', kubernetes)
+    const forwards = all('forward', forward)
     const lost = block.find(({ name, args }) => name === 'forward' && args[0] === '.')
     if (lost && forwards.length === 0 && setup.zones.includes('')) {
       setup.warn("the host's resolvers are used instead", lost.origin)

@@ -30,7 +30,8 @@ export interface ReadQuery {
 export function readQuery(bytes: Uint8Array): ReadQuery | undefined {
   const buffer = asBuffer(bytes)
   if (buffer.length < 12 || buffer.readUInt16BE(2) & 0x8000) return undefined
-  const [id, flags] = [buffer.readUInt16BE(0), buffer.readUInt16BE(2)]
+  const id = buffer.readUInt16BE(0)
+  const flags = buffer.readUInt16BE(2)
   const { questions: [first] = [], additionals = [] } = decodeQuery(buffer) ?? {}
   const asked = first && namePattern.test(first.name) ? first : undefined
   const options = additionals.filter((one) => one.type === 'OPT')

@@ -100,7 +100,8 @@ function flipBits(fd: number, count: number, random: Random): string | undefined
   const flipped: string[] = []
   const byte = Buffer.alloc(1)
   for (const position of [...positions].sort((a, b) => a - b)) {
-    const [offset, bit] = [Math.floor(position / 8), position % 8]
+    const offset = Math.floor(position / 8)
+    const bit = position % 8
     if (readSync(fd, byte, 0, 1, offset) === 0) break
     writeSync(fd, Buffer.of(byte.readUInt8() ^ (1 << bit)), 0, 1, offset)
     flipped.push(`bit ${bit} of byte ${offset}`)

@@ -112,7 +112,8 @@ function hasHeaders({ headersDistinct }: IncomingMessage, wanted: Readonly<Recor
 
 function urlOf({ url = '/' }: IncomingMessage, { replace, patch }: Partial<HttpEffect> = {}): string {
   const [own = ''] = url.split('?')
-  const [path, search] = [replace?.path ?? own, url.slice(own.length)]
+  const path = replace?.path ?? own
+  const search = url.slice(own.length)
   if (!replace?.queries && !patch?.queries) return path + search
   const query = new URLSearchParams(search)
   for (const [name, value] of Object.entries(replace?.queries ?? {})) query.set(name, value)

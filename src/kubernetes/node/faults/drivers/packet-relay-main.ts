@@ -44,13 +44,17 @@ class Relay {
   handle(request: RelayRequest): number | undefined {
     this.#forward()
     if (request.type === 'sync') return
-    if (request.type === 'open') return void this.#queues.set(request.queue, new PacketQueue(request.effects, createRandom(request.seed)))
+    if (request.type === 'open') {
+      this.#queues.set(request.queue, new PacketQueue(request.effects, createRandom(request.seed)))
+      return undefined
+    }
     const queue = this.#queues.get(request.queue)
     if (!queue) return
     if (request.type === 'count') return queue.takeHits()
     if (request.type === 'connect') {
       this.#socket.disableOffload(request.outer)
-      return void this.#queueOfLink.set(this.#socket.indexOf(request.inner), queue)
+      this.#queueOfLink.set(this.#socket.indexOf(request.inner), queue)
+      return undefined
     }
     this.#queues.delete(request.queue)
     for (const [link, one] of this.#queueOfLink) if (one === queue) this.#queueOfLink.delete(link)

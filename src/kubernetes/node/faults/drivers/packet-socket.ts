@@ -17,16 +17,28 @@ export interface PacketSocket {
 }
 
 // From Linux's headers. They are the same on x64 and arm64.
-const [AF_PACKET, SOCK_RAW, SOL_PACKET, PACKET_RX_RING, PACKET_VERSION, TPACKET_V2] = [17, 3, 263, 5, 10, 1]
-const [PROT_READ_WRITE, MAP_SHARED, MSG_DONTWAIT, POLLIN, TP_STATUS_USER] = [3, 1, 0x40, 1, 1]
-const [SIOCETHTOOL, ETHTOOL_STXCSUM] = [0x8946, 0x17]
+const AF_PACKET = 17
+const SOCK_RAW = 3
+const SOL_PACKET = 263
+const PACKET_RX_RING = 5
+const PACKET_VERSION = 10
+const TPACKET_V2 = 1
+const PROT_READ_WRITE = 3
+const MAP_SHARED = 1
+const MSG_DONTWAIT = 0x40
+const POLLIN = 1
+const TP_STATUS_USER = 1
+const SIOCETHTOOL = 0x8946
+const ETHTOOL_STXCSUM = 0x17
 /** ETH_P_IP in network byte order. */
 const ipProtocol = 0x0008
 /** Offsets in a slot of the ring, which starts with a tpacket2_hdr and a sockaddr_ll. */
 const slotFields = { length: 4, captured: 8, frame: 12, link: 36 }
 
 /** A ring holds a burst whatever net.core.rmem_max is, which an ordinary user cannot raise. */
-const [slots, slotBytes, blockBytes] = [4096, 2048, 65_536]
+const slots = 4096
+const slotBytes = 2048
+const blockBytes = 65_536
 const ringBytes = slots * slotBytes
 
 async function loadLibc() {
@@ -60,7 +72,8 @@ async function loadLibc() {
 
 /** Returns a function that takes the filled slots out of the ring. */
 function ringReader(ring: ArrayBuffer): () => Packet[] {
-  const [bytes, words] = [Buffer.from(ring), new Int32Array(ring)]
+  const bytes = Buffer.from(ring)
+  const words = new Int32Array(ring)
   let at = 0
   return () => {
     const packets: Packet[] = []

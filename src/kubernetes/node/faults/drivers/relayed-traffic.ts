@@ -20,7 +20,8 @@ let lastNumber = 0
 
 /** Resolves with the name of the new pair's end in `namespace`. */
 async function connect(relay: PacketRelay, queue: number, namespace: string, defer: (undo: () => unknown) => void): Promise<string> {
-  const [inner, outer] = [`relay${++lastNumber}`, `fault${lastNumber}`]
+  const inner = `relay${++lastNumber}`
+  const outer = `fault${lastNumber}`
   await ip(relay.namespace, [`link add ${inner} up type veth peer name ${outer}`])
   defer(async () => {
     try {

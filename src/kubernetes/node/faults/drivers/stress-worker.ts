@@ -7,7 +7,8 @@ import { setTimeout as sleep } from 'node:timers/promises'
 
 const periodMs = 100
 const chunkBytes = 4 * 1024 * 1024
-const [kind, amount] = [process.argv[2], Number(process.argv[3])]
+const kind = process.argv[2]
+const amount = Number(process.argv[3])
 /** Exported, so that it is not collected. */
 export const held: Buffer[] = []
 

@@ -43,7 +43,8 @@ export async function allocate(
   const reusable = new Map<string, readonly string[]>()
   for (const { count, isTemporary, ...owner } of requests) {
     const { podUid, container, resource } = owner
-    const [plugin, healthy] = [plugins.get(resource)?.plugin, plugins.healthyIds(resource)]
+    const plugin = plugins.get(resource)?.plugin
+    const healthy = plugins.healthyIds(resource)
     if (!plugin || healthy.length === 0) throw new Error(`no healthy devices present; cannot allocate unhealthy devices ${resource}`)
     const taken = [...existing, ...added].filter((one) => one.resource === resource)
     const earlier = taken.find((one) => one.podUid === podUid && one.container === container)

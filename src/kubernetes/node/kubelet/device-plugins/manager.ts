@@ -122,7 +122,8 @@ export class DeviceManager {
   async addDevices(config: ContainerConfig, edits: readonly ContainerEdits[], paths: NodePaths): Promise<ContainerConfig> {
     if (edits.length === 0) return config
     const { locate } = paths
-    const [edited, names] = [await withEdits(config, edits, paths), cdiNamesOf(edits)]
+    const edited = await withEdits(config, edits, paths)
+    const names = cdiNamesOf(edits)
     return names.length === 0 ? edited : withCdiDevices(edited, names, await this.#host.cdiSpecs(cdiDirectories(locate)), locate)
   }
 

@@ -40,7 +40,8 @@ export const listen: Listen = (config, context, serve) => {
 /** Returns `known` if the files have not changed. */
 function readKeyPair({ certificateFile, keyFile }: KubeletServerConfig, known?: KeyPair): KeyPair {
   try {
-    const [certificate, key] = [readFileSync(certificateFile, 'utf8'), readFileSync(keyFile, 'utf8')]
+    const certificate = readFileSync(certificateFile, 'utf8')
+    const key = readFileSync(keyFile, 'utf8')
     if (certificate === known?.certificate && key === known.key) return known
     // Buffers, because Node takes an empty string for an absent option.
     createSecureContext({ cert: Buffer.from(certificate), key: Buffer.from(key) })

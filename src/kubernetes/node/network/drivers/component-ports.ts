@@ -58,10 +58,18 @@ function proxyStatusServer({ proxyHealth, nodeIp, apiServers }: ComponentPortsOp
   const port = { component: 'proxy', number: Number(nodeIp.split('.')[3]) } as const
   return createServer((request, response) => {
     const [path = ''] = (request.url ?? '').split('?')
-    if (path.startsWith('/metrics') && request.socket.localPort === metricsPorts.proxy)
-      return void relayScrape(request, response, port, apiServers)
-    if (path === '/proxyMode') return void response.end('nftables')
-    if (path !== '/healthz' && path !== '/livez') return void response.writeHead(404).end('404 page not found\n')
+    if (path.startsWith('/metrics') && request.socket.localPort === metricsPorts.proxy) {
+      void relayScrape(request, response, port, apiServers)
+      return
+    }
+    if (path === '/proxyMode') {
+      response.end('nftables')
+      return
+    }
+    if (path !== '/healthz' && path !== '/livez') {
+      response.writeHead(404).end('404 page not found\n')
+      return
+    }
     const health = proxyHealth()
     response.writeHead(health.healthy ? 200 : 503, { 'content-type': 'application/json' })
     response.end(JSON.stringify({ ...health, currentTime: new Date() }))

@@ -35,7 +35,10 @@ export async function relayScrape(
   apiServers: readonly Address[],
 ): Promise<void> {
   const [path = ''] = url.split('?')
-  if (!relayedPaths.has(path)) return void response.writeHead(404).end('404 page not found\n')
+  if (!relayedPaths.has(path)) {
+    response.writeHead(404).end('404 page not found\n')
+    return
+  }
   const closed = new AbortController()
   response.once('close', () => closed.abort())
   // Loaded here, because most clusters are never scraped.

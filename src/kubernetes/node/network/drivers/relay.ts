@@ -61,7 +61,10 @@ export function afterEnd(socket: Socket, action: () => void): void {
 /** Joins two connections. A half-close or a reset passes through, and data already read is delivered before the other side closes. */
 export function splice(a: Socket, b: Socket): void {
   const copy = (from: Socket, to: Socket) => {
-    if (from.destroyed) return void to.destroy()
+    if (from.destroyed) {
+      to.destroy()
+      return
+    }
     let isComplete = false
     from.on('error', () => {}).once('close', () => (isComplete ? to.destroySoon() : resetSocket(to)))
     afterEnd(from, () => {

@@ -282,7 +282,8 @@ function describe(entry: ContainerEntry): Container {
 function terminationMessage(config: ContainerConfig, file: string, log: LogFile, code: number): string {
   let message = ''
   try {
-    const [fd, buffer] = [openSync(file, 'r'), Buffer.alloc(4096)]
+    const fd = openSync(file, 'r')
+    const buffer = Buffer.alloc(4096)
     message = buffer.toString('utf8', 0, readSync(fd, buffer, 0, buffer.length, Math.max(0, fstatSync(fd).size - buffer.length)))
     closeSync(fd)
   } catch {}

@@ -71,7 +71,8 @@ async function attach(image: string, target: string): Promise<void> {
 
 /** The file behind a device number, if that is a loop device. The encoding is that of makedev(3). */
 async function backingFileOf(device: number): Promise<string | undefined> {
-  const [major, minor] = [(device >>> 8) & 0xfff, (device & 0xff) | ((device >>> 12) & 0xfff00)]
+  const major = (device >>> 8) & 0xfff
+  const minor = (device & 0xff) | ((device >>> 12) & 0xfff00)
   const line = await readFile(`/sys/dev/block/${major}:${minor}/loop/backing_file`, 'utf8').catch(() => undefined)
   return line?.slice(0, -1)
 }

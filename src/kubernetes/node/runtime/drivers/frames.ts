@@ -48,7 +48,10 @@ export function readFrames(socket: Socket, receive: (frame: Frame) => void): voi
     rest = rest.length ? Buffer.concat([rest, chunk]) : chunk
     while (rest.length >= 8) {
       const length = rest.readUInt32BE(0)
-      if (length > frameBytesMax || length < 4) return void socket.destroy(new Error(`Cannot read a frame of ${length} bytes`))
+      if (length > frameBytesMax || length < 4) {
+        socket.destroy(new Error(`Cannot read a frame of ${length} bytes`))
+        return
+      }
       if (rest.length < 4 + length) return
       const headerLength = rest.readUInt32BE(4)
       const header = JSON.parse(rest.toString('utf8', 8, 8 + headerLength)) as Record<string, unknown>

@@ -109,7 +109,8 @@ let tick = { ms: 0, at: 0 }
 
 /** The wall time as RFC 3339. The monotonic clock stops while the machine sleeps, so it only orders the lines of one millisecond. */
 function timestamp(): string {
-  const [ms, at] = [Date.now(), performance.now()]
+  const ms = Date.now()
+  const at = performance.now()
   if (ms !== tick.ms) tick = { ms, at }
   const nanoseconds = Math.min(999_999, Math.round((at - tick.at) * 1e6))
   return `${new Date(ms).toISOString().slice(0, -1)}${String(nanoseconds).padStart(6, '0')}Z`

@@ -78,7 +78,8 @@ async function countTasks(pids: readonly number[]): Promise<Counters> {
 /** A process counts the bytes that reach any disk, but no operations. */
 async function diskOfProcesses(pids: readonly number[], directory: string): Promise<DiskCounters[]> {
   const texts = await readAll(pids, 'io')
-  const [readBytes, writtenBytes] = [total(texts, 'read_bytes'), total(texts, 'write_bytes')]
+  const readBytes = total(texts, 'read_bytes')
+  const writtenBytes = total(texts, 'write_bytes')
   const device = readBytes === undefined ? undefined : await deviceOf(directory).catch(() => undefined)
   return device === undefined ? [] : [{ device, readBytes, writtenBytes }]
 }

@@ -120,7 +120,8 @@ function createMountPoint(location: string, isFile: boolean): void {
 }
 
 function canMount(source: string, mountPoint: string): boolean {
-  const [wanted, there] = [lookAt(source), lookAt(mountPoint)]
+  const wanted = lookAt(source)
+  const there = lookAt(mountPoint)
   if (!there || !wanted || there.isSymbolicLink() || wanted.isSymbolicLink()) return false
   return there.isDirectory() === wanted.isDirectory()
 }

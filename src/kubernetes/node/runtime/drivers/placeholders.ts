@@ -49,7 +49,8 @@ export function isOwnEntry(copy: string, original?: string): boolean {
 export function setPlaceholders(original: string, copy: string): string[] {
   const names = entriesOf(original)
   for (const name of names) {
-    const [from, to] = [join(original, name), join(copy, name)]
+    const from = join(original, name)
+    const to = join(copy, name)
     const stats = lookAt(from)
     if (!stats || lookAt(to)) continue
     if (stats.isSymbolicLink()) symlinkSync(readlinkSync(from), to)

@@ -91,7 +91,8 @@ async function serveExec(hello: Extract<Hello, { type: 'exec' }>, socket: Socket
       case 'closed':
         return hangUp()
       case 'stdin-end':
-        return void child.stdin?.end()
+        child.stdin?.end()
+        return undefined
       case 'resize':
         resize(Number(header['width']), Number(header['height']))
     }

@@ -127,7 +127,8 @@ async function attach(site: Site, view: LinkView): Promise<Resolution[]> {
   const gateway = await view.get(wanted)
   if (typeof gateway === 'string') return []
   const all = recordsAt(gateway, 'spec', 'listeners')
-  const [section, port] = [site.beside('sectionName') ?? undefined, site.beside('port') ?? undefined]
+  const section = site.beside('sectionName') ?? undefined
+  const port = site.beside('port') ?? undefined
   const chosen = all.filter((one) => (section === undefined || one.name === section) && (port === undefined || one.port === port))
   const leads = `names ${objectText(wanted, site.source.namespace)}`
   const broken = (problem: string, fault: NonNullable<Problem['fault']>): Resolution[] => [
@@ -174,7 +175,8 @@ async function refusalBy(
   const path = ['allowedRoutes', 'namespaces']
   const from = valueAt(listener, [...path, 'from']) ?? 'Same'
   if (from === 'Same' && namespace !== gateway.namespace) return { path, text: `allows only routes of the namespace ${gateway.namespace}` }
-  const [labels, selector] = [(await network.namespaces()).get(namespace), valueAt(listener, [...path, 'selector']) as LabelSelector]
+  const labels = (await network.namespaces()).get(namespace)
+  const selector = valueAt(listener, [...path, 'selector']) as LabelSelector
   if (from === 'Selector' && labels && !matchesLabels(queryOf(selector), labels))
     return { path, text: `does not select the namespace ${namespace}` }
   const hosts = listAt(site.object, 'spec', 'hostnames').filter((one) => typeof one === 'string')

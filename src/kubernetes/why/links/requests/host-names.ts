@@ -116,7 +116,8 @@ async function isUnused(network: Network, service: Service): Promise<boolean> {
  * that its `spec.subdomain` names.
  */
 export async function unknownPod(network: Network, service: Service, pod: string, home: string): Promise<Problem | undefined> {
-  const [name, backends] = [nameOf(serviceType, service), await network.backends(service)]
+  const name = nameOf(serviceType, service)
+  const backends = await network.backends(service)
   const sets = backends.filter(({ object }) => object.kind === 'StatefulSet')
   const stem = pod.replace(/-[\d*]+$/, '')
   const group = sets.find(({ object }) => object.name === stem)

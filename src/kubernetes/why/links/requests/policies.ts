@@ -93,7 +93,8 @@ export function admitsNamespace(
   { object }: PodGroup,
 ): boolean {
   if (!namespaceSelector) return object.namespace === subject.object.namespace
-  const [query, labels] = [queryOf(namespaceSelector), namespaces.get(object.namespace)]
+  const query = queryOf(namespaceSelector)
+  const labels = namespaces.get(object.namespace)
   if (labels || query === 'nothing') return matchesLabels(query, labels)
   const byName = query.filter(({ key }) => key === namespaceNameLabel)
   return matchesLabels(byName, { [namespaceNameLabel]: object.namespace })

@@ -75,7 +75,8 @@ const selectorText = (selector: LabelSelector | undefined): string => formatLabe
 /** For each rule that fails only one test (pod selector, policy type, port or peer), the fields that make it deny the request. */
 async function suspectsIn(network: Network, policy: NetworkPolicy, crossing: Crossing, isGuess: boolean): Promise<Suspect[]> {
   const { type, subject } = crossing
-  const [isSelected, isRestricted] = [matchesPod(policy.spec?.podSelector, subject), restricts(policy, type)]
+  const isSelected = matchesPod(policy.spec?.podSelector, subject)
+  const isRestricted = restricts(policy, type)
   const found: Suspect[] = []
   for (const [i, rule] of rulesOf(policy, type).entries()) {
     const path = ['spec', type.toLowerCase(), i]

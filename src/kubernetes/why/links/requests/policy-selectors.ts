@@ -24,7 +24,8 @@ export const policyLinks: readonly Link[] = [
 
 async function resolvePods(site: Site, view: LinkView): Promise<Resolution[]> {
   const network = Network.of(view)
-  const [selector, scope] = [site.value as LabelSelector, site.beside('namespaceSelector') as LabelSelector | undefined]
+  const selector = site.value as LabelSelector
+  const scope = site.beside('namespaceSelector') as LabelSelector | undefined
   const value = formatLabelQuery(queryOf(selector))
   const wanted = { ...podType, namespace: scope ? '' : site.source.namespace, name: '' }
   const namespaces = await network.namespaces()
@@ -45,11 +46,13 @@ async function resolvePods(site: Site, view: LinkView): Promise<Resolution[]> {
 async function resolveNamespaces(site: Site, view: LinkView): Promise<Resolution[]> {
   const network = Network.of(view)
   const query = queryOf(site.value as LabelSelector)
-  const [value, wanted] = [formatLabelQuery(query), { ...namespaceType, namespace: '', name: '' }]
+  const value = formatLabelQuery(query)
+  const wanted = { ...namespaceType, namespace: '', name: '' }
   const all = [...(await network.namespaces())].map(([name, labels]) => ({ object: { ...wanted, name }, labels }))
   if (all.length === 0) return [{ value, wanted, state: 'unknown', targets: [] }]
   const targets = all.flatMap(({ object, labels }) => (matchesLabels(query, labels) ? object : []))
   if (targets.length > 0) return [resolution(value, wanted, targets)]
-  const [effect, nearest] = [network.isPartial ? 'optional' : 'note', nearestLabels([query], all)] as const
+  const effect = network.isPartial ? 'optional' : 'note'
+  const nearest = nearestLabels([query], all)
   return [resolution(value, wanted, [], { reason: 'NoMatchingPods', problem: `${value} matches no namespace`, effect, nearest })]
 }

@@ -131,7 +131,8 @@ async function unknownPort(
 /** Notes a rule's host that `spec.tls` omits while another host in `spec.tls` has no rule. One of the two is probably misspelled. */
 function uncoveredHost({ object, source, value }: Site): Resolution[] {
   const { tls, rules } = (object as Ingress).spec ?? {}
-  const [host, secured] = [String(value), (tls ?? []).flatMap((one) => one.hosts ?? [])]
+  const host = String(value)
+  const secured = (tls ?? []).flatMap((one) => one.hosts ?? [])
   if (secured.includes(host) || secured.includes(host.replace(/^[^.]*/, '*'))) return []
   const unused = secured.filter((one) => !one.startsWith('*') && !rules?.some((rule) => valueAt(rule, ['host']) === one))
   const other = nearestNames(host, unused)[0]?.name ?? unused[0]
@@ -142,7 +143,8 @@ function uncoveredHost({ object, source, value }: Site): Resolution[] {
 /** Notes a second entry with the same host, path and pathType. It gets no requests, and was probably meant for another path. */
 function repeatedPath({ object, source, value, path, beside }: Site): Resolution[] {
   const rules = (object as Ingress).spec?.rules ?? []
-  const [ownRule, ownPath] = [Number(path[2]), Number(path[5])]
+  const ownRule = Number(path[2])
+  const ownPath = Number(path[5])
   for (const [i, { host, http }] of rules.slice(0, ownRule + 1).entries()) {
     const j = (http?.paths ?? []).findIndex((one) => one.path === value && one.pathType === beside('pathType'))
     if (host !== rules[ownRule]?.host || j < 0 || (i === ownRule && j === ownPath)) continue

@@ -20,7 +20,9 @@ const sliceType = { group: 'discovery.k8s.io', kind: 'EndpointSlice' }
 const endpointsType = { group: '', kind: 'Endpoints' }
 
 export async function resolvePort(site: Site, view: LinkView): Promise<Resolution[]> {
-  const [network, service, port] = [Network.of(view), site.object as Service, site.value as ServicePort]
+  const network = Network.of(view)
+  const service = site.object as Service
+  const port = site.value as ServicePort
   const value = String(port.targetPort || port.port)
   const wanted = { group: '', kind: 'Pod', namespace: site.source.namespace, name: '' }
   const backends = await network.backends(service)

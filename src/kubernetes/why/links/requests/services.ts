@@ -42,7 +42,8 @@ export const serviceLinks: readonly Link[] = [
 const podsBeside = ({ source }: Site): Resolution['wanted'] => ({ ...podType, namespace: source.namespace, name: '' })
 
 async function resolveSelector(site: Site, view: LinkView): Promise<Resolution[]> {
-  const [network, service] = [Network.of(view), site.object as Service]
+  const network = Network.of(view)
+  const service = site.object as Service
   const value = formatLabelQuery(labelsQuery(service.spec?.selector ?? {}))
   const groups = await network.groups(site.source.namespace)
   if (!groups) return [{ value, wanted: podsBeside(site), state: 'unknown', targets: [] }]
@@ -67,7 +68,8 @@ async function selectsNothing(network: Network, service: Service, groups: readon
       [query],
       among.map(({ object, pod }) => ({ object, labels: pod.metadata.labels })),
     )
-  const [all, likely] = [near(groups), near(unserved)]
+  const all = near(groups)
+  const likely = near(unserved)
   const nearest = all.some(({ isClose }) => isClose) || likely.length === 0 ? all : likely
   let isMistake = nearest.some(({ isClose }) => isClose)
   isMistake ||= unserved.some((group) => likely.some(({ object }) => isSame(object, group.object)) && !mayGetLabel(service, group))
@@ -107,7 +109,8 @@ function mayGetLabel({ spec }: Service, { pod }: PodGroup): boolean {
 }
 
 async function resolveWithoutSelector(site: Site, view: LinkView): Promise<Resolution[]> {
-  const [network, service] = [Network.of(view), site.object as Service]
+  const network = Network.of(view)
+  const service = site.object as Service
   const given = await givenEndpoints(network, service)
   const wanted = { ...site.source, kind: 'Endpoints' }
   if (!given) return []
@@ -131,7 +134,8 @@ async function resolveWithoutSelector(site: Site, view: LinkView): Promise<Resol
  * delivery.ts reports a client that is known to run on such a node.
  */
 async function resolveTrafficPolicy(site: Site, view: LinkView): Promise<Resolution[]> {
-  const [network, service] = [Network.of(view), site.object as Service]
+  const network = Network.of(view)
+  const service = site.object as Service
   const backends = await network.backends(service)
   const isInternal = site.path.at(-1) === 'internalTrafficPolicy'
   const serving = nodesServing(service, backends)

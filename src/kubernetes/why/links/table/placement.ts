@@ -6,7 +6,8 @@ import type { LabelSelector } from '../../../api/types/meta-v1.js'
 import type { Link, Site } from '../link.js'
 import { listAt, textsOf, typeOfKey, valueAt } from '../sites.js'
 
-const [node, pod] = [typeOfKey('/Node'), typeOfKey('/Pod')]
+const node = typeOfKey('/Node')
+const pod = typeOfKey('/Pod')
 const required = 'requiredDuringSchedulingIgnoredDuringExecution'
 const preferred = 'preferredDuringSchedulingIgnoredDuringExecution'
 

@@ -3,7 +3,8 @@ import type { Link, Site } from '../link.js'
 import { namespaceBeside, referencedType, typeOfKey, valueAt } from '../sites.js'
 import { labelSelector } from './placement.js'
 
-const [claim, volume] = ['/PersistentVolumeClaim', '/PersistentVolume']
+const claim = '/PersistentVolumeClaim'
+const volume = '/PersistentVolume'
 const storageClass = typeOfKey('storage.k8s.io/StorageClass')
 const attributesClass = typeOfKey('storage.k8s.io/VolumeAttributesClass')
 const deviceClass = typeOfKey('resource.k8s.io/DeviceClass')

@@ -27,7 +27,8 @@ export function List<T>({ label, items, columns, header, selected, keyOf, onOpen
   const indexOf = (key: string | undefined) => (key === undefined ? -1 : items.findIndex((item) => keyOf(item) === key))
   const cursor = Math.max(0, indexOf(cursorKey))
   const moveTo = (index: number): void => {
-    const [item, element] = [items[index], viewport.current]
+    const item = items[index]
+    const element = viewport.current
     if (!item || !element) return
     setCursorKey(keyOf(item))
     element.scrollTop = Math.min(index * rowHeight, Math.max(element.scrollTop, (index + 2) * rowHeight - element.clientHeight))

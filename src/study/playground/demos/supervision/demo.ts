@@ -86,7 +86,10 @@ class SupervisionRun implements DemoRun<NodeView> {
     if (type === 'crash' && !isRunning) throw new CodedError('InvalidOption', `Cannot crash ${target}: it is not running`)
     const effect = type === 'break' ? ', so that it crashes after every start' : ''
     this.events.push({ at: this.at, actor: 'you', tone: 'accent', text: `${type} ${target}${effect}` })
-    if (type === 'repair') return void this.#workers.broken.delete(target)
+    if (type === 'repair') {
+      this.#workers.broken.delete(target)
+      return
+    }
     if (type === 'break') this.#workers.broken.add(target)
     // The simulator's clock is still at its last event, so the crash is scheduled as an event at the demo's current time.
     if (isRunning) this.#timeline.after(originMs + this.at - this.#timeline.clock.monotonic(), type, () => this.#workers.crash(target))

@@ -65,7 +65,8 @@ const addressDelayMs = 350
  */
 function useLink<View>(player: DemoPlayer<View>, { params, setParams }: PageProps): void {
   const { moment, isPlaying } = player.state.value
-  const [given, own] = [sorted(params), moment && sorted(formatDemoLink(moment.link))]
+  const given = sorted(params)
+  const own = moment && sorted(formatDemoLink(moment.link))
   const seen = useRef<string>(undefined)
   useLayoutEffect(() => {
     if (given === seen.current) return

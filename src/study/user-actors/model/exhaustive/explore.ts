@@ -183,7 +183,8 @@ class Search {
 
   #result(limit?: Covered['limit']): Explored {
     const endless: Verdict = { outcome: 'inconclusive', property: '', message: 'Messages can circle for ever without time passing' }
-    const [failed, inconclusive] = [this.#failed, this.#inconclusive ?? (this.#visited.hasDefaultCycle() ? endless : undefined)]
+    const failed = this.#failed
+    const inconclusive = this.#inconclusive ?? (this.#visited.hasDefaultCycle() ? endless : undefined)
     return {
       ...this.#covered,
       leftTimers: this.#runOn.leftTimers || this.#endings.hasSampled,
@@ -235,7 +236,10 @@ class Search {
     // Count the drop as covered now, because the search may reach its depth limit before it takes the postponed drop.
     if (fault.type === 'drop' && !acted.has('drops') && world.slots.some(({ name, local }) => local && name === fault.actor))
       acted.add('drops')
-    if (!isWithLink) return void this.#covered.skipped++
+    if (!isWithLink) {
+      this.#covered.skipped++
+      return
+    }
     const asleep = forOthers(from.asleep, fault.actor)
     this.#next.push({ world, path: pathAfter(from, fault), isSymmetric, state: -1, permutation: 0, asleep, woken: undefined, fault })
   }
@@ -253,7 +257,10 @@ class Search {
     // A crash in the middle of a step is another transition, which is never asleep.
     if (isAsleep && from.world.budget.crashes === 0) return
     return andThen(this.#model.transition(from.world, choice), (transition) => {
-      if (isAsleep) return void queue.push(...this.#cutsOf(choice, transition))
+      if (isAsleep) {
+        queue.push(...this.#cutsOf(choice, transition))
+        return undefined
+      }
       return andThen(this.#arrive(from, choice, transition), (state) => {
         if (state === undefined) return
         if (delivery) this.#sleepSets.add(from.asleep, delivery, transition)

@@ -49,7 +49,8 @@ const isShortList = (value: unknown): boolean =>
 function differences(before: unknown, after: unknown, path: Path): ValueChange[] {
   if (before === after || canonical(before) === canonical(after)) return []
   const whole = [{ path, before, after }]
-  const [old, now] = [partsOf(before), partsOf(after)]
+  const old = partsOf(before)
+  const now = partsOf(after)
   if (!old || !now || (isShortList(before) && isShortList(after))) return whole
   const parts = [...new Set([...now.keys(), ...old.keys()])].flatMap((key) => differences(old.get(key), now.get(key), [...path, key]))
   return parts.length > 0 ? parts : whole

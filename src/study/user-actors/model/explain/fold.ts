@@ -14,12 +14,14 @@ export function entryOf({ number, text, changes, choice }: Step): ExplainedSteps
 
 /** How the values after these steps differ from those before them. */
 export function netChanges(steps: readonly Step[], focus: Focus): ValueChange[] {
-  const [first, last] = [steps[0], steps.at(-1)]
+  const first = steps[0]
+  const last = steps.at(-1)
   return first && last ? focus.sorted(focus.shown(changesBetween(first.before, last.after))) : []
 }
 
 function summaryOf(steps: readonly Step[], focus: Focus): ExplainedSteps {
-  const [first, last] = [steps[0] as Step, steps.at(-1) as Step]
+  const first = steps[0] as Step
+  const last = steps.at(-1) as Step
   if (first === last) return entryOf(first)
   const faults = steps.filter(({ isFault }) => isFault).length
   const kinds = [...countsOf(steps.map(({ kind }) => kind))].sort((a, b) => b[1] - a[1]).map(([kind, count]) => `${count} × ${kind}`)

@@ -74,6 +74,7 @@ const attemptsMsMax = 60_000
 
 /** Reports a violation unless `seen` and `wanted` have the same JSON text. */
 export function mustBe(what: string, seen: unknown, wanted: unknown): void {
-  const [is, right] = [JSON.stringify(seen), JSON.stringify(wanted)]
+  const is = JSON.stringify(seen)
+  const right = JSON.stringify(wanted)
   if (is !== right) mustHold([{ invariant: 'ResponseIsJustified', objects: [what], message: `is ${is}, but must be ${right}` }])
 }

@@ -69,7 +69,8 @@ async function provisioning(user: User): Promise<void> {
   await createClaim(user, 'early', '1Gi', { storageClassName: 'instant' })
   await user.create(api.storageClasses, 'instant', { provisioner: 'kubernetes.io/host-path' })
   await createClaim(user, 'late', '1Gi', { storageClassName: 'instant' })
-  const [deleted, kept] = [await expectBound(user, 'early'), await expectBound(user, 'late')]
+  const deleted = await expectBound(user, 'early')
+  const kept = await expectBound(user, 'late')
   await user.patch(api.persistentVolumes, kept, {
     metadata: { labels: { static: 'true' } },
     spec: { persistentVolumeReclaimPolicy: 'Retain' },
@@ -148,7 +149,9 @@ const asDefault = (isDefault: boolean) => ({ annotations: { 'storageclass.kubern
  */
 async function externalProvisioner(user: User): Promise<void> {
   const { client } = user.sim
-  const [name, storageClassName, provisioner] = ['classless', 'outside', 'disks.example.com']
+  const name = 'classless'
+  const storageClassName = 'outside'
+  const provisioner = 'disks.example.com'
   let uid = ''
   await user.retry('have no default class', async () => {
     for (const { metadata } of (await client.list(api.storageClasses)).items)

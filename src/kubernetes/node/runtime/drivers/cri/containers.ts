@@ -65,7 +65,10 @@ export class CriContainers {
   async refresh(id: string): Promise<Entry | undefined> {
     const status = (await this.#cri.call('ContainerStatus', { id }).catch(ignoreNotFound))?.status
     const annotation = status?.annotations[recordAnnotation]
-    if (!status || !annotation) return void this.#forget(id)
+    if (!status || !annotation) {
+      this.#forget(id)
+      return undefined
+    }
     const record: ContainerRecord = JSON.parse(annotation)
     const state = await stateOf(status, record)
     const known = this.#entries.get(id)

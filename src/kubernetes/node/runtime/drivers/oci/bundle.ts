@@ -58,7 +58,8 @@ export class Bundle {
   /** Returns the shell commands that mount the root file system. Call it after prepareVolume(). */
   async prepareRoot(layers: ImageLayers): Promise<string[]> {
     const { overlayOptions } = this.#host
-    const [upper, rootfs] = [join(this.#layer, 'upper'), join(this.path, 'rootfs')]
+    const upper = join(this.#layer, 'upper')
+    const rootfs = join(this.path, 'rootfs')
     const users = this.#users
     if (overlayOptions && !(users && this.#host.rootless)) {
       if (users) chownSync(upper, users.ids.uid, users.ids.gid)
@@ -106,7 +107,8 @@ export class Bundle {
     if (!this.#host.overlayOptions) return layers[0] ?? ''
     const isIdmapped = this.#users !== undefined && !this.#host.rootless
     const directory = join(this.path, isIdmapped ? 'idmapped' : '', `image-${this.#releases.length}`)
-    const [empty, target] = [join(directory, 'empty'), join(directory, 'root')]
+    const empty = join(directory, 'empty')
+    const target = join(directory, 'root')
     for (const path of [empty, target]) mkdirSync(path, { recursive: true })
     const mounting = mountOverlay(directory, [...(isIdmapped ? this.#idmapped(layers) : layers), empty], 'ro,nodev', target)
     if (isIdmapped) this.#mounting.push(...mounting)

@@ -15,7 +15,8 @@ const normalize = (names: readonly string[]): string[] => names.map((name) => na
 export function capabilitiesOf(security: ContainerSecurity, bounding: bigint): string[] {
   const available = known.filter((_, bit) => (bounding >> BigInt(bit)) & 1n)
   if (security.privileged) return available.map((name) => `CAP_${name}`)
-  const [add, drop] = [normalize(security.addCapabilities), normalize(security.dropCapabilities)]
+  const add = normalize(security.addCapabilities)
+  const drop = normalize(security.dropCapabilities)
   const refused = add.find((name) => name !== 'ALL' && !available.includes(name))
   if (refused !== undefined) {
     const cause = known.includes(refused) ? 'the cluster itself runs without it' : 'Linux has no such capability'

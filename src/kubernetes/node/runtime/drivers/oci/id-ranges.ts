@@ -28,7 +28,8 @@ function startsIn(map: string): number[] {
 
 /** For a server in a user namespace. The lowest range comes last, because pods without a user namespace use its ids too. */
 export function subordinateRanges(uidMap: string, gidMap: string): PodIds[] {
-  const [uids, gids] = [startsIn(uidMap), startsIn(gidMap)]
+  const uids = startsIn(uidMap)
+  const gids = startsIn(gidMap)
   return uids.slice(0, gids.length).map((uid, index) => ({ uid, gid: gids[index] as number }))
 }
 

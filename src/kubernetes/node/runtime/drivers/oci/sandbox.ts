@@ -69,7 +69,8 @@ function copyForPod(file: string, bundle: string, { uid, gid }: PodIds): string 
 export async function startPause(host: Host, request: PauseRequest): Promise<Pause> {
   const { id, engine, config, ids } = request
   const bundle = join(host.runDirectory, 'pods', id)
-  const [shm, hostname] = [join(bundle, 'shm'), join(bundle, 'hostname')]
+  const shm = join(bundle, 'shm')
+  const hostname = join(bundle, 'hostname')
   mkdirSync(shm, { recursive: true })
   writeFileSync(hostname, `${config.hostname}\n`)
   const own = (file: string | undefined) => (ids && file ? copyForPod(file, bundle, ids) : file)

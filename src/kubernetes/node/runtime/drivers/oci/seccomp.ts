@@ -75,7 +75,8 @@ const namespaceFlags = [17, 25, 26, 27, 28, 29, 30].map((bit) => 2 ** bit)
 /** PER_LINUX and PER_LINUX32, each also with UNAME26, and the query. */
 const personalities = [0, 8, 0x2_0000, 0x2_0008, 0xffff_ffff]
 /** Socket families that are denied: the kernel's cryptography (AF_ALG), and the link to a hypervisor (AF_VSOCK). */
-const [algFamily, vsockFamily] = [38, 40]
+const algFamily = 38
+const vsockFamily = 40
 const maxProfileBytes = 2 ** 20
 
 const words = (...lists: string[]): string[] => [...new Set(lists.join(' ').match(/\w+/g))]

@@ -57,7 +57,8 @@ export async function followShifted(source: string, copy: string, ids: PodIds): 
 
 async function updateCopy(source: string, copy: string, ids: PodIds): Promise<void> {
   const currentIn = (volume: string) => readlink(join(volume, '..data'))
-  const [name, old] = [await currentIn(source), await currentIn(copy).catch(() => undefined)]
+  const name = await currentIn(source)
+  const old = await currentIn(copy).catch(() => undefined)
   if (name === old) return
   await rm(join(copy, name), { recursive: true, force: true })
   const failure = await copyShifted(join(source, name), join(copy, name), ids).catch((error: unknown) => error)

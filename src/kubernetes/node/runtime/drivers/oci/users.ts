@@ -25,7 +25,8 @@ function idOf(name: string, accounts: readonly string[][], file: string): number
 }
 
 export function resolveUser(layers: ImageLayers, imageUser: string, security: ContainerSecurity): { user: ContainerUser; home: string } {
-  const [users, groups] = [readAccounts(layers, '/etc/passwd'), readAccounts(layers, '/etc/group')]
+  const users = readAccounts(layers, '/etc/passwd')
+  const groups = readAccounts(layers, '/etc/group')
   const [userName, groupName] = String(security.runAsUser ?? imageUser).split(':')
   const uid = idOf(userName || '0', users, '/etc/passwd')
   const [name, , , primary, , home] = users.find((row) => row[0] === userName) ?? users.find((row) => Number(row[2]) === uid) ?? []

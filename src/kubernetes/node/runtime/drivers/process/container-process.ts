@@ -218,7 +218,8 @@ function asUser(security: ContainerSecurity, level: Level): string[] {
   if (security.noNewPrivileges) args.push('--no-new-privs')
   if (!security.privileged) {
     const named = (names: readonly string[]) => names.map((name) => name.toLowerCase().replace(/^cap_/, ''))
-    const [add, drop] = [named(security.addCapabilities), named(security.dropCapabilities)]
+    const add = named(security.addCapabilities)
+    const drop = named(security.dropCapabilities)
     const base = drop.includes('all') ? [] : defaultCapabilities.filter((name) => !drop.includes(name))
     if (!add.includes('all'))
       args.push('--bounding-set', ['-all', ...new Set([...base, ...add])].map((name, i) => (i ? `+${name}` : name)).join(','))

@@ -17,7 +17,8 @@ const run = promisify(execFile)
  */
 export async function mountMemory(level: Level, directory: string, { sizeBytes, group }: MemoryOptions): Promise<boolean> {
   if (!level.mounts) return false
-  const [own, parent] = [await stat(directory), await stat(dirname(directory))]
+  const own = await stat(directory)
+  const parent = await stat(dirname(directory))
   if (own.dev !== parent.dev) return true
   const options = [group === undefined ? 'mode=1777' : `mode=3777,gid=${group}`, ...(sizeBytes === undefined ? [] : [`size=${sizeBytes}`])]
   await run(level.tools['mount'] ?? 'mount', ['-t', 'tmpfs', '-o', options.join(','), 'tmpfs', directory])

@@ -64,7 +64,8 @@ export function prepareRootfs(options: RootfsOptions): Rootfs {
   const { directory, kind } = options
   const root = join(directory, 'root')
   for (const path of [root, join(directory, 'empty')]) mkdirSync(path, { recursive: true })
-  const [table, overlayTable]: [string[], string[]] = [[], []]
+  const table: string[] = []
+  const overlayTable: string[] = []
   const addTo =
     (lines: string[]): AddMount =>
     (source, target, type, flags) =>

@@ -79,7 +79,8 @@ export function pathOf({ from, to }: Edge): string {
   const middleY = (from.y + to.y) / 2
   if (from.area === 'store' || to.area === 'store') return `M${from.x},${from.y} C${from.x},${middleY} ${to.x},${middleY} ${to.x},${to.y}`
   const facing = (box: Box, other: Box) => Math.sign(other.x - box.x) || (box.area === 'right' ? -1 : 1)
-  const [start, end] = [from.x + (facing(from, to) * from.width) / 2, to.x + (facing(to, from) * to.width) / 2]
+  const start = from.x + (facing(from, to) * from.width) / 2
+  const end = to.x + (facing(to, from) * to.width) / 2
   const bend = from.x === to.x ? start + facing(from, to) * 24 : (start + end) / 2
   return `M${start},${from.y} C${bend},${from.y} ${bend},${to.y} ${end},${to.y}`
 }

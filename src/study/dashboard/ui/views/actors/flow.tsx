@@ -27,7 +27,8 @@ export function MessageFlow({ actors, selected }: { actors: readonly ActorNode[]
 }
 
 function Link({ edge, selected }: { edge: Edge; selected: string }) {
-  const [from, to] = [soleActor(edge.from), soleActor(edge.to)]
+  const from = soleActor(edge.from)
+  const to = soleActor(edge.to)
   if (from && to && arePartitioned(from, to)) return <path class="wire cut" d={pathOf(edge)} />
   return (
     <g class={from?.name === selected || to?.name === selected ? 'accent' : 'neutral'}>

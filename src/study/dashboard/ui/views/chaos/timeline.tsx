@@ -10,7 +10,8 @@ import { duration } from '../../lib/format.js'
 import { themeValue } from '../../lib/theme.js'
 
 /** The plot and the lanes share these margins. */
-const [left, right] = [140, 20]
+const left = 140
+const right = 20
 
 interface Span {
   readonly lane: string

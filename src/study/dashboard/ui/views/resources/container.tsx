@@ -65,7 +65,8 @@ export function ContainerTerminal(props: TabProps) {
   const [ending, setEnding] = useState('')
   const host = useRef<HTMLDivElement>(null)
   useEffect(() => {
-    const [element, left] = [host.current, new AbortController()]
+    const element = host.current
+    const left = new AbortController()
     setEnding('')
     if (session && element)
       import('./terminal.js')

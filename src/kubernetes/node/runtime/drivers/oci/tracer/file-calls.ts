@@ -19,7 +19,10 @@ export interface Call {
 
 type Decoder = (call: Call) => FileAccess[]
 
-const [AT_FDCWD, AT_SYMLINK_NOFOLLOW, AT_REMOVEDIR, PATH_MAX] = [-100, 0x100, 0x200, 4096]
+const AT_FDCWD = -100
+const AT_SYMLINK_NOFOLLOW = 0x100
+const AT_REMOVEDIR = 0x200
+const PATH_MAX = 4096
 
 const int = ({ args }: Call, index: number): number => Number(BigInt.asIntN(32, args[index] ?? 0n))
 

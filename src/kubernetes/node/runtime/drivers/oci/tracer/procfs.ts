@@ -14,7 +14,8 @@ export function statusOf(tid: number, field: 'ShdPnd' | 'State' | 'Tgid' | 'Trac
 /** The result is shorter than `length` if the mapping ends first. */
 export function readBytes(tid: number, file: 'mem' | 'exe', position: number | bigint, length: number): Buffer | undefined {
   return attempt(() => {
-    const [fd, buffer] = [openSync(`/proc/${tid}/${file}`, 'r'), Buffer.allocUnsafe(length)]
+    const fd = openSync(`/proc/${tid}/${file}`, 'r')
+    const buffer = Buffer.allocUnsafe(length)
     try {
       return buffer.subarray(0, readSync(fd, buffer, 0, length, position))
     } finally {
@@ -30,7 +31,8 @@ export function is32Bit(tid: number): boolean {
 
 /** False for crun and runc until they have changed their root. */
 export function isInContainer(tid: number): boolean {
-  const [own, other] = [statSync('/'), attempt(() => statSync(`/proc/${tid}/root`))]
+  const own = statSync('/')
+  const other = attempt(() => statSync(`/proc/${tid}/root`))
   return other !== undefined && (other.dev !== own.dev || other.ino !== own.ino)
 }
 
@@ -49,7 +51,8 @@ const numbersIn = (directory: string): number[] => (attempt(() => readdirSync(di
 /** Resolves the symbolic links of an absolute path within the thread's root. The path need not exist. */
 export function resolvePath(tid: number, path: string, followsLast: boolean): string {
   const names = path.split('/').filter(Boolean)
-  let [resolved, links] = ['/', 0]
+  let resolved = '/'
+  let links = 0
   for (let name = names.shift(); name !== undefined; name = names.shift()) {
     const next = name === '..' ? dirname(resolved) : join(resolved, name)
     const follows = (followsLast || names.length > 0) && links < symbolicLinksMax

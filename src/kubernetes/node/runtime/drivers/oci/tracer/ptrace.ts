@@ -26,7 +26,8 @@ const seizeOptions = 0x1f
 const waitOptions = 0x4000_0001
 const auditArchX64 = 0xc000_003e
 /** Offsets in struct user_regs_struct. */
-const [rax, origRax] = [80, 120]
+const rax = 80
+const origRax = 120
 const scratch = Buffer.alloc(88)
 
 /** Returns false if the thread is gone. SIGKILL can end it at any time, also while it is stopped. */
@@ -63,8 +64,10 @@ export function nextStop(): { readonly tid: number; readonly stop: Stop } | unde
 
 function stopOf(tid: number, status: number): Stop {
   const { SIGTRAP } = constants.signals
-  const [signal, event] = [(status >> 8) & 0xff, status >> 16]
-  const [execEvent, stopEvent] = [4, 128]
+  const signal = (status >> 8) & 0xff
+  const event = status >> 16
+  const execEvent = 4
+  const stopEvent = 128
   if ((status & 0xff) !== 0x7f) return { type: 'exit' }
   if (signal === (SIGTRAP | 0x80)) return { type: 'call' }
   if (event === 0) return { type: 'signal', signal }

@@ -7,7 +7,8 @@ const yearMs = 365 * 24 * 3_600_000
 /** Generates a certificate and its key, in PEM. */
 export function certifyLocalhost(): { readonly cert: string; readonly key: string } {
   const { publicKey: own, privateKey } = generateKeyPairSync('ec', { namedCurve: 'P-256' })
-  const [publicKey, subject] = [own.export({ type: 'spki', format: 'der' }), { commonName: 'localhost' }]
+  const publicKey = own.export({ type: 'spki', format: 'der' })
+  const subject = { commonName: 'localhost' }
   const cert = writeCertificate(
     {
       subject,

@@ -37,7 +37,8 @@ export function netexec(flags: Flags): void {
       response.end()
     },
     '/exit': (_, response, param) => {
-      const [wait, timeout] = [milliseconds(param('wait')), milliseconds(param('timeout'))]
+      const wait = milliseconds(param('wait'))
+      const timeout = milliseconds(param('timeout'))
       if (Number.isNaN(timeout))
         return reply(response, 200, `argument 'timeout' must be a valid golang duration or empty, got "${param('timeout')}"\n`)
       if (Number.isNaN(wait))

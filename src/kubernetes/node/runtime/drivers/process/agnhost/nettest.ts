@@ -19,7 +19,8 @@ interface EndpointsObject {
 
 export function nettest(flags: Flags): void {
   const peers = flags.number('peers', 8)
-  const [namespace, service] = [flags.text('namespace', 'default'), flags.text('service', 'nettest')]
+  const namespace = flags.text('namespace', 'default')
+  const service = flags.text('service', 'nettest')
   const state = {
     Hostname: podHostname(),
     Sent: {} as Record<string, number>,

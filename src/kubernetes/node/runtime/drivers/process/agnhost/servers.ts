@@ -10,7 +10,9 @@ import { type Certificate, fail, listen, log, notFound, onTerminate, podHostname
 /** Serves the pod's host name over HTTP, TCP or UDP. */
 export function serveHostname(flags: Flags): void {
   const port = flags.number('port', 9376)
-  const [http, tcp, udp] = [flags.on('http', true), flags.on('tcp'), flags.on('udp')]
+  const http = flags.on('http', true)
+  const tcp = flags.on('tcp')
+  const udp = flags.on('udp')
   if (http && (tcp || udp)) fail("Can't server TCP/UDP mode and HTTP mode at the same time")
   // The original keeps running for a minute after SIGTERM, which would serve no purpose here.
   onTerminate(() => process.exit(0))
