@@ -100,8 +100,6 @@ export interface WriteAuthorizer {
 export interface Strategy<T = KubeObject> {
   /** Returns the members that replace these in a server with this release and these gates. */
   readonly withGates?: (gates: Gates) => Strategy<T>
-  /** Compiles, in short steps, the validation rules that a request would otherwise compile. */
-  readonly precompile?: (() => Iterable<void>) | undefined
   /** Applies the same defaults as upstream's pkg/apis/<group>/<version>/defaults.go. */
   readonly applyDefaults?: (object: T) => void
   /** Clears the status and sets server-assigned fields. Runs before a create is validated. */

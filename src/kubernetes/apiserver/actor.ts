@@ -6,7 +6,6 @@
 
 import { messageOf } from '../../base/errors.js'
 import type { Behaviour, Instance } from '../../kernel/behaviour.js'
-import type { Context } from '../../kernel/context.js'
 import { createStoreClient, type StoreClient } from '../../store/client.js'
 import type { ChaosParser } from '../api/chaos-rights.js'
 import { isGateOn } from '../api/gates/history.js'
@@ -48,7 +47,6 @@ import type { ApiServerProtocol } from './protocol.js'
 import { withResetFence } from './resource/reset-fence.js'
 import type { AccessCheck } from './resource/resources.js'
 import { createResources, type ResourceSettings, type Resources } from './resource/resources.js'
-import { type WarmUpOptions, warmUp } from './warm-up/warm-up.js'
 
 export interface ApiServerPorts extends OptionalPorts, Pick<ResourceSettings, 'readTemplates'> {
   readonly createCrypto: CreateCrypto
@@ -173,7 +171,6 @@ export const apiServerActor: Behaviour<ApiServerProtocol, ApiServerConfig, ApiSe
       serverAddress: () => `${config.advertiseAddress ?? address.host}:${address.port}`,
     })
     onBuilt(pipeline)
-    startWarmUp(context, ports, resources, { registry, crypto, countRequests: pipeline.countRequests })
     const terminate = async (): Promise<void> => {
       await listening?.close(drainMs)
       await audit?.close()
@@ -183,18 +180,6 @@ export const apiServerActor: Behaviour<ApiServerProtocol, ApiServerConfig, ApiSe
     }
     return instance(pipeline, config, { resources, causes }, { terminate, inspect: () => ({ ...address }), casts: { leave } })
   },
-}
-
-function startWarmUp(
-  { signal, log }: Context,
-  { spareTime, compression }: ApiServerPorts,
-  { synced, lookup }: Resources,
-  parts: Pick<WarmUpOptions, 'registry' | 'crypto' | 'countRequests'>,
-): void {
-  if (!spareTime) return
-  synced
-    .then(() => warmUp({ ...parts, spareTime, compression, lookup, signal }))
-    .catch((error: unknown) => log.error('Cannot warm up', { error: messageOf(error) }))
 }
 
 function instance(

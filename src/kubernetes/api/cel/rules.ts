@@ -67,25 +67,20 @@ function compileTo(kind: 'bool' | 'string', text: string, environment: Environme
 }
 
 /** Validates an object. `old` is the previous object on update. Violations by unchanged values are ratcheted: they go to `warn`. */
-export interface RuleValidator {
-  (object: unknown, old: unknown, warn?: (text: string) => void): FieldError[]
-  /** Compiles the rules ahead of their first use. Each step compiles those of one schema node. */
-  precompile(): Iterable<void>
-}
+export type RuleValidator = (object: unknown, old: unknown, warn?: (text: string) => void) => FieldError[]
 
 /** Returns a validator for all rules in a schema, or undefined if it has none. The rules are compiled on first use. */
 export function ruleValidator(schema: Schema, release?: KubernetesVersion): RuleValidator | undefined {
   if (!hasRules(schema)) return undefined
   let node: RuleNode | undefined
-  const root = (): RuleNode => (node ??= new RuleNode(schema, true))
-  const validate = (object: unknown, old: unknown, warn: (text: string) => void = () => {}): FieldError[] => {
+  return (object, old, warn = () => {}) => {
+    node ??= new RuleNode(schema, true)
     const state: ValidationState = { errors: [], budget: budgetMax, warn, printsType: minorOf(release) < 35 }
     const correlation = old === undefined ? undefined : new Correlation(object, old, schema)
-    root().validate({ path: field(''), value: object, old, correlation, nearest: undefined }, state)
+    node.validate({ path: field(''), value: object, old, correlation, nearest: undefined }, state)
     // Upstream prints the root object's path as `<nil>`.
     return state.errors.map((error) => (error.field === '' ? { ...error, field: '<nil>' } : error))
   }
-  return Object.assign(validate, { precompile: () => root().precompile() })
 }
 
 const hasRules = (schema: Schema | undefined): boolean =>
@@ -143,11 +138,6 @@ class RuleNode {
 
   get #rules(): readonly CompiledRule[] {
     return (this.#compiled ??= this.#compile())
-  }
-
-  *precompile(): Generator<void> {
-    if (this.#rules.length > 0) yield
-    for (const child of [this.#items, this.#additional, ...this.#properties.values()]) if (child) yield* child.precompile()
   }
 
   validate(target: ValueAtPath, state: ValidationState): void {

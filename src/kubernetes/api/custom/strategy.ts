@@ -27,7 +27,6 @@ export function strategyOf(version: CustomResourceDefinitionVersion, rules: Rule
   const hasStatus = version.subresources?.status !== undefined
   const constraints = { schema, scale: version.subresources?.scale, rules }
   return {
-    precompile: rules?.precompile,
     applyDefaults: (object) => {
       if (!fillDefaults(object, schema)) throw tooLarge(`the schema's defaults add more than ${defaultedCharactersMax} bytes to the object`)
     },

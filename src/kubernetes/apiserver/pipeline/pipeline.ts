@@ -31,18 +31,14 @@ export interface Pipeline {
   readonly serve: Serve
   /** Serves an actor's request as the given user. */
   readonly serveAs: (user: User, incoming: HttpRequest) => Promise<HttpResponse>
-  /** Returns the number of requests that have arrived. */
-  readonly countRequests: () => number
 }
 
 export function createPipeline(options: PipelineOptions): Pipeline {
   const { context, authenticator, lookup, metrics } = options
   const auditIds = createAuditIds(context.ids.uid())
   const impersonate = createImpersonation(options.authorizer, options.registry.gates)
-  let requests = 0
 
   async function serve(incoming: HttpRequest, authenticate: () => User | Promise<User>): Promise<HttpResponse> {
-    requests++
     const started = context.clock.monotonic()
     const resetState = context.resets.state
     const headers: Headers = { 'audit-id': incoming.headers['audit-id'] ?? auditIds(), 'cache-control': 'no-cache, private' }
@@ -121,7 +117,6 @@ export function createPipeline(options: PipelineOptions): Pipeline {
   return {
     serve: (incoming) => serveMetricsPort(options, incoming) ?? serve(incoming, () => authenticator.authenticate(incoming)),
     serveAs: (user, incoming) => serve(incoming, () => user),
-    countRequests: () => requests,
   }
 }
 

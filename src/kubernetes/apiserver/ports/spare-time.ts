@@ -4,9 +4,4 @@ export interface SpareTime {
   afterResponses(): Promise<void>
   /** Resolves when other requests have had their turn. Callers go on one at a time, each until its next wait. */
   giveWay(): Promise<void>
-  /**
-   * Advances `steps` while the thread has nothing else to do and `countRequests` stays the same. Resolves after the last step, or when
-   * `signal` is aborted.
-   */
-  runWhileIdle(steps: AsyncIterator<unknown>, signal: AbortSignal, countRequests: () => number): Promise<void>
 }

@@ -124,10 +124,8 @@ export interface Resources {
   readonly admission: AdmissionChain
   /** The registered extension API servers. */
   readonly extensions: ExtensionServers
-  /** Fills the watch cache, creates the bootstrap objects and spawns the background loops. Resolves together with `synced`. */
+  /** Fills the watch cache, creates the bootstrap objects and spawns the background loops. Resolves when the first two are done. */
   start(): Promise<void>
-  /** Resolves when the watch cache has first synced and the bootstrap objects exist. */
-  readonly synced: Promise<void>
   /** Removes this server from the endpoints of default/kubernetes. */
   withdraw(): Promise<void>
   // See ApiServerProtocol for these.
@@ -178,7 +176,6 @@ export function createResources(options: ResourcesOptions): Resources {
     admission: scope.admission,
     extensions,
     start: () => (started ??= start()),
-    synced,
     withdraw: () => endpoints.withdraw(),
     progress: (atLeast) => synced.then(() => writeProgress(scope, atLeast)),
     writers: (keys) => keys.map((key) => [...(scope.committer.writers.get(key) ?? [])]),

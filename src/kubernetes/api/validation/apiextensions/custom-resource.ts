@@ -15,11 +15,7 @@ import type { Schema } from './schema-parts.js'
 import { validateSchemaValue } from './schema-value.js'
 
 /** Evaluates x-kubernetes-validations. `old` is undefined for a create. `warn` receives the failures that ratcheting lets pass. */
-export interface RuleValidator {
-  (object: KubeObject, old: KubeObject | undefined, warn?: (text: string) => void): FieldError[]
-  /** Compiles the rules in short steps, ahead of their first use. */
-  readonly precompile?: () => Iterable<void>
-}
+export type RuleValidator = (object: KubeObject, old: KubeObject | undefined, warn?: (text: string) => void) => FieldError[]
 
 /** The validation inputs of one CRD version. */
 export interface CustomValidationOptions {
