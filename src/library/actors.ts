@@ -91,11 +91,9 @@ export interface CheckOptions extends Pick<RunOptions, 'signal'> {
   readonly trace?: string
 }
 
-export interface Outcome extends Partial<Assessment> {
+export interface Outcome extends Assessment {
   /** The run's seed. */
   readonly seed: string
-  /** @deprecated Use `outcome`. True only if that is 'passed'. */
-  readonly ok: boolean
   /** Why the run failed. Empty if it passed. */
   readonly message: string
   /** What the scenario returned. */
@@ -113,7 +111,7 @@ export interface SimulatedOutcome extends Outcome {
   readonly hash: string
 }
 
-export interface SweepOutcome extends Partial<Assessment> {
+export interface SweepOutcome extends Assessment {
   /** The number of runs. */
   readonly runs: number
   /** The runs that failed. */
@@ -163,7 +161,7 @@ async function openTrace(file: string | undefined) {
 }
 
 /** Runs a module's system in real time, with one worker thread per actor. A failed run resolves with `outcome: 'failed'`. */
-export async function runOnThreads(module: string | URL, options: RunOptions = {}): Promise<Outcome & Assessment> {
+export async function runOnThreads(module: string | URL, options: RunOptions = {}): Promise<Outcome> {
   requireThreads()
   checkOptions('runOnThreads()', options, runSchemas)
   const { signal, onLog = () => {} } = options
@@ -177,23 +175,16 @@ export async function runOnThreads(module: string | URL, options: RunOptions = {
   const run = { file, seed, originMs, recorder: trace?.recorder, signal, onLog }
   const { failure, ...found } = await runThreads(definition, run).finally(() => checkSignal(signal))
   await trace?.save({ troupeTrace: 1, troupeVersion, source: 'cluster', epochMs, ...presentationOf(definition) })
-  return { seed, message: failure ?? '', ...found, ok: found.outcome === 'passed' }
+  return { seed, message: failure ?? '', ...found }
 }
 
 /** Runs a system, or a module's, on this thread in virtual time. A failed run resolves with `outcome: 'failed'`. */
-export async function simulate(
-  system: SystemDefinition | string | URL,
-  options: SimulateOptions = {},
-): Promise<SimulatedOutcome & Assessment> {
+export async function simulate(system: SystemDefinition | string | URL, options: SimulateOptions = {}): Promise<SimulatedOutcome> {
   checkOptions('simulate()', options, { ...runSchemas, strategy: string, schedule: string })
   return simulateOnce(system, options)
 }
 
-async function simulateOnce(
-  system: SystemDefinition | string | URL,
-  options: SimulateOptions,
-  tally?: Tally,
-): Promise<SimulatedOutcome & Assessment> {
+async function simulateOnce(system: SystemDefinition | string | URL, options: SimulateOptions, tally?: Tally): Promise<SimulatedOutcome> {
   requireNodeGlobals()
   const { strategy, schedule, signal, onLog = () => {} } = options
   const seed = String(options.seed ?? 1)
@@ -213,8 +204,8 @@ async function simulateOnce(
   checkSignal(signal)
   await trace?.save(simulationHeader(seed, scenario.presentation))
   tally?.add('seeds', result)
-  const { ok, outcome, checked, notChecked, message, hash, crashes = [], warnings = [], unchecked = [] } = result
-  return { seed, ok, outcome, checked, notChecked, message, value, hash, crashes, warnings, unchecked, troupeVersion }
+  const { outcome, checked, notChecked, message, hash, crashes = [], warnings = [], unchecked = [] } = result
+  return { seed, outcome, checked, notChecked, message, value, hash, crashes, warnings, unchecked, troupeVersion }
 }
 
 /** Model-checks a system within its `faults`, and shrinks the first failing run. A failure resolves with `outcome: 'failed'`. */
@@ -237,12 +228,12 @@ export async function check(system: SystemDefinition | string | URL, options: Ch
 }
 
 /** Simulates many seeds, one after another, and returns the runs that failed. */
-export async function sweep(system: SystemDefinition | string | URL, options: SweepOptions): Promise<SweepOutcome & Assessment> {
+export async function sweep(system: SystemDefinition | string | URL, options: SweepOptions): Promise<SweepOutcome> {
   checkOptions('sweep()', options, { seeds: anything, strategy: string, signal: signalSchema })
   const { seeds, ...common } = options
   checkValue('sweep(): seeds', seeds, positiveInteger)
   const tally = new Tally()
-  const notable: (SimulatedOutcome & Assessment)[] = []
+  const notable: SimulatedOutcome[] = []
   for (let seed = 1; seed <= seeds; seed++) {
     const outcome = await simulateOnce(system, { ...common, seed }, tally)
     if (isNotable(outcome)) notable.push(outcome)

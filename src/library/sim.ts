@@ -114,7 +114,7 @@ export interface SimRun extends RunResult {
   readonly replay: SimOptions
 }
 
-export interface SimRuns extends Partial<Assessment> {
+export interface SimRuns extends Assessment {
   /** The number of runs. */
   readonly runs: number
   /** The runs that failed. */
@@ -156,7 +156,7 @@ export async function simulate(
 }
 
 /** Runs a scenario with `seeds` consecutive seeds, starting at `seed`. */
-export async function sweep(scenario: AnyScenario, given: ManyOptions & { readonly seeds: number }): Promise<SimRuns & Assessment> {
+export async function sweep(scenario: AnyScenario, given: ManyOptions & { readonly seeds: number }): Promise<SimRuns> {
   checkCall('sweep()', given, { ...manyOptions, seeds: positiveInteger })
   const { seeds, ...options } = given
   check('sweep(): seeds', seeds, positiveInteger)
@@ -176,7 +176,7 @@ export async function sweep(scenario: AnyScenario, given: ManyOptions & { readon
 export async function directed(
   scenario: AnyScenario,
   given: Omit<ManyOptions, 'strategy' | 'plan'> & { readonly points?: number } = {},
-): Promise<SimRuns & Assessment> {
+): Promise<SimRuns> {
   const { strategy: _, plan: __, ...known } = manyOptions
   checkCall('directed()', given, { ...known, points: positiveInteger })
   const { points: most, ...options } = given
@@ -197,7 +197,7 @@ export async function directed(
 export async function exhaustive(
   scenario: AnyScenario,
   options: Abortable & { readonly seed?: string; readonly depth?: number; readonly ordersMax?: number } = {},
-): Promise<Exhausted & Assessment> {
+): Promise<Exhausted> {
   checkCall('exhaustive()', options, { ...seeded, depth: positiveInteger, ordersMax: positiveInteger })
   const { seed = '1', signal, ...bounds } = options
   const found = await resolve(scenario)
@@ -284,7 +284,7 @@ async function many(
   all: readonly Partial<SimOptions>[],
   options: ManyOptions,
   tally = new Tally(),
-): Promise<SimRuns & Assessment> {
+): Promise<SimRuns> {
   const { untilFail = false, onRun, signal, ...common } = options
   const threads = availableParallelism()
   // Each pool thread can load a module, but a scenario object cannot leave this thread.

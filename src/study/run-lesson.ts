@@ -39,8 +39,8 @@ export async function runLesson(
     lenient: schedule === undefined,
     complete: true,
   })
-  const { outcome, message = '' } = run.verdict ?? {}
-  const result = { seed, ok: outcome === 'passed', message, hash: run.hash, events: run.steps.length, virtualMs: run.at }
+  const { outcome = 'inconclusive', message = '' } = run.verdict ?? {}
+  const result = { seed, outcome, message, hash: run.hash, events: run.steps.length, virtualMs: run.at }
   return { result, schedule: run.schedule, file: run.trace }
 }
 

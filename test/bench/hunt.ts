@@ -9,7 +9,7 @@ import { report } from './report.js'
 for (const [name, command] of Object.entries({ Python: python, 'bundled @kubernetes/client-node': nodeOperator() }))
   for (const jobs of [1, 4]) {
     const result = await hunt({ command, manifests: base.manifests, workload, faults: widgetFaults, jobs })
-    if (result.verdict !== 'passed') throw new Error(textReport(result))
+    if (result.outcome !== 'passed') throw new Error(textReport(result))
     report({ bench: 'hunt', what: `points tested, ${name} operator, --jobs ${jobs}`, unit: '1/min' }, [result.pointsPerMinute])
   }
 

@@ -21,7 +21,7 @@ export async function runScenario<T>(
     await sim.until('the API', async () => (await sim.faultTarget.transport.request({ method: 'GET', path: '/readyz' })).status === 200)
     outcome = await scenario(sim)
   })
-  if (!result.ok) throw new Error(`seed ${seed}: ${result.message}`)
+  if (result.outcome !== 'passed') throw new Error(`seed ${seed}: ${result.message}`)
   return { ...(outcome as T), hash: result.hash }
 }
 

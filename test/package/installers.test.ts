@@ -111,7 +111,7 @@ t.test('npm resolves no optional peer, so none conflicts with a project that doe
 t.test('Bun and Deno simulate as Node does, and everything else asks for Node', { timeout: 1_200_000 }, async (t) => {
   const tools = await install(process.execPath, 'engines', 'bun@1.5.0', 'deno@2.9.6')
   const onNode = JSON.parse(await run(process.execPath, fromTarball, 'node', 'entry-points.mjs', 'check', 'simulate'))
-  t.match(onNode, { simulate: { ok: true, hash: String }, check: { summary: String } })
+  t.match(onNode, { simulate: { outcome: 'passed', hash: String }, check: { summary: String } })
   for (const [name, ...flags] of [
     ['bun', '--no-install'],
     ['deno', 'run', '-A'],

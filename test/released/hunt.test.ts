@@ -5,8 +5,9 @@ import { readAccepted } from '../../src/finders/hunt/search/accepted.js'
 import { symptomOfKey } from '../../src/finders/hunt/search/finding-id.js'
 import { Findings } from '../../src/finders/hunt/search/findings.js'
 import { readPlan } from '../../src/finders/hunt/search/plans.js'
+import { migrateResult } from '../../src/finders/hunt/stored-result.js'
 import { readDocument } from '../../src/kubernetes/client/drivers/user-file.js'
-import { htmlReport, junitReport, textReport } from '../../src/library/hunt.js'
+import { htmlReport, junitReport, mergeHunts, textReport } from '../../src/library/hunt.js'
 import { interpreter, needsPython } from '../finders/hunt/fixtures.js'
 import { huntIn } from './run-hunt.js'
 import { unpack } from './unpack.js'
@@ -35,6 +36,20 @@ t.test('a plan reproduces its finding', needsPython, async (t) => {
 t.test('the reports take a result of 3b4467b', async (t) => {
   for (const report of [textReport, htmlReport, junitReport])
     for (const part of ['ConfigMap default/demo', 'Troupe 0.1.0']) t.match(report(plans.json('half-created/result.json')), part)
+})
+
+t.test('a stored `verdict` is read as the `outcome`', async (t) => {
+  const mergeable = [
+    unpack('0bc0581a-hunt').json('hunt-results/hunt-result.json'),
+    unpack('86567b78-hunt').json('blind-retry/hunt-result.json'),
+  ]
+  for (const old of [plans.json('half-created/result.json'), ...mergeable]) {
+    const result = migrateResult(old)
+    t.same([result.outcome, 'verdict' in result], ['failed', false])
+    t.match(textReport(old), /^failed: /m)
+    for (const line of old.checked ?? []) t.match(textReport(old), line)
+  }
+  for (const old of mergeable) t.has(mergeHunts([old]), { outcome: 'failed', points: old.points })
 })
 
 t.test('a resumed hunt keeps its points and findings', needsPython, async (t) => {

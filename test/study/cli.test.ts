@@ -37,7 +37,7 @@ t.test('lessons can be listed and run, and the exit code is the verdict', { time
     /verdict: FAILED\nInvariant "NoDeadlock"[\s\S]*question: There is no explicit lock[\s\S]*debug: troupe step --lesson mutual-call\n/,
   )
   t.equal(fixed.code, 0)
-  t.match(JSON.parse(fixed.stdout), { ok: true, fixed: true, lesson: 'mutual-call' })
+  t.match(JSON.parse(fixed.stdout), { outcome: 'passed', fixed: true, lesson: 'mutual-call' })
   t.equal(unknown.code, 2)
   t.match(unknown.stderr, /Unknown lesson "mutual-fall"; available lessons: lost-update/)
 })
@@ -110,8 +110,8 @@ t.test("a run's log is printed in columns, or as JSON lines", { timeout: 120_000
   const lines = ndjson.stdout
     .trim()
     .split('\n')
-    .map((line) => JSON.parse(line) as { readonly actor?: string; readonly text?: string; readonly ok?: boolean })
-  t.equal(lines.at(-1)?.ok, false)
+    .map((line) => JSON.parse(line) as { readonly actor?: string; readonly text?: string; readonly outcome?: string })
+  t.equal(lines.at(-1)?.outcome, 'failed')
   t.ok(lines.some(({ actor, text }) => /^store-\d$/.test(actor ?? '') && text?.startsWith('violation')))
   t.ok(lines.some(({ actor, text }) => actor === 'supervisor' && text?.includes('running')))
   t.equal(many.code, 2)

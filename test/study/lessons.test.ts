@@ -15,15 +15,15 @@ for (const { name } of lessons)
     const [buggy, fixed] = [await loadLesson(name), await loadLesson(name, true)]
     const { story, question, schedule, title } = buggy.lesson
     const { result, file } = await runLesson(buggy, { schedule }, nextTurn)
-    t.equal(result.ok, false, 'the recorded steps cause the bug')
+    t.equal(result.outcome, 'failed', 'the recorded steps cause the bug')
     t.equal(result.events, schedule.split(',').length)
     t.match(file.records.at(-1), { kind: 'violation', detail: result.message })
-    t.equal((await runLesson(buggy, { schedule: '' }, nextTurn)).result.ok, true, 'the default order does not cause it')
+    t.equal((await runLesson(buggy, { schedule: '' }, nextTurn)).result.outcome, 'passed', 'the default order does not cause it')
     t.has(file.header, { title, question })
     const { verdict } = (await check(buggy.system, { seeds: 500 })).counterexample
     t.match(story, verdict.property, 'a search finds the failure that the story names')
     t.notMatch(`${story} ${question}`, /```|## Answer/, 'the answer is separate')
-    t.equal((await runLesson(fixed, {}, nextTurn)).result.ok, true)
+    t.equal((await runLesson(fixed, {}, nextTurn)).result.outcome, 'passed')
     const { outcome, covered } = await check(fixed.system, { exhaustive: true })
     t.same([outcome, covered.limit], ['passed', undefined], 'the fix holds in every state')
   })
@@ -40,7 +40,7 @@ t.test('a lesson can be stepped to its violation, and replayed with the printed 
 t.test('the stepper offers a crash between a store and a send', async (t) => {
   const stepper = await stepLesson(await loadLesson('dual-write'), { schedule: '' }, nextTurn)
   await stepper.choose(stepper.list().find(({ text }) => text.includes('crash shop after storing, before sending ship')).number)
-  t.match((await stepper.runTo({ type: 'end' })).place.over, { ok: false, message: /EveryOrderShips/ })
+  t.match((await stepper.runTo({ type: 'end' })).place.over, { outcome: 'failed', message: /EveryOrderShips/ })
 })
 
 t.test("a lecturer's page is split, and its diff must fit the code exactly once", async (t) => {

@@ -54,7 +54,7 @@ export async function playScenarios(
 ): Promise<void> {
   // All simulated actors share one thread, and each may add any number of listeners to its signals.
   setMaxListeners(0)
-  const { ok, message } = await simulate(
+  const { outcome, message } = await simulate(
     { seed, turn: nextTurn, nodes, replicas: 1, components, kubernetesVersion: testedVersion },
     async (hand) => {
       await hand.until('the service account', async () =>
@@ -63,7 +63,7 @@ export async function playScenarios(
       for (const scenario of scenarios) await scenario(tools(hand))
     },
   )
-  if (!ok) throw new Error(`seed ${seed}: ${message}`)
+  if (outcome !== 'passed') throw new Error(`seed ${seed}: ${message}`)
 }
 
 export const podOf = (name: string, container: Loose = {}, spec: Loose = {}): Loose => ({

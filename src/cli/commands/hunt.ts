@@ -70,7 +70,7 @@ export async function runHunt(flags: HuntFlags, command: readonly string[]): Pro
   }
   if (flags.learnOnly) print(result, json, textReport)
   else await reportHunt(result, { report, junit, json, quiet }, save)
-  return stopped.signal.aborted ? stopped.signal.reason : exitCodeByVerdict[result.verdict]
+  return stopped.signal.aborted ? stopped.signal.reason : exitCodeByVerdict[result.outcome]
 }
 
 /** Prints a final result, and writes its files. */

@@ -41,7 +41,7 @@ export async function merge(flags: MergeFlags, paths: readonly string[]): Promis
   if (searches.length > 0) return reportSearch({ ...flags, report }, searches)
   const result = mergeHunts(hunts)
   await reportHunt(result, { report, junit, json }, resultWriter(join(out, resultName)))
-  return exitCodeByVerdict[result.verdict]
+  return exitCodeByVerdict[result.outcome]
 }
 
 /**

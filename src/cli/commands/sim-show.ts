@@ -52,7 +52,7 @@ function verdictOf(result: RunResult): string {
   if (hasFailed(result)) return 'FAILED'
   if (result.outcome === 'inconclusive') return 'INCONCLUSIVE'
   if (hasCrashed(result)) return 'ok, but an actor crashed'
-  return result.inconclusive ? 'ok, but a fault never took effect' : 'ok'
+  return result.hasIdleFault ? 'ok, but a fault never took effect' : 'ok'
 }
 
 /** One line for each crash that the message does not name, each warning, and each thing that was not checked. */

@@ -58,17 +58,17 @@ export async function run(name: string, { trace, json = false, fixed = false, ..
   print(
     { lesson: name, fixed, ...result, question, step, page: `docs/study/${name}.md` },
     json,
-    ({ ok, message, events, virtualMs, hash }) =>
+    ({ outcome, message, events, virtualMs, hash }) =>
       [
         `${title}, ${fixed ? 'fixed' : `with the bug "${bug.name}": ${bug.about}`}`,
-        `verdict: ${ok ? 'passed' : `FAILED\n${message}`}`,
+        `verdict: ${outcome === 'passed' ? outcome : `${outcome.toUpperCase()}\n${message}`}`,
         `         ${events} events in ${(virtualMs / 1000).toFixed(3)} s of virtual time, hash ${hash}`,
         fixed ? `fix: ${repairOf(loaded.lesson)}` : `question: ${question}`,
         `debug: ${step}`,
         `edit: troupe study copy ${name}`,
       ].join('\n'),
   )
-  return result.ok ? exitCodes.ok : exitCodes.failed
+  return result.outcome === 'passed' ? exitCodes.ok : exitCodes.failed
 }
 
 /** Prints the run as a Mermaid diagram. */

@@ -11,7 +11,7 @@ import { type RunEnvironment, runScenario } from './run-scenario.js'
 import type { Scenario } from './scenarios/scenario.js'
 import { createExploration, type Exploration, formatDeviations, ofOneActor, recorded } from './schedule/script.js'
 import type { SimulationResult } from './simulation.js'
-import { hasCrashed, Tally } from './tally.js'
+import { hasCrashed, hasFailed, Tally } from './tally.js'
 
 export interface ExhaustOptions {
   readonly scenario: Scenario
@@ -33,7 +33,7 @@ interface OrderRun {
   readonly schedule: string
 }
 
-export interface Exhausted extends Partial<Assessment> {
+export interface Exhausted extends Assessment {
   /** The number of interleavings that were run. */
   readonly orders: number
   /** Whether every interleaving of the first `depth` decisions was run. */
@@ -58,7 +58,7 @@ export function planWithoutFaults(seed: string): Plan {
 }
 
 /** Runs the interleavings. Throws 'InvalidOption' if the scenario does not mark where exploration starts. */
-export async function exhaust(options: ExhaustOptions, environment: RunEnvironment): Promise<Exhausted & Assessment> {
+export async function exhaust(options: ExhaustOptions, environment: RunEnvironment): Promise<Exhausted> {
   const { scenario, seed, mutants, depth = 12, ordersMax = 1_000, onRun } = options
   if (!scenario.exhaustible)
     throw new CodedError(
@@ -100,7 +100,7 @@ export async function exhaust(options: ExhaustOptions, environment: RunEnvironme
     for (const warning of result.warnings ?? []) warnings.add(warning)
     const run = { number: ++orders, result, schedule: formatDeviations(recording.deviations) }
     onRun?.(run)
-    if (!result.ok) failed = run
+    if (hasFailed(result)) failed = run
   }
   return {
     ...tally.assess(failed ? [] : boundsOf(exploration, complete)),

@@ -73,9 +73,9 @@ export async function runScenario(request: ScenarioRun, { scenario: _, drive, ..
     monitor: scenario.monitor,
     expectedCrashes: scenario.expectedCrashes,
   }
-  const assess = (end: Pick<RunEnd, 'ok' | 'message'>, events: number): RunAssessment => {
+  const assess = (end: RunEnd, events: number): RunAssessment => {
     const met = `the assertions of the scenario and its actors, over ${events} events`
-    return assessRun(end.ok ? undefined : end.message, [
+    return assessRun(end.outcome === 'failed' ? end.message : undefined, [
       ...obligations,
       { measured: events, met, unmet: 'The run had no events' },
       ...goals,
@@ -91,7 +91,7 @@ export async function runScenario(request: ScenarioRun, { scenario: _, drive, ..
   })
   const assessment = { ...assess(result, result.events), ...(goals.length > 0 && { goals }) }
   const { plan, chaos, judged } = reported
-  return { result, plan, chaos, judged, assessment, refused }
+  return { result: { ...result, outcome: assessment.outcome }, plan, chaos, judged, assessment, refused }
 }
 
 /** What a scenario has reported so far. */
@@ -130,8 +130,8 @@ function withAssessment(simulation: DrivenSimulation, assess: (end: RunEnd, even
   const over = (): RunEnd | undefined => {
     const end = simulation.over()
     if (end?.outcome !== 'passed') return end
-    const { ok, outcome, unchecked = [] } = assess(end, simulation.timeline.events)
-    return { ok, outcome, message: unchecked.join('; ') }
+    const { outcome, unchecked = [] } = assess(end, simulation.timeline.events)
+    return { outcome, message: unchecked.join('; ') }
   }
   return { ...simulation, over }
 }

@@ -55,6 +55,8 @@ export interface RunResult extends SimulationResult, RunAssessment {
   readonly judged?: number
   /** A one-line summary of the faults. Absent if the scenario has fixed faults. */
   readonly faults?: string
+  /** Set if a step of the plan never took effect. `notChecked` names it. */
+  readonly hasIdleFault?: true
   /** The chaos plan that ran. */
   readonly plan?: Plan
   /** The scheduling decisions that departed from time order, in the format of `--schedule`. */
@@ -136,7 +138,7 @@ export async function executeRun(spec: RunSpec, environment: RunEnvironment): Pr
     scenario: scenario.name,
     strategy,
     ...(about === undefined ? {} : { about }),
-    ...(chaos?.steps.some(({ hits }) => hits === 0) && { inconclusive: true }),
+    ...(chaos?.steps.some(({ hits }) => hits === 0) && { hasIdleFault: true }),
     ...assessment,
     ...(judged === undefined ? {} : { judged }),
     ...(outcome.plan ? { plan: outcome.plan, faults: summarize(outcome.plan) } : {}),

@@ -3,6 +3,7 @@
 import { refusedStatusOf } from '../../base/crash-report.js'
 import { CodedError, messageOf } from '../../base/errors.js'
 import type { LogRecord } from '../../base/log.js'
+import type { Outcome } from '../../base/obligations.js'
 import { createRandom } from '../../base/random.js'
 import { troupeVersion } from '../../base/version.js'
 import type { Violation } from '../../faults/verdicts/invariants/violation.js'
@@ -93,8 +94,8 @@ export interface DrivenSimulation {
 export interface SimulationResult {
   /** The run's seed. */
   readonly seed: string
-  /** @deprecated Use `outcome`. True only if that is 'passed'. */
-  readonly ok: boolean
+  /** Whether the run passed, failed or was inconclusive. */
+  readonly outcome: Outcome
   /** The reason for the failure. Empty if the run passed. */
   readonly message: string
   /** If one of Troupe's checks failed: a short name that is the same in every run that fails in this way. */
@@ -128,7 +129,7 @@ export async function simulate(options: SimulateOptions, scenario: (sim: Scenari
   const watch = createCrashWatch(options.expectedCrashes)
   const warnings = new Set<string>()
   const fail = (message: string, symptom?: string): void => {
-    over ??= { ok: false, message, symptom }
+    over ??= { outcome: 'failed', message, symptom }
   }
   let refused: ReturnType<typeof refusedStatusOf>
   const host = createSimHost({
@@ -159,7 +160,7 @@ export async function simulate(options: SimulateOptions, scenario: (sim: Scenari
     ...(trace ? { trace: { describe, stage: (event) => (over ? undefined : trace.stage(event)) } } : {}),
     ...(!trace && options.observer ? { trace: options.observer } : {}),
   })
-  let over: { readonly ok: boolean; readonly message: string; readonly symptom?: string | undefined } | undefined
+  let over: (RunEnd & { readonly symptom?: string | undefined }) | undefined
   let sim: ScenarioContext | undefined
   let hasTimeLimit = true
   const afterEvent = options.monitor?.({
@@ -173,14 +174,15 @@ export async function simulate(options: SimulateOptions, scenario: (sim: Scenari
   if (afterEvent) timeline.onSettled = () => (over ? undefined : afterEvent())
   start({ timeline, host, ports, warn: (text) => void warnings.add(text) }, options, (own) => scenario((sim = own))).then(
     () => {
-      over ??= { ok: true, message: '' }
+      over ??= { outcome: 'passed', message: '' }
     },
     (error) => fail(messageOf(error), symptomOf(error)),
   )
   /** A controller goes on after its status was refused, so that fails the run only at its end. It often causes another failure. */
-  const conclude = ({ ok, message }: NonNullable<typeof over>): RunEnd => {
-    const failures = [...(ok ? [] : [message]), ...(refused ? [`${refused.actor} wrote an invalid status: ${refused.message}`] : [])]
-    return { ok: failures.length === 0, outcome: failures.length === 0 ? 'passed' : 'failed', message: failures.join('\n  ') }
+  const conclude = ({ outcome, message }: RunEnd): RunEnd => {
+    const failures = outcome === 'failed' ? [message] : []
+    if (refused) failures.push(`${refused.actor} wrote an invalid status: ${refused.message}`)
+    return { outcome: failures.length === 0 ? 'passed' : 'failed', message: failures.join('\n  ') }
   }
   if (options.drive) await options.drive({ timeline, host, scenarioContext: () => sim, over: () => over && conclude(over) })
   else {
@@ -190,15 +192,15 @@ export async function simulate(options: SimulateOptions, scenario: (sim: Scenari
       await timeline.run(isDone, { virtualMs: Number.POSITIVE_INFINITY, events: limits.events - timeline.events })
   }
   over ??= {
-    ok: false,
+    outcome: 'failed',
     message: `the scenario did not end${options.drive || options.signal?.aborted ? '' : `: ${whyUnfinished(timeline, limits)}`}`,
   }
   const crashes = watch.crashes()
-  const { ok, message } = conclude(over)
-  if (!ok) trace?.mark('violation', timeline.clock.monotonic(), 'cluster', message)
+  const { outcome, message } = conclude(over)
+  if (outcome === 'failed') trace?.mark('violation', timeline.clock.monotonic(), 'cluster', message)
   const result = {
     seed: options.seed,
-    ok,
+    outcome,
     message,
     ...(over.symptom && { symptom: over.symptom }),
     hash: timeline.hash(),

@@ -13,17 +13,11 @@ interface Run {
 /** How a stepped run ended. */
 export interface RunEnd {
   readonly outcome: Outcome
-  /** @deprecated Use `outcome`. True only if that is 'passed'. */
-  readonly ok: boolean
   /** Why it did not pass. */
   readonly message: string
 }
 
 export interface RunAssessment extends Assessment {
-  /** @deprecated Use `outcome`. True only if that is 'passed'. */
-  readonly ok: boolean
-  /** True if a step of the plan never took effect, or `unchecked` is set. */
-  readonly inconclusive?: boolean
   /** The part of `notChecked` that prevents a pass. */
   readonly unchecked?: readonly string[]
   /** The part of `unchecked` about code outside the simulator's control. No other run of a search makes up for it. */
@@ -39,8 +33,7 @@ export function assessRun(failure: string | undefined, obligations: readonly Obl
   const escapes = [...new Set(obligations.filter(({ kind }) => kind === 'escape').map(({ unmet }) => unmet))]
   return {
     ...assessment,
-    ok: assessment.outcome === 'passed',
-    ...(unchecked.length > 0 && { inconclusive: true, unchecked }),
+    ...(unchecked.length > 0 && { unchecked }),
     ...(escapes.length > 0 && { escapes }),
   }
 }

@@ -10,7 +10,7 @@ export async function searchChaos(options: ChaosSearchOptions = {}): Promise<Cha
 }
 
 /**
- * Merges what `troupe chaos search --shard --json` printed for each shard, as `troupe merge` does. The verdict is `search.outcome`.
+ * Merges what `troupe chaos search --shard --json` printed for each shard, as `troupe merge` does.
  * Rejects with 'InvalidOption' if the list is empty or holds anything else.
  */
 export async function mergeChaosSearches(reports: readonly ChaosSearchReport[]): Promise<ChaosSearchReport> {

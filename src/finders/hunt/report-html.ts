@@ -10,7 +10,8 @@ import { toYaml } from '../../kubernetes/api/codec/yaml-text.js'
 import { harmTitles } from './harm.js'
 import { acceptEntry, diffLines, effectLines, headline, hintsFor, scopeLines, summary } from './report-text.js'
 import { failsHunt } from './search/findings.js'
-import type { Difference, Evidence, Finding, PointKind, PointResult, ReportedResult, TimelineEntry } from './types.js'
+import { migrateResult } from './stored-result.js'
+import type { Difference, Evidence, Finding, HuntResult, PointKind, PointResult, TimelineEntry } from './types.js'
 
 const ownStyle = `
 section{margin-top:28px;padding:0 20px 16px;border:1px solid var(--line);border-radius:8px}
@@ -108,15 +109,16 @@ function coverage(points: readonly PointResult[]): string {
 }
 
 /** Formats a result as an HTML page. */
-export function htmlReport(result: ReportedResult): string {
-  const { verdict, command, points, findings, varying, hidden = [] } = result
+export function htmlReport(given: HuntResult): string {
+  const result = migrateResult(given)
+  const { outcome, command, points, findings, varying, hidden = [] } = result
   const numbered = findings.map((finding, i) => ({ ...finding, number: i + 1 }))
   const ordered = [...numbered.filter(({ accepted }) => !accepted), ...numbered.filter(({ accepted }) => accepted)]
   const entries = unusedEntries(result).map((entry) => `<p class="entry">${text(entryLine(entry))}</p>`)
   return page(
-    `Troupe hunt: ${verdict}`,
+    `Troupe hunt: ${outcome}`,
     `<h1>Troupe hunt</h1><p class="meta"><code>${text(result.deployed ?? command.join(' '))}</code> · ${text(producerOf(result))}</p>
-<p><span class="verdict ${verdict}">${verdict}</span> ${text(summary(result))}</p>
+<p><span class="verdict ${outcome}">${outcome}</span> ${text(summary(result))}</p>
 ${findingList(ordered, points)}${entries.join('')}
 ${ordered.map(findingHtml).join('\n')}${points.map(unconfirmedHtml).join('')}
 <h2>Coverage</h2>${scopeLines(result)

@@ -5,7 +5,8 @@ import { producerOf } from '../../base/version.js'
 import { junitSuite, type TestCase } from '../../faults/verdicts/report/junit-suite.js'
 import { findingLines, scopeLines, summary } from './report-text.js'
 import { failsHunt } from './search/findings.js'
-import type { PointResult, ReportedResult } from './types.js'
+import { migrateResult } from './stored-result.js'
+import type { HuntResult, PointResult } from './types.js'
 
 const tags = {
   passed: undefined,
@@ -17,11 +18,11 @@ const tags = {
 } as const
 
 function caseOf(
-  { findings, verdict }: ReportedResult,
+  { findings, outcome: ofHunt }: HuntResult,
   { fault, description, outcome, finding = 0, symptoms = [], isTolerated }: PointResult,
 ): TestCase {
   const found = findings[finding - 1]
-  const isExcused = (found && !failsHunt(found)) || isTolerated || (verdict === 'passed' && outcome === 'not-reached')
+  const isExcused = (found && !failsHunt(found)) || isTolerated || (ofHunt === 'passed' && outcome === 'not-reached')
   const head = { group: fault, name: description, tag: isExcused ? 'skipped' : tags[outcome] } as const
   if (!found) return { ...head, message: outcome, lines: symptoms }
   const message = found.accepted ? `Accepted finding ${found.id}: ${found.accepted}` : `Finding ${finding}`
@@ -29,10 +30,11 @@ function caseOf(
 }
 
 /** Formats a result as JUnit XML. */
-export function junitReport(result: ReportedResult): string {
-  const { verdict, points, notes, durationMs } = result
+export function junitReport(given: HuntResult): string {
+  const result = migrateResult(given)
+  const { outcome, points, notes, durationMs } = result
   const cases: TestCase[] = [
-    { group: 'hunt', name: 'verdict', tag: tags[verdict], message: summary(result), lines: notes },
+    { group: 'hunt', name: 'verdict', tag: tags[outcome], message: summary(result), lines: notes },
     ...points.map((point) => caseOf(result, point)),
     ...unusedEntries(result).map(
       (entry): TestCase => ({ group: 'accepted', name: entry.id, tag: 'skipped', message: entryLine(entry), lines: [] }),

@@ -12,7 +12,8 @@ import { varyingMark } from './masks/template.js'
 import { classOfFault, classOfId } from './search/finding-id.js'
 import { failsHunt } from './search/findings.js'
 import { actionPaths } from './skipped-actions.js'
-import type { Difference, Finding, HuntPlan, ReportedResult } from './types.js'
+import { migrateResult } from './stored-result.js'
+import type { Difference, Finding, HuntPlan, HuntResult } from './types.js'
 
 type Field = Difference['fields'][number]
 
@@ -97,7 +98,7 @@ function firstDiffLines(difference: Difference): string[] {
   return others.length > 0 ? lines.with(-1, `${lines.at(-1)} Also wrong: ${shortened(others.map(({ path }) => path).join(', '))}`) : lines
 }
 
-export function summary({ findings, points, durationMs, jobs = 1 }: ReportedResult): string {
+export function summary({ findings, points, durationMs, jobs = 1 }: HuntResult): string {
   const outcomes = points.map(({ outcome }) => outcome)
   const counts = [...new Set(outcomes)].map((outcome) => `${outcomes.filter((one) => one === outcome).length} ${outcome.replace('-', ' ')}`)
   if (jobs > 1) counts.push(`${jobs} jobs`)
@@ -180,16 +181,15 @@ export function findingLines(finding: Finding, i: number): string[] {
 }
 
 /** What was checked and what was not, and the notes. */
-export function scopeLines({ checked = [], notChecked, notes }: ReportedResult): string[] {
-  // An earlier release kept both in `checked`, with their labels.
-  if (!notChecked) return [...checked, ...notes]
+export function scopeLines({ checked, notChecked, notes }: HuntResult): string[] {
   const labelled = (label: string, lines: readonly string[]): string[] => (lines.length > 0 ? [`${label}: ${lines.join('; ')}.`] : [])
   const limits = notChecked.filter((line) => !notes.includes(line))
   return [...labelled('Checked', checked), ...labelled('Not checked', limits), ...notes]
 }
 
 /** Formats a result as text. */
-export function textReport(result: ReportedResult): string {
+export function textReport(given: HuntResult): string {
+  const result = migrateResult(given)
   const doubtful = result.points.filter(({ outcome }) => outcome === 'unconfirmed' || outcome === 'not-reached')
   return [
     ...result.findings.flatMap(findingLines),
@@ -208,6 +208,6 @@ export function textReport(result: ReportedResult): string {
           20,
         )
       : []),
-    `${result.verdict}: ${summary(result)}`,
+    `${result.outcome}: ${summary(result)}`,
   ].join('\n')
 }

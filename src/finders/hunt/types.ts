@@ -139,7 +139,7 @@ export interface HuntOptions {
   /** 'I/N': tests only the Ith of N parts of the points. */
   readonly shard?: string
   /** The result of an earlier hunt with the same options, or the path of its JSON. Points that passed or failed are not tested again. */
-  readonly resume?: string | ReportedResult
+  readonly resume?: string | HuntResult
   /** The file in which the runs without faults are saved. With `shard` or `resume`, they are reused if the operator is still the same. */
   readonly learning?: string
   /** Only saves `learning`. All points are skipped, so the result is inconclusive. */
@@ -391,9 +391,8 @@ export interface HuntShard extends ShardRecord {
   readonly accepted: readonly AcceptedResult[]
 }
 
+/** The outcome 'passed' means that every point passed, apart from what `accepted`, `failOn` and `allowPartial` permit. */
 export interface HuntResult extends Assessment {
-  /** The same as `outcome`. 'passed' means that every point passed, apart from what `accepted`, `failOn` and `allowPartial` permit. */
-  readonly verdict: 'passed' | 'failed' | 'inconclusive'
   /** The operator and its arguments. Empty for an operator in pods. */
   readonly command: readonly string[]
   /** The chart or Deployment of an operator in pods. */
@@ -423,6 +422,3 @@ export interface HuntResult extends Assessment {
   /** Number of clusters that tested points. */
   readonly jobs?: number
 }
-
-/** What the reports and `resume` accept. The result of an earlier release lacks some fields. */
-export type ReportedResult = Omit<HuntResult, keyof Assessment> & Partial<Assessment>

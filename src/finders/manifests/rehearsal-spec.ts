@@ -132,6 +132,6 @@ export interface RehearsalRun {
 }
 
 export interface RehearsalResult extends RunResult {
-  /** What the rehearsal found. If this is set, `ok` means only that the run reached its end, and not that it had no findings. */
+  /** What the rehearsal found. If this is set, the outcome 'passed' means only that the run reached its end, and not that it had no findings. */
   readonly rehearsal?: RehearsalReport
 }

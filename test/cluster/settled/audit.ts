@@ -115,11 +115,11 @@ export async function audited(
   setMaxListeners(0)
   let result: AuditResult = { findings: [], checked: { results: 0, ms: 0 } }
   const limits = { virtualMs: 6 * 3_600_000, events: 20_000_000 }
-  const { ok, message } = await simulate({ turn: nextTurn, replicas: 1, limits, ...options }, async (sim) => {
+  const { outcome, message } = await simulate({ turn: nextTurn, replicas: 1, limits, ...options }, async (sim) => {
     const audit = new Audit(sim)
     result = audit
     await audit.check('the start', 1_000)
     await scenario(audit, sim)
   })
-  return { checked: result.checked, findings: [...result.findings, ...(ok ? [] : [message])] }
+  return { checked: result.checked, findings: [...result.findings, ...(outcome === 'passed' ? [] : [message])] }
 }

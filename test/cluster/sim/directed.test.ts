@@ -78,7 +78,7 @@ t.test('without the bug no point fails, and every fault takes effect', { timeout
   const inconclusive: string[] = []
   const { failed } = await directed(inTwoSteps(true), {
     onRun: (run) => {
-      if (run.inconclusive) inconclusive.push(`${run.strategy}: ${run.about}`)
+      if (run.outcome === 'inconclusive' || run.hasIdleFault) inconclusive.push(`${run.strategy}: ${run.about}`)
     },
   })
   t.same(

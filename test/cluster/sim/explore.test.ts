@@ -25,7 +25,7 @@ t.test('the seed determines a swarm configuration, and configurations vary', asy
   t.equal(new Set(seeds.map((seed) => swarmOf(seed).nodes)).size, 4)
 
   const once = await simulate('store', { seed: '3', strategy: 'swarm' })
-  t.equal(once.ok, true, once.message)
+  t.equal(once.outcome, 'passed', once.message)
   t.equal((await simulate('store', once.replay)).hash, once.hash)
 })
 

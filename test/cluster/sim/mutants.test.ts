@@ -90,7 +90,7 @@ async function runWithReference(mutant: string, seed: string): Promise<string> {
     },
     { turn: nextTurn },
   )
-  if (!baseline.result.ok) return baseline.result.message
+  if (baseline.result.outcome === 'failed') return baseline.result.message
   const steps = [{ name: 'crash', at: '2s', fault: { type: 'kill', actors: 'deployment-controller' } }]
   const plan = parsePlan({ name: 'crash', stage: 'sim', seed, duration: '3s', steps })
   const { result } = await runScenario({ ...request, options: { plan, reference } }, { turn: nextTurn })

@@ -63,7 +63,7 @@ t.test('a member that votes twice is detected, and the run is shrunk', { timeout
   t.ok((result.plan?.steps.length ?? 0) <= (found.result.plan?.steps.length ?? 0), `${result.plan?.steps.length} steps are left`)
   t.equal((await run(spec)).hash, result.hash, 'the shrunk run replays too')
   const sound = await run({ ...found.spec, mutants: [] })
-  t.equal(sound.ok, true, 'without the bug the same seed passes')
+  t.equal(sound.outcome, 'passed', 'without the bug the same seed passes')
 })
 
 t.test('an unknown mutant, scenario or strategy is rejected', async (t) => {

@@ -31,8 +31,8 @@ t.test('a cluster survives the crash of its leader, its API server and a kubelet
 
 t.test('the crashes of a replica whose disk was broken on purpose are expected', async (t) => {
   for (let seed = 7_310_410; seed < 7_310_510; seed++) {
-    const { ok, crashes } = await executeRun({ seed: String(seed) }, { turn: nextTurn })
-    if (crashes) return t.same([ok, crashes.filter(({ expected }) => !expected)], [true, []])
+    const { outcome, crashes } = await executeRun({ seed: String(seed) }, { turn: nextTurn })
+    if (crashes) return t.same([outcome, crashes.filter(({ expected }) => !expected)], ['passed', []])
   }
   t.fail('no seed broke a disk')
 })

@@ -38,7 +38,7 @@ t.test('a stepped run that lacks evidence is inconclusive', async (t) => {
   ]) {
     const scenario = { ...lostUpdate, fresh: undefined, run: async (_, { reporter }) => reporter.measured({ measured, unmet: 'no reads' }) }
     const { stepper, say } = await opened(t, { of: steppableRun({ seed }, { turn: nextTurn, scenario, replay: () => '' }) })
-    t.has((await stepper.runTo({ type: 'end' })).place.over, { ok: outcome === 'passed', outcome })
+    t.has((await stepper.runTo({ type: 'end' })).place.over, { outcome })
     t.equal(formatResult(await say('list')), text)
   }
 })
@@ -51,7 +51,11 @@ t.test('a stepped run equals the same run without the stepper', async (t) => {
   t.ok(happened.some(({ type }) => type === 'message') && happened.some(({ type }) => type === 'turn'))
   const { place: end, found } = await stepper.runTo({ type: 'end' })
   const result = await executeRun({ seed, schedule: '' }, small)
-  t.same([found, end.over?.ok, end.events, Math.round(end.at)], [true, result.ok, result.events, result.virtualMs], `seed ${seed}`)
+  t.same(
+    [found, end.over?.outcome, end.events, Math.round(end.at)],
+    [true, result.outcome, result.events, result.virtualMs],
+    `seed ${seed}`,
+  )
   t.same(stepper.list(), [], 'no event is left')
   t.same((await stepper.step()).happened, [])
 })
@@ -134,7 +138,7 @@ t.test('run-to stops at its target, and keeps the position if the target is neve
   t.match(violated.records.at(-1), { kind: 'violation', detail: /NoLostUpdate/ })
   t.equal(violated.place.over, undefined)
   const end = await moved('run-to end')
-  t.equal(end.place.over?.ok, false)
+  t.equal(end.place.over?.outcome, 'failed')
   t.match(formatResult(end), /failed: NoLostUpdate/)
 })
 

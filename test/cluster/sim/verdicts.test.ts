@@ -40,7 +40,7 @@ t.test('a bug in a controller or a scenario fails the run', { timeout }, async (
     [/finally\(\) must return a list/, nothing, { finally: nothing }],
     [/first; second/, nothing, { finally: () => ['first', 'second'] }],
   ])
-    t.match(await run(reconcile, more), { ok: false, message }, String(message))
+    t.match(await run(reconcile, more), { outcome: 'failed', message }, String(message))
 })
 
 t.test('the deprecated names play, cast and stage give the same run as run, topology and faultTarget', { timeout }, async (t) => {
@@ -48,7 +48,7 @@ t.test('the deprecated names play, cast and stage give the same run as run, topo
   const listRoles = (field) => async (sim) => void roles.push([...new Set(sim[field].actors().map(({ role }) => role))])
   const current = await simulate({ replicas: 1, topology: 'cluster', run: listRoles('faultTarget') }, { plan })
   const deprecated = await simulate({ replicas: 1, cast: 'cluster', play: listRoles('stage') }, { plan })
-  t.same([current.ok, deprecated.ok, deprecated.hash], [true, true, current.hash])
+  t.same([current.outcome, deprecated.outcome, deprecated.hash], ['passed', 'passed', current.hash])
   t.ok(roles[0].includes('kubelet'))
   t.same(roles[1], roles[0])
 })
@@ -63,10 +63,10 @@ t.test("settled() waits for the cluster and for a user's controller, and names o
     const { timers } = await sim.settled()
     seen.push((await sim.client.get(pods, 'shop', { namespace: 'default' })).status.phase, timers)
   }
-  t.match(await run(createPod, { topology: 'cluster', run: settle }), { ok: true })
+  t.match(await run(createPod, { topology: 'cluster', run: settle }), { outcome: 'passed' })
   t.same(seen, ['Running', []])
   t.match(await run(() => new Promise(() => {}), { run: settle }), {
-    ok: false,
+    outcome: 'failed',
     message: /did not settle.*mine: reconciling default\/shop/,
   })
 })
@@ -74,8 +74,8 @@ t.test("settled() waits for the cluster and for a user's controller, and names o
 t.test('the run ends at the event', { timeout }, async (t) => {
   const long = { plan: { ...plan, duration: '20s' } }
   for (const scenario of [scenarioOf(() => assert.fail()), scenarioOf(nothing, { run: async () => assert.fail() })]) {
-    const { ok, virtualMs } = await simulate(scenario, long)
-    t.same([ok, virtualMs < 10_000], [false, true])
+    const { outcome, virtualMs } = await simulate(scenario, long)
+    t.same([outcome, virtualMs < 10_000], ['failed', true])
   }
 })
 
@@ -90,25 +90,24 @@ t.test("a broken invariant in one of Troupe's actors fails the run", { timeout }
   const result = await simulateWorld({ seed: '1', turn: nextTurn, topology: 'store', wrapBinding }, ({ context }) =>
     sleep(context.clock, 1_000),
   )
-  t.match(result, { ok: false, message: /^store-2 crashed: Assertion failed: the log has no gap/ })
+  t.match(result, { outcome: 'failed', message: /^store-2 crashed: Assertion failed: the log has no gap/ })
 })
 
 t.test('a controller that does not work is reported', { timeout }, async (t) => {
   let calls = 0
   const once = await run(() => ++calls === 1 && detached(new Error('once'))())
-  t.match(once, { ok: true, crashes: [{ actor: 'mine', message: 'once', count: 1, expected: false }] })
+  t.match(once, { outcome: 'passed', crashes: [{ actor: 'mine', message: 'once', count: 1, expected: false }] })
   t.match(await run(() => Promise.reject(new Error('quota'))), {
-    ok: true,
+    outcome: 'passed',
     warnings: [/default\/shop keeps failing: quota/],
   })
   t.match(await run(() => new Promise(nothing)), {
-    ok: false,
     outcome: 'inconclusive',
     notChecked: [/is blocked/],
     warnings: [/default\/shop has not returned/],
   })
   const deaf = { controllers: { mine: { watches: secrets, reconcile: nothing } } }
-  t.match(await run(nothing, deaf), { inconclusive: true, unchecked: [/"mine" never reconciled/] })
+  t.match(await run(nothing, deaf), { outcome: 'inconclusive', unchecked: [/"mine" never reconciled/] })
   await t.rejects(directed(scenarioOf(nothing, deaf)), { code: 'NoPoints' })
 })
 
@@ -123,7 +122,7 @@ t.test('a pass needs a measurement of each controller and invariant', { timeout 
     [/"Mine" was still pending at the end: no copy/, checking({ tick: nothing, pending: () => [{ objects: [], message: 'no copy' }] })],
     [/"mine" never completed a reconcile/, failing],
   ])
-    t.match(await run(nothing, more), { ok: false, outcome: 'inconclusive', notChecked: [reason], unchecked: [reason] }, String(reason))
+    t.match(await run(nothing, more), { outcome: 'inconclusive', notChecked: [reason], unchecked: [reason] }, String(reason))
 })
 
 t.test('a search passes only on conclusive runs', { timeout }, async (t) => {

@@ -34,7 +34,7 @@ async function withGatesOff(kubernetesVersion, off: readonly string[], scenario:
   const flags = { 'feature-gates': Object.fromEntries(changeable(kubernetesVersion, false).map((name) => [name, false])) }
   const around = { read: () => '', simulated: true, controllers: controllerNames, kubernetesVersion }
   const components = componentSettings(Object.fromEntries(off.map((option) => [option, flags])), around)
-  const { ok, message } = await simulate(
+  const { outcome, message } = await simulate(
     { seed: 'gates', turn: nextTurn, nodes: 1, replicas: 1, kubernetesVersion, components },
     async (hand) => {
       const given = tools(hand)
@@ -42,7 +42,7 @@ async function withGatesOff(kubernetesVersion, off: readonly string[], scenario:
       await scenario(given)
     },
   )
-  if (!ok) throw new Error(message)
+  if (outcome !== 'passed') throw new Error(message)
 }
 
 const isRunning = ({ status }: Loose): boolean => status?.phase === 'Running'

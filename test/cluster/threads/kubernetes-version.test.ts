@@ -147,8 +147,10 @@ await t.test('a simulated cluster has the version of its scenario', async (t) =>
     // An injected fault can fail the request.
     while (!(minor = (await client.raw({ method: 'GET', path: '/version' }).catch(() => ({}))).minor)) await sleep(clock, 100)
   }
-  t.match(await simulate({ kubernetesVersion: '1.35', replicas: 1, run }), { ok: true })
+  t.match(await simulate({ kubernetesVersion: '1.35', replicas: 1, run }), { outcome: 'passed' })
   t.equal(minor, '35')
-  t.match(await simulate({ kubernetesVersion: '1.37', topology: 'cluster', replicas: 1, run: (sim) => sim.settled() }), { ok: true })
+  t.match(await simulate({ kubernetesVersion: '1.37', topology: 'cluster', replicas: 1, run: (sim) => sim.settled() }), {
+    outcome: 'passed',
+  })
   await t.rejects(simulate({ kubernetesVersion: '1.38', run }), { code: 'InvalidScenario' })
 })

@@ -92,10 +92,10 @@ t.test('an id of an earlier release accepts a finding only if no other has it', 
     const { findings, points, failures } = ledgerWith(undefined, symptoms)
     const lists = { gaps: [], ofOthers: [], otherPoints: [], idlePoints: [], needs: [], accepted: [{ ...older, status: 'found' }] }
     const shard = { id: `${i + 1}/2`, isFinished: true, fingerprint: '', rules: { id: '' }, failures, ...lists }
-    return { verdict: 'passed', command: [], findings, points, varying: [], notes: [], durationMs: 1, digests: {}, shard }
+    return { outcome: 'passed', command: [], findings, points, varying: [], notes: [], durationMs: 1, digests: {}, shard }
   })
   const merged = mergeHunts(shards)
-  t.same([merged.verdict, merged.findings.map(({ id }) => id), acceptedIn(merged)], ['failed', replacements, 0])
+  t.same([merged.outcome, merged.findings.map(({ id }) => id), acceptedIn(merged)], ['failed', replacements, 0])
   t.match(textReport(merged), `Ambiguous entry: ${older.id}`)
 })
 
@@ -129,7 +129,7 @@ t.test('an entry is stale only if the hunt could have found it', async (t) => {
 t.test('the reports', async (t) => {
   const { points, findings } = ledgerOf('restart', 'drift')
   const accepted = [{ ...entry, id: 'drift-0123456789ab', status: 'stale' }]
-  const result = { verdict: 'failed', command: [], points, findings, accepted, varying: [], notes: ['A note'], durationMs: 1 }
+  const result = { outcome: 'failed', command: [], points, findings, accepted, varying: [], notes: ['A note'], durationMs: 1 }
   const [html, xml] = [htmlReport(result), junitReport(result)]
   for (const report of [html, xml, textReport(result)])
     for (const part of [id, findings[1].id, /Accepted.*Known/s, 'Stale entry: drift-0123456789ab', '1 finding and 1 accepted'])
@@ -149,7 +149,7 @@ t.test('a finding of a skipped state says that the run without faults may be wro
     [2, true],
   ]) {
     const findings = [{ ...evidence, fault: 'missed-event', description: 'Missed', plan: plan('missed-event', { through }) }]
-    const result = { verdict: 'failed', command: [], findings, points: [], varying: [], notes: [], durationMs: 1 }
+    const result = { outcome: 'failed', command: [], findings, points: [], varying: [], notes: [], durationMs: 1 }
     for (const report of [textReport, htmlReport]) t.equal(report(result).includes('may be the wrong one'), isHinted)
   }
 })

@@ -38,7 +38,7 @@ t.test('an edit that is not repaired is found, unless it is allowed', { ...needs
   t.match(textReport(result), /Edit data.color of ConfigMap.*\+ data.color: "red-edited".*Service matches no drift.*1 finding in 2 points/s)
   const allowed = await hunt({ ...options, allowDrift: ['Secret/de*', 'ConfigMap:data'] })
   t.same(
-    [allowed.verdict, allowed.points.map(({ description }) => description)],
+    [allowed.outcome, allowed.points.map(({ description }) => description)],
     ['passed', ['Delete ConfigMap default/demo (after change 1)']],
   )
 })
@@ -71,5 +71,5 @@ for (const listing of ['consistent', 'streamed'])
     const found = await huntUntilFinding({ ...options, command: [...python, 'trusted-cache'], faults: ['stale-view'] })
     t.match(textReport(found), /ConfigMap default\/demo was deleted and created again.*standby replica/s)
     const fixed = await hunt({ ...options, command: python, plan: found.findings[0].plan })
-    t.equal(fixed.verdict, 'passed', textReport(fixed))
+    t.equal(fixed.outcome, 'passed', textReport(fixed))
   })

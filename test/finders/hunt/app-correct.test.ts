@@ -29,7 +29,7 @@ for (let run = 1; run <= runs; run++) {
     const cloud = join(dir, '{job}')
     const command = ['env', `CLOUD=${cloud}`, ...app()]
     const result = await hunt({ ...base, command, workload, jobs: 2, check: ['ls', cloud], reset: ['sh', '-c', 'rm -f "$0"/*', cloud] })
-    t.equal(result.verdict, 'passed', textReport(result))
+    t.equal(result.outcome, 'passed', textReport(result))
     t.same(new Set(result.points.map(({ fault }) => fault)), new Set(huntFaults.filter((fault) => !unused.includes(fault))))
     for (const point of revealingPoints) t.match(result.points.map(({ description }) => description).join('\n'), point)
     const isAtStart = result.points.map(({ description }) => description.includes('(at start'))
@@ -38,12 +38,12 @@ for (let run = 1; run <= runs; run++) {
 
   t.test(`random runs pass (seed ${run})`, { ...needsPython }, async (t) => {
     const result = await hunt({ ...base, command: app(), workload, jobs: 2, random: 10, seed: run })
-    t.same([result.verdict, result.points.length], ['passed', 10], textReport(result))
+    t.same([result.outcome, result.points.length], ['passed', 10], textReport(result))
   })
 }
 
 t.test('the repair of drift may leave the time of its update', { ...needsPython }, async (t) => {
   const plan = { kind: 'HuntPlan', point: { fault: 'drift', change: 1, object: 'ConfigMap default/demo', field: 'data.color' } }
   const result = await hunt({ ...base, command: app(), env: { STAMPS_UPDATES: '1' }, workload: [createApp()], plan })
-  t.equal(result.verdict, 'passed', textReport(result))
+  t.equal(result.outcome, 'passed', textReport(result))
 })

@@ -16,7 +16,7 @@ for (const planted of plantedBugs)
 for (let run = 1; run <= runs; run++)
   t.test(`the correct operator passes (run ${run})`, { timeout: 600_000 }, async (t) => {
     const result = await hunt({ ...base, command, faults: widgetFaults })
-    t.equal(result.verdict, 'passed', textReport(result))
+    t.equal(result.outcome, 'passed', textReport(result))
     t.same(new Set(result.points.filter(({ outcome }) => outcome === 'passed').map(({ fault }) => fault)), new Set(widgetFaults))
     t.ok(result.varying.includes('Secret default/*: data.password'))
   })

@@ -100,7 +100,7 @@ t.test('on one testbed', { skip, timeout }, async (t) => {
     'a candidate without an effect is no point',
   )
   t.match(textReport(result), /missed-event \(events withheld: \d+\).*\nNot checked: .*\(change 1\): no events withheld/)
-  t.match(result, { outcome: 'inconclusive', verdict: 'inconclusive', notChecked: [/^The fault drift has nothing to act on/] })
+  t.match(result, { outcome: 'inconclusive', notChecked: [/^The fault drift has nothing to act on/] })
 
   async function check(title, plan, seen, expected) {
     // As when a finding is confirmed, the operator gets time for client-go's back-off.

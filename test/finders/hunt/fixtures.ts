@@ -53,7 +53,7 @@ export const savedPlan = (bug) => ({ kind: 'HuntPlan', point: parse(readFileSync
 /** Asserts that a hunt found one of `plantedBugs`, and nothing else. */
 export function assertFinds(t, result, { object, type }) {
   const found = result.findings.map(({ differences }) => differences.map((one) => [one.object, one.type]))
-  t.same([result.verdict, found], ['failed', [[[object, type]]]], 'one finding', { report: textReport(result) })
+  t.same([result.outcome, found], ['failed', [[[object, type]]]], 'one finding', { report: textReport(result) })
   if (type === 'recreated') t.match(textReport(result), /Why .*:\n(.*\n)* +operator \(.*\) +deleted /, 'it says who deleted the object')
   if (type === 'extra')
     t.match(textReport(result), /Why \w+ \S+ exists:\n(.*\n)* +operator \(.*\) +created /, 'it says who made the object')

@@ -55,11 +55,11 @@ t.test("the HTML and JUnit reports escape the operator's text", async (t) => {
   const timeline = [{ atMs: 0, source: 'fault', message: x }]
   const findings = [{ description: x, differences, failures: [{ check: x, message: x }], timeline, output: [x], plan: { x } }]
   const points = [{ fault: 'conflict', outcome: 'unconfirmed', description: x, symptoms: [x] }]
-  const html = htmlReport({ verdict: 'failed', command: [x], findings, points, varying: [x], notes: [x], durationMs: 1 })
+  const html = htmlReport({ outcome: 'failed', command: [x], findings, points, varying: [x], notes: [x], durationMs: 1 })
   t.notMatch(html, x)
   t.match(html, '&lt;script&gt;')
   const failed = { ...points[0], outcome: 'failed', finding: 1 }
-  const xml = junitReport({ verdict: 'failed', findings, points: [...points, failed], checked: [x], notes: [x], durationMs: 1 })
+  const xml = junitReport({ outcome: 'failed', findings, points: [...points, failed], checked: [x], notes: [x], durationMs: 1 })
   t.notMatch(xml, x)
   t.match(xml, 'tests="3" failures="2" errors="1"')
 })

@@ -31,7 +31,7 @@ async function huntWith(t, prelude, options) {
   const script = `import fcntl, os, socket\nsource = open(${JSON.stringify(python.at(-1))}).read()\n${prelude}\nexec(source)`
   const command = [interpreter, '-S', '-c', script]
   const result = await hunt({ ...base, jobs: undefined, workload: [{ apply: widget }], faults: ['lost-response'], command, ...options })
-  t.equal(result.verdict, 'passed', 'the hunt passes', { report: textReport(result) })
+  t.equal(result.outcome, 'passed', 'the hunt passes', { report: textReport(result) })
   return { jobs: result.jobs, notes: result.notes.filter((note) => /job/i.test(note)).join('\n') }
 }
 
@@ -132,7 +132,7 @@ t.test('idle cores test the first change while the runs without faults wait in t
   const { search, testbeds } = await openSearch(t, settings, steps)
   const ended = Promise.allSettled([search.run()])
   await until('a failure is saved with its evidence', () => saved.at(-1)?.points.some(({ evidence }) => evidence), 300_000)
-  t.match(saved.at(-1), { verdict: 'inconclusive', points: [{ outcome: 'unconfirmed' }] })
+  t.match(saved.at(-1), { outcome: 'inconclusive', points: [{ outcome: 'unconfirmed' }] })
   for (const { cluster } of testbeds.slice(0, 3)) await cluster.apply(marker('go'))
   const found = () => search.result().findings.find(({ symptoms }) => symptoms.includes('ConfigMap default/demo: missing'))
   await until('the bug is found', found, 300_000)

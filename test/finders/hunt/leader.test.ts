@@ -30,6 +30,6 @@ t.test('a standby that fills its cache before it leads is found', { ...needs }, 
 t.test('two correct replicas pass', { ...needs }, async (t) => {
   const faults = ['hand-over', 'deposed-leader', 'crash-after', 'lost-response']
   const result = await hunt({ ...elected('none'), workload, faults })
-  t.equal(result.verdict, 'passed', textReport(result))
+  t.equal(result.outcome, 'passed', textReport(result))
   t.same(new Set(result.points.map(({ fault }) => fault)), new Set(faults))
 })

@@ -13,7 +13,7 @@ const [idA, idB] = ['interrupted-00000000000a', 'interrupted-00000000000b']
 /** The result of shard `number` of two, which has passed the point whose id is also `number`. */
 function shard(number, result = {}, record = {}) {
   return {
-    ...{ verdict: 'passed', outcome: 'passed', troupeVersion: '0.4.0', command: ['manager'], digests, durationMs: 1, pointsPerMinute: 1 },
+    ...{ outcome: 'passed', troupeVersion: '0.4.0', command: ['manager'], digests, durationMs: 1, pointsPerMinute: 1 },
     ...{ findings: [], varying: [], notes: [], checked: ['objects'], notChecked: ['the other shard', 'anything outside'] },
     points: [{ ...title(`${number}`), outcome: 'passed' }],
     shard: {
@@ -35,7 +35,7 @@ function shard(number, result = {}, record = {}) {
 function failing(number, ...findings) {
   const evidence = { differences: [], failures: [{ check: 'Check', message: '' }], timeline: [], output: [] }
   return shard(number, {
-    verdict: findings.every(({ accepted }) => accepted) ? 'passed' : 'failed',
+    outcome: findings.every(({ accepted }) => accepted) ? 'passed' : 'failed',
     findings: findings.map((one) => ({ ...title('1'), ...evidence, harm: 'leak', plan: { shard: number }, ...one })),
     points: findings.map((_, i) => ({ ...title(`${number}${i || ''}`), outcome: 'failed', finding: i + 1 })),
   })
@@ -43,7 +43,7 @@ function failing(number, ...findings) {
 
 t.test('a merge passes only if it has each finished shard of the same hunt exactly once', async (t) => {
   const whole = mergeHunts([shard(2), shard(1)])
-  t.match(whole, { verdict: 'passed', fingerprint: 'whole', points: [{ id: '1' }, { id: '2' }] })
+  t.match(whole, { outcome: 'passed', fingerprint: 'whole', points: [{ id: '1' }, { id: '2' }] })
   t.same([whole.notChecked, whole.shard], [['anything outside'], undefined])
   // Each case has the results that are merged with shard 1, and the reason why that merge is inconclusive.
   const others = [
@@ -57,30 +57,30 @@ t.test('a merge passes only if it has each finished shard of the same hunt exact
     [[shard(2, { sampleChanges: [] })], 'These differ: the changes to the sample'],
     [[shard(2, {}, { rules: { id: 'b' } })], 'These differ: --accepted'],
     [[shard(2, { shard: undefined, digests: undefined })], 'Troupe 0.4.0 or earlier'],
-    [[shard(2, { verdict: 'inconclusive' }, { gaps: ['out of time'] })], 'shard 2/2: out of time'],
-    [[shard(2, { verdict: 'inconclusive' })], 'shard 2/2: the result is inconclusive'],
+    [[shard(2, { outcome: 'inconclusive' }, { gaps: ['out of time'] })], 'shard 2/2: out of time'],
+    [[shard(2, { outcome: 'inconclusive' })], 'shard 2/2: the result is inconclusive'],
     [[shard(2, { points: [] })], 'no result at 1 point'],
     [[shard(2, {}, { otherPoints: [title('1'), title('3')] })], 'no result at 1 point'],
   ]
   for (const [rest, reason] of others) {
     const merged = mergeHunts([shard(1), ...rest])
-    t.equal(merged.verdict, 'inconclusive', reason)
+    t.equal(merged.outcome, 'inconclusive', reason)
     for (const report of [textReport, htmlReport, junitReport]) t.match(report(merged), reason)
-    t.equal(mergeHunts([failing(1, { id: idA }), ...rest]).verdict, 'failed')
+    t.equal(mergeHunts([failing(1, { id: idA }), ...rest]).outcome, 'failed')
   }
-  t.equal(mergeHunts([shard(1, { shard: undefined })]).verdict, 'inconclusive')
+  t.equal(mergeHunts([shard(1, { shard: undefined })]).outcome, 'inconclusive')
   t.equal(mergeHunts([shard(1), shard(2, { digests: { ...digests, operator: 'b' } })]).fingerprint, undefined, 'it cannot be resumed')
   for (const given of [[], [{}], undefined, [shard(1, {}, { otherPoints: 1 })]])
     t.throws(() => mergeHunts(given), { code: 'InvalidOption' })
 })
 
 t.test('missing points and faults that never acted are decided across all shards', async (t) => {
-  const verdictOf = (first, second = first) => mergeHunts([shard(1, {}, first), shard(2, { points: [] }, second)]).verdict
-  t.equal(verdictOf({}, { idlePoints: [{ id: '2' }] }), 'passed', 'a point with nothing to act on is not missing')
-  t.equal(verdictOf({ rules: { id: 'a', allowPartial: true } }), 'passed')
-  t.equal(verdictOf({ otherPoints: [], needs: [{ fault: 'crash-after' }] }), 'passed')
-  t.equal(verdictOf({ otherPoints: [], needs: [{ fault: 'drift' }] }), 'inconclusive')
-  t.equal(mergeHunts([1, 2].map((number) => shard(number, { points: [] }, { otherPoints: [] }))).verdict, 'inconclusive')
+  const outcomeOf = (first, second = first) => mergeHunts([shard(1, {}, first), shard(2, { points: [] }, second)]).outcome
+  t.equal(outcomeOf({}, { idlePoints: [{ id: '2' }] }), 'passed', 'a point with nothing to act on is not missing')
+  t.equal(outcomeOf({ rules: { id: 'a', allowPartial: true } }), 'passed')
+  t.equal(outcomeOf({ otherPoints: [], needs: [{ fault: 'crash-after' }] }), 'passed')
+  t.equal(outcomeOf({ otherPoints: [], needs: [{ fault: 'drift' }] }), 'inconclusive')
+  t.equal(mergeHunts([1, 2].map((number) => shard(number, { points: [] }, { otherPoints: [] }))).outcome, 'inconclusive')
 })
 
 t.test('a finding of several shards appears once, and each point refers to the merged finding', async (t) => {
@@ -111,7 +111,7 @@ t.test('a finding of several shards appears once, and each point refers to the m
     ],
     'an accepted finding hides no other',
   )
-  t.equal(mergeHunts([shard(1), accepted]).verdict, 'passed')
+  t.equal(mergeHunts([shard(1), accepted]).outcome, 'passed')
 })
 
 t.test('one bug that two shards see under related faults is one finding', async (t) => {

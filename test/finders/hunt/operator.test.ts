@@ -44,7 +44,7 @@ t.test('a pod that completes only in the longer run is no finding', { ...needsPy
   const pod = { apiVersion: 'v1', kind: 'Pod', metadata: { name: 'slow' }, spec: { restartPolicy: 'Never', containers } }
   const plan = { name: 'long', duration: '8s', steps: [{ fault: { type: 'pause', actors: ['operator'] }, for: '1s' }] }
   const result = await hunt({ ...small, workload: [{ apply: [widget, pod] }], plan })
-  t.equal(result.verdict, 'passed', textReport(result))
+  t.equal(result.outcome, 'passed', textReport(result))
   t.ok(result.varying.includes('Pod default/slow: status.containerStatuses.0.ready'))
 })
 

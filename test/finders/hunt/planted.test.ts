@@ -14,6 +14,6 @@ for (const planted of plantedBugs) {
     assertFinds(t, faulty, planted)
     t.same(faulty.findings[0].plan.point, plan.point)
     const correct = await hunt({ ...options, command: python, plan })
-    t.equal(correct.verdict, 'passed', textReport(correct))
+    t.equal(correct.outcome, 'passed', textReport(correct))
   })
 }

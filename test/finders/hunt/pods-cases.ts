@@ -29,7 +29,7 @@ t.test('a chart with a webhook and two replicas passes', async (t) => {
   const progress: string[] = []
   const onProgress = ({ description }) => void progress.push(description)
   const result = await hunt({ ...chart, workload, env, onProgress, plan: { kind: 'HuntPlan', description: 'Crash', point } })
-  t.equal(result.verdict, 'passed', textReport(result))
+  t.equal(result.outcome, 'passed', textReport(result))
   t.same(result.varying, [], "the operator's own pods are not compared")
   t.match(progress.join('\n'), /hook Job system\/announce did not run/)
 })

@@ -73,7 +73,7 @@ t.test("a sample's workload waits for pods that are slow to become ready", { ...
 t.test('shards test each point once', { ...needsPython }, async (t) => {
   const results = [await hunt({ ...small, shard: '1/2' }), await hunt({ ...small, shard: '2/2' })]
   t.same(
-    results.map(({ verdict }) => verdict),
+    results.map(({ outcome }) => outcome),
     ['passed', 'passed'],
   )
   const ids = results.flatMap(({ points }) => points.map(({ id }) => id))
@@ -83,7 +83,7 @@ t.test('shards test each point once', { ...needsPython }, async (t) => {
 t.test('a reset that fails costs one point', { ...needsPython }, async (t) => {
   const reset = ['sh', '-c', 'echo >> "$0"; test "$(wc -l < "$0")" != 4 || { echo busy; exit 3; }', join(t.testdir(), 'count')]
   const result = await hunt({ ...small, reset })
-  t.same([result.verdict, outcomes(result)], ['inconclusive', ['not-reached', 'passed', 'passed']])
+  t.same([result.outcome, outcomes(result)], ['inconclusive', ['not-reached', 'passed', 'passed']])
   t.match(textReport(result), /The reset command exited with code 3\s+busy/)
   await t.rejects(hunt({ ...small, reset: ['sleep', '600'], resetTimeoutMs: 1 }), { code: 'ResetFailed', message: /--reset-timeout/ })
 })
@@ -102,7 +102,7 @@ t.test('a bug that needs two faults is found only with both', { ...needsPython }
   const options = { ...base, command: app('empty-after-error'), workload: [createApp()] }
   const error = { fault: 'api-error', change: 1, request: 'list secrets', occurrence: 1, code: 503 }
   const restart = { fault: 'restart', change: 1 }
-  t.equal((await hunt({ ...options, plan: { kind: 'HuntPlan', point: restart } })).verdict, 'passed')
+  t.equal((await hunt({ ...options, plan: { kind: 'HuntPlan', point: restart } })).outcome, 'passed')
   const both = await hunt({ ...options, plan: { kind: 'HuntPlan', point: restart, morePoints: [error] } })
   t.match(both.findings, [{ fault: 'random', differences: [{ type: 'regenerated' }, { type: 'regenerated' }] }])
 })

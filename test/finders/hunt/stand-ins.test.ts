@@ -69,7 +69,7 @@ mock = socket.create_connection(("db-0.peers", 7))
 mock.send(socket.create_connection(("db", 80)).recv(9))
 mock.recv(9)
 exec(open(${JSON.stringify(python.at(-1))}).read())`
-    const { verdict, notes } = await hunt({
+    const { outcome, notes } = await hunt({
       ...base,
       command: [interpreter, '-S', '-c', script],
       workload: [{ apply: widget }],
@@ -82,7 +82,7 @@ exec(open(${JSON.stringify(python.at(-1))}).read())`
       },
       setup: (cluster) => cluster.apply(application),
     })
-    t.same([verdict, notes.includes('Stand-ins: db, mock.')], ['passed', true])
+    t.same([outcome, notes.includes('Stand-ins: db, mock.')], ['passed', true])
     t.same(
       pids.map((pid) => pids.indexOf(pid)),
       [0, 1, 2, 3, 3],

@@ -24,7 +24,7 @@ for (const behaviour of ['pauses', 'serves-metrics'])
 t.test('a pass that never ends prevents a pass of the hunt', { skip: process.platform !== 'linux' && 'It needs Linux' }, async (t) => {
   const options = { ...crash, workload: [on], timeoutMs: 5_000 }
   const [afterFault, always] = await Promise.all([huntFor('hangs-on-retry', options), huntFor('hangs', options)])
-  t.match(afterFault, { verdict: 'inconclusive', points: [{ outcome: 'not-reached', symptoms: [/pass that did not end within 5 ?s/] }] })
+  t.match(afterFault, { outcome: 'inconclusive', points: [{ outcome: 'not-reached', symptoms: [/pass that did not end within 5 ?s/] }] })
   t.notMatch(textReport(afterFault), /In a run without faults/)
   t.match(textReport(always), /In a run without faults, .*pass that did not end.*\ninconclusive/s)
 })
@@ -34,7 +34,7 @@ t.test('the traces of an unseen change are a note', async (t) => {
 })
 
 t.test('the same symptom is a finding if only the fault causes it [filter: harmless-difference]', async (t) => {
-  t.match(await huntFor('ignores-relists', missed), { verdict: 'failed', findings: [{ symptoms: ['Secret default/kept: missing'] }] })
+  t.match(await huntFor('ignores-relists', missed), { outcome: 'failed', findings: [{ symptoms: ['Secret default/kept: missing'] }] })
 })
 
 t.test('pods that are never updated are a finding, unless the operator lacks its application [filter: stalled-rollout]', async (t) => {
@@ -48,7 +48,7 @@ t.test('pods that are never updated are a finding, unless the operator lacks its
 
 t.test('an annotation without effect fails the hunt only on request', async (t) => {
   t.match(textReport(await huntFor('annotates', crash)), /without effect .*annotations.seen.*\npassed: 0 findings/s)
-  t.match(await huntFor('annotates', { ...crash, failOn: 'no-effect' }), { verdict: 'failed', findings: [{ harm: 'no-effect' }] })
+  t.match(await huntFor('annotates', { ...crash, failOn: 'no-effect' }), { outcome: 'failed', findings: [{ harm: 'no-effect' }] })
 })
 
 t.test('crashes in one pass give one finding, which can be below the threshold', async (t) => {

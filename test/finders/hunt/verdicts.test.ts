@@ -49,18 +49,18 @@ test('an order of env that the fault changes is a finding', 'wrong-order', (t, r
   t.match(report, /- template.spec.containers.0.env.<order>: "A, B"\n\s+\+ .*"B, A".*\nfailed/s),
 )
 
-test('an order that is random is no finding', 'random-order', (t, report, { verdict, varying }) =>
-  t.same([verdict, varying], ['passed', ['PodTemplate default/mirror: template.spec.containers.0.env.<order>']], report),
+test('an order that is random is no finding', 'random-order', (t, report, { outcome, varying }) =>
+  t.same([outcome, varying], ['passed', ['PodTemplate default/mirror: template.spec.containers.0.env.<order>']], report),
 )
 
-test('a random choice among pods is no finding', 'random-pod', (t, report, { verdict, varying }) =>
-  t.same([verdict, varying], ['passed', ['Pod default/*: metadata.labels.index']], report),
+test('a random choice among pods is no finding', 'random-pod', (t, report, { outcome, varying }) =>
+  t.same([outcome, varying], ['passed', ['Pod default/*: metadata.labels.index']], report),
 )
 
 test(
   'the status of a pod is compared although it starts slowly in one run',
   'slow-pod',
-  (t, report, { verdict, varying }) => t.same([verdict, varying], ['passed', []], report),
+  (t, report, { outcome, varying }) => t.same([outcome, varying], ['passed', []], report),
   { ignore: ['Pod:metadata.annotations'] },
 )
 

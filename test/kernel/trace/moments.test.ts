@@ -19,7 +19,7 @@ async function recorded(spec: RunSpec) {
 t.test("Raft's monitor marks the replica", { timeout: 120_000 }, async (t) => {
   const spec = { seed: '7', scenario: 'store', mutants: ['votes-twice'] }
   const { result, violations } = await recorded(spec)
-  t.equal(result.ok, false)
+  t.equal(result.outcome, 'failed')
   const [first] = violations
   t.match(first, { actor: /^store-\d$/, detail: /^(VoteOnce|ElectionSafety)/ })
   t.equal((await executeRun(spec, { turn: nextTurn })).hash, result.hash, 'recording does not change the run')
@@ -27,7 +27,7 @@ t.test("Raft's monitor marks the replica", { timeout: 120_000 }, async (t) => {
 
 t.test('a watch violation is recorded while the watch runs', { timeout: 120_000 }, async (t) => {
   const { result, records, violations } = await recorded({ seed: '1', scenario: 'store', mutants: ['watch-splits-revisions'] })
-  t.equal(result.ok, false)
+  t.equal(result.outcome, 'failed')
   const last = records.at(-1)?.at ?? 0
   const [first] = violations
   t.match(first?.detail, /^Watch/)
@@ -40,7 +40,7 @@ t.test('a watch violation is recorded while the watch runs', { timeout: 120_000 
 
 t.test('a Kubernetes invariant violation is recorded at the change that causes it', { timeout: 240_000 }, async (t) => {
   const { result, records, violations } = await recorded({ seed: '1', scenario: 'storm', mutants: ['rollout-unbounded'] })
-  t.equal(result.ok, false)
+  t.equal(result.outcome, 'failed')
   const last = records.at(-1)?.at ?? 0
   t.match(violations.at(-1), { actor: 'cluster' })
   t.ok(violations.length > 1)

@@ -15,7 +15,7 @@ setMaxListeners(0)
 
 t.test('when one of two API servers fails permanently, its endpoint is removed and the cluster uses the other', async (t) => {
   let starts = 0
-  const { ok, message } = await simulate(
+  const { outcome, message } = await simulate(
     {
       seed: 'several',
       turn: nextTurn,
@@ -57,5 +57,5 @@ t.test('when one of two API servers fails permanently, its endpoint is removed a
       await hand.until('the dead one is taken out', async () => (await ports()) === '6444 6444')
     },
   )
-  t.ok(ok, message)
+  t.equal(outcome, 'passed', message)
 })

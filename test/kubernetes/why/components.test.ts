@@ -262,7 +262,7 @@ await playTests(t, seed, {
 })
 
 t.test('an outage of the store or the API server is named in the error', async (t) => {
-  const { ok, message } = await simulate({ seed, turn: nextTurn, nodes: 1, replicas: 3 }, async (hand) => {
+  const { outcome, message } = await simulate({ seed, turn: nextTurn, nodes: 1, replicas: 3 }, async (hand) => {
     const s = await inNamespace(tools(hand))
     const ask = () => s.why(api.nodes, 'node-1')
     for (const [fault, text] of [
@@ -281,5 +281,5 @@ t.test('an outage of the store or the API server is named in the error', async (
     await s.create(api.pods, podOf('x'))
     t.same((await s.why(api.pods, 'x')).match(/Component \S+/g), ['Component scheduler'], 'a minority is not blamed')
   })
-  t.ok(ok, message)
+  t.equal(outcome, 'passed', message)
 })

@@ -223,7 +223,7 @@ async function degraded(t, given) {
   await s.hand.until('the pod is ready', async () => has('Ready')(await s.get(api.pods, 'x')))
 }
 
-const { ok, message } = await simulate(
+const { outcome, message } = await simulate(
   {
     seed: process.env.TROUPE_SEED ?? '1',
     turn: nextTurn,
@@ -241,4 +241,4 @@ const { ok, message } = await simulate(
       await t.test(title, (t) => run(t, tools(hand)))
   },
 )
-t.ok(ok, message)
+t.equal(outcome, 'passed', message)

@@ -19,7 +19,7 @@ test('a store', async () => {
 
 test('a simulation from an ES module', async () => {
   expect(sim.CodedError).toBe(troupe.CodedError)
-  expect(await sim.simulate(pathToFileURL(`${__dirname}/simulation.mjs`))).toMatchObject({ ok: true })
+  expect(await sim.simulate(pathToFileURL(`${__dirname}/simulation.mjs`))).toMatchObject({ outcome: 'passed' })
 })
 
 test("results and errors belong to Jest's sandbox", async () => {

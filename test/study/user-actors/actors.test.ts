@@ -61,7 +61,7 @@ t.test('a failed run names its cause', async (t) => {
     [systemOf(idle, (system) => system.until('never', () => false)), /Timed out after 10000 ms waiting until never/],
     [systemOf(idle, (system) => system.kill('a').then(() => system.sleep(10)), { maxRestarts: 0 }), /root supervisor gave up/],
   ])
-    t.match(await simulate(system), { ok: false, message })
+    t.match(await simulate(system), { outcome: 'failed', message })
 })
 
 t.test('an unhandled rejection stays within its actor or scenario', async (t) => {
@@ -74,10 +74,10 @@ t.test('an unhandled rejection stays within its actor or scenario', async (t) =>
     systemOf(idle, wait),
   ]
   t.match(await Promise.all(systems.map((system) => simulate(system))), [
-    { ok: false, message: /a crashed: .*forgotten/ },
-    { ok: false, message: /a crashed: .*forgotten/ },
-    { ok: false, message: /^Unhandled rejection in the scenario: forgotten$/ },
-    { ok: true },
+    { outcome: 'failed', message: /a crashed: .*forgotten/ },
+    { outcome: 'failed', message: /a crashed: .*forgotten/ },
+    { outcome: 'failed', message: /^Unhandled rejection in the scenario: forgotten$/ },
+    { outcome: 'passed' },
   ])
   await new Promise(setImmediate)
   t.equal(process.listenerCount('unhandledRejection'), 0)
@@ -138,6 +138,6 @@ t.test('bad input is refused', async (t) => {
 
 t.test("simulate() leaves the process's listener limit alone, and does not warn", async (t) => {
   const warnings = t.capture(process, 'emitWarning')
-  const { ok } = await simulate(systemOf(idle, (context) => Promise.all(Array.from({ length: 30 }, () => context.sleep(10)))))
-  t.same([ok, EventEmitter.defaultMaxListeners, warnings()], [true, 10, []])
+  const { outcome } = await simulate(systemOf(idle, (context) => Promise.all(Array.from({ length: 30 }, () => context.sleep(10)))))
+  t.same([outcome, EventEmitter.defaultMaxListeners, warnings()], ['passed', 10, []])
 })

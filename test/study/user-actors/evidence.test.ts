@@ -114,7 +114,7 @@ t.test('late timers fire, and their failures replay', async (t) => {
     )
     const { schedule, hash } = results[0].counterexample
     t.has(await simulate(timed(start), { schedule }), { outcome: 'failed', hash })
-    t.has(await stepToEnd(timed(start), schedule), { ok: false, schedule })
+    t.has(await stepToEnd(timed(start), schedule), { outcome: 'failed', schedule })
     const stepped = await stepToEnd(timed(start))
     t.has(stepped, { outcome: 'failed' }, 'a stepped run reaches the timer by itself')
     t.has(await simulate(timed(start), { schedule: stepped.schedule }), { outcome: 'failed', message: stepped.message })

@@ -71,13 +71,16 @@ for (const [host, faults] of Object.entries({ model: {}, kernel: undefined })) {
             .call('put', { item })
             .catch(() => {}),
       ])
-        t.match(await run((context) => ({ put() {}, go: () => use(context) })), { ok: false, message: new RegExp(`${name}.* in "item"`) })
+        t.match(await run((context) => ({ put() {}, go: () => use(context) })), {
+          outcome: 'failed',
+          message: new RegExp(`${name}.* in "item"`),
+        })
   })
 
   t.test(`${host}: a property sees getters and methods`, async (t) => {
     const of = (free, show = (lock) => ({ lock })) =>
       run(({ expose }, lock = new Lock()) => expose(() => show(lock)) ?? { go: () => lock.take() }, { invariants: { free } })
-    const broken = { ok: false, message: 'Invariant "free" does not hold' }
+    const broken = { outcome: 'failed', message: 'Invariant "free" does not hold' }
     t.has(await of(({ a }) => !a.lock.held), broken)
     t.has(
       await of(
@@ -87,7 +90,7 @@ for (const [host, faults] of Object.entries({ model: {}, kernel: undefined })) {
       broken,
     )
     t.has(await of(({ a }) => a.lock instanceof Lock && !a.lock.isWanted()), { outcome: 'passed' })
-    t.match(await of(({ a }) => !a.lock.isHeld()), { ok: false, message: 'Lock.isHeld() uses a private field' })
+    t.match(await of(({ a }) => !a.lock.isHeld()), { outcome: 'failed', message: 'Lock.isHeld() uses a private field' })
   })
 
   t.test(`${host}: a property that changes its copy hides nothing`, async (t) => {
@@ -99,7 +102,7 @@ for (const [host, faults] of Object.entries({ model: {}, kernel: undefined })) {
   t.test(`${host}: replies can be timers, and dates keep their constructor`, async (t) => {
     const reply = (make) => run((context) => ({ go: () => make(context) }), { scenario: ({ actor }) => actor('a').call('go') })
     t.has(await reply(({ after, monitor }) => [after(1, () => {}), monitor('a', () => {})]), { outcome: 'passed' })
-    t.match(await reply(() => ({ id: 1, cancel() {} })), { ok: false, message: 'function in "cancel"' })
+    t.match(await reply(() => ({ id: 1, cancel() {} })), { outcome: 'failed', message: 'function in "cancel"' })
     t.has(await reply(() => new Date(0).constructor === Date), { value: true })
   })
 

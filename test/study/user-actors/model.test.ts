@@ -193,7 +193,7 @@ t.test('a failure is shrunk to the fault and the messages that matter, and repla
   })
   const { seed, schedule, hash, steps, verdict } = (await check(system)).counterexample
   t.same([steps.length, steps.flatMap(({ cost }) => cost ?? [])], [5, ['duplicates']], schedule)
-  t.has(await simulate(system, { seed, schedule }), { ok: false, hash, message: verdict.message })
+  t.has(await simulate(system, { seed, schedule }), { outcome: 'failed', hash, message: verdict.message })
   await t.rejects(simulate(system, { schedule: 'crash:rx' }), {
     code: 'InvalidOption',
     message: /step 1 .* the choices are scenario>tx:go/,

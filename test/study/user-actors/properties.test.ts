@@ -26,22 +26,22 @@ t.test('an invariant sees a state that the next message undoes, and the trace ha
   }
   const trace = keepTrace()
   t.has(await run(systemOf({ scenario, invariants: { zero: ({ a }) => a.count === 0 } }), { seed: '1' }, trace), {
-    ok: false,
+    outcome: 'failed',
     message: 'Invariant "zero" does not hold',
   })
   t.match(trace.records.slice(-3, -1), [
     { kind: 'state', actor: 'a', value: '{"count":5}' },
     { kind: 'violation', actor: 'a' },
   ])
-  t.has(await simulate(systemOf({ scenario, invariants: { small: ({ a }) => a.count <= 5 } })), { ok: true })
+  t.has(await simulate(systemOf({ scenario, invariants: { small: ({ a }) => a.count <= 5 } })), { outcome: 'passed' })
 })
 
 t.test("eventual properties are checked after the scenario's faults are healed", async (t) => {
   const eventually = { told: ({ b }) => b.count === 1 }
   const after = (inject) =>
     simulate(systemOf({ eventually, scenario: async (system) => [await inject(system), await system.actor('a').call('tell', 1)] }))
-  t.has(await after((system) => system.pause('b')), { ok: true })
-  t.match(await after((system) => system.drop('a', 'b')), { ok: false, message: /^"told" does not hold/ })
+  t.has(await after((system) => system.pause('b')), { outcome: 'passed' })
+  t.match(await after((system) => system.drop('a', 'b')), { outcome: 'failed', message: /^"told" does not hold/ })
 })
 
 t.test('a delayed cast reaches a restarted receiver once and on time, unless its sender has crashed', async (t) => {
@@ -72,5 +72,5 @@ t.test('shrinking keeps only the fault that matters', async (t) => {
     },
   })
   const { spec, result } = await minimize({ seed: '1' }, await run(system, { seed: '1' }), (one) => run(system, one))
-  t.same([spec.skip, result.injected[2], result.ok], [[1, 2, 4], 'kill(a)', false])
+  t.same([spec.skip, result.injected[2], result.outcome], [[1, 2, 4], 'kill(a)', 'failed'])
 })

@@ -6,8 +6,8 @@ const timeout = 300_000
 t.setTimeout(timeout)
 const systems = new URL('../../support/faulty-systems.js', import.meta.url)
 const assertion = /^[ab] crashed: .*Agreement broken\n {2}AssertionError at .*faulty-systems\.[jt]s:\d+:\d+$/
-const failed = (message) => ({ ok: false, message })
-const passed = (found = {}) => ({ ok: true, message: '', crashes: [], warnings: [], unchecked: [], ...found })
+const failed = (message) => ({ outcome: 'failed', message })
+const passed = (found = {}) => ({ outcome: 'passed', message: '', crashes: [], warnings: [], unchecked: [], ...found })
 const assertions = ['cast', 'call', 'uncaughtCall', 'asyncCall', 'timer', 'detached', 'monitor', 'restart', 'relay', 'endless']
 
 const failures = {
@@ -25,7 +25,7 @@ const passes = {
   healthy: passed(),
   declared: passed({ crashes: [{ actor: 'a', message: 'disk full', count: 1, expected: true }] }),
   actingFault: passed(),
-  idleFault: passed({ ok: false, unchecked: ['partition() of a from b never affected a message'] }),
+  idleFault: passed({ outcome: 'inconclusive', unchecked: ['partition() of a from b never affected a message'] }),
   notAwaited: passed({ warnings: ['The scenario returned while it was waiting until pigs fly. Is an await missing?'] }),
 }
 
@@ -33,11 +33,11 @@ for (const run of [simulate, runOnThreads])
   t.test(run.name, { timeout }, async (t) => {
     for (const [seed, expected] of Object.entries(failures)) t.match(await run(systems, { seed }), expected, seed)
     for (const [seed, expected] of Object.entries(passes)) {
-      const { ok, message, crashes, warnings, unchecked } = await run(systems, { seed })
-      t.same({ ok, message, crashes, warnings, unchecked }, expected, seed)
+      const { outcome, message, crashes, warnings, unchecked } = await run(systems, { seed })
+      t.same({ outcome, message, crashes, warnings, unchecked }, expected, seed)
     }
-    t.match(await run(systems, { seed: 'declaredBug' }), { ok: true, crashes: [{ message: /JSON/, expected: true }] })
-    t.match(await run(systems, { seed: 'ignoredTypo' }), { ok: true, warnings: [/no handler "pign"/] })
+    t.match(await run(systems, { seed: 'declaredBug' }), { outcome: 'passed', crashes: [{ message: /JSON/, expected: true }] })
+    t.match(await run(systems, { seed: 'ignoredTypo' }), { outcome: 'passed', warnings: [/no handler "pign"/] })
   })
 
 const crashing = (times, options) =>
@@ -49,8 +49,8 @@ const crashing = (times, options) =>
   })
 
 t.test('without a declaration, other crashes are listed and do not fail the run', async (t) => {
-  const { ok, crashes, warnings } = await simulate(crashing(2, { maxRestarts: 1 }))
-  t.same([ok, crashes], [true, [{ actor: 'a', message: 'fail: disk full', count: 2, expected: false }]])
+  const { outcome, crashes, warnings } = await simulate(crashing(2, { maxRestarts: 1 }))
+  t.same([outcome, crashes], ['passed', [{ actor: 'a', message: 'fail: disk full', count: 2, expected: false }]])
   t.same(warnings, ['Supervisor "inner" gave up after too many restarts'])
   t.match(await sweep(crashing(1), { seeds: 2 }), { runs: 2, failed: { length: 0 }, crashed: [{ seed: '1' }, { seed: '2' }] })
 })
@@ -69,7 +69,7 @@ t.test('a real timer makes a simulation inconclusive', async (t) => {
 
 t.test('a system that is never quiet still ends', async (t) => {
   const busy = ({ every, actor }) => every(1, () => actor('a').cast('tick')) && { tick() {} }
-  t.has(await simulate(defineSystem({ root: supervisor({ a: worker(busy) }), scenario() {} })), { ok: true })
+  t.has(await simulate(defineSystem({ root: supervisor({ a: worker(busy) }), scenario() {} })), { outcome: 'passed' })
 })
 
 t.test('a declaration that cannot match is refused', async (t) => {

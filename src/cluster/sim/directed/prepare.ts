@@ -47,12 +47,12 @@ export function referencePlan(seed: string): Plan {
 export async function prepare({ seed, targets: names, own, run }: PrepareOptions): Promise<Prepared> {
   const targets = names?.map(canonicalActor)
   const recorder = recordReference()
-  const { ok, message, hash } = await run({
+  const { outcome, message, hash } = await run({
     observer: recorder.observer,
     options: { plan: referencePlan(seed), isReference: true },
     listener: { planStarted: recorder.begin, finalObjects: recorder.end },
   })
-  if (!ok) throw new CodedError('ReferenceFailed', `Cannot explore: the run fails without any fault: ${message}`)
+  if (outcome === 'failed') throw new CodedError('ReferenceFailed', `Cannot explore: the run fails without any fault: ${message}`)
   const reference = recorder.reference()
   const writers = writersOf(reference)
   const roles = new Map(reference.writes.map(({ actor, role }) => [actor, role]))

@@ -15,8 +15,9 @@ import {
   problemsOfShards,
 } from '../../../faults/verdicts/search/merge.js'
 import { findingTitle } from '../report-text.js'
+import { migrateResult } from '../stored-result.js'
 import type { Symptom } from '../symptoms.js'
-import { type AcceptedResult, type Finding, type HuntResult, harms, type PointResult, type ReportedResult } from '../types.js'
+import { type AcceptedResult, type Finding, type HuntResult, harms, type PointResult } from '../types.js'
 import { foundEntry } from './accepted.js'
 import { canGive } from './finding-id.js'
 import { Findings, failsHunt, idOfSaved } from './findings.js'
@@ -26,14 +27,14 @@ import { isResult } from './resume.js'
 /** If several shards have a result for the same point, the outcome that comes first in this list wins. */
 const outcomes: readonly PointResult['outcome'][] = ['failed', 'unconfirmed', 'passed', 'not-reached', 'skipped']
 
-export function isHuntResult(value: unknown): value is ReportedResult {
-  if (!isResult(value)) return false
-  const { verdict, shard, command, notes, varying, checked = [], notChecked = [], hidden = [], accepted = [] } = value
+export function isHuntResult(value: unknown): value is HuntResult {
+  if (!isResult(value) || !isTextList(value.checked ?? [])) return false
+  const { outcome, shard, command, notes, varying, notChecked, hidden = [], accepted = [] } = migrateResult(value)
   const lists = shard ? [shard.otherPoints, shard.idlePoints, shard.needs, shard.accepted, shard.failures] : []
   return (
-    ['passed', 'failed', 'inconclusive'].includes(verdict) &&
+    ['passed', 'failed', 'inconclusive'].includes(outcome) &&
     (shard === undefined || (isShardRecord(shard) && isRecord(shard.rules) && isRecord(value.digests))) &&
-    [command, notes, varying, checked, notChecked].every(isTextList) &&
+    [command, notes, varying, notChecked].every(isTextList) &&
     [hidden, accepted, ...lists].every((list) => isListOf(list, isRecord)) &&
     (shard?.failures ?? []).every(({ plan, symptoms }) => isRecord(plan) && isListOf(symptoms, isRecord))
   )
@@ -44,12 +45,12 @@ export function isHuntResult(value: unknown): value is ReportedResult {
  * if every shard is present exactly once, has finished and has passed, and all shards tested the same inputs. Throws 'InvalidOption' if the
  * list is empty or contains something that is not the result of a hunt.
  */
-export function mergeHunts(shards: readonly ReportedResult[]): HuntResult {
-  const [first, ...others] = Array.isArray(shards) && shards.every(isHuntResult) ? shards.toSorted(byShard) : []
+export function mergeHunts(shards: readonly HuntResult[]): HuntResult {
+  const [first, ...others] = Array.isArray(shards) && shards.every(isHuntResult) ? shards.map(migrateResult).toSorted(byShard) : []
   if (!first) throw new CodedError('InvalidOption', 'Cannot merge the hunts: expected a list with at least one result of a hunt')
   const regrouped = groupedAsInOneHunt([first, ...others])
   const results = [first, ...others].map((one) => ({ ...one, findings: one.findings.map((found) => withOwnAcceptance(found, regrouped)) }))
-  const parts = results.map((one) => ({ ...one, outcome: one.verdict, digests: digestsOf(one) }))
+  const parts = results.map((one) => ({ ...one, digests: digestsOf(one) }))
   const problems = problemsOfShards(parts)
   const { findings, numberOf } = mergeFindings(results, regrouped)
   const tested = mergePoints(results, numberOf)
@@ -62,14 +63,13 @@ export function mergeHunts(shards: readonly ReportedResult[]): HuntResult {
   ]
   const failures = [
     ...findings.filter(failsHunt).map(findingTitle),
-    ...results.filter(({ verdict }) => verdict === 'failed').map(() => 'a shard failed'),
+    ...results.filter(({ outcome }) => outcome === 'failed').map(() => 'a shard failed'),
   ]
   const { reasons: _, ...assessment } = decide(failures, obligations)
   const accepted = mergeAccepted(results, problems.length === 0, missing, findings)
   // Only results of one and the same hunt can be resumed together.
   const isOneHunt = parts.every(({ shard, digests }) => shard && JSON.stringify(digests) === JSON.stringify(parts[0]?.digests))
   return {
-    verdict: assessment.outcome,
     ...assessment,
     command: first.command,
     ...(first.deployed && { deployed: first.deployed }),
@@ -88,14 +88,14 @@ export function mergeHunts(shards: readonly ReportedResult[]): HuntResult {
 }
 
 /** The inputs that must be equal in all shards. `sampleChanges` may be absent if a shard ended before it had derived its points. */
-const digestsOf = ({ digests, shard, sampleChanges }: ReportedResult): object => ({
+const digestsOf = ({ digests, shard, sampleChanges }: HuntResult): object => ({
   ...digests,
   'the changes to the sample': JSON.stringify(sampleChanges),
   '--accepted, --fail-on or --allow-partial': shard?.rules.id,
 })
 
 /** The conditions for a pass that need the results of all shards. */
-function ofWhole({ shard }: ReportedResult, shards: number, points: readonly PointResult[], missing: readonly PointResult[]): Obligation[] {
+function ofWhole({ shard }: HuntResult, shards: number, points: readonly PointResult[], missing: readonly PointResult[]): Obligation[] {
   const gap = `${count(missing.length, 'point')} that a shard derived, but not the shard which had to test it`
   const advice = `There is no result at ${gap}. Run the hunt without --shard, with --resume and the merged folder as --out.`
   return [
@@ -122,7 +122,7 @@ const byHarm = (a: Finding, b: Finding): number => harms.indexOf(a.harm ?? harms
  * from 1, of the merged finding that covers it.
  */
 function mergeFindings(
-  results: readonly ReportedResult[],
+  results: readonly HuntResult[],
   regrouped: readonly Finding[],
 ): { findings: Finding[]; numberOf(finding: Finding): number } {
   const distinct = [
@@ -156,7 +156,7 @@ function mergeFindings(
 }
 
 /** Groups all shards' failures as one hunt would, to learn which findings are parts of others. Use only their ids. */
-function groupedAsInOneHunt(results: readonly ReportedResult[]): Finding[] {
+function groupedAsInOneHunt(results: readonly HuntResult[]): Finding[] {
   const findings = new Findings([], { accepted: [], failOn: 'no-effect', varies: () => false })
   for (const { plan, symptoms } of results.flatMap(({ shard }) => shard?.failures ?? []))
     findings.add(plan as AnyPlan, symptoms as Symptom[], { differences: [], failures: [], timeline: [], output: [] })
@@ -175,7 +175,7 @@ function withOwnAcceptance(finding: Finding, regrouped: readonly Finding[]): Fin
 const union = (findings: readonly Finding[], field: 'aliases' | 'partIds'): string[] =>
   [...new Set(findings.flatMap((finding) => finding[field] ?? []))].sort()
 
-function mergePoints(results: readonly ReportedResult[], numberOf: (finding: Finding) => number): PointResult[] {
+function mergePoints(results: readonly HuntResult[], numberOf: (finding: Finding) => number): PointResult[] {
   const all = results.flatMap(({ points, findings }) =>
     points.map((point) => {
       const finding = findings[(point.finding ?? 0) - 1]
@@ -188,7 +188,7 @@ function mergePoints(results: readonly ReportedResult[], numberOf: (finding: Fin
 }
 
 /** The points that one shard derived and left to another shard, but that no shard has a result for. They are marked as skipped. */
-function missingPoints(results: readonly ReportedResult[], points: readonly PointResult[]): PointResult[] {
+function missingPoints(results: readonly HuntResult[], points: readonly PointResult[]): PointResult[] {
   const known = new Set([...points, ...results.flatMap(({ shard }) => shard?.idlePoints ?? [])].map(({ id }) => id))
   const left = results.flatMap(({ shard }) => shard?.otherPoints ?? []).filter(({ id }) => !known.has(id))
   return [...new Map(left.map((point): [string, PointResult] => [point.id, { ...point, outcome: 'skipped' }])).values()]
@@ -199,7 +199,7 @@ function missingPoints(results: readonly ReportedResult[], points: readonly Poin
  * point could have produced its finding.
  */
 function mergeAccepted(
-  results: readonly ReportedResult[],
+  results: readonly HuntResult[],
   isWhole: boolean,
   missing: readonly PointResult[],
   findings: readonly Finding[],

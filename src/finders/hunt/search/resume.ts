@@ -6,7 +6,8 @@ import { isRecord } from '../../../base/records.js'
 import { differingInputs } from '../../../faults/verdicts/search/shard.js'
 import { sampleChangesProblem } from '../explore/point.js'
 import { namedFaults, type Settings } from '../options.js'
-import type { HuntResult, InputDigests, ReportedResult } from '../types.js'
+import { migrateResult } from '../stored-result.js'
+import type { HuntResult, InputDigests } from '../types.js'
 
 /** The options that change only how long a hunt takes, or how it reports. A project counts through its sample. */
 const free: readonly (keyof Settings)[] = [
@@ -30,7 +31,7 @@ export function searchOptionsOf(settings: Settings): [string, unknown][] {
 export const fingerprintOf = (settings: Settings, inputs: unknown): string => digestOf([searchOptionsOf(settings), inputs])
 
 export async function readEarlier(
-  given: string | ReportedResult,
+  given: string | HuntResult,
   { fingerprints, digests }: { readonly fingerprints: readonly string[]; readonly digests: InputDigests },
   readJson: (path: string) => Promise<unknown>,
 ): Promise<HuntResult> {
@@ -44,7 +45,7 @@ export async function readEarlier(
   if (changed.length > 0) throw refusal(`these have changed since that hunt: ${changed.join(', ')}. Start again without --resume.`)
   const problem = sampleChangesProblem(earlier.sampleChanges)
   if (problem) throw refusal(problem)
-  return earlier
+  return migrateResult(earlier)
 }
 
 export function isResult(value: unknown): value is HuntResult {

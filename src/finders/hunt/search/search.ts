@@ -261,7 +261,6 @@ export class Search {
     const deployed = settings.chart ?? settings.deployment
     const testingMs = (this.#testingEnded ?? clock.monotonic()) - (this.#testingBegan ?? 0)
     return withSampleChanges(testbed, {
-      verdict: assessment.outcome,
       ...assessment,
       command: settings.command,
       ...(deployed && { deployed }),
@@ -322,7 +321,6 @@ export class Search {
       ...assessment,
       ...facts,
       ...(settings.shard && { shard: shardResultOf(settings.shard, this.#options) }),
-      verdict: assessment.outcome,
       durationMs: Math.round(budget.spentMs()),
       pointsPerMinute: 0,
     }

@@ -109,7 +109,7 @@ export async function runThreads(
     await rm(config.storageDirectory, { recursive: true, force: true })
   }
   const ran = { measured: 1, met: 'the assertions of the scenario and its actors', unmet: 'The scenario did not run' }
-  const { inconclusive: _, unchecked = [], ...assessment } = assessRun(failure, [ran, ...obligations])
+  const { unchecked = [], ...assessment } = assessRun(failure, [ran, ...obligations])
   return {
     ...assessment,
     failure,

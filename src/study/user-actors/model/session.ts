@@ -128,7 +128,7 @@ class ModelSession implements Session {
 
   over(): ReturnType<Session['over']> {
     const { verdict } = this.#position
-    return verdict && { ok: verdict.outcome === 'passed', outcome: verdict.outcome, message: verdict.message }
+    return verdict && { outcome: verdict.outcome, message: verdict.message }
   }
 
   schedule(): string {

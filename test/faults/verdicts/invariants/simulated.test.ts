@@ -116,7 +116,7 @@ t.test('a cluster with crashes keeps every invariant', { timeout: 300_000 }, asy
       }),
     )
     monitor.finish()
-    t.ok(result.ok, `seed ${seed}: ${result.message}`)
+    t.equal(result.outcome, 'passed', `seed ${seed}: ${result.message}`)
     t.same(monitor.violations.map(describeViolation), [], `seed ${seed}`)
     t.equal(monitor.cluster.all('Pod').length, 5, `seed ${seed}: the monitor's state has the running pods`)
     t.ok(events > 300, `seed ${seed}: ${events} events, ${result.virtualMs} ms`)
