@@ -1,6 +1,7 @@
 /** `troupe chaos run --random`, shrinking and `troupe chaos check`, as typed, on simulated pods. */
 import { readFileSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
+import { isDeepStrictEqual } from 'node:util'
 import t from 'tap'
 import { startCluster } from '../support/cluster.js'
 import { docExamples } from '../support/doc-examples.js'
@@ -27,7 +28,7 @@ t.test('random plans stay within the namespace and the runtime', { timeout }, as
     await cluster.waitFor(object, ({ status }) => status.readyReplicas, { timeoutMs: 120_000 })
   const generate = (seed, more = {}, namespace = 'shop') =>
     cluster.chaos.randomPlan({ name: 'p', duration: '30s', seed, ...more }, namespace)
-  const plans = await Promise.all(Array.from({ length: 12 }, (_, seed) => generate(seed)))
+  const plans = await Promise.all(Array.from({ length: 40 }, (_, seed) => generate(seed)))
   const faults = plans.flatMap(({ plan }) => plan.steps.map(({ fault }) => fault))
   t.same([...new Set(faults.map(({ type }) => type))].sort(), ['container-kill', 'pod-failure', 'pod-kill'])
   t.same([...new Set(faults.map(({ selector }) => JSON.stringify(selector)))].sort(), [
@@ -36,9 +37,17 @@ t.test('random plans stay within the namespace and the runtime', { timeout }, as
   ])
   for (const type of ['pod-partition', 'pod-pause']) t.match(plans[0].skipped.join('\n'), new RegExp(`${type}.*: .*needs the oci runtime`))
   t.same(await generate(3), plans[3])
+  const kills = ({ plan }) => plan.steps.some(({ fault }) => fault.type.endsWith('-kill'))
+  t.ok(plans.every(kills), 'a plan without traffic has a kill')
+  const scope = { namespaces: ['shop'], faults: ['default', 'no-operations', 'no-node-stop', 'no-node-partition', 'no-power-loss'] }
+  const { candidates } = await cluster.chaos.searchPlans({ name: 'p', duration: '30s', seed: 3 }, scope)
+  t.ok(
+    candidates.some(({ plan }) => isDeepStrictEqual(plan, plans[3].plan)),
+    'the search tries the same plan',
+  )
   const clients = [{ name: 'c', model: 'set', command: 'c', pod: 'shop/db-0' }]
   for (let seed = 0; seed < 4; seed++) t.notMatch(JSON.stringify((await generate(seed, { clients })).plan.steps), /db-0/)
-  await t.rejects(generate(1, {}, 'absent'), /no Deployment, StatefulSet or DaemonSet/)
+  await t.rejects(generate(1, {}, 'absent'), /no running workload/)
   await t.rejects(generate(1, {}, ''), /not a valid Kubernetes name/)
 })
 

@@ -10,6 +10,13 @@ export interface Candidate {
   readonly required: boolean
 }
 
+export interface GeneratedPlan {
+  /** The plan, ready to run. */
+  readonly plan: Plan
+  /** The pods and faults that were left out, and why. */
+  readonly skipped: readonly string[]
+}
+
 interface MissingFault {
   /** The fault's type. */
   readonly fault: string

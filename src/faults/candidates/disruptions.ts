@@ -184,15 +184,9 @@ function spared({ name, runsTest }: Subject, disruptions: Iterable<Disruption>):
   return [...disruptions].map((one) => (runsTest ? { ...one, obstacle } : one))
 }
 
-/** The faults of a workload's network, processes and files. */
-export const podDisruptionsOf = (subject: Subject, random: Random): Disruption[] => [
-  ...ofNetwork(subject, random),
-  ...spared(subject, ofProcesses(subject, random)),
-]
-
 export function disruptionsOf(survey: Survey, random: Random): Disruption[] {
   const ofSubject = (subject: Subject): Disruption[] => {
-    const all = [...podDisruptionsOf(subject, random), ...spared(subject, ofOperations(subject))]
+    const all = [...ofNetwork(subject, random), ...spared(subject, ofProcesses(subject, random)), ...spared(subject, ofOperations(subject))]
     const holdsData = hasState(subject) || !survey.subjects.some(hasState)
     return all.map((one) => (one.threatens === 'data' && !holdsData ? { ...one, threatens: undefined } : one))
   }

@@ -87,7 +87,7 @@ export async function survey(cluster: FaultTarget, plan: Plan, namespaces: reado
   }
 }
 
-export async function subjectsIn(
+async function subjectsIn(
   cluster: FaultTarget,
   namespace: string,
   testPods: ReadonlySet<string>,

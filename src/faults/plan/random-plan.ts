@@ -8,7 +8,7 @@ import { type FaultType, faultCatalog } from '../catalog.js'
 import type { ExecutionMode, TargetActor } from '../vocabulary.js'
 import { parsePlan } from './parse-plan.js'
 import type { Plan, Step } from './plan.js'
-import { castKinds, randomFault } from './random-faults.js'
+import { castKinds, type DrawnFault, randomFault } from './random-faults.js'
 
 export interface RandomPlanOptions {
   readonly seed: string
@@ -28,6 +28,8 @@ export interface RandomPlanOptions {
 
 /** A watch gets a bookmark this often. */
 const bookmarkEveryMs = 60_000
+/** The shortest duration of a lasting fault. */
+const forMsMin = 100
 
 /** The fault types that randomPlan() uses. Any mix of them is safe, and none stops a node or ends a pod. */
 export const safeKinds: readonly FaultType[] = [
@@ -47,7 +49,7 @@ export function randomPlan(options: RandomPlanOptions): Plan {
   const drawn = options.everyKind ? allowed : swarm(random, allowed)
   const hasTime = (kind: FaultType): boolean => kind !== 'api-bookmark-withheld' || durationMs >= bookmarkEveryMs
   const kinds = [drawn.filter(hasTime), allowed.filter(hasTime)].find(({ length }) => length > 0) ?? drawn
-  const steps = randomSteps(random, { durationMs, stepsMax, forMsMin: 100 }, kinds, (type) => randomFault(type, { random, actors, stage }))
+  const steps = randomSteps(random, { durationMs, stepsMax }, kinds, (type) => randomFault(type, { random, actors, stage }))
   let ends = 0
   const tolerated = steps.filter(({ fault }) => (ends += exitsOf(fault)) <= endsMax)
   return parsePlan({ name: `random-${seed}`, stage, seed, duration: durationMs, steps: tolerated })
@@ -60,17 +62,17 @@ export function swarm<Kind>(random: Random, kinds: readonly Kind[]): Kind[] {
 }
 
 /** Steps for parsePlan(), in the order of their times. They are optional, because the user chose none of them. */
-export function randomSteps<Kind extends string, Drawn extends { readonly type: string }>(
+function randomSteps(
   random: Random,
-  { durationMs, stepsMax, forMsMin }: { readonly durationMs: number; readonly stepsMax: number; readonly forMsMin: number },
-  kinds: readonly Kind[],
-  faultOf: (kind: Kind) => Drawn,
-): { name: string; at: number; fault: Drawn; optional: true; for?: number }[] {
+  { durationMs, stepsMax }: { readonly durationMs: number; readonly stepsMax: number },
+  kinds: readonly FaultType[],
+  faultOf: (kind: FaultType) => DrawnFault,
+): { name: string; at: number; fault: DrawnFault; optional: true; for?: number }[] {
   const steps = Array.from({ length: random.between(1, stepsMax) }, (_, i) => {
     const kind = random.pick(kinds)
     const at = random.below(Math.floor(durationMs * 0.8))
     const fault = faultOf(kind)
-    const { lasts } = faultCatalog[fault.type as FaultType]
+    const { lasts } = faultCatalog[fault.type]
     return {
       name: `${i + 1}-${kind}`,
       at,

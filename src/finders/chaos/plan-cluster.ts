@@ -1,9 +1,8 @@
 /** A cluster that runs chaos plans. It is temporary, or one that was already running. */
 
-import type { SearchPlans } from '../../faults/candidates/candidate.js'
+import type { GeneratedPlan, SearchPlans } from '../../faults/candidates/candidate.js'
 import type { SearchScope } from '../../faults/candidates/search-plans.js'
 import type { Plan } from '../../faults/plan/plan.js'
-import type { GeneratedPlan } from '../../faults/plan/random-pod-plan.js'
 import type { ChaosEvent, ChaosResult } from '../../faults/result.js'
 
 export interface PlanRunOptions {

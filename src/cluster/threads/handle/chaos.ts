@@ -7,7 +7,7 @@ import type { Clock } from '../../../base/clock.js'
 import { CodedError } from '../../../base/errors.js'
 import type { Random } from '../../../base/random.js'
 import type { ActiveRuns } from '../../../faults/active-runs.js'
-import type { SearchPlans } from '../../../faults/candidates/candidate.js'
+import type { GeneratedPlan, SearchPlans } from '../../../faults/candidates/candidate.js'
 import type { SearchScope } from '../../../faults/candidates/search-plans.js'
 import { type Fault, faultCatalog } from '../../../faults/catalog.js'
 import { type Components, createComponents } from '../../../faults/components.js'
@@ -20,7 +20,6 @@ import { parseWrittenFault } from '../../../faults/plan/parse-fault.js'
 import { parsePlanText, parseWrittenPlan } from '../../../faults/plan/parse-plan.js'
 import type { Plan } from '../../../faults/plan/plan.js'
 import type { FaultInput, PlanInput, Unchecked } from '../../../faults/plan/plan-input.js'
-import type { GeneratedPlan } from '../../../faults/plan/random-pod-plan.js'
 import { checkNodes } from '../../../faults/plan/resolve-plan.js'
 import type { ChaosController } from '../../../faults/resources/controller.js'
 import type { HealedRecord } from '../../../faults/resources/healed.js'
@@ -58,8 +57,8 @@ export interface ClusterChaos {
   /** Runs a plan, given as an object or as YAML text. Throws code 'InvalidPlan' if it does not parse. */
   run(plan: PlanInput | string | Unchecked, options?: RunOptions): ChaosRun
   /**
-   * Replaces the plan's steps with pod and network faults for the workloads of a namespace, drawn from its seed. Its steps are
-   * optional, because one can find its pod gone. Rejects with code 'InvalidPlan'.
+   * Picks, by the plan's seed, one of the plans with pod and network faults that searchPlans() lists for the namespace. The plan is
+   * lengthened if its faults need more time. Its steps are optional, because one can find its pod gone. Rejects with code 'InvalidPlan'.
    */
   randomPlan(plan: PlanInput | string | Unchecked, namespace: string): Promise<GeneratedPlan>
   /**
@@ -232,7 +231,7 @@ export function createClusterChaos(
       return { result, [Symbol.asyncIterator]: () => reading }
     },
     randomPlan: async (given, namespace) =>
-      (await import('../../../faults/plan/random-pod-plan.js')).randomPodPlan(running(), planOf(given), namespace),
+      (await import('../../../faults/candidates/pick-plan.js')).pickPlan(running(), planOf(given), namespace),
     searchPlans: async (given, scope = {}) =>
       (await import('../../../faults/candidates/search-plans.js')).searchPlans(running(), planOf(given), scope),
     async inject(given) {
