@@ -38,6 +38,20 @@ export interface Episode {
   readonly steps: readonly DrawnStep[]
 }
 
+/** A fault type and the actor that it hits. */
+interface Aimed {
+  readonly type: FaultType
+  readonly target: TargetActor
+}
+
+/** When the second fault of a pair starts: in the words of the episode's title, and as fields of its step. */
+interface Moment {
+  readonly words: string
+  readonly timing: Partial<DrawnStep>
+}
+
+/** The most writes that a trigger waits for. One actor makes few writes in a run, so a higher count might never be reached. */
+const writeCountMax = { ofOneActor: 4, ofAllClients: 60 }
 /** The relative probability that each role is chosen as the target, among the roles that a fault can hit. Other roles have weight 1. */
 const weights: Readonly<Record<string, number>> = { 'store-replica': 5, apiserver: 4, controller: 4 }
 /** The fault types that terminate the actor, so that it restarts. */
@@ -89,7 +103,7 @@ class Episodes {
       else {
         const isSame = related(second).includes(target) && this.#random.chance(0.5)
         const other = isSame ? target : this.#pickTarget(second, related(second))
-        starters.push((atMs) => this.#pair([type, target], [second, other], atMs))
+        starters.push((atMs) => this.#pair({ type, target }, { type: second, target: other }, atMs))
       }
     }
     const slotMs = (0.85 * durationMs) / starters.length
@@ -156,31 +170,57 @@ class Episodes {
     return { title: `${titleOf(step, target)} repeatedly`, steps: [{ ...step, ...again }] }
   }
 
-  #pair(one: readonly [FaultType, TargetActor], other: readonly [FaultType, TargetActor], atMs: number): Episode {
-    const random = this.#random
-    const [[type, target], [secondType, secondTarget]] = random.shuffle([one, other]) as [typeof one, typeof one]
-    const first = this.#step(type, target, atMs)
-    const second = this.#step(secondType, secondTarget, atMs)
-    const joined = (moment: string, timing: Partial<DrawnStep>): Episode => ({
-      title: `${titleOf(first, target)} and ${moment} ${titleOf(second, secondTarget)}`,
-      steps: [first, { ...second, ...timing }],
-    })
-    const soonMs = random.below(random.pick([10, 100]))
-    if (endingKinds.includes(type) && !('pick' in first.fault) && random.chance(0.7))
-      return joined('as it starts', { at: soonMs, when: { actors: [target.name], event: 'running' }, times: random.between(1, 2) })
-    const hasApi = namesWithRole(this.#options.actors, 'apiserver').length > 0
-    if (hasApi && second.for === undefined && random.chance(0.5)) {
-      const writer = ['controller', 'scheduler'].includes(secondTarget.role) ? { actor: [secondTarget.name] } : undefined
-      const when = { requests: { verb: ['write'], ...writer }, count: random.between(1, writer ? 4 : 60), moment: 'after' }
-      return joined("before a write's response", { at: 0, when, times: random.between(1, 2) })
+  /** Combines two faults in a random order. The first starts at `atMs`, and the second at a moment that #momentOfSecond() draws. */
+  #pair(one: Aimed, other: Aimed, atMs: number): Episode {
+    const [first, second] = this.#random.shuffle([one, other]) as [Aimed, Aimed]
+    const firstStep = this.#step(first.type, first.target, atMs)
+    const secondStep = this.#step(second.type, second.target, atMs)
+    const { words, timing } = this.#momentOfSecond({ ...first, step: firstStep }, { ...second, step: secondStep })
+    return {
+      title: `${titleOf(firstStep, first.target)} and ${words} ${titleOf(secondStep, second.target)}`,
+      steps: [firstStep, { ...secondStep, ...timing }],
     }
-    if (first.for === undefined)
-      return joined('then', { at: atMs + random.below(Math.min(this.#options.electionMs, this.#options.durationMs - atMs)) })
-    const healedMs = atMs + first.for + soonMs
-    const { durationMs } = this.#options
-    return healedMs < durationMs && random.chance(0.5)
-      ? joined('as it catches up', { at: healedMs })
-      : joined('meanwhile', { at: atMs + random.below(Math.min(first.for, durationMs - atMs)) })
+  }
+
+  /**
+   * Draws when the second fault of a pair starts. The possible moments are considered in this order:
+   * - "as it starts": when the actor that the first fault has ended is running again;
+   * - "before a write's response": for a one-time second fault, when the API server has made a write but has not responded;
+   * - "then": within one election timeout of a one-time first fault;
+   * - "as it catches up": just after a lasting first fault has been healed;
+   * - "meanwhile": while a lasting first fault is active.
+   */
+  #momentOfSecond(first: Aimed & { readonly step: DrawnStep }, second: Aimed & { readonly step: DrawnStep }): Moment {
+    const { random, actors, durationMs, electionMs } = this.#options
+    const soonMs = random.below(random.pick([10, 100]))
+
+    const restartsKnownActor = endingKinds.includes(first.type) && !('pick' in first.step.fault)
+    if (restartsKnownActor && random.chance(0.7)) {
+      const when = { actors: [first.target.name], event: 'running' }
+      return { words: 'as it starts', timing: { at: soonMs, when, times: random.between(1, 2) } }
+    }
+
+    const hasApiServer = namesWithRole(actors, 'apiserver').length > 0
+    const isSecondOneTime = second.step.for === undefined
+    if (hasApiServer && isSecondOneTime && random.chance(0.5)) {
+      const when = this.#writeTrigger(second.target)
+      return { words: "before a write's response", timing: { at: 0, when, times: random.between(1, 2) } }
+    }
+
+    const { at: startMs, for: firstLastsMs } = first.step
+    const within = (windowMs: number): number => startMs + random.below(Math.min(windowMs, durationMs - startMs))
+    if (firstLastsMs === undefined) return { words: 'then', timing: { at: within(electionMs) } }
+    const healedMs = startMs + firstLastsMs + soonMs
+    if (healedMs < durationMs && random.chance(0.5)) return { words: 'as it catches up', timing: { at: healedMs } }
+    return { words: 'meanwhile', timing: { at: within(firstLastsMs) } }
+  }
+
+  /** Returns a trigger that fires after a random write: one of the target's own if it is a controller or the scheduler, or else anyone's. */
+  #writeTrigger(target: TargetActor): object {
+    const isWriter = target.role === 'controller' || target.role === 'scheduler'
+    const requests = isWriter ? { verb: ['write'], actor: [target.name] } : { verb: ['write'] }
+    const countMax = isWriter ? writeCountMax.ofOneActor : writeCountMax.ofAllClients
+    return { requests, count: this.#random.between(1, countMax), moment: 'after' }
   }
 }
 

@@ -50,27 +50,44 @@ export async function checkNodes(cluster: FaultTarget, fault: Fault, path: strin
     if (!local.has(name)) refusePlan(path, `selects the node ${show(name)}, which has no kubelet in this cluster's process`)
 }
 
+/**
+ * Decides whether the names in a Chaos Mesh step's `selector.pods` are pods or actors. The step's own fault is the one for actors, and
+ * `ifPods` has the alternative for pods. Returns the steps that run in its place:
+ * - the step itself, if it has no such names, the cluster has no API server, or every name is an actor's;
+ * - `ifPods.step`, if a name is a pod's;
+ * - none, if a name is a pod's and there is no `ifPods.step`. A resource can give several steps for actors, and only the first has it.
+ * Throws 'InvalidPlan' if no name is a pod's and one is unknown or a mistyped pod, if the names mix pods and actors, or if the fault cannot
+ * act on pods.
+ */
 async function resolveStep(cluster: FaultTarget, { ifPods, ...step }: Step): Promise<Step[]> {
   const actors = cluster.actors()
-  if (!ifPods || !actors.some(({ role }) => role === 'apiserver')) return [step]
+  const hasApiServer = actors.some(({ role }) => role === 'apiserver')
+  if (!ifPods || !hasApiServer) return [step]
+
   const path = `step "${step.name}"`
-  const found = (await matchingPods(clientOf(cluster), { pods: ifPods.names })).map(({ metadata }) => metadata.name)
-  const others = Object.values(ifPods.names)
-    .flat()
-    .filter((name) => !found.includes(name))
   const isActor = (name: string): boolean => actors.some((actor) => matchesActor([name], actor))
-  if (found.length === 0) {
-    const unknown = others.find((name) => !isActor(name))
-    if (unknown === undefined) return refuseMistypedPods(cluster, ifPods.names, path).then(() => [step])
-    refusePlan(
-      path,
-      `finds no pod named ${show(unknown)}, which matches no actor; available actors: ${actors.map(({ name }) => name).join(', ')}`,
-    )
+  const foundPods = await matchingPods(clientOf(cluster), { pods: ifPods.names })
+  const podNames = foundPods.map(({ metadata }) => metadata.name)
+  const givenNames = Object.values(ifPods.names).flat()
+  const otherNames = givenNames.filter((name) => !podNames.includes(name))
+
+  const [podName] = podNames
+  if (podName === undefined) {
+    const unknownName = otherNames.find((name) => !isActor(name))
+    if (unknownName !== undefined) {
+      const available = actors.map(({ name }) => name).join(', ')
+      refusePlan(path, `finds no pod named ${show(unknownName)}, which matches no actor; available actors: ${available}`)
+    }
+    await refuseMistypedPods(cluster, ifPods.names, path)
+    return [step]
   }
-  if (others.some(isActor))
-    refusePlan(path, `selects both the pod ${show(found[0])} and the actor ${show(others.find(isActor))}; use one resource for each`)
-  if (ifPods.refusal) refusePlan(path, `selects the pod ${show(found[0])}, and ${ifPods.refusal}`)
-  return ifPods.step ? [ifPods.step] : []
+
+  const actorName = otherNames.find(isActor)
+  if (actorName !== undefined)
+    refusePlan(path, `selects both the pod ${show(podName)} and the actor ${show(actorName)}; use one resource for each`)
+  if (ifPods.refusal) refusePlan(path, `selects the pod ${show(podName)}, and ${ifPods.refusal}`)
+  if (!ifPods.step) return []
+  return [ifPods.step]
 }
 
 /** A name that matches an actor was meant as a pod if it is listed under an application's namespace, or if any pod has such a name. */

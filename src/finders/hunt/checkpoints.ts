@@ -1,40 +1,62 @@
-/** The states of one cluster before the workload's changes, from which short runs start. */
+/** The saved states of one cluster. A short run starts from one of them, instead of repeating the workload's earlier changes. */
 import type { Checkpoint } from '../../cluster/threads/handle/types.js'
 import type { State } from './oracle.js'
 import type { Recording } from './recording.js'
 
+/** The state of a run between two changes of the workload. Changes are numbered from 1. */
 export interface RunCheckpoint {
-  /** The change that comes next. */
+  /** The first change that a run makes if it starts here. */
   readonly change: number
   readonly cluster: Checkpoint
-  /** Of the earlier changes. A reset gives the objects new revisions, so those in its events are not valid. */
+  /** The recording of the earlier changes. A reset gives the objects new revisions, so those in its events are not valid. */
   readonly recording: Recording
-  /** Without the state at the checkpoint, which each run checks again. */
+  /** The states that the run had compared so far, without the state at the checkpoint, which each run checks again. */
   readonly states: readonly State[]
 }
 
-/** Each holds a copy of the store. */
+/** Each checkpoint holds a copy of the store. */
 const checkpointsMax = 50
 
+/**
+ * The checkpoints of one job, by their change. The job's Runner owns them, and passes them to its runs:
+ *
+ * 1. Before each change, a run whose fault has not acted yet calls lacks(). If that is true, it saves the cluster and calls add().
+ * 2. Before a short run, the Runner calls before() with the change at which the fault acts, and starts the run from the result.
+ */
 export class RunCheckpoints {
   readonly #saved = new Map<number, RunCheckpoint>()
   readonly #unusable: ReadonlySet<number>
 
-  /** `unusable` are the changes before which a restart alters what the operator does. It may grow. */
+  /**
+   * `unusable` has the changes at which no run may start, because the operator acts differently if it is started there. All jobs share the
+   * set, and the Tester adds to it during the hunt.
+   */
   constructor(unusable: ReadonlySet<number>) {
     this.#unusable = unusable
   }
 
+  /** Whether a run that is about to make this change should save a checkpoint first. */
   lacks(change: number): boolean {
-    return change > 1 && this.#saved.size < checkpointsMax && !this.#saved.has(change) && !this.#unusable.has(change)
+    // A run that starts at the first change needs only a reset.
+    const isUseful = change > 1 && !this.#unusable.has(change)
+    const hasRoom = this.#saved.size < checkpointsMax
+    return isUseful && hasRoom && !this.#saved.has(change)
   }
 
   add(checkpoint: RunCheckpoint): void {
     this.#saved.set(checkpoint.change, checkpoint)
   }
 
-  /** The latest one from which a run still makes this change. */
+  /**
+   * Returns the checkpoint from which a run reaches `change` soonest:
+   * - the one just before `change`, if it is saved and usable;
+   * - otherwise the nearest usable one before an earlier change;
+   * - undefined if there is none. The run then starts at the workload's beginning.
+   */
   before(change: number): RunCheckpoint | undefined {
-    return this.#saved.get(Math.max(...[...this.#saved.keys()].filter((one) => one <= change && !this.#unusable.has(one))))
+    const usable = [...this.#saved.keys()].filter((one) => !this.#unusable.has(one))
+    const notLater = usable.filter((one) => one <= change)
+    if (notLater.length === 0) return undefined
+    return this.#saved.get(Math.max(...notLater))
   }
 }

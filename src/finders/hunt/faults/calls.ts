@@ -110,30 +110,44 @@ function announcesRetry({ headers }: HttpRequest): boolean {
   return Number(attempt) < Number(max)
 }
 
+/**
+ * Fails the point's call, and the calls like it that follow. The outage begins at the point's call, and ends when the operator:
+ * - is idle, and has announced no retry that is still to come;
+ * - has exited;
+ * - has received `errorsMax` errors.
+ * Before and after the outage, all calls reach the service.
+ */
 function injectErrors(point: CallPoint, run: RunControl): Injector {
   const { clock } = run.testbed
-  let errors = 0
-  let isOver = false
-  let retryDeadline = 0
-  async function last(): Promise<void> {
-    const { exits } = run
-    const isRetryDue = (): boolean => clock.monotonic() < retryDeadline && errors < errorsMax && run.exits === exits
+  const status = 'code' in point ? point.code : 500
+  let outage: 'pending' | 'active' | 'over' = 'pending'
+  let errorsSent = 0
+  /** Until this time, the operator may look idle although its client is only waiting to retry. */
+  let retryDeadlineMs = 0
+
+  function mustFail(open: OpenCall): boolean {
+    if (outage === 'pending') return isAt(point, run, open)
+    return outage === 'active' && errorsSent < errorsMax && selectsCall(point, open.call)
+  }
+
+  async function runOutage(): Promise<void> {
+    outage = 'active'
+    run.acted(`The service call "${point.request}" fails with ${status}`)
+    const exitsBefore = run.exits
+    const isRetryDue = (): boolean => clock.monotonic() < retryDeadlineMs && errorsSent < errorsMax && run.exits === exitsBefore
     while (isRetryDue()) await sleep(clock, tickMs, run.signal)
-    await untilErrorsEnd(run, () => errors)
-    isOver = true
+    await untilErrorsEnd(run, () => errorsSent)
+    outage = 'over'
     run.acted(`The service call "${point.request}" works again`)
   }
+
   return {
-    measure: () => errors,
+    measure: () => errorsSent,
     async beforeCall(open): Promise<HttpResponse | undefined> {
-      const isDue = errors === 0 ? isAt(point, run, open) : selectsCall(point, open.call)
-      if (isOver || errors >= errorsMax || !isDue) return undefined
-      const status = 'code' in point ? point.code : 500
-      retryDeadline = announcesRetry(open.request) ? clock.monotonic() + announcedRetryMsMax : 0
-      if (++errors === 1) {
-        run.acted(`The service call "${point.request}" fails with ${status}`)
-        run.hold(last())
-      }
+      if (!mustFail(open)) return undefined
+      errorsSent++
+      retryDeadlineMs = announcesRetry(open.request) ? clock.monotonic() + announcedRetryMsMax : 0
+      if (outage === 'pending') run.hold(runOutage())
       run.noteError(open.call)
       // The error has no body in the service's format, which is realistic: a load balancer's error has none either.
       return { status, headers: { 'content-length': '0' }, body: [] }
