@@ -26,6 +26,13 @@ export const exitCodes = {
   joinRefused: 10,
 } as const
 
+/** The exit code of every bug finder. */
+export const exitCodeByOutcome: Readonly<Record<Outcome, number>> = {
+  passed: exitCodes.ok,
+  failed: exitCodes.violated,
+  inconclusive: exitCodes.inconclusive,
+}
+
 export const simExitCodes: Readonly<Record<Outcome, number>> = {
   passed: exitCodes.ok,
   failed: exitCodes.failed,

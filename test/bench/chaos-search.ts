@@ -77,7 +77,7 @@ function figuresOf(tries) {
 async function measure(build, name, seed) {
   const { cwd, env } = await prepare(build, name)
   const { plan = `${name}-plan.yaml`, flags = [], hasClients = true } = systems[name]
-  const search = ['chaos', 'run', plan, '--random', '--budget', values.budget, '--ephemeral', '--manifests', `${name}.yaml`, ...flags]
+  const search = ['chaos', 'search', plan, '--budget', values.budget, '--manifests', `${name}.yaml`, ...flags]
   const outputs = ['--seed', seed, '--shrink-runs', '0', '--json', '--report', `${seed}.html`, ...(hasClients ? ['--histories', seed] : [])]
   const namespaces = ['-mnpf', '--mount-proc', '--kill-child', 'sh', '-c', 'ip link set lo up; "$@"; exit $?', 'sh']
   const [json, log] = ['json', 'log'].map((extension) => join(cwd, `${seed}.${extension}`))

@@ -28,14 +28,14 @@ const workflow = (count: number) => `apiVersion: chaos-mesh.org/v1alpha1\nkind: 
 spec: {entry: all, templates: [{name: all, templateType: Parallel, children: [${copies(count, 'NAME')}]},
   ${copies(count, '{name: NAME, templateType: Suspend, deadline: 1s}')}]}`
 
-const check = 'sim --manifests in'
+const check = 'check in'
 const tooMany = /objects, and the limit/
 
 /** The description, the command, its error, and the text of the file `in` or several files. */
 const cases = [
   ['5,001 objects', check, tooMany, () => documents(5_001)],
   ['60,000 objects with CRLF', check, tooMany, () => documents(60_000).replaceAll('\n', '\r\n')],
-  ['60,000 objects on standard input', 'sim --manifests -', tooMany, () => documents(60_000)],
+  ['60,000 objects on standard input', 'check -', tooMany, () => documents(60_000)],
   ['20,000 files', check, tooMany, () => folder(20_000)],
   ['a YAML List of 10,000', check, tooMany, () => `apiVersion: v1\nitems:\n${items(10_000, object())}kind: List`],
   ['a JSON List of 60 MiB', check, tooMany, () => jsonList(67_000)],
@@ -46,7 +46,7 @@ const cases = [
     tooMany,
     () => ({ ...folder(6_000), 'in/kustomization.yaml': `resources: [${copies(6_000, 'NAME.yaml')}]` }),
   ],
-  ['a chart of 4,000 pods', 'sim --chart in', /pods, and the limit/, () => chart(documents(4_000, 'Pod'))],
+  ['a chart of 4,000 pods', 'check --chart in', /pods, and the limit/, () => chart(documents(4_000, 'Pod'))],
   ['5,000 pods', check, /pods, and the limit/, () => documents(5_000, 'Pod')],
   ['5,000 nodes', check, /nodes, and the limit/, () => documents(5_000, 'Node')],
   ['a file of 65 MiB', check, /larger than 64 MiB/, () => '#'.repeat(65 * 2 ** 20)],

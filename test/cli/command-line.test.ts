@@ -1,15 +1,9 @@
 /** Parsing of the command line: the first help page, hints for other tools' commands, and positional arguments. No command is run. */
-import { chmodSync } from 'node:fs'
 import t from 'tap'
 import { withDescendants } from '../../src/cli/program/command-path.js'
 import { firstCommands } from '../../src/cli/program/first-page.js'
 import { refuseOtherToolsCommand } from '../../src/cli/program/other-tools.js'
 import { buildProgram } from '../../src/cli/program/program.js'
-
-const home = process.cwd()
-process.chdir(t.testdir({ crds: {}, node: {}, manager: '#!/bin/sh\n' }))
-chmodSync('manager', 0o755)
-t.teardown(() => process.chdir(home))
 
 async function parse(line) {
   const seen = { text: '' }
@@ -67,42 +61,44 @@ t.test("another tool's command is refused with a hint at Troupe's equivalent", a
 })
 
 t.test('further paths after --manifests are manifests, and the command is what follows --', async (t) => {
-  const warnings = t.capture(process.stderr, 'write')
   for (const [line, manifests, args] of [
     ['up --manifests a.yaml b.yml c.json -- node x.yaml --manifests y z', 'a.yaml b.yml c.json', 'node x.yaml --manifests y z'],
-    ['up --manifests=a.yaml crds node --nodes 1 -- ls', 'a.yaml crds node', 'ls'],
+    ['up --manifests a.yaml crds node --nodes 1 -- ls', 'a.yaml crds node', 'ls'],
     ['up --manifests a.yaml b.yaml', 'a.yaml b.yaml', ''],
+    ['up --manifests=a.yaml --manifests b.yaml -- npm test -- --watch', 'a.yaml b.yaml', 'npm test -- --watch'],
     ['start --manifests a.yaml crds', 'a.yaml crds', ''],
     ['hunt --manifests a.yaml b.yaml --random -- ./manager -v', 'a.yaml b.yaml', './manager -v'],
     ['chaos run plan.yaml --manifests a.yaml b.yaml --ephemeral', 'a.yaml b.yaml', 'plan.yaml'],
     ['chaos run --ephemeral plan.yaml --manifests a.yaml b.yaml', 'a.yaml b.yaml', 'plan.yaml'],
     ['chaos search plan.yaml --manifests a.yaml b.yaml', 'a.yaml b.yaml', 'plan.yaml'],
-    // Published versions of Troupe accept these, so they must keep their meaning.
-    ['up --manifests a.yaml node x.yaml', 'a.yaml', 'node x.yaml'],
-    ['hunt --manifests a.yaml ./manager', 'a.yaml', './manager'],
-    ['chaos run --ephemeral --manifests a.yaml plan.yaml', 'a.yaml', 'plan.yaml'],
   ]) {
     const seen = await parse(line)
     t.strictSame([seen.options?.manifests.join(' '), seen.args?.join(' ')], [manifests, args], line)
   }
-  t.same(warnings(), [])
-  t.strictSame((await parse('up node x.js -- --watch')).args, ['node', 'x.js', '--', '--watch'], 'a command may have its own --')
-  t.match(warnings(), [{ args: [/starts at "node"/] }])
 })
 
-t.test('an extra argument before -- is refused unless it is a path for --manifests', async (t) => {
+t.test('a word that belongs to no flag is refused, unless it follows --', async (t) => {
   for (const [line, word] of [
     ['up --addons logs metrics -- node', 'metrics'],
     ['up --nodes 1 2 -- node', '2'],
     ['up --config a.yaml b.yaml -- node', 'b.yaml'],
-    ['up --manifests a.yaml missing-folder -- node', 'missing-folder'],
+    ['up node x.js', 'node'],
+    ['up npm test -- --watch', 'npm'],
+    ['hunt --json ./manager --leader-elect', './manager'],
     ['hunt --values a.yaml b.yaml -- ./manager', 'b.yaml'],
     ['hunt --image a.tar b.tar --json -- ./manager', 'b.tar'],
   ])
-    t.match(await parse(line), { isRefused: true, args: undefined, text: `unexpected argument '${word}' before --` }, line)
+    t.match(await parse(line), { isRefused: true, args: undefined, text: `unexpected argument '${word}'. Put -- in front` }, line)
 })
 
-t.test('commands agree on -n, -f, ls and --shrink, and accept the aliases of --replicas', async (t) => {
+t.test('the program of node exec keeps its flags, with or without --', async (t) => {
+  for (const line of ['--name a n1 ls --name b -- c', 'n1 --name a ls --name b -- c', 'n1 --name=a -- ls --name b -- c'])
+    t.match(await parse(`node exec ${line}`), { args: ['n1', 'ls', '--name', 'b', '--', 'c'], options: { name: /^a$/ } }, line)
+  t.match(await parse('node exec n1 --typo ls'), { isRefused: true, text: "unknown option '--typo'" })
+  t.match(await parse('node exec n1'), { isRefused: true, text: "missing required argument 'command'" })
+})
+
+t.test('commands agree on -n, -f, ls and --shrink', async (t) => {
   const { commands } = buildProgram(async () => {})
   for (const command of commands.flatMap(withDescendants)) {
     const flags = Object.fromEntries(command.options.map(({ long, short }) => [long, short ?? '']))
@@ -119,6 +115,4 @@ t.test('commands agree on -n, -f, ls and --shrink, and accept the aliases of --r
     defaults.map(({ options }) => options.shrink),
     [undefined, undefined, undefined, true],
   )
-  t.equal((await parse('up --store-replicas 5')).options.replicas, 5)
-  t.equal((await parse('hunt --operator-replicas 2')).options.replicas, 2)
 })

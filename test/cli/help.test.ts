@@ -13,6 +13,15 @@ function helpOf(command) {
   return text
 }
 
+/** What `troupe WORDS` prints in 80 columns. */
+async function printedBy(words) {
+  let text = ''
+  const program = buildProgram(async () => {})
+  for (const command of withDescendants(program)) command.configureOutput({ writeOut: (part) => (text += part), getOutHelpWidth: () => 80 })
+  await t.rejects(program.parseAsync(words.split(' '), { from: 'user' }), { exitCode: 0 }, words)
+  return text
+}
+
 /** The command that an example runs, or undefined if it only prints help. No action runs. */
 async function parsed(example) {
   const line = /troupe ((?:'[^']*'|[^|>)'#])*)/.exec(example)[1]
@@ -25,9 +34,7 @@ async function parsed(example) {
 }
 
 t.test('every command is in a group', async (t) => {
-  let help = ''
-  const program = buildProgram(async () => {}).configureOutput({ writeOut: (part) => (help += part) })
-  await t.rejects(program.parseAsync(['help', '--all'], { from: 'user' }), { exitCode: 0 })
+  const help = await printedBy('help --all')
   t.notMatch(help, /^Commands:/m, 'add the new command to a group in src/cli/program/help.ts')
   t.notMatch(helpOf(buildProgram(async () => {}).commands.find((one) => one.name() === 'store')), 'Run a cluster:')
   t.match(help, /^Run a cluster:\n {2}start /m)
@@ -36,8 +43,9 @@ t.test('every command is in a group', async (t) => {
 t.test('a command with more than 15 flags has each under one heading, common ones first', async (t) => {
   for (const command of withDescendants(buildProgram(async () => {})).slice(1)) {
     const path = pathOf(command)
-    const groups = flagGroups[path.slice('troupe '.length)]
-    const help = helpOf(command.configureOutput({ getOutHelpWidth: () => 80 })).split('\nExamples:')[0]
+    const name = path.slice('troupe '.length)
+    const groups = flagGroups[name]
+    const [help] = (await printedBy(`help ${name} --all`)).split('\nExamples:')
     if (!groups && command.options.filter(({ hidden }) => !hidden).length <= 15) {
       t.match(help, /^Options:\n( .*\n)* {2}-h, --help/m, path)
       continue
@@ -56,23 +64,30 @@ t.test('a command with more than 15 flags has each under one heading, common one
   }
 })
 
+t.test('the help of start and up is short, and names the command that lists all flags', async (t) => {
+  for (const name of ['start', 'up']) {
+    const help = await printedBy(`help ${name}`)
+    t.equal(await printedBy(`${name} --help`), help)
+    t.ok(help.split('\n').length <= 40, `the help of ${name} has at most 40 lines`)
+    t.notMatch(help, /.{81}/)
+    t.notMatch(help, '--etcd-port')
+    const [, longer] = /"troupe (.*)" lists all flags/.exec(help)
+    t.match(await printedBy(longer), '--etcd-port')
+  }
+})
+
 t.test('an alias selects the same command, with the same options', async (t) => {
   for (const [line, alias] of [
     ['delete', 'rm'],
-    ['node remove a', 'node delete a'],
-    ['instance delete a', 'instance remove a'],
+    ['node remove a', 'node rm a'],
+    ['instance delete a', 'instance rm a'],
     ['token delete a', 'token rm a'],
-    ['image rm a', 'image delete a'],
-    ['image ls', 'image list'],
-    ['federation unjoin a', 'federation leave a'],
+    ['federation unjoin a', 'federation rm a'],
     ['store members remove a', 'store members rm a'],
-    ['hunt --out a', 'hunt --output=a'],
-    ['hunt --out a', 'hunt --out a --output a'],
-    ['trace export -o a', 'trace export --out a'],
-    ['envtest --dir a --kubernetes-version 1.35', 'envtest --out a --emulated-version 1.35'],
-    ['up --kubernetes-version 1.35', 'up --emulated-version 1.35'],
-    ['node add --label a=1 --label b=2', 'node add --labels a=1,b=2'],
-    ['federation join a --cluster-kubeconfig k --labels a=1,b=2', 'federation join a --cluster-kubeconfig k --label a=1 --label b=2'],
+    ['node list', 'node ls'],
+    ['hunt --replicas 2', 'hunt --operator-replicas=2'],
+    ['start --replicas 5', 'start --store-replicas 5'],
+    ['up --replicas 5', 'up --replicas 5 --store-replicas 5'],
   ]) {
     const [expected, actual] = [await parsed(`troupe ${line}`), await parsed(`troupe ${alias}`)]
     t.strictSame([pathOf(actual), actual.opts()], [pathOf(expected), expected.opts()], alias)
@@ -81,14 +96,8 @@ t.test('an alias selects the same command, with the same options', async (t) => 
 
 t.test('two spellings with different values are refused', async (t) => {
   for (const [line, message] of [
-    ['hunt --out a --output b', "'--out a' and '--output b' set the same option"],
-    ['trace export --out a -o b', "'--out a' and '--output b'"],
-    ['envtest --output a --out b', "'--output a' and '--out b'"],
-    ['up --emulated-version 1.34 --kubernetes-version 1.35', 'Use one spelling'],
-    ['up --apiservers 2 --api-servers 3', 'Use one spelling'],
-    ['chaos run --apiservers 2 --api-servers 3', 'Use one spelling'],
-    ['node add --label a=1 --labels a=2', 'Use one spelling'],
-    ['node add --labels a', 'It must be KEY=VALUE'],
+    ['hunt --replicas 2 --operator-replicas 3', "'--replicas 2' and '--operator-replicas 3' set the same option"],
+    ['up --store-replicas 1 --replicas 3', 'Use one spelling'],
   ]) {
     let printed = ''
     const program = buildProgram(async () => t.fail(`${line} must not run`))

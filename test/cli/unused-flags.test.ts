@@ -22,7 +22,7 @@ t.test('unused flags', async (t) => {
     ['chaos run p.yaml --nodes 3', '--nodes: it has no effect without --ephemeral'],
     ['chaos run p.yaml --nodes 3 --ephemeral'],
     ['chaos run p.yaml'],
-    ['chaos search --dry-run --no-shrink', '--no-shrink: it has no effect with --dry-run'],
+    ['chaos run p.yaml --manifests a.yaml', '--manifests: it has no effect without --ephemeral'],
     ['doctor --no-registry --timeout 1s', '--timeout: it has no effect with --no-registry'],
     ['federation members --name a --kubeconfig k', '--name: it has no effect with --kubeconfig'],
     ['sim --seeds 5 -v', '--verbose: it has no effect on several runs'],
@@ -32,12 +32,26 @@ t.test('unused flags', async (t) => {
     ['trace export --seed 1 --duration 1s --lines 5 --format mermaid', '--duration: it has no effect without --name'],
   ])
     t.equal(await errorOf(line), expected && `Cannot use ${expected}. Remove it`, line)
-  t.match(await errorOf('step --scenario race --scenario-file f.mjs'), /--scenario <name>' cannot be used with/)
+})
+
+t.test('flags that conflict', async (t) => {
+  for (const line of [
+    'step --scenario race --scenario-file f.mjs',
+    'chaos run --dry-run --report r.html',
+    'chaos search --dry-run --no-shrink',
+    'chaos search --dry-run --delete-data',
+    'chaos search --name a --nodes 2',
+    'chaos search --name a --no-power-loss',
+    'hunt --learn-only --junit j.xml',
+    'up --ephemeral --forget all',
+  ])
+    t.match(await errorOf(line), /^error: option '.*' cannot be used with option/, line)
 })
 
 t.test('a name from the environment is no flag', async (t) => {
   useEnvironment(t, { TROUPE_CLUSTER: 'a' })
   t.equal(await errorOf('store defrag --data-dir d'), undefined)
+  t.equal(await errorOf('chaos search --nodes 2'), undefined, 'nor does it select a cluster to search')
 })
 
 t.test('only a duration of zero needs no unit', async (t) => {

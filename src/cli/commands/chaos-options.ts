@@ -1,4 +1,4 @@
-/** The flags of `troupe chaos run`, and the combinations that it refuses. */
+/** The flags of `troupe chaos run` and `troupe chaos search`, and the combinations that they refuse. */
 
 import { existsSync } from 'node:fs'
 import { CodedError } from '../../base/errors.js'
@@ -7,7 +7,8 @@ import { whyNoPowerLoss } from '../../finders/chaos/deploy.js'
 import { mayHaveJobs, runtimeOf, type SearchSettings, searchesActors } from '../../finders/chaos/settings.js'
 
 export interface RunOptions extends SearchSettings {
-  readonly name: string
+  /** The running cluster. A search of temporary clusters has none. */
+  readonly name?: string
   readonly report?: string | undefined
   readonly junit?: string | undefined
   readonly histories?: string
@@ -22,45 +23,59 @@ export interface RunOptions extends SearchSettings {
   readonly shrinkRuns?: number
 }
 
-export function checkFlags(options: RunOptions, path: string | undefined): void {
-  const { random, budget, jobs, faults = [], allowPartial, namespace, dryRun, shard, resume, seed } = options
-  const { ephemeral, deleteData, manifests = [], runtime, powerLoss, clientNode } = options
-  const obstacle = powerLoss && whyNoPowerLoss(runtimeOf(options))
-  const needsWorkload = random && searchesActors(options) !== 'only'
+/** Whether a mistake was made, and its description. */
+type Mistake = readonly [applies: unknown, message: string]
+
+/** Throws 'InvalidOption' for the first mistake that applies. */
+function refuse(action: string, mistakes: readonly Mistake[]): void {
+  const [, message] = mistakes.find(([applies]) => applies) ?? []
+  if (message) throw new CodedError('InvalidOption', `Cannot ${action}: ${message}`)
+}
+
+function sharedMistakes(options: RunOptions): Mistake[] {
+  const obstacle = options.powerLoss && whyNoPowerLoss(runtimeOf(options))
+  return [
+    [options.shrink === false && options.shrinkRuns, '--no-shrink cannot be combined with --shrink-runs'],
+    [obstacle, `--power-loss ${obstacle}`],
+  ]
+}
+
+const noWorkloads = 'these faults need --manifests, because a temporary cluster has no workloads'
+
+export function checkRunFlags(options: RunOptions, path: string | undefined): void {
+  const { random, namespace, dryRun, ephemeral, manifests } = options
+  refuse('run a plan', [
+    [!random && !path, `give a plan file${manifests ? ' before --manifests' : ''}, or use --random`],
+    ...sharedMistakes(options),
+    [random && !namespace, '--random needs --namespace'],
+    [!random && (namespace || dryRun), '--namespace and --dry-run need --random'],
+    [random && ephemeral && !manifests, noWorkloads],
+  ])
+}
+
+export function checkSearchFlags(options: RunOptions): void {
+  const { budget, jobs, namespace, shard, resume, seed, ephemeral, deleteData, manifests, startTimeout } = options
+  const hasOnlyActorFaults = searchesActors(options) === 'only'
   // A saved search continues only with the flags that it began with.
   const continuesSearch = resume !== undefined && existsSync(resume)
-  const mistakes: [unknown, string][] = [
-    [!random && !path, 'give a plan file, or use --random'],
-    [options.shrink === false && options.shrinkRuns, '--no-shrink cannot be combined with --shrink-runs'],
+  refuse('search', [
+    ...sharedMistakes(options),
     [budget === 0, '--budget must be greater than 0'],
-    [budget && !random, '--budget needs --random'],
-    [!budget && (faults.length > 0 || allowPartial || deleteData), '--faults, --allow-partial and --delete-data need --budget'],
-    [(shard ?? resume) !== undefined && !budget, '--shard and --resume need --budget'],
     [shard !== undefined && !isShard(shard), `--shard must be ${shardFormat}`],
     [shard && seed === undefined, '--shard needs --seed, so that all shards divide the same plans'],
-    [resume !== undefined && dryRun, '--resume cannot be combined with --dry-run'],
     [jobs !== undefined && jobs < 1, '--jobs must be at least 1'],
-    [jobs && !budget, '--jobs needs --budget'],
+    [jobs && jobs > 1 && !ephemeral, '--jobs above 1 needs temporary clusters. Remove --name'],
+    [jobs && jobs > 1 && !mayHaveJobs(options), '--jobs above 1 needs --manifests, and no faults of actors'],
+    [deleteData && ephemeral, '--delete-data needs --name. Without it, each try already starts from empty data'],
+    [deleteData && !manifests, '--delete-data needs --manifests, which lists what to delete and to create again'],
     [
-      jobs && jobs > 1 && !mayHaveJobs(options),
-      `--jobs above 1 needs ${ephemeral ? '' : '--ephemeral and '}--manifests, and no faults of actors`,
+      !ephemeral && !deleteData && (manifests || startTimeout !== undefined),
+      '--manifests and --start-timeout need --delete-data on a running cluster',
     ],
-    [deleteData && manifests.length === 0, '--delete-data needs --manifests, which lists what to delete and to create again'],
-    [!ephemeral && (powerLoss !== undefined || clientNode), '--power-loss and --client-node need --ephemeral'],
-    [obstacle, `--power-loss ${obstacle}`],
-    [random && !budget && !namespace, '--random needs --namespace'],
-    [!random && (namespace || dryRun), '--namespace and --dry-run need --random'],
-    [!ephemeral && ((manifests.length > 0 && !deleteData) || runtime), '--manifests and --runtime need --ephemeral'],
     [
-      namespace && searchesActors(options) === 'only' && !continuesSearch,
+      namespace && hasOnlyActorFaults && !continuesSearch,
       '--namespace has no effect on faults of actors, which affect the whole cluster. Remove it',
     ],
-    [!ephemeral && options.apiServers !== undefined, '--api-servers needs --ephemeral'],
-    [
-      (needsWorkload || namespace) && ephemeral && manifests.length === 0,
-      'these faults need --manifests, because a temporary cluster has no workloads',
-    ],
-  ]
-  const [, mistake] = mistakes.find(([applies]) => applies) ?? []
-  if (mistake) throw new CodedError('InvalidOption', `Cannot run a plan: ${mistake}`)
+    [(!hasOnlyActorFaults || namespace) && ephemeral && !manifests, noWorkloads],
+  ])
 }

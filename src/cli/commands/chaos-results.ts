@@ -1,4 +1,4 @@
-/** What `troupe chaos run` does with a result: it writes the reports, and shrinks a plan that failed. */
+/** What `troupe chaos run` and `troupe chaos search` do with a result: they write the reports, and shrink a plan that failed. */
 
 import { access, constants } from 'node:fs/promises'
 import { dirname, join, resolve } from 'node:path'
@@ -119,7 +119,7 @@ export async function shrink(options: RunOptions, cluster: PlanCluster, failed: 
 }
 
 function replayCommand(options: RunOptions, file: string): string {
-  const { ephemeral, name, nodes = 1, apiServers, runtime, powerLoss, clientNode, manifests = [] } = options
+  const { ephemeral, name = '', nodes = 1, apiServers, runtime, powerLoss, clientNode, manifests = [] } = options
   const fresh = [
     '--ephemeral',
     '--nodes',
@@ -134,10 +134,15 @@ function replayCommand(options: RunOptions, file: string): string {
   return ['troupe', 'chaos', 'run', file, ...(ephemeral ? fresh : ['--name', name])].map(shellOf(process).word).join(' ')
 }
 
-function describeShrunk({ ephemeral }: RunOptions, original: Plan, { plan, symptom, runs, stopped, isDamaged, replay }: Saved): string {
+function describeShrunk(
+  { ephemeral, budget }: RunOptions,
+  original: Plan,
+  { plan, symptom, runs, stopped, isDamaged, replay }: Saved,
+): string {
   const isSmaller = plan !== original
   const summary = `${plan.steps.length} of ${original.steps.length} steps after ${runs} ${runs === 1 ? 'run' : 'runs'}, with the symptom: ${symptom}`
-  const advice = isDamaged && !ephemeral ? ['With --ephemeral and --manifests, each run gets a new cluster.'] : []
+  const flags = budget ? '--manifests and without --name' : '--ephemeral and --manifests'
+  const advice = isDamaged && !ephemeral ? [`With ${flags}, each run gets a new cluster.`] : []
   return formatSections({
     [isSmaller || !stopped ? 'Shrunk' : 'Not shrunk']: [summary, ...(stopped ? [`Stopped: ${stopped}.`] : []), ...advice],
     Steps: plan.steps.map(describeStep),

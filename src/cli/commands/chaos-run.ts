@@ -1,38 +1,32 @@
 /** `troupe chaos run`: runs a plan from a file or a seed, writes its reports, and shrinks it if it fails. */
 
 import { describeStep } from '../../faults/plan/describe-fault.js'
-import { parsePlan } from '../../faults/plan/parse-plan.js'
 import { formatPlan, type Plan } from '../../faults/plan/plan.js'
 import { reportText } from '../../faults/report/text.js'
 import { formatSections } from '../../faults/verdicts/report/parts.js'
 import type { PlanCluster } from '../../finders/chaos/plan-cluster.js'
-import { readSavedSearch } from '../../finders/chaos/resume.js'
-import { emptyPlan, newSeed, withTryDurations } from '../../finders/chaos/settings.js'
 import { ephemeralCluster } from '../../finders/chaos/temporary-cluster.js'
 import { writeText } from '../../kernel/trace/drivers/save.js'
-import { exitCodes } from '../exit-codes.js'
+import { exitCodeByOutcome, exitCodes } from '../exit-codes.js'
 import { runningCluster } from '../local-clusters/running-plan-cluster.js'
 import { print } from '../output.js'
-import { exitCodeOfOutcome, readPlan } from './chaos.js'
-import { checkFlags, type RunOptions } from './chaos-options.js'
+import { checkRunFlags, type RunOptions } from './chaos-options.js'
 import { note, printProgress } from './chaos-progress.js'
 import { checkOutputs, failedStartKeeper, jsonOf, shrink, writeReports } from './chaos-results.js'
-import { runSearch } from './chaos-search.js'
+import { basePlan, interruption } from './chaos-start.js'
 
 /** The exit code reflects the verdict of the first run. */
-export async function run(options: RunOptions, path: string | undefined): Promise<number> {
-  checkFlags(options, path)
+export async function run(options: RunOptions & { readonly name: string }, path: string | undefined): Promise<number> {
+  checkRunFlags(options, path)
   const given = await basePlan(options, path)
   await checkOutputs(options, given)
   const interrupt = interruption()
-  const hasDuration = path !== undefined || options.duration !== undefined
-  if (options.budget) return runSearch(options, withTryDurations(given, hasDuration), interrupt)
   const cluster = options.ephemeral
     ? ephemeralCluster({ apiServers: apiServersFor(given), ...options }, given, interrupt, {
         onNotice: note,
         onFailedStart: failedStartKeeper(options, given),
       })
-    : await runningCluster(options.name, interrupt)
+    : await runningCluster({ name: options.name, otherwise: 'use --ephemeral to start a temporary cluster' }, interrupt)
   try {
     const plan = options.random ? await generate(cluster, given, options.namespace ?? '') : given
     if (options.savePlan) await writeText(options.savePlan, `${formatPlan(plan)}\n`)
@@ -45,7 +39,8 @@ export async function run(options: RunOptions, path: string | undefined): Promis
     if (!options.json) process.stdout.write(`${reportText(result, report)}\n`)
     const shrunk = await shrink(options, cluster, result, { signal: interrupt })
     if (options.json) print({ ...jsonOf(result), shrunk }, true, String)
-    return exitCodeOfOutcome(result.verdict.outcome)
+    const { outcome } = result.verdict
+    return outcome === 'aborted' ? exitCodes.violated : exitCodeByOutcome[outcome]
   } finally {
     await cluster.close()
   }
@@ -57,29 +52,9 @@ function apiServersFor({ steps }: Plan): number {
   return values.includes('apiserver-2') ? 2 : 1
 }
 
-async function basePlan({ seed, duration, random, resume }: RunOptions, path: string | undefined): Promise<Plan> {
-  const saved = resume === undefined ? undefined : await readSavedSearch(resume)
-  const chosen = seed ?? saved?.seed ?? (random ? newSeed() : undefined)
-  const plan = path ? await readPlan(path, chosen) : emptyPlan(chosen)
-  if (random && plan.steps.length > 0) note("Warning: --random replaces the plan's own steps")
-  const steps = random ? [] : plan.steps
-  return duration === undefined ? { ...plan, steps } : parsePlan({ ...plan, steps, durationMs: duration })
-}
-
 async function generate(cluster: PlanCluster, base: Plan, namespace: string): Promise<Plan> {
   const { plan, skipped } = await cluster.generate(base, namespace)
   for (const line of skipped) note(`Left out: ${line}`)
   note(formatSections({ Seed: [plan.seed], Steps: plan.steps.map(describeStep) }))
   return plan
-}
-
-/** The first Ctrl-C aborts the signal, so that faults are healed before the command ends. The second exits at once. */
-function interruption(): AbortSignal {
-  const controller = new AbortController()
-  for (const signal of ['SIGINT', 'SIGTERM'] as const)
-    process.on(signal, () => {
-      if (controller.signal.aborted) process.exit(exitCodes.failed)
-      controller.abort()
-    })
-  return controller.signal
 }

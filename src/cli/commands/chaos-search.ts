@@ -1,36 +1,42 @@
-/** `troupe chaos search` and `chaos run --random --budget`: prints a search's progress and result, and writes its files. */
-import { formatPlan, type Plan } from '../../faults/plan/plan.js'
+/** `troupe chaos search`: prints a search's progress and result, and writes its files. */
+import { formatPlan } from '../../faults/plan/plan.js'
 import { reportHtml } from '../../faults/report/html.js'
 import type { ChaosResult } from '../../faults/result.js'
 import { formatSections } from '../../faults/verdicts/report/parts.js'
 import { type OpenSearch, withSearch } from '../../finders/chaos/search.js'
+import { withTryDurations } from '../../finders/chaos/settings.js'
 import { type SearchSummary, searchText } from '../../finders/chaos/tries/report.js'
 import type { SearchResult } from '../../finders/chaos/tries/run.js'
 import type { ChaosSearchProgress } from '../../finders/chaos/types.js'
 import { ifRewritable, writeText } from '../../kernel/trace/drivers/save.js'
-import { exitCodes } from '../exit-codes.js'
+import { exitCodeByOutcome, exitCodes } from '../exit-codes.js'
 import { runningCluster } from '../local-clusters/running-plan-cluster.js'
 import { print } from '../output.js'
-import { exitCodeOfOutcome } from './chaos.js'
-import type { RunOptions } from './chaos-options.js'
+import { checkSearchFlags, type RunOptions } from './chaos-options.js'
 import { note, printProgress } from './chaos-progress.js'
-import { failedStartKeeper, jsonOf, keepReport, shrink, writeReports } from './chaos-results.js'
+import { checkOutputs, failedStartKeeper, jsonOf, keepReport, shrink, writeReports } from './chaos-results.js'
+import { basePlan, interruption } from './chaos-start.js'
 
 const minutesOf = (ms: number): string => `${Math.floor(ms / 60_000)}:${String(Math.floor(ms / 1_000) % 60).padStart(2, '0')}`
 const spentOf = ({ budget = 0 }: RunOptions, spentMs: number): string => `${minutesOf(spentMs)} of ${minutesOf(budget)}`
 
-export function runSearch(
-  options: RunOptions,
-  { base, podTryMsMin }: { base: Plan; podTryMsMin: number },
-  signal: AbortSignal,
-): Promise<number> {
-  const { name, deleteData, dryRun } = options
+export async function search(flags: RunOptions, path: string | undefined): Promise<number> {
+  const { name, deleteData, dryRun } = flags
+  const options: RunOptions = { ...flags, ephemeral: name === undefined, random: true }
+  checkSearchFlags(options)
+  const given = await basePlan(options, path)
+  await checkOutputs(options, given)
+  const hasDuration = path !== undefined || options.duration !== undefined
+  const { base, podTryMsMin } = withTryDurations(given, hasDuration)
+  const otherwise = 'remove --name to search temporary clusters'
   let failures = 0
   return withSearch(
     {
-      ...{ base, podTryMsMin, signal },
+      base,
+      podTryMsMin,
+      signal: interruption(),
       settings: dryRun ? { ...options, budget: Number.POSITIVE_INFINITY } : options,
-      connect: (until) => runningCluster(name, until, deleteData && !dryRun ? options : undefined),
+      ...(name !== undefined && { connect: (until) => runningCluster({ name, otherwise }, until, deleteData ? options : undefined) }),
       onProgress: (progress) => printSearchProgress(options, progress),
       onFailedStart: failedStartKeeper(options, base),
       async onOtherFailure(run) {
@@ -48,17 +54,17 @@ function printSearchProgress(options: RunOptions, { type, message, spentMs, try:
   else note(type === 'notice' ? message : `[${spentOf(options, spentMs)}] ${label}${message}`)
 }
 
-async function listPlans(search: OpenSearch<RunOptions>): Promise<number> {
-  const plans = await search.plans()
-  print(plans, search.settings.json ?? false, () =>
+async function listPlans(opened: OpenSearch<RunOptions>): Promise<number> {
+  const plans = await opened.plans()
+  print(plans, opened.settings.json ?? false, () =>
     formatSections({ Plans: plans.candidates.map(({ title }) => title), 'Left out': plans.skipped }),
   )
   return exitCodes.ok
 }
 
-async function searchAndReport(search: OpenSearch<RunOptions>): Promise<number> {
-  const { settings: options, cluster, limits } = search
-  const { run, summary, found } = await search.run((soFar) => saveSoFar(options, soFar))
+async function searchAndReport(opened: OpenSearch<RunOptions>): Promise<number> {
+  const { settings: options, cluster, limits } = opened
+  const { run, summary, found } = await opened.run((soFar) => saveSoFar(options, soFar))
   const report = await save(options, run, summary)
   if (!options.json)
     process.stdout.write(
@@ -67,7 +73,7 @@ async function searchAndReport(search: OpenSearch<RunOptions>): Promise<number> 
   const symptom = found.tries.at(-1)?.symptom
   const shrunk = found.outcome === 'failed' ? await shrink(options, cluster, run, { ...limits, symptom }) : undefined
   if (options.json) print({ ...jsonOf(run, summary), shrunk }, true, String)
-  return exitCodeOfOutcome(found.outcome)
+  return exitCodeByOutcome[found.outcome]
 }
 
 async function save(options: RunOptions, run: ChaosResult, summary: SearchSummary): Promise<string | undefined> {

@@ -10,7 +10,6 @@ import { formatPlan, type Plan, parseWarnings, summarize } from '../../faults/pl
 import { inPlanFile } from '../../faults/plan/plan-reader.js'
 import { reportHistoryHtml } from '../../faults/report/html.js'
 import { describeLoss } from '../../faults/report/loss.js'
-import type { Verdict } from '../../faults/result.js'
 import { checkHistory } from '../../faults/verdicts/histories/check-history.js'
 import { formatForElle } from '../../faults/verdicts/histories/elle.js'
 import { HistoryReader } from '../../faults/verdicts/histories/history-reader.js'
@@ -21,7 +20,7 @@ import { formatSections, without } from '../../faults/verdicts/report/parts.js'
 import type { FaultKind } from '../../faults/vocabulary.js'
 import { writeText } from '../../kernel/trace/drivers/save.js'
 import { readTextFile } from '../../kubernetes/client/drivers/user-file.js'
-import { exitCodes } from '../exit-codes.js'
+import { exitCodeByOutcome, exitCodes } from '../exit-codes.js'
 import { registrationOf } from '../local-clusters/registry.js'
 import { call } from '../local-clusters/socket/call.js'
 import { print, table } from '../output.js'
@@ -72,7 +71,7 @@ export async function check({ model, maxSteps, elle, report, json = false }: Che
       Report: report ? [report] : [],
     }),
   )
-  return exitCodeOfOutcome(result.outcome)
+  return exitCodeByOutcome[result.outcome]
 }
 
 /** Parses a plan and prints its warnings. Checks that need a cluster, such as whether an actor exists, happen when it runs. */
@@ -150,9 +149,4 @@ function textOf(path: string): string {
   } catch (error) {
     throw new CodedError('InvalidPlan', messageOf(error))
   }
-}
-
-export function exitCodeOfOutcome(outcome: Verdict['outcome']): number {
-  if (outcome === 'passed') return exitCodes.ok
-  return outcome === 'inconclusive' ? exitCodes.inconclusive : exitCodes.violated
 }

@@ -9,9 +9,16 @@ import { call, requireControlApi } from './socket/call.js'
 import type { ChaosLine } from './socket/chaos.js'
 import { send } from './socket/client.js'
 
-/** Connects to the running cluster `name`. If `renewal` has manifests, their objects are deleted and applied again before each run. */
-export async function runningCluster(name: string, interrupt: AbortSignal, renewal?: DeployOptions): Promise<PlanCluster> {
-  const { socket } = await registrationOf(name, 'use --ephemeral to start a temporary cluster')
+/**
+ * Connects to the running cluster `name`. `otherwise` is the advice if no cluster runs. If `renewal` has manifests, their objects are deleted
+ * and applied again before each run.
+ */
+export async function runningCluster(
+  { name, otherwise }: { readonly name: string; readonly otherwise: string },
+  interrupt: AbortSignal,
+  renewal?: DeployOptions,
+): Promise<PlanCluster> {
+  const { socket } = await registrationOf(name, otherwise)
   const limits = { timeoutMs: 0, signal: interrupt }
   if (renewal?.manifests) await requireControlApi(socket, limits)
   let isUsed = true

@@ -1,36 +1,13 @@
-/** Other spellings of commands and flags, so that a word that works in one command also works in the others. */
+/** The short names `ls` and `rm`, and the longer spellings of `--replicas`. */
 import { type Command, Option } from 'commander'
+import { defined } from '../../base/assert.js'
 import { pathOf, withDescendants } from './command-path.js'
 
-/** Every `list` command also gets the alias `ls`. `troupe leave` gets no alias `delete` or `rm`, because those delete a cluster. */
-const commandAliases: Readonly<Record<string, readonly string[]>> = {
-  delete: ['rm', 'remove'],
-  'federation unjoin': ['rm', 'remove', 'delete', 'leave'],
-  'image ls': ['list'],
-  'image rm': ['remove', 'delete'],
-  'instance delete': ['rm', 'remove'],
-  'node remove': ['rm', 'delete'],
-  'store members remove': ['rm', 'delete'],
-  'token delete': ['rm', 'remove'],
-}
+/** The commands that are also `rm`. `troupe leave` is not, because `rm` deletes a cluster. */
+const removingCommands = ['delete', 'federation unjoin', 'instance delete', 'node remove', 'store members remove', 'token delete']
 
-const clusterFlagAliases = { 'kubernetes-version': ['emulated-version'], apiservers: ['api-servers'], replicas: ['store-replicas'] }
-
-/** By command and flag. Hunt has no `--dir`, which could mean its `--project` too. */
-const flagAliases: Readonly<Record<string, Readonly<Record<string, readonly string[]>>>> = {
-  'chaos run': { 'api-servers': ['apiservers'] },
-  'chaos search': { 'api-servers': ['apiservers'] },
-  check: { 'kubernetes-version': ['emulated-version'] },
-  envtest: { 'kubernetes-version': ['emulated-version'], dir: ['out', 'output'] },
-  'federation join': { labels: ['label'] },
-  hunt: { out: ['output'], replicas: ['operator-replicas'] },
-  'node add': { label: ['labels'] },
-  'trace export': { output: ['out'] },
-  start: clusterFlagAliases,
-  'store serve': { replicas: ['store-replicas'] },
-  'store snapshot restore': { replicas: ['store-replicas'] },
-  up: clusterFlagAliases,
-}
+/** By command: the spelling of `--replicas` that says what is replicated. */
+const replicasSpellings: Readonly<Record<string, string>> = { hunt: 'operator-replicas', start: 'store-replicas', up: 'store-replicas' }
 
 /** A hidden flag that stores its value under the original's name, so that a command sees only one option. */
 class FlagAlias extends Option {
@@ -52,16 +29,25 @@ class FlagAlias extends Option {
 export function addAliases(program: Command): void {
   for (const command of withDescendants(program)) {
     const path = pathOf(command)
-    const verbs = command.name() === 'list' ? ['ls'] : commandAliases[path]
-    if (verbs) command.aliases(verbs).addHelpText('after', `\nAliases: ${verbs.join(', ')}`)
-    for (const original of [...command.options]) {
-      const names = flagAliases[path]?.[original.name()]
-      if (!names) continue
-      original.description += `; also spelled ${names.map((name) => `--${name}`).join(' or ')}`
-      for (const name of names) command.addOption(new FlagAlias(name, original))
-      refuseDifferentValues(command, [original.name(), ...names])
-    }
+    if (command.name() === 'list') addCommandAlias(command, 'ls')
+    if (removingCommands.includes(path)) addCommandAlias(command, 'rm')
+    const spelling = replicasSpellings[path]
+    if (spelling) addFlagAlias(command, 'replicas', spelling)
   }
+}
+
+function addCommandAlias(command: Command, alias: string): void {
+  command.alias(alias).addHelpText('after', `\nAlias: ${alias}`)
+}
+
+function addFlagAlias(command: Command, name: string, alias: string): void {
+  const original = defined(
+    command.options.find((flag) => flag.name() === name),
+    'an alias belongs to a flag',
+  )
+  original.description += `; also spelled --${alias}`
+  command.addOption(new FlagAlias(alias, original))
+  refuseDifferentValues(command, [name, alias])
 }
 
 /** Otherwise the last spelling would win without a word. */

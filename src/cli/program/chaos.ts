@@ -3,78 +3,17 @@
 import { type Command, Option } from 'commander'
 import { modelNames } from '../../faults/verdicts/histories/signatures.js'
 import { searchBudgetMsDefault } from '../../finders/chaos/types.js'
-import { clusterName, collected, duration, integer, listed, type Run } from './arguments.js'
-import { takeSeveralManifests } from './trailing-command.js'
+import { clusterName, duration, integer, listed, type Run, registeredName } from './arguments.js'
+
+/** The options that act on a run's result, of which --dry-run has none. */
+const resultOptions = ['report', 'junit', 'histories', 'shrink', 'shrinkRuns']
 
 export function addChaos(program: Command, run: Run): void {
   const chaos = program.command('chaos').description('Inject faults into a cluster and check the result')
   const commands = () => import('../commands/chaos.js')
   const single = () => import('../commands/chaos-inject.js')
   addSearch(chaos, run)
-  const runPlan = chaos
-    .command('run')
-    .description('Run a fault plan while a client writes to the cluster; the exit code is the verdict')
-    .argument('[plan]', 'YAML or JSON file, or a module that exports `plan`; optional with --random')
-    .addOption(clusterName())
-    .option('--ephemeral', 'Run on a temporary cluster')
-    .option('--nodes <n>', 'With --ephemeral: number of nodes (default: 1, or 3 with --budget)', integer)
-    .option(
-      '--api-servers <n>',
-      'With --ephemeral: number of API servers (default: 1, or 2 in a search of actor faults or for a plan that names apiserver-2)',
-      integer,
-    )
-    .option('--runtime <runtime>', 'With --ephemeral: container runtime (default: oci with --manifests, otherwise sim)')
-    .option(
-      '--manifests <path>',
-      'With --ephemeral or --delete-data: file or folder to apply and wait for first (repeatable)',
-      collected,
-      [],
-    )
-    .option(
-      '--start-timeout <time>',
-      'With --ephemeral: time limit for the start (default: 60s) and for each rollout (default: 5m)',
-      duration,
-    )
-    .option(
-      '--power-loss',
-      'With --ephemeral: claims of the default StorageClass can lose unsynced data (default with --budget: if possible)',
-    )
-    .option('--no-power-loss', 'Keep the usual default StorageClass, and let a search pass without a power loss')
-    .option('--client-node', 'With --ephemeral: add a node for the pods that only run clients and probes (always with --budget)')
-    .option('--random', 'Generate faults from the seed, in place of the steps of the plan')
-    .option('--budget <time>', 'With --random: try plans until one fails or this time is up. A running try is stopped 10s later', duration)
-    .option(
-      '--faults <list>',
-      'With --budget: fault types, or the groups default, operations, file-damage and actors. no-NAME leaves one out (default: default, or actors without a workload)',
-      listed,
-      [],
-    )
-    .option(
-      '--jobs <n>',
-      'With --budget, --ephemeral and --manifests: number of tries at once (default: by idle cores and memory)',
-      integer,
-    )
-    .option('--shard <i/n>', 'With --budget and --seed: try only the Ith of N parts of the plans')
-    .option('--resume <file>', 'With --budget: save the search to this file after each try, and continue it if the file exists')
-    .option('--allow-partial', 'With --budget: exit with 0 even if some strong faults were not tried')
-    .option('--delete-data', 'With --budget on a running cluster: before each try, delete the objects of --manifests and their claims')
-    .option(
-      '-n, --namespace <name>',
-      'With --random: namespace of the workloads (default with --budget: those of the manifests, probes and clients)',
-    )
-    .option('--dry-run', 'With --random: print the plan without running it')
-    .option('--duration <time>', "Override the plan's duration (default without a plan file: 30s)", duration)
-    .option('--save-plan <file>', 'Write the plan to this file as JSON before it runs')
-    .option('--shrink', 'Shrink a failing plan (default with --random)')
-    .option('--no-shrink', 'Do not shrink a failing plan')
-    .option('--shrink-runs <n>', 'Shrink a failing plan in at most this many runs (default: 20)', integer)
-    .option('--histories <dir>', "Write each client's history to this folder")
-    .option('--report <file>', 'Write an HTML report to this file')
-    .option('--junit <file>', 'Write a JUnit XML report to this file')
-    .option('--seed <seed>', "Override the plan's seed (default with --random: a new one)")
-    .option('--json', 'Print the full result as JSON')
-    .action((plan: string | undefined, options) => run(async () => (await import('../commands/chaos-run.js')).run(options, plan)))
-  takeSeveralManifests(runPlan)
+  addRun(chaos, run)
   chaos
     .command('check')
     .description('Check that a saved history of operations is linearizable; the exit code is the verdict')
@@ -122,14 +61,47 @@ export function addChaos(program: Command, run: Run): void {
     .action((options) => run(async () => (await commands()).listFaults(options)))
 }
 
-/** `troupe chaos run --ephemeral --random --budget`, with only the flags that apply to it. */
+function addRun(chaos: Command, run: Run): void {
+  chaos
+    .command('run')
+    .description('Run a fault plan while a client writes to the cluster; the exit code is the verdict')
+    .argument('[plan]', 'YAML or JSON file, or a module that exports `plan`; optional with --random')
+    .addOption(clusterName())
+    .option('--ephemeral', 'Run on a temporary cluster')
+    .option('--nodes <n>', 'With --ephemeral: number of nodes (default: 1)', integer)
+    .option('--api-servers <n>', 'With --ephemeral: number of API servers (default: 1, or 2 for a plan that names apiserver-2)', integer)
+    .option('--runtime <runtime>', 'With --ephemeral: container runtime (default: oci with --manifests, otherwise sim)')
+    .option('--manifests <paths...>', 'With --ephemeral: files or folders to apply and wait for first')
+    .option(
+      '--start-timeout <time>',
+      'With --ephemeral: time limit for the start (default: 60s) and for each rollout (default: 5m)',
+      duration,
+    )
+    .option('--power-loss', 'With --ephemeral: claims of the default StorageClass can lose unsynced data')
+    .option('--client-node', 'With --ephemeral: add a node for the pods that only run clients and probes')
+    .option('--random', 'Generate faults from the seed, in place of the steps of the plan')
+    .option('-n, --namespace <name>', 'With --random: namespace of the workloads')
+    .addOption(new Option('--dry-run', 'With --random: print the plan without running it').conflicts(resultOptions))
+    .option('--duration <time>', "Override the plan's duration (default without a plan file: 30s)", duration)
+    .option('--save-plan <file>', 'Write the plan to this file as JSON before it runs')
+    .option('--shrink', 'Shrink a failing plan (default with --random)')
+    .option('--no-shrink', 'Do not shrink a failing plan')
+    .option('--shrink-runs <n>', 'Shrink a failing plan in at most this many runs (default: 20)', integer)
+    .option('--histories <dir>', "Write each client's history to this folder")
+    .option('--report <file>', 'Write an HTML report to this file')
+    .option('--junit <file>', 'Write a JUnit XML report to this file')
+    .option('--seed <seed>', "Override the plan's seed (default with --random: a new one)")
+    .option('--json', 'Print the full result as JSON')
+    .action((plan: string | undefined, options) => run(async () => (await import('../commands/chaos-run.js')).run(options, plan)))
+}
+
 function addSearch(chaos: Command, run: Run): void {
   chaos
     .command('search')
     .description(
-      "Try faults on a temporary cluster until one causes a failure: on your application, or else on Troupe's actors. Exits 6 on a failure",
+      "Try faults until one causes a failure: on your application, or else on Troupe's actors. The search starts temporary clusters, unless you name a running one. Exits 6 on a failure",
     )
-    .summary('Try faults on a temporary cluster until one causes a failure')
+    .summary('Try faults until one causes a failure')
     .argument('[plan]', "YAML or JSON file, or a module that exports `plan`, with your application's probes and clients")
     .option('--manifests <paths...>', 'Files or folders with your application')
     .addOption(
@@ -140,13 +112,29 @@ function addSearch(chaos: Command, run: Run): void {
     .option('--seed <seed>', 'Random seed (default: a new one)')
     .option(
       '--faults <list>',
-      'Fault types, or the groups default, operations, file-damage and actors. no-NAME leaves one out (default: default, or actors without --manifests)',
+      'Fault types, or the groups default, operations, file-damage and actors. no-NAME leaves one out (default: default, or actors without --manifests and --name)',
       (text: string, earlier: readonly string[] = []) => listed(text, earlier),
     )
     .option('-n, --namespace <name>', 'Namespace of the workloads (default: those of the manifests, probes and clients)')
     .option('--duration <time>', "Shortest duration of a try (default: the plan's, or 30s for faults of pods)", duration)
-    .option('--dry-run', 'List the plans without running them')
+    .addOption(
+      new Option('--dry-run', 'List the plans without running them').conflicts([
+        ...resultOptions,
+        'savePlan',
+        'allowPartial',
+        'deleteData',
+        'jobs',
+        'resume',
+      ]),
+    )
     .option('--allow-partial', 'Exit with 0 even if some strong faults were not tried')
+    // TROUPE_CLUSTER is no default here, because the faults of a search can destroy a cluster's data.
+    .addOption(
+      new Option('--name <name>', 'Search this running cluster instead of temporary ones')
+        .argParser(registeredName)
+        .conflicts(['runtime', 'nodes', 'apiServers', 'powerLoss']),
+    )
+    .option('--delete-data', 'With --name: before each try, delete the objects of --manifests and their claims, and apply them again')
     .option('--runtime <runtime>', 'Container runtime (default: oci with --manifests, otherwise sim)')
     .option('--nodes <n>', 'Number of nodes (default: 3)', integer)
     .option('--api-servers <n>', 'Number of API servers (default: 2 for faults of actors, otherwise 1)', integer)
@@ -164,7 +152,5 @@ function addSearch(chaos: Command, run: Run): void {
     .option('--shrink', 'Shrink a failing plan (default)')
     .option('--no-shrink', 'Do not shrink a failing plan')
     .option('--shrink-runs <n>', 'Shrink a failing plan in at most this many runs (default: 20)', integer)
-    .action((plan: string | undefined, options) =>
-      run(async () => (await import('../commands/chaos-run.js')).run({ ...options, ephemeral: true, random: true }, plan)),
-    )
+    .action((plan: string | undefined, options) => run(async () => (await import('../commands/chaos-search.js')).search(options, plan)))
 }

@@ -46,24 +46,21 @@ function firstPage(program: Command): string {
 
 /** Adds `troupe help`, and the short first page. Call it after adding all other commands, which would otherwise inherit that page. */
 export function addHelp(program: Command): void {
-  let showsAll = false
   program.helpCommand(false)
   program
     .command('help')
     .description('Show help for a command')
     .argument('[command...]', 'Command, such as "start" or "chaos search"')
-    .option('-a, --all', 'List all commands')
+    .option('-a, --all', 'List all commands, or all flags of the command')
     .action((names: string[], { all = false }) => {
-      showsAll = all
       const command = names.reduce(
         (parent: Command, name) =>
           parent.commands.find((one) => [one.name(), ...one.aliases()].includes(name)) ??
           program.error(`error: unknown command '${names.join(' ')}'`),
         program,
       )
+      if (all) command.configureHelp({ ...command.configureHelp(), formatHelp: Help.prototype.formatHelp })
       command.help()
     })
-  program.configureHelp({
-    formatHelp: (command, help) => (showsAll ? Help.prototype.formatHelp.call(help, command, help) : firstPage(command)),
-  })
+  program.configureHelp({ formatHelp: firstPage })
 }

@@ -24,10 +24,14 @@ const examples: Readonly<Record<string, readonly string[]>> = {
     'troupe check old/ --upgrade-to new/ --report report.html',
     'kubectl get all -o yaml | troupe check -',
   ],
-  'chaos search': ['troupe chaos search', 'troupe chaos search probes.yaml --manifests k8s/ --budget 10m'],
+  'chaos search': [
+    'troupe chaos search',
+    'troupe chaos search probes.yaml --manifests k8s/ --budget 10m',
+    'troupe chaos search probes.yaml --name staging --namespace shop',
+  ],
   version: ['troupe version'],
   completion: ['source <(troupe completion bash)', 'source <(troupe completion zsh)', 'troupe completion fish | source'],
-  help: ['troupe help start', 'troupe help --all'],
+  help: ['troupe help start', 'troupe help start --all', 'troupe help --all'],
   up: [
     'troupe up',
     'troupe up --nodes 2 --detach',

@@ -12,7 +12,7 @@ export function addHunt(program: Command, run: Run): void {
     .usage('[options] [-- <command...>]')
     .argument('[command...]', 'The operator. It gets $KUBECONFIG; {kubeconfig} in an argument is replaced by the same path')
     .option('--project <dir>', 'Kubebuilder project that supplies the CRDs and the sample (default: the current folder)')
-    .option('--manifests <path>', 'File or folder to apply first, such as CRDs (repeatable)', collected, [])
+    .option('--manifests <paths...>', 'Files or folders to apply first, such as CRDs', collected, [])
     .option('--chart <path>', 'Helm chart with the operator, which then runs in its own pods')
     .option('-f, --values <file>', 'Values file for the chart (repeatable)', repeated)
     .option('--set <key=value>', 'Value for the chart (repeatable)', repeated)
@@ -49,7 +49,12 @@ export function addHunt(program: Command, run: Run): void {
       integer,
     )
     .option('--shard <i/n>', 'Test only the Ith of N parts of the points')
-    .option('--learn-only', 'Only make the runs without faults, and save them in the --out folder for shards to reuse')
+    .addOption(
+      new Option('--learn-only', 'Only make the runs without faults, and save them in the --out folder for shards to reuse').conflicts([
+        'report',
+        'junit',
+      ]),
+    )
     .option('--resume', 'Continue the hunt whose hunt-result.json is in the --out folder')
     .option('--plan <file>', "Run only this plan: a finding's plan file or a chaos plan")
     .option('--budget <duration>', 'Start no new point after this time, and stop the running ones 10s later', duration)

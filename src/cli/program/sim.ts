@@ -1,15 +1,9 @@
 /** Options of `troupe sim`. */
 import { type Command, Option } from 'commander'
-import { CodedError } from '../../base/errors.js'
-import { loadRecorder } from '../../finders/manifests/helm/drivers/load.js'
 import { integer, integers, type Run } from './arguments.js'
-import { manifestFlags } from './check.js'
-
-/** The flags of a scenario that a check of manifests also uses. */
-const sharedFlags = ['seed', 'seeds', 'shrink', 'json']
 
 export function addSim(program: Command, run: Run): void {
-  const sim = program
+  program
     .command('sim')
     .description('Run a deterministic simulation of a cluster in virtual time')
     .option('--seed <seed>', 'Random seed; the same seed replays the same run', '1')
@@ -46,24 +40,5 @@ export function addSim(program: Command, run: Run): void {
     .addOption(
       new Option('--log <form>', 'Print the log of a single run, as one column per actor or as JSON lines').choices(['columns', 'ndjson']),
     )
-  // `troupe check` is the newer name of `troupe sim --manifests`.
-  const checkOnly = [new Option('--manifests <paths...>'), ...manifestFlags()]
-  for (const flag of checkOnly) sim.addOption(flag.hideHelp())
-  sim.action((options, command: Command) =>
-    run(async () => {
-      const hasManifests = (options.manifests ?? options.chart) !== undefined
-      refuseUnusedFlags(command, hasManifests, checkOnly)
-      if (hasManifests) return (await import('../commands/check.js')).simManifests(options, loadRecorder)
-      return (await import('../commands/sim.js')).sim(options)
-    }),
-  )
-}
-
-function refuseUnusedFlags(command: Command, hasManifests: boolean, checkOnly: readonly Option[]): void {
-  const option = command.options
-    .filter((one) => command.getOptionValueSource(one.attributeName()) === 'cli' && !sharedFlags.includes(one.attributeName()))
-    .find((one) => checkOnly.includes(one) !== hasManifests)
-    ?.name()
-  const why = `it ${hasManifests ? 'has no effect with' : 'requires'} --manifests or --chart`
-  if (option) throw new CodedError('InvalidOption', `Cannot use --${option}: ${why}`, { details: { option } })
+    .action((options) => run(async () => (await import('../commands/sim.js')).sim(options)))
 }

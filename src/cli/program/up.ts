@@ -19,34 +19,22 @@ const sharedFlags = (): Option[] => [
   new Option('-v, --verbose', 'Print all actor logs on stderr'),
 ]
 
-/** The flags that the help of `troupe start` lists. A description replaces that of `troupe up`. */
-const shownForStart: Readonly<Record<string, string | true>> = {
-  name: true,
-  nodes: true,
+/** By flag: the descriptions in which `troupe start` differs from `troupe up`. */
+const descriptionsForStart: Readonly<Record<string, string>> = {
   runtime: 'Container runtime: oci (real images), process (host programs) or sim (pods run nothing). Default: oci',
   addons: 'Add-ons to enable: all, none, or a list of metrics, logs, cloud, ingress and system (default: all)',
-  'kubernetes-version': true,
-  in: true,
-  manifests: true,
-  config: true,
   kubeconfig: "Kubeconfig file to add the cluster to (default: kubectl's)",
-  json: true,
-  quiet: true,
 }
 
 export function addStart(program: Command, run: Run): void {
   const start = program
     .command('start')
-    .description(
-      "Start a cluster in the background, or start it again with its data, and make it kubectl's current context. It also takes the flags of troupe up, except --ephemeral",
-    )
+    .description("Start a cluster in the background, or start it again with its data, and make it kubectl's current context")
     .summary("Start a cluster in the background, and make it kubectl's current context")
   for (const flag of sharedFlags()) {
-    const shown = shownForStart[flag.name()]
-    if (typeof shown === 'string') flag.description = shown
-    start.addOption(flag.hideHelp(!shown))
+    flag.description = descriptionsForStart[flag.name()] ?? flag.description
+    start.addOption(flag)
   }
-  takeTrailingCommand(start)
   start.action((flags) => run(async () => (await import('../commands/start.js')).start(flags)))
 }
 
@@ -54,8 +42,8 @@ export function addUp(program: Command, run: Run): void {
   const up = program.command('up').description('Start a cluster, or run a command given after -- against a temporary cluster')
   for (const flag of sharedFlags()) up.addOption(flag)
   takeTrailingCommand(up)
-  up.option('--ephemeral', 'Use a temporary data directory and delete it on exit')
+  up.addOption(new Option('--ephemeral', 'Use a temporary data directory and delete it on exit').conflicts('forget'))
+    .usage('[options] [-- <command...>]')
     .argument('[command...]', 'Command to run with KUBECONFIG set; troupe exits with its status')
-    .passThroughOptions()
     .action((command: string[], flags) => run(async () => (await import('../commands/up.js')).up(flags, command)))
 }

@@ -408,9 +408,9 @@ export const clusterOptions = {
   }),
   /** Applied before createCluster() resolves, and part of the state that reset() returns to. */
   manifests: option(typed<ManifestSource>({ inCall: either(string, either(anyObject, anyArray)), inFile: list(string) }), {
-    flag: '--manifests <path>',
+    flag: '--manifests <paths...>',
     format: 'repeated',
-    help: 'Apply this file or folder at start (repeatable)',
+    help: 'Files or folders to apply at start',
     isOneOff: true,
   }),
   /** Milliseconds that the cluster may take to become ready. Default 60,000, plus 250 for each node. */

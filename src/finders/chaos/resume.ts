@@ -1,4 +1,4 @@
-/** The file of `troupe chaos run --resume`, which lets a later command continue a search. */
+/** The file of `troupe chaos search --resume`, which lets a later command continue a search. */
 import { createHash } from 'node:crypto'
 import { readFile } from 'node:fs/promises'
 import { CodedError, messageOf } from '../../base/errors.js'

@@ -111,7 +111,7 @@ async function open<Settings extends SearchSettings>(request: SearchRequest<Sett
       return { ...all, candidates: inShard(all.candidates, shard) }
     },
     async run(onFailure) {
-      if (!cluster.isFresh) onNotice('The data is kept between tries. To start each from empty data, use --ephemeral or --delete-data.')
+      if (!cluster.isFresh) onNotice('The data is kept between tries. To start each from empty data, use --delete-data, or remove --name.')
       const job = jobOf(cluster)
       let offered: SearchPlans | undefined
       const found = await search(base, {
@@ -183,5 +183,16 @@ function reportingJobs(
 
 function emptyRun(plan: Plan): ChaosResult {
   const verdict = { outcome: 'inconclusive', within: 'safe', reasons: ['no plan was tried'] } as const
-  return { plan, verdict, stage: 'threads', startedAt: Date.now(), lengthMs: 0, events: [], steps: [], probes: [], recoveries: [] }
+  return {
+    plan,
+    verdict,
+    outcome: verdict.outcome,
+    stage: 'threads',
+    startedAt: Date.now(),
+    lengthMs: 0,
+    events: [],
+    steps: [],
+    probes: [],
+    recoveries: [],
+  }
 }

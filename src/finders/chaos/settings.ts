@@ -36,7 +36,7 @@ export interface EphemeralOptions extends DeployOptions {
   readonly isSide?: boolean
 }
 
-/** The fields are named after the flags of `troupe chaos run`. `budget` is in milliseconds, and is unset for a run that is no search. */
+/** The fields are named after the flags of `troupe chaos search` and `run`. `budget` is in milliseconds, and is unset for a run that is no search. */
 export interface SearchSettings extends EphemeralOptions {
   readonly ephemeral?: boolean
   readonly budget?: number

@@ -7,7 +7,7 @@ import { buildWithChange, extract } from './copy.js'
 export function searchLive(revision, folder, site) {
   extract(revision, folder)
   buildWithChange(folder, site)
-  const words = ['chaos', 'run', '--random', '--faults', 'actors', '--budget', '2m', '--ephemeral', '--seed', '1', '--json']
+  const words = ['chaos', 'search', '--faults', 'actors', '--budget', '2m', '--seed', '1', '--json']
   const began = performance.now()
   const { stdout, stderr } = spawnSync(process.execPath, [join(folder, 'dist/src/cli/main.js'), ...words], {
     cwd: folder,

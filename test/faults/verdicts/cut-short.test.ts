@@ -62,8 +62,7 @@ t.test('a workload that fails is reported before it is tried again', { ...needsP
 const labels = { app: 'web' }
 const template = { metadata: { labels }, spec: { containers: [{ name: 'main', image: 'nginx' }] } }
 const web = { apiVersion: 'apps/v1', kind: 'Deployment', metadata: { name: 'web' }, spec: { selector: { matchLabels: labels }, template } }
-const search = (flags) =>
-  `chaos run plan.json --random --faults rolling-restart --ephemeral --runtime sim --nodes 1 --manifests web.json ${flags}`.split(' ')
+const search = (flags) => `chaos search plan.json --faults rolling-restart --runtime sim --nodes 1 --manifests web.json ${flags}`.split(' ')
 
 t.test('a search that is killed while it confirms a failure has already saved a report of that try', { timeout }, async (t) => {
   const check = { type: 'object', path: '/apis/apps/v1/namespaces/default/deployments/web', field: 'metadata.generation', equals: 1 }

@@ -1,4 +1,4 @@
-/** Tests the search that injects faults into Troupe's own actors: the plans that it generates, and `troupe chaos run --random`. */
+/** Tests the search that injects faults into Troupe's own actors: the plans that it generates, and `troupe chaos search`. */
 import t from 'tap'
 import { actorTypes } from '../../../src/faults/candidates/fault-groups.js'
 import { keepingFaults } from '../../../src/finders/chaos/searchable.js'
@@ -94,33 +94,24 @@ t.test('on a running cluster', { timeout }, async (t) => {
   })
 })
 
-t.test('troupe chaos run --random saves and resumes a search, and refuses conflicting flags', { timeout }, async (t) => {
+t.test('troupe chaos search saves and resumes a search, and refuses conflicting flags', { timeout }, async (t) => {
   const { sh } = docExamples(t, 'README.md')
-  const search = 'troupe chaos run --random --budget 1s'
-  const partial = JSON.parse((await sh(`${search} --ephemeral --save-plan last.json --resume search.json --json`, 7)).stdout)
+  const search = 'troupe chaos search --budget 1s'
+  const partial = JSON.parse((await sh(`${search} --save-plan last.json --resume search.json --json`, 7)).stdout)
   t.match(partial.search, { tries: [{ title: /^kill the store's leader/, outcome: 'passed' }] })
   t.match(partial.search.reasons.join(), 'no result for a strong fault')
   t.ok(partial.plan.durationMs < 10_000)
   t.match((await sh('troupe chaos run last.json --ephemeral')).stdout, 'requests of competing clients')
   t.match(JSON.stringify(partial.plan), 'apiserver-2', 'two API servers are the default')
-  t.notMatch((await sh(`${search} --ephemeral --api-servers 1 --dry-run`)).stdout, 'apiserver-2')
+  t.notMatch((await sh(`${search} --api-servers 1 --dry-run`)).stdout, 'apiserver-2')
 
-  const resumed = JSON.parse((await sh(`${search} --ephemeral --resume search.json --allow-partial --json`)).stdout).search
+  const resumed = JSON.parse((await sh(`${search} --resume search.json --allow-partial --json`)).stdout).search
   t.strictSame([resumed.seed, resumed.tries[0]], [partial.search.seed, partial.search.tries[0]])
   t.match(resumed.tries[1], { number: 2, outcome: 'passed' })
   t.not(resumed.tries[1].title, resumed.tries[0].title)
-  t.match(
-    (await sh(`${search} --ephemeral --resume search.json --faults kill`, 2)).stderr,
-    /Cannot resume "search.json": its search had another/,
-  )
-  t.match((await sh(`${search} --ephemeral --resume last.json`, 2)).stderr, /not a file that --resume has written/)
+  t.match((await sh(`${search} --resume search.json --faults kill`, 2)).stderr, /Cannot resume "search.json": its search had another/)
+  t.match((await sh(`${search} --resume last.json`, 2)).stderr, /not a file that --resume has written/)
   t.match((await sh('cat last.json')).stdout, '"steps"', 'that file is left alone')
-  for (const flags of [
-    '--ephemeral --faults default,actors',
-    '--ephemeral --namespace shop',
-    '--api-servers 2',
-    '--ephemeral --shard 1/2',
-    '--ephemeral --seed 1 --shard 3/2',
-  ])
-    t.match((await sh(`${search} ${flags}`, 2)).stderr, /Cannot run a plan: (these faults need )?--/, flags)
+  for (const flags of ['--faults default,actors', '--namespace shop', '--shard 1/2', '--seed 1 --shard 3/2'])
+    t.match((await sh(`${search} ${flags}`, 2)).stderr, /Cannot search: (these faults need )?--/, flags)
 })

@@ -25,8 +25,8 @@ async function overload(t, jobs) {
     t.teardown(() => child.kill())
     return child
   }
-  const flags = `--random --budget 8m --ephemeral --runtime sim --nodes 1 --manifests web.json --faults pod-kill --jobs ${jobs} --json`
-  const search = start(process.execPath, main, 'chaos', 'run', 'plan.json', ...flags.split(' '))
+  const flags = `--budget 8m --runtime sim --nodes 1 --manifests web.json --faults pod-kill --jobs ${jobs} --json`
+  const search = start(process.execPath, main, 'chaos', 'search', 'plan.json', ...flags.split(' '))
   const ended = Promise.all([json(search.stdout), once(search, 'close')])
   // With several jobs, the overload cancels the try, and the search prints "does not count" in place of an outcome.
   const verdict = jobs === 1 ? /\] (passed|failed|inconclusive)/ : /\(try 2\) (passed|failed|does not count)/

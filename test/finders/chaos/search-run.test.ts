@@ -1,4 +1,4 @@
-/** The plans of a search, and `troupe chaos run --random --budget` as typed, on simulated pods. */
+/** The plans of a search, and `troupe chaos search` as typed, on simulated pods. */
 import { readFileSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import t from 'tap'
@@ -104,14 +104,14 @@ t.test('an installation separates the clients, and waits for the pods of an oper
 t.test('the command', { timeout }, async (t) => {
   const { up, sh, dir } = docExamples(t, 'docs/guides/chaos.md')
   const write = (name, value) => writeFileSync(join(dir, name), JSON.stringify(value))
-  const search = 'troupe chaos run plan.json --random --budget 1s --faults rolling-restart'
+  const search = 'troupe chaos search plan.json --budget 1s --faults rolling-restart'
   const plan = { name: 'p', duration: '1s', stableFor: 0 }
 
   await t.test('confirms a failure, and prints a command that replays it', { timeout }, async (t) => {
     const check = { type: 'object', path: '/apis/apps/v1/namespaces/default/deployments/web', field: 'metadata.generation', equals: 1 }
     write('plan.json', { ...plan, probes: [{ name: 'untouched', phases: 'during', abort: true, check }] })
     write('web.json', workload('Deployment', 'web'))
-    const { stdout, stderr } = await sh(`${search} --ephemeral --runtime sim --nodes 1 --manifests web.json --json`, 6)
+    const { stdout, stderr } = await sh(`${search} --runtime sim --nodes 1 --manifests web.json --json`, 6)
     const result = JSON.parse(stdout)
     t.match(result, { outcome: 'failed', search: { tries: [{ outcome: 'failed', repeated: true }] }, shrunk: { stopped: /time budget/ } })
     t.match(stderr, /Try 1: restart Deployment web.*Confirming/s)
@@ -127,26 +127,25 @@ t.test('the command', { timeout }, async (t) => {
     await sh('troupe chaos run install.json')
     const claims = async () => (await sh("kubectl get pvc -o 'jsonpath={.items[*].metadata.uid}'")).stdout.split(' ')
     const before = await claims()
-    const partial = await sh(`${search},pod-kill --junit junit.xml`, 7)
+    const partial = await sh(`${search},pod-kill --name troupe --junit junit.xml`, 7)
     t.match(partial.stdout, /^Result +inconclusive\n +no result for a strong fault.*^Passed /ms)
     t.match(readFileSync(join(dir, 'junit.xml'), 'utf8'), /errors="1"/)
-    await sh(`${search} --delete-data --manifests db.json --dry-run`, 2)
+    await sh(`${search} --name troupe --delete-data --manifests db.json --dry-run`, 2)
     t.same(await claims(), before)
-    await sh(`${search} --delete-data --manifests db.json`)
+    await sh(`${search} --name troupe --delete-data --manifests db.json`)
     t.same(
       (await claims()).map((uid) => before.includes(uid)),
       [false, true],
     )
   })
 
-  for (const flags of [
-    '--budget 1m',
-    '--random --budget 0',
-    '--faults drain',
-    '--jobs 2',
-    '--random --budget 1m --jobs 2',
-    '--random --budget 1m --delete-data',
-    '--ephemeral --power-loss',
+  for (const [flags, message] of [
+    ['--budget 0', '--budget must be greater than 0'],
+    ['--name troupe --jobs 2', '--jobs above 1 needs temporary clusters'],
+    ['--name troupe --delete-data', '--delete-data needs --manifests'],
+    ['--name troupe --manifests db.json', '--manifests and --start-timeout need --delete-data'],
+    ['--delete-data --manifests db.json', '--delete-data needs --name'],
+    ['--power-loss', '--power-loss '],
   ])
-    t.match((await sh(`troupe chaos run plan.json ${flags}`, 2)).stderr, /Cannot run a plan: --/, flags)
+    t.match((await sh(`troupe chaos search plan.json ${flags}`, 2)).stderr, `Cannot search: ${message}`, flags)
 })

@@ -1,4 +1,4 @@
-/** `troupe check` and `troupe sim --manifests` in a shell, and checkManifests(). */
+/** `troupe check` in a shell, and checkManifests(). */
 import { spawnSync } from 'node:child_process'
 import { once } from 'node:events'
 import { readdirSync, readFileSync } from 'node:fs'
@@ -29,53 +29,50 @@ function sh(line: string, input = '') {
 
 t.test('wrong command lines', async (t) => {
   for (const [flags, status, stderr] of [
-    ['--manifests web.yaml --strategy random', 2, '--strategy: it has no effect'],
-    ['--junit out.xml', 2, '--junit: it requires --manifests'],
-    ['--manifests web.yaml --set a=b', 2, '--set: it requires a chart'],
-    ['--manifests web.yaml --fail-on bare-pod,single', 2, '--fail-on: "single" is not a rule'],
-    ["--manifests web.yaml --exclude ''", 2, '--exclude: a pattern is empty'],
-    ['--manifests chart', 2, 'Use --chart'],
+    ['web.yaml --set a=b', 2, '--set: it requires a chart'],
+    ['web.yaml --fail-on bare-pod,single', 2, '--fail-on: "single" is not a rule'],
+    ["web.yaml --exclude ''", 2, '--exclude: a pattern is empty'],
     ['--chart chart --chart chart', 2, 'only once'],
-    ['--manifests - --upgrade-to -', 2, 'only once'],
-    ["--manifests web.yaml --steps ''", 2, 'step'],
-    ['--manifests empty.yaml', 8, 'Warning: "empty.yaml" has no Kubernetes object'],
-    ['--manifests web.yaml -', 8, 'standard input: it has no Kubernetes object'],
-    ["--manifests '\x1b[2J'", 8, '"\ufffd[2J": there is no such file'],
-    ['--manifests web.yaml --accepted bad.yaml', 8, 'entry 1: id'],
-    ['--manifests web.yaml --report chart', 8, 'it is a directory'],
-    ['--manifests web.yaml --junit web.yaml/out.xml', 8, 'Cannot write'],
-    ['--manifests web.yaml --junit ./web.yaml', 8, 'the same file'],
+    ['- --upgrade-to -', 2, 'only once'],
+    ["web.yaml --steps ''", 2, 'step'],
+    ['empty.yaml', 8, 'Warning: "empty.yaml" has no Kubernetes object'],
+    ['web.yaml -', 8, 'standard input: it has no Kubernetes object'],
+    ["'\x1b[2J'", 8, '"\ufffd[2J": there is no such file'],
+    ['web.yaml --accepted bad.yaml', 8, 'entry 1: id'],
+    ['web.yaml --report chart', 8, 'it is a directory'],
+    ['web.yaml --junit web.yaml/out.xml', 8, 'Cannot write'],
+    ['web.yaml --junit ./web.yaml', 8, 'the same file'],
   ])
-    t.match(sh(`troupe sim ${flags}`), { status, stderr, stdout: /^$/ }, JSON.stringify(flags))
-  t.match(sh('PATH=/absent; troupe sim --chart chart'), { status: 8, stderr: 'helm is not on the PATH' })
+    t.match(sh(`troupe check ${flags}`), { status, stderr, stdout: /^$/ }, JSON.stringify(flags))
+  t.match(sh('PATH=/absent; troupe check chart'), { status: 8, stderr: 'helm is not on the PATH' })
 })
 
 t.test('a replay keeps --fail-on and --exclude', async (t) => {
   const input = deployment.replace('replicas: 2', 'replicas: 1')
-  const first = sh(`troupe sim --manifests - bad.yaml --exclude 'b*.yaml' --fail-on single-replica ${short} --json`, input)
-  t.equal(first.status, 1)
-  t.match(sh(JSON.parse(first.stdout).findings[0].replayCommand, input), { status: 1, stdout: /Id: +single-replica.*--exclude: bad.yaml/s })
+  const first = sh(`troupe check - bad.yaml --exclude 'b*.yaml' --fail-on single-replica ${short} --json`, input)
+  t.equal(first.status, 6)
+  t.match(sh(JSON.parse(first.stdout).findings[0].replayCommand, input), { status: 6, stdout: /Id: +single-replica.*--exclude: bad.yaml/s })
 })
 
 t.test('a finding, its replay and its reports', async (t) => {
-  const first = sh(`troupe sim --manifests my*.yaml --namespace shop --seed 7 ${short} --json`)
+  const first = sh(`troupe check my*.yaml --namespace shop --seed 7 ${short} --json`)
   const { findings, timelines } = JSON.parse(first.stdout)
-  t.same([first.status, timelines, findings[0].location], [1, undefined, { file: "my app's.yaml", line: 17 }])
+  t.same([first.status, timelines, findings[0].location], [6, undefined, { file: "my app's.yaml", line: 17 }])
   t.same(readdirSync(cwd).sort(), Object.keys(files).sort(), 'no report without a request')
   const again = sh(`${findings[0].replayCommand} --json --junit out/a.xml --report out/a.html`)
   t.has(JSON.parse(again.stdout).findings[0], { id: id.replace('default', 'shop'), story: findings[0].story })
-  for (const file of ['a.xml', 'a.html']) t.match(readFileSync(join(cwd, 'out', file), 'utf8'), 'troupe sim --manifests ')
+  for (const file of ['a.xml', 'a.html']) t.match(readFileSync(join(cwd, 'out', file), 'utf8'), 'troupe check ')
 })
 
 t.test('standard input and accepted findings', async (t) => {
-  const line = `troupe sim --manifests - ${short}`
-  t.match(sh(line, blocked), { status: 1, stdout: /^<stdin>:17: .*--manifests - .*pipe the same manifests/s })
+  const line = `troupe check - ${short}`
+  t.match(sh(line, blocked), { status: 6, stdout: /^<stdin>:17: .*troupe check - .*pipe the same manifests/s })
   t.match(sh(`${line} --accepted accepted.yaml`, blocked), { status: 0, stdout: `Accepted: ${id} (Known)` })
 })
 
 t.test('a chart', needs('helm'), async (t) => {
-  const stdout = /^chart\/templates\/budget.yaml:6.*troupe sim --chart chart --set least=2 --upgrade-to chart /s
-  t.match(sh(`troupe sim --chart chart --set least=2 --upgrade-to chart ${short}`), { status: 1, stdout })
+  const stdout = /^chart\/templates\/budget.yaml:6.*troupe check chart --set least=2 --upgrade-to chart /s
+  t.match(sh(`troupe check chart --set least=2 --upgrade-to chart ${short}`), { status: 6, stdout })
 })
 
 t.test('a signal is never a pass', async (t) => {
@@ -83,7 +80,7 @@ t.test('a signal is never a pass', async (t) => {
     ['SIGINT', 130],
     ['SIGTERM', 143],
   ] as const) {
-    const { child, exited } = startTroupe(['sim', '--manifests', join(cwd, 'web.yaml'), '--seeds', '50'], {})
+    const { child, exited } = startTroupe(['check', join(cwd, 'web.yaml'), '--seeds', '50'], {})
     await once(child.stderr, 'data')
     child.kill(signal)
     t.has(await exited, { code, stdout: '' })
@@ -102,7 +99,7 @@ t.test('the library', async (t) => {
 })
 
 t.test('the CommonJS build prints nothing, and lets the process exit', async (t) => {
-  const script = `require(process.env.SRC + '/entry/sim.cjs').checkManifests('web.yaml', { seeds: 1, steps: ['restart'] })
+  const script = `require(process.env.SRC + '/library/sim.cjs').checkManifests('web.yaml', { seeds: 1, steps: ['restart'] })
     .then(({ outcome }) => console.log(outcome))`
   t.has(sh('"$NODE" -', script), { status: 0, stdout: 'passed\n', stderr: '' })
 })

@@ -56,7 +56,6 @@ t.test('each application has its own verdict, and one that is left out prevents 
   const rest = troupe(root, 'check . --exclude release.yaml')
   t.match(rest, { status: 7, notChecked: [/broken.*none.yaml" does not exist/] })
   t.notMatch(rest.assumed.join(), 'matches nothing')
-  t.equal(troupe(root, 'sim --manifests . --exclude release.yaml').status, 7, 'the older command is inconclusive too')
   t.has(troupe(root, 'check . --exclude helmrelease/* broken'), { status: 0, statuses: { good: 'passed', broken: 'excluded' } })
   t.match(troupe(root, 'check . --applications none --sarif out.sarif'), { status: 2, stderr: 'there is no application "none"' })
   t.notOk(existsSync(join(root, 'out.sarif')), 'an error leaves no earlier report')
@@ -242,7 +241,7 @@ t.test('--base upgrades an application whose root was moved, or whose objects ou
 t.test('a usage error removes the earlier report, and no report replaces an input', options, async (t) => {
   const inputs = { 'app/a.yaml': deployment, 'app/values.json': '{}' }
   const root = repository(t, { 'flux/all.yaml': kustomization('web', 'app'), ...inputs })
-  for (const line of ['check . --seeds x --junit=old.xml', 'check . --junit old.xml --typo', 'sim --manifests . --typo --junit old.xml']) {
+  for (const line of ['check . --seeds x --junit=old.xml', 'check . --junit old.xml --typo']) {
     write(root, { 'old.xml': '<testsuites/>' })
     t.strictSame([troupe(root, line).status, existsSync(join(root, 'old.xml'))], [2, false], line)
   }

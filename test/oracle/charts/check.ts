@@ -1,4 +1,4 @@
-/** Runs `troupe sim --chart` on a case, and reduces its report to whether it predicts a failure. */
+/** Runs `troupe check --chart` on a case, and reduces its report to whether it predicts a failure. */
 import { devNull } from 'node:os'
 import { delimiter, dirname } from 'node:path'
 import { startTroupe } from '../../support/troupe.js'
@@ -16,7 +16,7 @@ const comparedRules = ['refused', 'upgrade-refused', 'helm-failed', 'never-ready
 const unusableInput = 8
 
 function argumentsOf({ installed, upgraded, values }: Case): string[] {
-  return ['sim', '--chart', installed, '--upgrade-to', upgraded, '--values', values, '--seeds', '1', '--steps', 'validate']
+  return ['check', '--chart', installed, '--upgrade-to', upgraded, '--values', values, '--seeds', '1', '--steps', 'validate']
 }
 
 export const checkCommand = (helm: Helm, subject: Case): string =>

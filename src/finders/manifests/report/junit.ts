@@ -26,5 +26,5 @@ export function manifestReportJunit(result: ManifestResult, options: ManifestRep
       (entry): TestCase => ({ group: 'accepted', name: entry.id, tag: 'skipped', message: entryLine(entry), lines: [] }),
     ),
   ]
-  return junitSuite('troupe sim --manifests', cases, [...scopeLines(result), producerOf(result)])
+  return junitSuite('troupe check', cases, [...scopeLines(result), producerOf(result)])
 }
