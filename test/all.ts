@@ -5,16 +5,16 @@
 import { availableParallelism } from 'node:os'
 import { join } from 'node:path'
 import { parseArgs } from 'node:util'
-import { affectedSuites, changedPaths } from './runner/affected.js'
-import { readCatalog, saveTimes, selectFiles, suites, type TestFile } from './runner/catalog.js'
+import { affectedFiles, changedPaths, checkoutPaths, DependencyGraph } from './runner/affected.js'
+import { defaultSuites, readCatalog, saveTimes, selectFiles, type TestFile } from './runner/catalog.js'
 import { type FileResult, runFile } from './runner/run-file.js'
-import { runInClasses } from './runner/schedule.js'
+import { runScheduled } from './runner/schedule.js'
 import { summarize } from './runner/summary.js'
 
 const root = join(import.meta.dirname, '../..')
 const testDir = join(root, 'test')
 const options = {
-  default: { type: 'string', multiple: true, default: suites },
+  default: { type: 'string', multiple: true },
   since: { type: 'string' },
   list: { type: 'boolean' },
   'save-times': { type: 'boolean' },
@@ -24,14 +24,16 @@ function chooseFiles(names: readonly string[], since: string | undefined): TestF
   const catalog = readCatalog(testDir)
   const files = selectFiles(catalog, names)
   if (since === undefined) return files
-  const affected = affectedSuites(root, catalog, changedPaths(root, since))
-  console.error(`Suites that the changes since ${since} can affect: ${affected.join(', ') || 'none'}`)
-  return files.filter(({ suite }) => affected.includes(suite))
+  const changed = changedPaths(root, since)
+  const graph = new DependencyGraph(root, [...checkoutPaths(root), ...changed])
+  const affected = affectedFiles(graph, files, changed)
+  console.error(`The changes since ${since} can affect ${affected.length} of ${files.length} test files.`)
+  return affected
 }
 
 async function runAll(files: readonly TestFile[]): Promise<FileResult[]> {
   const results: FileResult[] = []
-  await runInClasses(files, Math.min(availableParallelism(), 8), async (file) => {
+  await runScheduled(files, Math.min(availableParallelism(), 8), async (file) => {
     const result = await runFile(import.meta.dirname, file)
     const { failures, seconds, cpuSeconds } = result
     results.push(result)
@@ -44,7 +46,8 @@ async function runAll(files: readonly TestFile[]): Promise<FileResult[]> {
 
 async function main(): Promise<number> {
   const { values, positionals } = parseArgs({ options, allowPositionals: true })
-  const files = chooseFiles(positionals.length > 0 ? positionals : values.default, values.since)
+  const defaults = values.default ?? defaultSuites(values.since !== undefined)
+  const files = chooseFiles(positionals.length > 0 ? positionals : defaults, values.since)
   if (values.list) {
     if (values['save-times']) throw new Error('--list runs nothing, so there are no times to save')
     for (const file of files) console.log(Object.values(file).join('\t'))

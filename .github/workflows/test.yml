@@ -28,6 +28,8 @@ jobs:
       - uses: actions/checkout@v5
         with:
           persist-credentials: false
+          # The nightly run looks for changes of the graders.
+          fetch-depth: 0
       - uses: mamba-org/setup-micromamba@v2
         with:
           micromamba-binary-path: /usr/local/bin/micromamba
@@ -38,9 +40,14 @@ jobs:
         if: github.event_name == 'push' || github.event_name == 'pull_request'
         timeout-minutes: 30
         run: bash .ci/run
-      - name: Every suite
+      - name: Full run
         if: github.event_name == 'schedule' || github.event_name == 'workflow_dispatch'
         run: bash .ci/run --full
+      - name: Mutants of the graders that changed
+        if: ${{ !cancelled() && (github.event_name == 'schedule' || github.event_name == 'workflow_dispatch') }}
+        run: |
+          git config --global --add safe.directory "$GITHUB_WORKSPACE"
+          npm run test:full -- mutants --since "$(git rev-list -1 --first-parent --before='2 days ago' HEAD)"
       - name: Record the coverage by folder
         if: ${{ !cancelled() && hashFiles('coverage/by-folder.md') != '' }}
         run: cat coverage/by-folder.md >> "$GITHUB_STEP_SUMMARY"

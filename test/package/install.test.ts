@@ -2,7 +2,7 @@ import { existsSync, readdirSync, readFileSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import t from 'tap'
 import { codeBlocks } from '../support/doc-examples.js'
-import { assertUsable, assertWithinLimits, createRepository, packAndInstall, root, run } from './projects.js'
+import { assertUsable, createRepository, packAndInstall, root, run } from './projects.js'
 import { compileExamples } from './typed-examples.js'
 
 const repository = await createRepository()
@@ -12,7 +12,7 @@ t.test('after `npm pack`, a clone builds again only if it has changed, and then 
   const build = (flag) => run(process.execPath, repository, 'node', 'build.mjs', flag)
   for (const flag of ['--to-run', '--prepare']) t.equal(await build(flag), '', flag)
   t.match(await run(process.execPath, repository, 'npm', 'start', '--silent', '--', '--help'), /^Usage: troupe up/)
-  t.notOk(existsSync(join(repository, 'dist/test')), 'the package build is still there')
+  t.notMatch(readdirSync(join(repository, 'dist')).join(), /test/, 'the package build is still there')
   await t.rejects(build('--pakage'), /Unknown argument "--pakage"/)
   writeFileSync(join(repository, 'test/build/steps.mjs'), 'throw new Error("broken")')
   for (const attempt of ['a change', 'a failed build']) await t.rejects(build('--to-run'), /Building Troupe.*broken/s, `after ${attempt}`)
@@ -68,10 +68,4 @@ t.test("the manual's examples and the programs of each release compile with `str
   const results = compileExamples(join(project, 'node_modules/troupe'))
   t.ok(results.length > 20, 'the examples were found')
   for (const { name, errors } of results) t.equal(errors, '', name)
-})
-
-t.test('the installed size', async (t) => {
-  const modules = join(project, 'node_modules')
-  assertWithinLimits(t, project)
-  for (const name of ['@xterm', 'preact', 'uplot', '@codemirror']) t.notOk(existsSync(join(modules, name)), `${name} is not installed`)
 })

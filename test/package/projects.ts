@@ -43,7 +43,8 @@ export async function createRepository() {
     if (!/^(\.(?!gitignore|gitattributes|npmrc|ci$|github)|dist$|node_modules$)/.test(name))
       cpSync(join(root, name), join(dir, name), { recursive: true })
   const config = ['user.name=test', 'user.email=test@example.com', 'commit.gpgsign=false'].flatMap((setting) => ['-c', setting])
-  for (const args of [['init'], ['add', '.'], ['commit', '-qm', 'test']]) await run(process.execPath, dir, 'git', ...config, ...args)
+  for (const args of [['init'], ['add', '.'], ['commit', '-qm', 'Copy the working tree']])
+    await run(process.execPath, dir, 'git', ...config, ...args)
   symlinkSync(join(root, 'node_modules'), join(dir, 'node_modules'))
   return dir
 }
@@ -81,12 +82,16 @@ export async function packAndInstall(node, repository) {
   return install(node, 'from tarball', tarball())
 }
 
-/** The command, and the test runners with fake timers. */
-export async function assertUsable(t, node, project) {
+export async function assertStarts(t, node, project) {
   t.match(
     await run(node, project, 'node_modules/.bin/troupe', 'up', '--nodes=0', '--', 'sh', '-c', 'grep https: "$KUBECONFIG"'),
     /"server": "https:/,
   )
+}
+
+/** The command, and the test runners with fake timers. */
+export async function assertUsable(t, node, project) {
+  await assertStarts(t, node, project)
   t.match(await run(node, project, 'node', '--test', 'node.test.mjs'), /pass 2/)
   const jest = await run(node, project, tool('jest'), 'jest.test')
   t.match(jest, /Tests: +5 passed/)

@@ -86,7 +86,8 @@ function release(scratch) {
   const steps = {
     'Set the version': setVersion,
     'Run the gate': () => run(['.ci/run'], { env: strict }),
-    'Run every suite': () => run(['.ci/run', '--full'], { env: strict }),
+    'Run the default suites': () => run(['.ci/run', '--full'], { env: strict }),
+    'Run the other suites': () => run(['.ci/run', '--full', 'mutants', 'stock-linux', 'windows'], { env: strict }),
     'Run the conformance suite': runConformance,
     'Build the site': () => run(['npm', 'run', 'site']),
     "Pack, and run the README's examples without root": () => packAndTry(scratch),

@@ -62,7 +62,14 @@ function createRepository(t) {
   return { cwd, git, release, read: (name) => readFileSync(join(cwd, name), 'utf8') }
 }
 
-const allSteps = ['ci', 'ci --full', 'conformance e2e.test --parallel 2', 'site', 'examples on 0.10.0']
+const allSteps = [
+  'ci',
+  'ci --full',
+  'ci --full mutants stock-linux windows',
+  'conformance e2e.test --parallel 2',
+  'site',
+  'examples on 0.10.0',
+]
 const args = ['0.10.0', 'e2e.test', '--parallel', '2']
 
 t.test('a failed check stops the release without a tag, and a later run finishes it without publishing', async (t) => {

@@ -1,68 +1,115 @@
-/** Which suites a change can affect. A path that no rule covers affects all of them. */
+/** Which test files a change can affect: those from which references lead to a changed file. */
 import { execFileSync } from 'node:child_process'
-import { readFileSync } from 'node:fs'
-import { join, posix } from 'node:path'
-import { pathsIn, suites, type TestFile } from './catalog.js'
+import { existsSync, statSync } from 'node:fs'
+import { join } from 'node:path'
+import type { TestFile } from './catalog.js'
+import { canRun, commandsDefinedIn, isCommandCode, loadsLazily, wordsIn } from './lazy-commands.js'
+import { readSource } from './references.js'
 
-/** Code that a default cluster does not run, and the suites that reach it through an entry point, an option or the command line. */
-const features: readonly (readonly [RegExp, readonly string[]])[] = [
-  [/^src\/finders\/hunt\//, ['hunt', 'package']],
-  [/^src\/study\/dashboard\//, ['browser', 'cluster', 'containers', 'package']],
-  [/^(src\/study|docs\/study)\//, ['simulation', 'browser', 'docs', 'package']],
-  [
-    /^src\/(cluster\/sim|finders\/manifests(?!\/(helm|drivers)\/))\//,
-    ['simulation', 'browser', 'docs', 'package', 'chaos', 'hunt', 'cluster'],
-  ],
-  [/^src\/library\/runners\//, ['cluster', 'docs', 'package']],
-  [/^src\/kubernetes\/federation\//, ['cluster', 'upstream', 'docs']],
-  [/^src\/cli\/container\//, ['containers', 'cluster', 'package', 'stock-linux']],
+/** Every test depends on the runner, on the build, and on the modules that the build imports or inserts into others. */
+const sharedByAll = [
+  /^(?!src\/|actors\/|test\/|docs\/|\.github\/|README\.md$)/,
+  /^test\/(all\.ts|run\.mjs|support\/(tap|crashes)\.ts)$/,
+  /^test\/(build|runner)\/(?!.*\.(md|tsv|test\.ts)$)/,
+  /^src\/(kernel\/thread\/real-time|base\/crash-report|base\/platform\/guard-unbundled)\.ts$/,
 ]
+
+const git = (root: string, ...args: string[]): string[] =>
+  execFileSync('git', args, { cwd: root, encoding: 'utf8', stdio: 'pipe' }).split('\0').filter(Boolean)
 
 /** Committed since `commit`, uncommitted or untracked. A renamed file counts under both names. */
 export function changedPaths(root: string, commit: string): string[] {
-  const git = (...args: string[]) => execFileSync('git', args, { cwd: root, encoding: 'utf8', stdio: 'pipe' }).split('\0')
-  const tracked = git('diff', '-z', '--name-only', '--no-renames', '--end-of-options', commit, '--')
-  return [...tracked, ...git('ls-files', '-z', '--others', '--exclude-standard')].filter(Boolean)
+  const tracked = git(root, 'diff', '-z', '--name-only', '--no-renames', '--end-of-options', commit, '--')
+  return [...tracked, ...git(root, 'ls-files', '-z', '--others', '--exclude-standard')]
 }
 
-interface Module {
-  readonly path: string
-  readonly text: string
-  /** The modules that it imports, or names by a relative URL. */
+/** The tracked and untracked files, without those that Git ignores. */
+export const checkoutPaths = (root: string): string[] => git(root, 'ls-files', '-z', '--cached', '--others', '--exclude-standard')
+
+interface Node {
   readonly uses: readonly string[]
+  readonly isLazy: boolean
+  /** If there are any, the commands' code among `uses` is loaded only to run one of these. */
+  commands: readonly string[]
+  readonly words: readonly string[]
 }
 
-function readTestModules(root: string): Module[] {
-  const paths = pathsIn(join(root, 'test')).flatMap((path) => (path.endsWith('.ts') ? [`test/${path}`] : []))
-  return paths.map((path) => {
-    const text = readFileSync(join(root, path), 'utf8')
-    return { path, text, uses: [...text.matchAll(/'([\w./-]+)\.js'/g)].map(([, name]) => posix.join(path, '..', `${name}.ts`)) }
-  })
-}
+export class DependencyGraph {
+  readonly #nodes = new Map<string, Node>()
+  /** The files that a reference names more closely than by a top-level folder. */
+  readonly #named = new Set<string>()
 
-const roomOf = (path: string): string => posix.dirname(path).split('/').slice(1, 3).join('/')
-
-export function affectedSuites(root: string, catalog: readonly TestFile[], changed: readonly string[]): string[] {
-  const modules = readTestModules(root)
-  const suitesUsing = (isTouched: (module: Module) => boolean): string[] => {
-    const reached = new Set(modules.filter(isTouched).map(({ path }) => path))
-    for (const used of reached) for (const { path, uses } of modules) if (uses.includes(used)) reached.add(path)
-    return catalog.filter(({ file }) => reached.has(`test/${file}.test.ts`)).map(({ suite }) => suite)
-  }
-  const suitesOf = (path: string): readonly string[] => {
-    const mentionsIt = ({ text }: Module) => text.includes(posix.basename(path))
-    if (/^src\/.*README\.md$|^\.github\/|^test\/runner\/files\.tsv$/.test(path)) return []
-    if (/^test\/(all\.ts|run\.mjs|runner\/|build\/|generators\/)/.test(path)) return suites
-    if (path.startsWith('test/')) {
-      const users = suitesUsing((module) => module.path === path || module.uses.includes(path))
-      // A fixture, or a module whose name is computed, belongs to its folder.
-      return users.length > 0 ? users : suitesUsing((module) => roomOf(module.path) === roomOf(path) || mentionsIt(module))
+  /** `paths` must include deleted files, so that the references to them count. */
+  constructor(root: string, paths: readonly string[]) {
+    const sorted = [...new Set(paths)].sort()
+    for (const path of sorted) {
+      const isFile = existsSync(join(root, path)) && statSync(join(root, path)).isFile()
+      const { code, references } = isFile ? readSource(root, path) : { code: '', references: [] }
+      const uses = references.flatMap((reference) => startingWith(sorted, reference))
+      const isLazy = loadsLazily(path, code)
+      this.#nodes.set(path, { uses, isLazy, commands: isLazy ? commandsDefinedIn(code) : [], words: [...new Set(wordsIn(path, code))] })
+      const close = references.filter((reference) => !/^\w+\/$/.test(reference))
+      for (const named of close.flatMap((reference) => startingWith(sorted, reference))) this.#named.add(named)
     }
-    const [feature, declared = []] = features.find(([pattern]) => pattern.test(path)) ?? []
-    if (feature) return [...declared, ...suitesUsing(({ uses }) => uses.some((used) => feature.test(used)))]
-    return /^(docs\/.*|README)\.(md|png)$/.test(path) ? ['docs', ...suitesUsing(mentionsIt)] : suites
+    this.#inheritCommands()
   }
-  // These two check the whole tree: imports, links and the packed files.
-  const affected = new Set(changed.flatMap((path) => ['quick', 'gate', ...suitesOf(path)]))
-  return suites.filter((suite) => affected.has(suite))
+
+  /** A file that adds subcommands belongs to the commands of the definitions that import it. */
+  #inheritCommands(): void {
+    const definitions = [...this.#nodes].filter(([, { isLazy }]) => isLazy)
+    const products = [...this.#nodes].filter(([path]) => path.startsWith('src/')).map(([, node]) => node)
+    for (const [path, node] of definitions) {
+      const importers = products.filter(({ uses }) => uses.includes(path))
+      if (node.commands.length === 0 && importers.every(({ commands }) => commands.length > 0))
+        node.commands = importers.flatMap(({ commands }) => commands)
+    }
+  }
+
+  /** Every file that `start` can load, run or read. */
+  reachedFrom(start: string): Set<string> {
+    const reached = new Set([start])
+    const words = new Set<string>()
+    const definitions: Node[] = []
+    const followLazyImports = (): void => {
+      for (const { commands, uses } of definitions) if (canRun(commands, words)) for (const used of uses) reached.add(used)
+    }
+    let visited = 0
+    for (const path of reached) {
+      const node = this.#nodes.get(path)
+      const isDefinition = node.commands.length > 0
+      for (const word of node.words) words.add(word)
+      if (isDefinition) definitions.push(node)
+      for (const used of node.uses) if (!(isDefinition && isCommandCode(used))) reached.add(used)
+      visited++
+      if (visited === reached.size) followLazyImports()
+    }
+    return reached
+  }
+
+  /** True for a file that all tests share, and for one that nothing names, since any test may then find it in an unknown way. */
+  affectsAll(path: string): boolean {
+    if (sharedByAll.some((pattern) => pattern.test(path))) return true
+    return !this.#named.has(path) && !/\.(md|png|test\.ts)$|^\.github\/|^test\/(bench|generators)\//.test(path)
+  }
+}
+
+/** Finds them by binary search. */
+function startingWith(sorted: readonly string[], prefix: string): string[] {
+  let first = 0
+  let end = sorted.length
+  while (first < end) {
+    const middle = (first + end) >> 1
+    if (sorted[middle] < prefix) first = middle + 1
+    else end = middle
+  }
+  while (sorted[end]?.startsWith(prefix)) end++
+  return sorted.slice(first, end)
+}
+
+export function affectedFiles(graph: DependencyGraph, files: readonly TestFile[], changed: readonly string[]): TestFile[] {
+  if (changed.some((path) => graph.affectsAll(path))) return [...files]
+  return files.filter(({ file }) => {
+    const reached = graph.reachedFrom(`test/${file}.test.ts`)
+    return changed.some((path) => reached.has(path))
+  })
 }

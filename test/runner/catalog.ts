@@ -3,9 +3,18 @@ import { readdirSync, readFileSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 
 export const suites = [
-  ...['quick', 'gate', 'simulation', 'versions', 'cluster', 'workloads', 'chaos', 'hunt'],
+  ...['quick', 'gate', 'simulation', 'mutants', 'versions', 'cluster', 'workloads', 'chaos', 'hunt'],
   ...['containers', 'images', 'hosts', 'etcd', 'upstream', 'addons', 'browser', 'docs', 'package', 'clients', 'windows', 'stock-linux'],
 ]
+
+/**
+ * The suites of a run that names none. The suites under QEMU and Wine run only when named. So do the graders' mutants, unless the run is
+ * limited to what a change can affect.
+ */
+export function defaultSuites(isForChanges: boolean): string[] {
+  const leftOut = ['stock-linux', 'windows', ...(isForChanges ? [] : ['mutants'])]
+  return suites.filter((suite) => !leftOut.includes(suite))
+}
 
 /** `virtual` files only compute, `real` files wait in real time, and `alone` files do both or load every core. */
 export const classes = ['virtual', 'real', 'alone']

@@ -60,7 +60,7 @@ export async function runFile(root: string, file: string): Promise<FileResult> {
   const timeoutSeconds = file.startsWith('platforms/') ? 3_600 : 1_200
   const crashLog = createCrashLog()
   // Extra certificates add 0.1 s to every start of Node, and only these tests download packages with npm.
-  const certificates = /^(package|machines)\//.test(file) ? {} : { NODE_EXTRA_CA_CERTS: undefined }
+  const certificates = /^(package|platforms)\//.test(file) ? {} : { NODE_EXTRA_CA_CERTS: undefined }
   const child = spawn(process.execPath, [join(root, `${file}.test.js`)], {
     env: { TAP_TIMEOUT: String(timeoutSeconds), ...process.env, ...certificates, TAP: '1', TROUPE_CRASH_LOG: crashLog },
     stdio: ['ignore', 'pipe', 'pipe'],

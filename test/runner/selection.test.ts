@@ -1,13 +1,15 @@
 /** Which files the runner chooses, and which of them run together. */
 import { execFileSync } from 'node:child_process'
-import { renameSync, writeFileSync } from 'node:fs'
-import { join } from 'node:path'
+import { mkdirSync, renameSync, writeFileSync } from 'node:fs'
+import { dirname, join } from 'node:path'
 import { setImmediate as nextTurn } from 'node:timers/promises'
 import t from 'tap'
 import { findTool } from '../../src/base/machine/host-tools.js'
-import { affectedSuites, changedPaths } from './affected.js'
-import { classes, readCatalog, saveTimes, selectFiles, suites } from './catalog.js'
-import { runInClasses } from './schedule.js'
+import { buildProgram } from '../../src/cli/program/program.js'
+import { affectedFiles, changedPaths, DependencyGraph } from './affected.js'
+import { defaultSuites, readCatalog, saveTimes, selectFiles, suites } from './catalog.js'
+import { aliasedCommands } from './lazy-commands.js'
+import { runScheduled } from './schedule.js'
 
 const catalog = readCatalog('test')
 const select = (...names) => selectFiles(catalog, names).map(({ file }) => file)
@@ -37,34 +39,104 @@ t.test('the table is checked, and a file that it lacks still runs', async (t) =>
   )
 })
 
-t.test('only files of one class run together, and each runs once', async (t) => {
-  const files = [1, 2, 3].flatMap((seconds) => classes.map((name) => ({ file: `${name} ${seconds}`, class: name, seconds })))
-  const [running, groups, started] = [new Set(), new Set(), []]
-  await runInClasses(files, 2, async (file) => {
-    started.push(file)
-    groups.add([...running.add(file)].map((one) => one.split(' ')[0]).join())
+t.test('QEMU and Wine run only when named, and the mutants also for a change', async (t) => {
+  const leftOut = (isForChanges) => suites.filter((suite) => !defaultSuites(isForChanges).includes(suite))
+  t.strictSame(leftOut(false), ['mutants', 'windows', 'stock-linux'])
+  t.strictSame(leftOut(true), ['windows', 'stock-linux'])
+})
+
+/** The files that ran together on two cores, at each start. A file is `[name, class, seconds, cpuSeconds]`. */
+async function groupsOf(...rows) {
+  const files = rows.map(([file, name, seconds, cpuSeconds]) => ({ file, class: name, seconds, cpuSeconds }))
+  const running = new Set()
+  const groups = []
+  await runScheduled(files, 2, async (file) => {
+    groups.push([...running.add(file)].join(''))
     await nextTurn()
     running.delete(file)
   })
-  t.same([...groups], ['virtual', 'virtual,virtual', 'real', 'real,real', 'alone'])
-  t.same(
-    started,
-    classes.flatMap((name) => [3, 2, 1].map((seconds) => `${name} ${seconds}`)),
-  )
+  t.equal(running.size, 0, 'every file has ended')
+  return groups
+}
+
+t.test('the measured load decides how many files run together', async (t) => {
+  const four = (name, cpuSeconds) => ['a', 'b', 'c', 'd'].map((file) => [file, name, 10, cpuSeconds])
+  const inPairs = ['a', 'ab', 'bc', 'cd']
+  t.strictSame(await groupsOf(...four('real', 1)), ['a', 'ab', 'abc', 'bcd'], 'files that wait')
+  t.strictSame(await groupsOf(...four('real', 9)), inPairs, 'busy files')
+  t.strictSame(await groupsOf(...four('real', 30)), inPairs, 'files with many threads')
+  t.strictSame(await groupsOf(...four('real', 0)), inPairs, 'files that were not measured')
+  t.strictSame(await groupsOf(...four('virtual', 1)), inPairs, 'files that only compute')
+  const mixed = await groupsOf(['a', 'alone', 9, 1], ['b', 'real', 1, 1], ['c', 'virtual', 2, 2], ['d', 'alone', 1, 1])
+  t.strictSame(mixed, ['c', 'cb', 'a', 'd'], 'the longest first, and alone last')
 })
 
-t.test('a change selects the suites that it can affect', async (t) => {
-  const affected = (...paths) => affectedSuites('.', catalog, paths)
-  t.same(affected(), [])
-  for (const path of ['src/kernel/actor.ts', 'package-lock.json', 'src/new-folder/a.ts']) t.same(affected(path), suites, path)
-  for (const [path, more] of Object.entries({
-    'src/finders/hunt/run.ts': ['hunt', 'package'],
-    'test/store/etcd/rollback.test.ts': ['etcd'],
-    'test/kubernetes/node/oci/volumes-cases.ts': ['containers'],
-    'test/finders/hunt/operators/app.py': ['hunt'],
-    'docs/guides/machines.md': ['hosts', 'docs'],
+const runsCommand = (words) => `spawn('node', [new URL('../src/cli/main.js', import.meta.url), ${words}])`
+const checkout = {
+  'actors/dns.ts': "import { serve } from '../src/dns.js'",
+  'src/dns.ts': "import type { Zone } from './zone.js'\nimport { gone } from './deleted.js'",
+  'src/zone.ts': "import './zone.js'",
+  'src/unknown.json': '',
+  'src/cluster.ts': "new URL('../actors/dns.cjs', import.meta.url)",
+  'src/library/index.ts': "export const start = () => import('../cluster.js')",
+  'src/cli/main.ts': "import './program/hunt.js'\nimport './program/ps.js'",
+  'src/cli/program/hunt.ts': "import './merge.js'\nprogram.command('hunt').action(() => import('../commands/hunt.js'))",
+  'src/cli/program/merge.ts': "parent.command('merge').action(() => import('../commands/merge.js'))",
+  'src/cli/program/ps.ts': "program.command(name).action(() => import('../commands/ps.js'))",
+  'src/cli/commands/hunt.ts': '',
+  'src/cli/commands/merge.ts': '',
+  'src/cli/commands/ps.ts': '',
+  'docs/guide.md': '',
+  'docs/other.md': '',
+  'test/data/a.yaml': '',
+  'test/old/release.tar.br': '',
+  'test/unit.test.ts': "import { serve } from '../src/dns.js'",
+  'test/library.test.ts': 'run("import { start } from \'troupe\'")',
+  'test/hunt.test.ts': runsCommand("'hunt'"),
+  'test/version.test.ts': runsCommand("'version'"),
+  'test/page.test.ts': "examplesOf('docs/guide.md')",
+  'test/fixture.test.ts': `read(\`test/data/\${name}.yaml\`)`,
+  'test/archive.test.ts': "unpack('test/old/release.tar.br')",
+}
+
+t.test('a change selects the files that can reach it', async (t) => {
+  const root = t.testdir()
+  for (const [path, text] of Object.entries(checkout)) {
+    mkdirSync(dirname(join(root, path)), { recursive: true })
+    writeFileSync(join(root, path), text)
+  }
+  const graph = new DependencyGraph(root, [...Object.keys(checkout), 'src/deleted.ts'])
+  const all = ['archive', 'fixture', 'hunt', 'library', 'page', 'unit', 'version']
+  const files = all.map((file) => ({ file }))
+  t.strictSame(affectedFiles(graph, files, []), [])
+  for (const [path, expected] of Object.entries({
+    'src/dns.ts': ['archive', 'library', 'unit'],
+    'src/deleted.ts': ['archive', 'library', 'unit'],
+    'src/zone.ts': ['archive'],
+    'actors/dns.ts': ['archive', 'library'],
+    'src/cli/commands/hunt.ts': ['archive', 'hunt'],
+    'src/cli/commands/merge.ts': ['archive', 'hunt'],
+    'src/cli/commands/ps.ts': ['archive', 'hunt', 'version'],
+    'docs/guide.md': ['page'],
+    'docs/other.md': [],
+    'test/data/a.yaml': ['fixture'],
+    'test/unit.test.ts': ['unit'],
+    'src/unknown.json': all,
+    'package-lock.json': all,
+    'test/build/steps.mjs': all,
+    'test/runner/run-file.ts': all,
   }))
-    t.same(affected(path), ['quick', 'gate', ...more], path)
+    t.strictSame(
+      affectedFiles(graph, files, [path]).map(({ file }) => file),
+      expected,
+      path,
+    )
+})
+
+t.test('the selection knows each command that has an alias', async (t) => {
+  const aliased = buildProgram(async () => {}).commands.filter((command) => command.aliases().length > 0)
+  const unknown = aliased.map((command) => command.name()).filter((name) => !aliasedCommands.includes(name))
+  t.strictSame(unknown, [])
 })
 
 t.test('changes include renamed, uncommitted and untracked files', { skip: !findTool('git') && 'git is missing' }, async (t) => {
