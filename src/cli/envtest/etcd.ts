@@ -2,12 +2,14 @@
  * The `etcd` launcher. The store runs in the process of the `kube-apiserver` launcher, so this one only responds to envtest's health
  * check and passes --data-dir on.
  */
+
 import { once } from 'node:events'
-import { createServer, get, type IncomingMessage, type RequestListener } from 'node:http'
+import { createServer, type RequestListener } from 'node:http'
 import { resolve } from 'node:path'
 import { text } from 'node:stream/consumers'
 import { setTimeout as sleep } from 'node:timers/promises'
 import { CodedError, messageOf } from '../../base/errors.js'
+import { sendRequest } from '../../base/machine/http-request.js'
 import { readEtcdFlags, useRealEtcd } from './etcd-flags.js'
 import type { Warn } from './flags.js'
 
@@ -50,8 +52,7 @@ export async function launcherDataDir(endpoint: string, signal: AbortSignal): Pr
   if (!address) return undefined
   for (const deadline = performance.now() + requestTimeoutMs; ; await sleep(retryMs, undefined, { signal })) {
     try {
-      const request = get({ ...address, path: dataDirRoute, agent: false, signal: AbortSignal.timeout(requestTimeoutMs) })
-      const [response] = (await once(request, 'response')) as [IncomingMessage]
+      const response = await sendRequest({ ...address, path: dataDirRoute, agent: false, timeoutMs: requestTimeoutMs })
       const body = await text(response)
       return response.statusCode === 200 ? body : undefined
     } catch (cause) {

@@ -1,6 +1,6 @@
 /** HTTP agents that trust exactly the servers that a Kubernetes component trusts. */
 import { once } from 'node:events'
-import { Agent, type ClientRequest, type ClientRequestArgs } from 'node:http'
+import { Agent, type ClientRequestArgs } from 'node:http'
 import { Agent as HttpsAgent } from 'node:https'
 import { isIP, type Socket } from 'node:net'
 import { connect, createSecureContext, type SecureContext } from 'node:tls'
@@ -34,14 +34,6 @@ function withConnector(agent: Agent, open: (target: { host: string; port: number
       open({ host: host ?? '', port: Number(port) }, servername).then((socket) => done(null, asNewConnection(socket)), done)
     },
   })
-}
-
-/** Node reports the abort of a request that has no socket yet only when the connection attempt ends. This reports it at once. */
-export function failOnAbort(request: ClientRequest, signal: AbortSignal | undefined): ClientRequest {
-  const fail = (): void => void request.emit('error', new Error('The operation was aborted'))
-  const forget = (): void => signal?.removeEventListener('abort', fail)
-  signal?.addEventListener('abort', fail)
-  return request.once('socket', forget).once('error', forget)
 }
 
 export const createPlainAgent = (dial: Dial): Agent => withConnector(new Agent({ keepAlive: true }), (target) => dial(target))

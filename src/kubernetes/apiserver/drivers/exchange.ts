@@ -1,53 +1,46 @@
-/** One HTTP/1.1 request with node:http, over a connection that is not a socket, such as a stream to a kubelet. */
-import { request as httpRequest, type IncomingMessage } from 'node:http'
+/** One HTTP/1.1 request over a connection that is not a socket, such as a stream to a kubelet. */
+
+import type { ClientRequest, IncomingMessage } from 'node:http'
 import type { Socket } from 'node:net'
 import { Duplex, Readable } from 'node:stream'
 import { CodedError } from '../../../base/errors.js'
+import { sendUpgrade } from '../../../base/machine/http-request.js'
 import type { ByteDuplex } from '../../http/listener.js'
 import type { ExchangeRequest, ExchangeResponse, HeaderList } from '../ports/forwarding.js'
 
 const headBytesMax = 256 * 1024
 
-export function exchange(connection: ByteDuplex, { method, target, headers, body }: ExchangeRequest): Promise<ExchangeResponse> {
-  return new Promise((resolve, reject) => {
-    const createConnection = () => socketOf(connection)
-    const request = httpRequest({ method, path: target, setHost: false, maxHeaderSize: headBytesMax, createConnection })
+export async function exchange(connection: ByteDuplex, { method, target, headers, body }: ExchangeRequest): Promise<ExchangeResponse> {
+  const source = body && Readable.from(body, { objectMode: false })
+  let failure: Error | undefined
+  function onRequest(request: ClientRequest): void {
     request.maxHeadersCount = 0
     for (const [name, value] of headers) request.appendHeader(name, value)
-    let response: IncomingMessage | undefined
-    let failure: Error | undefined
-    request.on('error', (error) => {
-      if (!response?.complete) failure = withCode(error)
-      reject(withCode(error))
-    })
-    async function* checked(message: IncomingMessage): AsyncGenerator<Uint8Array> {
-      try {
-        yield* message
-      } catch (error) {
-        failure ??= withCode(error as Error)
-      }
-      // Node ends a body that has no length normally, even when the connection broke.
-      if (failure) throw failure
-    }
     request.once('response', (message) => {
-      response = message
-      const status = message.statusCode ?? 0
-      if (status < 200) return reject(badResponse(`unexpected status ${status}`))
-      resolve({ status, headers: headersOf(message), body: checked(message) })
+      request.on('error', (error) => {
+        if (!message.complete) failure = withCode(error)
+      })
     })
-    request.once('upgrade', (message, socket, head) => {
-      if (head.length > 0) socket.unshift(head)
-      resolve({ status: 101, headers: headersOf(message), body: socket.on('error', () => {}).iterator({ destroyOnReturn: false }) })
-    })
-    if (!body) {
-      request.end()
-      return
+    request.once('close', () => source?.destroy())
+    if (source) request.flushHeaders()
+  }
+  async function* checked(message: IncomingMessage): AsyncGenerator<Uint8Array> {
+    try {
+      yield* message
+    } catch (error) {
+      failure ??= withCode(error as Error)
     }
-    request.flushHeaders()
-    const source = Readable.from(body, { objectMode: false })
-    source.on('error', (error) => request.destroy(error)).pipe(request)
-    request.once('close', () => source.destroy())
+    // Node ends a body that has no length normally, even when the connection broke.
+    if (failure) throw failure
+  }
+  const transport = { createConnection: () => socketOf(connection), setHost: false, maxHeaderSize: headBytesMax }
+  const { response, socket } = await sendUpgrade({ ...transport, method, path: target, body: source, onRequest }).catch((error: Error) => {
+    throw withCode(error)
   })
+  if (socket) return { status: 101, headers: headersOf(response), body: socket.iterator({ destroyOnReturn: false }) }
+  const status = response.statusCode ?? 0
+  if (status < 200) throw badResponse(`unexpected status ${status}`)
+  return { status, headers: headersOf(response), body: checked(response) }
 }
 
 function socketOf(connection: ByteDuplex): Socket {

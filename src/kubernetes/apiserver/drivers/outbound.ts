@@ -1,8 +1,8 @@
-/** Implements the Outbound port with node:https and node:http, using keep-alive connections. */
+/** Implements the Outbound port with keep-alive connections. */
 
 import type { OutgoingHttpHeaders } from 'node:http'
 import { CodedError, messageOf } from '../../../base/errors.js'
-import { boundedRequest, RequestTimeout } from '../../../base/pki/drivers/bounded-request.js'
+import { boundedRequest, RequestTimeout } from '../../../base/machine/http-request.js'
 import type { Outbound } from '../ports/outbound.js'
 import type { Agents } from './agents.js'
 import { goReason } from './network-error.js'
@@ -24,7 +24,7 @@ export const createOutbound = (agents: Agents): Outbound => ({
     const agent = url.protocol === 'https:' ? agents.secure(endpoint) : agents.plain
     const address = at ? { hostname: at.host, port: at.port } : {}
     try {
-      const response = await boundedRequest(url, { method, headers, agent, signal, body, timeoutMs, responseBytesMax, ...address })
+      const response = await boundedRequest({ url, method, headers, agent, signal, body, timeoutMs, ...address }, responseBytesMax)
       if (!response.body) throw new Error(`the response is larger than ${responseBytesMax} bytes`)
       return { status: response.status, body: Buffer.from(response.body.buffer).toString() }
     } catch (cause) {

@@ -4,11 +4,12 @@
  * A request without a response rejects with 'ActorNotRunning' if no connection was made, so nothing was sent, and with
  * 'ActorDown' if the connection broke afterwards, so the server may have acted on it.
  */
-import { type ClientRequest, Agent as HttpAgent, request as httpRequest, type IncomingMessage } from 'node:http'
-import { Agent as HttpsAgent, request as httpsRequest } from 'node:https'
-import type { Socket } from 'node:net'
+
+import { type ClientRequest, Agent as HttpAgent, type IncomingMessage } from 'node:http'
+import { Agent as HttpsAgent } from 'node:https'
 import { CodedError, messageOf } from '../../../base/errors.js'
 import { keepAlive } from '../../../base/keep-alive.js'
+import { sendRequest } from '../../../base/machine/http-request.js'
 import type { ApiRequest } from '../transport.js'
 import { serverNameOptions } from './server-name.js'
 
@@ -29,7 +30,7 @@ export interface EndpointOptions extends HttpCredentials {
 }
 
 /** The kernel would keep trying for two minutes, with pauses of up to one, and so be slow to find a server that has returned. */
-const connectTimeoutMs = 15_000
+const connectLimit = { ms: 15_000, message: 'no connection within 15 s' }
 
 export const isRead = ({ method }: { readonly method: string }): boolean => method === 'GET' || method === 'HEAD'
 
@@ -64,28 +65,42 @@ export class HttpEndpoint {
   }
 
   /** Resolves with the response headers. `signal` ends the request at any time. */
-  begin(request: ApiRequest, signal: AbortSignal | undefined): Promise<IncomingMessage> {
-    return new Promise((resolve, reject) => {
-      if (signal?.aborted) return reject(cancelled(signal))
-      const sent = this.#send(request)
-      let connected = false
-      const abort = () => sent.destroy(cancelled(signal))
-      signal?.addEventListener('abort', abort, { once: true })
-      this.#inFlight.add(sent)
+  async begin({ method, path, headers, body }: ApiRequest, signal: AbortSignal | undefined): Promise<IncomingMessage> {
+    let isStarted = false
+    let connected = false
+    const onRequest = (sent: ClientRequest): void => {
+      isStarted = true
+      this.#track(sent)
       sent.on('socket', (socket) => {
         keepAlive(socket)
-        if (socket.connecting) limitConnect(socket)
         if (sent.reusedSocket) connected = true
         else socket.once(this.#secure ? 'secureConnect' : 'connect', () => (connected = true))
       })
-      sent.on('error', (error) => reject(connectionError(error, connected)))
-      sent.on('response', resolve)
-      sent.on('close', () => {
-        signal?.removeEventListener('abort', abort)
-        this.#inFlight.delete(sent)
-        if (this.#draining && !this.busy) this.#agent.destroy()
+    }
+    try {
+      return await sendRequest({
+        protocol: this.#url.protocol,
+        method,
+        agent: this.#agent,
+        host: this.#url.hostname.replace(/^\[|\]$/g, ''),
+        port: this.#url.port || (this.#secure ? 443 : 80),
+        path: this.#url.pathname.replace(/\/$/, '') + path,
+        headers: {
+          ...headers,
+          ...(this.#token ? { authorization: `Bearer ${this.#token}` } : {}),
+          ...(body ? { 'content-length': String(body.length) } : {}),
+        },
+        body,
+        signal,
+        connectLimit,
+        onRequest,
       })
-    })
+    } catch (error) {
+      if (signal?.aborted) throw cancelled(signal)
+      // Node has refused the path or a header, so another attempt cannot help.
+      if (!isStarted) throw error
+      throw connectionError(error, connected)
+    }
   }
 
   /** Closes the connections once the requests in flight have ended. */
@@ -108,34 +123,19 @@ export class HttpEndpoint {
     this.#agent.destroy()
   }
 
-  #send({ method, path, headers, body }: ApiRequest): ClientRequest {
-    const sent = (this.#secure ? httpsRequest : httpRequest)({
-      method,
-      agent: this.#agent,
-      host: this.#url.hostname.replace(/^\[|\]$/g, ''),
-      port: this.#url.port || (this.#secure ? 443 : 80),
-      path: this.#url.pathname.replace(/\/$/, '') + path,
-      headers: {
-        ...headers,
-        ...(this.#token ? { authorization: `Bearer ${this.#token}` } : {}),
-        ...(body ? { 'content-length': String(body.length) } : {}),
-      },
+  #track(request: ClientRequest): void {
+    this.#inFlight.add(request)
+    request.on('close', () => {
+      this.#inFlight.delete(request)
+      if (this.#draining && !this.busy) this.#agent.destroy()
     })
-    sent.end(body)
-    return sent
   }
 }
 
-function limitConnect(socket: Socket): void {
-  const timer = setTimeout(() => socket.destroy(new Error(`no connection within ${connectTimeoutMs / 1000} s`)), connectTimeoutMs)
-  const cancel = (): void => clearTimeout(timer)
-  socket.once('connect', cancel).once('close', cancel)
-}
-
-function cancelled(signal: AbortSignal | undefined): CodedError {
-  return signal?.reason instanceof CodedError
+function cancelled(signal: AbortSignal): CodedError {
+  return signal.reason instanceof CodedError
     ? signal.reason
-    : new CodedError('Cancelled', 'The request was cancelled', { cause: signal?.reason })
+    : new CodedError('Cancelled', 'The request was cancelled', { cause: signal.reason })
 }
 
 export function connectionError(error: unknown, connected: boolean): CodedError {

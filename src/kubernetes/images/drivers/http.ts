@@ -1,10 +1,10 @@
 /** HTTP requests to registries: redirects, timeouts and retries. */
 
-import http, { type IncomingMessage } from 'node:http'
-import https from 'node:https'
+import { type IncomingMessage, STATUS_CODES } from 'node:http'
 import { setTimeout as sleep } from 'node:timers/promises'
 import { readAtMost } from '../../../base/bytes.js'
 import { CodedError, messageOf } from '../../../base/errors.js'
+import { type HttpRequest, sendRequest } from '../../../base/machine/http-request.js'
 import { retryAfterMs } from '../../../base/retry-after.js'
 import type { HostEntry } from '../hosts.js'
 import { asArray, asObject, asString, parseJson } from '../json.js'
@@ -125,8 +125,10 @@ export class HttpClient {
     this.#connections.set(url.origin, connection)
     const { options: transport, isLocal, proxy } = await connection
     if (isLocal) this.#localHosts.add(url.host)
-    const options: https.RequestOptions = {
+    const dialMs = this.#entry?.dialTimeoutMs
+    const options: HttpRequest = {
       ...transport,
+      url,
       method,
       headers: {
         'user-agent': 'troupe',
@@ -134,8 +136,13 @@ export class HttpClient {
         ...(authorization && { authorization }),
         ...(form && { 'content-type': 'application/x-www-form-urlencoded' }),
       },
+      body: form?.toString(),
+      signal: this.#signal,
+      idleMs: idleMsMax,
+      connectLimit: dialMs ? { ms: dialMs, message: `its dial_timeout of ${dialMs} ms has passed` } : undefined,
     }
-    return exchange(url, options, form?.toString(), this.#entry?.dialTimeoutMs, this.#signal).catch((cause: unknown) => {
+    return sendRequest(options).catch((error: unknown) => {
+      const cause = this.#signal.aborted ? this.#signal.reason : error
       throw connectionError(`${url.host}${proxy ? ` through the proxy ${proxy.host}` : ''}`, cause, this.#entry?.address !== undefined)
     })
   }
@@ -147,42 +154,6 @@ function withEntryHeaders(own: Request['headers'], entry: HostEntry | undefined,
   for (const [name, values] of Object.entries(entry?.headers ?? {}))
     if (!(isRedirected && ['authorization', 'cookie'].includes(name))) headers[name] = [...values, ...(own?.[name] ? [own[name]] : [])]
   return headers
-}
-
-/** Resolves when the response's headers arrive. The signal and the idle timeout also cover its body. */
-function exchange(
-  url: URL,
-  options: https.RequestOptions,
-  body: string | undefined,
-  dialTimeoutMs: number | undefined,
-  signal: AbortSignal,
-): Promise<IncomingMessage> {
-  return new Promise((resolve, reject) => {
-    signal.throwIfAborted()
-    const request = (url.protocol === 'https:' ? https : http).request(url, options)
-    const fail = (reason: unknown) => {
-      clearTimeout(timer)
-      reject(reason)
-      // Without an error: a socket on its way back to the pool has no listener for one.
-      request.destroy()
-    }
-    const abort = () => fail(signal.reason)
-    const silence = () => new Error(`no response for ${idleMsMax / 1000} s`)
-    const timer = setTimeout(() => fail(silence()), idleMsMax)
-    signal.addEventListener('abort', abort)
-    request.on('error', fail).on('close', () => signal.removeEventListener('abort', abort))
-    request.on('socket', (socket) => {
-      if (!dialTimeoutMs || dialTimeoutMs >= idleMsMax || !socket.connecting) return
-      const dial = setTimeout(() => fail(new Error(`its dial_timeout of ${dialTimeoutMs} ms has passed`)), dialTimeoutMs)
-      for (const event of ['connect', 'close']) socket.once(event, () => clearTimeout(dial))
-    })
-    request.on('response', (message) => {
-      clearTimeout(timer)
-      request.setTimeout(idleMsMax, () => message.destroy(silence()))
-      resolve(message)
-    })
-    request.end(body)
-  })
 }
 
 /** The error of a TLS client whose server replied in plain text. Its code depends on whether a write was pending. */
@@ -230,7 +201,7 @@ export async function responseError(response: Response): Promise<CodedError> {
   const { url, status, message } = response
   const body = asObject(parseJson(await readBody(response, 'the error').catch(() => '')))
   const detail = asString(asObject(asArray(body['errors'])[0])['message'] ?? body['details']).slice(0, 300)
-  const text = `${url.host} responded ${status} ${http.STATUS_CODES[status] ?? ''}${detail && `: ${detail.replace(/\p{Cc}/gu, ' ')}`}`
+  const text = `${url.host} responded ${status} ${STATUS_CODES[status] ?? ''}${detail && `: ${detail.replace(/\p{Cc}/gu, ' ')}`}`
   if (status === 401 || status === 403) return new CodedError('RegistryUnauthorized', text)
   if (status === 404) return new CodedError('ImageNotFound', text)
   if (status < 500 && status !== 408 && status !== 429) return unavailable(text)

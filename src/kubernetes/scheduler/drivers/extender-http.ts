@@ -2,7 +2,7 @@
 
 import type { Agent } from 'node:http'
 import { CodedError, messageOf } from '../../../base/errors.js'
-import { boundedRequest } from '../../../base/pki/drivers/bounded-request.js'
+import { boundedRequest } from '../../../base/machine/http-request.js'
 import { createPlainAgent, createTlsAgent, type Dial } from '../../../base/pki/drivers/http-agents.js'
 import { exactJson } from '../../api/codec/exact-json.js'
 import type { ExtenderConfig } from '../extenders/extender.js'
@@ -19,14 +19,15 @@ export async function postToExtender(dial: Dial, config: ExtenderConfig, verb: s
   const agent = agents.get(config) ?? (url.protocol === 'https:' ? createTlsAgent(tls, dial) : createPlainAgent(dial))
   agents.set(config, agent)
   try {
-    const { status, body: bytes } = await boundedRequest(url, {
+    const request = {
+      url,
       method: 'POST',
       headers: { 'content-type': 'application/json' },
       agent,
       body: exactJson(body),
       timeoutMs: Math.ceil(httpTimeout || timeoutMsDefault),
-      responseBytesMax: responseMiBMax * 2 ** 20,
-    })
+    }
+    const { status, body: bytes } = await boundedRequest(request, responseMiBMax * 2 ** 20)
     if (!bytes) throw new Error(`the response exceeds ${responseMiBMax} MiB`)
     if (status !== 200) throw new Error(`code ${status}`)
     return JSON.parse(new TextDecoder().decode(bytes))

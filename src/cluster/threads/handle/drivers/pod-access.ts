@@ -1,8 +1,9 @@
 /** How a chaos plan's probes and clients reach pods and Services. Neither path needs the API server. */
+
 import { once } from 'node:events'
-import { get, type IncomingMessage } from 'node:http'
 import { createConnection, type Socket } from 'node:net'
 import { CodedError, messageOf } from '../../../../base/errors.js'
+import { sendRequest } from '../../../../base/machine/http-request.js'
 import { openTunnel } from '../../../../base/machine/socket-request.js'
 import { asNewConnection } from '../../../../base/new-connection.js'
 import { type PodAccess, type ProgramOptions, type ServiceRequest, userAgent } from '../../../../faults/fault-target.js'
@@ -76,9 +77,8 @@ async function connect(route: ServiceRoute, { host, port, fromPod, hostName }: S
 
 async function statusOf(socket: Socket, { hostName, port, path }: ServiceRequest, signal: AbortSignal): Promise<number> {
   const headers = { host: `${hostName}:${port}`, 'user-agent': userAgent }
-  const request = get({ createConnection: () => asNewConnection(socket), path, headers, signal }).on('error', () => {})
-  const [response] = (await once(request, 'response').catch((error: unknown) => {
+  const response = await sendRequest({ createConnection: () => asNewConnection(socket), path, headers, signal }).catch((error: unknown) => {
     throw new Error(`no response from ${headers.host}: ${messageOf(error)}`)
-  })) as [IncomingMessage]
+  })
   return response.on('error', () => {}).statusCode ?? 0
 }

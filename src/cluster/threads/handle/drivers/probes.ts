@@ -1,16 +1,20 @@
 /** The HTTP requests and commands that a chaos plan's probes and clients run on the host. */
+
 import type { Socket } from 'node:net'
 import { CodedError, messageOf } from '../../../../base/errors.js'
 import { CommandGuard, withoutOtherClusters } from '../../../../base/machine/command-guard.js'
+import { sendRequest } from '../../../../base/machine/http-request.js'
 import { spawnCommand, spawnProblem } from '../../../../base/machine/spawn-command.js'
-import type { FaultTarget, ProgramOptions } from '../../../../faults/fault-target.js'
+import { type FaultTarget, type ProgramOptions, userAgent } from '../../../../faults/fault-target.js'
 
 export async function httpStatus(url: string, signal: AbortSignal): Promise<number> {
-  const response = await fetch(url, { signal, redirect: 'manual' }).catch((error: Error) => {
-    throw new Error(`Cannot get ${url}: ${messageOf(error.cause ?? error)}`)
-  })
-  await response.body?.cancel()
-  return response.status
+  try {
+    const response = await sendRequest({ url: new URL(url), headers: { accept: '*/*', 'user-agent': userAgent }, signal })
+    response.destroy()
+    return response.statusCode ?? 0
+  } catch (error) {
+    throw new Error(`Cannot get ${url}: ${messageOf(signal.reason ?? error)}`)
+  }
 }
 
 /** `prefix` has the words to put before each command. */

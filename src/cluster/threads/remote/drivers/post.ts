@@ -1,38 +1,40 @@
 /** POST requests to an API server or to the pool's socket. */
-import type { Agent, IncomingMessage } from 'node:http'
-import type { RequestOptions } from 'node:https'
+import type { Agent, ClientRequest, IncomingMessage } from 'node:http'
+import { type HttpRequest, httpModuleFor, RequestTimeout, sendRequest } from '../../../../base/machine/http-request.js'
 import type { WireResponse } from '../../control/wire.js'
 
 export class Poster {
-  readonly #options: RequestOptions
+  readonly #options: HttpRequest
   readonly #agent: Agent
-  readonly #request: typeof import('node:http').request
   #isClosed = false
 
   /** `options.path` is a prefix. */
-  constructor(options: RequestOptions) {
-    // An import of node:http would also load fetch, and one of node:https would load TLS for every test file.
-    const http = options.protocol === 'https:' ? process.getBuiltinModule('node:https') : process.getBuiltinModule('node:http')
+  constructor(options: HttpRequest) {
+    const { Agent } = httpModuleFor(options.protocol)
     this.#options = options
-    this.#request = http.request
-    this.#agent = new http.Agent({ keepAlive: true })
+    this.#agent = new Agent({ keepAlive: true })
   }
 
   /** A background request does not keep the process alive. A request is sent again if its idle connection had been closed. */
-  open(path: string, body: string, isBackground = false): Promise<IncomingMessage> {
-    return new Promise((resolve, reject) => {
-      let hasResponse = false
-      const request = this.#request({ ...this.#options, method: 'POST', path: `${this.#options.path}${path}`, agent: this.#agent })
-      request.on('response', (response) => {
-        hasResponse = true
-        resolve(response)
-      })
+  async open(path: string, body: string, isBackground = false): Promise<IncomingMessage> {
+    let sent: ClientRequest | undefined
+    const onRequest = (request: ClientRequest): void => {
+      sent = request
       if (isBackground) request.on('socket', (socket) => socket.unref())
-      request.on('error', (error) =>
-        request.reusedSocket && !hasResponse && !this.#isClosed ? resolve(this.open(path, body, isBackground)) : reject(error),
-      )
-      request.end(body)
-    })
+    }
+    try {
+      return await sendRequest({
+        ...this.#options,
+        method: 'POST',
+        path: `${this.#options.path}${path}`,
+        agent: this.#agent,
+        body,
+        onRequest,
+      })
+    } catch (error) {
+      if (!sent?.reusedSocket || this.#isClosed || error instanceof RequestTimeout) throw error
+      return this.open(path, body, isBackground)
+    }
   }
 
   async post(path: string, body: string, isBackground = false): Promise<WireResponse> {

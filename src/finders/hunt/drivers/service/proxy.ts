@@ -2,10 +2,12 @@
  * The HTTP proxy between the operator and the mock of an outside service. It passes each call to the current run's handler, which can
  * inject a fault. Whatever host a request names, it is forwarded only to that service.
  */
+
 import { EventEmitter, once } from 'node:events'
-import { createServer, type IncomingMessage, type OutgoingHttpHeaders, type Server, type ServerResponse, request as send } from 'node:http'
+import { createServer, type IncomingMessage, type OutgoingHttpHeaders, type Server, type ServerResponse } from 'node:http'
 import type { AddressInfo } from 'node:net'
 import { pipeline } from 'node:stream/promises'
+import { sendRequest } from '../../../../base/machine/http-request.js'
 import type { CallHandler, HttpHeaders, HttpRequest, HttpResponse, OutsideService } from '../../service/http.js'
 import type { ServiceCommand } from './command.js'
 
@@ -105,8 +107,7 @@ export class ServiceProxy implements OutsideService {
     const sent: OutgoingHttpHeaders = { ...endToEnd(headers), ...(hasBody && { 'content-length': String(body.length) }) }
     // Hunt reads ids and credentials in the response, so it must not be compressed.
     if (!String(headers['authorization']).includes('accept-encoding')) delete sent['accept-encoding']
-    const outgoing = send({ host: '127.0.0.1', port, method, path: target, headers: sent, agent: false, signal })
-    const [response] = (await once(outgoing.on('error', () => {}).end(body), 'response')) as [IncomingMessage]
+    const response = await sendRequest({ host: '127.0.0.1', port, method, path: target, headers: sent, body, agent: false, signal })
     return { status: response.statusCode ?? 502, headers: response.headers, body: response }
   }
 

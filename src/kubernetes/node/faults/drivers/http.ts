@@ -3,12 +3,12 @@
  * patch, in that order.
  */
 
-import { once } from 'node:events'
-import { createServer, type IncomingMessage, type ServerResponse, request as send } from 'node:http'
+import { createServer, type IncomingMessage, type ServerResponse } from 'node:http'
 import type { Socket } from 'node:net'
 import { pipeline } from 'node:stream/promises'
 import { setTimeout as sleep } from 'node:timers/promises'
 import { readAtMost } from '../../../../base/bytes.js'
+import { sendRequest } from '../../../../base/machine/http-request.js'
 import { asNewConnection } from '../../../../base/new-connection.js'
 import type { HttpEffect } from '../../../../base/pod-effects.js'
 import { mergePatch } from '../../../api/patch/merge-patch.js'
@@ -85,12 +85,7 @@ async function exchange(
   try {
     const method = onRequest?.replace?.method ?? request.method
     const createConnection = () => asNewConnection(socket)
-    const outgoing = send({ createConnection, method, path: urlOf(request, onRequest), headers, setHost: false, signal })
-    pipeline(
-      body,
-      outgoing.on('error', () => {}),
-    ).catch(() => {})
-    const [answer] = (await once(outgoing, 'response')) as [IncomingMessage]
+    const answer = await sendRequest({ createConnection, method, path: urlOf(request, onRequest), headers, body, setHost: false, signal })
     const matches = (effect.code ?? answer.statusCode) === answer.statusCode && hasHeaders(answer, effect.response_headers)
     const onResponse = isSelected && matches && effect.target === 'Response' ? effect : undefined
     if (onResponse) onHit()

@@ -1,10 +1,10 @@
 /** The Prober port on sockets: HTTP, TCP and gRPC checks. Node's HTTP modules are loaded on first use, to keep the kubelet's start short. */
 
-import { once } from 'node:events'
 import type { IncomingMessage } from 'node:http'
 import { isIP, type Socket } from 'node:net'
 import { setTimeout as sleep } from 'node:timers/promises'
 import { defaultKubernetesVersion } from '../../../../base/kubernetes-version.js'
+import { sendRequest } from '../../../../base/machine/http-request.js'
 import { relayedSocket } from '../../../../base/machine/relayed-socket.js'
 import { asNewConnection } from '../../../../base/new-connection.js'
 import { put } from '../../../../base/records.js'
@@ -98,15 +98,13 @@ async function get(
   { scheme, host, port, path, headers: custom }: HttpRequest,
   userAgent: string,
 ): Promise<IncomingMessage> {
-  const { request } = await import('node:http')
   const tls = scheme === 'https' ? await import('node:tls') : undefined
   const headers: Record<string, string> = { host: `${host}:${port}`, 'user-agent': userAgent, accept: '*/*', connection: 'close' }
   for (const { name, value } of custom) put(headers, name.toLowerCase(), value)
   const socket = await connect({ host, port })
   const createConnection = () =>
     asNewConnection(tls?.connect({ socket, rejectUnauthorized: false, ...(isIP(host) ? {} : { servername: host }) }) ?? socket)
-  const sent = request({ path: path.replace(/[^!-~]+/g, encodeURI), headers, createConnection }).on('error', () => {})
-  return (await once(sent.end(), 'response'))[0]
+  return sendRequest({ path: path.replace(/[^!-~]+/g, encodeURI), headers, createConnection })
 }
 
 async function readTruncated(stream: AsyncIterable<Buffer>): Promise<Buffer> {

@@ -1,10 +1,10 @@
 /** An actor's side of the pod network's socket (server.ts). */
 
-import { once } from 'node:events'
 import type { Socket } from 'node:net'
 import { text } from 'node:stream/consumers'
 import { setTimeout as delay } from 'node:timers/promises'
-import { openTunnel, postRequest, sendRequest } from '../../../../base/machine/socket-request.js'
+import { sendRequest } from '../../../../base/machine/http-request.js'
+import { openTunnel, postRequest } from '../../../../base/machine/socket-request.js'
 import type { DialTarget, NetworkClient } from '../protocol.js'
 
 const reconnectMs = 100
@@ -19,7 +19,7 @@ export function connectNetwork(socketPath: string): NetworkClient {
       async function follow(): Promise<void> {
         while (!signal.aborted)
           try {
-            const [response] = await once(await sendRequest(socketPath, { signal }), 'response')
+            const response = await sendRequest({ socketPath, agent: false, signal })
             listener()
             await text(response)
           } catch {

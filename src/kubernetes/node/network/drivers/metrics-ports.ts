@@ -3,9 +3,10 @@
  * each request is relayed to an API server (apiserver/metrics/components.ts), which identifies the component by the source address of the
  * relayed request.
  */
-import { once } from 'node:events'
+
 import { createServer, type IncomingMessage, type ServerResponse } from 'node:http'
 import { pipeline } from 'node:stream/promises'
+import { sendRequest } from '../../../../base/machine/http-request.js'
 import { type MetricsPort, metricsPortSource, metricsPorts } from '../../../../base/pod-route.js'
 import type { Address } from '../protocol.js'
 import type { NamespaceSockets } from './namespace-sockets.js'
@@ -41,13 +42,10 @@ export async function relayScrape(
   }
   const closed = new AbortController()
   response.once('close', () => closed.abort())
-  // Loaded here, because most clusters are never scraped.
-  const { get } = await import('node:https')
   for (const server of apiServers) {
     // The certificate is not verified, because the server is on this machine and the request carries no credentials.
     const options = { ...server, path, localAddress: metricsPortSource(from), family: 4, rejectUnauthorized: false }
-    const request = get({ ...options, agent: false, signal: closed.signal }).on('error', () => {})
-    const [scraped] = (await once(request, 'response').catch(() => [])) as IncomingMessage[]
+    const scraped = await sendRequest({ ...options, protocol: 'https:', agent: false, signal: closed.signal }).catch(() => undefined)
     if (!scraped) continue
     response.writeHead(scraped.statusCode ?? 502, { 'content-type': scraped.headers['content-type'] ?? 'text/plain' })
     return pipeline(scraped, response).catch(() => {})
