@@ -174,6 +174,8 @@ export const packages: Readonly<Record<string, string>> = {
   picomatch: '^src/finders/manifests/gitops/drivers/argo(-set)?[.]ts$',
   fzstd: '^src/kubernetes/images/drivers/tar[.]ts$',
   koffi: '^src/kubernetes/node/(faults/drivers/packet-socket|runtime/drivers/oci/tracer/ptrace)[.]ts$',
+  'cross-spawn': '^src/base/machine/spawn-command[.]ts$',
+  open: '^src/study/dashboard/drivers/browser[.]ts$',
   httpxy: '^src/kubernetes/addons/ingress/drivers/proxy[.]ts$',
   'http-proxy-agent': '^src/kubernetes/images/drivers/connections[.]ts$',
   'https-proxy-agent': '^src/kubernetes/images/drivers/connections[.]ts$',
