@@ -46,7 +46,7 @@ const cmdPlainWord = /^[\w./:@+-]+$/
  * An argument is parsed by cmd.exe, again by a batch file that passes on %*, and then by the program. A quote is doubled, because \"
  * would end the quoted text for cmd.exe: a"b becomes "a""b".
  */
-export const cmdShell: Shell = {
+const cmdShell: Shell = {
   quote: (text) => `"${escapePercent(text.replace(cmdSpecial, doubled))}"`,
   word: (text) => (cmdPlainWord.test(text) ? text : cmdShell.quote(text)),
   setVariable: (name, value) => `set "${name}=${escapePercent(value)}"`,

@@ -7,7 +7,6 @@ import { text } from 'node:stream/consumers'
 import t from 'tap'
 import { findTool } from '../../src/base/machine/host-tools.js'
 import { describeProcess } from '../../src/base/machine/process-table.js'
-import { spawnCommand } from '../../src/base/machine/spawn-command.js'
 import { startProcess } from '../../src/kubernetes/node/runtime/drivers/process/container-process.js'
 import { descendants } from '../../src/kubernetes/node/runtime/drivers/processes.js'
 import { findMarked, killMarked } from '../../src/kubernetes/node/runtime/drivers/stragglers.js'
@@ -56,19 +55,22 @@ t.test("a terminal uses BSD's script, with a pipe as its input", async (t) => {
 t.test('a batch file runs under cmd.exe, with its arguments quoted', async (t) => {
   const dir = t.testdir({ 'npm.cmd': '', 'tool.cmd': '', 'tool.exe': '' })
   const echo = 'printf "%s\\n" "$@"'
-  const { PATH } = process.env
-  Object.assign(process.env, { ComSpec: program(dir, 'cmd', echo), PATH: `;${dir}` })
-  t.teardown(() => Object.assign(process.env, { PATH }))
+  const env = { comspec: program(dir, 'cmd', echo), PATH: dir, PATHEXT: '.exe;.cmd' }
   program(dir, 'tool', echo)
-  imitate(t, 'win32')
-  const run = async (...[name, ...args]: string[]) =>
-    (await text(spawnCommand(name, args, { env: { PATH: dir } }).stdout)).trim().split('\n')
-  const words = await run('npm', 'test', '', 'a b', '"&calc', '%PATH%', 'dir\\', 'x\\"y', '^!|')
+  // cross-spawn reads the platform when it loads.
+  const script = `Object.defineProperty(process, 'platform', { value: 'win32' })
+    const { spawnCommand } = await import('${new URL('../../src/base/machine/spawn-command.js', import.meta.url)}')
+    await spawnCommand(process.argv[1], process.argv.slice(2), { stdio: 'inherit' })`
+  const run = (...words: string[]) =>
+    execFileSync(process.execPath, ['--input-type=module', '-e', script, ...words], { env, encoding: 'utf8', stdio: 'pipe' })
+      .trim()
+      .split('\n')
+  const words = run('npm', 'test', '', 'a b', '"&calc', '%PATH%', 'dir\\', 'x\\"y', '^!|')
   t.same(words.slice(0, -1), ['/d', '/e:on', '/v:off', '/s', '/c'])
-  t.match(words.at(-1), /^"[^ ]*npm\.cmd"? test /)
-  t.equal(words.at(-1).split(' test ')[1], String.raw`"" "a b" """&calc" "%%cd:~,%PATH%%cd:~,%" "dir\\" "x\\""y" "^!|""`)
-  t.same(await run('tool', 'a&b'), ['a&b'], 'an .exe comes first, and needs no shell')
-  t.throws(() => spawnCommand('npm', ['a\nb'], {}), { code: 'InvalidOption' })
+  t.match(words.at(-1), /^""[^ ]*npm\.cmd" "test" /)
+  t.equal(words.at(-1).split(' "test" ')[1], String.raw`"" "a b" """&calc" "%%cd:~,%PATH%%cd:~,%" "dir\\" "x\\""y" "^!|""`)
+  t.same(run('tool', 'a&b'), ['a&b'], 'an .exe comes first, and needs no shell')
+  t.throws(() => run('npm', 'a\nb'), /Cannot run "npm": .*line breaks/)
 })
 
 t.test('a user without a passwd entry', { skip: notLinux }, async (t) => {

@@ -87,7 +87,7 @@ export async function strays(client: Client): Promise<boolean> {
 
 async function run({ program, env, cwd }: Client, args: readonly string[]): Promise<Omit<ClientTrial, 'hasArrived'>> {
   try {
-    const child = spawnCommand(program, args, { env, cwd, stdio: ['ignore', 'pipe', 'pipe'], windowsHide: true })
+    const child = await spawnCommand(program, args, { env, cwd, stdio: ['ignore', 'pipe', 'pipe'], windowsHide: true })
     return { ...(await awaitTrial(program, child, timeoutMs)), hasStarted: child.pid !== undefined }
   } catch (error) {
     return { output: '', failure: messageOf(error), isTimeout: false, hasStarted: false }

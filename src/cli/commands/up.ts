@@ -7,7 +7,8 @@ import { setTimeout as sleep } from 'node:timers/promises'
 import { describeCrashes } from '../../base/crash-report.js'
 import { CodedError, messageOf } from '../../base/errors.js'
 import { CommandGuard, withoutOtherClusters } from '../../base/machine/command-guard.js'
-import { spawnCommand, spawnProblem } from '../../base/machine/spawn-command.js'
+import { spawnProblem } from '../../base/machine/host-tools.js'
+import { spawnCommand } from '../../base/machine/spawn-command.js'
 import { createLogWriter } from '../../base/platform/log-writer.js'
 import { clusterOptions } from '../../cluster/config/cluster-options.js'
 import type { ConfigFile } from '../../cluster/config/config-file.js'
@@ -285,7 +286,7 @@ async function runCommand(options: UpOptions, command: readonly string[]): Promi
     const { argv, variables } = (await guarding)(join(cluster.dataDir, 'kubeconfig'))
     const [program = '', ...args] = argv
     const requestsBefore = await countRequests()
-    const child = spawnCommand(program, args, {
+    const child = await spawnCommand(program, args, {
       stdio: 'inherit',
       env: { ...env, ...variables, TROUPE_CLUSTER: name },
     })

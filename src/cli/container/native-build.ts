@@ -39,7 +39,7 @@ async function download(name: string, version: string, signal: AbortSignal | und
   const directory = mkdtempSync(join(tmpdir(), 'troupe-koffi-'))
   try {
     const settings = ['--prefer-offline', '--fetch-retries=0', '--fetch-timeout=30000', '--no-update-notifier', '--loglevel=error']
-    const npm = spawnCommand('npm', ['pack', `${name}@${version}`, '--pack-destination', directory, ...settings], {
+    const npm = await spawnCommand('npm', ['pack', `${name}@${version}`, '--pack-destination', directory, ...settings], {
       stdio: ['ignore', 'ignore', 'pipe'],
       windowsHide: true,
       signal,

@@ -2,7 +2,7 @@
 import { type ExecFileException, execFile } from 'node:child_process'
 import { promisify } from 'node:util'
 import { defaultKubernetesVersion, minorOf } from '../../base/kubernetes-version.js'
-import { isNotInstalled } from '../../base/machine/spawn-command.js'
+import { isNotInstalled } from '../../base/machine/host-tools.js'
 import { timedOut, timeoutAdvice, trialTimeoutMs } from '../../base/trial-timeout.js'
 import type { Check } from '../../cluster/threads/drivers/runtime-checks.js'
 

@@ -3,7 +3,7 @@ import { spawn } from 'node:child_process'
 import { once } from 'node:events'
 import { Readable } from 'node:stream'
 import { CodedError, messageOf } from '../../base/errors.js'
-import { isNotInstalled } from '../../base/machine/spawn-command.js'
+import { isNotInstalled } from '../../base/machine/host-tools.js'
 import type { ContainerOptions } from '../../cluster/config/cluster-options.js'
 
 export type Engine = ContainerOptions['engine']

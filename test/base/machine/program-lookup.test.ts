@@ -29,7 +29,7 @@ for (const obstacle of ['an unreadable folder', 'a file'])
     await t.rejects(runEngine('podman', ['info']), /it is not installed/)
     await t.rejects(renderChart({ chart: 'x' }, '1.36.0', []), { code: 'FileUnusable', message: /helm is not on the PATH/ })
     t.match(await checkKubectl(), { message: 'it is not on the PATH' })
-    if (obstacle === 'a file') t.throws(() => spawnCommand('make', [], {}), { code: 'CommandFailed', message: /make is not on the PATH/ })
+    if (obstacle === 'a file') await t.rejects(spawnCommand('make', [], {}), { code: 'CommandFailed', message: /make is not on the PATH/ })
     t.match(await startProcess(['operator'], { env: {}, onOutput() {} }).exit, { message: /operator is not on the PATH/ })
 
     writeFileSync(join(dir, 'kubectl'), '#!/bin/sh\necho "$1"', { mode: 0o755 })

@@ -1,23 +1,17 @@
-import { spawn } from 'node:child_process'
+import { once } from 'node:events'
 
 /** An opener that has not failed by then is the browser itself. */
 const failureWindowMs = 1_500
 
-function opener(): readonly [string, ...string[]] {
-  const { BROWSER, WSL_DISTRO_NAME } = process.env
-  if (BROWSER) return [BROWSER]
-  if (process.platform === 'win32' || WSL_DISTRO_NAME) return ['rundll32.exe', 'url.dll,FileProtocolHandler']
-  return [process.platform === 'darwin' ? 'open' : 'xdg-open']
-}
-
 /** Opens a URL with $BROWSER or the system's default browser. Resolves with whether that worked. */
-export function openBrowser(url: string): Promise<boolean> {
-  const [command, ...args] = opener()
-  const child = spawn(command, [...args, url], { stdio: 'ignore', detached: true })
-  child.unref()
-  let timer: NodeJS.Timeout
-  return new Promise<boolean>((resolve) => {
-    timer = setTimeout(() => resolve(true), failureWindowMs)
-    child.once('error', () => resolve(false)).once('exit', (code) => resolve(code === 0))
-  }).finally(() => clearTimeout(timer))
+export async function openBrowser(url: string): Promise<boolean> {
+  const { default: open } = await import('open')
+  const name = process.env['BROWSER']
+  const opener = await open(url, name ? { app: { name } } : {}).catch(() => undefined)
+  if (!opener) return false
+  const waited = new AbortController()
+  const timer = setTimeout(() => waited.abort(), failureWindowMs)
+  if (opener.exitCode === null) await once(opener, 'exit', { signal: waited.signal }).catch(() => {})
+  clearTimeout(timer)
+  return waited.signal.aborted || opener.exitCode === 0
 }

@@ -3,8 +3,9 @@
 import type { Socket } from 'node:net'
 import { CodedError, messageOf } from '../../../../base/errors.js'
 import { CommandGuard, withoutOtherClusters } from '../../../../base/machine/command-guard.js'
+import { spawnProblem } from '../../../../base/machine/host-tools.js'
 import { sendRequest } from '../../../../base/machine/http-request.js'
-import { spawnCommand, spawnProblem } from '../../../../base/machine/spawn-command.js'
+import { spawnCommand } from '../../../../base/machine/spawn-command.js'
 import { type FaultTarget, type ProgramOptions, userAgent } from '../../../../faults/fault-target.js'
 
 export async function httpStatus(url: string, signal: AbortSignal): Promise<number> {
@@ -45,14 +46,14 @@ const killedCode = 128
 const drainMs = 200
 
 /** The program gets its own process group, so that the signal also ends its children. */
-function runCommand(
+async function runCommand(
   [program = '', ...args]: readonly string[],
   { signal, onOutput, closeStdin }: ProgramOptions,
   env: NodeJS.ProcessEnv,
 ): Promise<number> {
+  const hasGroups = process.platform !== 'win32'
+  const child = await spawnCommand(program, args, { stdio: [closeStdin ? 'pipe' : 'ignore', 'pipe', 'pipe'], env, detached: hasGroups })
   return new Promise((resolve, reject) => {
-    const hasGroups = process.platform !== 'win32'
-    const child = spawnCommand(program, args, { stdio: [closeStdin ? 'pipe' : 'ignore', 'pipe', 'pipe'], env, detached: hasGroups })
     const kill = (): void => {
       try {
         if (child.pid) process.kill(hasGroups ? -child.pid : child.pid, 'SIGKILL')
@@ -60,6 +61,7 @@ function runCommand(
         // It has just exited.
       }
     }
+    if (signal.aborted) kill()
     signal.addEventListener('abort', kill, { once: true })
     const streams = [child.stdout, child.stderr] as (Socket | undefined)[]
     for (const name of ['stdout', 'stderr'] as const) child[name]?.setEncoding('utf8').on('data', (text: string) => onOutput(text, name))
