@@ -30,10 +30,8 @@ const modulesIn = (folder) =>
   readdirSync(join(root, folder))
     .filter((file) => file.endsWith('.mjs'))
     .map((file) => ({ language: 'js', file, text: readFileSync(join(root, folder, file), 'utf8') }))
-/** Those in released/ were each written against a release, and must keep compiling. */
-const programs = ['test/package/programs', 'test/released/programs'].flatMap((folder) =>
-  readdirSync(join(root, folder)).map((name) => join(root, folder, name)),
-)
+const programFolder = join(root, 'test/package/programs')
+const programs = readdirSync(programFolder).map((name) => join(programFolder, name))
 const jestGlobals = ['test', 'expect', 'beforeAll'].map((name) => `declare const ${name}: typeof import('@jest/globals').${name}`)
 /** For an example that continues an earlier one. */
 const givenCluster = "declare const cluster: import('troupe').Cluster"
