@@ -60,8 +60,7 @@ export interface Cluster extends TestApi, AsyncDisposable {
   /** The last 100 crashes that no kill or injected fault caused, oldest first. A healthy cluster has none. Also works after stop(). */
   crashes(): ActorCrash[]
   /** Kills an actor and resolves when it is dead, or with false if it was not running. Its supervisor restarts it. Throws 'NoSuchActor'. */
-  // biome-ignore lint/suspicious/noExplicitAny: released programs use the result both as a Promise<boolean> and as a Promise<void>
-  kill(name: string): Promise<any>
+  kill(name: string): Promise<boolean>
   /** Restarts an actor now, even a stopped or degraded one, and resolves when it is ready. Throws 'NoSuchActor'. */
   restart(name: string): Promise<void>
   /** Injects faults and runs chaos plans; see docs/guides/chaos.md. */
@@ -76,9 +75,6 @@ export interface Cluster extends TestApi, AsyncDisposable {
   journal(query?: JournalQuery): AsyncIterable<JournalEntry>
   /** Records the messages between actors until the signal is aborted or the iteration ends. Throws 'NotRunning'. */
   trace(options?: TraceOptions): TraceRecording
-  /** Stops the cluster and removes its directory if it is ephemeral. Idempotent. It ignores an argument that is not a plain object. */
-  // biome-ignore lint/suspicious/noExplicitAny: as a callback, it gets a signal's name, an event or a test context
-  stop(options?: any): Promise<void>
-  /** Stops the cluster and removes its directory if it is temporary. `graceMs` overrides the option `stopGraceMs`. */
+  /** Stops the cluster and removes its directory if it is temporary. Idempotent. `graceMs` overrides the option `stopGraceMs`. */
   stop(options?: { readonly graceMs?: number | undefined }): Promise<void>
 }

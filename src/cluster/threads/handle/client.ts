@@ -3,7 +3,7 @@
 import { apiVersionOf } from '../../../kubernetes/api/meta/object.js'
 import type { ResourceType } from '../../../kubernetes/client/resources.js'
 import type { Connection } from './connection.js'
-import type { AnyRef, Created, ObjectModel, ObjectOf, ObjectRef, OtherFields, ResponseOf, Stored, Unstructured } from './kinds.js'
+import type { AnyRef, ObjectModel, ObjectOf, ObjectRef, ResponseOf, Stored, Unstructured } from './kinds.js'
 import { listAll, listAndWatch, type ObjectEvent } from './list-watch.js'
 import { withApiNames } from './models.js'
 import type { CallOptions, NamespaceOptions, WriteOptions } from './options.js'
@@ -73,10 +73,7 @@ export interface ClusterClient {
    */
   watch<T = never, Type extends string = string>(type: Type, options?: ListOptions): AsyncIterable<ObjectEvent<ObjectOf<Type, T>>>
   /** Creates an object. The result has the type argument's type, or else the object's. */
-  create<T = never, Given extends object = never, Result = Created<Given, T>>(
-    object: Given | OtherFields,
-    options?: WriteOptions,
-  ): Promise<Result>
+  create<T = never, Given extends object = object>(object: Given, options?: WriteOptions): Promise<Stored<Given, T>>
   /** Replaces an object. It fails with a conflict if the object's resourceVersion is out of date. */
   update<T extends Exclude<ObjectRef, string>>(object: T, options?: ObjectOptions & WriteOptions): Promise<T>
   update<T extends ObjectModel>(object: T, options?: ObjectOptions & WriteOptions): Promise<Stored<T>>
@@ -100,8 +97,8 @@ export interface ClusterClient {
   apiVersions(options?: CallOptions): Promise<string[]>
   /** Returns the API server's version. */
   version(options?: CallOptions): Promise<VersionInfo>
-  /** Like `kubectl get --raw`, for any method. Returns parsed JSON, or text. A watch or a followed log is refused. */
-  raw<T = Unstructured[string]>(path: string, options?: RawOptions): Promise<T>
+  /** Like `kubectl get --raw`, for any method. Returns parsed JSON or text, as the type argument's type. A watch or a followed log is refused. */
+  raw<T = unknown>(path: string, options?: RawOptions): Promise<T>
 }
 
 interface Scope {

@@ -71,7 +71,7 @@ export async function createTestApi(
   await apply(manifests, atStart)
   await connection.call('save the initial checkpoint', atStart, (signal) => checkpoints.saveInitial(manifests.length > 0, signal))
   return withCheckedTestApi<TestApi & Pick<Started, 'chaos'>>({
-    apply: async (source, options = {}) => apply(await read(source, options), options),
+    apply: (async (source, options = {}) => apply(await read(source, options), options)) as TestApi['apply'],
     delete: async (source, options = {}) => deleteObjects(connection, await read(source, options), options),
     waitFor: ((ref: AnyRef, condition: WaitCondition<unknown>, options?: Partial<SelectorWaitOptions>) =>
       typeof options?.labelSelector === 'string'

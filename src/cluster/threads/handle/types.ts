@@ -24,11 +24,6 @@ export interface TestApi {
    * type, or else the types of the given objects.
    */
   apply<T = never, Source extends ManifestSource | [] = ManifestSource>(source: Source, options?: ApplyOptions): Promise<Applied<Source, T>>
-  // For wrappers and mocks. TypeScript infers a wrapper's parameters only if all overloads have the same type parameters.
-  apply<_T = never, _Source extends ManifestSource | [] = ManifestSource>(
-    source: ManifestSource,
-    options?: ApplyOptions,
-  ): Promise<Unstructured[]>
   /** Deletes the objects and waits until they are gone. Objects that do not exist are skipped. */
   delete(source: ManifestSource, options?: DeleteManifestOptions): Promise<void>
   /** Returns the chain of causes behind an object, its deletion or one field, and what it waits for. See docs/reference/why.md. */
