@@ -24,7 +24,6 @@ import { signal as abortSignal, anyArray, anyObject, anything, boolean, callback
 import type { ManifestSource } from '../cluster/config/manifest-source.js'
 import { type Exhausted, exhaust } from '../cluster/sim/exhaustive.js'
 import { type OwnScenario, ownScenario } from '../cluster/sim/own-scenario.js'
-import type { ScenarioContext } from '../cluster/sim/public-context.js'
 import { directedPoints, executeRun, type RunSpec, type RunResult as Simulated } from '../cluster/sim/run.js'
 import { scenarioOf } from '../cluster/sim/scenarios/catalog.js'
 import type { Scenario } from '../cluster/sim/scenarios/scenario.js'
@@ -70,9 +69,10 @@ export type { Crash, ExpectedCrash } from '../cluster/sim/crash-watch.js'
 export type { Exhausted } from '../cluster/sim/exhaustive.js'
 export type { CachedReader, OwnController, Reconcile, ReconcileRequest, ReconcileResult } from '../cluster/sim/own-controller.js'
 export type { OwnScenario } from '../cluster/sim/own-scenario.js'
-export { manifestReportHtml as htmlReport, manifestReportHtml } from '../finders/manifests/report/html.js'
-export { manifestReportJunit as junitReport, manifestReportJunit } from '../finders/manifests/report/junit.js'
-export { type ManifestReportOptions, manifestReportText as textReport, manifestReportText } from '../finders/manifests/report/text.js'
+export type { OwnScenarioContext as ScenarioContext } from '../cluster/sim/scenario-context.js'
+export { manifestReportHtml as htmlReport } from '../finders/manifests/report/html.js'
+export { manifestReportJunit as junitReport } from '../finders/manifests/report/junit.js'
+export { type ManifestReportOptions, manifestReportText as textReport } from '../finders/manifests/report/text.js'
 export type {
   AcceptedManifestFinding,
   ManifestApplication,
@@ -81,10 +81,7 @@ export type {
   PodTimeline,
   SourceLocation,
 } from '../finders/manifests/types.js'
-export type { CheckManifestsOptions, ManifestResult, ManifestSource, ScenarioContext }
-
-/** @deprecated Use ScenarioContext. */
-export type Stagehand = ScenarioContext
+export type { CheckManifestsOptions, ManifestResult, ManifestSource }
 
 /** A scenario object, the name of a built-in scenario, or the URL of a scenario module. Only a module runs on all cores. */
 export type AnyScenario = OwnScenario | string | URL

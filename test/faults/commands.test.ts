@@ -54,7 +54,7 @@ t.test('a directed search accepts a bound volume, whose claim has another uid in
     const volumes = resourceType('v1', 'persistentvolumes', 'PersistentVolume', false)
     const claims = resourceType('v1', 'persistentvolumeclaims', 'PersistentVolumeClaim')
     const [size, common] = [{ storage: '1Gi' }, { storageClassName: 'manual', accessModes: ['ReadWriteOnce'] }]
-    export const scenario = { name: 'bind', cast: 'cluster', nodes: 1, async play({ client, until }) {
+    export const scenario = { name: 'bind', topology: 'cluster', nodes: 1, async run({ client, until }) {
       const create = (type, metadata, spec) => until('created', () =>
         client.create(type, { apiVersion: 'v1', kind: type.kind, metadata, spec }).then(() => true, (error) => error.status?.reason === 'AlreadyExists'))
       await create(volumes, { name: 'disk' }, { ...common, capacity: size, hostPath: { path: '/data' } })

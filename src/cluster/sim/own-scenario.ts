@@ -3,7 +3,6 @@
  * validated before anything starts. See docs/guides/simulate.md.
  */
 
-import { defined } from '../../base/assert.js'
 import { CodedError, messageOf } from '../../base/errors.js'
 import { isKubernetesVersion, kubernetesVersions } from '../../base/kubernetes-version.js'
 import { isRecord } from '../../base/records.js'
@@ -29,8 +28,7 @@ import { type RejectionScope, reportingTimers } from './own-actor.js'
 import { type OwnController, ownControllerActor } from './own-controller.js'
 import { countEvaluations } from './own-invariant.js'
 import { awaitControllers, reportControllers } from './own-progress.js'
-import type { ScenarioContext } from './public-context.js'
-import type { ScenarioContext as FullScenarioContext } from './scenario-context.js'
+import type { OwnScenarioContext, ScenarioContext } from './scenario-context.js'
 import { runChecked } from './scenarios/checkers.js'
 import type { Scenario } from './scenarios/scenario.js'
 import { checkOptionNames, withCheckedOptionNames } from './user-client.js'
@@ -41,8 +39,6 @@ export interface OwnScenario {
   readonly name?: string
   /** 'api' (default) starts the store and an API server. 'cluster' adds the built-in controllers, the scheduler and nodes. */
   readonly topology?: 'api' | 'cluster'
-  /** @deprecated Use `topology`. */
-  readonly cast?: 'api' | 'cluster'
   /** Number of nodes when `topology` is 'cluster'. Default 1. They are in zone-a, zone-b and zone-c in turn. */
   readonly nodes?: number
   /** Number of store replicas. Default 3. */
@@ -51,10 +47,8 @@ export interface OwnScenario {
   readonly kubernetesVersion?: string
   /** Your controllers, keyed by actor name. */
   readonly controllers?: Readonly<Record<string, OwnController>>
-  /** The workload, which is required. Any request can fail, and a request with no response may still have taken effect. */
-  readonly run?: (sim: ScenarioContext) => Promise<void>
-  /** @deprecated Use `run`. */
-  readonly play?: (sim: ScenarioContext) => Promise<void>
+  /** The workload. Any request can fail, and a request with no response may still have taken effect. */
+  readonly run: (sim: OwnScenarioContext) => Promise<void>
   /** Checks the final state. Receives every object and returns one message per problem. */
   readonly finally?: (objects: readonly KubeObject[]) => readonly string[]
   /** Extra invariants to check throughout the run. */
@@ -71,13 +65,11 @@ const positiveInteger = integer(1, Number.POSITIVE_INFINITY, 'a positive integer
 const scenarioSchema = object({
   name: anything,
   topology: oneOf('api', 'cluster'),
-  cast: oneOf('api', 'cluster'),
   nodes: positiveInteger,
   replicas: positiveInteger,
   kubernetesVersion: custom(`one of ${JSON.stringify(kubernetesVersions)}`, isKubernetesVersion),
   controllers: anything,
   run: anything,
-  play: anything,
   finally: callback,
   invariants: anything,
   mask: orOff(object({ kinds: anything, paths: anything })),
@@ -86,23 +78,18 @@ const scenarioSchema = object({
 } satisfies Record<keyof OwnScenario, Schema<unknown>>)
 const controllerSchema = object({ watches: anything, owns: anything, reads: anything, reconcile: anything })
 
-/** The deprecated fields, each with its replacement. */
-const deprecatedFields = { play: 'run', cast: 'topology' } as const
-
 const unscoped: RejectionScope = () => (run) => run()
 
 /** Validates a user's definition and converts it to a Scenario. Throws 'InvalidScenario', with `where` in the message. */
 export function ownScenario(value: unknown, where = 'the scenario', rejectionScope = unscoped): Scenario {
   const own = check(value, where)
-  const { name = 'own', nodes = 1, replicas = 3, controllers = {}, invariants = [], mask, faultsMs = 5_000 } = own
-  const workloadField = own.play ? 'play' : 'run'
-  const workload = defined(own[workloadField], 'a checked scenario has a workload')
+  const { name = 'own', run: workload, nodes = 1, replicas = 3, controllers = {}, invariants = [], mask, faultsMs = 5_000 } = own
   const allInvariants = own.finally ? [...invariants, finalCheck(own.finally)] : invariants
   const endMask: EndStateMask = mask ? { kinds: mask.kinds ?? [], paths: mask.paths ?? [] } : {}
   return {
     name,
     description: `${Object.keys(controllers).join(', ') || 'no controllers'}, ${where}`,
-    topology: own.cast ?? own.topology ?? 'api',
+    topology: own.topology ?? 'api',
     nodes,
     replicas,
     settings: () => ({ nodes, replicas, kubernetesVersion: own.kubernetesVersion, hasMetrics: true }),
@@ -115,8 +102,8 @@ export function ownScenario(value: unknown, where = 'the scenario', rejectionSco
     expectedCrashes: own.expectedCrashes,
     async run(sim, options) {
       const { signal, crash } = sim.context
-      const scope = reportingTimers(rejectionScope, `${workloadField}()`, options.reporter.unchecked)
-      const enter = scope(signal, (cause) => crash(new Error(`Unhandled rejection in ${workloadField}(): ${messageOf(cause)}`, { cause })))
+      const scope = reportingTimers(rejectionScope, 'run()', options.reporter.unchecked)
+      const enter = scope(signal, (cause) => crash(new Error(`Unhandled rejection in run(): ${messageOf(cause)}`, { cause })))
       const names = Object.keys(controllers)
       const counted = allInvariants.map(countEvaluations)
       await runChecked(sim, options, {
@@ -134,7 +121,7 @@ export function ownScenario(value: unknown, where = 'the scenario', rejectionSco
 }
 
 /** The context for a user's `run`, whose calls refuse unknown options and fields, and add the API's warnings to the result. */
-function userContextOf(sim: FullScenarioContext): ScenarioContext {
+function userContextOf(sim: ScenarioContext): OwnScenarioContext {
   const { context, faultTarget, warn } = sim
   const { transport } = faultTarget
   const client = createClient({ transport, clock: context.clock, userAgent: 'scenario', fieldValidation: 'Strict', onWarning: warn })
@@ -174,8 +161,7 @@ function finalCheck(findProblems: (objects: readonly KubeObject[]) => readonly s
 
 function describeProblem(problem: Problem, parent = formatPath(problem.path.slice(0, -1))): string {
   if (problem.type !== 'unknown-field') return `${formatPath(problem.path)} ${problem.message}, got ${JSON.stringify(problem.value)}`
-  const valid = problem.known.filter((field) => !(field in deprecatedFields))
-  return `unknown field "${problem.name}"${parent && ` of ${parent}`}; valid fields: ${valid.join(', ')}`
+  return `unknown field "${problem.name}"${parent && ` of ${parent}`}; valid fields: ${problem.known.join(', ')}`
 }
 
 function check(scenario: unknown, where: string): OwnScenario {
@@ -184,11 +170,7 @@ function check(scenario: unknown, where: string): OwnScenario {
   }
   if (!isRecord(scenario)) return refuse('it must be an object with a function `run`')
   parse(scenarioSchema, scenario, (problem) => refuse(describeProblem(problem)))
-  for (const [old, field] of Object.entries(deprecatedFields))
-    if (scenario[old] !== undefined && Object.hasOwn(scenario, field) && scenario[field] !== undefined)
-      refuse(`it sets both \`${field}\` and its deprecated name \`${old}\``)
-  if (typeof (scenario['play'] ?? scenario['run']) !== 'function')
-    refuse(`it must have a function \`${scenario['play'] === undefined ? 'run' : 'play'}(sim)\` that runs the workload`)
+  if (typeof scenario['run'] !== 'function') refuse('it must have a function `run(sim)` that runs the workload')
   for (const [name, controller] of Object.entries((scenario['controllers'] ?? {}) as Record<string, Partial<OwnController> | null>)) {
     const at = `controllers["${name}"]`
     if (!/^[a-z0-9]([-a-z0-9]*[a-z0-9])?$/.test(name) || name === 'cluster')
@@ -202,5 +184,5 @@ function check(scenario: unknown, where: string): OwnScenario {
         `${at} must set \`watches\`, and any \`owns\` or \`reads\`, to resource types such as resourceType('v1', 'configmaps', 'ConfigMap')`,
       )
   }
-  return scenario as OwnScenario
+  return scenario as unknown as OwnScenario
 }

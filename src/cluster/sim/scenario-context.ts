@@ -1,8 +1,10 @@
 /** The API that a scenario uses: an administrator's client, fault injection, and waiting in virtual time. */
 
 import { defined } from '../../base/assert.js'
-import { sleep } from '../../base/clock.js'
+import { type Clock, sleep } from '../../base/clock.js'
 import { CodedError, messageOf } from '../../base/errors.js'
+import type { Logger } from '../../base/log.js'
+import type { Random } from '../../base/random.js'
 import { explainWithComponents } from '../../faults/explain.js'
 import type { FaultTarget } from '../../faults/fault-target.js'
 import { describeViolation, type Violation } from '../../faults/verdicts/invariants/violation.js'
@@ -32,19 +34,46 @@ import type { SimHost } from './host.js'
 import type { RaftInspector, StoreInspector } from './raft-probe.js'
 
 /** The handle through which a scenario controls the simulated cluster. */
-export interface ScenarioContext {
-  /** The scenario's own actor context, with the virtual clock and seeded random numbers. */
-  readonly context: Context
+export interface OwnScenarioContext {
+  /** The scenario's time and randomness. A run replays only if it takes both from here. */
+  readonly context: {
+    /** Virtual time and timers. */
+    readonly clock: Clock
+    /** Random numbers that follow from the run's seed. */
+    readonly random: Random
+    /** Writes to the run's log. */
+    readonly log: Logger
+    /** Aborted when the run ends. */
+    readonly signal: AbortSignal
+  }
   /** Reads and writes API objects as an administrator. */
   readonly client: Client
-  /** The root of the cluster's supervision tree. */
-  readonly supervisor: Supervisor
   /** The names of the store's replicas. */
   readonly replicas: readonly string[]
+  /** Adds to the result's `warnings`. */
+  warn(text: string): void
+  /** Simulates a power failure: the replicas crash and lose some or all of their unsynced data. */
+  powerCut(names: readonly string[]): void
+  /** Crashes an actor. Throws 'NoSuchActor'. */
+  kill(name: string): void
+  /** Waits for the store to have a leader and returns its name. */
+  leader(): Promise<string>
+  /** Explains why an object such as 'pod/web-abc' exists, was deleted or has a field's value. */
+  why(object: string, options?: WhyOptions): Promise<Explanation>
+  /** Like cluster.settled(), and it includes your controllers. After 120 virtual seconds it rejects, naming who is busy. */
+  settled(): Promise<Settled>
+  /** Polls until `check` returns true, retrying if it throws. After 120 virtual seconds it rejects, quoting `what`. */
+  until(what: string, check: () => Promise<boolean>): Promise<void>
+}
+
+/** Troupe's built-in scenarios also reach into the cluster's actors. */
+export interface ScenarioContext extends OwnScenarioContext {
+  /** The context of the scenario's own actor. */
+  readonly context: Context
+  /** The root of the cluster's supervision tree. */
+  readonly supervisor: Supervisor
   /** The target for chaos plans and individual faults. */
   readonly faultTarget: FaultTarget
-  /** @deprecated Use `faultTarget`. */
-  readonly stage: FaultTarget
   /** Diagnostics about the actors, such as pending calls and deadlocks. */
   readonly insight: HostDiagnostics
   /** Starts an extra actor that runs until the simulation ends. */
@@ -58,26 +87,12 @@ export interface ScenarioContext {
   violated(violation: Violation, actor?: string): void
   /** Records in the trace a fault that the scenario causes by its own means. */
   recordFault(actor: string, detail: string): void
-  /** Adds to the result's `warnings`. */
-  warn(text: string): void
   /** Observes the replicas' Raft state and proposes membership changes. */
   readonly raft: Pick<RaftInspector, 'onView' | 'change'>
-  /** The replicas' disks and commits, for Troupe's own scenarios. */
+  /** The replicas' disks and commits. */
   readonly store: StoreInspector & Pick<SimulatedPorts, 'disk'>
-  /** Simulates a power failure: the replicas crash and lose some or all of their unsynced data. */
-  powerCut(names: readonly string[]): void
-  /** Crashes an actor. Throws 'NoSuchActor'. */
-  kill(name: string): void
-  /** Waits for the store to have a leader and returns its name. */
-  leader(): Promise<string>
-  /** Explains why an object such as 'pod/web-abc' exists, was deleted or has a field's value. */
-  why(object: string, options?: WhyOptions): Promise<Explanation>
   /** The history behind `why`. Reading it sends no message, so it does not change the run. */
   readonly causes: CauseHistory
-  /** Like cluster.settled(), and it includes your controllers. After 120 virtual seconds it rejects, naming who is busy. */
-  settled(): Promise<Settled>
-  /** Polls until `check` returns true, retrying if it throws. After 120 virtual seconds it rejects, quoting `what`. */
-  until(what: string, check: () => Promise<boolean>): Promise<void>
 }
 
 /** The timeout of `until`, in virtual time. It is far longer than any recovery. */
@@ -147,7 +162,6 @@ export async function createScenarioContext(
     context,
     replicas,
     faultTarget,
-    stage: faultTarget,
     client,
     why: (object, options) =>
       explainWithComponents(faultTarget.components, options?.timeoutMs, (limit) =>

@@ -175,15 +175,11 @@ t.test('invalid scenarios, targets and points are rejected', async (t) => {
   await t.rejects(simulate(inTwoSteps(true), { strategy: 'directed:999' }), { code: 'InvalidOption' })
   for (const [scenario, message] of [
     [{}, /`run\(sim\)`/],
-    [{ play: 1 }, /play/],
     [{ run: 1 }, /`run\(sim\)`/],
     [{ run() {}, topology: 'none' }, /topology must be/],
-    [{ run() {}, play() {} }, /both `run` and its deprecated name `play`/],
-    [{ run() {}, topology: 'api', cast: 'api' }, /both `topology` and its deprecated name `cast`/],
-    [{ play() {}, cost: 1 }, /"cost"/],
-    [{ play() {}, cast: 'none' }, /cast/],
-    [{ play() {}, controllers: { a: {} } }, /reconcile/],
-    [{ play() {}, controllers: { a: { reconcile() {} } } }, /watches/],
+    [{ run() {}, cost: 1 }, /"cost"/],
+    [{ run() {}, controllers: { a: {} } }, /reconcile/],
+    [{ run() {}, controllers: { a: { reconcile() {} } } }, /watches/],
   ] as const)
     await t.rejects(simulate(scenario as unknown as OwnScenario), { code: 'InvalidScenario', message })
   let calls = 0

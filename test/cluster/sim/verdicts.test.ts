@@ -35,22 +35,11 @@ t.test('a bug in a controller or a scenario fails the run', { timeout }, async (
     [/^mine crashed: detached\n {2}TypeError/, detached(new TypeError('detached'))],
     [/^mine crashed: detached\n {2}No entry of expectedCrashes/, detached(new Error('detached')), { expectedCrashes: [] }],
     [/^Unhandled rejection in run\(\): detached/, nothing, { run: detached(new Error('detached')) }],
-    [/^Unhandled rejection in play\(\): detached/, nothing, { run: undefined, play: detached(new Error('detached')) }],
     [/reading 'length'.*\n {2}TypeError/, nothing, { invariants: [broken] }],
     [/finally\(\) must return a list/, nothing, { finally: nothing }],
     [/first; second/, nothing, { finally: () => ['first', 'second'] }],
   ])
     t.match(await run(reconcile, more), { outcome: 'failed', message }, String(message))
-})
-
-t.test('the deprecated names play, cast and stage give the same run as run, topology and faultTarget', { timeout }, async (t) => {
-  const roles = []
-  const listRoles = (field) => async (sim) => void roles.push([...new Set(sim[field].actors().map(({ role }) => role))])
-  const current = await simulate({ replicas: 1, topology: 'cluster', run: listRoles('faultTarget') }, { plan })
-  const deprecated = await simulate({ replicas: 1, cast: 'cluster', play: listRoles('stage') }, { plan })
-  t.same([current.outcome, deprecated.outcome, deprecated.hash], ['passed', 'passed', current.hash])
-  t.ok(roles[0].includes('kubelet'))
-  t.same(roles[1], roles[0])
 })
 
 t.test("settled() waits for the cluster and for a user's controller, and names one that never finishes", { timeout }, async (t) => {

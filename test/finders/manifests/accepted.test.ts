@@ -1,7 +1,7 @@
 /** An entry of the accepted findings accepts one problem, and keeps accepting it after harmless edits. */
 import { join } from 'node:path'
 import t from 'tap'
-import { checkManifests, manifestReportText } from '../../../src/library/sim.js'
+import { checkManifests, textReport } from '../../../src/library/sim.js'
 import { rehearse } from './rehearse.js'
 
 t.setTimeout(290_000)
@@ -65,7 +65,7 @@ t.test('an id of 0.5.0 accepts the only finding that has it, and otherwise none'
   const two = withRoutes({ 'old.test': 81, 'shop.test': 82 })
   const result = await check(two, older)
   t.strictSame([result.outcome, result.accepted[0].replacements], ['failed', idsOf(result)])
-  const printed = JSON.parse(`[${/^Ambiguous entry: .*?: (\{.*)$/m.exec(manifestReportText(result))[1]}]`)
+  const printed = JSON.parse(`[${/^Ambiguous entry: .*?: (\{.*)$/m.exec(textReport(result))[1]}]`)
   t.strictSame(printed, idsOf(result).map(entry))
   t.equal((await check(two, ...idsOf(result))).outcome, 'passed')
 })

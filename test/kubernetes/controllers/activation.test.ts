@@ -20,7 +20,14 @@ const workers = (node) => (node.type === 'worker' ? [node] : node.children.flatM
 const info = (hand, name) => workers(hand.supervisor.tree()).find((one) => one.name === name)
 const untilDormant = (hand, name) => hand.until(`${name} is dormant`, async () => info(hand, name).dormant === true)
 const lag = (hand, actor, lagMs) =>
-  hand.stage.faults.fault('apiserver', { id: 'lag', layer: 'api', type: 'lagging', requests: { actor: [actor] }, lagMs, scope: 'allowed' })
+  hand.faultTarget.faults.fault('apiserver', {
+    id: 'lag',
+    layer: 'api',
+    type: 'lagging',
+    requests: { actor: [actor] },
+    lagMs,
+    scope: 'allowed',
+  })
 
 // Nothing holds this controller active, so each change has to wake it: the hardest case.
 const publisher = 'root-ca-certificate-publisher-controller'
@@ -46,7 +53,7 @@ for (const [title, trouble] of Object.entries(troubles))
         await trouble(hand)
         await remove(api.configMaps, 'kube-root-ca.crt')
         await settled(api.configMaps, 'kube-root-ca.crt', `restored at ${offsetMs} ms`, ({ metadata }) => metadata.uid !== uid)
-        await hand.stage.faults.heal('apiserver', 'lag')
+        await hand.faultTarget.faults.heal('apiserver', 'lag')
       }
     }
     await playScenarios(title, [race], 0)
@@ -86,10 +93,10 @@ await playTests(t, 'activation', {
     t.match(info(hand, 'cronjob-controller'), { state: 'running', incarnation: 2, restarts: 1, lastExit: { type: 'killed' } })
   },
   'a fault activates a controller and keeps it active': async (t, { hand }) => {
-    await hand.stage.faults.fault('daemonset-controller', { id: 'slow', layer: 'actor', type: 'slow', perMessageMs: 1 })
+    await hand.faultTarget.faults.fault('daemonset-controller', { id: 'slow', layer: 'actor', type: 'slow', perMessageMs: 1 })
     await sleep(hand.context.clock, 3 * idleCheckMs)
     t.notOk(info(hand, 'daemonset-controller').dormant)
-    t.ok((await hand.stage.faults.heal('daemonset-controller', 'slow')) > 0)
+    t.ok((await hand.faultTarget.faults.heal('daemonset-controller', 'slow')) > 0)
     await untilDormant(hand, 'daemonset-controller')
   },
   'what a deleted object left behind while the activator was down is cleaned up': async (t, { hand, create, remove, gone }) => {

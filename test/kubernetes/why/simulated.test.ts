@@ -66,7 +66,7 @@ const { message } = await simulate({ seed: process.env.TROUPE_SEED ?? '1', turn:
     await create(pods, { ...podOf('backend'), metadata: { name: 'backend', labels: { app: 'backend' } } })
     await settled(pods, 'backend', 'runs', ({ status }) => status.phase === 'Running')
     const requests = { actor: ['endpoint*'], resource: ['endpoints', 'endpointslices'] }
-    await sim.stage.faults.fault('apiserver', { id: 'lag', layer: 'api', type: 'lagging', requests, lagMs: 2_000, scope: 'allowed' })
+    await sim.faultTarget.faults.fault('apiserver', { id: 'lag', layer: 'api', type: 'lagging', requests, lagMs: 2_000, scope: 'allowed' })
     await create(services, { metadata: { name: 'backend' }, spec: { selector: { app: 'backend' }, ports: [{ port: 80 }] } })
     const slice = async () => (await client.list(endpointSlices, { labelSelector: 'kubernetes.io/service-name=backend' })).items[0]
     await settled(endpoints, 'backend', 'has the pod', ({ subsets }) => Boolean(subsets))
@@ -77,7 +77,7 @@ const { message } = await simulate({ seed: process.env.TROUPE_SEED ?? '1', turn:
     const relabelled = `${user}: patched Pod backend: metadata.labels.app`
     t.equal((await why('ep/backend', { field: 'subsets' }))[0], relabelled)
     t.equal((await why(`endpointslice/${(await slice()).metadata.name}`, { field: 'endpoints' }))[0], relabelled)
-    await sim.stage.faults.heal('apiserver', 'lag')
+    await sim.faultTarget.faults.heal('apiserver', 'lag')
     await remove(pods, 'backend')
     await gone(pods, 'backend')
   })

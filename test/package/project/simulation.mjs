@@ -1,5 +1,5 @@
 import { configMaps } from 'troupe/sim'
 
-export async function play({ client }) {
+export async function run({ client }) {
   await client.list(configMaps)
 }

@@ -18,7 +18,7 @@ const findingsOpen = 3
 
 /** Formats the result of checkManifests() as an HTML page. */
 export function manifestReportHtml(result: ManifestResult, options: ManifestReportOptions = {}): string {
-  checkReportOptions('manifestReportHtml()', options)
+  checkReportOptions('htmlReport()', options)
   const { outcome, findings, timelines, seeds } = result
   const failing = findings.filter(isOpen)
   const accepted = findings.filter((finding) => finding.accepted !== undefined)

@@ -16,7 +16,7 @@ export interface ManifestReportOptions {
   readonly replayHint?: string | undefined
 }
 
-/** Throws 'InvalidOption' for an unknown option. `call` is such as 'manifestReportText()'. */
+/** Throws 'InvalidOption' for an unknown option. `call` is such as 'textReport()'. */
 export const checkReportOptions = (call: string, options: ManifestReportOptions): void =>
   refuseUnknownOptions(call, options, ['replayOf', 'replayHint'])
 
@@ -29,7 +29,7 @@ const labelWidth = 'Remedy: '.length
 
 /** Formats the result of checkManifests() as text. */
 export function manifestReportText(result: ManifestResult, options: ManifestReportOptions = {}): string {
-  checkReportOptions('manifestReportText()', options)
+  checkReportOptions('textReport()', options)
   const { findings, outcome } = result
   const blocks = findings.filter(isOpen).flatMap((finding) => [...findingLines(finding, options), ''])
   const rest = [

@@ -26,7 +26,7 @@ async function load(file: string): Promise<Scenario> {
   const exports = await importUserModule(file)
   const system = reloadableSystem(exports, () => importUserModule(file, { fresh: true }))
   if (system) return systemScenario(system, scopeOf(system))
-  const exported = exports['scenario'] ?? exports['default'] ?? ('run' in exports || 'play' in exports ? { ...exports } : undefined)
+  const exported = exports['scenario'] ?? exports['default'] ?? ('run' in exports ? { ...exports } : undefined)
   if (exported === undefined) {
     const names = Object.keys(exports).join(', ') || 'nothing'
     throw new CodedError('InvalidScenario', `Cannot run ${file}: it must export \`scenario\` or \`run\`, but exports ${names}`)
