@@ -13,7 +13,7 @@ const columns = {
   HEAP: ({ heapBytes }) => megabytes(heapBytes),
   CPU: ({ load }) => (load === undefined ? '-' : `${(load * 100).toFixed(1)}%`),
   'LAST EXIT': ({ lastExit }) => lastExit ?? '-',
-  NOTES: ({ dormant, problems }) => (dormant ? 'dormant' : (problems?.join('; ') ?? '-')),
+  NOTES: ({ problems }) => problems?.join('; ') ?? '-',
 } satisfies Record<string, (actor: ActorInfo) => string>
 type Column = keyof typeof columns
 
@@ -30,7 +30,7 @@ export function fullTable(actors: readonly ActorInfo[]): string {
 
 /** No line is longer than `width`. Exits and problems are printed below their actor. Dormant actors are counted, unless `all` is set. */
 export function terminalTable(actors: readonly ActorInfo[], width: number, all: boolean): string {
-  const shown = actors.filter((actor) => all || !actor.dormant || actor.restarts > 0)
+  const shown = actors.filter((actor) => all || actor.state !== 'dormant' || actor.restarts > 0)
   const [header = '', ...rows] = fittingRows(shown, width)
   const folded = actors.length - shown.length
   return [
@@ -44,12 +44,11 @@ export function terminalTable(actors: readonly ActorInfo[], width: number, all: 
 }
 
 function fittingRows(actors: readonly ActorInfo[], width: number): string[] {
-  const cell = (actor: ActorInfo, column: Column) => (column === 'STATE' && actor.dormant ? 'dormant' : columns[column](actor))
   for (let dropped = 0; ; dropped++) {
     const kept = allColumns.filter((column) => ![...optional.slice(0, dropped), 'LAST EXIT', 'NOTES'].includes(column))
     const lines = table(
       kept,
-      actors.map((actor) => kept.map((column) => cell(actor, column))),
+      actors.map((actor) => kept.map((column) => columns[column](actor))),
     ).split('\n')
     if (dropped === optional.length || lines.every((line) => line.length <= width)) return lines.map((line) => line.slice(0, width))
   }

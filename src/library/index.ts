@@ -18,7 +18,7 @@ export type { ManifestSource } from '../cluster/config/manifest-source.js'
 export type { ClusterErrorCode } from '../cluster/config/options.js'
 export type { ClusterRuntime, RuntimeName, RuntimePreference } from '../cluster/config/runtime-preference.js'
 export { createCluster } from '../cluster/threads/cluster.js'
-export type { ActorInfo } from '../cluster/threads/handle/actor-info.js'
+export type { ActorInfo, ActorState } from '../cluster/threads/handle/actor-info.js'
 export type { ApplyOptions, DeleteManifestOptions } from '../cluster/threads/handle/apply.js'
 export type { ChaosRun, ClusterChaos, InjectedFault } from '../cluster/threads/handle/chaos.js'
 export type {

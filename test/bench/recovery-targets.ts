@@ -6,6 +6,7 @@
  * On a busy machine, run `chrt -r 10 node dist/test/bench/recovery-targets.js`.
  */
 import { setTimeout as pause } from 'node:timers/promises'
+import { isUp } from '../../src/cluster/threads/handle/actor-info.js'
 import { type Cluster, type ClusterEvent, type ClusterOptions, createCluster } from '../../src/library/index.js'
 import { accessOf, ask, connect } from './client.js'
 import { report } from './report.js'
@@ -40,7 +41,7 @@ function follow(cluster: Cluster) {
 
 /** Waits until all actors are running, then briefly for the cluster to settle. */
 async function settled(cluster: Cluster): Promise<void> {
-  while (!(await cluster.actors()).every(({ state }) => state === 'running')) await pause(20)
+  while (!(await cluster.actors()).every(({ state }) => isUp(state))) await pause(20)
   await pause(1_500)
 }
 

@@ -3,6 +3,7 @@
  * the next acknowledged write, and for the API server the time to the next response, both over HTTPS. The cluster recovers fully between
  * kills.
  */
+import { isUp } from '../../src/cluster/threads/handle/actor-info.js'
 import { type Cluster, createCluster } from '../../src/library/index.js'
 import { type Access, accessOf, ask, type Connection, connect } from './client.js'
 import { report } from './report.js'
@@ -89,7 +90,7 @@ async function nextRunning(cluster: Cluster, name: string): Promise<number> {
 
 /** Waits until all actors are running, the store has a leader, and a write is acknowledged. */
 async function settled(cluster: Cluster, access: Access): Promise<void> {
-  await until('all actors', async () => (await cluster.actors()).every(({ state }) => state === 'running') || undefined)
+  await until('all actors', async () => (await cluster.actors()).every(({ state }) => isUp(state)) || undefined)
   await withRole(cluster, 'leader')
   await until('a write', () => once(access, (to) => ask(to, 'POST', path, { ...config, metadata: { name: `settled-${written++}` } })))
 }

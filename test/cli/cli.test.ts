@@ -90,7 +90,7 @@ t.test('up -d runs a cluster in the background', async (t) => {
     t.match(header, /^ACTOR +ROLE +SUPERVISOR +STATE +INCARNATION +RESTARTS +MAILBOX +HEAP +CPU +LAST EXIT +NOTES$/)
     for (const actor of ['store-1', 'store-2', 'store-3', 'apiserver', 'scheduler', 'kubelet-node-1', 'proxy-node-1'])
       t.ok(
-        lines.some((line) => new RegExp(`^${actor} .* running +1 +0 `).test(line)),
+        lines.some((line) => new RegExp(`^${actor} .* ${actor === 'proxy-node-1' ? 'dormant' : 'running'} +1 +0 `).test(line)),
         actor,
       )
     t.equal((JSON.parse((await command('ps', ...name, '--json')).stdout) as unknown[]).length, lines.length)

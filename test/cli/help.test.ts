@@ -137,8 +137,8 @@ const actor = (name, more = {}) => ({
 const actors = [
   actor('store-1', { role: 'store', incarnation: 2, restarts: 1, lastExit: 'killed' }),
   actor('validatingadmissionpolicy-status-controller', { problems: [`${'the informer is stuck '.repeat(9)}${'x'.repeat(200)} end`] }),
-  actor('job-controller', { dormant: true }),
-  actor('ttl-controller', { dormant: true, restarts: 1 }),
+  actor('job-controller', { state: 'dormant' }),
+  actor('ttl-controller', { state: 'dormant', restarts: 1 }),
 ]
 
 t.test('ps fits a terminal of any width, and hides only dormant actors that never restarted', async (t) => {

@@ -15,7 +15,7 @@ export async function runOnCluster([program, ...args]: string[], { runtime, dire
     }
   })()
   const killOne = async () => {
-    const active = (await cluster.actors()).filter(({ state, dormant }) => state === 'running' && !dormant)
+    const active = (await cluster.actors()).filter(({ state }) => state === 'running')
     await cluster.kill(active[randomInt(active.length)].name)
   }
   const killer = killEverySeconds ? setInterval(() => killOne().catch(console.error), killEverySeconds * 1000) : undefined

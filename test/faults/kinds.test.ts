@@ -6,6 +6,7 @@ import type { IncomingMessage } from 'node:http'
 import { request } from 'node:https'
 import t, { type Test } from 'tap'
 import { internals } from '../../src/cluster/threads/cluster.js'
+import { isUp } from '../../src/cluster/threads/handle/actor-info.js'
 import { faultTypes as allTypes, type FaultType, faultCatalog } from '../../src/faults/catalog.js'
 import type { Cluster } from '../../src/library/index.js'
 import { type Answer, type Api, apiOf, startCluster, until } from '../support/cluster.js'
@@ -326,7 +327,7 @@ t.test('every fault type works on live threads', async (t) => {
   const runsAgain = async (name: string, after: number) =>
     void (await until(`${name} runs again`, async () => {
       const now = await actor(name)
-      return now?.state === 'running' && now.incarnation > after
+      return isUp(now?.state) && now.incarnation > after
     }))
   const benchOf = (t: Test): Bench => ({
     t,

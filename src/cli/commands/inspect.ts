@@ -65,7 +65,7 @@ export async function status({ name, json = false, check }: InspectOptions): Pro
             ]
           : []),
         `Process      ${pid}, up ${Math.round(Math.max(0, Date.now() - startedAt) / 1000)} s`,
-        `Actors       ${actors.running} of ${actors.total} running, ${actors.restarts} restarts, ${actors.dormant ?? 0} dormant`,
+        `Actors       ${actors.total} in all, ${actors.running} running, ${actors.dormant} dormant, ${actors.restarts} restarts`,
         ...urlLines(urls ?? []),
         ...(found.urlsError ? [`URLs         unknown: ${printable(found.urlsError)}`] : []),
         ...problems.map(({ actor, message }) => `Problem      ${actor}: ${message}`),

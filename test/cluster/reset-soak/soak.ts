@@ -1,6 +1,7 @@
 /** Resets a cluster in the middle of random activities, and compares each result with its checkpoint. */
 import { setTimeout as sleep } from 'node:timers/promises'
 import { createRandom } from '../../../src/base/random.js'
+import { isUp } from '../../../src/cluster/threads/handle/actor-info.js'
 import { activities } from './activities.js'
 import { takeCheckpoints } from './checkpoints.js'
 import { differences, listEverything, nameOf } from './compare.js'
@@ -70,7 +71,7 @@ async function resetAndCompare(cluster, target, disturbed, shouldSettle) {
     const began = performance.now()
     await cluster.reset(target.checkpoint)
     result.resetMs = performance.now() - began
-    for (const { name, state } of await cluster.actors()) if (state !== 'running') result.problems.push(`after reset: ${name} is ${state}`)
+    for (const { name, state } of await cluster.actors()) if (!isUp(state)) result.problems.push(`after reset: ${name} is ${state}`)
     let objects = await compare('after reset')
     if (shouldSettle) {
       await cluster.settled?.()

@@ -5,6 +5,7 @@
 import type { IncomingMessage } from 'node:http'
 import { request } from 'node:https'
 import t from 'tap'
+import { isUp } from '../../../src/cluster/threads/handle/actor-info.js'
 import type { Cluster } from '../../../src/library/index.js'
 import { type Api, apiOf, startCluster, until } from '../../support/cluster.js'
 
@@ -166,7 +167,7 @@ async function killAndAwait(cluster: Cluster, api: Api, name: string, writes: ()
   await cluster.kill(name)
   await until(`${name} runs again`, async () => {
     const now = await actor()
-    return now?.state === 'running' && now.incarnation > before
+    return isUp(now?.state) && now.incarnation > before
   })
   await until('the API answers', async () => (await api.request('GET', '/readyz')).status === 200)
   const acknowledged = writes()

@@ -2,6 +2,7 @@ import { readFileSync } from 'node:fs'
 import { join } from 'node:path'
 import t from 'tap'
 import { internals } from '../../../src/cluster/threads/cluster.js'
+import { isUp } from '../../../src/cluster/threads/handle/actor-info.js'
 import { createSuite } from '../../../src/library/runners/suite.js'
 import { WorkerClusters } from '../../../src/library/runners/worker-clusters.js'
 import { apiOf, startCluster, until } from '../../support/cluster.js'
@@ -18,7 +19,7 @@ async function restarted(cluster, name, cause) {
   await cause()
   await until(`${name} restarts`, async () => {
     const now = await actor(cluster, name)
-    return now.restarts > restarts && now.state === 'running'
+    return now.restarts > restarts && isUp(now.state)
   })
 }
 

@@ -10,15 +10,26 @@ const untilRestarted = (name) =>
     return found.restarts === 1 && found.state === 'running' && found
   })
 
-t.test('a dormant proxy or controller has the details that programs read from an active one', async (t) => {
-  t.has(await actor('proxy-node-1'), { dormant: true, details: { shared: false, listening: 0, connections: 0 } })
-  const controller = await actor('cronjob-controller')
-  t.has(controller, { dormant: true, details: { controller: 'cronjob-controller', queue: 0 } })
-  t.strictSame(controller.details.caches, [])
+t.test('a dormant actor says so, and has no figures or details', async (t) => {
+  for (const name of ['proxy-node-1', 'cronjob-controller']) {
+    const { role: _, path: __, ...found } = await actor(name)
+    t.strictSame(found, { name, state: 'dormant', incarnation: 1, restarts: 0 })
+  }
+  t.has(await cluster.status(), { state: 'running' })
+  t.notMatch(await cluster.diagnostics(), 'dormant', 'it is no problem')
+})
+
+t.test('a paused actor says so until it is healed', async (t) => {
+  for (const name of ['scheduler', 'job-controller']) {
+    const { id } = await cluster.chaos.inject({ type: 'pause', actors: [name] })
+    t.equal((await actor(name)).state, 'paused', name)
+    await cluster.chaos.heal(id)
+    t.not((await actor(name)).state, 'paused', name)
+  }
 })
 
 t.test('a kill or a fault activates a dormant controller and restarts it alone', async (t) => {
-  t.match(await actor('cronjob-controller'), { state: 'running', dormant: true, incarnation: 1, restarts: 0 })
+  t.match(await actor('cronjob-controller'), { state: 'dormant', incarnation: 1, restarts: 0 })
   await cluster.kill('statefulset-controller')
   t.match(await untilRestarted('statefulset-controller'), { incarnation: 2, lastExit: /^killed/ })
   await cluster.chaos.inject({ type: 'hang', actors: ['cronjob-controller'] })
@@ -32,6 +43,6 @@ t.test('a kill or a fault activates a dormant controller and restarts it alone',
 
 t.test('an idle controller releases its thread without a restart', async (t) => {
   const name = 'clusterrole-aggregation-controller'
-  await until('it is dormant', async () => (await actor(name)).dormant)
-  t.match(await actor(name), { state: 'running', restarts: 0, lastExit: undefined })
+  await until('it is dormant', async () => (await actor(name)).state === 'dormant')
+  t.match(await actor(name), { state: 'dormant', restarts: 0, lastExit: undefined })
 })

@@ -6,7 +6,7 @@ import t from 'tap'
 const program = `
   const { createCluster } = await import(process.argv[1])
   const cluster = await createCluster()
-  console.log(JSON.stringify((await cluster.actors()).filter(({ state, restarts }) => state !== 'running' || restarts > 0)))
+  console.log(JSON.stringify((await cluster.actors()).filter(({ state, restarts }) => !['running', 'dormant'].includes(state) || restarts > 0)))
   await cluster.stop()`
 const library = new URL('../../../src/library/index.js', import.meta.url).href
 

@@ -27,7 +27,7 @@ for (const [role, actor] of oneOfEachRole)
   t.test(`the back-off of a ${role} starts again`, { timeout: 120_000 }, async (t) => {
     await killUntilDelayed(actor, 1)
     await cluster.reset()
-    t.equal((await actorNamed(actor)).state, 'running')
+    t.match((await actorNamed(actor)).state, /^(running|dormant)$/)
     t.notMatch(await cluster.diagnostics(), /Actors with problems|restart|killed/)
     t.equal(await kill(actor), 0)
   })

@@ -6,6 +6,7 @@ import t from 'tap'
 import { send } from '../../../src/cli/local-clusters/socket/client.js'
 import { serveCommands } from '../../../src/cli/local-clusters/socket/server.js'
 import type { ClusterStatus } from '../../../src/cli/local-clusters/socket/status.js'
+import { isUp } from '../../../src/cluster/threads/handle/actor-info.js'
 import type { ClusterEvent } from '../../../src/library/index.js'
 import { apiOf, startCluster, until } from '../../support/cluster.js'
 
@@ -51,7 +52,7 @@ t.test('a cluster reports that it is degraded after an actor fails too often, an
   t.equal(await watching, victim, 'the actor recovers')
   await until('the cluster is whole', () => cluster.state === 'running')
   t.match(await status(), { state: 'running' })
-  await until('all run', async () => (await cluster.actors()).every(({ state }) => state === 'running'))
+  await until('all run', async () => (await cluster.actors()).every(({ state }) => isUp(state)))
 })
 
 t.test('actors in child processes support the same faults as actors on threads', async (t) => {
@@ -72,7 +73,7 @@ t.test('actors in child processes support the same faults as actors on threads',
     await cluster.chaos.inject({ ...fault, actors: 'job-controller' })
     const after = await until(`it is back after ${fault.type}`, async () => {
       const now = await actor('job-controller')
-      return now?.state === 'running' && now.incarnation > before && now
+      return isUp(now?.state) && now.incarnation > before && now
     })
     t.match(after.lastExit ?? '', why, fault.type)
   }
@@ -101,7 +102,7 @@ t.test('actors in child processes support the same faults as actors on threads',
   await cluster.kill('store-3')
   await until('it runs again', async () => {
     const now = await actor('store-3')
-    return now?.state === 'running' && now.incarnation > before
+    return isUp(now?.state) && now.incarnation > before
   })
   t.equal(cluster.state, 'running')
 })

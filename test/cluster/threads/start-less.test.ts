@@ -26,7 +26,7 @@ t.test('a new cluster has the results of four controllers without starting them'
   await cluster.apply(deployment('web'))
   await cluster.waitFor('deployment/web', 'Available')
   await cluster.reset()
-  const dormant = (await cluster.actors()).filter(({ dormant }) => dormant).map(({ name }) => name)
+  const dormant = (await cluster.actors()).filter(({ state }) => state === 'dormant').map(({ name }) => name)
   t.same(
     spared.filter((name) => !dormant.includes(name)),
     [],

@@ -26,7 +26,7 @@ t.test('Nodes get their zone, provider ID and route', async (t) => {
   t.same(nodes, ['troupe://node-1 local-a', 'troupe://node-2 local-b'])
   t.match(
     (await cluster.actors()).find(({ name }) => name === 'ingress-addon'),
-    { dormant: true },
+    { state: 'dormant' },
   )
   await cluster.nodes.add({
     name: 'edge',

@@ -6,7 +6,7 @@ const cluster = await startCluster(t, { nodes: 2, replicas: 1, runtime: 'sim', a
 const api = apiOf(cluster.kubeconfig)
 t.teardown(() => api.close())
 const get = (path, headers) => api.request('GET', `/apis/metrics.k8s.io/v1beta1${path}`, undefined, headers)
-const isDormant = async () => (await cluster.actors()).find(({ name }) => name === 'metrics-addon').dormant === true
+const isDormant = async () => (await cluster.actors()).find(({ name }) => name === 'metrics-addon').state === 'dormant'
 const usageOf = async (name) => (await get(`/namespaces/default/pods/${name}`)).body.containers.map(({ usage }) => usage)
 const kubelet = (path) => api.request('GET', `/api/v1/nodes/node-1/proxy/${path}`)
 

@@ -23,7 +23,7 @@ await t.test('an idle cluster writes nothing, and its workload controllers go do
   const controllers = ['deployment-controller', 'replicaset-controller', 'daemonset-controller', 'logs-addon']
   await until('the controllers are dormant', async () => {
     await cluster.clock.advance('20s')
-    return (await cluster.actors()).every(({ name, dormant }) => dormant || !controllers.includes(name))
+    return (await cluster.actors()).every(({ name, state }) => state === 'dormant' || !controllers.includes(name))
   })
   t.strictSame(await podsOf(cluster), first)
   const proxy = first.find(({ metadata }) => metadata.generateName)
@@ -35,7 +35,7 @@ await t.test('an idle cluster writes nothing, and its workload controllers go do
   await cluster.client.patch('daemonset/kube-proxy', { spec: { template } }, { namespace })
   uids = (await podsOf(cluster)).map(({ metadata }) => metadata.uid)
   const other = (await cluster.actors()).find(({ name, role }) => role === 'proxy' && name !== `proxy-${proxy.spec.nodeName}`)
-  t.match(other, { dormant: true, restarts: 0 }, 'a rollout does not wake a dormant proxy')
+  t.match(other, { state: 'dormant', restarts: 0 }, 'a rollout does not wake a dormant proxy')
 })
 
 await t.test('a restarted cluster keeps the same system pods, with restart counts of 0', async (t) => {

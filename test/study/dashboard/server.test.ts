@@ -162,7 +162,7 @@ t.test('a StatefulSet rolls back to exactly its earlier template', async (t) => 
 
 t.test('the owner tree does not measure the nodes', async (t) => {
   await call('resources/owners', ref('configmaps', 'settings'))
-  t.ok((await cluster.actors()).find(({ name }) => name === 'metrics-addon').dormant)
+  t.equal((await cluster.actors()).find(({ name }) => name === 'metrics-addon').state, 'dormant')
 })
 
 t.test('the log of a pod without a node gives that as the reason', async (t) => {

@@ -299,7 +299,7 @@ test('Actors kills, hangs, pauses, partitions and heals by a click', async (t) =
     await click('Heal', panel)
     await region('Active faults').waitFor({ state: 'detached' })
   }
-  t.ok((await actor('job-controller')).dormant, 'a partition wakes no dormant controller')
+  t.equal((await actor('job-controller')).state, 'dormant', 'a partition wakes no dormant controller')
   await tab('Peers')
   await click('Cut', page.getByRole('row', { name: 'apiserver' }))
   await click('Heal all')

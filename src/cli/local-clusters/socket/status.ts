@@ -19,7 +19,7 @@ export interface ClusterStatus {
   readonly publishedPorts?: Cluster['publishedPorts']
   readonly pid: number
   readonly startedAt: number
-  readonly actors: { readonly running: number; readonly total: number; readonly restarts: number; readonly dormant?: number }
+  readonly actors: { readonly running: number; readonly total: number; readonly restarts: number; readonly dormant: number }
   readonly problems?: readonly Problem[]
   readonly crashes?: readonly ActorCrash[]
   /** Absent for a joined node, and while the API does not respond. */
@@ -53,7 +53,7 @@ export async function statusOf(cluster: Cluster | JoinedNode, startedAt: number)
       running: actors.filter(({ state }) => state === 'running').length,
       total: actors.length,
       restarts: actors.reduce((sum, { restarts }) => sum + restarts, 0),
-      dormant: actors.filter(({ dormant }) => dormant).length,
+      dormant: actors.filter(({ state }) => state === 'dormant').length,
     },
     problems,
     crashes: cluster.crashes(),

@@ -3,6 +3,12 @@ import { CodedError } from '../../../base/errors.js'
 import type { ExitReason } from '../../../kernel/host.js'
 import { type ChildState, isAlive, type Supervisor, type TreeNode } from '../../../kernel/supervision/supervisor.js'
 
+/** A 'dormant' actor has no thread because it has no work. A 'paused' one is held by an injected fault. */
+export type ActorState = ChildState | 'dormant' | 'paused'
+
+/** Whether the actor has started and has not ended. */
+export const isUp = (state: ActorState): boolean => state === 'running' || state === 'dormant' || state === 'paused'
+
 export interface ActorInfo {
   /** The actor's unique name, such as 'store-1'. */
   readonly name: string
@@ -10,12 +16,8 @@ export interface ActorInfo {
   readonly role: string
   /** Names of the supervisors above it, the root first. */
   readonly path: readonly string[]
-  /** Its state, as its supervisor sees it. */
-  readonly state: ChildState
-  /** True while an on-demand actor has no thread because it has no work. Its state is 'running'. */
-  readonly dormant?: boolean
-  /** True while an injected fault pauses it. Its state is 'running'. */
-  readonly paused?: boolean
+  /** What it is doing. Only an actor that has a thread has figures such as `mailbox`, and `details`. */
+  readonly state: ActorState
   /** Lasting problems that the actor reports, such as a stuck informer. Absent when there are none. */
   readonly problems?: readonly string[]
   /** One more than its restarts. */
@@ -57,24 +59,18 @@ export async function describeActors(supervisor: Supervisor | undefined): Promis
 async function describe(node: TreeNode, path: readonly string[], supervisor: Supervisor): Promise<ActorInfo> {
   const incarnation = node.state === 'running' ? supervisor.incarnation(node.name) : undefined
   // A busy or dying actor must not fail the whole listing.
-  const [health, inspected] = await Promise.all([
-    incarnation?.health().catch(() => undefined),
-    incarnation?.inspect().catch(() => undefined),
-  ])
-  const details = node.dormant ? dormantDetails(node) : inspected
+  const [health, details] = await Promise.all([incarnation?.health().catch(() => undefined), incarnation?.inspect().catch(() => undefined)])
   const usage = incarnation?.usage()
   return {
     name: node.name,
     role: node.role ?? '',
     path,
-    state: node.state,
+    state: stateOf(node, health?.paused),
     incarnation: node.incarnation,
     restarts: node.restarts,
     ...(health
       ? { mailbox: health.mailbox, handled: health.handled, deadLetters: sum(health.deadLetters), heapBytes: health.heapBytes }
       : {}),
-    ...(node.dormant ? { dormant: true, mailbox: 0, handled: 0, deadLetters: 0, heapBytes: 0, externalBytes: 0, load: 0 } : {}),
-    ...(health?.paused ? { paused: true } : {}),
     ...(health?.problems ? { problems: health.problems } : {}),
     ...(usage ? { load: usage.eventLoopUtilization, externalBytes: usage.externalBytes } : {}),
     ...(node.degraded ? { degraded: node.degraded } : {}),
@@ -85,10 +81,9 @@ async function describe(node: TreeNode, path: readonly string[], supervisor: Sup
 
 export const describeExit = ({ type, message }: ExitReason): string => `${type}: ${message}`
 
-/** Proxies and controllers always have these fields. Without a thread they serve no address and hold no cache. */
-function dormantDetails({ role, name }: TreeNode): unknown {
-  if (role === 'proxy') return { shared: false, listening: 0, connections: 0 }
-  return role === 'controller' ? { controller: name, queue: 0, caches: [] } : undefined
+function stateOf({ state, dormant }: TreeNode, isPaused = false): ActorState {
+  if (dormant) return 'dormant'
+  return isPaused ? 'paused' : state
 }
 
 function sum(counts: Readonly<Record<string, number>>): number {

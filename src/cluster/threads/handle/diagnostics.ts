@@ -14,7 +14,7 @@ import { participants } from '../../../kubernetes/client/barrier.js'
 import { deployments, events, nodes, pods } from '../../../kubernetes/client/resources.js'
 import type { Explanation } from '../../../kubernetes/why/explanation.js'
 import { withinLimit } from '../../../kubernetes/why/messages.js'
-import { describeActors, describeExit } from './actor-info.js'
+import { describeActors, describeExit, isUp } from './actor-info.js'
 import type { Connection } from './connection.js'
 import type { ActorCrash } from './crashes.js'
 import { isReady } from './is-ready.js'
@@ -172,7 +172,7 @@ async function actorLines(supervisor: Supervisor): Promise<string[]> {
   return (await describeActors(supervisor)).flatMap(({ name, state, problems = [] }) => {
     const { restarts = 0, lastExit } = recent.get(name) ?? {}
     const hasFailed = lastExit !== undefined && lastExit.type !== 'shutdown'
-    if (state === 'running' && !hasFailed && problems.length === 0) return []
+    if (isUp(state) && !hasFailed && problems.length === 0) return []
     return [`${name} ${state}, ${restarts} restarts`, ...(lastExit ? [describeExit(lastExit)] : []), ...problems].join('; ')
   })
 }

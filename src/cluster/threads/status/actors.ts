@@ -1,6 +1,6 @@
 /** Problems that the supervisor and the actors themselves know of. */
 import type { TreeNode } from '../../../kernel/supervision/supervisor.js'
-import type { ActorInfo } from '../handle/actor-info.js'
+import { type ActorInfo, isUp } from '../handle/actor-info.js'
 import type { ActorCrash } from '../handle/crashes.js'
 import type { Problem } from './types.js'
 
@@ -19,7 +19,7 @@ export function actorProblems(actors: readonly ActorInfo[], tree: TreeNode, cras
 /** An actor that was stopped on purpose, or is starting for the first time, has not failed. */
 function failureOf({ state, degraded, lastExit = 'shutdown' }: ActorInfo): string | undefined {
   if (degraded) return `It failed too often, and is retried with a growing delay: ${degraded.reason}`
-  if (state === 'running' || state === 'stopped' || state === 'stopping' || lastExit.startsWith('shutdown')) return undefined
+  if (isUp(state) || state === 'stopped' || state === 'stopping' || lastExit.startsWith('shutdown')) return undefined
   return `${state === 'failed' ? 'It is down' : 'It is restarting'}. Last exit: ${lastExit}`
 }
 

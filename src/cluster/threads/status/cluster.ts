@@ -8,7 +8,7 @@ import { joinedLabel } from '../../../kubernetes/api/meta/joined-nodes.js'
 import type { Node } from '../../../kubernetes/api/types/core-v1.js'
 import { createClient } from '../../../kubernetes/client/client.js'
 import { nodes } from '../../../kubernetes/client/resources.js'
-import { type ActorInfo, describeActors } from '../handle/actor-info.js'
+import { type ActorInfo, describeActors, isUp } from '../handle/actor-info.js'
 import type { Started } from '../lifecycle.js'
 import { actorProblems } from './actors.js'
 import { certificateProblems, dataDirProblems } from './drivers/host.js'
@@ -29,8 +29,8 @@ export async function clusterProblems(started: Started): Promise<Problem[]> {
     ...(frontProxy && { "front proxy's": frontProxy.certificate }),
   }
   const quorum = lostQuorum(replicas)
-  const canServe = quorum.length === 0 && actors.some((one) => one.role === 'apiserver' && one.state === 'running' && !one.paused)
-  const folders = replicas.filter(({ state }) => state === 'running').map(({ name }) => name)
+  const canServe = quorum.length === 0 && actors.some((one) => one.role === 'apiserver' && one.state === 'running')
+  const folders = replicas.filter(({ state }) => isUp(state)).map(({ name }) => name)
   const [stalled, requests] = await Promise.all([
     quorum.length === 0 ? stalledReplicas(replicas, started.store) : [],
     canServe ? requestProblems(started, actors, clock) : [],
@@ -54,7 +54,7 @@ async function requestProblems(
   clock: Clock,
 ): Promise<Problem[]> {
   const { externalEtcd } = environment
-  const proxy = actors.find(({ role, state }) => role === 'store-proxy' && state === 'running')
+  const proxy = actors.find(({ role, state }) => role === 'store-proxy' && isUp(state))
   const client = createClient({ transport, clock, userAgent: 'troupe' })
   const listJoinedNodes = async (timeoutMs: number): Promise<Problem[]> => {
     try {

@@ -21,7 +21,7 @@ const alarmProblems = (alarms: readonly Alarm[]): Problem[] =>
 
 /** A replica that is only slow to respond counts as working. */
 export function lostQuorum(replicas: readonly ActorInfo[]): Problem[] {
-  const down = replicas.filter((one) => one.state !== 'running' || one.paused || detailsOf(one).joining)
+  const down = replicas.filter((one) => one.state !== 'running' || detailsOf(one).joining)
   const hasLeader = replicas.some((one) => !down.includes(one) && detailsOf(one).role === 'leader')
   if (hasLeader || down.length === 0 || down.length * 2 < replicas.length) return []
   const names = down.map(({ name }) => name).join(', ')
@@ -38,7 +38,9 @@ export function replicaProblems(replicas: readonly ActorInfo[]): Problem[] {
 
 /** The replicas that run but do not serve. One that was removed on request is stalled too, and is no problem. */
 export async function stalledReplicas(replicas: readonly ActorInfo[], store: Pick<ClusterStore, 'status'>): Promise<Problem[]> {
-  const suspects = replicas.filter((one) => !one.paused && (detailsOf(one).stalled || detailsOf(one).leader === 0)).map(({ name }) => name)
+  const suspects = replicas
+    .filter((one) => one.state !== 'paused' && (detailsOf(one).stalled || detailsOf(one).leader === 0))
+    .map(({ name }) => name)
   if (suspects.length === 0) return []
   return (await store.status()).replicas.flatMap(({ name, message }) =>
     message && suspects.includes(name) ? { actor: name, message } : [],

@@ -190,7 +190,7 @@ export class System {
 
   async #activeActors(): Promise<number> {
     const actors = (await Promise.all(this.#sockets().map((socket) => send(socket, 'GET /actors').json()))).flat()
-    return actors.filter(({ state, dormant }) => state === 'running' && !dormant).length
+    return actors.filter(({ state }) => state === 'running').length
   }
 
   /**
