@@ -21,13 +21,13 @@ import { ownCredentials } from '../finders/hunt/own-credentials.js'
 import type { Files } from '../finders/hunt/ports.js'
 import { readAccepted } from '../finders/hunt/search/accepted.js'
 import { Job } from '../finders/hunt/search/job.js'
-import { closeTestbed, JobPool } from '../finders/hunt/search/job-pool.js'
+import { HuntJobs } from '../finders/hunt/search/jobs.js'
 import type { Learning } from '../finders/hunt/search/learning.js'
 import { type AnyPlan, checkWithoutService, isExplorePlan, readPlan, withoutChanges } from '../finders/hunt/search/plans.js'
 import { fingerprintOf, readEarlier } from '../finders/hunt/search/resume.js'
 import { Search, type SearchOptions } from '../finders/hunt/search/search.js'
 import { withAddress } from '../finders/hunt/service/address.js'
-import type { Testbed } from '../finders/hunt/testbed.js'
+import { closeTestbed, type Testbed } from '../finders/hunt/testbed.js'
 import type { HuntOptions, HuntResult, InputDigests } from '../finders/hunt/types.js'
 import { readWorkload, type Workload } from '../finders/hunt/workload.js'
 import { readDocument } from '../kubernetes/client/drivers/user-file.js'
@@ -156,7 +156,7 @@ async function runSearch(options: SearchOptions, inputs: Inputs, digests: InputD
   const reported = withMaskedReports(options.settings, secrets, finish)
   const settings = { ...reported, signal: AbortSignal.any([overdue.signal, ...(signal ? [signal] : [])]) }
   let manifests: ReturnType<typeof readManifests> | undefined
-  const pool = new JobPool({
+  const jobs = new HuntJobs({
     settings,
     machine: readMachine(),
     async openTestbed(job) {
@@ -167,7 +167,7 @@ async function runSearch(options: SearchOptions, inputs: Inputs, digests: InputD
     },
     createJob: (testbed, baseline) => new Job(testbed, baseline, withAddress(inputs.sample, testbed.service?.url)),
   })
-  const search = new Search(pool, { ...options, settings: reported })
+  const search = new Search(jobs, { ...options, settings: reported })
   try {
     return finish(await search.run())
   } catch (error) {
@@ -179,7 +179,7 @@ async function runSearch(options: SearchOptions, inputs: Inputs, digests: InputD
   } finally {
     // This also ends a cluster that is still starting.
     if (budget.deadline.aborted) overdue.abort()
-    await pool.close()
+    await jobs.close()
   }
 }
 

@@ -2,7 +2,9 @@
  * Runs a chaos search from start to end: it opens the clusters, runs plans within the time budget, and reports its progress. A try is one
  * run of one generated plan. Side clusters are extra temporary clusters on which tries run in parallel with the main cluster.
  */
+import { freemem } from 'node:os'
 import { defined } from '../../base/assert.js'
+import { CodedError } from '../../base/errors.js'
 import { createSystemClock } from '../../base/platform/system-clock.js'
 import { readManifests } from '../../cluster/threads/handle/drivers/manifests.js'
 import type { Unstructured } from '../../cluster/threads/handle/kinds.js'
@@ -14,22 +16,25 @@ import type { Plan } from '../../faults/plan/plan.js'
 import { describeEvent } from '../../faults/report/event.js'
 import type { ChaosEvent, ChaosResult } from '../../faults/result.js'
 import { Budget } from '../../faults/verdicts/search/budget.js'
-import { measureRunQueue } from '../hunt/drivers/machine.js'
+import { JobRoom } from '../../faults/verdicts/search/load.js'
+import { measureRunQueue, readMachine } from '../hunt/drivers/machine.js'
 import { namespaceOf, whyNoPowerLoss } from './deploy.js'
 import type { PlanCluster } from './plan-cluster.js'
 import { keepSearch, readSavedSearch } from './resume.js'
 import { searchable } from './searchable.js'
 import { mayHaveJobs, runtimeOf, type SearchSettings, searchesActors } from './settings.js'
 import { shardOf } from './shard.js'
-import { sideJobs } from './side-jobs.js'
 import { ephemeralCluster } from './temporary-cluster.js'
-import type { Job } from './tries/job-pool.js'
+import type { Job, SideJobs } from './tries/jobs.js'
 import { inShard } from './tries/rounds.js'
 import { type SearchResult, search } from './tries/run.js'
 import type { ChaosSearchProgress, ChaosSearchReport } from './types.js'
 
 const earlierRelease =
   'an earlier release of Troupe started the cluster, and does not report the strong faults that cannot run. Restart it with "troupe down" and "troupe up", or use --allow-partial'
+
+/** The default limit on jobs. It is low because the probes and histories of all tries share one thread. */
+const jobsMaxDefault = 8
 
 export interface SearchRequest<Settings> {
   readonly settings: Settings
@@ -95,10 +100,19 @@ async function open<Settings extends SearchSettings>(request: SearchRequest<Sett
   const first = given.ephemeral ? temporary(signal, false) : undefined
   const cluster = searchable(first ?? (await defined(connect, 'a search has a cluster')(signal)), given, podTryMsMin)
   const jobOf = reportingJobs(scope, report, request.onOtherFailure)
-  const jobsUnless = sideJobs(given.jobs, onNotice, (cancelled) => {
-    const side = temporary(AbortSignal.any([signal, cancelled]), true)
-    return { ...side, ...jobOf(searchable(side, given, podTryMsMin)) }
-  })
+  const clock = createSystemClock()
+  const room = new JobRoom(readMachine, freemem, clock)
+  const sideJobs: SideJobs = {
+    clock,
+    jobsMax: given.jobs ?? jobsMaxDefault,
+    isFixed: given.jobs !== undefined,
+    hasRoom: (jobs) => room.hasRoom(jobs),
+    open(cancelled) {
+      const side = temporary(AbortSignal.any([signal, cancelled]), true)
+      return { ...side, ...jobOf(searchable(side, given, podTryMsMin)) }
+    },
+    onLimit: (jobsMax, reason) => onNotice(`Making ${jobsMax === 1 ? 'one try' : `at most ${jobsMax} tries`} at a time, because ${reason}`),
+  }
   onNotice(`Seed ${base.seed}`)
   if (earlier) onNotice(`Resuming the search in ${resume}, after try ${Math.max(0, ...earlier.tries.map(({ number }) => number))}`)
   const { isOutOfTime, deadline, onFirstResult } = budget
@@ -124,8 +138,8 @@ async function open<Settings extends SearchSettings>(request: SearchRequest<Sett
         },
         ...(onProgress && { onProgress }),
         ...(onFailure && { onFailure }),
-        sideJobs: first && mayHaveJobs(given) ? () => first.reasonForOneJob().then(jobsUnless) : undefined,
-        load: { clock: createSystemClock(), slowdown: measureRunQueue() },
+        sideJobs: first && mayHaveJobs(given) ? async () => ifPossible(sideJobs, await first.reasonForOneJob()) : undefined,
+        load: { clock, slowdown: measureRunQueue() },
         onVoid: (number, reason) => report({ type: 'verdict', try: number, message: `does not count, because ${reason}` }),
         onFinding: (title) => report({ type: 'finding', message: `Found: ${title}` }),
       })
@@ -134,6 +148,19 @@ async function open<Settings extends SearchSettings>(request: SearchRequest<Sett
       return { run, summary: { ...summary, ...own }, found }
     },
   }
+}
+
+/**
+ * `obstacle` is the reason, if any, why tries cannot run in parallel.
+ * - Without one, or if the user asked for one job, it returns `side`.
+ * - With one, it reports the reason and returns undefined, which means a single job.
+ * - If the user asked for several jobs in spite of it, it throws code 'InvalidOption'.
+ */
+function ifPossible(side: SideJobs, obstacle: string | undefined): SideJobs | undefined {
+  if (!obstacle || side.jobsMax === 1) return side
+  if (side.isFixed) throw new CodedError('InvalidOption', `Cannot use --jobs ${side.jobsMax}: ${obstacle}`)
+  side.onLimit(1, obstacle)
+  return undefined
 }
 
 function withClusterDefaults<Settings extends SearchSettings>(given: Settings, objects: readonly Unstructured[]): Settings {

@@ -137,3 +137,11 @@ function notSettled({ operator, observer: { lastChange }, settings }: Testbed, b
     options,
   )
 }
+
+export async function closeTestbed({ cluster, operator, network, service }: Omit<Testbed, 'workload'>): Promise<void> {
+  await cluster
+    .stop()
+    .finally(() => operator.stop())
+    .finally(() => service?.close())
+  network?.share()
+}

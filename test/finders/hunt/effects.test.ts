@@ -13,7 +13,7 @@ import { faults } from '../../../src/finders/hunt/faults/catalog.js'
 import { resolveSettings } from '../../../src/finders/hunt/options.js'
 import { textReport } from '../../../src/finders/hunt/report-text.js'
 import { Job } from '../../../src/finders/hunt/search/job.js'
-import { JobPool } from '../../../src/finders/hunt/search/job-pool.js'
+import { HuntJobs } from '../../../src/finders/hunt/search/jobs.js'
 import { Search } from '../../../src/finders/hunt/search/search.js'
 import { outcomeByEffects } from '../../../src/finders/hunt/search/tester.js'
 import { readWorkload } from '../../../src/finders/hunt/workload.js'
@@ -83,17 +83,17 @@ t.test('on one testbed', { skip, timeout }, async (t) => {
   })
   const clock = createSystemClock()
   const workload = await readWorkload(steps, { readManifests: (objects) => objects })
-  const pool = new JobPool({
+  const jobs = new HuntJobs({
     settings,
     openTestbed: async () => ({ ...(await openTestbed(settings, clock)), workload }),
     createJob: (testbed, baseline) => new Job(testbed, baseline, undefined),
   })
-  t.teardown(() => pool.close())
+  t.teardown(() => jobs.close())
 
   const budget = new Budget(clock, Number.POSITIVE_INFINITY)
   t.teardown(() => budget.stop())
-  const result = await new Search(pool, { settings, clock, budget, accepted: [], choices: [] }).run()
-  const [job] = pool.jobs
+  const result = await new Search(jobs, { settings, clock, budget, accepted: [], choices: [] }).run()
+  const [job] = jobs.all
   t.same(
     result.points.map(({ outcome }) => outcome),
     ['passed', 'passed', 'passed'],

@@ -14,7 +14,7 @@ import { openTestbed } from '../../../src/finders/hunt/drivers/testbed.js'
 import { resolveSettings } from '../../../src/finders/hunt/options.js'
 import { Job } from '../../../src/finders/hunt/search/job.js'
 import { jobsFor } from '../../../src/finders/hunt/search/job-count.js'
-import { JobPool } from '../../../src/finders/hunt/search/job-pool.js'
+import { HuntJobs } from '../../../src/finders/hunt/search/jobs.js'
 import { Search } from '../../../src/finders/hunt/search/search.js'
 import { readWorkload } from '../../../src/finders/hunt/workload.js'
 import { hunt, textReport } from '../../../src/library/hunt.js'
@@ -39,17 +39,17 @@ async function huntWith(t, prelude, options) {
 async function openSearch(t, settings, steps) {
   const [clock, testbeds] = [createSystemClock(), []]
   const workload = await readWorkload(steps, { readManifests: (objects) => objects })
-  const pool = new JobPool({
+  const jobs = new HuntJobs({
     settings,
     machine: { cores: 1, freeBytes: 1_700 * 2 ** 20, idleShare: () => 1 },
     openTestbed: async (job) => (testbeds[job - 1] = { ...(await openTestbed(settings, clock)), workload }),
     createJob: (testbed, baseline) => new Job(testbed, baseline, undefined),
   })
-  t.teardown(() => pool.close())
+  t.teardown(() => jobs.close())
   const budget = new Budget(clock, Number.POSITIVE_INFINITY)
   Object.assign(budget, { isOutOfTime: () => settings.budgetMs === 0 })
   t.teardown(() => budget.stop())
-  const search = new Search(pool, { settings, clock, budget, accepted: [], choices: [] })
+  const search = new Search(jobs, { settings, clock, budget, accepted: [], choices: [] })
   return { search, testbeds }
 }
 

@@ -66,3 +66,56 @@ export class JobCost {
     return this.#jobMs > 0 ? this.#busyMs / this.#jobMs : 1
   }
 }
+
+/** A job is assumed to need at least this much memory. */
+const jobBytesMin = 512 * 2 ** 20
+/** The share of all cores' time that the jobs may use. The rest is kept for bursts, such as the start of a cluster. */
+const busyShareMax = 0.9
+
+/**
+ * Decides whether one more job fits on the machine, by assuming that it costs as much as the average job so far. A search creates it before
+ * its first cluster starts, so that the memory of that job is measured too. Its pool then calls hasRoom() whenever it wants another job.
+ */
+export class JobRoom {
+  readonly #freeBytesNow: () => number
+  readonly #freeBytesAtStart: number
+  /** The memory that all jobs may use. Unlike the free memory, it respects the limit of a container. */
+  readonly #bytesMax: number
+  readonly #load: Load
+  readonly #cost: JobCost
+
+  /** Each result of `readMachine` must have its own interval for idleShare(). */
+  constructor(readMachine: () => Machine, freeBytesNow: () => number, clock: Clock) {
+    const machine = readMachine()
+    this.#freeBytesNow = freeBytesNow
+    this.#freeBytesAtStart = freeBytesNow()
+    this.#bytesMax = machine.freeBytes
+    this.#load = new Load(machine, clock)
+    this.#cost = new JobCost(readMachine(), clock)
+  }
+
+  /** True only if the memory, the average load and the current load all leave room beside the `jobs` that are running. */
+  hasRoom(jobs: number): boolean {
+    // Both measurements of the load are made at each call, so that neither misses an interval.
+    const fitsOnAverage = (jobs + 1) * this.#cost.sample(jobs) <= busyShareMax
+    const fitsNow = this.#load.takeRoom(idleShareForNextJob(jobs))
+    return fitsOnAverage && fitsNow && this.#fitsInMemory(jobs)
+  }
+
+  #fitsInMemory(jobs: number): boolean {
+    const usedBytes = this.#freeBytesAtStart - this.#freeBytesNow()
+    const jobBytes = Math.max(jobBytesMin, usedBytes / jobs)
+    const jobsWithNextAndReserve = jobs + 2
+    return jobsWithNextAndReserve * jobBytes <= this.#bytesMax
+  }
+}
+
+/**
+ * The idle share that shows room for a further job. With it, the jobs may use `busyShareMax` of the cores in equal parts. So the running
+ * jobs must use no more than their parts: one job may use 45%, and 55% must be idle.
+ */
+function idleShareForNextJob(jobs: number): number {
+  const sharePerJob = busyShareMax / (jobs + 1)
+  const shareOfRunningJobs = jobs * sharePerJob
+  return 1 - shareOfRunningJobs
+}

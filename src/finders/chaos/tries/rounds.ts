@@ -4,7 +4,7 @@ import { createRandom } from '../../../base/random.js'
 import type { Candidate, OfferedPlans } from '../../../faults/candidates/candidate.js'
 import type { Plan } from '../../../faults/plan/plan.js'
 import { isInShard } from '../../../faults/verdicts/search/shard.js'
-import type { Job } from './job-pool.js'
+import type { Job } from './jobs.js'
 
 /** Selects a shard's plans by a hash of the title. Positions would not work, because each shard's cluster can produce a different list. */
 export const inShard = (candidates: readonly Candidate[], shard: string | undefined): Candidate[] =>

@@ -8,7 +8,7 @@ import type { Plan } from '../../../faults/plan/plan.js'
 import type { ChaosResult } from '../../../faults/result.js'
 import { highestCounts } from '../../../faults/verdicts/hidden.js'
 import { type SearchLimits, SearchLoop } from '../../../faults/verdicts/search/loop.js'
-import { type Conditions, type Job, JobPool, type SideJobs } from './job-pool.js'
+import { type Conditions, type Job, SearchJobs, type SideJobs } from './jobs.js'
 import type { MachineLoad } from './overload.js'
 import { inShard, Rounds } from './rounds.js'
 import { hasHostCommands } from './sharing.js'
@@ -95,7 +95,7 @@ class Search {
   readonly #options: SearchOptions
   readonly #first: OfferedPlans
   readonly #rounds: Rounds
-  readonly #pool: JobPool
+  readonly #jobs: SearchJobs
   readonly #loop: SearchLoop
   readonly #tries = new Map<number, Try>()
   /** The failures that wait for their repeats until all other tries have ended. */
@@ -140,7 +140,7 @@ class Search {
     this.#contention.push(...contention)
     this.#hidden = [...hidden]
     this.#unexplained = new Set(unexplained)
-    this.#pool = new JobPool(options, side, options.load)
+    this.#jobs = new SearchJobs(options, side, options.load)
     const limits = { ...options, onFirstResult: () => void (this.#suspects.length === 0 && options.onFirstResult?.()) }
     this.#loop = new SearchLoop(limits, {
       save: () => this.#save(),
@@ -158,7 +158,7 @@ class Search {
       await this.#requireHealth('the application is not healthy')
       if (this.#base.clients) await this.#requireHealth('the data is kept between tries, so a client must use new keys in each run')
       do {
-        await this.#pool.each((job) => this.#work(job), { isWanted, isHeldBack })
+        await this.#jobs.each((job) => this.#work(job), { isWanted, isHeldBack })
         await this.#confirmSuspects()
       } while (isWanted())
     } catch (error) {
@@ -215,8 +215,8 @@ class Search {
       test: () => this.#tryNext(job),
       record: (_, attempt) => attempt && this.#record(attempt),
       rest: async () => {
-        if (!this.#pool.isDraining) await this.#checkAftermath()
-        return (await this.#pool.mayGoOn(job)) && !this.#isOver()
+        if (!this.#jobs.pool.isDraining) await this.#checkAftermath()
+        return (await this.#jobs.mayGoOn(job)) && !this.#isOver()
       },
     })
   }
@@ -227,10 +227,10 @@ class Search {
     let attempt: Attempt | undefined
     try {
       candidate = await this.#rounds.take(job)
-      if (!this.#pool.isDraining) attempt = await this.#try(job, candidate)
+      if (!this.#jobs.pool.isDraining) attempt = await this.#try(job, candidate)
     } catch (error) {
-      if (!this.#pool.hasOpenedJobs) throw error
-      if (!this.#isOver()) this.#pool.reduce(`a try could not start beside the others: ${messageOf(error)}`)
+      if (!this.#jobs.hasOpenedJobs) throw error
+      if (!this.#isOver()) this.#jobs.reduce(`a try could not start beside the others: ${messageOf(error)}`)
     }
     if (candidate && !attempt) this.#rounds.putBack(candidate.title)
     return attempt
@@ -240,12 +240,12 @@ class Search {
   async #try(job: Job, { title, plan, required }: Candidate): Promise<Attempt | undefined> {
     const number = ++this.#begun
     if (required) this.#requiredRunning++
-    const ran = await this.#pool.run(job, withOptionalContests(plan), `Try ${number}: ${title}`, number).finally(() => {
+    const ran = await this.#jobs.run(job, withOptionalContests(plan), `Try ${number}: ${title}`, number).finally(() => {
       if (required) this.#requiredRunning--
     })
     const { run } = ran
     const { verdict, lengthMs, observation } = run
-    if (verdict.outcome === 'aborted' && this.#pool.signal.aborted) return undefined
+    if (verdict.outcome === 'aborted' && this.#jobs.pool.signal.aborted) return undefined
     const observed = observation && { observedMs: observation.observedMs }
     const idleSteps = run.steps.filter(({ hits }) => hits === 0).map(({ name }) => name)
     const reasons = this.#isCutShort(run) ? ['the time budget ended it'] : verdict.reasons
@@ -266,7 +266,7 @@ class Search {
       return { ...ran, tried: { ...tried, outcome: 'inconclusive', reasons: [disturbance.reason] }, isVoid: true }
     }
     if (required && !hasResult(tried)) this.#rounds.retry(title)
-    if (verdict.outcome === 'failed') this.#pool.cancel()
+    if (verdict.outcome === 'failed') this.#jobs.pool.cancel()
     else if (run.contention && !this.#isCutShort(run)) this.#contention.push(run.contention)
     if (tried.outcome === 'unconfirmed') this.#suspects.push({ ...ran, tried })
     return { ...ran, tried }
@@ -275,7 +275,7 @@ class Search {
   /** One overload may be a burst of other work. If it hits the same plan again, the jobs are too many. */
   #discard({ number, title }: Try, { reason, jobsMax, isTransient }: Disturbance): void {
     this.#options.onVoid?.(number, reason)
-    if (!isTransient || (this.#discarded.has(title) && this.#pool.hasOpenedJobs)) this.#pool.reduce(reason, jobsMax)
+    if (!isTransient || (this.#discarded.has(title) && this.#jobs.hasOpenedJobs)) this.#jobs.reduce(reason, jobsMax)
     this.#discarded.add(title)
     this.#rounds.putBack(title)
   }
@@ -372,7 +372,7 @@ class Search {
   async #run(plan: Plan, title: string): Promise<Conditions & { readonly run: ChaosResult }> {
     const { signal, deadline } = this.#options
     for (const one of [signal, deadline]) one?.throwIfAborted()
-    const result = await this.#pool.run(this.#options, withOptionalContests(plan), title)
+    const result = await this.#jobs.run(this.#options, withOptionalContests(plan), title)
     if (result.run.verdict.outcome !== 'failed') for (const one of [signal, deadline]) one?.throwIfAborted()
     return result
   }

@@ -12,7 +12,7 @@ import type { HuntFault } from '../types.js'
 import { stepsThrough } from '../workload.js'
 import { Baseline, type Reference, referenceRuns } from './baseline.js'
 import type { Job } from './job.js'
-import type { JobPool } from './job-pool.js'
+import type { HuntJobs } from './jobs.js'
 import { type Learning, restore, teach } from './learning.js'
 import { type AnyPlan, isInShard, titleOf } from './plans.js'
 import { planOfAll } from './random.js'
@@ -65,25 +65,25 @@ function review(result: Tested, prefix: Prefix, baseline: Baseline): Tested | un
 }
 
 export class EarlyPoints {
-  readonly #pool: JobPool
+  readonly #jobs: HuntJobs
   readonly #settings: Settings
   readonly #contextOf: (plan: AnyPlan) => TestContext
   /** By the point's id. */
   readonly #begun = new Map<string, { readonly plan: AnyPlan; readonly prefix: Prefix; readonly tested: Promise<Tested | undefined> }>()
   #prefix: Prefix | undefined
 
-  constructor(pool: JobPool, settings: Settings, contextOf: (plan: AnyPlan) => TestContext) {
-    this.#pool = pool
+  constructor(jobs: HuntJobs, settings: Settings, contextOf: (plan: AnyPlan) => TestContext) {
+    this.#jobs = jobs
     this.#settings = settings
     this.#contextOf = contextOf
   }
 
   /** Rejects when `learned` aborts. The points that have begun go on. */
   async run(learned: AbortSignal): Promise<void> {
-    const { testbed } = this.#pool.jobs[0].runner
+    const { testbed } = this.#jobs.first.runner
     if (!allowsShortRuns(testbed) || this.#settings.resume) return
     for (await sleep(testbed.clock, delayMs, learned); ; await sleep(testbed.clock, pollMs, learned))
-      if (this.#next()) await this.#pool.lend((job) => this.#work(job, () => this.#next(), learned))
+      if (this.#next()) await this.#jobs.lend((job) => this.#work(job, () => this.#next(), learned))
   }
 
   /** Starts on the points of saved runs that are `isOpen`, until `learned` aborts. `onBegin` gets each, with its place among them. */
@@ -93,7 +93,7 @@ export class EarlyPoints {
     onBegin: (plan: AnyPlan, position: number, total: number) => void,
     learned: AbortSignal,
   ): void {
-    const [first] = this.#pool.jobs
+    const { first } = this.#jobs
     const baseline = restore(saved, new Baseline(first.runner.testbed, first.runner.baseline))
     const plans = this.#shortened(first, { changes: undefined, baseline })
       .faultPlans(() => {})
@@ -105,7 +105,7 @@ export class EarlyPoints {
       return found
     }
     const isWanted = (): boolean => !learned.aborted && this.#begun.size < plans.length
-    void this.#pool.lendAll(isWanted, (job) => {
+    void this.#jobs.lendAll(isWanted, (job) => {
       teach(job.runner.testbed, saved)
       return this.#work(job, next, learned)
     })
@@ -124,10 +124,10 @@ export class EarlyPoints {
       const { plan, prefix } = next
       const context = { ...this.#contextOf(plan), ...(prefix.changes !== undefined && { begun: new Set(earlyFaults) }) }
       if (context.budgetLeftMs() <= 0) return
-      // The pool closes this job if the operator turns out to need a single one. Any other error returns when the point is tested again.
+      // This job is closed if the operator turns out to need a single one. Any other error returns when the point is tested again.
       const tested = this.#shortened(job, prefix)
         .test(plan, context)
-        .then((result) => (this.#pool.isUsable(job) && !job.runner.testbed.system.signal.aborted ? result : undefined))
+        .then((result) => (this.#jobs.isUsable(job) && !job.runner.testbed.system.signal.aborted ? result : undefined))
         .catch(() => undefined)
       this.#begun.set(titleOf(plan).id, { plan, prefix, tested })
       if (!(await tested)) return
@@ -151,8 +151,8 @@ export class EarlyPoints {
 
   #learned(): Prefix | undefined {
     const { faults, shard } = this.#settings
-    const [first] = this.#pool.jobs
-    const runs = this.#pool.jobs.flatMap(({ runner }) => runner.reference ?? [])
+    const { first } = this.#jobs
+    const runs = this.#jobs.all.flatMap(({ runner }) => runner.reference ?? [])
     const changes = Math.min(...runs.map((run) => run.changes.length - 1))
     if (runs.length < referenceRuns || changes <= (this.#prefix?.changes ?? 0)) return this.#prefix
     const baseline = new Baseline(first.runner.testbed, first.runner.baseline)

@@ -21,15 +21,25 @@ const obstacles = ['ResetFailed', 'CheckFailed', 'InjectionFailed', 'DeadlineExc
 const attemptsMax = 3
 
 export class Job {
-  readonly runner: Runner
+  #runner: Runner
   /** The kind of each point that plans() derived, before any were combined or sharded. */
   derived: readonly PointKind[] = []
   readonly #sample: Sample | undefined
   #explorer: Explorer | undefined
 
   constructor(testbed: Testbed, baseline: Baseline, sample: Sample | undefined, longer?: Job) {
-    this.runner = new Runner(testbed, baseline, longer?.runner)
+    this.#runner = new Runner(testbed, baseline, longer?.runner)
     this.#sample = sample
+  }
+
+  get runner(): Runner {
+    return this.#runner
+  }
+
+  /** Forgets the checkpoints and all else that this job has kept from its runs. The cluster and the baseline stay. */
+  startOver(): void {
+    this.#runner = new Runner(this.#runner.testbed, this.#runner.baseline)
+    this.#explorer = undefined
   }
 
   get #explore(): Explorer {

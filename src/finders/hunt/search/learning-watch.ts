@@ -11,7 +11,7 @@ import { refusedPods, refusedRequests } from '../refused-pods.js'
 import type { Testbed } from '../testbed.js'
 import type { HuntProgress } from '../types.js'
 import type { Step } from '../workload.js'
-import type { JobPool } from './job-pool.js'
+import type { HuntJobs } from './jobs.js'
 import type { Runner } from './runner.js'
 
 const pollMs = 250
@@ -22,11 +22,11 @@ const refusedForMs = 1_000
 
 /** Never resolves. Rejects when `signal` aborts, or with TooFewNodes if `mayAddNodes`. */
 export async function watchLearning(
-  pool: JobPool,
+  jobs: HuntJobs,
   { mayAddNodes, report }: { readonly mayAddNodes: boolean; report(news: Pick<HuntProgress, 'step' | 'notice'>): void },
   signal: AbortSignal,
 ): Promise<never> {
-  const firstRunner = (): Runner => pool.jobs[0].runner
+  const firstRunner = (): Runner => jobs.first.runner
   const { testbed } = firstRunner()
   const { clock, notes } = testbed
   const explained = new Set<Step>()
@@ -47,7 +47,7 @@ export async function watchLearning(
       // A stand-in answers only once its pod runs, so a failure counts only if it has lasted until the cluster was at rest.
       const mayBeEarly = hasPorts(testbed.system.standIns) && !firstRunner().reference?.states.slice(1).at(-1)?.unanswered
       if (adviceFor === connectionAdvice && mayBeEarly) continue
-      const notice = pool.jobs.map(({ runner }) => adviceFor(runner.testbed)).find(Boolean)
+      const notice = jobs.all.map(({ runner }) => adviceFor(runner.testbed)).find(Boolean)
       if (!notice) continue
       ungiven.delete(adviceFor)
       notes.add(notice)

@@ -17,7 +17,7 @@ import { referenceRuns } from './baseline.js'
 import { EarlyPoints } from './early-points.js'
 import { failsHunt } from './findings.js'
 import { isObstacle, type Job } from './job.js'
-import type { JobPool } from './job-pool.js'
+import type { HuntJobs } from './jobs.js'
 import type { Learning } from './learning.js'
 import { watchLearning } from './learning-watch.js'
 import { isSettled, Ledger } from './ledger.js'
@@ -50,7 +50,7 @@ export interface SearchOptions {
 
 export class Search {
   readonly #options: SearchOptions
-  readonly #pool: JobPool
+  readonly #jobs: HuntJobs
   readonly #suspects = new Suspects()
   readonly #loop: SearchLoop
   #ledger: Ledger
@@ -69,8 +69,8 @@ export class Search {
   /** The failures that points showed during the learning, before the ledger had any points. */
   readonly #earlySuspects = new Map<AnyPlan, Tested>()
 
-  constructor(pool: JobPool, options: SearchOptions) {
-    this.#pool = pool
+  constructor(jobs: HuntJobs, options: SearchOptions) {
+    this.#jobs = jobs
     this.#options = options
     this.#earlier = options.earlier
     this.#ledger = this.#openLedger()
@@ -82,7 +82,7 @@ export class Search {
   }
 
   #openLedger(): Ledger {
-    const varies = (symptom: Symptom): boolean => this.#pool.jobs[0].runner.baseline.oracle.varying.has(keyOf(symptom))
+    const varies = (symptom: Symptom): boolean => this.#jobs.first.runner.baseline.oracle.varying.has(keyOf(symptom))
     return new Ledger(this.#earlier, { accepted: this.#options.accepted, failOn: this.#options.settings.failOn, varies })
   }
 
@@ -96,9 +96,9 @@ export class Search {
 
   async #search(): Promise<void> {
     const { settings, clock, only, budget } = this.#options
-    await this.#pool.open()
+    await this.#jobs.open()
     const early = (await this.#reuse()) ?? (await this.#learn())
-    const all = only ? [only] : await this.#pool.jobs[0].plans((text) => this.#ledger.notes.add(text))
+    const all = only ? [only] : await this.#jobs.first.plans((text) => this.#ledger.notes.add(text))
     const plans = all.filter((plan) => this.#isOwn(plan))
     if (settings.shard) this.#ledger.notes.add(`Shard ${settings.shard} has ${plans.length} of ${all.length} points.`)
     this.#inOtherShards = all.filter((plan) => !this.#isOwn(plan)).map(titleOf)
@@ -110,11 +110,11 @@ export class Search {
     for (const [plan, seen] of this.#earlySuspects) this.#ledger.suspect(plan, seen)
     const adopted = this.#adopt(early)
     const waiting = (): number => (this.#isOver() ? 0 : this.#queue.length)
-    await Promise.all([adopted, this.#loop.publish().then(() => this.#pool.each((job) => this.#testPoints(job), waiting))])
+    await Promise.all([adopted, this.#loop.publish().then(() => this.#jobs.each((job) => this.#testPoints(job), waiting))])
     this.#testingEnded = clock.monotonic()
     const unshrunk =
       settings.shrink && !only ? [...this.#ledger.findings.entries()].filter(([, one]) => !one.isShrunk && failsHunt(one)) : []
-    await this.#pool.each((job) => this.#shrinkFindings(job, unshrunk))
+    await this.#jobs.each((job) => this.#shrinkFindings(job, unshrunk))
   }
 
   #isOwn(plan: AnyPlan): boolean {
@@ -137,13 +137,13 @@ export class Search {
         learned.signal,
       )
     report()
-    const watching = watchLearning(this.#pool, { mayAddNodes, report }, learned.signal)
-    const mismatch = await Promise.race([this.#pool.reuse(saved, onRoom), watching]).finally(() => learned.abort())
+    const watching = watchLearning(this.#jobs, { mayAddNodes, report }, learned.signal)
+    const mismatch = await Promise.race([this.#jobs.reuse(saved, onRoom), watching]).finally(() => learned.abort())
     if (!mismatch) {
       this.#ledger.notes.add(`The runs without faults were taken from ${settings.learning}. A fresh one agreed with them.`)
       return early
     }
-    for (const { plan } of early.results(this.#pool.jobs[0].runner.baseline)) this.#suspects.release(plan)
+    for (const { plan } of early.results(this.#jobs.first.runner.baseline)) this.#suspects.release(plan)
     this.#earlySuspects.clear()
     this.#begun.clear()
     const notes = [`Hunt learned afresh instead of using ${settings.learning}, because ${mismatch.reason}.`]
@@ -158,7 +158,7 @@ export class Search {
   }
 
   #earlyPoints(): EarlyPoints {
-    return new EarlyPoints(this.#pool, this.#options.settings, (plan) =>
+    return new EarlyPoints(this.#jobs, this.#options.settings, (plan) =>
       this.#contextOf(
         plan,
         () => {},
@@ -178,13 +178,13 @@ export class Search {
     let done = 0
     const report = (news?: Pick<HuntProgress, 'step' | 'notice'>): void =>
       this.#progress('learning', 'Run without faults', done, referenceRuns, news)
-    const learning = this.#pool.learn((runs) => {
+    const learning = this.#jobs.learn((runs) => {
       done = runs
       report()
     })
-    const watching = watchLearning(this.#pool, { mayAddNodes, report }, learned.signal)
+    const watching = watchLearning(this.#jobs, { mayAddNodes, report }, learned.signal)
     await Promise.race([learning, Promise.all([watching, settings.learnOnly || early.run(learned.signal)])]).finally(() => learned.abort())
-    await this.#options.save?.(this.#pool.learning()).catch((error: unknown) => {
+    await this.#options.save?.(this.#jobs.learning()).catch((error: unknown) => {
       if (settings.learnOnly) throw error
       this.#ledger.notes.add(`The runs without faults were not saved. ${messageOf(error)}`)
     })
@@ -193,7 +193,7 @@ export class Search {
 
   /** Takes the points that began during the learning out of the queue. Resolves when each has a result or is back in it. */
   #adopt(early: EarlyPoints): Promise<unknown> {
-    const adopted = early.results(this.#pool.jobs[0].runner.baseline).map(({ plan: begun, result }) => {
+    const adopted = early.results(this.#jobs.first.runner.baseline).map(({ plan: begun, result }) => {
       const plan = this.#queue.find((one) => titleOf(one).id === titleOf(begun).id)
       this.#queue = this.#queue.filter((one) => one !== plan)
       return this.#loop.track(
@@ -235,11 +235,11 @@ export class Search {
   result(): HuntResult {
     const { settings, clock, budget, fingerprint, accepted, choices } = this.#options
     const { points, findings, notes, idle } = this.#ledger
-    const { testbed, baseline } = this.#pool.jobs[0].runner
+    const { testbed, baseline } = this.#jobs.first.runner
     const { oracle, broken, timer } = baseline
-    const crashes = this.#pool.jobs.flatMap(({ runner }) => runner.testbed.cluster.crashes())
+    const crashes = this.#jobs.all.flatMap(({ runner }) => runner.testbed.cluster.crashes())
     const varying = [...oracle.varying].sort()
-    const own = this.#pool.jobs.reduce((all, { runner }) => all.include(runner.testbed.hidden), new Hidden())
+    const own = this.#jobs.all.reduce((all, { runner }) => all.include(runner.testbed.hidden), new Hidden())
     for (const value of varying) own.add('varying-value', value)
     const hidden = highestCounts([...(this.#earlier?.hidden ?? []), ...own.counts()]).map((one) => ({
       ...one,
@@ -249,7 +249,7 @@ export class Search {
       points,
       findings,
       idle,
-      derived: this.#pool.jobs[0].derived,
+      derived: this.#jobs.first.derived,
       inOtherShards: this.#inOtherShards.length,
       isOutOfTime: this.#isOver(),
       isFinished: (this.#testingEnded !== undefined || budget.deadline.aborted) && !settings.signal?.aborted,
@@ -274,9 +274,9 @@ export class Search {
       notes: [
         ...choices,
         ...testbed.operator.notes,
-        ...new Set(this.#pool.jobs.flatMap(({ runner }) => runner.testbed.network?.describeStandIns() ?? [])),
-        ...new Set(this.#pool.jobs.flatMap(({ runner }) => [...runner.testbed.notes])),
-        ...this.#pool.notes,
+        ...new Set(this.#jobs.all.flatMap(({ runner }) => runner.testbed.network?.describeStandIns() ?? [])),
+        ...new Set(this.#jobs.all.flatMap(({ runner }) => [...runner.testbed.notes])),
+        ...this.#jobs.notes,
         ...notes,
         ...timer.notes(),
         ...crashes.map(({ actor, message }) => `The cluster's own actor "${actor}" crashed during the hunt: ${message}`),
@@ -292,7 +292,7 @@ export class Search {
           failures: this.#ledger.failures,
         }),
       }),
-      jobs: this.#pool.jobs.length,
+      jobs: this.#jobs.all.length,
       durationMs: Math.round(budget.spentMs()),
       pointsPerMinute: this.#tested && Math.round((this.#tested * 600_000) / testingMs) / 10,
     })
@@ -306,7 +306,7 @@ export class Search {
     const suspects = new Ledger(undefined, { accepted: [], failOn: settings.failOn, varies: () => false })
     for (const [plan, seen] of this.#earlySuspects) suspects.add(plan, seen)
     const points = earlier?.points ?? suspects.points
-    const runner = this.#pool.isOpen ? this.#pool.jobs[0].runner : undefined
+    const runner = this.#jobs.isOpen ? this.#jobs.first.runner : undefined
     const step = runner?.reference?.workload.step?.description
     const place = runner
       ? operatorError(runner.testbed, 'NotSettled', step ? `The run was at the step "${step}".` : 'The operator was starting.').message
@@ -333,14 +333,14 @@ export class Search {
 
   #testPoints(job: Job): Promise<void> {
     // A point that began within the budget is finished, also if another job hands it over.
-    const own = job === this.#pool.jobs[0] ? this.#forFirstJob : []
-    const isUsable = (): boolean => this.#pool.isUsable(job)
+    const own = job === this.#jobs.first ? this.#forFirstJob : []
+    const isUsable = (): boolean => this.#jobs.isUsable(job)
     return this.#loop.work<AnyPlan, Tested>({
       owed: () => own.shift(),
       next: () => (isUsable() ? this.#queue.shift() : undefined),
       test: (plan, suspect) => this.#testPoint(job, plan, suspect),
       record: (plan, tested, isFinal) => (isFinal ? this.#conclude(job, plan, tested) : this.#ledger.suspect(plan, tested)),
-      rest: () => this.#pool.untilRoom(() => (isUsable() ? this.#loop.running : 0)).then(isUsable),
+      rest: () => this.#jobs.untilRoom(() => (isUsable() ? this.#loop.running : 0)).then(isUsable),
     })
   }
 
@@ -360,11 +360,11 @@ export class Search {
   }
 
   #conclude(job: Job, plan: AnyPlan, tested: Tested): void {
-    if (!this.#pool.isUsable(job)) {
+    if (!this.#jobs.isUsable(job)) {
       this.#queue.unshift(plan, ...this.#suspects.release(plan).map((other) => other.plan))
       return
     }
-    if (tested.needsNetwork && !this.#pool.jobs[0].runner.testbed.network?.isIsolated) {
+    if (tested.needsNetwork && !this.#jobs.first.runner.testbed.network?.isIsolated) {
       this.#ledger.notes.add(
         "Job 1, which has the machine's network, took over the points whose result may have been due to a host that was out of reach.",
       )

@@ -1,6 +1,6 @@
 /**
- * Opens and closes the jobs of a hunt. A job is one cluster with its own operator, and tests one point (a fault at one position in the
- * workload) at a time. The pool goes through these phases:
+ * Decides what a hunt does with its JobPool: how many jobs the operator works in, and on which network. A job is one cluster with its own
+ * operator, and tests one point (a fault at one position in the workload) at a time. The hunt calls these in order:
  *
  * 1. open() starts job 1, which stays open until the end.
  * 2. learn() records the baseline, which is the set of runs without faults. It spreads those runs over several jobs, as a trial of whether
@@ -12,13 +12,14 @@
  * A job is isolated if its operator has a private loopback instead of the machine's network, so that the operators' ports cannot clash.
  */
 
-import { assert } from '../../../base/assert.js'
+import { defined } from '../../../base/assert.js'
 import { sleep } from '../../../base/clock.js'
 import { codeOf, messageOf } from '../../../base/errors.js'
+import { JobPool } from '../../../faults/verdicts/search/job-pool.js'
 import { Load, type Machine } from '../../../faults/verdicts/search/load.js'
 import type { Settings } from '../options.js'
 import type { Run } from '../run.js'
-import type { Testbed } from '../testbed.js'
+import { closeTestbed, type Testbed } from '../testbed.js'
 import { Baseline, referenceRuns } from './baseline.js'
 import type { Job } from './job.js'
 import { jobsFor, jobsWhileIdle, reasonForOneJob } from './job-count.js'
@@ -26,7 +27,7 @@ import { needForNetwork, type Runners, recordFirst, type Trial, tryIsolation, tr
 import { findMismatch, type Learning, learningOf, type Mismatch, restore } from './learning.js'
 import { isReferenceFailure } from './runner.js'
 
-export interface PoolOptions {
+interface JobsOptions {
   readonly settings: Settings
   readonly machine: Machine
   /** Jobs are numbered from 1. */
@@ -38,30 +39,13 @@ export interface PoolOptions {
 const pointsPerJobMin = 2
 const pollMs = 250
 
-export async function closeTestbed({ cluster, operator, network, service }: Omit<Testbed, 'workload'>): Promise<void> {
-  await cluster
-    .stop()
-    .finally(() => operator.stop())
-    .finally(() => service?.close())
-  network?.share()
-}
-
-export class JobPool {
+export class HuntJobs {
   readonly notes = new Set<string>()
-  readonly #options: PoolOptions
-  /** Every testbed that is open or opening, including those that failed to open. Index 0 belongs to job 1. */
-  readonly #opened: Promise<Testbed>[] = []
-  /** The jobs that each() gives work to, with job 1 first. Each has its testbed in `#opened`. */
-  #jobs: Job[] = []
-  /** The jobs that lend() and lendAll() opened. each() moves each of them to `#jobs` once its early work is done. */
-  #lent: Promise<Job | undefined>[] = []
-  /** Jobs beyond this number work only while cores are idle. */
-  #jobsUsual = 1
-  /** No job is opened once `#opened` has this length. It drops to 1 if further jobs prove unusable, and to 0 on close(). */
-  #jobsMax = 1
-  /** The number of jobs that are waiting in untilRoom(). No new job is opened while any job waits. */
-  #resting = 0
-  #load: Load | undefined
+  readonly #options: JobsOptions
+  /** The testbed of job 1, from the moment that it begins to open. */
+  #firstTestbed: Promise<Testbed> | undefined
+  /** Set once job 1 is open. */
+  #opened: { readonly pool: JobPool<Job>; readonly load: Load } | undefined
   /** Whether newly opened jobs are isolated. */
   #isIsolating = false
   /** True while reuse() compares fresh runs with the saved runs. lendAll() opens jobs only during that time. */
@@ -69,28 +53,44 @@ export class JobPool {
   /** The result of the trial of several jobs, which is saved with the baseline. Undefined if there was no trial. */
   #together: Learning['jobs']
 
-  constructor(options: PoolOptions) {
+  constructor(options: JobsOptions) {
     this.#options = options
   }
 
-  get jobs(): readonly [Job, ...Job[]] {
-    const [first, ...others] = this.#jobs
-    assert(first !== undefined, 'the first job is open')
-    return [first, ...others]
+  get #pool(): JobPool<Job> {
+    return defined(this.#opened, 'the first job is open').pool
+  }
+
+  /** The jobs that each() gives work to, with job 1 first. */
+  get all(): readonly [Job, ...Job[]] {
+    return this.#pool.jobs
+  }
+
+  get first(): Job {
+    return this.all[0]
   }
 
   get isOpen(): boolean {
-    return this.#jobs.length > 0
+    return this.#opened !== undefined
   }
 
   /** Opens the first job. */
   async open(): Promise<void> {
-    const { settings, machine, createJob } = this.#options
-    const testbed = await this.#openTestbed()
-    this.#jobs = [createJob(testbed, new Baseline(testbed))]
-    this.#jobsUsual = settings.jobs ?? (settings.plan ? 1 : jobsFor(machine, settings))
-    this.#jobsMax = settings.jobs ?? (this.#jobsUsual > 1 ? jobsWhileIdle(machine, settings) : 1)
-    this.#load = new Load(machine, testbed.clock)
+    const { settings, machine, createJob, openTestbed } = this.#options
+    this.#firstTestbed = openTestbed(1)
+    const testbed = await this.#firstTestbed
+    const load = new Load(machine, testbed.clock)
+    // Jobs beyond the usual number work only while cores are idle.
+    const jobsUsual = settings.jobs ?? (settings.plan ? 1 : jobsFor(machine, settings))
+    const pool = new JobPool(createJob(testbed, new Baseline(testbed)), {
+      clock: testbed.clock,
+      jobsMax: settings.jobs ?? (jobsUsual > 1 ? jobsWhileIdle(machine, settings) : 1),
+      keepsJobs: true,
+      hasRoom: (busyJobs) => busyJobs < jobsUsual || load.takeRoom(),
+      open: (number) => this.#openSideJob(number),
+      close: (job) => closeTestbed(job.runner.testbed),
+    })
+    this.#opened = { pool, load }
   }
 
   /**
@@ -98,25 +98,25 @@ export class JobPool {
    * as certificates, are recognized as varying.
    */
   async learn(onRun: (done: number) => void): Promise<void> {
-    const { testbed, baseline } = this.jobs[0].runner
+    const { testbed, baseline } = this.first.runner
     let begun = 0
-    const trial = this.#jobsMax > 1 ? await this.#learnTogether(() => onRun(begun++ % referenceRuns)) : []
+    const trial = this.#pool.jobsMax > 1 ? await this.#learnTogether(() => onRun(begun++ % referenceRuns)) : []
     if (trial.length > 0) this.#together = this.#isIsolating ? 'isolated' : 'shared'
     if (typeof trial === 'string') await this.#keepOneJob(trial)
     else for (const run of trial) baseline.add(run)
     while (baseline.references.length < referenceRuns) {
       onRun(baseline.references.length)
-      baseline.add(await recordFirst(this.jobs[0].runner))
+      baseline.add(await recordFirst(this.first.runner))
     }
     const areAllNew = new Set(baseline.references.map((run) => run.testbed)).size === baseline.references.length
     if (areAllNew && baseline.oracle.copiedAddresses().some((key) => !baseline.oracle.varying.has(key)))
-      await this.jobs[0].runner.learnAgain()
+      await this.first.runner.learnAgain()
     if (testbed.network?.isIsolated) this.notes.add("The operator's port was in use, so no job had the machine's network.")
   }
 
   /** Returns the baseline as plain data that can be saved. Call it after learn() has finished. */
   learning(): Learning {
-    const { baseline, testbed } = this.jobs[0].runner
+    const { baseline, testbed } = this.first.runner
     return learningOf(baseline, testbed, this.#together)
   }
 
@@ -127,9 +127,7 @@ export class JobPool {
   async reuse(saved: Learning, onRoom: () => void): Promise<Mismatch | undefined> {
     const mismatch = (await this.#arrangeJobs(saved)) ?? (await this.#verify(saved, onRoom))
     if (!mismatch) return undefined
-    const lent = this.#lent.splice(0)
-    await this.#closeFrom(1)
-    await Promise.allSettled(lent)
+    await this.#pool.reset()
     this.#startOver()
     return mismatch
   }
@@ -139,9 +137,9 @@ export class JobPool {
    * Returns a mismatch if that is not possible.
    */
   async #arrangeJobs({ jobs }: Learning): Promise<Mismatch | undefined> {
-    const { testbed } = this.jobs[0].runner
+    const { testbed } = this.first.runner
     const isChosen = this.#options.settings.jobs === undefined
-    if (this.#jobsMax === 1 || (jobs === 'shared' && !isChosen)) return undefined
+    if (this.#pool.jobsMax === 1 || (jobs === 'shared' && !isChosen)) return undefined
     const reason = isChosen && (reasonForOneJob(testbed) ?? (typeof jobs === 'object' && jobs.reasonForOne))
     if (reason) {
       await this.#keepOneJob(reason)
@@ -150,11 +148,12 @@ export class JobPool {
     if (jobs !== 'isolated') return { reason: 'it does not show that the operator works in several jobs' }
     const obstacle = await this.#beginIsolating()
     if (obstacle && !isChosen) return { reason: obstacle }
-    return obstacle ? void (await this.#keepOneJob(obstacle)) : undefined
+    if (obstacle) await this.#keepOneJob(obstacle)
+    return undefined
   }
 
   async #verify(saved: Learning, onRoom: () => void): Promise<Mismatch | undefined> {
-    const { runner } = this.jobs[0]
+    const { runner } = this.first
     const { testbed, baseline } = runner
     const fresh: Run[] = []
     const record = async (): Promise<Run> => {
@@ -186,38 +185,28 @@ export class JobPool {
    * error. The other jobs then keep working until close().
    */
   async each(work: (job: Job) => Promise<void>, waiting: () => number = () => 0): Promise<void> {
-    const { clock, system } = this.jobs[0].runner.testbed
-    const isWanted = (): boolean =>
-      this.#opened.length < this.#jobsMax && waiting() >= (this.#options.settings.jobs ? 1 : pointsPerJobMin * this.#opened.length)
-    const workOn = (job: Job | undefined): unknown => this.#join(job) && job && work(job)
-    const grow = async (): Promise<unknown> => {
-      while (isWanted() && !(this.#resting === 0 && this.#hasRoom(this.#opened.length))) await sleep(clock, pollMs, system.signal)
-      const job = isWanted() && (await this.#openJob())
-      return job && Promise.all([workOn(job), grow()])
-    }
-    await Promise.all([
-      ...this.#jobs.filter((job) => this.isUsable(job)).map(work),
-      ...this.#lent.splice(0).map((lent) => lent.then(workOn)),
-      grow(),
-    ])
+    const pool = this.#pool
+    const isWanted = (): boolean => waiting() >= (this.#options.settings.jobs ? 1 : pointsPerJobMin * pool.size)
+    const working = pool.each(async (job) => (this.isUsable(job) ? work(job) : undefined), { isWanted })
+    // A point can take minutes, and only close() ends it, so an error does not wait for the other jobs.
+    const { signal } = pool
+    const cancelled = new Promise<never>((_, reject) => signal.addEventListener('abort', () => reject(signal.reason), { once: true }))
+    await Promise.race([working, cancelled])
   }
 
   /** Waits until the machine has capacity for one more point. `running()` returns the number of points that are being tested. */
-  async untilRoom(running: () => number): Promise<void> {
-    const { clock, system } = this.jobs[0].runner.testbed
-    this.#resting++
-    while (!this.#hasRoom(running())) await sleep(clock, pollMs, system.signal)
-    this.#resting--
+  untilRoom(running: () => number): Promise<void> {
+    return this.#pool.untilRoom(running)
   }
 
-  #hasRoom(busyJobs: number): boolean {
-    return busyJobs < this.#jobsUsual || this.#load?.takeRoom() === true
+  #hasIdleCores(): boolean {
+    return this.#opened?.load.takeRoom() === true
   }
 
   /** During learn(), opens one extra job for `work` if cores are idle. Resolves when the job has opened, or when none can be opened. */
   async lend(work: (job: Job) => Promise<void>): Promise<void> {
-    if (this.#options.settings.jobs || !this.#isIsolating || this.#opened.length >= this.#jobsMax || !this.#load?.takeRoom()) return
-    await this.#lend(work)
+    const mayLend = !this.#options.settings.jobs && this.#isIsolating && !this.#pool.isFull
+    if (mayLend && this.#hasIdleCores()) await this.#pool.lend(work)
   }
 
   /**
@@ -226,15 +215,11 @@ export class JobPool {
    * are idle.
    */
   async lendAll(isWanted: () => boolean, work: (job: Job) => Promise<void>): Promise<void> {
-    const { clock } = this.jobs[0].runner.testbed
-    while (this.#isVerifying && isWanted() && this.#opened.length < this.#jobsMax)
-      await (this.#opened.length < referenceRuns || this.#load?.takeRoom() ? this.#lend(work) : sleep(clock, pollMs))
-  }
-
-  async #lend(work: (job: Job) => Promise<void>): Promise<void> {
-    const opening = this.#openJob().catch(() => undefined)
-    this.#lent.push(opening.then((job) => job && work(job).then(() => job)))
-    await opening
+    const { clock } = this.first.runner.testbed
+    while (this.#isVerifying && isWanted() && !this.#pool.isFull) {
+      const hasRoom = this.#pool.size < referenceRuns || this.#hasIdleCores()
+      await (hasRoom ? this.#pool.lend(work) : sleep(clock, pollMs))
+    }
   }
 
   /**
@@ -245,8 +230,8 @@ export class JobPool {
   isUsable(job: Job): boolean {
     const { network } = job.runner.testbed
     const isRefused = network?.hasFailed('refused')
-    if (isRefused && job !== this.#jobs[0]) {
-      this.#jobsMax = 1
+    if (isRefused && job !== this.first) {
+      this.#pool.limitTo(1)
       this.notes.add(
         "After a fault, the operator connected to a port on the machine's loopback. Job 1 took over from the jobs that lack it.",
       )
@@ -260,13 +245,14 @@ export class JobPool {
   }
 
   async close(): Promise<void> {
-    this.#jobsMax = 0
-    await this.#closeFrom(0)
+    const first = this.#firstTestbed?.then(closeTestbed, () => {})
+    this.#firstTestbed = undefined
+    await Promise.all([first, this.#opened?.pool.close()])
   }
 
   /** Records runs without faults on several jobs at once. Returns the runs, or the reason why the hunt must use only one job. */
   async #learnTogether(onRun: () => void): Promise<Trial> {
-    const { testbed } = this.jobs[0].runner
+    const { testbed } = this.first.runner
     const isChosen = this.#options.settings.jobs === undefined
     const reason = isChosen && reasonForOneJob(testbed)
     if (reason) return reason
@@ -281,7 +267,7 @@ export class JobPool {
 
   /** Turns on isolation for the jobs that are opened from now on. If that is not possible, it returns the reason instead. */
   async #beginIsolating(): Promise<string | undefined> {
-    const { testbed } = this.jobs[0].runner
+    const { testbed } = this.first.runner
     await testbed.observer.catchUp()
     const need = needForNetwork(testbed)
     if (need) return need
@@ -300,40 +286,31 @@ export class JobPool {
   }
 
   async #openLearners(): Promise<Runners> {
-    await Promise.all(
-      Array.from({ length: Math.min(referenceRuns, this.#jobsMax) - this.#jobs.length }, async () => this.#join(await this.#openJob())),
-    )
-    const [first, ...others] = this.jobs
+    const lacking = Math.min(referenceRuns, this.#pool.jobsMax) - this.all.length
+    await Promise.all(Array.from({ length: lacking }, () => this.#pool.add()))
+    const [first, ...others] = this.all
     return [first.runner, ...others.map(({ runner }) => runner)]
   }
 
-  #join(job: Job | undefined): Job | undefined {
-    if (job) this.#jobs.push(job)
-    return job
-  }
-
-  /** Opens a further job. If it fails to start, the hunt continues with the jobs that it has, unless the user set --jobs. */
-  async #openJob(): Promise<Job | undefined> {
+  /** If the job fails to start, the hunt continues with the jobs that it has, unless the user set --jobs. */
+  async #openSideJob(number: number): Promise<Job | undefined> {
     const { settings, createJob } = this.#options
     try {
-      return createJob(await this.#openTestbed(), this.jobs[0].runner.baseline)
+      return createJob(await this.#openSideTestbed(number), this.first.runner.baseline)
     } catch (error) {
       if (settings.jobs || settings.signal?.aborted) throw error
-      this.#jobsMax = 1
+      this.#pool.limitTo(1)
       this.notes.add(`A further job could not be started: ${messageOf(error)}`)
       return undefined
     }
   }
 
-  #openTestbed(): Promise<Testbed> {
-    const opening = this.#options.openTestbed(this.#opened.length + 1).then(async (testbed) => {
-      const refusal = this.#isIsolating && (await testbed.network?.isolate())
-      if (!refusal) return testbed
-      await closeTestbed(testbed)
-      throw new Error(`Cannot give the operator its own loopback: ${refusal}`)
-    })
-    this.#opened.push(opening)
-    return opening
+  async #openSideTestbed(number: number): Promise<Testbed> {
+    const testbed = await this.#options.openTestbed(number)
+    const refusal = this.#isIsolating && (await testbed.network?.isolate())
+    if (!refusal) return testbed
+    await closeTestbed(testbed)
+    throw new Error(`Cannot give the operator its own loopback: ${refusal}`)
   }
 
   /**
@@ -342,24 +319,20 @@ export class JobPool {
    */
   #startOver(): void {
     this.#isIsolating = false
-    this.#jobs = this.#jobs.map(({ runner: { testbed, baseline } }) => {
-      testbed.network?.share()
-      testbed.operator.startupWatches = undefined
-      return this.#options.createJob(testbed, baseline)
-    })
+    for (const job of this.all) {
+      const { network, operator } = job.runner.testbed
+      network?.share()
+      operator.startupWatches = undefined
+      job.startOver()
+    }
   }
 
   async #keepOneJob(reason: string): Promise<void> {
     this.notes.add(`The hunt used one job, because ${reason}.`)
     this.#together = { reasonForOne: reason }
-    this.#jobsMax = 1
-    this.#jobs.splice(1)
-    this.#lent = []
+    this.#pool.limitTo(1)
+    const closing = this.#pool.reset()
     this.#startOver()
-    await this.#closeFrom(1)
-  }
-
-  async #closeFrom(index: number): Promise<void> {
-    await Promise.all(this.#opened.splice(index).map((opening) => opening.then(closeTestbed, () => {})))
+    await closing
   }
 }
