@@ -1,8 +1,6 @@
 /** Reads `troupe up --config`: Troupe's own file or kind's, from a path or from standard input. */
 
-import { limits } from '../base/limits.js'
 import { type ConfigFile, readConfigFile } from '../cluster/config/config-file.js'
-import { listAt, sketchesOf } from '../kubernetes/api/codec/yaml-skim.js'
 import { readTextFile, readTextStream } from '../kubernetes/client/drivers/user-file.js'
 import { fileError, readDocument } from '../kubernetes/flags/document.js'
 import { isBackgroundProcess } from './detach.js'
@@ -17,15 +15,6 @@ export interface Config<Flags> {
   readonly metricsFields?: readonly string[]
 }
 
-/** Refuses, before the file is parsed, more nodes than any runtime allows. */
-function checkNodeCount(name: string, text: string): void {
-  const lists = { nodes: {}, nodeNames: {} }
-  for (const value of sketchesOf(text, lists))
-    for (const field of Object.keys(lists))
-      if (listAt(value, field).length > limits.simulatedNodesMax)
-        throw fileError(name, `it has more than ${limits.simulatedNodesMax} nodes, which no runtime allows`, field)
-}
-
 /** Reads the file, or standard input for "-". The returned `name` names the source in messages. Throws 'FileUnusable'. */
 export async function readConfigText(path: string): Promise<{ name: string; text: string }> {
   const name = path === '-' ? 'standard input' : path
@@ -33,7 +22,6 @@ export async function readConfigText(path: string): Promise<{ name: string; text
   const text = isPiped ? await readTextStream(name, process.stdin, 16) : readTextFile(path, { role: '--config' })
   // Empty input usually means that the command before the pipe failed.
   if (path === '-' && text.trim() === '') throw fileError(name, 'it is empty')
-  checkNodeCount(name, text)
   return { name, text }
 }
 

@@ -5,12 +5,12 @@ import { basename, dirname } from 'node:path'
 import { addAbortSignal } from 'node:stream'
 import { CodedError } from '../../base/errors.js'
 import { shellOf } from '../../base/shell.js'
-import { manifestMiBMax, type ReadOptions, readPath, readText, type Unparsed } from '../../cluster/threads/handle/drivers/manifests.js'
+import { manifestMiBMax, type ReadOptions, readPath, readText } from '../../cluster/threads/handle/drivers/manifests.js'
 import { SecretValues } from '../../faults/verdicts/secrets.js'
 import { type CheckManifestsOptions, checkManifestSource } from '../../finders/manifests/drivers/manifest-check.js'
 import { type Caller, chartsIn } from '../../finders/manifests/drivers/manifest-input.js'
 import { manifestReportText } from '../../finders/manifests/report/text.js'
-import type { ManifestFinding, ManifestResult } from '../../finders/manifests/types.js'
+import type { Manifest, ManifestFinding, ManifestResult } from '../../finders/manifests/types.js'
 import { readTextStream } from '../../kubernetes/client/drivers/user-file.js'
 import { invalidManifest } from '../../kubernetes/client/manifest-objects.js'
 import { printable } from '../../kubernetes/why/format.js'
@@ -87,18 +87,15 @@ async function run(flags: ManifestFlags, loadRecorder: Caller['loadRecorder']): 
   }
 }
 
-async function read(path: unknown, options: ReadOptions): Promise<Unparsed> {
+async function read(path: unknown, options: ReadOptions): Promise<Manifest[]> {
   if (path === '-') return readStandardInput(options)
-  const parse = await readPath(String(path), options)
-  return () => {
-    const manifests = parse()
-    if (manifests.length === 0 && !options.filter?.excludes(String(path)))
-      process.stderr.write(`Warning: "${printable(String(path))}" has no Kubernetes object\n`)
-    return manifests
-  }
+  const manifests = await readPath(String(path), options)
+  if (manifests.length === 0 && !options.filter?.excludes(String(path)))
+    process.stderr.write(`Warning: "${printable(String(path))}" has no Kubernetes object\n`)
+  return manifests
 }
 
-async function readStandardInput({ signal, counter }: ReadOptions): Promise<Unparsed> {
+async function readStandardInput({ signal, counter }: ReadOptions): Promise<Manifest[]> {
   const { stdin } = process
   const origin = 'standard input'
   if (stdin.isTTY)
@@ -107,13 +104,10 @@ async function readStandardInput({ signal, counter }: ReadOptions): Promise<Unpa
       `Cannot read ${origin}: it is a terminal. Pipe the manifests in, as in: helm template ./chart | troupe check -`,
     )
   const text = await readTextStream('<stdin>', signal ? addAbortSignal(signal, stdin) : stdin, manifestMiBMax)
-  const parse = await readText(text, '<stdin>', { origin }, counter)
-  return () => {
-    const manifests = parse()
-    // Empty input usually means that the command before the pipe failed. The check must not pass on the other inputs alone.
-    if (manifests.length === 0) throw invalidManifest(origin, 'it has no Kubernetes object. Pipe the manifests in')
-    return manifests
-  }
+  const manifests = await readText(text, '<stdin>', { origin, counter })
+  // Empty input usually means that the command before the pipe failed. The check must not pass on the other inputs alone.
+  if (manifests.length === 0) throw invalidManifest(origin, 'it has no Kubernetes object. Pipe the manifests in')
+  return manifests
 }
 
 function showProgress(message: string): void {

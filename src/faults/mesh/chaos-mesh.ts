@@ -3,7 +3,6 @@
  * converts single experiments.
  */
 
-import { listAt } from '../../kubernetes/api/codec/yaml-skim.js'
 import type { Step } from '../plan/plan.js'
 import { PlanReader, refusePlan } from '../plan/plan-reader.js'
 import { intervalOf, parseCron, roundStarts, type StepSchedule } from '../plan/schedule.js'
@@ -16,7 +15,6 @@ const defaultMs = 30_000
 const dayMs = 86_400_000
 /** Templates can be reused, so a small Workflow can expand exponentially. */
 const workflowNodesMax = 1_000
-const tooManyNodes = `expands to more than ${workflowNodesMax} nodes`
 
 /** The supported kinds, with the field that holds each one's spec in a Schedule or a template. */
 const specFields = new Map(
@@ -35,18 +33,6 @@ const specFields = new Map(
 
 export function isChaosMesh(value: unknown): boolean {
   return typeof value === 'object' && value !== null && (value as { apiVersion?: unknown }).apiVersion === apiVersion
-}
-
-export const workflowFields = { spec: { entry: {}, templates: { name: {}, children: {} } } }
-
-/** For a document that has only been skimmed for `workflowFields`. Throws 'InvalidPlan' if its entry leads to too many templates. */
-export function checkWorkflowSize(sketch: unknown): void {
-  const { spec } = Object(sketch)
-  const children = new Map(listAt(spec, 'templates').map((template) => [Object(template).name, listAt(template, 'children')]))
-  const reached = new Set([spec?.entry])
-  // The loop also visits the names that it adds. An empty name is an unknown one.
-  for (const name of reached) if (name) for (const child of children.get(name) ?? []) reached.add(child)
-  if (reached.size > workflowNodesMax) refusePlan('spec', tooManyNodes)
 }
 
 export interface MeshOptions extends Pick<Slot, 'namesArePods' | 'onStep' | 'onUnread'> {
@@ -125,7 +111,7 @@ function workflow(spec: PlanReader, whole: Slot): Timed {
   const expand = (name: string, atMs: number, parentEndMs: number, above: readonly string[]): Timed => {
     const template = templates.get(name) ?? refusePlan(spec.path, `has no template ${show(name)}`)
     if (above.includes(name)) refusePlan(template.path, `has a cycle: ${[...above, name].join(' > ')}`)
-    if (++whole.expanded.nodes > workflowNodesMax) refusePlan(spec.path, tooManyNodes)
+    if (++whole.expanded.nodes > workflowNodesMax) refusePlan(spec.path, `expands to more than ${workflowNodesMax} nodes`)
     const type = template.text('templateType')
     const deadlineMs = template.duration('deadline', { min: 1 }, type === 'Suspend' ? undefined : 0) || undefined
     const endMs = Math.min(parentEndMs, atMs + (deadlineMs ?? Number.POSITIVE_INFINITY))

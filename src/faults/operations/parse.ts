@@ -5,7 +5,7 @@ import { show } from '../verdicts/report/parts.js'
 
 const manifestsMax = 1_000
 
-/** Throws 'InvalidPlan' if a skim has found too many objects for the `apply` step with this index. */
+/** Throws 'InvalidPlan' if too many objects have been read for the `apply` step with this index. */
 export function checkManifestCount(step: number, found: number): void {
   if (found > manifestsMax)
     refusePlan(`steps[${step}].fault.manifests`, `has ${found} or more objects, but needs from 1 to ${manifestsMax}`)

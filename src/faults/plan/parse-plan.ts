@@ -5,11 +5,9 @@
 
 import { CodedError } from '../../base/errors.js'
 import { parseYamlDocuments, YamlError } from '../../kubernetes/api/codec/yaml.js'
-import { listAt, sketchesOf } from '../../kubernetes/api/codec/yaml-skim.js'
 import { actorGlobs, type Fault, faultCatalog } from '../catalog.js'
-import { checkWorkflowSize, isChaosMesh, planOfChaosMesh, workflowFields } from '../mesh/chaos-mesh.js'
+import { isChaosMesh, planOfChaosMesh } from '../mesh/chaos-mesh.js'
 import { checkWrittenResources } from '../mesh/mistakes.js'
-import { checkManifestCount } from '../operations/parse.js'
 import { parsePodNames, parseSample } from '../pods/selector.js'
 import { isOperation } from '../types/operations.js'
 import { show } from '../verdicts/report/parts.js'
@@ -25,18 +23,8 @@ const dayMs = 86_400_000
 const clientsMax = 8
 const notOverADay = { min: 0, max: dayMs }
 
-/** Skims the text of a plan without parsing it. Throws code 'InvalidPlan' if it has too many clients, objects or Workflow nodes. */
-export function checkPlanSize(text: string): void {
-  for (const sketch of sketchesOf(text, { clients: {}, steps: { fault: { manifests: {} } }, ...workflowFields })) {
-    if (listAt(sketch, 'clients').length > clientsMax) refusePlan('clients', `has too many entries: at most ${clientsMax} are allowed`)
-    for (const [i, step] of listAt(sketch, 'steps').entries()) checkManifestCount(i, listAt(Object(step).fault, 'manifests').length)
-    checkWorkflowSize(sketch)
-  }
-}
-
 /** Parses YAML that holds one plan, or any number of Chaos Mesh resources. Throws code 'InvalidPlan'. */
 export function parsePlanText(text: string): Plan {
-  checkPlanSize(text)
   let documents: unknown[]
   try {
     const parsed = parseYamlDocuments(text, 'specification')
@@ -75,8 +63,9 @@ export function checkSettingsHaveEffect(plan: Plan): void {
 export function parsePlan(value: unknown): Plan {
   const reader = new PlanReader(isChaosMesh(value) ? planOfChaosMesh([value]) : value, '')
   const stableFor = reader.has('stableForMs') ? 'stableForMs' : 'stableFor'
-  const clients = reader.list('clients').map((client, i) => parseClient(client, i))
-  if (clients.length > clientsMax) refusePlan('clients', `has ${clients.length} entries, but at most ${clientsMax} are allowed`)
+  const entries = reader.list('clients')
+  if (entries.length > clientsMax) refusePlan('clients', `has ${entries.length} entries, but at most ${clientsMax} are allowed`)
+  const clients = entries.map((client, i) => parseClient(client, i))
   const observeMs = durationOf(reader, 'observe')
   if (observeMs !== undefined && clients.length === 0) refusePlan('observe', 'applies only to a plan with clients')
   const plan: Plan = {

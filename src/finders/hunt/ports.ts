@@ -5,11 +5,11 @@ import type { ApiGateway, GatewayOptions } from '../../cluster/threads/gateway.j
 import type { Unstructured } from '../../cluster/threads/handle/kinds.js'
 import type { Started } from '../../cluster/threads/lifecycle.js'
 import type { RunningStandIns } from '../../cluster/threads/stand-ins/types.js'
-import type { ObjectCounter } from '../../kubernetes/client/manifest-skim.js'
+import type { ObjectCounter } from '../../kubernetes/client/object-counter.js'
 import type { ClusterView } from './operator/cluster-view.js'
 
 export interface Files {
-  readDocument(path: string, ifEmpty?: unknown, checkSize?: (text: string) => void): Promise<unknown>
+  readDocument(path: string, ifEmpty?: unknown): Promise<unknown>
   readManifests(source: ManifestSource, signal?: AbortSignal, counter?: ObjectCounter): Promise<Unstructured[]>
   besideFile(file: string, path: string): string
 }

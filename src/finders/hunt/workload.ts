@@ -8,7 +8,6 @@ import type { NamespaceOptions } from '../../cluster/threads/handle/options.js'
 import type { Cluster } from '../../cluster/threads/types.js'
 import { parseDuration } from '../../faults/verdicts/duration.js'
 import { isSame } from '../../faults/verdicts/invariants/kubernetes/same.js'
-import { listAt, sketchesOf } from '../../kubernetes/api/codec/yaml-skim.js'
 import { isCommand } from './options.js'
 import type { Files } from './ports.js'
 import { withAddress } from './service/address.js'
@@ -58,7 +57,7 @@ export function stepsThrough(steps: readonly Step[], change: number): readonly S
 export async function readWorkload(given: HuntOptions['workload'], files: Files): Promise<Workload> {
   const file = typeof given === 'string' ? given : undefined
   const origin = file === undefined ? 'the workload' : `"${file}"`
-  const document = file === undefined ? given : await files.readDocument(file, undefined, (text) => checkStepCount(text, origin))
+  const document = file === undefined ? given : await files.readDocument(file)
   const { command, steps: list = document } =
     isRecord(document) && Object.keys(document).length === 1 ? document : ({} as Record<string, unknown>)
   if (isCommand(command)) return { command }
@@ -66,11 +65,6 @@ export async function readWorkload(given: HuntOptions['workload'], files: Files)
   const steps: Step[] = []
   for (const [i, step] of list.entries()) steps.push(await readStep(step, `step ${i + 1} of ${origin}`, file, files))
   return { steps }
-}
-
-function checkStepCount(text: string, origin: string): void {
-  for (const value of sketchesOf(text, { steps: {} }))
-    if ((Array.isArray(value) ? value : listAt(value, 'steps')).length > stepsMax) throw invalid(origin, expectedSteps)
 }
 
 async function readStep(given: unknown, origin: string, file: string | undefined, files: Files): Promise<Step> {

@@ -23,7 +23,7 @@ import { checkStepNames, isLater, laterRunsOf, selectSteps } from './steps.js'
 import type { AcceptedManifestFinding, ManifestCheckOptions, ManifestResult } from './types.js'
 
 export { type CheckInput, decrypted } from './input/gitops.js'
-export { ReleaseSize } from './input/size.js'
+export { checkObjectCount, checkPodsAndNodes } from './input/size.js'
 export { recordingsOf } from './recording.js'
 export { checkFailOn } from './rules/catalog.js'
 

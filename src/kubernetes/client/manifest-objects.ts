@@ -8,6 +8,13 @@ export const manifestNestingMax = 32
 export const invalidManifest = (origin: string, problem: string): CodedError =>
   new CodedError('InvalidManifest', `Cannot read ${origin}: ${problem}`)
 
+/** An 'InvalidManifest' error for input that exceeds a limit. Callers that tolerate invalid manifests must not go on with such input. */
+export class OversizedManifestError extends CodedError {
+  constructor(message: string) {
+    super('InvalidManifest', message)
+  }
+}
+
 interface Found {
   readonly object: KubeObject
   /** Its place in the value, such as ['items', 3]. */

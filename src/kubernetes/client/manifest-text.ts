@@ -1,7 +1,8 @@
 /** Parses manifests in YAML or JSON, and finds the line of any field. It also runs in a browser. */
-import { parseLocatedDocuments, YamlError } from '../api/codec/yaml.js'
+import { eachDocument, type LocatedDocument, YamlError, YamlLimitError } from '../api/codec/yaml.js'
 import type { KubeObject } from '../api/meta/object.js'
-import { invalidManifest, objectsOf } from './manifest-objects.js'
+import { invalidManifest, OversizedManifestError, objectsOf } from './manifest-objects.js'
+import type { ObjectCounter } from './object-counter.js'
 
 export type FieldPath = readonly (string | number)[]
 
@@ -32,40 +33,47 @@ export interface TextOptions {
   readonly origin?: string
   /** The user can open `file`, so locations name it even if Helm's `# Source:` comments name a template. */
   readonly isSaved?: boolean
+  readonly counter?: ObjectCounter | undefined
 }
 
-/** Lists are flattened. Throws 'InvalidManifest'. */
-export function parseManifestText(text: string, file: string, { origin = `"${file}"`, isSaved = false }: TextOptions = {}): Manifest[] {
+/** Lists are flattened. Throws 'InvalidManifest', or the counter's error. */
+export function parseManifestText(text: string, file: string, options: TextOptions = {}): Manifest[] {
+  const { origin = `"${file}"`, isSaved = false, counter } = options
+  // A caller's string keeps the mark of its file if readFile() has read it.
   const content = text.replace(/^\ufeff/, '')
-  const documents = documentsOf(content, origin)
   const isHelms = /^# Source: \S+\/templates\//m.test(content)
+  const documents: LocatedDocument[] = []
   let templates: readonly (string | undefined)[] | undefined
-  return documents.flatMap(({ value, lineOf }, i) =>
-    objectsOf(value, `document ${i + 1} of ${origin}`).map(({ object, path }) => ({
-      object,
-      ...(isHelms && { helm: 'output' as const }),
-      locate(field: FieldPath): SourceLocation {
+  const manifests: Manifest[] = []
+  for (const document of documentsOf(content, origin)) {
+    const index = documents.length
+    documents.push(document)
+    const found = objectsOf(document.value, `document ${index + 1} of ${origin}`)
+    counter?.add(found.map(({ object }) => object))
+    for (const { object, path } of found) {
+      const locate = (field: FieldPath): SourceLocation => {
         templates ??= isSaved ? [] : templatesOf(content, documents)
-        const template = templates[i]
-        const line = lineOf([...path, ...field])
+        const template = templates[index]
+        const line = document.lineOf([...path, ...field])
         return template ? { file: template, line, renderedBy: 'helm' } : { file, line }
-      },
-    })),
-  )
+      }
+      manifests.push({ object, ...(isHelms && { helm: 'output' as const }), locate })
+    }
+  }
+  return manifests
 }
 
-type Documents = ReturnType<typeof parseLocatedDocuments>
-
-function documentsOf(text: string, origin: string): Documents {
+function* documentsOf(text: string, origin: string): Generator<LocatedDocument, void> {
   try {
-    return parseLocatedDocuments(text)
+    yield* eachDocument(text)
   } catch (error) {
+    if (error instanceof YamlLimitError) throw new OversizedManifestError(`Cannot read ${origin}: ${error.message}`)
     throw error instanceof YamlError ? invalidManifest(origin, error.message) : error
   }
 }
 
 /** Helm names the template above each document. It names a file of crds/ only once, however many documents that has. */
-function templatesOf(text: string, documents: Documents): (string | undefined)[] {
+function templatesOf(text: string, documents: readonly LocatedDocument[]): (string | undefined)[] {
   const lines = text.split(/\r\n?|\n/)
   let template: string | undefined
   let at = 0

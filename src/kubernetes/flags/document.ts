@@ -15,7 +15,7 @@ import {
   string,
   unsetBy,
 } from '../../base/schema.js'
-import { parseYamlDocuments, type YamlRules } from '../api/codec/yaml.js'
+import { eachDocument, type YamlDocument, type YamlRules } from '../api/codec/yaml.js'
 
 /** Reads a file that a flag names. Throws 'FileUnusable'. */
 export type ReadFile = (flag: string, path: string) => string
@@ -44,13 +44,14 @@ function describe(problem: Problem): string {
 }
 
 function firstDocument(file: string, text: string, allowsMore: boolean, rules: YamlRules = 'specification'): Fields {
-  let documents: ReturnType<typeof parseYamlDocuments>
+  let first: YamlDocument | undefined
+  let second: YamlDocument | undefined
   try {
-    documents = parseYamlDocuments(text, rules)
+    ;[first, second] = eachDocument(text, rules)
   } catch (error) {
     throw error instanceof CodedError ? error : fileError(file, messageOf(error))
   }
-  const [{ value, strict } = { value: {}, strict: [] }, second] = documents
+  const { value, strict } = first ?? { value: {}, strict: [] }
   if (second && !allowsMore) throw fileError(file, 'it contains several YAML documents; merge them into one')
   if (strict.length > 0) throw fileError(file, strict.join(', '))
   return parseValue(file, anyObject, value)

@@ -2,13 +2,12 @@
 
 import { CodedError, messageOf } from '../../base/errors.js'
 import { posixShell } from '../../base/shell.js'
-import { ReleaseSize, runManifestCheck } from '../../finders/manifests/check.js'
+import { runManifestCheck } from '../../finders/manifests/check.js'
 import { manifestReportHtml } from '../../finders/manifests/report/html.js'
 import { rehearse } from '../../finders/manifests/scenario.js'
 import type { ManifestFinding } from '../../finders/manifests/types.js'
 import { parseLocatedDocuments } from '../../kubernetes/api/codec/yaml.js'
 import { invalidManifest, objectsOf } from '../../kubernetes/client/manifest-objects.js'
-import { skimManifests } from '../../kubernetes/client/manifest-skim.js'
 import { type Manifest, parseManifestText } from '../../kubernetes/client/manifest-text.js'
 import { limits } from './limits.js'
 import type { Environment } from './run.js'
@@ -33,9 +32,6 @@ const file = 'manifests.yaml'
 export async function checkYaml(yaml: string, environment: Environment, onProgress: (message: string) => void): Promise<CheckReport> {
   if (yaml.length > limits.checkCharacters)
     throw new CodedError('InvalidManifest', `Cannot check more than ${limits.checkCharacters} characters in a browser. Use troupe check.`)
-  const size = new ReleaseSize()
-  skimManifests(yaml, 'the YAML', size)
-  size.checkPodsAndNodes('default', 'install')
   const manifests = parse(yaml)
   if (manifests.length === 0) throw new CodedError('InvalidManifest', 'Cannot check the YAML: it has no objects')
   const result = await runManifestCheck({ manifests, execute: (spec) => rehearse(spec, environment), concurrency: 1, onProgress })

@@ -1,5 +1,7 @@
 /** Translates a kind configuration file to Troupe's options. */
+
 import { CodedError } from '../../../base/errors.js'
+import { limits } from '../../../base/limits.js'
 import { matches } from '../../../base/schema.js'
 import { clusterOptions } from '../../../cluster/config/cluster-options.js'
 import type { ConfigFile } from '../../../cluster/config/config-file.js'
@@ -27,6 +29,10 @@ export function translateKindFile(path: string, text: string, overrides: ConfigF
   const report = new Report(path)
   const file = report.parse('', kindCluster, readDocument(path, text, 'text'))
   if (!file) throw report.toError()
+  if ((file.nodes?.length ?? 0) > limits.simulatedNodesMax) {
+    report.refuse('nodes', `it has more than ${limits.simulatedNodesMax} nodes, which no runtime allows`)
+    throw report.toError()
+  }
   const kindName = command?.name ?? overrides.name ?? (file.name || 'kind')
   const namePattern = /^[a-z0-9.-]+$/
   if (command && !namePattern.test(kindName))

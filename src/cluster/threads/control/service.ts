@@ -6,7 +6,6 @@ import { createSystemClock } from '../../../base/platform/system-clock.js'
 import { isRecord } from '../../../base/records.js'
 import { exact, exactJson } from '../../../kubernetes/api/codec/exact-json.js'
 import { parseJson } from '../../../kubernetes/api/codec/json-text.js'
-import { checkFileLimits } from '../../../kubernetes/api/codec/yaml-skim.js'
 import { offsetOf } from '../handle/clock.js'
 import type { Cluster } from '../types.js'
 import { invalidCall } from './invoke.js'
@@ -141,7 +140,6 @@ export class ControlService {
 
 function fieldsOf(method: string, body: string): Fields {
   try {
-    checkFileLimits(body)
     const fields = exact(parseJson(body.trim() || '{}').value)
     if (isRecord(fields)) return fields
   } catch (error) {

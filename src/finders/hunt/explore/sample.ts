@@ -5,7 +5,7 @@ import type { ManifestSource } from '../../../cluster/config/manifest-source.js'
 import type { Unstructured } from '../../../cluster/threads/handle/kinds.js'
 import { isCustom } from '../../../faults/verdicts/custom-resources.js'
 import { describeObject } from '../../../faults/verdicts/invariants/cluster-state.js'
-import { countObjects } from '../../../kubernetes/client/manifest-skim.js'
+import { ObjectCounter } from '../../../kubernetes/client/object-counter.js'
 import { invalidOption } from '../options.js'
 import type { Files } from '../ports.js'
 import { edited } from './edits.js'
@@ -18,9 +18,9 @@ export interface Sample {
 const objectsMax = 100
 const invalid = (problem: string): CodedError => new CodedError('InvalidWorkload', `Cannot use the sample: ${problem}`)
 
-/** Refuses too many objects before it parses them. */
+/** Stops parsing when it has found too many objects. */
 export function readSampleObjects(source: ManifestSource, files: Files): Promise<Unstructured[]> {
-  const counter = countObjects((found) => {
+  const counter = new ObjectCounter((found) => {
     if (found > objectsMax) throw invalid(`expected 1 to ${objectsMax} objects, found ${found} or more`)
   })
   return files.readManifests(source, undefined, counter)

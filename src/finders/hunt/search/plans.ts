@@ -3,11 +3,10 @@
 import { digestOf } from '../../../base/digest.js'
 import { CodedError } from '../../../base/errors.js'
 import { isRecord } from '../../../base/records.js'
-import { checkPlanSize, parseWrittenPlan } from '../../../faults/plan/parse-plan.js'
+import { parseWrittenPlan } from '../../../faults/plan/parse-plan.js'
 import type { Plan } from '../../../faults/plan/plan.js'
 import { inPlanFile } from '../../../faults/plan/plan-reader.js'
 import { isInShard as isHashInShard } from '../../../faults/verdicts/search/shard.js'
-import { listAt, sketchesOf } from '../../../kubernetes/api/codec/yaml-skim.js'
 import { type ExplorePoint, explorePointProblem, sampleChangesProblem } from '../explore/point.js'
 import { callFaults } from '../faults/calls.js'
 import { faults, isOfService, pointsOf } from '../faults/catalog.js'
@@ -61,7 +60,7 @@ export function withoutChanges(workload: Workload, omitted: readonly number[]): 
 /** Reads a finding's plan or a chaos plan. Throws 'InvalidPlan' or 'FileUnusable'. */
 export async function readPlan(given: string | object, files: Files): Promise<AnyPlan> {
   if (typeof given !== 'string') return planOf(given)
-  const document = await files.readDocument(given, undefined, (text) => inPlanFile(given, () => checkSize(text)))
+  const document = await files.readDocument(given)
   return inPlanFile(given, () => planOf(document))
 }
 
@@ -69,12 +68,6 @@ export async function readPlan(given: string | object, files: Files): Promise<An
 export function checkWithoutService(plan: AnyPlan): void {
   if ('point' in plan && !isExplorePlan(plan) && pointsOf(plan).some(isOfService))
     throw invalid('it has a fault at a call to an outside service, so it needs --service')
-}
-
-function checkSize(text: string): void {
-  checkPlanSize(text)
-  for (const sketch of sketchesOf(text, { morePoints: {} }))
-    if (listAt(sketch, 'morePoints').length > morePointsMax) throw invalid(expectedMorePoints)
 }
 
 function planOf(document: unknown): AnyPlan {

@@ -6,14 +6,14 @@ import { CodedError } from '../../../base/errors.js'
 import { defaultKubernetesVersion, isKubernetesVersion, kubernetesVersions } from '../../../base/kubernetes-version.js'
 import type { ManifestSource } from '../../../cluster/config/manifest-source.js'
 import type { HelmRelease } from '../../../cluster/threads/handle/drivers/helm.js'
-import { parseAll, partsOf, pathOf, type readPart, type Unparsed } from '../../../cluster/threads/handle/drivers/manifests.js'
+import { partsOf, pathOf, type readPart } from '../../../cluster/threads/handle/drivers/manifests.js'
 import { unreadable } from '../../../kubernetes/client/drivers/user-file.js'
-import { skimManifests } from '../../../kubernetes/client/manifest-skim.js'
-import { type CheckInput, decrypted, ReleaseSize } from '../check.js'
+import { ObjectCounter } from '../../../kubernetes/client/object-counter.js'
+import { type CheckInput, checkObjectCount, checkPodsAndNodes, decrypted } from '../check.js'
 import { outsideRepository, requireChartInRepository, requireInRepository } from '../gitops/drivers/confinement.js'
 import { entriesIn, localPathOf } from '../gitops/drivers/entries.js'
 import type { loadRecorder } from '../helm/drivers/load.js'
-import { emptyChart, helmSettings, outputOrigin, renderChart } from '../helm/drivers/templates.js'
+import { emptyChart, helmSettings, renderChart } from '../helm/drivers/templates.js'
 import type { Manifest, ManifestCheckOptions } from '../types.js'
 import { ManifestFilter } from './manifest-filter.js'
 
@@ -62,23 +62,20 @@ export async function readInput(
   { read, nameOf, loadRecorder }: Caller,
 ): Promise<CheckInput> {
   checkCharts(source, options, nameOf)
-  const { chart, upgradeTo, namespace = 'default', kubernetesVersion = defaultKubernetesVersion, onProgress, signal } = options
+  const { chart, upgradeTo, kubernetesVersion = defaultKubernetesVersion, onProgress, signal } = options
   const filter = new ManifestFilter(options.exclude ?? [], nameOf)
   const charts = [...(chart === undefined ? [] : [chart]), ...chartsIn(upgradeTo ?? [])]
   for (const one of charts) filter.use(one)
   await requireInputInRepository(source, charts, options, filter)
-  const readPlain = async (given: ManifestSource, event: 'install' | 'upgrade'): Promise<Unparsed[]> => {
-    const counter = new ReleaseSize()
-    const parts: Unparsed[] = []
+  const readPlain = async (given: ManifestSource): Promise<Manifest[]> => {
+    const counter = new ObjectCounter(checkObjectCount)
+    const parts: Manifest[][] = []
     for (const part of partsOf(given)) if (chartOf(part) === undefined) parts.push(await read(part, { signal, filter, counter }))
-    counter.checkPodsAndNodes(namespace, event)
-    return parts
+    return parts.flat()
   }
-  const first = await readPlain(source, 'install')
+  const plain = await readPlain(source)
   const hasOtherValues = Boolean(options.upgradeValues?.length || options.upgradeSet?.length)
-  const second = upgradeTo !== undefined ? await readPlain(upgradeTo, 'upgrade') : hasOtherValues ? [] : undefined
-  const plain = parseAll(first)
-  const next = second && parseAll(second)
+  const next = upgradeTo !== undefined ? await readPlain(upgradeTo) : hasOtherValues ? [] : undefined
   const remarks = filter.remarks()
   const [nextChart] = upgradeTo === undefined && hasOtherValues ? [chart] : chartsIn(upgradeTo ?? [])
   const install = chart === undefined ? undefined : releaseOf(chart, options, plain, false)
@@ -159,6 +156,7 @@ function releaseOf(chart: string, options: ManifestInputOptions, others: readonl
   const upgradeSet = (isUpgrade && options.upgradeSet) || []
   // The `version` option applies only to the first chart. If the upgrade names another chart, it does not get this version.
   const isFirstChart = !isUpgrade || options.chart === undefined || options.upgradeTo === undefined
+  const beside = isUpgrade ? [] : others.map(({ object }) => object)
   return {
     ...{ chart, name, namespace, apiVersions, isUpgrade, signal },
     version: isFirstChart ? options.version : undefined,
@@ -167,15 +165,9 @@ function releaseOf(chart: string, options: ManifestInputOptions, others: readonl
     setString: withoutKeysOf(upgradeSet, options.setString ?? []),
     ...helmSettings(options.kubernetesVersion ?? defaultKubernetesVersion),
     installed: decrypted(others).map(({ object }) => object),
-    checkSize(output) {
-      const counter = new ReleaseSize()
-      if (!isUpgrade)
-        counter.add(
-          others.map(({ object }) => object),
-          true,
-        )
-      skimManifests(output, outputOrigin(chart), counter)
-      counter.checkPodsAndNodes(namespace, isUpgrade ? 'upgrade' : 'install')
+    limits: {
+      checkCount: (found) => checkObjectCount(beside.length + found),
+      checkObjects: (objects) => checkPodsAndNodes([...beside, ...objects], namespace, isUpgrade ? 'upgrade' : 'install'),
     },
   }
 }

@@ -1,4 +1,4 @@
-/** The limits of a YAML text. yaml-skim.ts finds most texts that exceed one, and the parser finds the rest. */
+/** The limits of a YAML text, which are checked while it is parsed. Whoever reads the text has already limited its bytes. */
 
 /**
  * The maximum nesting depth of a document. The parser is recursive, and if V8 runs out of stack while it compiles a regular expression, it

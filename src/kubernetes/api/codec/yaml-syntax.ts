@@ -8,14 +8,15 @@ export class YamlError extends Error {
   override readonly name = 'YamlError'
 }
 
+/** The text exceeds a limit of yaml-limits.ts. */
+export class YamlLimitError extends YamlError {}
+
 /**
  * What decides where go-yaml and the YAML specification give one text two meanings. With `kubectl`, a merge key overrides the keys
  * before it, and the colon in `[a:]` is part of the string. Plans, workloads and configuration files use `specification`.
  * `text` is the same, but keeps numbers and booleans as they are written, for a reader that knows each field's type.
  */
 export type YamlRules = 'kubectl' | 'specification' | 'text'
-
-export const startsAsJson = (text: string): boolean => /^\s*\{\s*"/.test(text)
 
 export class YamlSource {
   readonly text: string
@@ -81,8 +82,8 @@ function* tokensOf(source: YamlSource, tokensMax: number): Generator<CST.Token, 
       if (token.type === 'document') count = 0
     }
     // The stack has the document, each open collection, and at times a scalar.
-    if (parser.stack.length - (CST.isCollection(parser.stack.at(-1)) ? 1 : 2) > depthMax) throw new YamlError(tooDeep)
-    if (lexeme !== CST.SCALAR && ++count > tokensMax) throw new YamlError(tooManyTokens(tokensMax))
+    if (parser.stack.length - (CST.isCollection(parser.stack.at(-1)) ? 1 : 2) > depthMax) throw new YamlLimitError(tooDeep)
+    if (lexeme !== CST.SCALAR && ++count > tokensMax) throw new YamlLimitError(tooManyTokens(tokensMax))
   }
   yield* parser.end()
 }

@@ -7,7 +7,7 @@ import { wholeNumber } from './json-text.js'
 import type { Outline } from './outline.js'
 import { depthMax, expansionBytesMax, nodeBytes, tooDeep, tooManyAliases } from './yaml-limits.js'
 import { isTimestamp, type PlainValue, resolvePlain } from './yaml-plain.js'
-import { YamlError, type YamlSource } from './yaml-syntax.js'
+import { YamlError, YamlLimitError, type YamlSource } from './yaml-syntax.js'
 
 const standardTag = 'tag:yaml.org,2002:'
 const offsetOf = (node: unknown): number => (node as Node | null)?.range?.[0] ?? 0
@@ -59,13 +59,13 @@ export class ValueReader {
   }
 
   #count(node: unknown, depth: number): void {
-    if (depth > depthMax) throw new YamlError(tooDeep)
+    if (depth > depthMax) throw new YamlLimitError(tooDeep)
     this.#nodes++
     if (this.#expanding.size === 0) return
     this.#aliasedNodes++
     this.#expansionBytes += nodeBytes + (isScalar(node) ? (node.source?.length ?? 0) : 0)
     if (this.#expansionBytes > expansionBytesMax || (this.#nodes > 1_000 && this.#aliasedNodes / this.#nodes > aliasShareMax(this.#nodes)))
-      throw new YamlError(tooManyAliases)
+      throw new YamlLimitError(tooManyAliases)
   }
 
   /** Calls `read` with the node, or with its target if it is an alias. */

@@ -4,11 +4,10 @@ import { exact } from './exact-json.js'
 import { JsonSyntaxError, parseJsonStream } from './json-text.js'
 import { jsonOutline, type Outline, offsetIn } from './outline.js'
 import { tokensMax } from './yaml-limits.js'
-import { checkBodyLimits, checkFileLimits } from './yaml-skim.js'
-import { composeDocuments, startsAsJson, YamlError, type YamlRules, YamlSource } from './yaml-syntax.js'
+import { composeDocuments, YamlError, YamlLimitError, type YamlRules, YamlSource } from './yaml-syntax.js'
 import { ValueReader } from './yaml-values.js'
 
-export { YamlError, type YamlRules }
+export { YamlError, YamlLimitError, type YamlRules }
 
 export interface YamlDocument {
   /** The document as a JSON value. */
@@ -17,18 +16,20 @@ export interface YamlDocument {
   readonly strict: readonly string[]
 }
 
-interface LocatedDocument extends YamlDocument {
+export interface LocatedDocument extends YamlDocument {
   /** The line of a field, or else of its nearest parent, counted from 1. */
   lineOf(path: readonly (string | number)[]): number
 }
 
 /** Parses the first document of a request body. The value is null if there is none. Throws YamlError. */
 export function parseYaml(text: string): YamlDocument {
-  checkBodyLimits(text)
-  return withHints(text, 'kubectl', (source) => {
+  const source = new YamlSource(withLineFeeds(text), 'kubectl')
+  try {
     const [document] = composeDocuments(source, tokensMax.body)
     return document ? read(document, source, new ValueReader(source)) : { value: null, strict: [] }
-  })
+  } catch (error) {
+    throw withHints(error, text, source)
+  }
 }
 
 /**
@@ -36,22 +37,25 @@ export function parseYaml(text: string): YamlDocument {
  * space in place of a space.
  */
 export function parseYamlDocuments(text: string, rules: YamlRules = 'kubectl'): YamlDocument[] {
-  return readDocuments(text, rules).map(({ value, strict }) => ({ value, strict }))
+  return Array.from(eachDocument(text, rules), ({ value, strict }) => ({ value, strict }))
 }
 
 /** Like parseYamlDocuments(). Syntax trees are large, so none is kept: the first lineOf() of a field parses its document again. */
-export const parseLocatedDocuments = (text: string): LocatedDocument[] => readDocuments(text, 'kubectl')
+export const parseLocatedDocuments = (text: string): LocatedDocument[] => [...eachDocument(text)]
 
-function readDocuments(text: string, rules: YamlRules): LocatedDocument[] {
-  checkFileLimits(text)
+/** Like parseLocatedDocuments(), but parses a YAML document only when the caller takes it. A caller with a limit can thus stop early. */
+export function* eachDocument(text: string, rules: YamlRules = 'kubectl'): Generator<LocatedDocument, void> {
   const json = startsAsJson(text) ? readJson(text) : undefined
-  if (Array.isArray(json)) return json
+  if (Array.isArray(json)) return yield* json
+  const source = new YamlSource(withLineFeeds(text.endsWith('\n') ? text : `${text}\n`), rules)
   try {
-    return withHints(text.endsWith('\n') ? text : `${text}\n`, rules, readAll)
+    yield* readAll(source)
   } catch (error) {
-    throw json && error instanceof YamlError && !/^---/m.test(text) ? json : error
+    throw json && error instanceof YamlError && !/^---/m.test(text) ? json : withHints(error, text, source)
   }
 }
+
+const startsAsJson = (text: string): boolean => /^\s*\{\s*"/.test(text)
 
 function readJson(text: string): LocatedDocument[] | YamlError {
   const source = new YamlSource(withLineFeeds(text), 'kubectl')
@@ -77,20 +81,19 @@ function readJson(text: string): LocatedDocument[] | YamlError {
   }
 }
 
-function readAll(source: YamlSource): LocatedDocument[] {
+function* readAll(source: YamlSource): Generator<LocatedDocument, void> {
   const values = new ValueReader(source)
-  const documents: LocatedDocument[] = []
+  const hasNonBreakingSpaces = source.text.includes('\u00a0')
   let start = 0
   for (const document of composeDocuments(source, tokensMax.file)) {
     const tab = document.errors.find(({ code }) => code === 'TAB_AS_INDENT')
     if (tab) throw source.error(tab.pos[0], `${goYamlMessage(tab.message)}; indent with spaces, not tabs`)
     const parsed = read(document, source, values)
-    if (source.text.includes('\u00a0')) rejectNonBreakingSpaces(document, source)
+    if (hasNonBreakingSpaces) rejectNonBreakingSpaces(document, source)
     const end = document.range[2]
-    if (parsed.value !== null) documents.push({ ...parsed, lineOf: locator(source, start, document.contents?.range[0] ?? start, end) })
+    if (parsed.value !== null) yield { ...parsed, lineOf: locator(source, start, document.contents?.range[0] ?? start, end) }
     start = end
   }
-  return documents
 }
 
 /** For the document between the offsets `start` and `end`, whose value begins at `valueAt`. */
@@ -125,20 +128,15 @@ const suspects: readonly (readonly [RegExp, string])[] = [
 /** A lone CR is a line end too, as in go-yaml. */
 const withLineFeeds = (text: string): string => text.replace(/\r\n?/g, '\n')
 
-/** Adds the likely cause to a syntax error. */
-function withHints<T>(text: string, rules: YamlRules, parse: (source: YamlSource) => T): T {
-  const source = new YamlSource(withLineFeeds(text), rules)
-  try {
-    return parse(source)
-  } catch (error) {
-    if (!(error instanceof YamlError)) throw error
-    const hints = suspects.flatMap(([pattern, name]) => {
-      const at = error.message.includes(name) ? -1 : source.text.search(pattern)
-      return at < 0 ? [] : [`line ${source.lineOf(at)} contains ${name}`]
-    })
-    if (/\r(?![\n\0])/.test(text)) hints.push('the text has CR line ends, each counted as a line')
-    throw new YamlError([error.message, ...hints].join('; '))
-  }
+/** Adds the likely cause to a syntax error. `text` is the source's text with its original line ends. */
+function withHints(error: unknown, text: string, source: YamlSource): unknown {
+  if (!(error instanceof YamlError) || error instanceof YamlLimitError) return error
+  const hints = suspects.flatMap(([pattern, name]) => {
+    const at = error.message.includes(name) ? -1 : source.text.search(pattern)
+    return at < 0 ? [] : [`line ${source.lineOf(at)} contains ${name}`]
+  })
+  if (/\r(?![\n\0])/.test(text)) hints.push('the text has CR line ends, each counted as a line')
+  return new YamlError([error.message, ...hints].join('; '))
 }
 
 /**

@@ -55,29 +55,32 @@ const decode = (bytes: Buffer): string => new TextDecoder({ fffe: 'utf-16le', fe
 
 interface YamlFileOptions extends FileOptions {
   readonly rules?: YamlRules
-  /** Receives the text before it is parsed, and throws if it is past a limit of the caller. */
-  readonly checkSize?: ((text: string) => void) | undefined
+  /** Refuses a second document. */
+  readonly isSingle?: boolean
 }
 
 /** The YAML or JSON documents of a file, without the empty ones. Throws 'FileUnusable'. */
 export async function readYamlFile(path: string, options: YamlFileOptions = {}): Promise<YamlDocument[]> {
   const text = readTextFile(path, options)
-  options.checkSize?.(text)
   // Most threads never read YAML, so the parser is loaded on demand.
-  const { parseYamlDocuments } = await import('../../api/codec/yaml.js')
+  const { eachDocument } = await import('../../api/codec/yaml.js')
+  const documents: YamlDocument[] = []
   try {
-    return parseYamlDocuments(text, options.rules)
+    for (const { value, strict } of eachDocument(text, options.rules)) {
+      if (options.isSingle && documents.length > 0) throw new Error('expected one YAML document, found 2 or more')
+      documents.push({ value, strict })
+    }
   } catch (cause) {
     throw unreadable(path, cause, options.role)
   }
+  return documents
 }
 
 /** Reads a file with one YAML or JSON document, or with none if `ifEmpty` is given. Throws 'FileUnusable'. */
-export async function readDocument(path: string, ifEmpty?: unknown, checkSize?: YamlFileOptions['checkSize']): Promise<unknown> {
-  const [document, ...others] = await readYamlFile(path, { regularOnly: true, rules: 'specification', checkSize })
+export async function readDocument(path: string, ifEmpty?: unknown): Promise<unknown> {
+  const [document] = await readYamlFile(path, { regularOnly: true, rules: 'specification', isSingle: true })
   if (!document && ifEmpty) return ifEmpty
   if (!document) throw unreadable(path, 'the file is empty')
-  if (others.length > 0) throw unreadable(path, `expected one YAML document, found ${others.length + 1}`)
   return document.value
 }
 

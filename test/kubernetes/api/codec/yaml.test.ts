@@ -87,3 +87,11 @@ t.test('aliases are limited by what they expand to', async (t) => {
   t.equal(b.length, 5_000)
   t.not(b[0], b[1], 'each use is a copy')
 })
+
+t.test('nesting is limited, and brackets in strings and comments do not count', async (t) => {
+  const nested = (levels: number) => '['.repeat(levels) + ']'.repeat(levels)
+  for (const text of [nested(250), `${'- '.repeat(250)}a`, `{"a": ${nested(999)}}`]) t.equal(values(text).length, 1)
+  for (const text of [nested(251), `${'- '.repeat(251)}a`, `{"a": ${nested(1_000)}}`]) t.throws(() => values(text), /max depth/)
+  const noise = '[{a, '.repeat(300)
+  for (const text of [`a: |\n  ${noise}`, `a: '${noise}'`, `a: b #${noise}`]) t.type(parseYaml(text).value.a, 'string', text.slice(0, 12))
+})

@@ -29,8 +29,13 @@ export interface HelmRelease {
   readonly isUpgrade?: boolean
   /** The chart can test for the APIs that the CRDs among these objects add. */
   readonly installed: readonly Unstructured[]
-  /** Receives the output of `helm template` before it is parsed or installed, and throws if that is too large. */
-  readonly checkSize?: (output: string) => void
+  /** Set if the output of `helm template` has size limits. Both functions throw if it exceeds one. */
+  readonly limits?: {
+    /** Receives the number of objects parsed so far. */
+    checkCount(found: number): void
+    /** Receives all objects, before they are installed. */
+    checkObjects(objects: readonly Unstructured[]): void
+  }
   readonly timeoutMs: number
   /** For errors: what the time limit is called, and what to pass without helm. */
   readonly wording: { readonly timeout: string; readonly instead: string }

@@ -2,11 +2,11 @@
 import { stat } from 'node:fs/promises'
 import { basename, dirname, resolve } from 'node:path'
 import { fileURLToPath } from 'node:url'
-import { CodedError } from '../../../../base/errors.js'
+import { CodedError, codeOf } from '../../../../base/errors.js'
 import { readTextFile, unreadable } from '../../../../kubernetes/client/drivers/user-file.js'
-import { invalidManifest, manifestNestingMax, objectsOf } from '../../../../kubernetes/client/manifest-objects.js'
-import type { ObjectCounter } from '../../../../kubernetes/client/manifest-skim.js'
+import { invalidManifest, manifestNestingMax, OversizedManifestError, objectsOf } from '../../../../kubernetes/client/manifest-objects.js'
 import type { Manifest, TextOptions } from '../../../../kubernetes/client/manifest-text.js'
+import type { ObjectCounter } from '../../../../kubernetes/client/object-counter.js'
 import { isManifestPath, type ManifestSource, sourceText } from '../../../config/manifest-source.js'
 import type { Unstructured } from '../kinds.js'
 import { withApiNames } from '../models.js'
@@ -27,11 +27,6 @@ export interface ReadOptions {
   readonly counter?: ObjectCounter | undefined
 }
 
-/** An input that has been read and skimmed. Parsing is slow, so it starts only when no input has been found to be past a limit. */
-export type Unparsed = () => Manifest[]
-
-export const parseAll = (inputs: readonly Unparsed[]): Manifest[] => inputs.flatMap((parse) => parse())
-
 /** Lists are flattened. Throws 'FileUnusable' or 'InvalidManifest', as kubectl does also for files or texts of which none has an object. */
 export async function readManifests(source: ManifestSource, signal?: AbortSignal, counter?: ObjectCounter): Promise<Unstructured[]> {
   return (await readEachSource([source], signal, counter)).flat()
@@ -45,9 +40,9 @@ export async function readEachSource(
 ): Promise<Unstructured[][]> {
   const groups: Unstructured[][] = []
   for (const source of sources) {
-    const read: Unparsed[] = []
-    for (const part of partsOf(source)) read.push(await readPart(part, { signal, counter }))
-    groups.push(parseAll(read).map(({ object }) => object))
+    const parts: Manifest[][] = []
+    for (const part of partsOf(source)) parts.push(await readPart(part, { signal, counter }))
+    groups.push(parts.flat().map(({ object }) => object))
   }
   const lastText = sources.flatMap((source) => partsOf(source)).findLast((part) => sourceText(part) !== undefined)
   if (groups.every((objects) => objects.length === 0) && lastText !== undefined) {
@@ -67,24 +62,23 @@ export function pathOf(part: unknown): string | undefined {
 }
 
 /** Reads one text, path or object of a source. */
-export async function readPart(part: unknown, options: ReadOptions): Promise<Unparsed> {
+export async function readPart(part: unknown, options: ReadOptions): Promise<Manifest[]> {
+  const { counter } = options
   const text = sourceText(part)
   if (text !== undefined)
-    return isManifestPath(text)
-      ? readPath(text, options)
-      : readText(dedent(text), '<text>', { origin: 'the manifest text' }, options.counter)
+    return isManifestPath(text) ? readPath(text, options) : readText(dedent(text), '<text>', { origin: 'the manifest text', counter })
   const objects = objectsOf(part, 'the manifest').map(({ object }) => withApiNames(object))
-  options.counter?.add(objects, true)
-  return () => objects.map((object) => ({ object, locate: () => ({ file: '<object>' }) }))
+  counter?.add(objects)
+  return objects.map((object) => ({ object, locate: () => ({ file: '<object>' }) }))
 }
 
-export async function readPath(given: string, options: ReadOptions): Promise<Unparsed> {
+export async function readPath(given: string, options: ReadOptions): Promise<Manifest[]> {
   const { filter, counter } = options
   try {
     if (/^https?:\/\//.test(given)) throw new Error('URLs are not downloaded; fetch it and pass the text')
     const path = given.startsWith('file:') ? fileURLToPath(given) : given
     const isFolder = (await stat(path)).isDirectory()
-    if (filter?.excludes(path)) return () => []
+    if (filter?.excludes(path)) return []
     filter?.use(path)
     if (!isFolder) return await readFiles(path, [path], readFile, options)
     const files = await manifestFilesIn(path, filter)
@@ -97,57 +91,40 @@ export async function readPath(given: string, options: ReadOptions): Promise<Unp
   }
 }
 
-/** Adds a line to the errors of reading and of parsing. */
-async function withHint(reading: Promise<Unparsed>, hint: string): Promise<Unparsed> {
-  const rethrow = (error: unknown): never => {
+/** Adds a line to the error of reading. */
+async function withHint(reading: Promise<Manifest[]>, hint: string): Promise<Manifest[]> {
+  try {
+    return await reading
+  } catch (error) {
     if (error instanceof CodedError) error.message += `\n${hint}`
     throw error
   }
-  const parse = await reading.catch(rethrow)
-  return () => {
-    try {
-      return parse()
-    } catch (error) {
-      return rethrow(error)
-    }
-  }
 }
 
-async function readFiles(path: string, files: readonly string[], read: typeof readFile, options: ReadOptions): Promise<Unparsed> {
+async function readFiles(path: string, files: readonly string[], read: typeof readFile, options: ReadOptions): Promise<Manifest[]> {
   const built = await buildAll(path, files.filter(isKustomization), options)
-  const parts: Unparsed[] = []
-  for (const file of files) {
-    const manifests = built.get(resolve(file))
-    parts.push(manifests ? () => manifests : await read(file, options.counter))
-  }
-  return () => parseAll(parts)
+  const parts: Manifest[][] = []
+  for (const file of files) parts.push(built.get(resolve(file)) ?? (await read(file, options.counter)))
+  return parts.flat()
 }
 
-async function readFile(file: string, counter: ObjectCounter | undefined): Promise<Unparsed> {
+async function readFile(file: string, counter: ObjectCounter | undefined): Promise<Manifest[]> {
   if (isChartFile(file)) throw invalidManifest(`"${dirname(file)}"`, 'it is a Helm chart. Pass the output of `helm template`')
-  return readText(readTextFile(file, fileOptions), file, { isSaved: true }, counter)
+  return readText(readTextFile(file, fileOptions), file, { isSaved: true, counter })
 }
 
-async function readOrSkip(file: string, filter: FileFilter, counter: ObjectCounter | undefined): Promise<Unparsed> {
+async function readOrSkip(file: string, filter: FileFilter, counter: ObjectCounter | undefined): Promise<Manifest[]> {
   const { isForeignFile, isForeignText, isToolConfiguration } = await parsers()
-  const text = readTextFile(file, fileOptions)
-  const skip = (): Manifest[] => {
-    filter.skip(file, 'foreign')
-    return []
+  try {
+    const manifests = await readText(readTextFile(file, fileOptions), file, { isSaved: true, counter })
+    if (manifests.length === 0 || !manifests.every(({ object }) => isToolConfiguration(object))) return manifests
+  } catch (error) {
+    // isForeignFile() would parse an oversized file again.
+    const isForeign = error instanceof OversizedManifestError ? isForeignText : isForeignFile
+    if (!isForeign(basename(file), readTextFile(file, fileOptions))) throw error
   }
-  const parse = await readText(text, file, { isSaved: true }, counter).catch((error: unknown) => {
-    if (!isForeignText(basename(file), text)) throw error
-    return skip
-  })
-  return () => {
-    try {
-      const manifests = parse()
-      if (manifests.length === 0 || !manifests.every(({ object }) => isToolConfiguration(object))) return manifests
-    } catch (error) {
-      if (!isForeignFile(basename(file), text)) throw error
-    }
-    return skip()
-  }
+  filter.skip(file, 'foreign')
+  return []
 }
 
 async function buildAll(
@@ -158,35 +135,42 @@ async function buildAll(
   if (files.length === 0) return new Map()
   const { readKustomizations } = await import('./kustomize-folder.js')
   const { keptResources } = await import('./kustomize-tree.js')
-  const { checkRoomForTexts } = await import('../../../../kubernetes/client/manifest-skim.js')
   const build = async (tree: KustomizeTree, folder: string, hasExclusions = false): Promise<Manifest[]> => {
     const { file } = tree
     // kustomize is slow on thousands of objects, so they are also counted before it runs.
-    if (counter && !hasExclusions) checkRoomForTexts(keptResources(tree, manifestMiBMax), counter)
+    if (counter && !hasExclusions) await countObjects(keptResources(tree, manifestMiBMax), file, counter.copy())
     const output = await buildKustomization(file, manifestMiBMax, signal, folder)
-    // Only the parsed objects show which of them are excluded.
-    if (hasExclusions) counter?.add([], false)
-    const parse = await readText(output, file, { origin: `the output of "${file}"`, isSaved: true }, hasExclusions ? undefined : counter)
-    return parse()
+    // The caller removes the excluded objects from the output, and they must not count.
+    return readText(output, file, { origin: `the output of "${file}"`, isSaved: true, counter: hasExclusions ? undefined : counter })
   }
   return readKustomizations(path, files, build, filter)
 }
 
-export async function readText(text: string, file: string, options: TextOptions, counter?: ObjectCounter): Promise<Unparsed> {
-  const { parseManifestText, skimManifests } = await parsers()
-  skimManifests(text, options.origin ?? `"${file}"`, counter)
-  return () => parseManifestText(text, file, options).map((one) => ({ ...one, object: withApiNames(one.object) }))
+/** Throws if the resources of a kustomization exceed a limit. Their other mistakes are left for kustomize to report. */
+async function countObjects(texts: readonly string[], file: string, counter: ObjectCounter): Promise<void> {
+  const { parseManifestText } = await parsers()
+  for (const text of texts) {
+    try {
+      parseManifestText(text, file, { origin: `a resource of "${file}"`, counter })
+    } catch (error) {
+      if (error instanceof OversizedManifestError || codeOf(error) !== 'InvalidManifest') throw error
+    }
+  }
+}
+
+export async function readText(text: string, file: string, options: TextOptions): Promise<Manifest[]> {
+  const { parseManifestText } = await parsers()
+  return parseManifestText(text, file, options).map((one) => ({ ...one, object: withApiNames(one.object) }))
 }
 
 /** Many clusters read no YAML, so these load on demand. */
 async function loadParsers() {
   const { parseManifestText } = await import('../../../../kubernetes/client/manifest-text.js')
-  const { skimManifests } = await import('../../../../kubernetes/client/manifest-skim.js')
   const { isForeignFile, isForeignText, isToolConfiguration } = await import('../../../../kubernetes/client/foreign-files.js')
-  return { parseManifestText, skimManifests, isForeignFile, isForeignText, isToolConfiguration }
+  return { parseManifestText, isForeignFile, isForeignText, isToolConfiguration }
 }
 
-/** An import() for each of many files would take longer than skimming them. */
+/** An import() for each of many files would take longer than parsing them. */
 let loading: ReturnType<typeof loadParsers> | undefined
 const parsers = (): ReturnType<typeof loadParsers> => (loading ??= loadParsers())
 

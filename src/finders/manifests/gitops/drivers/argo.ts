@@ -101,7 +101,7 @@ async function filesOf({ fields, local: { repository, folder } }: Required<Sourc
     // Argo CD ignores the files that do not resemble a manifest.
     const isManifest = ['apiVersion', 'kind', 'metadata'].every((word) => text.includes(word))
     if (isManifest && !text.includes('+argocd:skip-file-rendering'))
-      manifests.push(...(await readText(text, path, { isSaved: true, origin: `"${repository.nameOf(path)}"` }))())
+      manifests.push(...(await readText(text, path, { isSaved: true, origin: `"${repository.nameOf(path)}"` })))
   }
   return manifests
 }

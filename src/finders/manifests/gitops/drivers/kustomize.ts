@@ -45,7 +45,7 @@ export function buildCopy(staging: Staging, folder: string, tools: Tools): Promi
     const copy = join(workspace.write(staging), folder)
     const output = await tools.limitPrograms(() => buildKustomization(folder, manifestMiBMax, tools.signal, copy))
     const file = join(copy, 'kustomization.yaml')
-    return locatedInSources(file, (await readText(output, file, { origin: `the output of "${folder}"`, isSaved: true }))())
+    return locatedInSources(file, await readText(output, file, { origin: `the output of "${folder}"`, isSaved: true }))
   })
 }
 

@@ -2,12 +2,14 @@
  * Finds the applications in a check's paths. It first finds the roots, which are the kustomizations, charts and files that something
  * outside the repository applies. It then follows the Flux and Argo CD objects in each root.
  */
+
 import { existsSync, statSync } from 'node:fs'
 import { basename, dirname, join, resolve } from 'node:path'
 import { grouped } from '../../../../base/lists.js'
 import { unusedIn } from '../../../../cluster/threads/handle/drivers/manifest-folder.js'
-import { type FileFilter, parseAll, type readPart } from '../../../../cluster/threads/handle/drivers/manifests.js'
-import { ReleaseSize } from '../../check.js'
+import type { FileFilter, readPart } from '../../../../cluster/threads/handle/drivers/manifests.js'
+import { ObjectCounter } from '../../../../kubernetes/client/object-counter.js'
+import { checkObjectCount } from '../../check.js'
 import { readOutput } from '../../helm/drivers/templates.js'
 import { isFluxObject } from '../../input/gitops.js'
 import type { Manifest } from '../../types.js'
@@ -117,10 +119,10 @@ async function readParts(parts: readonly unknown[], { read, filter, tools }: Inp
     use: (path) => filter.use(path),
     hasSkippedIn: () => true,
   }
-  const options = { signal: tools.signal, filter: hiding, counter: new ReleaseSize() }
-  const unparsed = []
-  for (const part of parts) unparsed.push(await read(part, options))
-  return parseAll(unparsed)
+  const options = { signal: tools.signal, filter: hiding, counter: new ObjectCounter(checkObjectCount) }
+  const manifests: Manifest[][] = []
+  for (const part of parts) manifests.push(await read(part, options))
+  return manifests.flat()
 }
 
 /**

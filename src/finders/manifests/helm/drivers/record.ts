@@ -6,6 +6,7 @@ import { type HelmRelease, helmTemplate, runHelm } from '../../../../cluster/thr
 import type { Cluster } from '../../../../cluster/threads/types.js'
 import { groupKindOf } from '../../../../faults/verdicts/invariants/cluster-state.js'
 import type { KubeObject } from '../../../../kubernetes/api/meta/object.js'
+import { OversizedManifestError } from '../../../../kubernetes/client/manifest-objects.js'
 import { assumedDefinition, isWorkload, type KindRef } from '../../objects.js'
 import { type ChartRecording, type LaterStep, laterSteps, type Recording } from '../../recording.js'
 import { testedApis } from './capabilities.js'
@@ -14,7 +15,7 @@ import { SlowEndpoint } from './endpoint.js'
 import { pinGeneratedValues } from './generated-values.js'
 import { deploy, follow, ignoreInvalid, type Operation, type Outcome } from './operations.js'
 import { ignoreRefusal, startServer } from './server.js'
-import { createOutputReader } from './templates.js'
+import { createOutputReader, readRendered } from './templates.js'
 
 const timeoutsMax = 3
 
@@ -130,8 +131,12 @@ async function runCommands(cluster: Cluster, operations: readonly Operation[], s
 async function operationOf(release: HelmRelease, read: Operation['read']): Promise<Operation> {
   const output = await helmTemplate(release).catch(ignoreInvalid)
   if (output === undefined) return { release, read, template: undefined }
-  release.checkSize?.(output)
-  return { release, read, template: await read(release.chart, output).catch(ignoreInvalid) }
+  try {
+    return { release, read, template: await readRendered(release, output, read) }
+  } catch (error) {
+    if (error instanceof OversizedManifestError) throw error
+    return { release, read, template: ignoreInvalid(error) }
+  }
 }
 
 /** Renders the charts under another release name, and returns their workloads. Returns undefined if Helm cannot render them. */

@@ -4,6 +4,8 @@ import { join } from 'node:path'
 import { CodedError } from '../../../../base/errors.js'
 import { type HelmRelease, helmTemplate } from '../../../../cluster/threads/handle/drivers/helm.js'
 import { readText } from '../../../../cluster/threads/handle/drivers/manifests.js'
+import { OversizedManifestError } from '../../../../kubernetes/client/manifest-objects.js'
+import { ObjectCounter } from '../../../../kubernetes/client/object-counter.js'
 import type { Manifest } from '../../types.js'
 import { sourceInChart } from './chart-sources.js'
 
@@ -16,9 +18,8 @@ export function templateFile(chart: string, template: string): string {
   return existsSync(onDisk) ? onDisk : template
 }
 
-export const outputOrigin = (chart: string): string => `the output of the chart "${chart}"`
-
-const parse = async (chart: string, text: string): Promise<Manifest[]> => (await readText(text, chart, { origin: outputOrigin(chart) }))()
+const parse = (chart: string, text: string, counter?: ObjectCounter): Promise<Manifest[]> =>
+  readText(text, chart, { origin: `the output of the chart "${chart}"`, counter })
 
 /**
  * Returns a copy of the manifest whose locate() points into the chart's templates. `text` is the part of Helm's output that the manifest
@@ -37,8 +38,8 @@ function inChart(chart: string, manifest: Manifest, text: string, linesBefore = 
   }
 }
 
-export const readOutput = async (chart: string, output: string): Promise<Manifest[]> =>
-  (await parse(chart, output)).map((manifest) => inChart(chart, manifest, output))
+export const readOutput = async (chart: string, output: string, counter?: ObjectCounter): Promise<Manifest[]> =>
+  (await parse(chart, output, counter)).map((manifest) => inChart(chart, manifest, output))
 
 function mayHaveAlias(text: string): boolean {
   const marked = new Set(text.match(/[&*][^\s,:[\]{}]+/g))
@@ -51,28 +52,42 @@ function mayHaveAlias(text: string): boolean {
  */
 export function createOutputReader(): typeof readOutput {
   const parsed = new Map<string, Promise<Manifest[]>>()
-  async function readParts(chart: string, output: string): Promise<Manifest[]> {
+  async function readParts(chart: string, output: string, counter: ObjectCounter | undefined): Promise<Manifest[]> {
     const manifests: Manifest[] = []
     let linesBefore = 0
     for (const part of output.split(/(?<=\n)(?=---\n# Source: )/)) {
       const parsing = parsed.get(part) ?? parse(chart, part)
       parsed.set(part, parsing)
-      for (const manifest of await parsing) manifests.push(inChart(chart, manifest, part, linesBefore))
+      const found = await parsing
+      counter?.add(found.map(({ object }) => object))
+      for (const manifest of found) manifests.push(inChart(chart, manifest, part, linesBefore))
       linesBefore += part.match(/\r\n?|\n/g)?.length ?? 0
     }
     return manifests
   }
   // The limit on expanded YAML aliases applies to the whole output, and an error must give its line in the whole output. So the output is
   // parsed in one piece if it may have an alias, or if a part fails to parse.
-  return (chart, output) =>
-    mayHaveAlias(output) ? readOutput(chart, output) : readParts(chart, output).catch(() => readOutput(chart, output))
+  return async (chart, output, counter) => {
+    if (mayHaveAlias(output)) return readOutput(chart, output, counter)
+    try {
+      return await readParts(chart, output, counter?.copy())
+    } catch (error) {
+      if (error instanceof OversizedManifestError) throw error
+      return readOutput(chart, output, counter)
+    }
+  }
+}
+
+/** Reads the output of `helm template`, and checks it against the release's limits. Throws 'InvalidManifest'. */
+export async function readRendered({ chart, limits }: HelmRelease, output: string, read: typeof readOutput): Promise<Manifest[]> {
+  const manifests = await read(chart, output, limits && new ObjectCounter(limits.checkCount))
+  limits?.checkObjects(manifests.map(({ object }) => object))
+  return manifests
 }
 
 /** Runs `helm template`, and returns the objects that it prints. Throws 'InvalidManifest'. */
 export async function renderChart(release: HelmRelease): Promise<Manifest[]> {
-  const output = await helmTemplate(release)
-  release.checkSize?.(output)
-  return readOutput(release.chart, output)
+  return readRendered(release, await helmTemplate(release), readOutput)
 }
 
 export const emptyChart = (chart: string): CodedError =>
