@@ -9,7 +9,6 @@ import type { ConfigFile } from '../cluster/config/config-file.js'
 import { withAbsolutePaths } from '../cluster/config/drivers/absolute-paths.js'
 import { nodeNamesOf } from '../cluster/config/node-names.js'
 import { withDefaults } from '../cluster/config/option-table.js'
-import { withTopLevelPublish } from '../cluster/config/published-ports.js'
 import { describeOptions, lastingOptions, pathOfOption, without, withoutUnusedAddonOptions } from '../cluster/config/remembered-options.js'
 import { peekState, writePrivateFile } from '../cluster/threads/drivers/data-dir.js'
 import { contentOf } from '../cluster/threads/drivers/delete-data-dir.js'
@@ -78,12 +77,14 @@ function fromFormat1({ addons: stored, ...options }: ConfigFile): ConfigFile {
 }
 
 /** Older versions stored `publish` inside `container`. */
-function withCurrentNames(memory: Memory): Memory {
+function withTopLevelPublish(memory: Memory): Memory {
   const { options, fromFile = [] } = memory
-  if (!options.container?.publish) return memory
+  if (!options.container) return memory
+  const { publish, ...container }: typeof options.container & Pick<ConfigFile, 'publish'> = options.container
+  if (!publish) return memory
   return {
     ...memory,
-    options: withTopLevelPublish(options),
+    options: { ...options, container, publish: [...publish, ...(options.publish ?? [])] },
     fromFile: fromFile.includes('container') ? [...fromFile, 'publish'] : fromFile,
   }
 }
@@ -100,7 +101,7 @@ export async function recall(
 ): Promise<Recalled> {
   const { forget = [] } = flags
   const forgotten = forget.filter((name) => name !== 'all' && name !== endpointFlag).map(pathOfOption)
-  const memory: Memory = forget.includes('all') ? { options: {} } : withCurrentNames(await readMemory(dataDir))
+  const memory: Memory = forget.includes('all') ? { options: {} } : withTopLevelPublish(await readMemory(dataDir))
   const replacedByFile = flags.config === undefined ? [] : [...(memory.fromFile ?? []), ...Object.keys(file)]
   const dropped = [...forgotten, ...replacedByFile.map((name) => [name]), ...pathsReplacedBy(flags)]
   const rest = without(memory.options, dropped.some(([name]) => name === 'nodes') ? [...dropped, ['skipNodes']] : dropped)

@@ -4,7 +4,6 @@ import { join } from 'node:path'
 import { CodedError } from '../base/errors.js'
 import { requestedVersion } from '../cluster/config/kubernetes-version.js'
 import { valueAt } from '../cluster/config/option-table.js'
-import { withTopLevelPublish } from '../cluster/config/published-ports.js'
 import { describeOptions, lastingOptions, missingOptions, pathOfOption, without } from '../cluster/config/remembered-options.js'
 import { parseRuntimes } from '../cluster/config/runtime-preference.js'
 import { realPathOf } from './local-clusters/known-clusters.js'
@@ -41,7 +40,7 @@ function differences(wanted: StartOptions, actual: StartOptions): string[] {
 function effective(options: StartOptions, { ephemeral }: Registration): StartOptions {
   const { advertiseAddress, federation, isCri } = options
   const implied = { ...((advertiseAddress || federation) && { nodes: isCri ? 1 : 0 }), ...(advertiseAddress && { host: advertiseAddress }) }
-  return { fsync: !ephemeral, ...implied, ...withTopLevelPublish(options) }
+  return { fsync: !ephemeral, ...implied, ...options }
 }
 
 function missingOutcomes(running: Registration, wanted: StartOptions, started: StartOptions): string[] {

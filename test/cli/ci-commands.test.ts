@@ -132,15 +132,20 @@ t.test('export logs', slow, async (t) => {
   t.match(await command('export', 'logs', config), { code: 8, stderr: 'Cannot write' })
 })
 
+t.test("a checkpoint's name has the same limit as in the API", slow, async (t) => {
+  t.match(await command('checkpoint', 'a'.repeat(254)), { code: 2, stderr: '1 to 253 characters' })
+})
+
 t.test('an output directory that cannot be created is an error, not a hang', slow, async (t) => {
   const plan = file('plan.yaml', '{ name: a, duration: 1s, clients: [{ name: a, model: register, command: a }] }')
+  const out = '/proc/nowhere/out'
   for (const args of [
-    ['export', 'logs'],
-    ['study', 'export'],
-    ['chaos', 'run', plan, '--histories'],
-    ['hunt', 'operator', '--workload', plan, '--out'],
+    ['export', 'logs', out],
+    ['study', 'export', out],
+    ['chaos', 'run', plan, '--histories', out],
+    ['hunt', '--workload', plan, '--out', out, '--', 'operator'],
   ])
-    t.match(await command(...args, '/proc/nowhere/out'), { code: 8, stderr: '/proc/nowhere' }, args.join(' '))
+    t.match(await command(...args), { code: 8, stderr: '/proc/nowhere' }, args.join(' '))
 })
 
 t.test('a later start', slow, async (t) => {

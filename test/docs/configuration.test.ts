@@ -43,8 +43,8 @@ t.test("an option's doc comment states its default", async (t) => {
 })
 
 t.test('every option that is plain data has a flag with help, or consists of such options', async (t) => {
-  // An older name, and an option that the translation of kind's files sets.
-  const withoutFlag = ['container.publish', 'containerdRegistry']
+  // The translation of kind's files sets this option.
+  const withoutFlag = ['containerdRegistry']
   for (const { path, option } of entriesOf(clusterOptions))
     if (option.inFile && !option.fields && !withoutFlag.includes(path.join('.'))) t.ok(option.flag && option.help, path.join('.'))
 })

@@ -131,8 +131,6 @@ const containerOptions = {
     flag: '--in <engine>',
     help: 'Run an oci cluster in one container of docker or podman, as on macOS and Windows',
   }),
-  /** An older name of the cluster's option `publish`. */
-  publish: option(texts),
   /** The image on which the container's image is built. Default: Node 26 on Debian 12. */
   baseImage: option(text, {
     range: where(string, 'the name of an image', (name) => /^\w\S*$/.test(name)),
@@ -223,7 +221,7 @@ export const clusterOptions = {
     default: 'auto',
     flag: '--runtime <list>',
     format: 'runtimes',
-    help: 'Container runtime: oci or cri (real images), process (host programs), sim (pods run nothing), or a preference list such as oci,sim. auto is oci, or the runtime that the data directory has',
+    help: "Container runtime: oci or cri (real images), process (host programs), sim (pods run nothing), or a list such as oci,sim. auto is oci, or the data directory's",
   }),
   /** Only for `troupe start` and `troupe up`: runs the cluster in a Docker or Podman container; see docs/guides/clusters.md. */
   container: option({

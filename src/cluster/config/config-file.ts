@@ -5,7 +5,6 @@ import { parseValue, readDocument } from '../../kubernetes/flags/document.js'
 import { type ClusterOptions, clusterOptions } from './cluster-options.js'
 import { nodeNamesOf } from './node-names.js'
 import { schemasOf } from './option-table.js'
-import { withTopLevelPublish } from './published-ports.js'
 
 /** The options that are plain data, and the `--ephemeral` flag. */
 export type ConfigFile = Omit<ClusterOptions, 'signal' | 'onLog'> & { readonly ephemeral?: boolean }
@@ -49,5 +48,4 @@ const schema = convert(object({ ...schemasOf(clusterOptions, 'inFile'), nodes, e
 })
 
 /** Checks names and types; ranges are checked when the cluster starts. Throws 'FileUnusable'. */
-export const readConfigFile = (file: string, text: string): ConfigFile =>
-  withTopLevelPublish(parseValue(file, schema, readDocument(file, text)) as ConfigFile)
+export const readConfigFile = (file: string, text: string): ConfigFile => parseValue(file, schema, readDocument(file, text)) as ConfigFile

@@ -3,7 +3,6 @@
 import { CodedError } from '../../base/errors.js'
 import type { PublishedPort } from '../../base/node-mappings.js'
 import { parseIp } from '../../kubernetes/api/validation/ip.js'
-import type { ClusterOptions } from './cluster-options.js'
 
 const syntax = '[ADDRESS:][HOST_PORT:]PORT[/udp][@NODE] or HOST_PORT:LOAD_BALANCER_IP:PORT'
 const pattern = /^(?:(\d+\.[\d.]+):|\[(.+)\]:)?(?:(\d+):(?:(127\.[\d.]+):)?)?(\d+)(?:\/([a-z]+))?(?:@(.+))?$/i
@@ -65,11 +64,4 @@ export function mergePublish(flags: readonly string[], fromFile: readonly string
   const isReplaced = ({ protocol, port, node }: PublishedPort): boolean =>
     node !== undefined && given.some((flag) => flag.protocol === protocol && flag.port === port && (flag.node ?? node) === node)
   return [...fromFile.filter((text) => !isReplaced(parsePublish(text))), ...flags]
-}
-
-/** Moves `container.publish`, the option's older name, to `publish`. */
-export function withTopLevelPublish<Options extends Pick<ClusterOptions, 'container' | 'publish'>>(options: Options): Options {
-  if (!options.container?.publish) return options
-  const { publish, ...container } = options.container
-  return { ...options, container, publish: [...publish, ...(options.publish ?? [])] }
 }

@@ -19,7 +19,6 @@ export function lastingOptions(options: ConfigFile): ConfigFile {
 
 /** The path of an option from its flag or its name in the file. `FLAG=KEY` is one component flag or add-on option. Throws 'InvalidOption'. */
 export function pathOfOption(text: string): readonly string[] {
-  if (text === 'container.publish') return ['publish']
   const [name = '', key] = text.replace(/^--/, '').split('=')
   const entry = entries.find(({ path, option }) => longFlagOf(option) === `--${name}` || path.join('.') === name)
   if (!entry || (key !== undefined && !isKeyed(entry.option))) {

@@ -159,10 +159,9 @@ function combinationProblem(given: HuntOptions, { jobs = 1, faults, check, reset
   return undefined
 }
 
-/** The settings of one job, numbered from 1. Without the `jobs` option, `{job}` is ordinary text. */
+/** The settings of one job, numbered from 1. */
 export function settingsOfJob(settings: Settings, job: number): Settings {
-  const number = settings.jobs === undefined ? '{job}' : String(job)
-  const numbered = (words: readonly string[]): string[] => words.map((word) => word.replaceAll('{job}', number))
+  const numbered = (words: readonly string[]): string[] => words.map((word) => word.replaceAll('{job}', String(job)))
   const { command, service, check, reset, cluster } = settings
   return {
     ...settings,

@@ -132,7 +132,7 @@ export interface HuntOptions {
   /** Reduces each finding to the fewest faults and changes. Default true. */
   readonly shrink?: boolean
   /**
-   * Most clusters that test points at once, up to 16. `{job}` in `command`, `check` and `reset` is then the cluster's number.
+   * Most clusters that test points at once, up to 16. `{job}` in `command`, `check` and `reset` is the cluster's number.
    * Default: up to 12, by the machine's idle cores and memory, or 1 where more may not be safe, as with `setup`.
    */
   readonly jobs?: number

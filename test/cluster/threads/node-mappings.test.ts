@@ -79,15 +79,18 @@ t.test('a missing mount source is created, and a source in the data directory is
   t.strictSame([existsSync(join(dir, 'data/nodes')), existsSync(join(dir, 'data2/a')), warnings.length], [false, true, 1])
 })
 
-t.test('files, flags and remembered options combine', async (t) => {
+t.test('files and flags combine', async (t) => {
   const file = ['80@a', '80/udp@a', '443@a', '81:80']
   t.strictSame(mergePublish(['8080:80'], file), [...file.slice(1), '8080:80'])
   t.strictSame(await withAbsolutePaths({ nodeMounts: ['a:/b:ro@c'] }), { nodeMounts: [`${resolve('a')}:/b:ro@c`] })
+})
+
+t.test('remembered options with container.publish are migrated, and a configuration file with it is refused', async (t) => {
   const options = { container: { engine: 'docker', publish: ['8080:80'] } }
   const current = { container: { engine: 'docker' }, publish: ['8080:80'] }
-  t.strictSame(await readConfigFile('file', JSON.stringify(options)), current)
+  t.throws(() => readConfigFile('file', JSON.stringify(options)), { code: 'FileUnusable', message: /container: unknown field "publish"/ })
   const dir = t.testdir({ version: '1\n', 'state.json': '{"runtime":"oci"}', 'options.json': JSON.stringify({ options }) })
   t.strictSame((await recall(dir, {}, {})).options, { ...current, addons: 'none' })
   t.strictSame((await recall(dir, {}, { publish: ['90'] })).options.publish, ['90'])
-  for (const name of ['publish', 'container.publish']) t.equal((await recall(dir, {}, { forget: [name] })).options.publish, undefined)
+  t.equal((await recall(dir, {}, { forget: ['publish'] })).options.publish, undefined)
 })

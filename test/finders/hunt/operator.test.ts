@@ -14,13 +14,7 @@ const busy = ['sh', '-c', '"$@" & while :; do :; done', 'sh', ...python]
 for (const [title, options, code, message] of [
   ['does not exist', { command: ['./no-such-operator'] }, 'OperatorFailed', /could not be run.*ENOENT/],
   ['exits', { command: ['sh', '-c', 'echo bad flag; exit 3'] }, 'OperatorFailed', /exited with code 3.*bad flag/s],
-  [
-    'has braces in an argument',
-    { command: ['sh', '-c', 'echo {job} {replica}; exit 3'], jobs: undefined },
-    'OperatorFailed',
-    /\{job\} \{replica\}/,
-  ],
-  ['is numbered', { command: ['sh', '-c', 'echo is {job} {replica}; exit 3'], jobs: 1, replicas: 1 }, 'OperatorFailed', /is 1 1/],
+  ['is numbered', { command: ['sh', '-c', 'echo is {job} {replica}; exit 3'], jobs: undefined }, 'OperatorFailed', /is 1 1/],
   ['never connects', { command: ['sleep', '600'], timeoutMs: 300 }, 'OperatorFailed', /no API request/],
   ['never writes', { workload: elsewhere }, 'NoWrites', /changed no object/],
   ['never settles', { command: [...python, 'hot-loop'], timeoutMs: 8_000 }, 'NotSettled', /Widget:status.seen/],

@@ -11,12 +11,11 @@ import type { Fields } from './wire.js'
 interface Target {
   readonly cluster: Cluster
   readonly checkpoints: NamedCheckpoints
-  readonly isOwner: boolean
 }
 
 /** `left` is aborted when the client disconnects. */
 export async function singleCall(
-  { cluster, checkpoints, isOwner }: Target,
+  { cluster, checkpoints }: Target,
   method: string,
   fields: Fields,
   left: AbortSignal,
@@ -26,9 +25,7 @@ export async function singleCall(
   if (facts?.api === 'session') throw invalidCall(method, 'it streams, and so needs connectCluster()')
   if (method === 'checkpoint') {
     const { name, ...options } = fields
-    // `troupe checkpoint` was released without a limit.
-    if (typeof name !== 'string' || !(isOwner || /^.{1,253}$/.test(name)))
-      throw invalidCall(method, '"name" must be a string of 1 to 253 characters')
+    if (typeof name !== 'string' || !/^.{1,253}$/.test(name)) throw invalidCall(method, '"name" must be a string of 1 to 253 characters')
     return checkpoints.save(name, () => invoke(cluster, method, options) as Promise<Checkpoint>)
   }
   if (method === 'reset')

@@ -73,7 +73,7 @@ export class CommandHost implements OperatorHost {
     await this.network.standIns(replica)?.sync()
     const path = this.#gateways[replica]?.kubeconfigPath ?? ''
     const { prefix = [], env = {} } = this.#wrappers[replica] ?? {}
-    const number = settings.replicas === undefined ? '{replica}' : String(replica + 1)
+    const number = String(replica + 1)
     const words = settings.command.map((word) => word.replaceAll('{replica}', number).replaceAll('{kubeconfig}', () => path))
     const { argv, variables } = await launcher.guard(words, path, settings.env?.['PATH'])
     const child = launcher.startProcess([...this.network.prefix(replica), ...prefix, ...argv], {
