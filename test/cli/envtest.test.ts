@@ -141,7 +141,7 @@ t.test('the API server waits for an etcd on 0.0.0.0, and troupe commands reach t
 })
 
 t.test('with a list of controllers, objects are collected and namespaces deleted, but a Deployment gets no ReplicaSet', async (t) => {
-  const { stdout } = await envtest('--controllers', 'garbagecollector,namespace', '--emulated-version', '1.35')
+  const { stdout } = await envtest('--controllers', 'garbagecollector,namespace', '--kubernetes-version', '1.35')
   const harmless = { v: 6, 'endpoint-reconciler-type': 'none', 'etcd-prefix': '/other' }
   const { api } = await startApiServer(t, stdout.trim(), (await startEtcd(t)).url, harmless)
   t.match((await api.request('GET', '/version')).body, { emulationMinor: '35' })

@@ -14,7 +14,7 @@ for (const file of ['commit.mjs', 'crash.mjs']) copyFileSync(join(dir, file), jo
 const shOutside = (script, code) => sh(`cd '${outside}'\n${script}`, code)
 
 t.test('the search finds the blocking case, outside any project', { timeout }, async (t) => {
-  const { stdout } = await shOutside(block('Search for a failure', 'sh'), 1)
+  const { stdout } = await shOutside(block('Search for a failure', 'sh'), 6)
   const blocked = stdout.match(/Blocked: prepared,prepared,prepared/g).length
   t.ok(blocked < 15, `${blocked} of 30 seeds block`)
   t.notMatch(stdout, 'disagree')
@@ -35,7 +35,7 @@ t.test('the two repairs end as described', { timeout }, async (t) => {
     return shOutside(block('Search for a failure', 'sh'), code)
   }
   await search("'temporary'", "'permanent'", 0)
-  const { stdout } = await search(/for \(const other of others\).*/, "storage.set('state', 'aborted')", 1)
+  const { stdout } = await search(/for \(const other of others\).*/, "storage.set('state', 'aborted')", 6)
   t.match(stdout, 'Participants disagree')
   t.notMatch(stdout, 'Blocked')
 })
@@ -81,8 +81,8 @@ t.test('a scenario file outside any project can import troupe/sim', { timeout },
   writeFileSync(
     join(outside, 'scenario.mjs'),
     `import { configMaps } from 'troupe/sim'
-    const play = ({ client, until }) => until('it is listed', () => client.list(configMaps, { namespace: 'outside' }))
-    export default { replicas: 1, faultsMs: 100, play }`,
+    const run = ({ client, until }) => until('it is listed', () => client.list(configMaps, { namespace: 'outside' }))
+    export default { replicas: 1, faultsMs: 100, run }`,
   )
   const { stdout } = await shOutside(`troupe trace export --scenario-file scenario.mjs --plan '{"name":"none","duration":"1s","steps":[]}'`)
   t.ok(stdout.includes('GET /api/v1/namespaces/outside/configmaps'))

@@ -9,12 +9,12 @@ t.setTimeout(timeout)
 const { dir, sh, block } = docExamples(t, 'docs/guides/actors.md')
 
 t.test('the forgotten promise is found, shrunk to one crash, and replayed', { timeout }, async (t) => {
-  const { stdout } = await sh(block('Find and shrink a failure', 'sh', 1), 1)
+  const { stdout } = await sh(block('Find and shrink a failure', 'sh', 1), 6)
   const shrunk = stdout.slice(stdout.lastIndexOf('\nseed ') + 1)
   t.same(shrunk.match(/Crash a\d|crash a\d|Drop|Duplicate|out of order/g).length, 1, shrunk)
-  const replayed = await sh(/^replay: (.*)/m.exec(shrunk)[1], 1)
+  const replayed = await sh(/^replay: (.*)/m.exec(shrunk)[1], 6)
   t.equal(replayed.stdout, shrunk)
-  t.match((await sh(block('Find and shrink a failure', 'sh'), 1)).stdout, excerpt(block('Find and shrink a failure', 'text')))
+  t.match((await sh(block('Find and shrink a failure', 'sh'), 6)).stdout, excerpt(block('Find and shrink a failure', 'text')))
   t.match(readFileSync(join(dir, 'bug.html'), 'utf8'), 'apple')
 })
 
@@ -27,14 +27,14 @@ t.test('exhaustive search reports its bound, and does not pass when it runs out 
 t.test('the cache example is not linearizable', { timeout }, async (t) => {
   await sh('cp node_modules/troupe/docs/examples/actors/cache.mjs .')
   const [command] = /troupe sim .*/.exec(readFileSync(join(dir, 'cache.mjs'), 'utf8'))
-  t.match((await sh(command, 1)).stdout, '{} returned 0, expected 1')
+  t.match((await sh(command, 6)).stdout, '{} returned 0, expected 1')
 })
 
 t.test("the reference's backup gets its value only if the primary repeats it", { timeout }, async (t) => {
   const { dir, sh, block } = docExamples(t, 'docs/reference/model-checker.md')
   await sh(block('Model checker', 'sh'))
   writeFileSync(join(dir, 'backup.mjs'), block('Model checker', 'js').replaceAll('every', 'after'))
-  t.match((await sh(block('Model checker', 'sh'), 1)).stdout, '"copied" does not hold')
+  t.match((await sh(block('Model checker', 'sh'), 6)).stdout, '"copied" does not hold')
 })
 
 t.test('the fixed acceptor passes', { timeout }, async (t) => {

@@ -22,7 +22,7 @@ t.test('the guide replays and steps a seed', { timeout }, async (t) => {
   const { sh, block } = docExamples(t, 'docs/guides/study.md')
   const { stdout, stderr } = await sh(`${block('Replay a seed', 'sh')}test -s run.html`)
   t.match(stdout + stderr, excerpt(block('Replay a seed', 'text')))
-  t.match((await sh(block('Replay a seed', 'sh', 1), 1)).stdout, excerpt(block('Replay a seed', 'text', 1)))
+  t.match((await sh(block('Replay a seed', 'sh', 1), 6)).stdout, excerpt(block('Replay a seed', 'text', 1)))
   const stepped = await sh(`printf '${block('Step through a run', 'text')}' | ${block('Step through a run', 'sh')}`)
   t.match(stepped.stdout, excerpt(block('Step through a run', 'text', 1)))
   t.match(stepped.stdout, /^replay: troupe sim --seed 7 --schedule '?\d/m)
@@ -37,5 +37,5 @@ t.test('the guide opens a lesson', { timeout }, async (t) => {
 t.test('the commands of the overview exit as documented', { timeout }, async (t) => {
   const { sh, block } = docExamples(t, 'docs/study/README.md')
   for (const line of block('In a terminal', 'sh').trim().split('\n'))
-    await t.resolves(sh(line, line.includes('exits with 1') ? 1 : 0), line)
+    await t.resolves(sh(line, line.includes('exits with 6') ? 6 : 0), line)
 })

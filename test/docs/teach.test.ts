@@ -12,13 +12,13 @@ const write = (name, text) => writeFileSync(join(dir, name), text)
 const solution = solutionOf('tickets')
 
 t.test('the guide defines, tries, publishes and grades a lab', { timeout }, async (t) => {
-  const { stdout, stderr } = await sh(block('Try it as a student', 'sh'), 1)
+  const { stdout, stderr } = await sh(block('Try it as a student', 'sh'), 6)
   t.match(stdout, excerpt(block('Try it as a student', 'text')))
   t.match(stderr, '[3/3] ')
-  const replayed = await sh(/^replay: (.*)/m.exec(stdout)[1], 1)
+  const replayed = await sh(/^replay: (.*)/m.exec(stdout)[1], 6)
   t.match(replayed.stdout, /^failed: any lost message: Replayed one run[\s\S]*Drop /)
   await sh(block('Publish it', 'sh'))
-  t.match((await sh(block('Grade the submissions', 'sh'), 1)).stdout, excerpt(block('Grade the submissions', 'text')))
+  t.match((await sh(block('Grade the submissions', 'sh'), 6)).stdout, excerpt(block('Grade the submissions', 'text')))
 })
 
 t.test("the guide's adversary fails the skeleton, and passes a solution", { timeout }, async (t) => {
@@ -26,7 +26,7 @@ t.test("the guide's adversary fails the skeleton, and passes a solution", { time
   write('steered-lab.mjs', `${block('Steer a run', 'js')}\n${block('Define a lab', 'js').replace('tests: [', `$&${test}`)}`)
   write('solved.mjs', solution)
   const flags = "--lab steered-lab.mjs --test 'an old request'"
-  t.match((await sh(`troupe study grade work/tickets.mjs ${flags}`, 1)).stdout, /not linearizable[\s\S]*Duplicate run/)
+  t.match((await sh(`troupe study grade work/tickets.mjs ${flags}`, 6)).stdout, /not linearizable[\s\S]*Duplicate run/)
   t.match((await sh(`troupe study grade solved.mjs ${flags}`)).stdout, /^passed/)
 })
 
@@ -43,7 +43,7 @@ t.test('faulty submissions get no marks, and do not affect the others', { timeou
   for (const [name, [code]] of Object.entries(faulty)) write(`class/${name}.mjs`, code)
   write('class/works.mjs', `console.log('chatter')\n${solution}`)
   write('class/late.zip', '')
-  const { submissions, skipped } = JSON.parse((await sh('troupe study grade class --lab tickets-lab.mjs --json', 1)).stdout)
+  const { submissions, skipped } = JSON.parse((await sh('troupe study grade class --lab tickets-lab.mjs --json', 6)).stdout)
   t.same(skipped, ['late.zip'])
   t.match(submissions.at(-1), { name: 'works.mjs', score: 10, tests: [{ messages: { faultFree: 8, mean: 8, max: 8 } }] })
   for (const [i, [name, [, cause]]] of Object.entries(faulty).entries())
@@ -53,7 +53,7 @@ t.test('faulty submissions get no marks, and do not affect the others', { timeou
 t.test('a test that reaches its time limit does not pass', { timeout }, async (t) => {
   write('endless-lab.mjs', block('Define a lab', 'js').replace('seeds: 20', 'seeds: 1e6'))
   write('solved.mjs', solution)
-  const { stdout } = await sh("troupe study grade solved.mjs --lab endless-lab.mjs --test 'no faults' --timeout 1s", 1)
+  const { stdout } = await sh("troupe study grade solved.mjs --lab endless-lab.mjs --test 'no faults' --timeout 1s", 7)
   t.match(stdout, /^inconclusive: .*time limit/)
 })
 

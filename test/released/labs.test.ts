@@ -23,6 +23,6 @@ t.test('a lab file from 0.4.0 gives a correct and a wrong submission the recorde
     join(dir, 'tickets-lab.mjs'),
     '--json',
   ])
-  t.equal(code, 1, stderr)
+  t.equal(code, 6, stderr)
   t.strictSame(scoresOf(JSON.parse(stdout)), scoresOf(json('grades.json')))
 })

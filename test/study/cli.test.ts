@@ -31,7 +31,7 @@ t.test('lessons can be listed and run, and the exit code is the verdict', { time
     troupe(['study', 'run', 'mutual-call', '--fixed', '--json']),
     troupe(['study', 'run', 'mutual-fall']),
   ])
-  t.equal(buggy.code, 1)
+  t.equal(buggy.code, 6)
   t.match(
     buggy.stdout,
     /verdict: FAILED\nInvariant "NoDeadlock"[\s\S]*question: There is no explicit lock[\s\S]*debug: troupe step --lesson mutual-call\n/,
@@ -53,7 +53,7 @@ t.test("a lesson's trace is written, and its diagram printed", { timeout: 120_00
   t.match(drawn.stdout, /^sequenceDiagram\n[\s\S]*violation: Invariant .*NoDeadlock/)
   t.match(repaired.stdout, /^sequenceDiagram\n/)
   t.notMatch(repaired.stdout, /violation/)
-  t.equal(traced.code, 1)
+  t.equal(traced.code, 6)
   t.ok(parseTrace(await readFile(file, 'utf8')).records.some(({ kind }) => kind === 'violation'))
   t.equal(refused.code, 2)
   t.equal(refused.stdout, '')
@@ -65,7 +65,7 @@ t.test('study check prints a command that replays its failure, and keeps to a bu
   const check = (...words) => troupe(['study', 'check', file, ...words])
   const found = JSON.parse((await check('--json')).stdout)
   const replayed = await check(...found.replay.replace(/.*(?=--seed)|'/g, '').split(' '), '--json')
-  t.same([replayed.code, JSON.parse(replayed.stdout).counterexample], [1, found.counterexample])
+  t.same([replayed.code, JSON.parse(replayed.stdout).counterexample], [6, found.counterexample])
   for (const words of ['--seed 2', '--budget 0', '--budget 1s --schedule +1', '--schedule nothing', '--schedule +999'])
     t.equal((await check(...words.split(' '))).code, 2, words)
   await writeFile(file, `${await readFile(file, 'utf8')}\nfor (;;);`)
@@ -105,7 +105,7 @@ t.test("a run's log is printed in columns, or as JSON lines", { timeout: 120_000
     troupe([...words, 'ndjson', '--json']),
     troupe([...words, 'columns', '--seeds', '2']),
   ])
-  t.equal(columns.code, 1)
+  t.equal(columns.code, 6)
   t.match(columns.stdout, /store-2[\s\S]*\* violation: VoteOnce[\s\S]*seed 7 {2}FAILED/)
   const lines = ndjson.stdout
     .trim()
@@ -124,9 +124,9 @@ t.test('study check visits every state with --strategy exhaustive', { timeout: 3
   const { summary, counterexample } = JSON.parse(found.stdout)
   t.match(
     { code: found.code, summary, counterexample },
-    { code: 1, summary: /^Visited \d+ states/, counterexample: { message: 'NoLostUpdate' } },
+    { code: 6, summary: /^Visited \d+ states/, counterexample: { message: 'NoLostUpdate' } },
   )
-  t.equal((await check('--schedule', counterexample.schedule)).code, 1)
+  t.equal((await check('--schedule', counterexample.schedule)).code, 6)
   t.match(await check('--strategy', 'exhaustive', '--states', '2'), { code: 7, stdout: 'limit of states' })
   t.notMatch((await check('--no-shrink')).stdout, 'Shrunk')
   for (const flags of ['--states 2', '--strategy exhaustive --budget 1s', '--strategy exhaustive --no-shrink', '--strategy pct'])

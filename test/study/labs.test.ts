@@ -72,7 +72,7 @@ t.test('a student copies, edits and grades', { timeout }, async (t) => {
 
   t.equal(study('copy', 'exactly-once').stdout, 'exactly-once.mjs\nexactly-once.md\napi.md\n')
   const skeleton = study('grade', 'exactly-once.mjs', '--trace', 'bug.html')
-  t.equal(skeleton.status, 1)
+  t.equal(skeleton.status, 6)
   t.match(skeleton.stdout, /lost messages: .* 1 fault\.\nrequest of c1 failed[\s\S]*\d\. Drop [\s\S]*exactly-once: 20\/100\n$/)
   t.match(readFileSync(join(cwd, 'bug.html'), 'utf8'), 'did not return')
 
@@ -83,15 +83,15 @@ t.test('a student copies, edits and grades', { timeout }, async (t) => {
 
   write(solutionOf('exactly-once').replace('let number = 0', 'process.exit(0)'))
   const exited = study('grade', 'exactly-once.mjs', '--json')
-  t.match([exited.status, JSON.parse(exited.stdout)], [1, { score: 0, tests: [{ summary: /process.exit/ }] }])
+  t.match([exited.status, JSON.parse(exited.stdout)], [6, { score: 0, tests: [{ summary: /process.exit/ }] }])
   write(solutionOf('exactly-once').replace('every(200,', 'every(200 + Math.random(),'))
   const unchecked = study('grade', 'exactly-once.mjs', '--json')
-  t.match([unchecked.status, JSON.parse(unchecked.stdout)], [1, { score: 0, tests: [{ outcome: 'inconclusive', summary: /Math.random/ }] }])
+  t.match([unchecked.status, JSON.parse(unchecked.stdout)], [7, { score: 0, tests: [{ outcome: 'inconclusive', summary: /Math.random/ }] }])
   write("export const lab = 'paxos'")
   t.match(study('grade', 'exactly-once.mjs'), { stdout: /^$/, stderr: /must export the function `proposer`/ })
 
   study('copy', 'dual-reconcile')
-  t.match(study('check', 'dual-reconcile.mjs'), { status: 1, stdout: /AtMostOneChild[\s\S]* 9\. Deliver create/ })
+  t.match(study('check', 'dual-reconcile.mjs'), { status: 6, stdout: /AtMostOneChild[\s\S]* 9\. Deliver create/ })
   const lesson = join(cwd, 'dual-reconcile.mjs')
   const fixed = readFileSync(lesson, 'utf8').replace("generateName: 'parent-child-'", "name: 'only'")
   writeFileSync(lesson, fixed.replace(/throw new Error.*/, 'done = true'))

@@ -18,7 +18,7 @@ import { formatPlan, type Plan } from '../../faults/plan/plan.js'
 import { inPlanFile } from '../../faults/plan/plan-reader.js'
 import { writeText } from '../../kernel/trace/drivers/save.js'
 import { readTextFile } from '../../kubernetes/client/drivers/user-file.js'
-import { exitCodes, simExitCodes } from '../exit-codes.js'
+import { exitCodeByOutcome, exitCodes } from '../exit-codes.js'
 import { table } from '../output.js'
 import { withManifests } from './plan-manifests.js'
 import { createRunLog, type LogForm, type RunLog } from './sim-log.js'
@@ -245,12 +245,12 @@ async function exhaustModel(options: SimOptions, spec: RunSpec, scenario: Scenar
   process.stderr.write(`${summary}\n`)
   if (counterexample) {
     show(await runOnThisThread({ ...spec, strategy: 'random', schedule: counterexample.schedule }, scenario, false), json)
-    return exitCodes.failed
+    return exitCodeByOutcome.failed
   }
   const released = { orders: covered.runs, complete: covered.limit !== 'states', cutShort: covered.limit !== undefined }
   if (json) process.stdout.write(`${JSON.stringify({ ...released, outcome, checked, notChecked, summary, covered, troupeVersion })}\n`)
   else showAssessment({ outcome, checked, notChecked }, false)
-  return simExitCodes[outcome]
+  return exitCodeByOutcome[outcome]
 }
 
 /** One run for each interleaving of a small scenario. */
@@ -275,7 +275,7 @@ async function exhaustive(options: SimOptions, spec: RunSpec, scenario: Scenario
         'Only events within 5 ms of each other were reordered. Set `faults` in the system to search all orders and faults.\n',
       )
     if (!json) showAssessment(found, false)
-    return simExitCodes[found.outcome]
+    return exitCodeByOutcome[found.outcome]
   }
   // Run the failure again exactly as the printed replay command would.
   const { planWithoutFaults } = await import('../../cluster/sim/exhaustive.js')
@@ -303,7 +303,7 @@ async function finish(
   const first = completed.find(({ result }) => hasFailed(result))
   if (!first && interrupted) return 128 + constants.signals.SIGINT
   if (first && shrink) await showShrunk(first, own, json)
-  return simExitCodes[outcome]
+  return exitCodeByOutcome[outcome]
 }
 
 async function showShrunk(first: CompletedRun, own: Scenario | undefined, json: boolean): Promise<void> {

@@ -5,7 +5,7 @@ import { saveTrace, traceFormatOf } from '../../kernel/trace/drivers/save.js'
 import { counterexampleLines } from '../../study/counterexample-lines.js'
 import { type CheckRequest, checkFile, type SearchProgress } from '../../study/drivers/grader.js'
 import type { Counterexample } from '../../study/labs/grade.js'
-import { exitCodes } from '../exit-codes.js'
+import { exitCodeByOutcome } from '../exit-codes.js'
 import { print } from '../output.js'
 import { versionLine } from './sim-show.js'
 
@@ -26,7 +26,7 @@ export async function check(file: string, flags: CheckFlags): Promise<number> {
     [`${outcome}: ${summary}`, ...(counterexample ? [...counterexampleLines(counterexample), `replay: ${replay}`] : [])].join('\n'),
   )
   if (!json) process.stderr.write(`${versionLine}\n`)
-  return { passed: exitCodes.ok, failed: exitCodes.failed, inconclusive: exitCodes.inconclusive }[result.outcome]
+  return exitCodeByOutcome[result.outcome]
 }
 
 function checkFlags({ trace, budget, seed, schedule, strategy, depth, states, shrink }: CheckFlags): void {

@@ -1,5 +1,6 @@
 /** `troupe study grade`: grades a solution, one of its tests, or a folder of submissions. */
 import { CodedError } from '../../base/errors.js'
+import type { Outcome } from '../../base/obligations.js'
 import { shellOf } from '../../base/shell.js'
 import { saveTrace, traceFormatOf } from '../../kernel/trace/drivers/save.js'
 import { counterexampleLines } from '../../study/counterexample-lines.js'
@@ -16,7 +17,7 @@ import {
 } from '../../study/drivers/submissions.js'
 import type { Checked, Grade } from '../../study/labs/grade.js'
 import { shownTest } from '../../study/labs/score.js'
-import { exitCodes } from '../exit-codes.js'
+import { exitCodeByOutcome } from '../exit-codes.js'
 import { print, table } from '../output.js'
 import { replayFlags } from './study-check.js'
 
@@ -38,12 +39,12 @@ export async function grade(file: string, flags: GradeFlags): Promise<number> {
   checkFlags(flags, isFolder(file))
   const { test, timeout: timeoutMs = timeoutMsDefault, trace: _, json = false, ...others } = flags
   const request = { ...others, file, timeoutMs }
-  const passes = isFolder(file)
+  const outcome = isFolder(file)
     ? gradeFolder(request, json)
     : test === undefined
       ? gradeAll(request, flags)
       : gradeOne(request, test, flags)
-  return (await passes) ? exitCodes.ok : exitCodes.failed
+  return exitCodeByOutcome[await outcome]
 }
 
 function checkFlags(flags: GradeFlags, isForFolder: boolean): void {
@@ -58,25 +59,25 @@ function checkFlags(flags: GradeFlags, isForFolder: boolean): void {
   for (const option of ['test', 'trace'] as const) if (isForFolder && flags[option] !== undefined) refuse(option, 'it needs a single file')
 }
 
-async function gradeAll(request: Request, { trace, json = false }: GradeFlags): Promise<boolean> {
+async function gradeAll(request: Request, { trace, json = false }: GradeFlags): Promise<Outcome> {
   const grading = await confineSolution(request)
   const lab = await labOfSolution(grading)
   const { trace: recorded, ...result } = await gradeFile(grading, lab, progressLines(lab.tests.length))
   if (trace !== undefined && recorded) await saveTrace(trace, recorded)
   print({ ...result, tests: result.tests.map((test) => withReplay(request, test)) }, json, describeGrade)
-  return result.score === result.maxScore
+  return outcomeOf(result.tests)
 }
 
 /** Runs one test of the lab. It prints no score, which could be mistaken for the score of the whole lab. */
-async function gradeOne(request: Request, name: string, { trace, json = false }: GradeFlags): Promise<boolean> {
+async function gradeOne(request: Request, name: string, { trace, json = false }: GradeFlags): Promise<Outcome> {
   const grading = await confineSolution(request)
   const { trace: recorded, ...result } = await gradeTest(grading, await labOfSolution(grading), name, progressLines(1))
   if (trace !== undefined && recorded) await saveTrace(trace, recorded)
   print(withReplay(request, { name, ...result }), json, (test) => `${test.outcome}: ${describeTest(test)}`)
-  return result.outcome === 'passed'
+  return result.outcome
 }
 
-async function gradeFolder(request: Request, json: boolean): Promise<boolean> {
+async function gradeFolder(request: Request, json: boolean): Promise<Outcome> {
   if (request.lab === undefined) throw new CodedError('InvalidOption', 'Cannot grade a folder without --lab. Name the lab, or its file.')
   const lab = await readLab(request.lab)
   const { submissions, skipped } = findSubmissions(request.file, lab.name, request.lab)
@@ -94,7 +95,13 @@ async function gradeFolder(request: Request, json: boolean): Promise<boolean> {
   const maxScore = lab.tests.reduce((sum, { points }) => sum + points, 0)
   const rows = graded.map((one) => [oneLine(one.name), `${one.score}/${maxScore}`, oneLine(one.error ?? firstProblem(one))])
   print({ lab: lab.name, maxScore, submissions: graded, skipped }, json, () => table(['SUBMISSION', 'SCORE', 'FIRST PROBLEM'], rows))
-  return graded.every(({ score }) => score === maxScore)
+  if (graded.some(({ error }) => error !== undefined)) return 'failed'
+  return outcomeOf(graded.flatMap(({ tests }) => tests))
+}
+
+function outcomeOf(tests: readonly Checked[]): Outcome {
+  if (tests.some(({ outcome }) => outcome === 'failed')) return 'failed'
+  return tests.every(({ outcome }) => outcome === 'passed') ? 'passed' : 'inconclusive'
 }
 
 /** Sanitizes text from a student, which must neither control the terminal nor add a row to the table. */

@@ -12,7 +12,7 @@ import { isPath, loadLesson, readLessons, studyFile } from '../../study/drivers/
 import { labs } from '../../study/labs/catalog.js'
 import { repairOf } from '../../study/lesson-file.js'
 import { diagramOf, type LessonOptions, runLesson } from '../../study/run-lesson.js'
-import { exitCodes } from '../exit-codes.js'
+import { exitCodeByOutcome, exitCodes } from '../exit-codes.js'
 import { print, table } from '../output.js'
 
 interface OutputOptions {
@@ -68,7 +68,7 @@ export async function run(name: string, { trace, json = false, fixed = false, ..
         `edit: troupe study copy ${name}`,
       ].join('\n'),
   )
-  return result.outcome === 'passed' ? exitCodes.ok : exitCodes.failed
+  return exitCodeByOutcome[result.outcome]
 }
 
 /** Prints the run as a Mermaid diagram. */

@@ -97,8 +97,9 @@ function layoutFor(order: readonly string[]): HelpConfiguration {
 /** Shortens only the printed help. Completion and the suggestions for a misspelled flag still know every flag. */
 function shortHelpFor(names: readonly string[]): Help['formatHelp'] {
   return (command, help) => {
-    const shown = help.visibleOptions(command).filter((flag) => names.includes(flag.name()))
+    const shown = names.flatMap((name) => help.visibleOptions(command).filter((flag) => flag.name() === name))
     const short = Object.assign(new Help(), help, {
+      visibleArguments: () => [],
       visibleOptions: () => shown,
       groupItems: (_: unknown, items: unknown[]) => new Map([['Options:', items]]),
     })

@@ -5,7 +5,7 @@ import { integer, integers, type Run } from './arguments.js'
 export function addSim(program: Command, run: Run): void {
   program
     .command('sim')
-    .description('Run a deterministic simulation of a cluster in virtual time')
+    .description('Run a deterministic simulation of a cluster in virtual time; exits 6 on a failure')
     .option('--seed <seed>', 'Random seed; the same seed replays the same run', '1')
     .option('--seeds <n>', 'Run this many consecutive seeds, starting at --seed, on all cores (default: 1)', integer)
     .option(

@@ -29,7 +29,7 @@ export function addStudy(program: Command, run: Run): void {
     .action((options) => run(async () => (await commands()).list(options)))
   study
     .command('run')
-    .description('Run a lesson; exits 1 if its checker finds a violation')
+    .description('Run a lesson; exits 6 if its checker finds a violation')
     .argument('<name>', 'Lesson name')
     .option('--fixed', 'Use the corrected version of the lesson')
     .option('--seed <seed>', "Seed of the actors' random numbers (default: 1)")
@@ -55,7 +55,7 @@ export function addStudy(program: Command, run: Run): void {
   study
     .command('check')
     .summary('Model-check a lesson that you edited, or any system of actors')
-    .description('Model-check a lesson that you edited, or any system of actors; exits 1 with a shrunk counterexample')
+    .description('Model-check a lesson that you edited, or any system of actors; exits 6 with a shrunk counterexample')
     .argument('<file>', 'JavaScript module whose default export is a system')
     .addOption(
       new Option('--strategy <name>', 'random tries up to 3000 runs, and exhaustive visits every state (default: random)').choices([
@@ -76,7 +76,7 @@ export function addStudy(program: Command, run: Run): void {
     .action((file: string, options) => run(async () => (await import('../commands/study-check.js')).check(file, options)))
   study
     .command('grade')
-    .description('Grade the solution of a lab, or a folder of them; exits 1 unless every test passes')
+    .description('Grade the solution of a lab, or a folder of them; exits 6 if a test fails')
     .argument('<file>', 'JavaScript module, started from troupe study copy, or a folder of submissions')
     .option('--lab <lab>', "A teacher's lab file, or the name of a built-in lab; required for a folder")
     .option('--test <name>', 'Run only this test, and print no score')

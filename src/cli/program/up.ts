@@ -21,7 +21,6 @@ const sharedFlags = (): Option[] => [
 
 /** By flag: the descriptions in which `troupe start` differs from `troupe up`. */
 const descriptionsForStart: Readonly<Record<string, string>> = {
-  runtime: 'Container runtime: oci (real images), process (host programs) or sim (pods run nothing). Default: oci',
   addons: 'Add-ons to enable: all, none, or a list of metrics, logs, cloud, ingress and system (default: all)',
   kubeconfig: "Kubeconfig file to add the cluster to (default: kubectl's)",
 }

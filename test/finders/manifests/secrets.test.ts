@@ -19,7 +19,7 @@ const chartWith = (template) => ({ 'Chart.yaml': 'apiVersion: v2\nname: shop\nve
 /** Runs the check, and returns the text of stdout, stderr and each report file, by name. */
 function check(t, files, ...flags) {
   const cwd = t.testdir(files)
-  const args = [main, 'sim', ...flags, ...'--seeds 1 --steps validate --report report.html --junit junit.xml'.split(' ')]
+  const args = [main, 'check', ...flags, ...'--seeds 1 --steps validate --report report.html --junit junit.xml'.split(' ')]
   const { stdout, stderr } = spawnSync(process.execPath, args, { cwd, encoding: 'utf8' })
   const reports = ['report.html', 'junit.xml'].filter((name) => existsSync(join(cwd, name)))
   return { stdout, stderr, ...Object.fromEntries(reports.map((name) => [name, readFileSync(join(cwd, name), 'utf8')])) }
@@ -33,7 +33,7 @@ function isMaskedIn(t, outputs, quoting, hidden = password) {
 const everyFormat = ['stdout', 'report.html', 'junit.xml']
 
 t.test('a password from plain manifests is masked in every output', async (t) => {
-  isMaskedIn(t, check(t, { 'app.yaml': manifestsWith(password) }, '--manifests', 'app.yaml'), everyFormat)
+  isMaskedIn(t, check(t, { 'app.yaml': manifestsWith(password) }, 'app.yaml'), everyFormat)
 })
 
 t.test('a password from --set is masked, also in the replay command', needs('helm'), async (t) => {
