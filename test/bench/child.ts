@@ -1,7 +1,8 @@
 /** Runs a benchmark in its own process, so that no measurement inherits another's heap and compiled code. */
 import { spawn } from 'node:child_process'
 import { createInterface } from 'node:readline'
-import { fileURLToPath, pathToFileURL } from 'node:url'
+import { fileURLToPath } from 'node:url'
+import { entryIn } from './checkout.js'
 
 /**
  * Runs dist/test/bench/NAME.js with `args` and passes each line of its stdout to `onLine`. Resolves if it exits with 0, and rejects
@@ -28,10 +29,7 @@ export function runProgram(name: string, args: readonly string[], onLine: (line:
 
 const baseline = process.env['TROUPE_BENCH_BASELINE']
 /** The package's entry in this build and, with `--baseline`, in that one. */
-export const entries = [
-  new URL('../../src/library/index.js', import.meta.url),
-  ...(baseline ? [pathToFileURL(`${baseline}/dist/src/library/index.js`)] : []),
-]
+export const entries = [new URL('../../src/library/index.js', import.meta.url), ...(baseline ? [entryIn(baseline)] : [])]
 
 /** Runs a program with each of `entries` as its first argument, in turns. Returns the JSON lines of this build and of the baseline. */
 export async function alternate(name: string, args: readonly string[], { warmUps, samples }) {

@@ -1,6 +1,6 @@
 /** A default check of manifests, each in a new process. With `--baseline DIR`, it alternates with the build in that checkout. */
-import { pathToFileURL } from 'node:url'
 import { autoscaler, budget, node, requests, service, workload } from '../finders/manifests/objects.js'
+import { entryIn } from './checkout.js'
 import { runProgram } from './child.js'
 import { median, report, reportRatio } from './report.js'
 
@@ -36,7 +36,7 @@ async function measure(name: string, entry: string): Promise<void> {
 async function compare(baseline: string | undefined): Promise<void> {
   const bench = 'manifests'
   const own = new URL('../../src/library/sim.js', import.meta.url)
-  const entries = [own, ...(baseline ? [pathToFileURL(`${baseline}/dist/src/library/sim.js`)] : [])]
+  const entries = [own, ...(baseline ? [entryIn(baseline, './sim')] : [])]
   // This fills the code cache.
   await runProgram(bench, ['one workload', own.href], () => {}, 60_000)
   for (const [name, { samples }] of Object.entries(sizes)) {

@@ -6,12 +6,13 @@ import { execFileSync, spawnSync } from 'node:child_process'
 import { cpSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
-import { fileURLToPath, pathToFileURL } from 'node:url'
+import { fileURLToPath } from 'node:url'
+import { entryIn } from './checkout.js'
 import { type Figure, report, reportRatio } from './report.js'
 
 const bench = 'model'
 const root = fileURLToPath(new URL('../../../', import.meta.url))
-const entryOf = (build: string): string => pathToFileURL(join(build, 'dist/src/library/actors.js')).href
+const entryOf = (build: string): string => entryIn(build, './actors').href
 
 const complete = { system: { faults: {}, completeState: true }, options: { states: 1e6 } }
 const searches = {

@@ -7,13 +7,12 @@
  */
 import { spawn, spawnSync } from 'node:child_process'
 import { availableParallelism } from 'node:os'
-import { resolve } from 'node:path'
-import { pathToFileURL } from 'node:url'
 import { parseArgs } from 'node:util'
 import { soakOptions } from '../cluster/reset-soak/checkpoints.js'
 import { soak } from '../cluster/reset-soak/soak.js'
 import { imageArchive } from '../support/images.js'
 import { isolated, missingForOci } from '../support/oci.js'
+import { entryIn } from './checkout.js'
 import { median, report, reportRatio } from './report.js'
 
 const bench = 'reset-soak'
@@ -91,7 +90,7 @@ function readOptions() {
     resets: Number(resets),
     runtime,
     busy,
-    entry: values.package && pathToFileURL(resolve(values.package, 'dist/src/library/index.js')).href,
+    entry: values.package && entryIn(values.package).href,
   }
 }
 

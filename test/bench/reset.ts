@@ -2,8 +2,8 @@
  * reset() after small and large changes, against the start of the same cluster. Each cluster has its own process. With `--baseline DIR`,
  * it alternates with the build in that checkout.
  */
-import { pathToFileURL } from 'node:url'
 import { configMap, deployment, service, widget, widgetCrd } from '../support/manifests.js'
+import { entryIn } from './checkout.js'
 import { runProgram } from './child.js'
 import { median, report, reportRatio } from './report.js'
 
@@ -66,10 +66,7 @@ async function measure(entry, { options, checkpoint, change, resets }) {
 }
 
 async function compare(baseline) {
-  const entries = [
-    new URL('../../src/library/index.js', import.meta.url),
-    ...(baseline ? [pathToFileURL(`${baseline}/dist/src/library/index.js`)] : []),
-  ]
+  const entries = [new URL('../../src/library/index.js', import.meta.url), ...(baseline ? [entryIn(baseline)] : [])]
   for (const [index, { what, after }] of cases.entries()) {
     const runs = [[], []]
     for (let i = 0; i < clusters; i++)

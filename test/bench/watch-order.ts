@@ -1,5 +1,6 @@
 /** The share of creations whose watch event has arrived by the end of their response, beside `--baseline DIR` and `--peer DIR`. */
-import { pathToFileURL } from 'node:url'
+
+import { entryIn } from './checkout.js'
 import { accessOf, ask, connect, connectAll } from './client.js'
 import { connectHttp2 } from './client-http2.js'
 import { peerDirectory, startPeer } from './peer.js'
@@ -41,7 +42,7 @@ const troupeAt = (entry: URL) => async (replicas: number) =>
   (await import(entry.href)).createCluster({ runtime: 'sim', nodes: 0, replicas })
 const servers = {
   Troupe: troupeAt(new URL('../../src/library/index.js', import.meta.url)),
-  ...(baseline && { baseline: troupeAt(pathToFileURL(`${baseline}/dist/src/library/index.js`)) }),
+  ...(baseline && { baseline: troupeAt(entryIn(baseline)) }),
   ...(peerDirectory && { upstream: (members: number) => startPeer({ members }) }),
 }
 

@@ -3,7 +3,8 @@
  * and deletes one ConfigMap after another. The clusters take turns in many short slices from their warm-up on, so that a difference of a
  * few percent shows on a noisy machine.
  */
-import { pathToFileURL } from 'node:url'
+
+import { entryIn } from './checkout.js'
 import { accessOf, ask, connectAll } from './client.js'
 import { connectHttp2 } from './client-http2.js'
 import { report, reportRatio } from './report.js'
@@ -17,10 +18,7 @@ const loads = [
 ]
 const path = pathOf('default')
 const baseline = process.env['TROUPE_BENCH_BASELINE']
-const entries = [
-  new URL('../../src/library/index.js', import.meta.url),
-  ...(baseline ? [pathToFileURL(`${baseline}/dist/src/library/index.js`)] : []),
-]
+const entries = [new URL('../../src/library/index.js', import.meta.url), ...(baseline ? [entryIn(baseline)] : [])]
 const sum = (values: number[]): number => values.reduce((a, b) => a + b, 0)
 
 async function writesPerSecond(connections): Promise<number> {
