@@ -18,12 +18,14 @@ export const claim = (name: string, spec: object = {}) => ({
 })
 
 /** Retries until the pod runs and the script succeeds. */
-export const outputOf = ({ client }, pod: string, script: string): Promise<string> =>
-  until(`${script} in ${pod}`, async () => {
-    const { exitCode, stdout, stderr } = await client.exec(`pod/${pod}`, ['sh', '-ec', script])
-    if (exitCode !== 0) throw new Error(stderr)
-    return stdout.trim()
+export async function outputOf({ client }, pod: string, script: string): Promise<string> {
+  const { stdout } = await until(`${script} in ${pod}`, async () => {
+    const result = await client.exec(`pod/${pod}`, ['sh', '-ec', script])
+    if (result.exitCode !== 0) throw new Error(result.stderr)
+    return result
   })
+  return stdout.trim()
+}
 
 export const eventOf = ({ client }, name: string, reason: string): Promise<string> =>
   until(

@@ -1,13 +1,16 @@
 import { setTimeout as pause } from 'node:timers/promises'
 
-/** Polls `check` and resolves with its first result other than undefined or false. Retries if `check` throws. Rejects after `timeoutMs`. */
+/**
+ * Polls `check` and resolves with its first result other than undefined, false or empty text. Retries if `check` throws. Rejects after
+ * `timeoutMs`.
+ */
 export async function until<T>(what: string, check: () => Promise<T> | T, timeoutMs = 120_000): Promise<Exclude<T, undefined | false>> {
   const deadline = performance.now() + timeoutMs
   for (;;) {
     let last = ''
     try {
       const found = await check()
-      if (found !== undefined && found !== false) return found as Exclude<T, undefined | false>
+      if (found !== undefined && found !== false && found !== '') return found as Exclude<T, undefined | false>
     } catch (error) {
       last = `: ${error instanceof Error ? error.message : String(error)}`
     }

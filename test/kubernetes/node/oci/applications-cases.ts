@@ -85,10 +85,12 @@ async function inPod(script) {
       failures.set(error.message, { count: count + 1, first, last: Date.now() })
       throw error
     })
-  return until(script, attempt).catch(async (error) => {
+  // Empty output is a result too.
+  const { output } = await until(script, async () => ({ output: await attempt() })).catch(async (error) => {
     const network = await networkState({ cluster, api, pod: 'db-0', service: 'redis-a', logs })
     throw Object.assign(error, { state: `== Attempts\n${JSON.stringify([...failures])}\n${network}` })
   })
+  return output
 }
 const sql = (query) => `psql -qAt postgres://postgres:secret@db -c '${query}'`
 const redis = (name, command) => `printf '${command}\\r\\nQUIT\\r\\n' | nc ${name} 6379 | grep -o 'value-.'`
