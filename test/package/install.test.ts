@@ -64,7 +64,7 @@ t.test('the declarations compile as CommonJS and as ES modules, without skipLibC
     t.equal(await run(process.execPath, project, join(root, 'node_modules/typescript/bin/tsc'), ...flags, ...args.split(' ')), '', args)
 })
 
-t.test("the manual's examples and the programs of each release compile with `strict`", { timeout: 1_200_000 }, async (t) => {
+t.test("the manual's examples and the typed programs compile with `strict`", { timeout: 1_200_000 }, async (t) => {
   const results = compileExamples(join(project, 'node_modules/troupe'))
   t.ok(results.length > 20, 'the examples were found')
   for (const { name, errors } of results) t.equal(errors, '', name)

@@ -5,7 +5,10 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { fileURLToPath } from 'node:url'
 import t from 'tap'
+import { nextTurn } from '../../src/base/platform/event-loop.js'
+import { executeRun } from '../../src/cluster/sim/run.js'
 import { parseTrace } from '../../src/kernel/trace/file.js'
+import { firstSeed } from '../support/seeds.js'
 
 const main = fileURLToPath(new URL('../../src/cli/main.js', import.meta.url))
 let folder = ''
@@ -98,15 +101,20 @@ t.test('troupe step reads commands from a pipe', { timeout: 120_000 }, async (t)
   t.equal(wrong.code, 2)
 })
 
-t.test("a run's log is printed in columns, or as JSON lines", { timeout: 120_000 }, async (t) => {
-  const words = ['sim', '--seed', '7', '--scenario', 'store', '--mutant', 'votes-twice', '--log']
+t.test("a run's log is printed in columns, or as JSON lines", { timeout: 600_000 }, async (t) => {
+  const { seed } = await firstSeed(
+    'a second vote',
+    (seed) => executeRun({ seed, scenario: 'store', mutants: ['votes-twice'] }, { turn: nextTurn }),
+    ({ message }) => message.startsWith('VoteOnce'),
+  )
+  const words = ['sim', '--seed', seed, '--scenario', 'store', '--mutant', 'votes-twice', '--log']
   const [columns, ndjson, many] = await Promise.all([
     troupe([...words, 'columns']),
     troupe([...words, 'ndjson', '--json']),
     troupe([...words, 'columns', '--seeds', '2']),
   ])
   t.equal(columns.code, 6)
-  t.match(columns.stdout, /store-2[\s\S]*\* violation: VoteOnce[\s\S]*seed 7 {2}FAILED/)
+  t.match(columns.stdout, /store-2[\s\S]*\* violation: VoteOnce[\s\S]*seed \d+ {2}FAILED/)
   const lines = ndjson.stdout
     .trim()
     .split('\n')

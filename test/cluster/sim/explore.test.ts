@@ -3,6 +3,7 @@ import t from 'tap'
 import { mergeCoverage, missing } from '../../../src/cluster/sim/coverage.js'
 import { swarmOf } from '../../../src/cluster/sim/swarm.js'
 import { type Client, configMaps, exhaustive, type OwnScenario, simulate, sweep } from '../../../src/library/sim.js'
+import { firstSeed } from '../../support/seeds.js'
 
 const namespace = 'default'
 const actors = [
@@ -81,10 +82,14 @@ const adding = (onCondition: boolean): OwnScenario => {
 }
 
 t.test('exhaustive exploration finds an interleaving that loses an update', { timeout: 300_000 }, async (t) => {
-  // This seed passes in time order.
-  const { failed, orders } = await exhaustive(adding(false), { seed: '46', depth: 8, ordersMax: 60 })
-  t.match(failed?.result.message, /the number is 1/)
-  t.ok(orders > 1, `${orders} orders`)
+  // With most seeds the first order already loses it, and then nothing is explored.
+  const { failed } = await firstSeed(
+    'a failure after a first order that passes',
+    (seed) => exhaustive(adding(false), { seed, depth: 8, ordersMax: 60 }),
+    ({ failed, orders }) => failed !== undefined && orders > 1,
+    300,
+  )
+  t.match(failed.result.message, /the number is 1/)
   const sound = await exhaustive(adding(true), { depth: 3 })
   t.equal(sound.failed, undefined)
   t.equal(sound.complete, true)

@@ -10,6 +10,7 @@ import { nextTurn } from '../../../src/base/platform/event-loop.js'
 import { simulate as simulateWorld } from '../../../src/cluster/sim/simulation.js'
 import { assessRun, Tally } from '../../../src/cluster/sim/tally.js'
 import { configMaps, directed, exhaustive, pods, secrets, simulate, sleep, sweep } from '../../../src/library/sim.js'
+import { firstSeed } from '../../support/seeds.js'
 
 const timeout = 600_000
 t.setTimeout(timeout)
@@ -153,7 +154,12 @@ t.test('a simulation keeps the listener limit of the process, and does not excee
 })
 
 t.test('a built-in scenario passes on a seed whose random steps have no effect', { timeout }, async (t) => {
-  const { outcome, checked, notChecked } = await simulate('race', { seed: '19' })
+  const { outcome, checked, notChecked } = await firstSeed(
+    'a run without a random fault',
+    (seed) => simulate('race', { seed }),
+    ({ notChecked }) => notChecked.some((line) => /never took effect/.test(line)),
+    300,
+  )
   t.match([outcome, checked, notChecked], ['passed', [/step "kill-adder-a"/], [/never took effect/]])
 })
 

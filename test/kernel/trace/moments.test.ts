@@ -6,6 +6,7 @@ import { executeRun, type RunSpec } from '../../../src/cluster/sim/run.js'
 import { epochMs } from '../../../src/cluster/sim/simulation.js'
 import { keepTrace } from '../../../src/kernel/trace/recorder.js'
 import { readRun } from '../../../src/kernel/trace/run.js'
+import { firstSeed } from '../../support/seeds.js'
 
 setMaxListeners(0)
 
@@ -13,21 +14,26 @@ async function recorded(spec: RunSpec) {
   const trace = keepTrace()
   const result = await executeRun(spec, { turn: nextTurn, trace })
   const run = readRun({ troupeTrace: 1, source: 'simulation', epochMs, seed: spec.seed }, trace.records)
-  return { result, records: run.records, violations: run.records.filter(({ kind }) => kind === 'violation') }
+  return { spec, result, records: run.records, violations: run.records.filter(({ kind }) => kind === 'violation') }
 }
 
-t.test("Raft's monitor marks the replica", { timeout: 120_000 }, async (t) => {
-  const spec = { seed: '7', scenario: 'store', mutants: ['votes-twice'] }
-  const { result, violations } = await recorded(spec)
-  t.equal(result.outcome, 'failed')
+/** The first recorded run that fails with this message. A mutant can also fail a run in other ways, such as by a crash. */
+const failingRun = (scenario: string, mutant: string, message: RegExp) =>
+  firstSeed(
+    `a run that fails with ${message}`,
+    (seed) => recorded({ seed, scenario, mutants: [mutant] }),
+    ({ result }) => result.outcome === 'failed' && !result.crashes && message.test(result.message),
+  )
+
+t.test("Raft's monitor marks the replica", { timeout: 600_000 }, async (t) => {
+  const { spec, result, violations } = await failingRun('store', 'votes-twice', /^(VoteOnce|ElectionSafety)/)
   const [first] = violations
   t.match(first, { actor: /^store-\d$/, detail: /^(VoteOnce|ElectionSafety)/ })
   t.equal((await executeRun(spec, { turn: nextTurn })).hash, result.hash, 'recording does not change the run')
 })
 
 t.test('a watch violation is recorded while the watch runs', { timeout: 120_000 }, async (t) => {
-  const { result, records, violations } = await recorded({ seed: '1', scenario: 'store', mutants: ['watch-splits-revisions'] })
-  t.equal(result.outcome, 'failed')
+  const { records, violations } = await failingRun('store', 'watch-splits-revisions', /^Watch/)
   const last = records.at(-1)?.at ?? 0
   const [first] = violations
   t.match(first?.detail, /^Watch/)
@@ -39,8 +45,7 @@ t.test('a watch violation is recorded while the watch runs', { timeout: 120_000 
 })
 
 t.test('a Kubernetes invariant violation is recorded at the change that causes it', { timeout: 240_000 }, async (t) => {
-  const { result, records, violations } = await recorded({ seed: '1', scenario: 'storm', mutants: ['rollout-unbounded'] })
-  t.equal(result.outcome, 'failed')
+  const { records, violations } = await failingRun('storm', 'rollout-unbounded', /DeploymentWithinBounds/)
   const last = records.at(-1)?.at ?? 0
   t.match(violations.at(-1), { actor: 'cluster' })
   t.ok(violations.length > 1)

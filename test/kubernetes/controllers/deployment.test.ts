@@ -282,8 +282,7 @@ const change = (harness: ControllerHarness, spec: Loose) =>
     .catch((error) => (error.status?.code === 409 ? change(harness, spec) : Promise.reject(error)))
 
 t.test('a rollout stays within maxSurge and maxUnavailable, and can be undone', async (t) => {
-  for (let seed = 0; seed < 5; seed++) {
-    // maxSurge bounds the ReplicaSets' sizes. With one or two seeds in 100, a new pod is created just before an old one is deleted.
+  for (let seed = 0; seed < 12; seed++) {
     const harness = start(`rollout ${seed}`)
     await harness.api.put('deployments.apps', deployment(8))
     await harness.until(`v1 is out (seed ${seed})`, complete(harness, 'v1', 8))
@@ -291,13 +290,15 @@ t.test('a rollout stays within maxSurge and maxUnavailable, and can be undone', 
     let most = 8
     harness.api.onChange(() => {
       const live = harness.api.all('pods').filter(({ metadata }: Loose) => !metadata.deletionTimestamp)
-      most = Math.max(most, live.length)
+      // maxSurge bounds the ReplicaSets' sizes, and not the pods: a new pod may be created just before an old one is deleted.
+      const sizes = harness.api.all('replicasets.apps').reduce((sum: number, { spec }: Loose) => sum + spec.replicas, 0)
+      most = Math.max(most, sizes)
       fewest = Math.min(fewest, live.filter(({ status }: Loose) => status.conditions?.some(({ type }: Loose) => type === 'Ready')).length)
     })
     await change(harness, { template: template('v2') })
     await harness.until(`v2 is out (seed ${seed})`, complete(harness, 'v2', 8))
     t.ok(fewest >= 6, `at least 6 pods were available: ${fewest} (seed ${seed})`)
-    t.ok(most <= 10, `at most 10 pods existed: ${most} (seed ${seed})`)
+    t.equal(most, 10, `the ReplicaSets' sizes add up to at most 10 (seed ${seed})`)
     await change(harness, { template: template('v1') })
     await harness.until(`v1 is out again (seed ${seed})`, complete(harness, 'v1', 8))
     t.equal(current(harness).metadata.annotations['deployment.kubernetes.io/revision'], '3')
