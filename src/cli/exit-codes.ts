@@ -14,9 +14,9 @@ export const exitCodes = {
   noSuchActor: 4,
   /** A port or data directory is in use or cannot be used. */
   unavailable: 5,
-  /** A check of manifests, a chaos run or a hunt has a finding, or a chaos run was ended early. */
+  /** A bug finder has a finding, or a chaos run was ended early. */
   violated: 6,
-  /** A chaos run, a hunt or a simulation did not fail, but could not test what was asked. Or the chain of `troupe why` is cut. */
+  /** A bug finder has no finding, but could not test what was asked. Or the chain of `troupe why` is cut. */
   inconclusive: 7,
   /** A file cannot be read or written, or has invalid content. */
   badFile: 8,
@@ -30,12 +30,6 @@ export const exitCodes = {
 export const exitCodeByOutcome: Readonly<Record<Outcome, number>> = {
   passed: exitCodes.ok,
   failed: exitCodes.violated,
-  inconclusive: exitCodes.inconclusive,
-}
-
-export const simExitCodes: Readonly<Record<Outcome, number>> = {
-  passed: exitCodes.ok,
-  failed: exitCodes.failed,
   inconclusive: exitCodes.inconclusive,
 }
 

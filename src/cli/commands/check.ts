@@ -1,4 +1,4 @@
-/** `troupe check`, and its earlier name `troupe sim --manifests`: runs the check, prints its result and writes its reports. */
+/** `troupe check`: runs the check, prints its result and writes its reports. */
 import { existsSync } from 'node:fs'
 import { constants as os } from 'node:os'
 import { basename, dirname } from 'node:path'
@@ -14,12 +14,11 @@ import type { Manifest, ManifestFinding, ManifestResult } from '../../finders/ma
 import { readTextStream } from '../../kubernetes/client/drivers/user-file.js'
 import { invalidManifest } from '../../kubernetes/client/manifest-objects.js'
 import { printable } from '../../kubernetes/why/format.js'
-import { exitCodes, simExitCodes } from '../exit-codes.js'
+import { exitCodeByOutcome } from '../exit-codes.js'
 import { print } from '../output.js'
 import { prepareReports, type ReportFlags, writeReports } from './check-reports.js'
 
 interface ManifestFlags extends CheckManifestsOptions, ReportFlags {
-  readonly command: 'check' | 'sim'
   readonly manifests?: readonly string[]
   readonly upgradeTo?: readonly string[]
   readonly accepted?: string
@@ -49,12 +48,7 @@ export async function check(given: readonly string[], flags: ManifestFlags, load
   if (charts.length > 1)
     throw new CodedError('InvalidOption', `Cannot check several charts at once: ${charts.map(printable).join(', ')}. Check each by itself`)
   const manifests = paths.filter((path) => chartsIn(path).length === 0)
-  return run({ ...flags, manifests, chart: charts[0], command: 'check' }, loadRecorder)
-}
-
-export async function simManifests(flags: ManifestFlags, loadRecorder: Caller['loadRecorder']): Promise<number> {
-  await prepareReports(flags, inputsOf(flags))
-  return run({ ...flags, command: 'sim' }, loadRecorder)
+  return run({ ...flags, manifests, chart: charts[0] }, loadRecorder)
 }
 
 async function run(flags: ManifestFlags, loadRecorder: Caller['loadRecorder']): Promise<number> {
@@ -77,7 +71,7 @@ async function run(flags: ManifestFlags, loadRecorder: Caller['loadRecorder']): 
       pairs?.map((pair) => secrets.mask(pair)),
     )
     await writeResult({ ...flags, set, setString, upgradeSet }, result)
-    return flags.command === 'check' && result.outcome === 'failed' ? exitCodes.violated : simExitCodes[result.outcome]
+    return exitCodeByOutcome[result.outcome]
   } catch (error) {
     // An error can quote a manifest or a chart, so its control characters are made printable.
     if (error instanceof CodedError) error.message = error.message.replaceAll('\t', '  ').split(/\r?\n/).map(printable).join('\n')
@@ -134,9 +128,8 @@ function replayCommand(flags: ManifestFlags, { replay, application }: ManifestFi
   const { word } = shellOf(process)
   const { manifests, exclude, chart, values, set, release, upgradeTo, namespace, kubernetesVersion } = flags
   // A local chart becomes a positional argument. A reference to a chart in a repository still needs --chart.
-  const paths = flags.command === 'check' ? [...(manifests ?? []), ...chartsIn(chart ?? [])] : []
+  const paths = [...(manifests ?? []), ...chartsIn(chart ?? [])]
   const options = {
-    manifests: flags.command === 'sim' ? manifests : undefined,
     exclude,
     base: flags.base,
     applications: application,
@@ -160,7 +153,7 @@ function replayCommand(flags: ManifestFlags, { replay, application }: ManifestFi
     [value ?? []].flat().map((one) => `${flagOf(option)} ${word(String(one))}`),
   )
   return [
-    `troupe ${flags.command}`,
+    'troupe check',
     ...paths.map((path) => word(/^-./.test(path) ? `./${path}` : path)),
     ...words,
     ...(flags.offline ? ['--offline'] : []),
