@@ -3,7 +3,6 @@ import { defaultKubernetesVersion } from '../base/kubernetes-version.js'
 import { shellOf } from '../base/shell.js'
 import { describePorts } from '../cluster/config/published-ports.js'
 import { shellImage } from '../kubernetes/images/advice.js'
-import { containerBanner } from './local-clusters/container-record.js'
 import type { Registration } from './local-clusters/registry.js'
 import { print } from './output.js'
 import { runtimeBanner } from './runtime-banner.js'
@@ -32,8 +31,8 @@ export function announce(registration: Registration, options: UpOptions): void {
       `API server   ${server}`,
       `Kubeconfig   ${kubeconfig}`,
       ...(kubernetesVersion === defaultKubernetesVersion ? [] : [`Kubernetes   ${kubernetesVersion}`]),
-      ...(registration.container ? containerBanner(registration.container) : []),
-      ...(registration.publishedPorts ? [`Published    ${describePorts(registration.publishedPorts)}`] : []),
+      ...(registration.container ? [`Container    ${registration.container.name}`] : []),
+      ...publishedLines(registration),
       ...(runtime && !setUp ? runtimeBanner(runtime, registration.ephemeral ? undefined : nameFlag) : []),
       '',
       ...(options.start?.isFound ? ['Try it:'] : ['Use it from another shell:', `  ${shell.setVariable('KUBECONFIG', kubeconfig)}`]),
@@ -43,4 +42,9 @@ export function announce(registration: Registration, options: UpOptions): void {
       `See its actors with "troupe ps${nameFlag}", kill one with "troupe kill ACTOR${nameFlag}", stop it with ${stop}.`,
     ].join('\n'),
   )
+}
+
+function publishedLines({ publishedPorts, container }: Registration): string[] {
+  if (publishedPorts) return [`Published    ${describePorts(publishedPorts)}`]
+  return container ? ['Published    none; --publish adds the ports of Ingresses, NodePorts and LoadBalancers'] : []
 }

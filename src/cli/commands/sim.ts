@@ -247,8 +247,7 @@ async function exhaustModel(options: SimOptions, spec: RunSpec, scenario: Scenar
     show(await runOnThisThread({ ...spec, strategy: 'random', schedule: counterexample.schedule }, scenario, false), json)
     return exitCodeByOutcome.failed
   }
-  const released = { orders: covered.runs, complete: covered.limit !== 'states', cutShort: covered.limit !== undefined }
-  if (json) process.stdout.write(`${JSON.stringify({ ...released, outcome, checked, notChecked, summary, covered, troupeVersion })}\n`)
+  if (json) process.stdout.write(`${JSON.stringify({ outcome, checked, notChecked, summary, covered, troupeVersion })}\n`)
   else showAssessment({ outcome, checked, notChecked }, false)
   return exitCodeByOutcome[outcome]
 }

@@ -10,7 +10,7 @@ import { CodedError, fromWire, messageOf } from '../../base/errors.js'
 import { type ContainerOptions, clusterOptions } from '../../cluster/config/cluster-options.js'
 import { parseNodeMount } from '../../cluster/config/node-mounts.js'
 import { withDefaults } from '../../cluster/config/option-table.js'
-import { clusterSideOf, parsePublish } from '../../cluster/config/published-ports.js'
+import { parsePublish } from '../../cluster/config/published-ports.js'
 import { type DataDir, openDataDir, writePrivateFile } from '../../cluster/threads/drivers/data-dir.js'
 import { openKubeconfig } from '../../cluster/threads/pki/drivers/kubeconfig-file.js'
 import { recordMerge } from '../../cluster/threads/pki/drivers/merged-kubeconfigs.js'
@@ -144,7 +144,7 @@ async function start(
     dataDir: dataDir.path,
     runtime: { ...runtime, detail: `${runtime.detail}, in a ${engine} container` },
     ...publishedPorts,
-    container: { ...record, published: published.map((one) => ({ hostPort: one.hostPort, target: clusterSideOf(one) })) },
+    container: record,
     routes: (startedAt) => containerRoutes({ agent, ports, status }, startedAt),
     stop: (...args) => run.stop(...args),
   }

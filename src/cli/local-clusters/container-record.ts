@@ -12,23 +12,12 @@ export interface ContainerRecord {
   readonly name: string
 }
 
-export interface RunningContainer extends ContainerRecord {
-  /** For readers of `troupe up --json`. `publishedPorts` has the same in more detail. */
-  readonly published: readonly { readonly hostPort: number; readonly target: string }[]
-}
-
 export interface ContainerCluster
   extends Pick<Cluster, 'name' | 'server' | 'kubeconfigPath' | 'dataDir' | 'runtime' | 'publishedPorts' | 'crashes' | 'stop'> {
-  readonly container: RunningContainer
+  readonly container: ContainerRecord
   /** Resolves if the container ends without stop(). `failed` is false if someone has stopped it through Docker or Podman. */
   readonly ended: Promise<{ readonly failed: boolean }>
   routes(startedAt: number): Routes
-}
-
-/** Its lines of the start banner. */
-export function containerBanner({ name, published }: RunningContainer): string[] {
-  const hint = 'Published    none; --publish adds the ports of Ingresses, NodePorts and LoadBalancers'
-  return [`Container    ${name}`, ...(published.length === 0 ? [hint] : [])]
 }
 
 export const containerOf = (dataDir: string): ContainerRecord | undefined => peekState(dataDir)['container'] as ContainerRecord | undefined

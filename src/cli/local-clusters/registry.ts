@@ -16,7 +16,7 @@ import type { ConfigFile } from '../../cluster/config/config-file.js'
 import { isHeldBy, isListening } from '../../cluster/threads/drivers/directory-lock.js'
 import { isAlive, isSuspended, pidScope, startOf } from '../../cluster/threads/drivers/process-identity.js'
 import type { ClusterRuntime, PublishedPort } from '../../library/index.js'
-import type { RunningContainer } from './container-record.js'
+import type { ContainerRecord } from './container-record.js'
 
 export interface Registration {
   readonly name: string
@@ -31,7 +31,7 @@ export interface Registration {
   /** Absent when an older version started the cluster, and for one in a container. */
   readonly kubernetesVersion?: string
   /** Present if the cluster runs in a container. The process and the paths are then those on this machine. */
-  readonly container?: RunningContainer
+  readonly container?: ContainerRecord
   readonly publishedPorts?: readonly PublishedPort[]
   readonly ephemeral: boolean
   /** Milliseconds since the epoch. */
