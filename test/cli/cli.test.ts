@@ -51,7 +51,7 @@ t.test('a bad command line exits with 2', async (t) => {
   for (const [args, stderr] of refused) t.match(await command(...args), { code: 2, stdout: /^$/, stderr }, args.join(' '))
   t.notOk(existsSync(dataDir), 'no data directory was created')
   t.match(await command('--version'), { code: 0, stdout: /^\d+\.\d+\.\d+\n$/ })
-  t.match(await command('up', '--help'), { code: 0, stdout: /--data-dir/ })
+  t.match(await command('up', '--help'), { code: 0, stdout: /--detach/ })
 })
 
 t.test('up -d runs a cluster in the background', async (t) => {

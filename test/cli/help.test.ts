@@ -68,7 +68,7 @@ t.test('the help of start and up is short, and names the command that lists all 
   for (const name of ['start', 'up']) {
     const help = await printedBy(`help ${name}`)
     t.equal(await printedBy(`${name} --help`), help)
-    t.ok(help.split('\n').length <= 40, `the help of ${name} has at most 40 lines`)
+    t.ok(help.split('\n').length <= 36, `the help of ${name} is short`)
     t.notMatch(help, /.{81}/)
     t.notMatch(help, '--etcd-port')
     const [, longer] = /"troupe (.*)" lists all flags/.exec(help)

@@ -8,6 +8,7 @@ import type { Command } from 'commander'
 import t from 'tap'
 import { exitCodes } from '../../src/cli/exit-codes.js'
 import { pathOf } from '../../src/cli/program/command-path.js'
+import { shortHelpFlags } from '../../src/cli/program/flag-groups.js'
 import { buildProgram } from '../../src/cli/program/program.js'
 
 const page = new URL('../../../docs/reference/cli.md', import.meta.url)
@@ -23,10 +24,14 @@ function commandsOf(command: Command): Command[] {
 
 function optionsOf(command: Command): { flag: string; line: string; heading?: string }[] {
   const help = command.createHelp()
-  return help
+  const options = help
     .visibleOptions(command)
     .filter((option) => option.long !== '--help')
     .map((option) => ({ flag: option.long, line: lineOf(option.flags, help.optionDescription(option)), heading: option.helpGroupHeading }))
+  if (pathOf(command) !== 'start') return options
+  // The section of `up` has the other flags of `start`.
+  const common = shortHelpFlags.start.split(' ').map((name) => `--${name}`)
+  return options.filter(({ flag }) => common.includes(flag)).map(({ flag, line }) => ({ flag, line }))
 }
 
 /** The most frequent description of each flag, if enough commands have it. */

@@ -64,7 +64,7 @@ t.test('chosen jobs have their own ports, and are no more than the points need',
   const { server, address } = await listen(t)
   server.close()
   const prelude = `metrics = socket.create_server(${address})
-assert os.getuid() == ${process.getuid()} and len("{job}") == 5 and os.path.exists("/var/run/secrets/kubernetes.io")`
+assert os.getuid() == ${process.getuid()} and "{job}".isdigit() and os.path.exists("/var/run/secrets/kubernetes.io")`
   t.same(await huntWith(t, prelude, { inCluster: true }), { jobs: 3, notes: '' })
 })
 
