@@ -2,8 +2,11 @@
 import { execFileSync } from 'node:child_process'
 import { existsSync, lstatSync, mkdirSync, readdirSync, readFileSync, symlinkSync, truncateSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
+import { Readable } from 'node:stream'
+import { buffer } from 'node:stream/consumers'
 import t from 'tap'
 import { findTool } from '../../../src/base/machine/host-tools.js'
+import { decompress } from '../../../src/kubernetes/images/drivers/tar.js'
 import { useEnvironment } from '../../support/environment.js'
 import { buildImage, ociArchiveOf, tarOf } from '../../support/image-builder.js'
 import { importImage, temporaryStore } from '../../support/image-store.js'
@@ -88,6 +91,19 @@ t.test('zstd with several frames, on each Node', { skip: missingPrograms({ '/usr
     t.same(await leaseOf((tar) => zstd(tar).subarray(0, -20)), { code: 'InvalidImage' })
     t.same(await leaseOf((tar) => Buffer.concat([zstd(tar), Buffer.alloc(99, 1)])), { code: 'InvalidImage' })
   }
+})
+
+t.test('a zstd frame may not ask for more memory than the limits allow', async (t) => {
+  /** One last block that repeats a zero byte. */
+  const frame = (windowLog: number, blockBytes: number) => {
+    const bytes = Buffer.from([0x28, 0xb5, 0x2f, 0xfd, 0, (windowLog - 10) << 3, 0, 0, 0, 0])
+    bytes.writeUIntLE((blockBytes << 3) | 0b011, 6, 3)
+    return bytes
+  }
+  const unpack = (bytes: Buffer) => buffer(decompress(Readable.from([bytes])))
+  t.equal((await unpack(frame(23, 2 ** 17))).length, 2 ** 17)
+  await t.rejects(unpack(frame(23, 2 ** 17 + 1)), /block is larger than 128 KiB/)
+  await t.rejects(unpack(frame(30, 0)), /window of more than 512 MiB/)
 })
 
 const skip = needsRoot || missingPython || missingPrograms({ '/sbin/setcap': 'libcap2-bin' })

@@ -6,7 +6,6 @@ import { createGunzip } from 'node:zlib'
 import { CodedError, messageOf } from '../../../base/errors.js'
 import { invalidImage } from '../manifest.js'
 import { isSystemError } from './files.js'
-import { nativeZstd } from './native-zstd.js'
 import { adjustParser, parserOptions, type TarHeader } from './tar-parser.js'
 
 export type Chunks = AsyncIterable<Uint8Array>
@@ -45,7 +44,7 @@ export async function* decompress(chunks: Chunks): AsyncGenerator<Uint8Array> {
     const compression = compressionOf(head)
     // pipeline() destroys the gunzip stream with any error, which then reaches the reader.
     if (compression === 'gzip') yield* pipeline(Readable.from(whole()), createGunzip({ chunkSize: 1 << 18 }), () => {})
-    else if (compression === 'zstd') yield* (nativeZstd ?? unzstd)(whole())
+    else if (compression === 'zstd') yield* unzstd(whole())
     else yield* whole()
   } finally {
     await rest.return?.()
@@ -54,11 +53,25 @@ export async function* decompress(chunks: Chunks): AsyncGenerator<Uint8Array> {
 
 /** A push decodes all it is given at once, and 1 KiB can expand to 32 MiB. */
 const zstdSliceBytes = 1024
+/** The format's limit (RFC 8878), which the decoder does not check. */
+const zstdBlockBytesMax = 128 * 2 ** 10
+/** The limit of Go's decoder. This one would accept 2 GiB. */
+const zstdWindowBytesMax = 512 * 2 ** 20
+
+/** The private member of Decompress that holds the frame's window. test/kubernetes/images/formats.test.ts fails if it changes. */
+interface ZstdState {
+  readonly s: { readonly w: Uint8Array }
+}
 
 async function* unzstd(chunks: Chunks): AsyncGenerator<Uint8Array> {
   const { Decompress } = await import('fzstd')
   const output: Uint8Array[] = []
-  const decoder = new Decompress((block) => {
+  const decoder = new Decompress((block, isEnd) => {
+    if (isEnd) return
+    // The window has been allocated, but takes no memory until the first block is written to it.
+    const window = (decoder as unknown as ZstdState).s.w
+    if (window.length > zstdWindowBytesMax) throw new Error('a zstd frame needs a window of more than 512 MiB')
+    if (block.length > zstdBlockBytesMax) throw new Error('a zstd block is larger than 128 KiB')
     if (block.length > 0) output.push(block)
   })
   for await (const chunk of chunks)
