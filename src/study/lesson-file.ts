@@ -19,7 +19,7 @@ export interface Lesson {
 }
 
 const blocksOf = (language: string): RegExp => new RegExp(`^\`\`\`${language}\\n([\\s\\S]*?)^\`\`\`$\\n?`, 'gm')
-const normalized = (text: string): string => text.replace(/^\uFEFF/, '').replaceAll('\r\n', '\n')
+const normalized = (text: string): string => text.replaceAll('\r\n', '\n')
 
 export function parseLesson(name: string, source: string, page = ''): Lesson {
   const code = normalized(source)

@@ -39,20 +39,18 @@ export interface TextOptions {
 /** Lists are flattened. Throws 'InvalidManifest', or the counter's error. */
 export function parseManifestText(text: string, file: string, options: TextOptions = {}): Manifest[] {
   const { origin = `"${file}"`, isSaved = false, counter } = options
-  // A caller's string keeps the mark of its file if readFile() has read it.
-  const content = text.replace(/^\ufeff/, '')
-  const isHelms = /^# Source: \S+\/templates\//m.test(content)
+  const isHelms = /^# Source: \S+\/templates\//m.test(text)
   const documents: LocatedDocument[] = []
   let templates: readonly (string | undefined)[] | undefined
   const manifests: Manifest[] = []
-  for (const document of documentsOf(content, origin)) {
+  for (const document of documentsOf(text, origin)) {
     const index = documents.length
     documents.push(document)
     const found = objectsOf(document.value, `document ${index + 1} of ${origin}`)
     counter?.add(found.map(({ object }) => object))
     for (const { object, path } of found) {
       const locate = (field: FieldPath): SourceLocation => {
-        templates ??= isSaved ? [] : templatesOf(content, documents)
+        templates ??= isSaved ? [] : templatesOf(text, documents)
         const template = templates[index]
         const line = document.lineOf([...path, ...field])
         return template ? { file: template, line, renderedBy: 'helm' } : { file, line }

@@ -1,10 +1,11 @@
 /** Reading users' files: encodings, limits, lists and kustomizations. */
+import { createReadStream } from 'node:fs'
 import { join } from 'node:path'
 import t from 'tap'
 import { readConfigFile } from '../../../src/cluster/config/config-file.js'
 import { readManifests } from '../../../src/cluster/threads/handle/drivers/manifests.js'
 import { readPlan } from '../../../src/finders/hunt/search/plans.js'
-import { readDocument, readTextFile } from '../../../src/kubernetes/client/drivers/user-file.js'
+import { readDocument, readTextFile, readTextStream } from '../../../src/kubernetes/client/drivers/user-file.js'
 import { noKubectl } from '../../support/kubectl.js'
 
 const configMap = (name: string, data = '{}') => `apiVersion: v1\nkind: ConfigMap\nmetadata: {name: ${name}}\ndata: ${data}\n`
@@ -18,7 +19,22 @@ t.test('UTF-16 and UTF-8 with a byte order mark are read', async (t) => {
   for (const name of Object.keys(files)) {
     t.same(await summary(join(dir, name)), { a: { b: 'é' } }, name)
     t.match(await readDocument(join(dir, name)), { apiVersion: 'v1', data: { b: 'é' } }, name)
+    t.equal(await readTextStream(name, createReadStream(join(dir, name), { highWaterMark: 1 }), 1), text.slice(1), name)
   }
+})
+
+t.test('bytes that are not valid text are refused, and never change a value', async (t) => {
+  const dir = t.testdir({
+    'latin1.yaml': Buffer.from('a: 1\nb: café\n', 'latin1'),
+    'cut.yaml': Buffer.from('\ufeffa: 1\nb: 2', 'utf16le').subarray(0, -1),
+    'replacement.yaml': 'a: \ufffd',
+  })
+  const invalid = { code: 'FileUnusable', message: /line 2 is not valid text; save the file as UTF-8/ }
+  for (const name of ['latin1.yaml', 'cut.yaml']) {
+    await t.rejects(readManifests(join(dir, name)), invalid, name)
+    await t.rejects(readTextStream(name, createReadStream(join(dir, name)), 1), invalid, name)
+  }
+  t.same(await readDocument(join(dir, 'replacement.yaml')), { a: '\ufffd' })
 })
 
 t.test('an error names the file and the cause', async (t) => {

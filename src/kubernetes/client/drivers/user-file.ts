@@ -1,5 +1,7 @@
 /** Reads the files that users write: manifests, plans, workloads, kubeconfigs and configuration files. */
+import { isUtf8 } from 'node:buffer'
 import { closeSync, openSync, readSync, statSync } from 'node:fs'
+import { legacyHookDecode } from '@exodus/bytes/encoding-lite.js'
 import { CodedError, messageOf } from '../../../base/errors.js'
 import type { YamlDocument, YamlRules } from '../../api/codec/yaml.js'
 
@@ -10,6 +12,8 @@ export interface FileOptions {
   readonly maxMiB?: number
   /** Refuses a pipe or a device, whose reading can block the thread. */
   readonly regularOnly?: boolean
+  /** Reads invalid bytes as U+FFFD instead of refusing them. For a file that Troupe only searches, or reads in another tool's place. */
+  readonly allowsInvalid?: boolean
 }
 
 const causes: Readonly<Record<string, string>> = {
@@ -25,10 +29,11 @@ export function unreadable(path: string, cause: unknown, role?: string): CodedEr
 }
 
 /** The text of a file in UTF-8, or in UTF-16 with a byte order mark as Windows PowerShell writes it. Throws 'FileUnusable'. */
-export function readTextFile(path: string, { role, maxMiB = 16, regularOnly = false }: FileOptions = {}): string {
+export function readTextFile(path: string, options: FileOptions = {}): string {
+  const { role, maxMiB = 16, regularOnly = false, allowsInvalid = false } = options
   try {
     if (regularOnly && !statSync(path).isFile()) throw new Error('it is not a regular file')
-    return decode(readAtMost(path, maxMiB))
+    return decode(readAtMost(path, maxMiB), allowsInvalid)
   } catch (cause) {
     throw unreadable(path, cause, role)
   }
@@ -44,14 +49,20 @@ export async function readTextStream(name: string, stream: AsyncIterable<Buffer>
       if (total > maxMiB * 2 ** 20) throw new Error(`it is larger than ${maxMiB} MiB`)
       chunks.push(chunk)
     }
+    return decode(Buffer.concat(chunks), false)
   } catch (cause) {
     throw unreadable(name, cause)
   }
-  return decode(Buffer.concat(chunks))
 }
 
-/** TextDecoder drops the byte order mark. */
-const decode = (bytes: Buffer): string => new TextDecoder({ fffe: 'utf-16le', feff: 'utf-16be' }[bytes.toString('hex', 0, 2)]).decode(bytes)
+/** The decoder honours a byte order mark and drops it. It replaces invalid bytes with U+FFFD, which would silently change a value. */
+function decode(bytes: Buffer, allowsInvalid: boolean): string {
+  const text = legacyHookDecode(bytes)
+  const replacedAt = text.indexOf('\ufffd')
+  if (allowsInvalid || replacedAt < 0 || isUtf8(bytes)) return text
+  const line = text.slice(0, replacedAt).split('\n').length
+  throw new Error(`line ${line} is not valid text; save the file as UTF-8, or as UTF-16 with a byte order mark`)
+}
 
 interface YamlFileOptions extends FileOptions {
   readonly rules?: YamlRules

@@ -58,7 +58,9 @@ export const remoteEntriesOf = ({ kustomizations }: KustomizeTree): string[] =>
  * a transformer may drop an object.
  */
 export function keptResources({ file, uses, resources, kustomizations }: KustomizeTree, maxMiB: number): string[] {
-  const files = orNone(() => [file, ...uses].map((path) => ({ path, text: readTextFile(path, { maxMiB, regularOnly: true }) })))
+  const files = orNone(() =>
+    [file, ...uses].map((path) => ({ path, text: readTextFile(path, { maxMiB, regularOnly: true, allowsInvalid: true }) })),
+  )
   const hasTransformers = [...kustomizations.values()].some((fields) => fields['transformers'])
   const mayDrop = hasTransformers || files.some(({ text }) => text.includes('$patch') || text.includes('local-config'))
   return mayDrop ? [] : files.filter(({ path }) => resources.has(path)).map(({ text }) => text)
@@ -68,7 +70,7 @@ export const kustomizationIn = (folder: string): string | undefined => kustomiza
 
 /** The fields of a file's first document. */
 export function fieldsIn(file: string): Fields {
-  const [document] = orNone(() => parseYamlDocuments(readTextFile(file, { regularOnly: true })))
+  const [document] = orNone(() => parseYamlDocuments(readTextFile(file, { regularOnly: true, allowsInvalid: true })))
   return isRecord(document?.value) ? document.value : {}
 }
 

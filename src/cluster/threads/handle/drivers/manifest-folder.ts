@@ -9,7 +9,7 @@ import { kustomizationNames } from './kustomize.js'
 export const isKustomization = (file: string): boolean => kustomizationNames.includes(basename(file))
 
 export function isChartFile(file: string): boolean {
-  const text = basename(file) === 'Chart.yaml' ? readTextFile(file, { regularOnly: true }) : ''
+  const text = basename(file) === 'Chart.yaml' ? readTextFile(file, { regularOnly: true, allowsInvalid: true }) : ''
   return /^name:/m.test(text) && !/^kind:/m.test(text)
 }
 

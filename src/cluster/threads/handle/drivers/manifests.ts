@@ -121,7 +121,8 @@ async function readOrSkip(file: string, filter: FileFilter, counter: ObjectCount
   } catch (error) {
     // isForeignFile() would parse an oversized file again.
     const isForeign = error instanceof OversizedManifestError ? isForeignText : isForeignFile
-    if (!isForeign(basename(file), readTextFile(file, fileOptions))) throw error
+    const text = readTextFile(file, { ...fileOptions, allowsInvalid: true })
+    if (!isForeign(basename(file), text)) throw error
   }
   filter.skip(file, 'foreign')
   return []

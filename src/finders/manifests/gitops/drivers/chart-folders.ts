@@ -17,4 +17,6 @@ export function chartFoldersIn(path: string): string[] {
 
 /** A library chart has no objects of its own. */
 export const isLibrary = (chart: string): boolean =>
-  orNone(() => [readTextFile(join(chart, 'Chart.yaml'), { regularOnly: true })]).some((text) => /^type: *["']?library\b/m.test(text))
+  orNone(() => [readTextFile(join(chart, 'Chart.yaml'), { regularOnly: true, allowsInvalid: true })]).some((text) =>
+    /^type: *["']?library\b/m.test(text),
+  )

@@ -86,7 +86,8 @@ export function requireInRepository(path: string): void {
 /** Helm needs these folders, so .helmignore does not exempt them. */
 const chartFolders = ['templates', 'charts', 'crds']
 
-const linesOf = (file: string): string[] => orNone(() => readTextFile(file, { regularOnly: true }).split('\n')).map((line) => line.trim())
+const linesOf = (file: string): string[] =>
+  orNone(() => readTextFile(file, { regularOnly: true, allowsInvalid: true }).split('\n')).map((line) => line.trim())
 
 /** The names in the chart's folder that Helm certainly ignores, such as a `.venv/` with links to the machine's Python. */
 function ignoredIn(chart: string): string[] {

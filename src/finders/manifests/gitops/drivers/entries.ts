@@ -42,7 +42,7 @@ const deployerApi =
 
 /** Returns the Flux and Argo CD objects in a file. Returns undefined if the file seems to have some, but cannot be parsed. */
 function deployersIn(file: string): KubeObject[] | undefined {
-  const [text = ''] = orNone(() => [readTextFile(file, { maxMiB: manifestMiBMax, regularOnly: true })])
+  const [text = ''] = orNone(() => [readTextFile(file, { maxMiB: manifestMiBMax, regularOnly: true, allowsInvalid: true })])
   if (!deployerApi.test(text)) return []
   const [manifests] = orNone(() => [parseManifestText(text, file)])
   return manifests?.map(({ object }) => object).filter(isDeployer)

@@ -74,7 +74,7 @@ export class Repository {
 
   readText(path: string): string {
     this.#used.add(this.require(path))
-    return readTextFile(path, { maxMiB: manifestMiBMax, regularOnly: true })
+    return readTextFile(path, { maxMiB: manifestMiBMax, regularOnly: true, allowsInvalid: true })
   }
 
   /** Yields the files and folders below a folder, sorted by name. It descends only where `enters` is true, and never follows a link. */

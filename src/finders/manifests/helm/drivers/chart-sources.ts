@@ -27,7 +27,7 @@ export function sourceInChart(chart: string, template: string, output: string, l
     folder = unpacked
   }
   const sourceFile = join(folder, ...names)
-  const text = orUndefined(() => readTextFile(sourceFile, { regularOnly: true }))
+  const text = orUndefined(() => readTextFile(sourceFile, { regularOnly: true, allowsInvalid: true }))
   if (text === undefined) return {}
   const lines = output.split(/\r\n?|\n/)
   const start = lines.findLastIndex((one, i) => i < line && one.startsWith('---')) + 1
@@ -54,7 +54,7 @@ function subchartFolder(parent: string, name: string): string | undefined {
 }
 
 const documentIn = (file: string): ReturnType<typeof parseLocatedDocuments>[number] | undefined =>
-  orUndefined(() => parseLocatedDocuments(readTextFile(file, { regularOnly: true }))[0])
+  orUndefined(() => parseLocatedDocuments(readTextFile(file, { regularOnly: true, allowsInvalid: true }))[0])
 
 function orUndefined<T>(read: () => T): T | undefined {
   try {
