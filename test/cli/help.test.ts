@@ -163,7 +163,7 @@ t.test('piped ps has every actor and column', async (t) => {
     [
       'ACTOR            ROLE         SUPERVISOR                  STATE     INCARNATION   RESTARTS   MAILBOX   HEAP      CPU    LAST EXIT   NOTES',
       'store-1          store        control-plane/controllers   running   2             1          0         12.0 MB   1.0%   killed      -',
-      'job-controller   controller   control-plane/controllers   running   1             0          0         12.0 MB   1.0%   -           dormant',
+      'job-controller   controller   control-plane/controllers   dormant   1             0          0         12.0 MB   1.0%   -           -',
     ].join('\n'),
   )
 })
