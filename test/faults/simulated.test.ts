@@ -196,6 +196,8 @@ t.test('actor, message, clock and disk faults', async (t) => {
     ]) {
       const injection = await put({ ...fault, from: 'store-replica', to: 'store-replica' })
       const { status, ms } = await create(`under-${fault.type}`, 20_000)
+      // The few messages of one write may all escape a fault that has a probability.
+      await sim.until(`${fault.type} hits a message`, async () => injection.hits() > 0)
       log[fault.type] = [status, (await injection.heal()) > 0, fault.type !== 'delay' || ms >= 60]
     }
     const clog = await put({ type: 'clog', from: 'cluster-nobody', to: 'apiserver' }).catch((error) => error.message)

@@ -45,11 +45,12 @@ export class DependencyGraph {
     for (const path of sorted) {
       const isFile = existsSync(join(root, path)) && statSync(join(root, path)).isFile()
       const { code, references } = isFile ? readSource(root, path) : { code: '', references: [] }
-      const uses = references.flatMap((reference) => startingWith(sorted, reference))
+      const targetsOf = (prefixes: readonly string[]) => prefixes.flatMap((prefix) => startingWith(sorted, prefix))
+      const uses = targetsOf(references)
       const isLazy = loadsLazily(path, code)
       this.#nodes.set(path, { uses, isLazy, commands: isLazy ? commandsDefinedIn(code) : [], words: [...new Set(wordsIn(path, code))] })
       const close = references.filter((reference) => !/^\w+\/$/.test(reference))
-      for (const named of close.flatMap((reference) => startingWith(sorted, reference))) this.#named.add(named)
+      for (const named of targetsOf(close)) this.#named.add(named)
     }
     this.#inheritCommands()
   }

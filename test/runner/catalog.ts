@@ -17,7 +17,7 @@ export function defaultSuites(isForChanges: boolean): string[] {
 }
 
 /** `virtual` files only compute, `real` files wait in real time, and `alone` files do both or load every core. */
-export const classes = ['virtual', 'real', 'alone']
+const classes = ['virtual', 'real', 'alone']
 
 export interface Times {
   readonly seconds: number

@@ -5,7 +5,7 @@
 import { readFileSync } from 'node:fs'
 import { join, posix } from 'node:path'
 
-export interface Source {
+interface Source {
   /** The text without comments and type imports. */
   readonly code: string
   readonly references: readonly string[]

@@ -209,7 +209,7 @@ t.test('troupe sim', { timeout }, async (t) => {
     steps: [{ fault: { type: 'api-error', code: 500, requests: { resource: ['secrets'] } }, for: '50ms' }],
   })
   for (const [args, code, output] of [
-    [['--scenario-file', 'assert.mjs'], 1, /FAILED .*\na crashed: Agreement broken\n {2}AssertionError at .*assert.mjs:4:\d+\nreplay: /],
+    [['--scenario-file', 'assert.mjs'], 6, /FAILED .*\na crashed: Agreement broken\n {2}AssertionError at .*assert.mjs:4:\d+\nreplay: /],
     [['--scenario-file', 'throw.mjs', '--seeds', '2'], 0, /ok, but an actor crashed .*\ncrash: a: disk full\n.*2 with a crashed actor/s],
     [['--scenario-file', 'throw.mjs', '--strategy', 'exhaustive'], 0, /crash: a: disk full/],
     [['--scenario-file', 'exit.mjs'], 1, /exited before the simulation had a result/],
