@@ -1,13 +1,10 @@
 /** Helps to confirm a run's failure: by repeating the run, and by comparing it with a control run, which has no faults. */
 import type { ChaosResult } from './result.js'
 
-/**
- * Returns the symptoms of a run's failures, by which two runs are compared. A cluster with a version before 0.3.0 reports no symptoms, so
- * the full reasons are used instead.
- */
+/** Returns the symptoms of a run's failures, by which two runs are compared. */
 export function symptomsOf({ verdict, statements }: ChaosResult): readonly string[] {
   if (verdict.outcome !== 'failed') return []
-  return statements?.flatMap(({ symptom }) => symptom ?? []) ?? verdict.reasons
+  return statements.flatMap(({ symptom }) => symptom ?? [])
 }
 
 /** Whether the failure needs no confirmation, as with an anomaly in a client's history. Other failures can be caused by timing. */

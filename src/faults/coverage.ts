@@ -9,7 +9,7 @@ import { formatDuration } from './verdicts/duration.js'
 import { kubernetesInvariants } from './verdicts/invariants/kubernetes/catalog.js'
 import { count, some } from './verdicts/report/parts.js'
 
-type Observed = Omit<ChaosResult, 'outcome' | 'verdict'>
+type Observed = Omit<ChaosResult, 'outcome' | 'verdict' | 'statements'>
 
 export interface Extent {
   /** Undefined if the cluster was not monitored. */

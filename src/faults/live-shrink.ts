@@ -100,7 +100,7 @@ const hasLoss = ({ clients = [] }: ChaosResult): boolean => clients.some(({ loss
 
 /** Wrong data matters more than the failed probes that often come with it. */
 function worstSymptomOf(failed: ChaosResult): string {
-  const { clients = [], statements = [] } = failed
+  const { clients = [], statements } = failed
   const client = clients.find(({ loss }) => loss) ?? clients.find(({ anomaly }) => anomaly)
   const ofClient = statements.find(({ kind, subject, symptom }) => symptom && kind === 'client' && subject === client?.name)
   return ofClient?.symptom ?? symptomsOf(failed)[0] ?? ''

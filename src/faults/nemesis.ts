@@ -191,7 +191,7 @@ class Run {
   #result(startedAt: number, workload: WorkloadResult | undefined, clients: readonly ClientResult[]): ChaosResult {
     const { failures, warnings } = this.#findings
     const steps = [...this.#steps.records.values()]
-    const observed: Omit<ChaosResult, 'outcome' | 'verdict'> = {
+    const observed: Omit<ChaosResult, 'outcome' | 'verdict' | 'statements'> = {
       plan: this.#plan,
       stage: this.#cluster.name,
       startedAt,
@@ -228,7 +228,7 @@ class Run {
     }
   }
 
-  #obligations(observed: Omit<ChaosResult, 'outcome' | 'verdict'>): Obligation[] {
+  #obligations(observed: Omit<ChaosResult, 'outcome' | 'verdict' | 'statements'>): Obligation[] {
     const { mayIdle = false } = this.#options
     const summary = this.#recovery.summary()
     const doubts = [

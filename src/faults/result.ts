@@ -153,7 +153,7 @@ export interface ChaosResult {
   readonly steps: readonly StepResult[]
   /** One entry for each probe and phase. */
   readonly probes: readonly ProbeResult[]
-  /** What the user's application did. `recoveries` and `workload` are about Troupe's own actors and store. */
+  /** What the user's application did. It is absent if a search made no run. `recoveries` and `workload` are about Troupe's own actors and store. */
   readonly application?: ApplicationResult
   /** The outages of Troupe's own actors. */
   readonly recoveries: readonly Recovery[]
@@ -165,10 +165,10 @@ export interface ChaosResult {
   readonly clients?: readonly ClientResult[]
   /** How long the plan's clients were observed after the faults. */
   readonly observation?: ObservationResult
-  /** The outcome and the reasons for it. */
+  /** Whether the run passed, failed or was inconclusive. An aborted run is inconclusive. */
+  readonly outcome: Outcome
+  /** The reasons for the outcome, and whether the run was aborted. */
   readonly verdict: Verdict
-  /** The verdict's outcome, in the terms that all of Troupe's results share: an aborted run is inconclusive. */
-  readonly outcome?: Outcome
   /** In a failed run: `troupe why` for the first few objects that violate an invariant or have not converged. */
   readonly causes?: readonly Explanation[]
   /** If a run on a live cluster did not pass: the containers' logs, the Events and the pods' states. */
@@ -187,8 +187,8 @@ export interface ChaosResult {
   readonly checked?: readonly string[]
   /** What the verdict does not cover. */
   readonly notChecked?: readonly string[]
-  /** The failures, `checked` and `notChecked` as records with a kind and a subject. Versions before 0.3.0 left it out. */
-  readonly statements?: readonly Statement[]
+  /** The failures, `checked` and `notChecked` as records with a kind and a subject. */
+  readonly statements: readonly Statement[]
   /** The version of Troupe that produced it. Version 0.1.0 left it out. */
   readonly troupeVersion?: string
 }

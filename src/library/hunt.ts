@@ -32,10 +32,11 @@ import type { HuntOptions, HuntResult, InputDigests } from '../finders/hunt/type
 import { readWorkload, type Workload } from '../finders/hunt/workload.js'
 import { readDocument } from '../kubernetes/client/drivers/user-file.js'
 
+export type { Point } from '../finders/hunt/point-types.js'
 export { htmlReport } from '../finders/hunt/report-html.js'
 export { junitReport } from '../finders/hunt/report-junit.js'
 export { textReport } from '../finders/hunt/report-text.js'
-export { mergeHunts } from '../finders/hunt/search/merge.js'
+export { mergeHunts } from '../finders/hunt/search/shards.js'
 export type {
   AcceptedFinding,
   AcceptedResult,
@@ -61,7 +62,6 @@ import { Budget } from '../faults/verdicts/search/budget.js'
 import { invalidOption } from '../finders/hunt/options.js'
 
 const files: Files = { readDocument, readManifests, besideFile }
-const unknownInputs = 'An earlier release saved the resumed result, so hunt cannot tell whether the operator or its manifests have changed.'
 
 interface Inputs {
   readonly workload: Workload | undefined
@@ -98,22 +98,20 @@ async function huntWithin(given: Settings, clock: Clock, budget: Budget): Promis
   const { standIns } = settings.cluster ?? {}
   const contents = [workloadFile, inputs.sample, ...(typeof standIns === 'string' ? [await readDocument(standIns)] : [])]
   const fingerprint = fingerprintOf(given, contents)
-  // The command of 0.2.0 always passed a number of nodes.
-  const released = fingerprintOf({ ...given, cluster: { nodes: 1, ...given.cluster } }, contents)
   const { shard: _, ...whole } = given
   const digests = await identify(settings, {
     manifests: inputs.manifests,
     workloadCommand: inputs.workload && 'command' in inputs.workload ? inputs.workload.command : [],
     workload: [workloadFile ?? settings.workload, contents.slice(1), inputs.workloadParts, typeof standIns === 'string' || standIns],
   })
-  const earlier = resume === undefined ? undefined : await readEarlier(resume, { fingerprints: [fingerprint, released], digests }, readJson)
+  const resumed = resume === undefined ? undefined : await readEarlier(resume, { settings: given, inputs: contents, digests }, readJson)
   if (process.platform === 'win32') throw invalidOption('it needs process groups, which Windows lacks; use WSL')
   const mayAddNodes = settings.cluster?.nodes === undefined && simulatesPods(settings)
   const { saved, save, notes } = await openLearning(settings, digests)
-  if (earlier && !earlier.digests) notes.push(unknownInputs)
+  if (resumed) notes.push(...resumed.notes)
   for (const notice of notes) settings.onProgress?.({ phase: 'installing', done: 0, of: 1, findings: 0, description: 'Starting', notice })
   const first = {
-    ...{ clock, budget, fingerprint, only: inputs.only, earlier, accepted, mayAddNodes, saved, save },
+    ...{ clock, budget, fingerprint, only: inputs.only, earlier: resumed?.result, accepted, mayAddNodes, saved, save },
     settings: mayAddNodes && saved?.nodes ? { ...settings, cluster: { ...settings.cluster, nodes: saved.nodes } } : settings,
     wholeFingerprint: fingerprintOf(whole, contents),
     choices: [...choices, ...notes],

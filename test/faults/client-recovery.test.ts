@@ -140,11 +140,11 @@ t.test('an outage is shown under the fault that began it', async (t) => {
 
 t.test('a report claims no figures that nothing measured', async (t) => {
   const probes = [{ name: 'p', check: { type: 'command', command: 'p' } }]
-  const { application: _, ...released } = await run(() => 'ok')
+  const { application: _, ...withoutRun } = await run(() => 'ok')
   for (const [result, note] of [
     [await scriptedStage().run({}), /Nothing observed an application/],
     [await scriptedStage().run({ probes, steps: [kill('k', '1s')] }), /No client or probe used the application under the faults/],
-    [released, /from an earlier release/],
+    [withoutRun, /No plan ran/],
   ])
     for (const report of [reportText, reportHtml, reportJunit]) {
       t.match(report(result), note)

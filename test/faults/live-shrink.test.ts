@@ -5,7 +5,12 @@ import { parsePlan } from '../../src/faults/plan/parse-plan.js'
 
 const steps = [...'abcdef'].map((name) => ({ name, for: '8s', fault: { type: 'pod-failure', selector: {} } }))
 const plan = parsePlan({ name: 'p', duration: '10s', steps })
-const result = (outcome, reason?, more = {}) => ({ plan, verdict: { outcome, reasons: reason ? [reason] : [] }, ...more })
+const result = (outcome, reason?, more = {}) => ({
+  plan,
+  verdict: { outcome, reasons: reason ? [reason] : [] },
+  statements: reason ? [{ symptom: reason }] : [],
+  ...more,
+})
 const failure = (n) => result('failed', `probe "web" failed ${n} of 10 checks, for ${n} s: timeout`, { statements: [{ symptom: 'web' }] })
 const namesOf = ({ steps }) => steps.map(({ name }) => name).join('')
 

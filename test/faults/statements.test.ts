@@ -29,12 +29,6 @@ t.test('JUnit finds the case of a failure in any wording', async (t) => {
   t.match(xml, /"step &#34;web&#34;"><\/testcase>/, 'a step of the same name has passed')
 })
 
-t.test('a result without statements still fails, and shows no case as passed', async (t) => {
-  const { statements: _, ...released } = await failingProbe('3s')
-  t.match(reportJunit(released), /"verdict"><failure.*"probe &#34;web&#34;"><skipped/s)
-  t.same(symptomsOf(released), released.verdict.reasons)
-})
-
 t.test('a step that cannot be injected', async (t) => {
   const script = scriptedStage()
   script.stage.faults.fault = () => Promise.reject(new Error('no link'))

@@ -35,7 +35,8 @@ t.test('a plan reproduces its finding', needsPython, async (t) => {
 
 t.test('the reports take a result of 3b4467b', async (t) => {
   for (const report of [textReport, htmlReport, junitReport])
-    for (const part of ['ConfigMap default/demo', 'Troupe 0.1.0']) t.match(report(plans.json('half-created/result.json')), part)
+    for (const part of ['ConfigMap default/demo', 'Troupe 0.1.0', 'interrupted-1528061aede2', 'without their harm'])
+      t.match(report(plans.json('half-created/result.json')), part)
 })
 
 t.test('a stored `verdict` is read as the `outcome`', async (t) => {
@@ -56,8 +57,12 @@ t.test('a resumed hunt keeps its points and findings', needsPython, async (t) =>
   const { dir, json } = unpack('0bc0581a-hunt')
   const old = json('hunt-results/hunt-result.json')
   const { points, findings, notes } = await huntIn(dir, '--workload workload.json --faults crash-after --resume', old.command)
-  t.strictSame({ points, findings }, { points: old.points, findings: [{ id: 'interrupted-1528061aede2', ...old.findings[0] }] })
+  t.strictSame(
+    { points, findings },
+    { points: old.points, findings: [{ id: 'interrupted-1528061aede2', harm: 'data-loss', ...old.findings[0] }] },
+  )
   t.match(notes.join('\n'), `Resumed: ${old.points.length} points`)
+  t.match(notes.join('\n'), 'without their harm')
 })
 
 // accepted.test.ts finds them again in real hunts.

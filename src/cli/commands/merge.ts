@@ -6,10 +6,12 @@ import { formatPlan } from '../../faults/plan/plan.js'
 import { reportJunit } from '../../faults/report/junit.js'
 import { formatDuration } from '../../faults/verdicts/duration.js'
 import { formatSections } from '../../faults/verdicts/report/parts.js'
-import { isSearchReport, mergeSearches } from '../../finders/chaos/merge.js'
+import { mergeSearches, readSearchReport } from '../../finders/chaos/shards.js'
 import { searchHtml, searchText } from '../../finders/chaos/tries/report.js'
 import type { ChaosSearchReport } from '../../finders/chaos/types.js'
-import { isHuntResult, mergeHunts } from '../../finders/hunt/search/merge.js'
+import { mergeHunts } from '../../finders/hunt/search/shards.js'
+import { readHuntResult } from '../../finders/hunt/stored-result.js'
+import type { HuntResult } from '../../finders/hunt/types.js'
 import { writeText } from '../../kernel/trace/drivers/save.js'
 import { unreadable } from '../../kubernetes/client/drivers/user-file.js'
 import { print } from '../output.js'
@@ -22,16 +24,22 @@ interface MergeFlags {
   readonly json?: boolean
 }
 
+/** One of `hunt` and `search` is set. */
+interface Input {
+  readonly file: string
+  readonly hunt: HuntResult | undefined
+  readonly search: ChaosSearchReport | undefined
+}
+
 const resultName = 'hunt-result.json'
 const invalid = (problem: string): CodedError => new CodedError('InvalidOption', `Cannot merge the results: ${problem}`)
 
 export async function merge(flags: MergeFlags, paths: readonly string[]): Promise<number> {
   const { out, report = join(out, 'report.html'), junit, json = false } = flags
   const inputs = (await Promise.all(paths.map(readResult))).flat()
-  const results = inputs.map(({ result }) => result)
-  const hunts = results.filter(isHuntResult)
-  const searches = results.filter(isSearchReport)
-  if (results.length === 0) throw new CodedError('FileUnusable', 'Cannot merge the results: no shard has left one')
+  const hunts = inputs.flatMap(({ hunt }) => hunt ?? [])
+  const searches = inputs.flatMap(({ search }) => search ?? [])
+  if (inputs.length === 0) throw new CodedError('FileUnusable', 'Cannot merge the results: no shard has left one')
   if (hunts.length > 0 && searches.length > 0) throw invalid('some are of a hunt, and some of a chaos search')
   for (const output of [join(out, resultName), report, ...(junit ? [junit] : [])]) {
     const file = await realpath(output).catch(() => undefined)
@@ -48,7 +56,7 @@ export async function merge(flags: MergeFlags, paths: readonly string[]): Promis
  * Reads a shard's result from a file or folder. A shard that ended early leaves no file or an empty one. That gives an empty list, and the
  * merge then reports the shard as missing.
  */
-async function readResult(path: string): Promise<{ readonly file: string; readonly result: unknown }[]> {
+async function readResult(path: string): Promise<Input[]> {
   const fail = (error: unknown): never => {
     throw unreadable(path, messageOf(error))
   }
@@ -59,9 +67,10 @@ async function readResult(path: string): Promise<{ readonly file: string; readon
     return []
   }
   const result: unknown = await Promise.resolve(text).then(JSON.parse).catch(fail)
-  if (!isHuntResult(result) && !isSearchReport(result))
-    throw unreadable(file, 'it is neither the result of a hunt nor the --json output of a chaos search')
-  return [{ file: await realpath(file).catch(() => file), result }]
+  const hunt = readHuntResult(result)
+  const search = readSearchReport(result)
+  if (!hunt && !search) throw unreadable(file, 'it is neither the result of a hunt nor the --json output of a chaos search')
+  return [{ file: await realpath(file).catch(() => file), hunt, search }]
 }
 
 async function reportSearch(flags: MergeFlags & { readonly report: string }, shards: readonly ChaosSearchReport[]): Promise<number> {

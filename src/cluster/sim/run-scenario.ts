@@ -143,7 +143,7 @@ async function awaitNodes({ client, faultTarget, until }: ScenarioContext): Prom
 }
 
 /** Takes over the chaos runner's decision, and its lines about steps and probes. The scenario reports its other checks itself. */
-function planObligations({ steps, verdict, statements = [] }: ChaosResult): Obligation[] {
+function planObligations({ steps, verdict, statements }: ChaosResult): Obligation[] {
   const ofPlan = statements.filter(({ kind, status }) => (kind === 'step' || kind === 'probe') && status !== 'failed')
   return [
     ...(verdict.outcome === 'inconclusive' ? verdict.reasons.map((reason) => unmeasured(reason)) : []),

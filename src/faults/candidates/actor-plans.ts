@@ -60,6 +60,7 @@ export function actorPlans(all: readonly TargetActor[], base: Plan, types: reado
   return {
     // Plans with a duplicate title are dropped, because the search identifies a plan by its title.
     candidates: candidates.filter((one) => one.plan.steps.length > 0 && one === candidates.find(({ title }) => title === one.title)),
+    missing: [],
     skipped: [
       ...unusable,
       ...(usable.includes('disk-lost-fsync') && !usable.includes('kill') ? [lossNeedsKill] : []),

@@ -31,11 +31,6 @@ export interface SearchPlans {
   readonly skipped: readonly string[]
   /** Whether the cluster's pods are simulated. */
   readonly isSimulated?: boolean
-  /** The faults that a search must try in order to pass, but that cannot run on this cluster. Versions up to 0.3.0 omit this field. */
-  readonly missing?: readonly MissingFault[]
-}
-
-export interface OfferedPlans extends SearchPlans {
-  /** If set, the reason why the plans may lack a required fault that `missing` does not list. */
-  readonly doubt?: string
+  /** The faults that a search must try in order to pass, but that cannot run on this cluster. */
+  readonly missing: readonly MissingFault[]
 }

@@ -60,7 +60,7 @@ export async function searchPlans(cluster: FaultTarget, base: Plan, scope: Searc
     candidates: [...first, ...others],
     skipped: parts.flatMap(({ skipped }) => skipped),
     isSimulated: simulatesPods(cluster),
-    missing: parts.flatMap(({ missing = [] }) => missing),
+    missing: parts.flatMap(({ missing }) => missing),
   }
 }
 

@@ -39,7 +39,7 @@ export function applicationFacts({ application, clients }: ChaosResult): Record<
 
 /** What was not observed, and what happened to which pods. */
 export function applicationNotes({ application }: ChaosResult): string[] {
-  if (!application) return ['This result is from an earlier release, which did not record figures for the application.']
+  if (!application) return ['No plan ran, so there are no figures for the application.']
   const { sources, underFaults, workloadsWatched, workloads } = application
   if (sources.length + workloadsWatched === 0)
     return ['Nothing observed an application: no client or probe used one, and no pod was watched.']

@@ -10,17 +10,15 @@ import { stepLines } from './steps.js'
 /** `heading` comes before the run's figures. */
 export function reportJunit(result: ChaosResult, heading: readonly string[] = []): string {
   const { plan, verdict, startedAt, lengthMs, steps, probes, statements } = result
-  // A result from before 0.3.0 does not say which case its reasons belong to, so none of them can be shown as passed.
-  const isAttributed = statements !== undefined || verdict.reasons.length === 0
   const testCase = (name: string, lines: readonly string[], hasRun: boolean): TestCase => {
     const problem = verdict.outcome === 'inconclusive' ? 'error' : 'failure'
     const tag = lines.length > 0 ? problem : hasRun ? undefined : 'skipped'
     return { group: plan.name, name, tag, type: verdict.outcome, message: lines[0] ?? '', lines }
   }
   const caseOf = (kind: 'step' | 'probe' | 'client', subject: string, hasRun: boolean): TestCase => {
-    const own = (statements ?? []).filter((one) => one.subject === subject && (one.kind === 'injection' ? 'step' : one.kind) === kind)
+    const own = statements.filter((one) => one.subject === subject && (one.kind === 'injection' ? 'step' : one.kind) === kind)
     const reasons = verdict.reasons.filter((reason) => own.some(({ message }) => message === reason))
-    return testCase(`${kind} "${subject}"`, reasons, hasRun && isAttributed)
+    return testCase(`${kind} "${subject}"`, reasons, hasRun)
   }
   const cases: TestCase[] = [
     testCase('verdict', verdict.reasons, true),

@@ -246,7 +246,7 @@ class Controller {
       .then(
         (result) => {
           run.result = isRestricted(object) ? { ...result, notChecked: [...(result.notChecked ?? []), outOfScope] } : result
-          const failure = result.statements?.find(({ kind }) => kind === 'injection')?.message
+          const failure = result.statements.find(({ kind }) => kind === 'injection')?.message
           if (failure && object.kind !== 'ChaosPlan') run.problem = failure
           if (failure) events.event(object, 'Warning', 'Failed', failure)
           else if (!isPaused(object)) events.event(object, 'Normal', 'Recovered', 'All faults are healed')

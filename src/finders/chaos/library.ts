@@ -14,5 +14,5 @@ export async function searchChaos(options: ChaosSearchOptions = {}): Promise<Cha
  * Rejects with 'InvalidOption' if the list is empty or holds anything else.
  */
 export async function mergeChaosSearches(reports: readonly ChaosSearchReport[]): Promise<ChaosSearchReport> {
-  return (await import('./merge.js')).mergeSearches(reports)
+  return (await import('./shards.js')).mergeSearches(reports)
 }

@@ -23,15 +23,12 @@ import type { PlanCluster } from './plan-cluster.js'
 import { keepSearch, readSavedSearch } from './resume.js'
 import { searchable } from './searchable.js'
 import { mayHaveJobs, runtimeOf, type SearchSettings, searchesActors } from './settings.js'
-import { shardOf } from './shard.js'
+import { shardOf } from './shards.js'
 import { ephemeralCluster } from './temporary-cluster.js'
 import type { Job, SideJobs } from './tries/jobs.js'
 import { inShard } from './tries/rounds.js'
 import { type SearchResult, search } from './tries/run.js'
 import type { ChaosSearchProgress, ChaosSearchReport } from './types.js'
-
-const earlierRelease =
-  'an earlier release of Troupe started the cluster, and does not report the strong faults that cannot run. Restart it with "troupe down" and "troupe up", or use --allow-partial'
 
 /** The default limit on jobs. It is low because the probes and histories of all tries share one thread. */
 const jobsMaxDefault = 8
@@ -185,7 +182,6 @@ function reportingJobs(
     return {
       async plansFor(plan) {
         const plans = await cluster.searchPlans(plan, scope)
-        if (!plans.missing) return { ...plans, doubt: earlierRelease }
         for (const { fault, reason } of plans.missing)
           if (!warned.has(fault) && warned.add(fault)) report({ type: 'notice', message: `Warning: ${fault} cannot run: ${reason}` })
         return plans
@@ -221,5 +217,6 @@ function emptyRun(plan: Plan): ChaosResult {
     steps: [],
     probes: [],
     recoveries: [],
+    statements: [],
   }
 }

@@ -15,7 +15,6 @@ export function searchable(target: PlanCluster, { faults = [], powerLoss }: Sear
     ...target,
     searchPlans: async (plan, within) => {
       const { missing, ...plans } = lengthened(await searchPlans(plan, within), podTryMsMin)
-      if (!missing) return plans
       const isWaived = powerLoss === false && !faults.includes('power-loss')
       return { ...plans, missing: missing.filter(({ fault }) => !(isWaived && fault === 'power-loss')) }
     },

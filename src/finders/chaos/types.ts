@@ -2,7 +2,7 @@
 import type { Shrunk } from '../../faults/live-shrink.js'
 import type { PlanInput } from '../../faults/plan/plan-input.js'
 import type { ChaosEvent, ChaosResult } from '../../faults/result.js'
-import type { ShardRecord } from '../../faults/verdicts/search/merge.js'
+import type { ShardRecord } from '../../faults/verdicts/search/shard.js'
 import type { SearchResult } from './tries/run.js'
 
 export const searchBudgetMsDefault = 120_000
@@ -64,7 +64,7 @@ export interface ChaosSearchShard extends ShardRecord {
 
 /** What `troupe chaos search --json` prints: the run that the reports show, without its histories, and the whole search. */
 export interface ChaosSearchReport extends ChaosResult {
-  /** The verdict and the tries. `shard` is present only for a search with `--shard`, and never in reports of versions up to 0.4.0. */
+  /** The verdict and the tries. `shard` is present only for a search with `--shard`. */
   readonly search: Omit<SearchResult, 'run'> & { readonly searchMs: number; readonly shard?: ChaosSearchShard }
   /** After a failure, the smallest plan that has the same symptom. */
   readonly shrunk?: Shrunk

@@ -8,7 +8,7 @@ import { page } from '../../faults/verdicts/report/page.js'
 import { limited, table, text } from '../../faults/verdicts/report/parts.js'
 import { toYaml } from '../../kubernetes/api/codec/yaml-text.js'
 import { harmTitles } from './harm.js'
-import { acceptEntry, diffLines, effectLines, headline, hintsFor, scopeLines, summary } from './report-text.js'
+import { acceptEntry, currentIdNote, diffLines, effectLines, headline, hintsFor, scopeLines, summary } from './report-text.js'
 import { failsHunt } from './search/findings.js'
 import { migrateResult } from './stored-result.js'
 import type { Difference, Evidence, Finding, HuntResult, PointKind, PointResult, TimelineEntry } from './types.js'
@@ -40,8 +40,13 @@ function differenceHtml(difference: Difference): string {
 
 type Numbered = Finding & { readonly number: number }
 
-const labels = ({ id, accepted, harm, isBelowThreshold }: Finding): string =>
-  `${harm ? ` · <b>Harm:</b> ${text(harmTitles[harm])}${isBelowThreshold ? ', below --fail-on' : ''}` : ''}${id ? ` · <code>${text(id)}</code>` : ''}${accepted ? ` · <b>Accepted:</b> ${text(accepted)}` : ''}`
+function labels(finding: Finding): string {
+  const { id, accepted, harm, isBelowThreshold } = finding
+  const ofHarm = ` · <b>Harm:</b> ${text(harmTitles[harm])}${isBelowThreshold ? ', below --fail-on' : ''}`
+  const ofId = ` · <code>${text(id)}</code>${text(currentIdNote(finding))}`
+  const ofAcceptance = accepted ? ` · <b>Accepted:</b> ${text(accepted)}` : ''
+  return ofHarm + ofId + ofAcceptance
+}
 
 function findingList(findings: readonly Numbered[], points: readonly PointResult[]): string {
   const items = findings.map((finding) => {
@@ -82,12 +87,12 @@ function unconfirmedHtml({ outcome, fault, description, symptoms = [], evidence 
 }
 
 function findingHtml(finding: Numbered): string {
-  const { number, id, accepted, fault, description, plan } = finding
+  const { number, accepted, fault, description, plan } = finding
   return `<section id="finding-${number}"><h2>Finding ${number}: ${text(description)}</h2>
 <p class="meta">Confirmed by a second run${labels(finding)}</p>
 ${evidenceHtml(finding, fault, `finding-${number}`, hintsFor(finding))}
 ${folded('Plan: save it and pass it with --plan', [toYaml(plan)])}
-${folded('Entry for the --accepted file', id && !accepted ? [acceptEntry(finding)] : [])}</section>`
+${folded('Entry for the --accepted file', accepted ? [] : [acceptEntry(finding)])}</section>`
 }
 
 function pointRow({ outcome, finding, description, symptoms = [] }: PointResult, findings: readonly Finding[]): string {

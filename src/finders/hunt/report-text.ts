@@ -98,7 +98,7 @@ function firstDiffLines(difference: Difference): string[] {
   return others.length > 0 ? lines.with(-1, `${lines.at(-1)} Also wrong: ${shortened(others.map(({ path }) => path).join(', '))}`) : lines
 }
 
-export function summary({ findings, points, durationMs, jobs = 1 }: HuntResult): string {
+export function summary({ findings, points, durationMs, jobs }: HuntResult): string {
   const outcomes = points.map(({ outcome }) => outcome)
   const counts = [...new Set(outcomes)].map((outcome) => `${outcomes.filter((one) => one === outcome).length} ${outcome.replace('-', ' ')}`)
   if (jobs > 1) counts.push(`${jobs} jobs`)
@@ -120,10 +120,10 @@ export const effectLines = ({ failures, differences }: Finding): string[] =>
 
 /** One line, for the progress and the summary. */
 export const findingTitle = (finding: Finding): string =>
-  `${finding.differences.map(headline)[0] ?? finding.failures[0]?.check} (${finding.accepted ? 'accepted' : (finding.harm ?? 'failed')}): ${finding.description}`
+  `${finding.differences.map(headline)[0] ?? finding.failures[0]?.check} (${finding.accepted ? 'accepted' : finding.harm}): ${finding.description}`
 
 /** An entry for the file of accepted findings. It is invalid until it has a reason. */
-export const acceptEntry = ({ id = '', fault }: Finding): string =>
+export const acceptEntry = ({ id, fault }: Finding): string =>
   `- { id: ${id}, ${classOfId(id) === classOfFault(fault) && classOfId(id) !== fault ? `fault: ${fault}, ` : ''}reason: "" }`
 
 /** What a reader may not expect of this fault's findings. */
@@ -139,7 +139,10 @@ export function hintsFor({ fault, plan }: Finding): string[] {
     : []
 }
 
-const harmLine = ({ harm }: Finding): string[] => (harm ? [`Harm: ${harmTitles[harm]} (${harm})`] : [])
+const harmLine = ({ harm }: Finding): string => `Harm: ${harmTitles[harm]} (${harm})`
+
+/** Follows a finding's id, if that is an older one. */
+export const currentIdNote = ({ currentId }: Finding): string => (currentId ? ` (an older id: replace it with ${currentId})` : '')
 
 /** At most 30 lines. The HTML report has the rest. */
 export function findingLines(finding: Finding, i: number): string[] {
@@ -149,8 +152,8 @@ export function findingLines(finding: Finding, i: number): string[] {
       `${accepted ? 'Accepted' : 'Milder'} finding ${i + 1}: ${description}`,
       ...indented([
         ...effectLines(finding),
-        ...harmLine(finding),
-        `Id: ${id}`,
+        harmLine(finding),
+        `Id: ${id}${currentIdNote(finding)}`,
         `Reason: ${accepted?.trim() ?? 'its harm is below --fail-on'}`,
       ]),
       '',
@@ -163,7 +166,7 @@ export function findingLines(finding: Finding, i: number): string[] {
   const details = [
     ...(first ? [headline(first), ...indented(firstDiffLines(first))] : []),
     ...limited([...failures.flatMap(({ check, message }) => `${check}: ${message}`.split('\n')), ...others.map(headline)], first ? 5 : 10),
-    ...harmLine(finding),
+    harmLine(finding),
     ...(title ? [title, ...steps.slice(-5)] : []),
     faultIndex < 0 ? 'End of the timeline:' : 'Timeline around the fault:',
     ...indented(
@@ -174,7 +177,8 @@ export function findingLines(finding: Finding, i: number): string[] {
     ),
     ...(omitChanges.length > 0 ? [`Not needed to reproduce it: change ${omitChanges.join(', ')}`] : []),
     ...hintsFor(finding),
-    ...(id ? [`Id: ${id}. To accept it, add this to the --accepted file with a reason:`, `  ${acceptEntry(finding)}`] : []),
+    `Id: ${id}. To accept it, add this to the --accepted file with a reason:`,
+    `  ${acceptEntry(finding)}`,
     ...(partIds.length > 0 ? [`With --shard or --budget, also accept its parts: ${partIds.join(', ')}`] : []),
   ]
   return [`Finding ${i + 1}: ${description}`, ...indented(details), '']

@@ -5,7 +5,7 @@ import type { ManifestSource } from '../../cluster/config/manifest-source.js'
 import type { ClusterOptions } from '../../cluster/config/options.js'
 import type { Cluster } from '../../cluster/threads/types.js'
 import type { Diagnostics } from '../../faults/verdicts/diagnostics/types.js'
-import type { ShardRecord } from '../../faults/verdicts/search/merge.js'
+import type { ShardRecord } from '../../faults/verdicts/search/shard.js'
 import type { Explanation } from '../../kubernetes/why/explanation.js'
 import type { Point } from './point-types.js'
 
@@ -307,13 +307,15 @@ export interface AcceptedResult extends AcceptedFinding {
 
 export interface Finding extends Evidence {
   /** The same in every hunt that sees these symptoms under this class of fault. */
-  readonly id?: string
+  readonly id: string
+  /** Set if `id` is an older id from the `accepted` option. This is the id that the entry should have instead. */
+  readonly currentId?: string
   /** Other ids under which it can be accepted, such as those of 0.2.0. */
   readonly aliases?: readonly string[]
   /** The ids of its points that show only a part of the damage, or have a related fault. A hunt that tests only those reports these ids. */
   readonly partIds?: readonly string[]
-  /** Absent in the findings of an earlier release. */
-  readonly harm?: Harm
+  /** The worst damage that it shows. */
+  readonly harm: Harm
   /** Its harm is milder than `failOn`, so it does not fail the hunt. */
   readonly isBelowThreshold?: boolean
   /** The reason from the `accepted` option. Such a finding does not fail the hunt. */
@@ -323,7 +325,7 @@ export interface Finding extends Evidence {
   /** The fault and its moment, in words. */
   readonly description: string
   /** The points that show these symptoms under one class of fault share the finding. */
-  readonly symptoms?: readonly string[]
+  readonly symptoms: readonly string[]
   /** Whether hunt has tried to leave faults and changes out of the plan. */
   readonly isShrunk?: boolean
   /** Pass it as the `plan` option to reproduce the finding. */
@@ -340,7 +342,7 @@ export interface Effect {
 
 export interface PointResult {
   /** The same point has the same id in every hunt. */
-  readonly id?: string
+  readonly id: string
   /** The kind of fault. */
   readonly fault: PointKind
   /** The fault and its moment, in words. */
@@ -380,7 +382,7 @@ export interface HuntShard extends ShardRecord {
   /** A digest of `accepted`, `failOn` and `allowPartial`. */
   readonly rules: { readonly id: string; readonly allowPartial: boolean }
   /** The points that it derived and left to other shards. */
-  readonly otherPoints: readonly Required<Pick<PointResult, 'id' | 'fault' | 'description'>>[]
+  readonly otherPoints: readonly Pick<PointResult, 'id' | 'fault' | 'description'>[]
   /** Its points that turned out to have nothing to act on. */
   readonly idlePoints: readonly Pick<PointResult, 'id'>[]
   /** What each of its failed points showed, by which the findings of several shards are grouped. */
@@ -411,7 +413,7 @@ export interface HuntResult extends Assessment {
   readonly fingerprint?: string
   /** They must also be the same to resume it. Versions up to 0.4.0 left them out. */
   readonly digests?: InputDigests
-  /** Set with the option `shard`. Versions up to 0.4.0 left it out. */
+  /** Set with the option `shard`. */
   readonly shard?: HuntShard
   /** For a workload made from a sample, the changes between its creation and deletion. */
   readonly sampleChanges?: readonly SampleChange[]
@@ -420,5 +422,5 @@ export interface HuntResult extends Assessment {
   /** The rate at which points were tested. */
   readonly pointsPerMinute: number
   /** Number of clusters that tested points. */
-  readonly jobs?: number
+  readonly jobs: number
 }

@@ -3,7 +3,7 @@ import { readFileSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import t from 'tap'
 import { parsePlan } from '../../../src/faults/plan/parse-plan.js'
-import { shardOf } from '../../../src/finders/chaos/shard.js'
+import { shardOf } from '../../../src/finders/chaos/shards.js'
 import { search } from '../../../src/finders/chaos/tries/run.js'
 import { mergeChaosSearches } from '../../../src/library/index.js'
 import { troupe } from '../../support/troupe.js'
@@ -19,7 +19,7 @@ async function shard(id, { titles = 'abcdef', failing = '', seed = '1', isFinish
     required: true,
     plan: parsePlan({ ...base, steps: [{ name: title, fault: { type: 'pod-kill', selector: {} } }] }),
   }))
-  const offered = { candidates, skipped: [] }
+  const offered = { candidates, skipped: [], missing: [] }
   let runs = 0
   async function run(plan) {
     runs++
@@ -27,7 +27,8 @@ async function shard(id, { titles = 'abcdef', failing = '', seed = '1', isFinish
     const verdict = { outcome: isFailing ? 'failed' : 'passed', within: 'safe', reasons: isFailing ? ['probe "web" failed'] : [] }
     const events = [{ type: 'phase', phase: 'during', atMs: 0 }]
     const steps = plan.steps.map(({ name }) => ({ name, injections: 1, hits: 1 }))
-    return { plan, verdict, stage: 'threads', startedAt: 0, lengthMs: 1, events, steps, probes: [], recoveries: [] }
+    const statements = verdict.reasons.map((symptom) => ({ symptom }))
+    return { plan, verdict, statements, stage: 'threads', startedAt: 0, lengthMs: 1, events, steps, probes: [], recoveries: [] }
   }
   const limits = { isOutOfTime: () => runs >= runsMax, signal: new AbortController().signal }
   const found = await search(base, {

@@ -16,6 +16,7 @@ const planWith = (client, more = {}) =>
 const [inPod, onHost] = [planWith({ pod: 'client' }), planWith({})]
 const result = (outcome, more = {}) => ({
   verdict: { outcome, reasons: outcome === 'passed' ? [] : ['a probe'] },
+  statements: outcome === 'failed' ? [{ symptom: 'a probe' }] : [],
   events: [{ type: 'phase', phase: 'during' }],
   steps: [{ injections: 1, hits: 1 }],
   ...more,
@@ -47,7 +48,7 @@ async function searchWith({
   const [runs, limits] = [[], []]
   let open = 1
   const job = {
-    plansFor: () => sleep(clock, 10_000).then(() => ({ candidates, skipped: [] })),
+    plansFor: () => sleep(clock, 10_000).then(() => ({ candidates, skipped: [], missing: [] })),
     async run({ name }, _title, ofTry) {
       const run = { name, number: ofTry?.number, jobs: open }
       runs.push(run)

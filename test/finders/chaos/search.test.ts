@@ -12,6 +12,7 @@ const candidates = [...'abc'].map((title) => ({
 }))
 const result = (outcome, reason?, more = {}) => ({
   verdict: { outcome, reasons: reason ? [reason] : [] },
+  statements: outcome === 'failed' ? [{ symptom: reason }] : [],
   events: [{ type: 'phase', phase: 'during' }],
   steps: [{ injections: 1, hits: 1 }],
   ...more,
@@ -22,7 +23,7 @@ const failure = result('failed', 'probe "web" failed 1 of 9 checks')
 async function searchWith(resultOf, { runsMax = 7, ...options } = {}) {
   let runs = ''
   const found = await search(base, {
-    plansFor: async () => ({ candidates, skipped: [] }),
+    plansFor: async () => ({ candidates, skipped: [], missing: [] }),
     run: async ({ steps }) => resultOf((runs += steps[0]?.name ?? '-')) || result('passed'),
     isOutOfTime: () => runs.length >= runsMax,
     isFresh: true,
@@ -64,7 +65,7 @@ t.test('one try needs no winner, and only the plan itself excuses a contest from
   for (const [name, outcome] of Object.entries({ quotas: 'passed', volumes: 'inconclusive' })) {
     const plan = { ...candidates[0].plan, contention: true, optionalContests: [name] }
     const found = await search(plan, {
-      plansFor: async () => ({ candidates: [{ ...candidates[0], plan }], skipped: [] }),
+      plansFor: async () => ({ candidates: [{ ...candidates[0], plan }], skipped: [], missing: [] }),
       run: async ({ optionalContests }) => result(optionalContests.includes('*') ? 'passed' : 'inconclusive', undefined, { contention }),
       isOutOfTime: () => true,
       isFresh: true,
@@ -73,12 +74,6 @@ t.test('one try needs no winner, and only the plan itself excuses a contest from
     })
     t.equal(found.outcome, outcome)
   }
-})
-
-t.test('a cluster that does not say which faults are missing gives no pass', async (t) => {
-  const plansFor = async () => ({ candidates, skipped: [], doubt: 'an earlier release' })
-  t.match(await searchWith(() => false, { plansFor }), { outcome: 'inconclusive', reasons: [/earlier release/] })
-  t.equal((await searchWith(() => false, { plansFor, allowPartial: true })).outcome, 'passed')
 })
 
 t.test('a failure must repeat, unless a history proves it', async (t) => {
@@ -180,7 +175,7 @@ t.test('the shards divide the plans', async (t) => {
     required: true,
     plan: { ...base, steps: [{ ...candidates[0].plan.steps[0], name: title }] },
   }))
-  const plansFor = async () => ({ candidates: many, skipped: [] })
+  const plansFor = async () => ({ candidates: many, skipped: [], missing: [] })
   const shards = await Promise.all(['1/2', '2/2'].map((shard) => searchWith(() => false, { plansFor, shard, runsMax: 10 })))
   const titles = shards.map(({ tries }) => [...new Set(tries.map(({ title }) => title))])
   t.equal(titles.flat().sort().join(''), 'abcdefghij')
@@ -210,7 +205,7 @@ t.test('the summary of a long search fits on a screen, and counts what it leaves
   const text = searchText(
     await searchWith(() => false, {
       runsMax: 60,
-      plansFor: async () => ({ candidates: many, skipped: many.map(({ title }) => title) }),
+      plansFor: async () => ({ candidates: many, skipped: many.map(({ title }) => title), missing: [] }),
     }),
     '',
   )

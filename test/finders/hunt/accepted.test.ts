@@ -4,6 +4,7 @@ import { resolveSettings } from '../../../src/finders/hunt/options.js'
 import { reviewAccepted } from '../../../src/finders/hunt/search/accepted.js'
 import { findingId as idOfRecords, symptomOfKey } from '../../../src/finders/hunt/search/finding-id.js'
 import { Ledger } from '../../../src/finders/hunt/search/ledger.js'
+import { fingerprintOf, readEarlier } from '../../../src/finders/hunt/search/resume.js'
 import { htmlReport, junitReport, mergeHunts, textReport } from '../../../src/library/hunt.js'
 
 const plan = (fault, more = {}) => ({
@@ -77,7 +78,17 @@ t.test('an id of an earlier release accepts a finding only if no other has it', 
     return ledger
   }
   const acceptedIn = ({ findings }) => findings.filter(({ accepted }) => accepted).length
-  t.equal(acceptedIn(ledgerWith(undefined, a)), 1)
+  const alone = ledgerWith(undefined, a)
+  const currentId = idOfRecords(crash, a)
+  t.equal(acceptedIn(alone), 1)
+  const result = { outcome: 'passed', command: [], findings: alone.findings, points: alone.points, varying: [], notes: [], durationMs: 1 }
+  for (const report of [textReport, htmlReport, junitReport])
+    t.match(report(result), new RegExp(`${older.id}\\S* \\(an older id: replace it with ${currentId}\\)`), report.name)
+  t.equal(ledgerWith(result).findings[0].currentId, currentId, 'a resumed hunt keeps the new id')
+  const unlisted = new Ledger(result, rules())
+  t.strictSame([unlisted.findings[0].id, unlisted.points[0].finding], [currentId, 1], 'without the entry, it has its new id')
+  const [replaced] = new Ledger(result, rules({ id: currentId, reason: 'Known' })).findings
+  t.strictSame([replaced.id, replaced.currentId, replaced.accepted], [currentId, undefined, 'Known'], 'the new id accepts it')
 
   const { findings, points } = ledgerWith(undefined, a, b)
   const replacements = [a, b].map((one) => idOfRecords(crash, one))
@@ -86,7 +97,10 @@ t.test('an id of an earlier release accepts a finding only if no other has it', 
   t.strictSame(reviewed, [{ ...older, status: 'found', replacements }])
 
   const resumed = ledgerWith({ findings: ledgerWith(undefined, a).findings, points: [], digests: {} }, b)
-  t.same([resumed.findings.length, acceptedIn(resumed)], [2, 1], 'in a resumed hunt, the second finding fails')
+  t.same([resumed.findings.length, acceptedIn(resumed)], [2, 0], 'it accepts neither in a resumed hunt')
+  const withoutNewId = alone.findings.map(({ currentId: _, ...finding }) => finding)
+  const ofRelease = ledgerWith({ findings: withoutNewId, points: [], digests: {} }, b)
+  t.same([ofRelease.findings.length, acceptedIn(ofRelease)], [2, 1], 'after a result without the new id, the second finding fails')
 
   const shards = [a, b].map((symptoms, i) => {
     const { findings, points, failures } = ledgerWith(undefined, symptoms)
@@ -96,14 +110,20 @@ t.test('an id of an earlier release accepts a finding only if no other has it', 
   })
   const merged = mergeHunts(shards)
   t.same([merged.outcome, merged.findings.map(({ id }) => id), acceptedIn(merged)], ['failed', replacements, 0])
+  t.notMatch(textReport(merged), 'an older id')
   t.match(textReport(merged), `Ambiguous entry: ${older.id}`)
 })
 
 t.test('a resumed hunt applies its own list', async (t) => {
   t.equal(new Ledger(ledgerOf('restart'), rules()).findings[0].accepted, undefined)
   const points = ['crash-after', 'drift'].map((fault) => ({ id: fault, fault, outcome: 'failed', finding: 1 }))
-  const released = new Ledger({ findings: [{ plan: crash, symptoms }], points }, rules(entry))
+  const settings = resolveSettings({ sample: 'a.yaml' })
+  const findings = [{ ...evidence, plan: crash, symptoms }]
+  const stored = { verdict: 'failed', command: [], notes: [], varying: [], findings, points, fingerprint: fingerprintOf(settings, []) }
+  const { result, notes } = await readEarlier(stored, { settings, inputs: [], digests: {} })
+  const released = new Ledger(result, rules(entry))
   t.same([released.findings[0].accepted, released.points], [entry.reason, [points[0]]], 'the point of another class is tested again')
+  t.match(notes, [/cannot tell whether the operator/, /without their harm/])
 })
 
 t.test('an entry is stale only if the hunt could have found it', async (t) => {

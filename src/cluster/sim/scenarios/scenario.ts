@@ -92,7 +92,7 @@ export function mustHold(violations: readonly Violation[]): void {
 }
 
 /** Throws 'Violated' if the plan failed or was aborted. An inconclusive plan is not a failure. */
-export function mustPass({ verdict, contention, statements = [] }: ChaosResult): void {
+export function mustPass({ verdict, contention, statements }: ChaosResult): void {
   mustHold(contention?.violations ?? [])
   if (verdict.outcome === 'failed' || verdict.outcome === 'aborted')
     throw new CodedError('Violated', `chaos plan ${verdict.outcome}: ${verdict.reasons.join('; ')}`, {

@@ -18,8 +18,8 @@ export interface HistoryResult {
   readonly reasons: readonly string[]
   /** How many operations had each outcome. `info` includes those that never completed. */
   readonly operations: { readonly ok: number; readonly fail: number; readonly info: number }
-  /** What the outcome covers. Results of earlier releases lack it. */
-  readonly checked?: readonly string[]
+  /** What the outcome covers. */
+  readonly checked: readonly string[]
   /** What the outcome does not cover. */
   readonly notChecked: readonly string[]
   /** The operations that contradict the model, if any were found. */

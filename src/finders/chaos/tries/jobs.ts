@@ -3,7 +3,7 @@
  * little, so after an overloaded try that ran beside others, a side job ends and the first job waits for room.
  */
 import type { Clock } from '../../../base/clock.js'
-import type { OfferedPlans } from '../../../faults/candidates/candidate.js'
+import type { SearchPlans } from '../../../faults/candidates/candidate.js'
 import type { Plan } from '../../../faults/plan/plan.js'
 import type { ChaosResult } from '../../../faults/result.js'
 import { type Demand, JobPool } from '../../../faults/verdicts/search/job-pool.js'
@@ -11,7 +11,7 @@ import { type MachineLoad, watchOverload } from './overload.js'
 
 export interface Job {
   /** Generates the plans for this job's cluster. It is called before each try, because pods can move between tries. */
-  readonly plansFor: (base: Plan) => Promise<OfferedPlans>
+  readonly plansFor: (base: Plan) => Promise<SearchPlans>
   /** Runs a plan. The run must be cancelled by the search's signal, by the search's deadline, and by `ofTry.signal`. */
   readonly run: (plan: Plan, title: string, ofTry?: { readonly number: number; readonly signal: AbortSignal }) => Promise<ChaosResult>
   /** Whether a command in the job's last run tried to reach the machine's network, which only the first job can reach. */

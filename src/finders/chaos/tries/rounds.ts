@@ -1,12 +1,12 @@
 /** Hands out the plans of a search, each to one job. When all plans have been handed out, a new round generates them with a new seed. */
 import { tally } from '../../../base/lists.js'
 import { createRandom } from '../../../base/random.js'
-import type { Candidate, OfferedPlans } from '../../../faults/candidates/candidate.js'
+import type { Candidate, SearchPlans } from '../../../faults/candidates/candidate.js'
 import type { Plan } from '../../../faults/plan/plan.js'
 import { isInShard } from '../../../faults/verdicts/search/shard.js'
 import type { Job } from './jobs.js'
 
-/** Selects a shard's plans by a hash of the title. Positions would not work, because each shard's cluster can produce a different list. */
+/** Selects a shard's plans by a hash of the title. */
 export const inShard = (candidates: readonly Candidate[], shard: string | undefined): Candidate[] =>
   candidates.filter(({ title }) => shard === undefined || isInShard(createRandom(title).uint32(), shard))
 
@@ -17,14 +17,14 @@ export class Rounds {
   readonly #retried = new Set<string>()
   #round = 1
   #offered: readonly Candidate[] = []
-  #first: OfferedPlans | undefined
+  #first: SearchPlans | undefined
 
   readonly #shard: string | undefined
   /** For each title, the number of further rounds that skip the plan because the search tried it before it was resumed. */
   readonly #done: Map<string, number>
 
   /** `first` has the plans that are already generated. `done` has one title for each try that a resumed search need not repeat. */
-  constructor(base: Plan, first: OfferedPlans, shard?: string, done: readonly string[] = []) {
+  constructor(base: Plan, first: SearchPlans, shard?: string, done: readonly string[] = []) {
     this.#shard = shard
     this.#done = tally(done)
     this.#base = base

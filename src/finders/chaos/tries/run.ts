@@ -1,7 +1,7 @@
 /** Tries generated plans on a live cluster until one fails or the time is up. */
 import { CodedError, messageOf } from '../../../base/errors.js'
 import type { Decision, HiddenCount } from '../../../base/obligations.js'
-import type { Candidate, OfferedPlans } from '../../../faults/candidates/candidate.js'
+import type { Candidate, SearchPlans } from '../../../faults/candidates/candidate.js'
 import { type ControlProblem, hasStarted, isProven, problemOf, symptomsOf } from '../../../faults/confirmation.js'
 import type { ContentionResult } from '../../../faults/contention/result.js'
 import type { Plan } from '../../../faults/plan/plan.js'
@@ -74,7 +74,7 @@ const controlMs = 2_000
 export async function search(base: Plan, options: SearchOptions): Promise<SearchResult> {
   const first = await options
     .plansFor(base)
-    .catch((error: unknown) => (options.deadline?.aborted ? { candidates: [], skipped: [] } : Promise.reject(error)))
+    .catch((error: unknown) => (options.deadline?.aborted ? { candidates: [], skipped: [], missing: [] } : Promise.reject(error)))
   if (first.candidates.length > 0 && inShard(first.candidates, options.shard).length === 0)
     throw new CodedError(
       'InvalidOption',
@@ -93,7 +93,7 @@ const isFailure = ({ outcome }: Try): boolean => outcome === 'failed' || outcome
 class Search {
   readonly #base: Plan
   readonly #options: SearchOptions
-  readonly #first: OfferedPlans
+  readonly #first: SearchPlans
   readonly #rounds: Rounds
   readonly #jobs: SearchJobs
   readonly #loop: SearchLoop
@@ -122,7 +122,7 @@ class Search {
   /** The first run without faults on a reused installation. */
   #baseline: ChaosResult | undefined
 
-  constructor(base: Plan, options: SearchOptions, first: OfferedPlans, side: SideJobs | undefined) {
+  constructor(base: Plan, options: SearchOptions, first: SearchPlans, side: SideJobs | undefined) {
     this.#base = base
     this.#options = options
     this.#first = first

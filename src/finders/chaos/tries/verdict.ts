@@ -4,7 +4,7 @@
  */
 
 import { type Decision, decide, type HiddenCount, type Obligation, outOfScope, unmeasured } from '../../../base/obligations.js'
-import type { OfferedPlans } from '../../../faults/candidates/candidate.js'
+import type { SearchPlans } from '../../../faults/candidates/candidate.js'
 import { hasFault, namedFaults } from '../../../faults/candidates/fault-groups.js'
 import { faultCatalog } from '../../../faults/catalog.js'
 import { type ContentionResult, resumptionOf, summaryOf, winnersOf } from '../../../faults/contention/result.js'
@@ -13,6 +13,7 @@ import type { Plan } from '../../../faults/plan/plan.js'
 import { formatDuration } from '../../../faults/verdicts/duration.js'
 import { hiddenLine } from '../../../faults/verdicts/hidden.js'
 import { count } from '../../../faults/verdicts/report/parts.js'
+import { linesOfOtherShards } from '../../../faults/verdicts/search/shard.js'
 
 export interface Try {
   /** The try's number, counted from 1 in the order in which the tries began. */
@@ -42,7 +43,7 @@ export interface Try {
 interface SearchFacts {
   readonly base: Plan
   /** The plans of the first round. */
-  readonly plans: OfferedPlans
+  readonly plans: SearchPlans
   readonly tries: readonly Try[]
   readonly contention: readonly ContentionResult[]
   /** Why the search stopped early, if it did. */
@@ -51,7 +52,7 @@ interface SearchFacts {
   readonly faults?: readonly string[]
   readonly allowPartial: boolean
   /** The number of the first round's plans that belong to other shards. */
-  readonly inOtherShards?: number
+  readonly inOtherShards: number
 }
 
 export function assessSearch(facts: SearchFacts): Decision {
@@ -76,7 +77,6 @@ export function assessSearch(facts: SearchFacts): Decision {
       )
       .map(({ title, unrecovered }) => unmeasured(`a try had not recovered ${unrecovered} (${title}). Raise --budget to let it finish`)),
     ...ofFaults(facts),
-    ...(plans.doubt ? [waivable(unmeasured(plans.doubt))] : []),
     { measured: tries.filter(isEffective).length, unmet: 'no try passed' },
     // A watch or a final read that never completes may be a bug, so it prevents a pass whatever the other tries show.
     ...contention.flatMap(({ doubts }) => doubts.map((doubt) => unmeasured(doubt))),
@@ -86,7 +86,7 @@ export function assessSearch(facts: SearchFacts): Decision {
     ...tries.flatMap(obligationOf),
     ...(isBlind ? [outOfScope(`your application under the faults: add a client, or a probe with the phase "during"`)] : []),
     ...(open.length > 0 ? [outOfScope(`${open.length} of ${count(plans.candidates.length, 'plan')}`)] : []),
-    ...(inOtherShards ? [outOfScope(`${count(inOtherShards, 'plan')} of other shards`)] : []),
+    ...linesOfOtherShards(inOtherShards, 'plan').map(outOfScope),
     ...(untried.length > 0 ? [outOfScope(`faults that were never tried: ${untried.join(', ')}`)] : []),
     ...hiddenLine(facts.hidden),
     ...plans.skipped.map((line) => outOfScope(`left out: ${line}`)),
@@ -95,6 +95,10 @@ export function assessSearch(facts: SearchFacts): Decision {
 }
 
 const isEffective = ({ outcome }: Try): boolean => outcome === 'passed' || outcome === 'failed'
+
+/** For each try that passed or failed, the steps that had an effect. */
+export const actedPartsOf = (tries: readonly Try[]): Pick<Plan, 'steps'>[] =>
+  tries.filter(isEffective).map(({ plan, idleSteps }) => ({ steps: plan.steps.filter(({ name }) => !idleSteps.includes(name)) }))
 
 /**
  * Whether the try settles its plan, so that the plan need not run again. A network fault without effect is a result, because pods that
@@ -110,16 +114,14 @@ export function hasResult({ outcome, plan, idleSteps }: Try): boolean {
 }
 
 /** Returns the obligations that each strong fault can run, and that each fault named in --faults has also had an effect. */
-function ofFaults({ plans: { candidates, missing = [] }, tries, faults, allowPartial, inOtherShards }: SearchFacts): Obligation[] {
+function ofFaults({ plans: { candidates, missing }, tries, faults, allowPartial, inOtherShards }: SearchFacts): Obligation[] {
   const named = namedFaults(faults)
   const ofMissing = missing.map(({ fault, reason }) =>
     named.includes(fault)
       ? unmeasured(`${fault} cannot run: ${reason}. Or leave it out of --faults`)
       : { ...unmeasured(`${fault} cannot run: ${reason}. To search without it, add --faults no-${fault}`), optional: allowPartial },
   )
-  const acted = tries
-    .filter(isEffective)
-    .map(({ plan, idleSteps }) => ({ steps: plan.steps.filter(({ name }) => !idleSteps.includes(name)) }))
+  const acted = actedPartsOf(tries)
   // A fault whose required plan has no result yet is skipped here, because assessSearch() already reports that plan.
   const isWaiting = (name: string): boolean =>
     candidates.some(

@@ -41,7 +41,7 @@ export function reviewAccepted(entries: readonly AcceptedFinding[], settings: Se
 export function foundEntry({ id, reason, fault }: AcceptedFinding, findings: readonly Finding[]): AcceptedResult {
   const holders = findings.filter((finding) => finding.aliases?.includes(id))
   const isAmbiguous = holders.length > 1 && !findings.some((finding) => finding.id === id)
-  const replacements = holders.flatMap((finding) => finding.id ?? [])
+  const replacements = holders.map((finding) => finding.id)
   return { id, reason, ...(fault && { fault }), status: 'found', ...(isAmbiguous && { replacements }) }
 }
 

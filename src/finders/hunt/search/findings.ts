@@ -2,7 +2,7 @@
 import { isAtLeast, worstOf } from '../harm.js'
 import { formerOf, keyOf, rootsOf, type Symptom } from '../symptoms.js'
 import { type AcceptedFinding, type Evidence, type Finding, type Harm, harms, type Point } from '../types.js'
-import { classOfId, findingId, keysWithoutPlace, releasedId, symptomOfKey } from './finding-id.js'
+import { classOfId, findingId, keysWithoutPlace, releasedId } from './finding-id.js'
 import { type AnyPlan, isExplorePlan, titleOf } from './plans.js'
 
 export interface FindingRules {
@@ -29,6 +29,8 @@ interface Sighting {
 interface Entry extends Sighting {
   finding: Finding
   readonly partIds: Set<string>
+  /** The id that this release gives it. Undefined if it is from a resumed result that did not record one beside `id`. */
+  readonly currentId: string | undefined
   /** It is from a resumed result, and `ids` has the id that this release gives it. */
   readonly isSavedWithOwnId?: boolean
 }
@@ -56,8 +58,6 @@ function isPartOf(part: Sighting, whole: Sighting): boolean {
   return family.indexOf(classOfId(whole.id) ?? '') < family.indexOf(classOfId(part.id) ?? '')
 }
 
-export const idOfSaved = ({ id, plan, symptoms = [] }: Finding): string => id ?? releasedId(plan as AnyPlan, symptoms.map(symptomOfKey))
-
 export const failsHunt = ({ accepted, isBelowThreshold }: Partial<Finding>): boolean => !accepted && !isBelowThreshold
 
 export class Findings {
@@ -68,11 +68,11 @@ export class Findings {
   constructor(earlier: readonly Finding[], rules: FindingRules, isSavedWithOwnId = false) {
     this.#rules = rules
     // Only this hunt's options decide what fails it.
-    this.#entries = earlier.map(({ accepted: _, isBelowThreshold: __, aliases = [], partIds, ...finding }) => {
-      const id = idOfSaved(finding)
-      const harm = finding.harm ?? harms[0]
-      const ids = new Set([id, ...aliases])
-      return { id, ids, harm, roots: [], damage: [], places: new Set(), partIds: new Set(partIds), finding, isSavedWithOwnId }
+    this.#entries = earlier.map(({ accepted: _, isBelowThreshold: __, aliases = [], partIds, currentId, ...finding }) => {
+      const { harm } = finding
+      const id = currentId ?? finding.id
+      const ids = new Set([id, finding.id, ...aliases])
+      return { id, currentId, ids, harm, roots: [], damage: [], places: new Set(), partIds: new Set(partIds), finding, isSavedWithOwnId }
     })
   }
 
@@ -84,6 +84,7 @@ export class Findings {
       return {
         ...entry.finding,
         id,
+        ...(entry.currentId && entry.currentId !== id && { currentId: entry.currentId }),
         ...(reason && { accepted: reason }),
         ...(!isAtLeast(entry.harm, this.#rules.failOn) && { isBelowThreshold: true }),
         ...(aliases.length > 0 && { aliases }),
@@ -116,12 +117,20 @@ export class Findings {
     const seen = this.#sightingOf(plan, symptoms)
     const same = this.#sameAs(seen)
     const { fault, description } = titleOf(plan)
-    const finding = evidence && { fault, description, harm: seen.harm, ...evidence, symptoms: [...new Set(symptoms.map(keyOf))], plan }
+    const finding = evidence && {
+      id: seen.id,
+      fault,
+      description,
+      harm: seen.harm,
+      ...evidence,
+      symptoms: [...new Set(symptoms.map(keyOf))],
+      plan,
+    }
     if (same) {
       for (const id of seen.ids) same.ids.add(id)
       for (const place of seen.places) same.places.add(place)
       if (finding && !isAtLeast(same.harm, seen.harm)) Object.assign(same, { finding, harm: seen.harm })
-    } else if (finding) this.#entries.push({ ...seen, finding, partIds: new Set() })
+    } else if (finding) this.#entries.push({ ...seen, currentId: seen.id, finding, partIds: new Set() })
     else this.#wholeOf(seen)?.partIds.add(seen.id)
     this.#regroup()
     return (same ?? seen).id

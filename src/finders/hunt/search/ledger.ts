@@ -1,8 +1,7 @@
 /** The points and findings of a hunt so far, including those of the hunt that it resumes. */
 import { keyOf } from '../symptoms.js'
 import type { Finding, HuntResult, HuntShard, PointResult } from '../types.js'
-import { canGive } from './finding-id.js'
-import { type FindingRules, Findings, idOfSaved } from './findings.js'
+import { type FindingRules, Findings } from './findings.js'
 import { type AnyPlan, titleOf } from './plans.js'
 import type { Tested } from './tested.js'
 
@@ -19,16 +18,14 @@ export class Ledger {
   /** See HuntShard. */
   readonly failures: HuntShard['failures'][number][]
   /** A finding's number changes when a worse one is found, so a point keeps its id. */
-  readonly #points = new Map<string | undefined, PointResult & { readonly findingId?: string | undefined }>()
+  readonly #points = new Map<string, PointResult & { readonly findingId?: string | undefined }>()
 
   constructor(earlier: HuntResult | undefined, rules: FindingRules) {
     this.found = new Findings(earlier?.findings ?? [], rules, earlier?.digests !== undefined)
     this.failures = [...(earlier?.shard?.failures ?? [])]
-    const ids = earlier?.findings.map(idOfSaved) ?? []
-    const { findings } = this
     for (const point of earlier?.points.filter(isSettled) ?? []) {
-      const index = (point.finding ?? 0) - 1
-      if (!isWronglyAccepted(point, findings[index])) this.#points.set(point.id, { ...point, findingId: ids[index] })
+      const finding = earlier?.findings[(point.finding ?? 0) - 1]
+      this.#points.set(point.id, { ...point, findingId: finding?.currentId ?? finding?.id })
     }
     if (earlier) this.notes.add(`Resumed: ${this.#points.size} points were tested by an earlier hunt.`)
   }
@@ -89,10 +86,4 @@ export class Ledger {
       ...(isTolerated && { isTolerated }),
     })
   }
-}
-
-/** An earlier release put points of any fault into one finding. */
-function isWronglyAccepted({ fault }: PointResult, finding: Finding | undefined): boolean {
-  const { id = '', aliases = [], partIds = [], accepted } = finding ?? {}
-  return accepted !== undefined && ![id, ...aliases, ...partIds].some((one) => canGive(fault, one))
 }

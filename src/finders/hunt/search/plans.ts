@@ -23,7 +23,7 @@ export interface ExplorePlan {
 
 export type FaultPlan = HuntPlan | Plan
 export type AnyPlan = FaultPlan | ExplorePlan
-export type Title = Required<Pick<PointResult, 'id' | 'fault' | 'description'>>
+export type Title = Pick<PointResult, 'id' | 'fault' | 'description'>
 
 const morePointsMax = 100
 const expectedMorePoints = `morePoints must be a list of at most ${morePointsMax} points`
@@ -37,7 +37,6 @@ export function titleOf(plan: AnyPlan): Title {
   return { id: digestOf([plan.point, ...more]), fault: more.length > 0 ? 'random' : plan.point.fault, description: plan.description }
 }
 
-/** By id and not by position, because each machine derives the points itself and the lists can differ slightly. */
 export function isInShard(plan: AnyPlan, shard: string): boolean {
   return isHashInShard(Number.parseInt(titleOf(plan).id, 16), shard)
 }

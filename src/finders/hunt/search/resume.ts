@@ -2,12 +2,12 @@
 
 import { digestOf } from '../../../base/digest.js'
 import { CodedError } from '../../../base/errors.js'
-import { isRecord } from '../../../base/records.js'
 import { differingInputs } from '../../../faults/verdicts/search/shard.js'
 import { sampleChangesProblem } from '../explore/point.js'
 import { namedFaults, type Settings } from '../options.js'
-import { migrateResult } from '../stored-result.js'
-import type { HuntResult, InputDigests } from '../types.js'
+import { readHuntResult, unknownHarms } from '../stored-result.js'
+import type { Finding, HuntResult, InputDigests, PointResult } from '../types.js'
+import { canGive } from './finding-id.js'
 
 /** The options that change only how long a hunt takes, or how it reports. A project counts through its sample. */
 const free: readonly (keyof Settings)[] = [
@@ -30,32 +30,45 @@ export function searchOptionsOf(settings: Settings): [string, unknown][] {
 /** `inputs` is the content of the workload's file and the sample. Saved results hold this digest, so what it covers must not change. */
 export const fingerprintOf = (settings: Settings, inputs: unknown): string => digestOf([searchOptionsOf(settings), inputs])
 
+const unknownInputs = 'An earlier release saved the resumed result, so hunt cannot tell whether the operator or its manifests have changed.'
+
+/** The hunt that wants to resume another. `inputs` is as for fingerprintOf(). */
+interface Resuming {
+  readonly settings: Settings
+  readonly inputs: unknown
+  readonly digests: InputDigests
+}
+
+/**
+ * Returns the earlier result, and notes on what the release that saved it did not record. Throws 'InvalidOption' if it is not the result of
+ * a hunt, or that hunt had other options or inputs.
+ */
 export async function readEarlier(
   given: string | HuntResult,
-  { fingerprints, digests }: { readonly fingerprints: readonly string[]; readonly digests: InputDigests },
+  { settings, inputs, digests }: Resuming,
   readJson: (path: string) => Promise<unknown>,
-): Promise<HuntResult> {
-  const earlier = typeof given === 'string' ? await readJson(given) : given
+): Promise<{ readonly result: HuntResult; readonly notes: readonly string[] }> {
+  const earlier = readHuntResult(typeof given === 'string' ? await readJson(given) : given)
   const refusal = (problem: string): CodedError =>
     new CodedError('InvalidOption', `Cannot resume ${typeof given === 'string' ? `"${given}"` : 'the hunt'}: ${problem}`)
-  if (!isResult(earlier)) throw refusal('it is not the result of a hunt')
-  if (!fingerprints.includes(earlier.fingerprint ?? ''))
+  if (!earlier) throw refusal('it is not the result of a hunt')
+  // The command of 0.2.0 always passed a number of nodes.
+  const withNodes = { ...settings, cluster: { nodes: 1, ...settings.cluster } }
+  if (![settings, withNodes].some((one) => fingerprintOf(one, inputs) === earlier.fingerprint))
     throw refusal('that hunt had another command, workload or options. Only time limits, jobs, --fail-on and accepted findings may differ.')
   const changed = earlier.digests ? differingInputs([digests, earlier.digests]) : []
   if (changed.length > 0) throw refusal(`these have changed since that hunt: ${changed.join(', ')}. Start again without --resume.`)
   const problem = sampleChangesProblem(earlier.sampleChanges)
   if (problem) throw refusal(problem)
-  return migrateResult(earlier)
+  const points = earlier.points.filter((point) => !isMisfiled(point, earlier.findings))
+  const notes = [...(earlier.digests ? [] : [unknownInputs]), ...(earlier.notes.includes(unknownHarms) ? [unknownHarms] : [])]
+  return { result: { ...earlier, points }, notes }
 }
 
-export function isResult(value: unknown): value is HuntResult {
-  const { points, findings } = isRecord(value) ? value : ({} as Record<string, unknown>)
-  const hasLists = (finding: Record<string, unknown>): boolean =>
-    ['differences', 'failures', 'timeline', 'output'].every((name) => Array.isArray(finding[name])) && isRecord(finding['plan'])
-  return (
-    Array.isArray(points) &&
-    Array.isArray(findings) &&
-    points.every((point) => isRecord(point) && typeof point['id'] === 'string' && typeof point['outcome'] === 'string') &&
-    findings.every((finding) => isRecord(finding) && hasLists(finding))
-  )
+/** Version 0.1.0 put points of any fault into one finding. Such a point is tested again, because accepting that id must not cover it. */
+function isMisfiled(point: PointResult, findings: readonly Finding[]): boolean {
+  const finding = findings[(point.finding ?? 0) - 1]
+  if (!finding) return false
+  const { id, aliases = [], partIds = [] } = finding
+  return ![id, ...aliases, ...partIds].some((one) => canGive(point.fault, one))
 }

@@ -23,7 +23,7 @@ import { watchLearning } from './learning-watch.js'
 import { isSettled, Ledger } from './ledger.js'
 import { type AnyPlan, isExplorePlan, isInShard, type Title, titleOf } from './plans.js'
 import { noRetry } from './repair-timer.js'
-import { shardResultOf } from './shard-result.js'
+import { shardResultOf } from './shards.js'
 import { shrinkFinding } from './shrink-finding.js'
 import { Suspects, type Waiting } from './suspects.js'
 import type { TestContext, Tested } from './tested.js'
@@ -76,7 +76,7 @@ export class Search {
     this.#ledger = this.#openLedger()
     this.#loop = new SearchLoop(options.budget, {
       save: () => options.settings.onResult?.(this.hasPoints ? this.result() : this.#resultOfLearning()),
-      findings: () => this.#ledger.findings.map((finding) => ({ id: finding.id ?? '', title: findingTitle(finding) })),
+      findings: () => this.#ledger.findings.map((finding) => ({ id: finding.id, title: findingTitle(finding) })),
       announce: (title) => this.#progress('testing', title, Math.max(0, this.#tested - 1), this.#total, { notice: `Found: ${title}` }),
     })
   }
@@ -323,6 +323,7 @@ export class Search {
       ...(settings.shard && { shard: shardResultOf(settings.shard, this.#options) }),
       durationMs: Math.round(budget.spentMs()),
       pointsPerMinute: 0,
+      jobs: earlier?.jobs ?? 1,
     }
     return runner ? withSampleChanges(runner.testbed, result) : result
   }

@@ -3,6 +3,7 @@
 import { type Decision, decide, type HiddenCount, type Obligation, outOfScope, unmeasured } from '../../../base/obligations.js'
 import { formatDuration } from '../../../faults/verdicts/duration.js'
 import { hiddenLine } from '../../../faults/verdicts/hidden.js'
+import { linesOfOtherShards } from '../../../faults/verdicts/search/shard.js'
 import { effectName } from '../faults/catalog.js'
 import { invariantsOf } from '../invariants.js'
 import { namedFaults, type Settings } from '../options.js'
@@ -148,7 +149,7 @@ function limitsOf({ settings, cluster }: Testbed, { points, idle, inOtherShards 
       : []),
     ...idle.map(({ description, symptoms = [] }) => `${description}: ${symptoms.join(', ')}`),
     ...(inherited > 0 ? [`the fault's effect at the points that an earlier release passed (${inherited})`] : []),
-    ...(inOtherShards > 0 ? [`the points of other shards (${inOtherShards})`] : []),
+    ...linesOfOtherShards(inOtherShards, 'point'),
     ...outsideLimitsOf(settings),
     ...(settings.allowDrift.length > 0 ? [`the allowed drift (${settings.allowDrift.join(', ')})`] : []),
     ...(cluster.runtime.name === 'sim' ? ['the programs in pods, which are simulated'] : []),
