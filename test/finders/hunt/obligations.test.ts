@@ -34,7 +34,7 @@ for (const [title, outcome, line, facts, options] of [
   ['a named fault without a point', 'inconclusive', /^The fault conflict has nothing/, {}, both],
   ['an idle point', 'passed', /Conflict on x: no 409/, idle],
   ['a named fault with only idle points', 'inconclusive', /^The fault conflict has nothing/, idle, both],
-  ['a named fault in another shard', 'passed', /other shards \(1\)/, { derived: idle.derived, inOtherShards: 1 }, both],
+  ['a named fault in another shard', 'passed', /1 point of other shards/, { derived: idle.derived, inOtherShards: 1 }, both],
   ['an empty shard', 'passed', /^the operator under any fault/, { points: [], inOtherShards: 1 }],
   ['a fault that no random run drew', 'passed', /conflict, which acted in no run/, { derived: idle.derived }, { random: 1 }],
   ['nothing to explore', 'inconclusive', /^--explore found no field/, {}, { explore: true }],
