@@ -33,11 +33,11 @@ export interface MonitorSummary {
   readonly targetedWhileBroken: readonly string[]
   /** The pods of Jobs and operators, and the bare pods, that were never ready. */
   readonly neverUp: readonly string[]
-  /** The workloads that are in a back-off because of the faults. */
+  /** @internal The workloads that are in a back-off because of the faults. */
   readonly backOffs?: readonly Aftereffect[]
-  /** The Jobs and bare pods that the faults have ended for good. */
+  /** @internal The Jobs and bare pods that the faults have ended for good. */
   readonly usedUp?: readonly Aftereffect[]
-  /** What happened to the pods of each workload, by the cluster's monotonic clock. */
+  /** @internal What happened to the pods of each workload, by the cluster's monotonic clock. */
   readonly logs?: readonly WorkloadLog[]
 }
 

@@ -60,7 +60,7 @@ export interface ExitReason {
   readonly injected?: boolean
   /** The class and source location of the failed assertion or programming error that crashed it; see base/programming-error.ts. */
   readonly programmingError?: string
-  /** The last message events before a crash. */
+  /** @internal The last message events before a crash. */
   readonly trace?: readonly TraceEvent[]
   /** The message that caused the crash, if known; see poison.ts. */
   readonly culprit?: Culprit

@@ -30,7 +30,10 @@ import { loadSystem } from '../study/user-actors/drivers/load.js'
 import type { CheckResult } from '../study/user-actors/model/protocol.js'
 import type { SystemDefinition } from '../study/user-actors/types.js'
 
+export type { Timer } from '../base/clock.js'
 export { CodedError } from '../base/errors.js'
+export type { Logger } from '../base/log.js'
+export type { Random } from '../base/random.js'
 export type { Crash, ExpectedCrash } from '../cluster/sim/crash-watch.js'
 export { defineSystem, supervisor, worker } from '../study/user-actors/definition.js'
 export type { CheckResult, Covered, ModelRun, Verdict } from '../study/user-actors/model/protocol.js'
@@ -39,7 +42,10 @@ export type {
   ActorContext,
   ActorRef,
   FaultBudget,
+  Handlers,
+  HandlersOf,
   Heal,
+  MessageOf,
   Properties,
   SequentialSpec,
   StableStorage,

@@ -7,7 +7,6 @@
  * ```
  */
 
-import type { RehearsalResult } from '../finders/manifests/rehearsal-spec.js'
 import '../base/platform/guard-unbundled.js'
 import { setMaxListeners } from 'node:events'
 import { availableParallelism } from 'node:os'
@@ -24,7 +23,7 @@ import { signal as abortSignal, anyArray, anyObject, anything, boolean, callback
 import type { ManifestSource } from '../cluster/config/manifest-source.js'
 import { type Exhausted, exhaust } from '../cluster/sim/exhaustive.js'
 import { type OwnScenario, ownScenario } from '../cluster/sim/own-scenario.js'
-import { directedPoints, executeRun, type RunSpec, type RunResult as Simulated } from '../cluster/sim/run.js'
+import { directedPoints, executeRun, type RunResult, type RunSpec } from '../cluster/sim/run.js'
 import { scenarioOf } from '../cluster/sim/scenarios/catalog.js'
 import type { Scenario } from '../cluster/sim/scenarios/scenario.js'
 import { seedAt } from '../cluster/sim/seeds.js'
@@ -36,11 +35,14 @@ import type { ManifestResult } from '../finders/manifests/types.js'
 import { check, checkSignal, positiveInteger } from '../study/user-actors/definition.js'
 import { loadScenario } from './tasks/drivers/scenario-file.js'
 
-export { sleep } from '../base/clock.js'
+export { type Clock, sleep, type Timer } from '../base/clock.js'
 export { CodedError } from '../base/errors.js'
-export type { Invariant } from '../faults/verdicts/invariants/invariant.js'
-export type { KubeObject } from '../kubernetes/api/meta/object.js'
-export type { Client } from '../kubernetes/client/client.js'
+export type { Logger } from '../base/log.js'
+export type { Random } from '../base/random.js'
+export type { ClusterState } from '../faults/verdicts/invariants/cluster-state.js'
+export type { Checker, Invariant } from '../faults/verdicts/invariants/invariant.js'
+export type { ApiObject, KubeObject } from '../kubernetes/api/meta/object.js'
+export type { Client, WriteOptions } from '../kubernetes/client/client.js'
 export {
   configMaps,
   cronJobs,
@@ -81,7 +83,7 @@ export type {
   PodTimeline,
   SourceLocation,
 } from '../finders/manifests/types.js'
-export type { CheckManifestsOptions, ManifestResult, ManifestSource }
+export type { CheckManifestsOptions, ManifestResult, ManifestSource, RunResult }
 
 /** A scenario object, the name of a built-in scenario, or the URL of a scenario module. Only a module runs on all cores. */
 export type AnyScenario = OwnScenario | string | URL
@@ -102,9 +104,6 @@ export interface SimOptions {
   /** Records which messages and faults the run exercised, in the result's `coverage`. */
   readonly coverage?: boolean
 }
-
-/** The result of one simulated run. */
-export interface RunResult extends Simulated, Pick<RehearsalResult, 'rehearsal'> {}
 
 export interface SimRun extends RunResult {
   /** Pass these options to simulate() to reproduce the run. */

@@ -7,7 +7,7 @@ import { join } from 'node:path'
 import t from 'tap'
 import { anchorOf } from '../site/anchors.js'
 import { mainTypesOn, types, typesOn, values } from './library/catalog.js'
-import { fileOf, isOwn, root } from './library/declarations.js'
+import { checker, fileOf, isOwn, root } from './library/declarations.js'
 import { markdownOfIndex, markdownOfPage, marker } from './library/markdown.js'
 import { pages } from './library/pages.js'
 
@@ -51,9 +51,33 @@ t.test('every type that a page names is defined once', async (t) => {
   )
 })
 
+t.test('every type with a section can be imported', async (t) => {
+  const leaked = [...types.values()].filter(({ exportedBy }) => exportedBy.length === 0)
+  t.strictSame(
+    leaked.map(({ name, symbol }) => `${name} of ${fileOf(symbol.declarations[0])}`),
+    [],
+    'export a type that users need; otherwise narrow the type that leads to it, or tag that field with @internal',
+  )
+})
+
+t.test('a large type is not written out again and again', async (t) => {
+  const places = new Map()
+  const visit = ({ type, nested, declaration }) => {
+    for (const object of nested.length > 5 ? type.objects : []) places.set(object, (places.get(object) ?? new Set()).add(declaration))
+    nested.forEach(visit)
+  }
+  for (const { members, alternatives = [] } of [...values, ...types.values()]) [...members, ...alternatives].forEach(visit)
+  const repeated = [...places].filter(([, fields]) => fields.size > 2)
+  t.strictSame(
+    repeated.map(([object]) => checker.typeToString(object)),
+    [],
+    'export it',
+  )
+})
+
 t.test('inherited and derived fields are listed with their types', async (t) => {
   t.match(sectionOf('cluster.md', 'ApplyOptions'), '| `timeoutMs?` | `number` | ')
-  t.match(sectionOf('cluster-options.md', 'ClusterOptions'), '| `backup?` | [`BackupOptions`](#backupoptions) | Writes periodic')
+  t.match(sectionOf('cluster-options.md', 'ClusterOptions'), /^\| `backup\?` \| `\{ .* \}` \| Writes periodic.*\n\| `backup\.\w+/m)
   t.match(sectionOf('simulator.md', 'ManyOptions'), '| `seed?` |')
   t.notMatch(sectionOf('simulator.md', 'ManyOptions'), '| `schedule?` |', 'an omitted field is left out')
   t.match(sectionOf('hunt.md', 'Functions'), '`): Promise<`[`HuntResult`](hunt-results.md#huntresult)`>`')

@@ -44,6 +44,7 @@ export interface RunSpec {
   readonly coverage?: boolean | undefined
 }
 
+/** The result of one simulated run. */
 export interface RunResult extends SimulationResult, RunAssessment {
   /** The scenario's name. */
   readonly scenario: string

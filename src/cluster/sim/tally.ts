@@ -20,9 +20,9 @@ export interface RunEnd {
 export interface RunAssessment extends Assessment {
   /** The part of `notChecked` that prevents a pass. */
   readonly unchecked?: readonly string[]
-  /** The part of `unchecked` about code outside the simulator's control. No other run of a search makes up for it. */
+  /** @internal The part of `unchecked` about code outside the simulator's control. No other run of a search makes up for it. */
   readonly escapes?: readonly string[]
-  /** Obligations that any run of a search can meet. The search adds up the measurements of those with the same `unmet`. */
+  /** @internal Obligations that any run of a search can meet. The search adds up the measurements of those with the same `unmet`. */
   readonly goals?: readonly Obligation[]
 }
 

@@ -7,7 +7,7 @@ import type { PodRef } from './references.js'
 import type { StepSchedule } from './schedule.js'
 
 /** Text with a unit, such as '250ms' or '1.5s'. Zero needs none. */
-type Duration = 0 | `${number}${string}`
+export type Duration = 0 | `${number}${string}`
 type OneOrMore<T> = T | readonly T[]
 
 type Defaulted =

@@ -31,7 +31,7 @@ export interface ApiRequest {
   readonly headers?: Readonly<Record<string, string>>
   /** The encoded body. */
   readonly body?: Uint8Array
-  /** Why an actor writes. HTTPS has no equivalent. */
+  /** @internal Why an actor writes. HTTPS has no equivalent. */
   readonly cause?: Cause
 }
 

@@ -36,7 +36,7 @@ interface ObjectOptions extends CallOptions {
   readonly subresource?: string
 }
 
-interface WriteOptions extends ObjectOptions {
+export interface WriteOptions extends ObjectOptions {
   /** Default: the server derives it from the User-Agent. */
   readonly fieldManager?: string
   /** Validates the request without storing anything. */

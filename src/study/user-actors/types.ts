@@ -19,9 +19,11 @@ export type Actor<Config = undefined, H extends object = Handlers> = (context: A
 type UntypedActor = Actor<never, Record<string, (message?: unknown) => unknown>>
 type MethodsOf<T> = T extends Handlers ? T : { [K in keyof T as T[K] extends Handler ? K : never]: Extract<T[K], Handler> }
 /** The message handlers of an actor: the methods of the object that it returns. */
-type HandlersOf<A extends Actor<never, object>> = Extract<MethodsOf<Awaited<ReturnType<A>>>, Handlers>
+export type HandlersOf<A extends Actor<never, object>> = Extract<MethodsOf<Awaited<ReturnType<A>>>, Handlers>
 /** The argument list for sending to a handler. The message is optional if the handler accepts `undefined`. */
-type MessageOf<F extends Handlers[string]> = undefined extends Parameters<F>[0] ? [message?: Parameters<F>[0]] : [message: Parameters<F>[0]]
+export type MessageOf<F extends Handlers[string]> = undefined extends Parameters<F>[0]
+  ? [message?: Parameters<F>[0]]
+  : [message: Parameters<F>[0]]
 
 /** Refers to an actor by name, across restarts. Messages and replies are copied. They are JSON values, Sets, Maps, Dates, BigInts or bytes. */
 export interface ActorRef<H extends Handlers> {

@@ -1,7 +1,6 @@
 /** Finds every type that an export leads to, and gives it a page and a title. */
-import { basename, dirname } from 'node:path'
 import ts from 'typescript'
-import { entryPoints, fileOf, proseOf } from './declarations.js'
+import { entryPoints, proseOf } from './declarations.js'
 import { type Definition, describeType, describeValue, type Member, typesNamedBy } from './definitions.js'
 import { type Page, pages } from './pages.js'
 
@@ -16,19 +15,6 @@ const listedElsewhere: Readonly<Record<string, string>> = {
   KubeSchedulerArguments: flags,
   KubeletArguments: flags,
   KubeProxyArguments: flags,
-}
-
-const internalNote =
-  "It is one of Troupe's [internals](../../architecture.md), which the built-in scenarios use. Its members are not listed."
-/** A scenario's context leads to these, and through them to most of the kernel. */
-const internals =
-  `Activity ActorRef Behaviour CauseHistory Components FaultHost Faults HostDiagnostics Metrics NodeControl OutsideTracer PodAccess Protocol
-  RaftInspector Resets Slowdown Supervisor SupervisorRequest Transport`.split(/\s+/)
-
-/** What a section says in place of the type's fields, if anything. */
-function substituteFor(name: string, entry: string): string | undefined {
-  if (entry === 'troupe') return listedElsewhere[name]
-  return entry === 'troupe/sim' && internals.includes(name) ? internalNote : undefined
 }
 
 /** An exported function, class or constant. A function has one member for each overload. */
@@ -59,7 +45,7 @@ function describeExport(symbol: ts.Symbol, name: string): Value {
 }
 
 export const values: readonly Value[] = [...new Map(entryPoints.flatMap(({ exports }) => [...exports]))]
-  .filter(([symbol]) => symbol.flags & ts.SymbolFlags.Value)
+  .filter(([symbol]) => entryPoints.some((entry) => entry.values.includes(symbol)))
   .map(([symbol, name]) => describeExport(symbol, name))
 
 export const types = new Map<ts.Symbol, NamedType>()
@@ -69,7 +55,7 @@ function addType(symbol: ts.Symbol, reachedFrom: string): void {
   const exporters = exportersOf(symbol)
   const entry = exporters[0]?.name ?? reachedFrom
   const name = exporters[0]?.exports.get(symbol) ?? symbol.name
-  const substitute = substituteFor(name, entry)
+  const substitute = entry === 'troupe' ? listedElsewhere[name] : undefined
   const definition = substitute ? { members: [] } : describeType(symbol)
   const prose = substitute ?? proseOf(symbol)
   types.set(symbol, { ...definition, symbol, name, prose, entry, exportedBy: exporters.map((one) => one.name) })
@@ -122,11 +108,3 @@ function placeTypes(): Map<NamedType, Page> {
 const placed = placeTypes()
 export const pageOf = (type: NamedType): Page => placed.get(type)
 export const typesOn = (page: Page): NamedType[] => [...types.values()].filter((type) => pageOf(type) === page)
-
-/** Where two types on a page have one name, one that is not exported gets its source folder too. */
-export function titleOf(type: NamedType): string {
-  const hasNamesake = typesOn(pageOf(type)).some((other) => other !== type && other.name === type.name)
-  return hasNamesake && type.exportedBy.length === 0
-    ? `${type.name} (${basename(dirname(fileOf(type.symbol.declarations[0])))})`
-    : type.name
-}

@@ -26,12 +26,18 @@ export interface EntryPoint {
   readonly name: string
   /** The name under which each symbol is exported. */
   readonly exports: ReadonlyMap<ts.Symbol, string>
+  /** The exports that exist at run time. A class can be exported as a type only. */
+  readonly values: readonly ts.Symbol[]
 }
 
 export const entryPoints: EntryPoint[] = sources.map(({ name, file }) => {
   const exported = checker.getExportsOfModule(checker.getSymbolAtLocation(program.getSourceFile(file)))
-  return { name, exports: new Map(exported.map((symbol) => [targetOf(symbol), symbol.name])) }
+  const atRunTime = exported.filter(({ declarations }) => !declarations.some(ts.isTypeOnlyExportDeclaration))
+  const values = atRunTime.map(targetOf).filter(({ flags }) => flags & ts.SymbolFlags.Value)
+  return { name, exports: new Map(exported.map((symbol) => [targetOf(symbol), symbol.name])), values }
 })
+
+export const isImportable = (symbol: ts.Symbol): boolean => entryPoints.some(({ exports }) => exports.has(symbol))
 
 export const fileOf = (node: ts.Node): string => relative(root, node.getSourceFile().fileName).replaceAll('\\', '/')
 
@@ -40,9 +46,7 @@ export const isOwn = (node: ts.Node): boolean => /^src\/(?!kubernetes\/api\/(typ
 
 /** The doc comment as Markdown. */
 export function proseOf(documented: ts.Symbol | ts.Signature): string {
-  const deprecated = documented.getJsDocTags(checker).find(({ name }) => name === 'deprecated')
-  const comment = ts.displayPartsToString(documented.getDocumentationComment(checker))
-  return markdownOf(deprecated ? `${comment} **Deprecated.** ${ts.displayPartsToString(deprecated.text)}` : comment)
+  return markdownOf(ts.displayPartsToString(documented.getDocumentationComment(checker)))
 }
 
 /** Joins wrapped lines, links the manual's pages, and escapes what would be read as HTML or emphasis. Code stays as it is. */

@@ -1,6 +1,7 @@
 /** Describes one export or type as data: its signatures, or its fields with the inherited ones included. */
 import ts from 'typescript'
-import { checker, fileOf, isOwn, markdownOf, proseOf } from './declarations.js'
+import { checker, isImportable, isOwn, markdownOf, proseOf } from './declarations.js'
+import { hasOwnFields, isComputed, sortedFields } from './fields.js'
 import { signatureSyntaxOf, syntaxOf, type TypeText, typeText } from './type-text.js'
 
 /** A field, a constant, or one signature of a function. */
@@ -24,7 +25,27 @@ export interface Definition {
   readonly members: readonly Member[]
 }
 
-const nestedIn = ({ objects }: TypeText): Member[] => objects.flatMap((node) => membersOf(checker.getTypeFromTypeNode(node)))
+/** The objects whose fields are being listed, each inside the one before it. */
+const enclosing = new Set<ts.Type>()
+
+function nestedIn({ objects }: TypeText): Member[] {
+  return objects.flatMap((object) => {
+    if (enclosing.has(object)) throw new Error(`${checker.typeToString(object)} contains itself, so an entry point must export it`)
+    enclosing.add(object)
+    const members = membersOf(object)
+    enclosing.delete(object)
+    return members
+  })
+}
+
+/** A member also has what the comments of the types that are written out in it add. */
+const withNotes = (prose: string, { notes }: TypeText): string => [prose, ...new Set(notes)].join(' ').trim()
+
+/** An inherited field's own fields are listed only in the base type, if that has a section. */
+function isListedInBase({ declaration }: Member, type: ts.Type): boolean {
+  const owner = declaration?.parent?.symbol
+  return owner !== undefined && owner !== type.symbol && isImportable(owner)
+}
 
 function callOf(name: string, signature: ts.Signature, prose: string): Member {
   const { declaration } = signature
@@ -35,7 +56,7 @@ function callOf(name: string, signature: ts.Signature, prose: string): Member {
   const type = typeText(
     isAsWritten ? ts.factory.createCallSignature(declaration.typeParameters, declaration.parameters, result) : signatureSyntaxOf(signature),
   )
-  return { name, isCall: true, type, prose, nested: nestedIn(type), declaration }
+  return { name, isCall: true, type, prose: withNotes(prose, type), nested: nestedIn(type), declaration }
 }
 
 /** One member for a field or a constant, and one for each overload of a function. */
@@ -52,23 +73,7 @@ export function describeValue(symbol: ts.Symbol, bareName = checker.symbolToStri
     return signatures.map((one) => callOf(name, one, proseOf(one) || prose))
   const isAsWritten = declaration?.type && checker.getTypeFromTypeNode(declaration.type).getNonNullableType() === present
   const type = typeText(isAsWritten ? declaration.type : syntaxOf(actual), isOptional)
-  return [{ name, isCall: false, type, prose, nested: nestedIn(type), declaration }]
-}
-
-function isPublic({ declarations: [declaration] = [], name }: ts.Symbol): boolean {
-  if (!declaration) return true
-  const isHidden = name.startsWith('#') || ts.getCombinedModifierFlags(declaration) & ts.ModifierFlags.NonPublicAccessibilityModifier
-  return !isHidden && !declaration.getSourceFile().isDeclarationFile
-}
-
-/** The type's own fields first, then the others as their sources list them. The checker's order is arbitrary after Pick and Omit. */
-function sortedFields(type: ts.Type): ts.Symbol[] {
-  const keyOf = ({ declarations: [node] = [], name }: ts.Symbol): string =>
-    node ? `${type.symbol?.declarations?.includes(node.parent) ? 0 : 1} ${fileOf(node)} ${node.pos}` : name
-  return type
-    .getProperties()
-    .filter(isPublic)
-    .sort((a, b) => keyOf(a).localeCompare(keyOf(b), 'en', { numeric: true }))
+  return [{ name, isCall: false, type, prose: withNotes(prose, type), nested: nestedIn(type), declaration }]
 }
 
 function membersOf(type: ts.Type): Member[] {
@@ -81,14 +86,10 @@ function membersOf(type: ts.Type): Member[] {
     prose: 'Any other field.',
     nested: [],
   }))
-  return [...calls, ...fields.flatMap((field) => describeValue(field)), ...others]
-}
-
-function hasOwnFields(type: ts.Type): boolean {
-  const isObject = (type.isIntersection() ? type.types : [type]).every(
-    ({ flags }) => flags & (ts.TypeFlags.Object | ts.TypeFlags.NonPrimitive),
-  )
-  return isObject && type.getProperties().some(({ declarations }) => declarations?.some(isOwn))
+  const named = fields
+    .flatMap((field) => describeValue(field))
+    .map((member) => (isListedInBase(member, type) ? { ...member, nested: [] } : member))
+  return [...calls, ...named, ...others]
 }
 
 /** TypeScript attaches no doc comment to an alternative, so it is read from the text in front of the `|`. */
@@ -97,7 +98,8 @@ function alternativesOf(union: ts.UnionTypeNode): Member[] {
     const before = union.getSourceFile().text.slice(union.types[index - 1]?.end ?? union.pos, node.getStart())
     const comment = /\/\*\*(.*?)\*\//s.exec(before)?.[1] ?? ''
     const type = typeText(node)
-    const prose = markdownOf(comment.replace(/\s*\n\s*\*? ?/g, ' '))
+    const named = ts.isTypeReferenceNode(node) && type.objects[0]?.symbol
+    const prose = named ? proseOf(named) : markdownOf(comment.replace(/\s*\n\s*\*? ?/g, ' '))
     return { name: '', isCall: false, type, prose, nested: nestedIn(type) }
   })
 }
@@ -106,9 +108,6 @@ function builtInBasesOf(type: ts.Type): TypeText[] {
   const isBuiltIn = ({ symbol }: ts.Type): boolean => Boolean(symbol?.flags & ts.SymbolFlags.Interface) && !symbol.declarations.some(isOwn)
   return (type.getBaseTypes() ?? []).flatMap((base) => (isBuiltIn(base) ? [typeText(syntaxOf(base))] : builtInBasesOf(base)))
 }
-
-const isComputed = (node: ts.Node): boolean =>
-  ts.isConditionalTypeNode(node) || node.typeName?.text === 'ReturnType' || Boolean(node.forEachChild(isComputed))
 
 export function describeType(symbol: ts.Symbol): Definition {
   const type = checker.getDeclaredTypeOfSymbol(symbol)
@@ -122,7 +121,8 @@ export function describeType(symbol: ts.Symbol): Definition {
   const parts = ts.isIntersectionTypeNode(written)
     ? written.types.map((part) => (ts.isParenthesizedTypeNode(part) ? part.type : part))
     : [written]
-  const union = parts.find((part) => ts.isUnionTypeNode(part) && /\/\*\*|{\s/.test(part.getFullText()))
+  const isListed = (part: ts.TypeNode): boolean => /\/\*\*|{\s/.test(part.getFullText()) || typeText(part).objects.length > 1
+  const union = parts.find((part) => ts.isUnionTypeNode(part) && isListed(part))
   if (union) {
     const common = parts.filter((part) => part !== union).flatMap((part) => membersOf(checker.getTypeFromTypeNode(part)))
     return { alternatives: alternativesOf(union), members: common }

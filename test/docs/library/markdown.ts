@@ -1,13 +1,16 @@
 /** Lays out the pages of the library reference and their index. */
 import { anchorOf } from '../../site/anchors.js'
-import { mainTypesOn, type NamedType, pageOf, titleOf, types, typesOn, type Value, valuesOn } from './catalog.js'
+import { mainTypesOn, type NamedType, pageOf, types, typesOn, type Value, valuesOn } from './catalog.js'
 import type { Member } from './definitions.js'
 import { type Page, pages } from './pages.js'
 import type { TypeText } from './type-text.js'
 
 const conventions = `Each page starts with an example, and the rest is generated from the package's types. A name that ends in \`?\` is optional. Each type lists
-its inherited fields too, and \`readonly\` is left out. A type without a link is a type parameter, or belongs to JavaScript, Node or the
-Kubernetes API. Errors have [stable codes](errors.md). If you are new to the library, start with the [guide](../guides/embed.md).`
+its inherited fields too, and \`readonly\` is left out. You can import every type that has a section. Other objects are shown as
+\`{ a, b? }\`, with their fields below them or in the base type. A type without a link is a type parameter, or belongs to JavaScript, Node or
+the Kubernetes API.
+
+Errors have [stable codes](errors.md). If you are new to the library, start with the [guide](../guides/embed.md).`
 
 const code = (text: string): string => (text.includes('`') ? `\`\` ${text} \`\`` : `\`${text}\``)
 const oneLine = (prose: string): string => prose.replace(/```\w*\n(.*?)\n```/gs, '`$1`').replace(/\s*\n\s*/g, ' ')
@@ -16,7 +19,7 @@ const table = (heads: readonly string[], rows: readonly string[][]): string =>
   rows.length > 0 ? [row(heads), `|${'---|'.repeat(heads.length)}`, ...rows.map(row)].join('\n') : ''
 
 const linkTo = (type: NamedType, from: Page): string =>
-  `[${code(type.name)}](${pageOf(type) === from ? '' : pageOf(type).file}#${anchorOf(titleOf(type))})`
+  `[${code(type.name)}](${pageOf(type) === from ? '' : pageOf(type).file}#${anchorOf(type.name)})`
 
 /** Code spans with links between them. Spaces stay outside the spans, where Markdown keeps them. */
 function linked({ parts }: TypeText, page: Page, prefix = ''): string {
@@ -66,7 +69,7 @@ function typeSection(type: NamedType, level: '##' | '###'): string[] {
     exportedBy.length > 0 && `Import it from ${exportedBy.map(code).join(' or ')}.`,
   ]
   return [
-    `${level} ${titleOf(type)}`,
+    `${level} ${type.name}`,
     prose,
     facts.filter(Boolean).join(' '),
     alias && `Type: ${linked(alias, page)}`,
@@ -96,7 +99,7 @@ export function markdownOfPage(page: Page, introduction: string): string {
   const main = mainTypesOn(page)
   const others = typesOn(page)
     .filter((type) => !main.includes(type))
-    .sort((a, b) => titleOf(a).localeCompare(titleOf(b), 'en'))
+    .sort((a, b) => a.name.localeCompare(b.name, 'en'))
   const sections = ['Options', 'Results and other types'].flatMap((heading) => {
     const listed = others.filter((type) => headingOf(type) === heading)
     return listed.length > 0 ? [`## ${heading}`, ...listed.flatMap((type) => typeSection(type, '###'))] : []

@@ -24,9 +24,9 @@ const resources = `configMaps, cronJobs, daemonSets, deployments, endpointSlices
 
 const groups = {
   Clusters: [
-    page('cluster', 'troupe', 'createCluster, new CodedError, Cluster, ClusterErrorCode, ResetDifference'),
+    page('cluster', 'troupe', 'createCluster, new CodedError, Cluster, ClusterErrorCode, ResetDifference, BusyActor'),
     page('cluster-options', 'troupe', 'ClusterOptions'),
-    page('client', 'troupe', 'ClusterClient'),
+    page('client', 'troupe', 'ClusterClient, Unstructured'),
     page('clock', 'troupe', 'ClusterClock'),
     page('nodes', 'troupe troupe/join', 'joinCluster, leaveCluster, ClusterNodes, ClusterCloud, ClusterTokens, JoinedNode'),
     page('pods', 'troupe', 'ClusterPods'),
@@ -50,8 +50,8 @@ const groups = {
   'Finding bugs': [
     page('chaos', 'troupe', 'ClusterChaos, InjectedFault, ClusterMonitor'),
     page('chaos-plans', 'troupe', 'PlanInput, Plan, FaultType, PodSelector'),
-    page('chaos-results', 'troupe', 'ChaosResult'),
-    page('chaos-search', 'troupe', 'searchChaos, mergeChaosSearches, ChaosSearchOptions, ChaosSearchResult, SearchScope, SearchPlans'),
+    page('chaos-results', 'troupe', 'ChaosResult, Assessment'),
+    page('chaos-search', 'troupe', 'searchChaos, mergeChaosSearches, ChaosSearchOptions, ChaosSearchResult'),
     page('hunt', 'troupe/hunt', 'hunt, mergeHunts, textReport, htmlReport, junitReport, HuntOptions'),
     page('hunt-results', 'troupe/hunt', 'HuntResult, Finding'),
     page('hunt-points', 'troupe/hunt', 'HuntPlan, Point, PointResult'),
@@ -59,7 +59,7 @@ const groups = {
     page('simulator', 'troupe/sim', 'simulate, sweep, directed, exhaustive, SimOptions, SimRun, RunResult'),
     page('scenario', 'troupe/sim', 'OwnScenario, ScenarioContext, Invariant'),
     page('controller', 'troupe/sim', `resourceType, ${resources}, OwnController, Client, CachedReader`),
-    page('scenario-context', 'troupe/sim', 'sleep, Context, FaultTarget'),
+    page('scenario-context', 'troupe/sim', 'sleep, Clock, Random, Logger'),
   ],
   'Your own actors': [
     page('actors', 'troupe/actors', 'worker, supervisor, ActorContext, ActorRef, StableStorage'),

@@ -1,12 +1,18 @@
-/** Prints a type on one line, and keeps the symbols of the types that it names so that they can become links. */
+/**
+ * Prints a type on one line. It keeps the symbols of the types that it names, so that they can become links. A user has no use for the name
+ * of a type that cannot be imported, so such a type is written out in place if it is plain data.
+ */
 import ts from 'typescript'
-import { checker, isOwn, proseOf, targetOf } from './declarations.js'
+import { checker, isImportable, isOwn, proseOf, targetOf } from './declarations.js'
+import { hasOwnFields, isComputed, sortedFields } from './fields.js'
 
 export interface TypeText {
   /** Code, and the package's own types between it. */
   readonly parts: readonly (string | ts.Symbol)[]
-  /** Inline object types with doc comments. `parts` has only the names of their fields. */
-  readonly objects: readonly ts.TypeLiteralNode[]
+  /** Inline object types with doc comments, and objects that are written out. `parts` has only the names of their fields. */
+  readonly objects: readonly ts.Type[]
+  /** The comments of the types that are written out, without their first sentence, which says what the field's comment says. */
+  readonly notes: readonly string[]
 }
 
 const { factory, NodeBuilderFlags, SyntaxKind } = ts
@@ -58,23 +64,56 @@ function symbolNamedBy(node: ts.TypeReferenceNode | ts.ImportTypeNode): ts.Symbo
   return targetOf(found)
 }
 
+/** Nested unions would be printed in parentheses. */
+const unionOf = (types: readonly ts.TypeNode[]): ts.TypeNode =>
+  factory.createUnionTypeNode(types.flatMap((type) => (ts.isUnionTypeNode(type) ? type.types : type)))
+
 /** `readonly` is left out, and so is the `undefined` of something optional. */
 export function typeText(type: ts.Node, isOptional = false): TypeText {
   const symbols: ts.Symbol[] = []
-  const objects: ts.TypeLiteralNode[] = []
+  const objects: ts.Type[] = []
+  const notes: string[] = []
+  /** The arguments of the generic aliases that are written out, by type parameter. */
+  const typeArguments = new Map<ts.Symbol, ts.Node>()
 
   function reference(node: ts.TypeReferenceNode | ts.ImportTypeNode): ts.Node {
     const symbol = symbolNamedBy(node)
     if (symbol.name === 'Readonly') return simplify(node.typeArguments[0])
-    const isLinked = !(symbol.flags & ts.SymbolFlags.TypeParameter) && symbol.declarations.every(isOwn)
-    return factory.createTypeReferenceNode(isLinked ? `@@${symbols.push(symbol) - 1}@@` : symbol.name, node.typeArguments?.map(simplify))
+    if (typeArguments.has(symbol)) return typeArguments.get(symbol)
+    const isNamed = !(symbol.flags & ts.SymbolFlags.TypeParameter) && symbol.declarations.every(isOwn)
+    const written = isNamed && !isImportable(symbol) && writeOut(node, symbol)
+    if (!written)
+      return factory.createTypeReferenceNode(isNamed ? `@@${symbols.push(symbol) - 1}@@` : symbol.name, node.typeArguments?.map(simplify))
+    const note = /\.\s+(\S.*)/s.exec(proseOf(symbol))?.[1]
+    if (note) notes.push(note)
+    return written
+  }
+
+  /** Returns undefined for a type that needs a section: one that has methods or commented alternatives, or that is computed. */
+  function writeOut(node: ts.TypeReferenceNode | ts.ImportTypeNode, symbol: ts.Symbol): ts.Node | undefined {
+    const alias = symbol.declarations.find(ts.isTypeAliasDeclaration)
+    if (alias && ts.isUnionTypeNode(alias.type) && alias.type.getFullText().includes('/**')) return undefined
+    const type = isInSource(node) ? checker.getTypeFromTypeNode(node) : checker.getDeclaredTypeOfSymbol(symbol)
+    const isGenericAlias = alias?.typeParameters && !isComputed(alias.type)
+    if (!isGenericAlias && hasOwnFields(type)) return fieldNamesOf(type)
+    if (!alias || isComputed(alias.type)) return undefined
+    for (const [i, argument] of (node.typeArguments ?? []).entries()) typeArguments.set(alias.typeParameters[i].symbol, simplify(argument))
+    return simplify(alias.type)
+  }
+
+  function fieldNamesOf(object: ts.Type): ts.Node | undefined {
+    const fields = sortedFields(object)
+    if (fields.some(({ flags }) => flags & ts.SymbolFlags.Method)) return undefined
+    if (!objects.includes(object)) objects.push(object)
+    const names = fields.map(({ name, flags }) => (flags & ts.SymbolFlags.Optional ? `${name}?` : name))
+    return factory.createTypeReferenceNode(`{ ${names.join(', ')} }`)
   }
 
   function union(node: ts.UnionTypeNode): ts.Node {
     const hidesUndefined = node === type ? isOptional : node.parent?.questionToken
     const types = node.types.filter(({ kind }) => !hidesUndefined || kind !== SyntaxKind.UndefinedKeyword)
     if (types.length === 1) return simplify(types[0])
-    return factory.createUnionTypeNode((isInSource(node) ? types : sortedLiterals(types)).map(simplify))
+    return unionOf((isInSource(node) ? types : sortedLiterals(types)).map(simplify))
   }
 
   function parameter({ dotDotDotToken, name, questionToken, initializer, type }: ts.ParameterDeclaration): ts.Node {
@@ -92,12 +131,12 @@ export function typeText(type: ts.Node, isOptional = false): TypeText {
     // The printer puts back the parentheses that are needed.
     if (ts.isParenthesizedTypeNode(node)) return simplify(node.type)
     const result = isInSource(node) && isLookup(node) && resultOf(node)
-    if (result) return ts.isUnionTypeNode(result) ? factory.createUnionTypeNode(result.types.map(simplify)) : simplify(result)
+    if (result) return ts.isUnionTypeNode(result) ? unionOf(result.types.map(simplify)) : simplify(result)
     if (ts.isTypeReferenceNode(node) || ts.isImportTypeNode(node)) return reference(node)
     if (ts.isUnionTypeNode(node)) return union(node)
     if (ts.isParameter(node)) return parameter(node)
     if (ts.isTypeLiteralNode(node) && isInSource(node) && checker.getTypeFromTypeNode(node).getProperties().some(proseOf)) {
-      objects.push(node)
+      objects.push(checker.getTypeFromTypeNode(node))
       const names = node.members.map(({ name, questionToken }) => (name?.getText() ?? '...') + (questionToken ? '?' : ''))
       return factory.createTypeReferenceNode(`{ ${names.join(', ')} }`)
     }
@@ -109,5 +148,5 @@ export function typeText(type: ts.Node, isOptional = false): TypeText {
     .replace(/\s+/g, ' ')
     .replace(/;(?= }|$)|(?<=\[) | (?=\])/g, '')
   const parts = text.split('@@').map((part, index) => (index % 2 === 0 ? part : symbols[Number(part)]))
-  return { parts: parts.filter(Boolean), objects }
+  return { parts: parts.filter(Boolean), objects, notes }
 }

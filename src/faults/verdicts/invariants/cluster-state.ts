@@ -84,7 +84,7 @@ export class ClusterState {
     return this.#gone.get(uid)
   }
 
-  /** Applies an event, and returns the object's previous version. */
+  /** @internal Applies an event, and returns the object's previous version. */
   apply(event: Observed): KubeObject | undefined {
     this.timeMs = Math.max(this.timeMs, event.timeMs)
     if (this.calmSinceMs === Number.NEGATIVE_INFINITY) this.calmSinceMs = event.timeMs

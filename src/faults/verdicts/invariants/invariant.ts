@@ -24,7 +24,7 @@ export interface Finding {
   readonly message: string
 }
 
-interface Checker {
+export interface Checker {
   /** Called for each change. `cluster` already includes it. */
   observe?(change: ObjectChange, cluster: ClusterState): readonly Finding[] | undefined
   /** Called after every event of any kind. */

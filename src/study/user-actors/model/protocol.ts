@@ -141,17 +141,17 @@ export interface ModelRun {
   readonly actors: readonly ActorView[]
   /** The messages that were sent but not yet delivered. */
   readonly inFlight: readonly MessageView[]
-  /** The message between actors that the last step delivered, dropped or duplicated. */
+  /** @internal The message between actors that the last step delivered, dropped or duplicated. */
   readonly lastMessage?: MessageView
-  /** The casts between actors that the last step sent, and that a partition or the scenario's `drop()` lost at once. */
+  /** @internal The casts between actors that the last step sent, and that a partition or the scenario's `drop()` lost at once. */
   readonly lost?: readonly MessageView[]
-  /** The links between actors that a partition cuts. */
+  /** @internal The links between actors that a partition cuts. */
   readonly cuts?: readonly (readonly [from: string, to: string])[]
-  /** The faults that may still be chosen. */
+  /** @internal The faults that may still be chosen. */
   readonly budget: Budget
-  /** What can happen next. The first is the default. Empty when the run is over. */
+  /** @internal What can happen next. The first is the default. Empty when the run is over. */
   readonly choices: readonly ChoiceView[]
-  /** Crashes in the middle of the last step, such as between a store and a send. Each id replaces the last id of the schedule. */
+  /** @internal Crashes in the middle of the last step, such as between a store and a send. Each id replaces the last id of the schedule. */
   readonly interruptions: readonly ChoiceView[]
   /** Set when the run is over. */
   readonly verdict?: Verdict
@@ -159,7 +159,7 @@ export interface ModelRun {
   readonly explanation?: Explanation
   /** What the scenario returned. */
   readonly value?: unknown
-  /** The run's trace, for the viewer. */
+  /** @internal The run's trace, for the viewer. */
   readonly trace: TraceFile
 }
 
