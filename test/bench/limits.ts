@@ -1,4 +1,4 @@
-/** Measures how long a command takes to refuse an input that exceeds a limit, including the start of its process. The goal is 2 s. */
+/** Measures how long a command takes to refuse an input that exceeds a limit, including the start of its process. */
 import { spawnSync } from 'node:child_process'
 import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
@@ -66,7 +66,12 @@ const cases = [
   ['a Workflow of 50,000 nodes', 'chaos run in', /1000 nodes/, () => workflow(50_000)],
   ['a workload of 10,000 steps', 'hunt --workload in -- true', /1000 steps/, () => items(10_000, { apply: object() })],
   ['a sample of 60,000 objects', 'hunt --sample in -- true', /100 objects/, () => documents(60_000)],
-  ['a kind file of 100,000 nodes', 'up --config in', /2000 nodes/, () => `kind: Cluster\nnodes:\n${items(100_000, { role: 'worker' })}`],
+  [
+    'a kind file of 100,000 nodes',
+    'up --config in',
+    /2000 nodes/,
+    () => `apiVersion: kind.x-k8s.io/v1alpha4\nkind: Cluster\nnodes:\n${items(100_000, { role: 'worker' })}`,
+  ],
 ]
 
 for (const [what, command, expected, make] of cases) {

@@ -4,7 +4,7 @@
  */
 
 import { CodedError } from '../../base/errors.js'
-import { parseYamlDocuments, YamlError } from '../../kubernetes/api/codec/yaml.js'
+import { eachDocument, YamlError } from '../../kubernetes/api/codec/yaml.js'
 import { actorGlobs, type Fault, faultCatalog } from '../catalog.js'
 import { isChaosMesh, planOfChaosMesh } from '../mesh/chaos-mesh.js'
 import { checkWrittenResources } from '../mesh/mistakes.js'
@@ -25,11 +25,14 @@ const notOverADay = { min: 0, max: dayMs }
 
 /** Parses YAML that holds one plan, or any number of Chaos Mesh resources. Throws code 'InvalidPlan'. */
 export function parsePlanText(text: string): Plan {
-  let documents: unknown[]
+  const documents: unknown[] = []
   try {
-    const parsed = parseYamlDocuments(text, 'specification')
-    for (const { strict } of parsed) if (strict[0]) throw new CodedError('InvalidPlan', `Cannot read the plan: ${strict[0]}`)
-    documents = parsed.map(({ value }) => value)
+    for (const { value, strict } of eachDocument(text, 'specification')) {
+      if (strict[0]) throw new CodedError('InvalidPlan', `Cannot read the plan: ${strict[0]}`)
+      documents.push(value)
+      // The file is refused below, so the rest need not be parsed.
+      if (documents.length > 1 && !isChaosMesh(value)) break
+    }
   } catch (error) {
     if (error instanceof YamlError) throw new CodedError('InvalidPlan', `Cannot read the plan: ${error.message}`)
     throw error

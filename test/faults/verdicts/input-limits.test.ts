@@ -30,6 +30,7 @@ t.test('a file that may have one document is not read past the second', async (t
   const text = `a: 1\n---\nb: 2\n---\nc: 3${broken}`
   await t.rejects(readDocument(fileOf(t, text)), /expected one YAML document/)
   await t.rejects(readConfig(fileOf(t, text), {}), /several YAML documents/)
+  t.throws(() => parsePlanText(text), /either one plan or/)
 })
 
 t.test('workloads, plans and configuration files are refused above their limits', async (t) => {
