@@ -1,6 +1,6 @@
 /**
- * The faults that the simulator can inject. `before` runs ahead of the plan, and `felt` while the fault is active; it returns whether the
- * victim noticed. In the idle run nothing calls `felt`, and the actors in `stopped` are down.
+ * The faults that the simulator can inject. `before` runs ahead of the plan. `isNoticed` runs while the fault is active, and returns
+ * whether the victim noticed it. In the idle run nothing calls `isNoticed`, and the actors in `stopped` are down.
  */
 import { mine, path } from '../sim-support.js'
 
@@ -10,7 +10,7 @@ const restarts = (actor, times, fault = {}) => ({
   fault: { actors: actor, ...fault },
   stopped: [actor],
   before: (tools) => incarnationOf(tools, actor),
-  async felt(tools, first) {
+  async isNoticed(tools, first) {
     await tools.create('restarts')
     await tools.pause(7_000)
     return incarnationOf(tools, actor) >= first + times
@@ -18,16 +18,16 @@ const restarts = (actor, times, fault = {}) => ({
 })
 
 /** The witnesses are two actors that do nothing unless they are called. */
-const onWitness = (fault, felt) => ({ fault: { actors: 'witness-a', ...fault }, felt })
+const onWitness = (fault, isNoticed) => ({ fault: { actors: 'witness-a', ...fault }, isNoticed })
 const onLink = (fault, isAffected) => ({
   fault: { from: 'witness-a', to: 'witness-b', ...fault },
-  felt: async ({ relay }) => isAffected(await relay()),
+  isNoticed: async ({ relay }) => isAffected(await relay()),
 })
-const onRequests = (fault, felt) => ({ fault: { requests: mine, ...fault }, felt })
+const onRequests = (fault, isNoticed) => ({ fault: { requests: mine, ...fault }, isNoticed })
 const onWatch = (fault, isAffected) => ({
   fault: { requests: mine, ...fault },
   before: ({ watch }) => watch('timeoutSeconds=8&allowWatchBookmarks=true'),
-  async felt({ create, pause }, open) {
+  async isNoticed({ create, pause }, open) {
     const { object } = await create('watched')
     await pause(1_000)
     return isAffected({ ...open, hasEvent: open.seen.includes(`ADDED ${object.metadata.name}`) })
@@ -40,7 +40,7 @@ const hidesEvent = (fault) => ({ ...onWatch(fault, ({ hasEvent, ended }) => !has
 const losesAppends = {
   fault: { actors: 'store-1' },
   stopped: ['store-1'],
-  async felt({ sim, create, pause }) {
+  async isNoticed({ sim, create, pause }) {
     const lastIndex = async () => (await sim.context.actor('store-1').call('status', {})).lastIndex
     for (let i = 0; i < 3; i++) await create('appended')
     await pause(200)
@@ -73,7 +73,7 @@ export const actorRows = {
   drop: onLink({ probability: 1 }, (received) => received.length === 0),
   duplicate: onLink({ probability: 1 }, (received) => received.length === 20),
   clog: onLink({}, (received) => received.length === 0),
-  partition: { fault: { a: 'witness-a', b: 'witness-b' }, felt: async ({ relay }) => (await relay()).length === 0 },
+  partition: { fault: { a: 'witness-a', b: 'witness-b' }, isNoticed: async ({ relay }) => (await relay()).length === 0 },
 
   'api-error': onRequests({ code: 500 }, async ({ create }) => (await create('refused')).status === 500),
   'api-latency': onRequests({ delayMs: 500 }, async ({ create }) => (await create('late')).ms >= 500),
@@ -101,7 +101,7 @@ export const actorRows = {
   'disk-slow': {
     fault: { actors: ['store-1', 'store-2'], delayMs: 100 },
     idleFault: { actors: 'store-1', delayMs: 100, calls: 'read' },
-    felt: async ({ create }) => (await create('slow')).ms >= 100,
+    isNoticed: async ({ create }) => (await create('slow')).ms >= 100,
   },
 
   'clock-skew': onWitness({ offsetMs: -60_000 }, async ({ aheadMs }) => (await aheadMs()) < -59_000),
@@ -116,12 +116,13 @@ export const actorRows = {
     fault: { selector: { namespaces: ['default'] } },
     before: ({ send }) =>
       send('POST', '/api/v1/namespaces/default/pods', { metadata: { name: 'victim' }, spec: { containers: [{ name: 'a', image: 'a' }] } }),
-    felt: async ({ send }, { status }) => status === 201 && (await send('GET', '/api/v1/namespaces/default/pods/victim')).status === 404,
+    isNoticed: async ({ send }, { status }) =>
+      status === 201 && (await send('GET', '/api/v1/namespaces/default/pods/victim')).status === 404,
   },
   'node-partition': {
     fault: { nodes: 'node-1' },
     stopped: ['kubelet-node-1', 'proxy-node-1'],
-    async felt({ send, pause }) {
+    async isNoticed({ send, pause }) {
       const lease = async () => String((await send('GET', '/apis/coordination.k8s.io/v1/namespaces/kube-node-lease/leases/node-1')).body)
       const first = await lease()
       await pause(11_000)

@@ -43,31 +43,43 @@ async function withWitnesses(sim) {
   }
 }
 
-async function run(own, fault, duration, moment, action) {
+/** Runs a plan with one fault. `action` starts at the plan's event `actAt`, and its result is returned as `actionResult`. */
+async function runFault(testbed, { fault, durationMs, actAt, action }) {
   let acting: unknown
-  const onEvent = ({ type }) => type === moment && (acting = action())
-  const plan = parsePlan({ name: fault.type, duration, steps: [{ name: 's', fault }] })
-  const { outcome, verdict, steps, checked } = await runPlan(own.target, plan, { workload: false, onEvent })
-  return { outcome, reasons: verdict.reasons, hits: steps[0].hits, checked, felt: await acting }
+  const onEvent = ({ type }) => {
+    if (type === actAt) acting = action()
+  }
+  const plan = parsePlan({ name: fault.type, duration: durationMs, steps: [{ name: 's', fault }] })
+  const { outcome, verdict, steps, checked } = await runPlan(testbed.target, plan, { workload: false, onEvent })
+  return { outcome, reasons: verdict.reasons, hits: steps[0].hits, checked, actionResult: await acting }
 }
 
-async function runRow(own, type) {
-  const { fault, idleFault = fault, stopped = [], before, felt, alsoWhenIdle, forMs = 8_000 } = actorRows[type]
+/** Injects the fault while it has nothing to act on, and then while the row's `isNoticed` gives it something. */
+async function runRow(testbed, type) {
+  const { fault, idleFault = fault, stopped = [], before, isNoticed, alsoWhenIdle, forMs = 8_000 } = actorRows[type]
+  const { supervisor } = testbed.sim
   const prepare = async () => {
-    const state = await before?.(own)
-    await own.pause(100)
-    return state
+    const prepared = await before?.(testbed)
+    await testbed.pause(100)
+    return prepared
   }
-  for (const name of stopped) await own.sim.supervisor.stopChild(name)
+
+  for (const name of stopped) await supervisor.stopChild(name)
   if (alsoWhenIdle) await prepare()
-  await own.pause(1_000)
-  const idle = await run(own, { type, ...idleFault }, 1_000, 'healed', () =>
-    Promise.all(stopped.map((name) => own.sim.supervisor.restart(name))),
-  )
-  await own.pause(1_000)
-  const state = await prepare()
-  const busy = await run(own, { type, ...fault }, forMs, 'injected', () => felt(own, state))
-  return { idle, busy }
+  await testbed.pause(1_000)
+  const restartStopped = () => Promise.all(stopped.map((name) => supervisor.restart(name)))
+  const idle = await runFault(testbed, { fault: { type, ...idleFault }, durationMs: 1_000, actAt: 'healed', action: restartStopped })
+
+  await testbed.pause(1_000)
+  const prepared = await prepare()
+  const probeVictim = () => isNoticed(testbed, prepared)
+  const { actionResult: wasNoticed, ...busy } = await runFault(testbed, {
+    fault: { type, ...fault },
+    durationMs: forMs,
+    actAt: 'injected',
+    action: probeVictim,
+  })
+  return { idle, busy: { ...busy, wasNoticed } }
 }
 
 // operations.test.ts measures the hits of operations.
@@ -86,9 +98,9 @@ const groups = [
 for (const group of groups)
   t.test(group.join(', '), async (t) => {
     const results = await runScenario('effects', async (sim) => {
-      const own = await withWitnesses(sim)
+      const testbed = await withWitnesses(sim)
       const found = {}
-      for (const type of group) found[type] = await runRow(own, type)
+      for (const type of group) found[type] = await runRow(testbed, type)
       return found
     })
     for (const type of group) {
@@ -96,7 +108,7 @@ for (const group of groups)
       t.hasStrict(idle, { outcome: 'inconclusive', reasons: ['step "s" never took effect'], hits: 0 }, `${type} with nothing to act on`)
       t.match(
         busy,
-        { outcome: 'passed', felt: true, checked: [`step "s": ${busy.hits} × ${faultCatalog[type].hit}`] },
+        { outcome: 'passed', wasNoticed: true, checked: [`step "s": ${busy.hits} × ${faultCatalog[type].hit}`] },
         `${type} ${busy.reasons}`,
       )
     }

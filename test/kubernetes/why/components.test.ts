@@ -33,26 +33,32 @@ const seed = process.env.TROUPE_SEED ?? '1'
 
 const deleting = (type, object, options?) => ({
   ask: [type, object.metadata?.name],
-  before: (s) => s.create(type, object),
-  act: (s) => s.remove(type, object.metadata?.name ?? 'x', options),
+  before: (scene) => scene.create(type, object),
+  act: (scene) => scene.remove(type, object.metadata?.name ?? 'x', options),
   hasProgressed: isGone,
 })
 const losingPod = (type) => ({
   ask: [type],
-  before: (s) => s.create(type, workloadOf('x')),
-  act: async (s) => s.remove(api.pods, (await s.list(api.pods))[0].metadata.name),
-  hasProgressed: async (_, s) => (await s.list(api.pods)).some(has('Ready')),
+  before: (scene) => scene.create(type, workloadOf('x')),
+  act: async (scene) => scene.remove(api.pods, (await scene.list(api.pods))[0].metadata.name),
+  hasProgressed: async (_, scene) => (await scene.list(api.pods)).some(has('Ready')),
 })
-const newNamespace = (name, type) =>
-  creating(api.namespaces, { metadata: { name } }, async (_, s) => (await s.hand.client.list(type, { namespace: name })).items.length)
+/** Creates a namespace, which has progressed once a controller has put an object of this type in it. */
+const newNamespace = (name, type) => {
+  const isPopulated = async (_namespace, scene) => {
+    const { items } = await scene.client.list(type, { namespace: name })
+    return items.length > 0
+  }
+  return creating(api.namespaces, { metadata: { name } }, isPopulated)
+}
 const serving = (type, hasProgressed) => ({
   ask: [type],
-  before: (s) => s.create(api.services, serviceOf()),
-  act: (s) => s.create(api.deployments, workloadOf('x')),
+  before: (scene) => scene.create(api.services, serviceOf()),
+  act: (scene) => scene.create(api.deployments, workloadOf('x')),
   hasProgressed,
 })
-const tainting = (taints) => (s) => s.patch(api.nodes, 'node-1', { spec: { taints } })
-const hasEndpoint = async (_, s) => (await s.list(api.endpointSlices)).some(({ endpoints }) => endpoints?.length)
+const tainting = (taints) => (scene) => scene.patch(api.nodes, 'node-1', { spec: { taints } })
+const hasEndpoint = async (_, scene) => (await scene.list(api.endpointSlices)).some(({ endpoints }) => endpoints?.length)
 const isObserved = ({ status }) => status?.observedGeneration
 const deploying = creating(api.deployments, workloadOf('x'), hasReady(1))
 const { template } = workloadOf('x').spec
@@ -72,7 +78,7 @@ const work = [
     'cronjob-controller',
     {
       ask: [api.cronJobs],
-      act: (s) => s.create(api.cronJobs, { spec: { schedule: '* * * * *', jobTemplate: jobOf() } }).then(() => s.wait(60)),
+      act: (scene) => scene.create(api.cronJobs, { spec: { schedule: '* * * * *', jobTemplate: jobOf() } }).then(() => scene.wait(60)),
       hasProgressed: ({ status }) => status?.lastScheduleTime,
     },
   ],
@@ -89,7 +95,11 @@ const work = [
   ['job-controller', creating(api.jobs, jobOf(), has('Complete'))],
   [
     'ttl-after-finished-controller',
-    { ask: [api.jobs], act: (s) => s.create(api.jobs, jobOf({ ttlSecondsAfterFinished: 0 })).then(() => s.wait(3)), hasProgressed: isGone },
+    {
+      ask: [api.jobs],
+      act: (scene) => scene.create(api.jobs, jobOf({ ttlSecondsAfterFinished: 0 })).then(() => scene.wait(3)),
+      hasProgressed: isGone,
+    },
   ],
   ['endpointslice-controller', serving(api.services, hasEndpoint)],
   ['endpoints-controller', serving(api.endpoints, ({ subsets }) => subsets?.length)],
@@ -97,8 +107,8 @@ const work = [
     'endpointslice-mirroring-controller',
     {
       ask: [api.services],
-      before: (s) => s.create(api.services, serviceOf({ selector: undefined })),
-      act: (s) => s.create(api.endpoints, { subsets: [{ addresses: [{ ip: '192.0.2.1' }], ports: [{ port: 80 }] }] }),
+      before: (scene) => scene.create(api.services, serviceOf({ selector: undefined })),
+      act: (scene) => scene.create(api.endpoints, { subsets: [{ addresses: [{ ip: '192.0.2.1' }], ports: [{ port: 80 }] }] }),
       hasProgressed: hasEndpoint,
     },
   ],
@@ -117,7 +127,7 @@ const work = [
         { spec: { minReplicas: 2, maxReplicas: 3, scaleTargetRef: { apiVersion: 'apps/v1', kind: 'Deployment', name: 'x' } } },
         ({ status }) => status?.desiredReplicas,
       ),
-      before: (s) => s.create(api.deployments, workloadOf('x', {}, { resources: { requests: { cpu: '1m' } } })),
+      before: (scene) => scene.create(api.deployments, workloadOf('x', {}, { resources: { requests: { cpu: '1m' } } })),
     },
   ],
   ['persistentvolume-binder-controller', creating(api.persistentVolumes, volumeOf('a'), ({ status }) => status.phase === 'Available')],
@@ -128,11 +138,11 @@ const work = [
     'persistentvolume-expander-controller',
     {
       ask: [api.persistentVolumeClaims],
-      before: (s) =>
-        s
+      before: (scene) =>
+        scene
           .create(api.storageClasses, classOf('growing', { allowVolumeExpansion: true }))
-          .then(() => s.create(api.persistentVolumeClaims, claimOf({ storageClassName: 'growing' }))),
-      act: (s) => s.patch(api.persistentVolumeClaims, 'x', { spec: { resources: { requests: { storage: '2Gi' } } } }),
+          .then(() => scene.create(api.persistentVolumeClaims, claimOf({ storageClassName: 'growing' }))),
+      act: (scene) => scene.patch(api.persistentVolumeClaims, 'x', { spec: { resources: { requests: { storage: '2Gi' } } } }),
       hasProgressed: ({ status }) => status.capacity.storage === '2Gi',
     },
   ],
@@ -146,7 +156,7 @@ const work = [
         podOf('x', {}, { resourceClaims: [{ name: 'd', resourceClaimTemplateName: 'x' }] }),
         ({ status }) => status.resourceClaimStatuses,
       ),
-      before: (s) => s.create(api.resourceClaimTemplates, { spec: { spec: {} } }),
+      before: (scene) => scene.create(api.resourceClaimTemplates, { spec: { spec: {} } }),
     },
   ],
   [
@@ -172,7 +182,7 @@ const work = [
     'node-lifecycle-controller',
     {
       ...deploying,
-      act: (s) => tainting([{ key: 'node.kubernetes.io/unschedulable', effect: 'NoSchedule' }])(s).then(() => deploying.act(s)),
+      act: (scene) => tainting([{ key: 'node.kubernetes.io/unschedulable', effect: 'NoSchedule' }])(scene).then(() => deploying.act(scene)),
     },
   ],
   ['taint-eviction-controller', { ...deleting(api.pods, podOf('x')), act: tainting([{ key: 'a', effect: 'NoExecute' }]) }],
@@ -203,9 +213,9 @@ await playTests(t, seed, {
     ),
     stopped: {
       ...deploying,
-      cause: (s) => s.hand.supervisor.stopChild('scheduler').then(() => deploying.act(s)),
+      cause: (scene) => scene.supervisor.stopChild('scheduler').then(() => deploying.act(scene)),
       says: /scheduler is stopped$/,
-      cure: (s) => s.hand.supervisor.restart('scheduler'),
+      cure: (scene) => scene.supervisor.restart('scheduler'),
     },
   }),
 
@@ -215,38 +225,38 @@ await playTests(t, seed, {
   },
 
   async 'why reports a hung scheduler, and a killed one that waits to restart'(t, given) {
-    const s = await inNamespace(given)
-    await s.inject({ type: 'hang', actors: ['scheduler'] })
-    await s.create(api.pods, podOf('x'))
-    t.match(await s.why(api.pods, 'x'), 'scheduler is blocked by the hang fault')
-    await s.wait(3)
-    t.ok(has('Ready')(await s.get(api.pods, 'x')))
-    await s.inject({ type: 'kill', actors: ['scheduler'] })
-    await s.create(api.pods, podOf('y'))
-    t.match(await s.why(api.pods, 'y'), /Waiting:\n.*\n.*scheduler is waiting to start. Its last exit was killed.*$/)
-    await s.wait(3)
+    const scene = await inNamespace(given)
+    await scene.inject({ type: 'hang', actors: ['scheduler'] })
+    await scene.create(api.pods, podOf('x'))
+    t.match(await scene.why(api.pods, 'x'), 'scheduler is blocked by the hang fault')
+    await scene.wait(3)
+    t.ok(has('Ready')(await scene.get(api.pods, 'x')))
+    await scene.inject({ type: 'kill', actors: ['scheduler'] })
+    await scene.create(api.pods, podOf('y'))
+    t.match(await scene.why(api.pods, 'y'), /Waiting:\n.*\n.*scheduler is waiting to start. Its last exit was killed.*$/)
+    await scene.wait(3)
   },
 
   async 'a component that has nothing to do for the object is not named'(t, given) {
-    const s = await inNamespace(given)
-    await s.create(api.deployments, workloadOf('fine'))
-    await s.create(api.services, serviceOf({ selector: { app: 'fine' } }))
-    await s.create(api.deployments, workloadOf('picky', {}, {}, { nodeSelector: { a: 'b' } }))
-    await s.create(api.deployments, workloadOf('typo', {}, { image: 'troupe-missing-image' }))
-    await s.wait(2)
-    const pause = await s.inject({
+    const scene = await inNamespace(given)
+    await scene.create(api.deployments, workloadOf('fine'))
+    await scene.create(api.services, serviceOf({ selector: { app: 'fine' } }))
+    await scene.create(api.deployments, workloadOf('picky', {}, {}, { nodeSelector: { a: 'b' } }))
+    await scene.create(api.deployments, workloadOf('typo', {}, { image: 'troupe-missing-image' }))
+    await scene.wait(2)
+    const pause = await scene.inject({
       type: 'pause',
       actors: ['deployment-controller', controller, 'job-controller', 'scheduler', 'activator', 'proxy'],
     })
-    for (const name of ['fine', 'picky', 'typo']) t.notMatch(await s.why(api.deployments, name), 'Component', name)
+    for (const name of ['fine', 'picky', 'typo']) t.notMatch(await scene.why(api.deployments, name), 'Component', name)
     const others = [
-      await s.inject({ type: 'partition', a: ['scheduler'], b: ['store-replica'] }),
-      await s.inject({ type: 'api-error', code: 500, requests: { actor: ['scheduler'], resource: ['secrets'] } }),
-      await s.inject({ type: 'clock-skew', actors: ['scheduler'], offsetMs: -1000 }),
+      await scene.inject({ type: 'partition', a: ['scheduler'], b: ['store-replica'] }),
+      await scene.inject({ type: 'api-error', code: 500, requests: { actor: ['scheduler'], resource: ['secrets'] } }),
+      await scene.inject({ type: 'clock-skew', actors: ['scheduler'], offsetMs: -1000 }),
     ]
-    await s.create(api.pods, podOf('x'))
-    t.same((await s.why(api.pods, 'x')).match(/Component.*/g), [`Component scheduler is paused by the pause fault "${pause.id}"`])
-    t.match(await s.why(api.services, 'x'), /Note:\n.*old rules.*\n.*proxy-node-1 is paused/)
+    await scene.create(api.pods, podOf('x'))
+    t.same((await scene.why(api.pods, 'x')).match(/Component.*/g), [`Component scheduler is paused by the pause fault "${pause.id}"`])
+    t.match(await scene.why(api.services, 'x'), /Note:\n.*old rules.*\n.*proxy-node-1 is paused/)
     for (const one of [pause, ...others]) await one.heal()
   },
 
@@ -262,24 +272,24 @@ await playTests(t, seed, {
 })
 
 t.test('an outage of the store or the API server is named in the error', async (t) => {
-  const { outcome, message } = await simulate({ seed, turn: nextTurn, nodes: 1, replicas: 3 }, async (hand) => {
-    const s = await inNamespace(tools(hand))
-    const ask = () => s.why(api.nodes, 'node-1')
+  const { outcome, message } = await simulate({ seed, turn: nextTurn, nodes: 1, replicas: 3 }, async (context) => {
+    const scene = await inNamespace(tools(context))
+    const ask = () => scene.why(api.nodes, 'node-1')
     for (const [fault, text] of [
       [{ type: 'pause', actors: ['store-1', 'store-2'] }, /no healthy majority.*\n.*store-1 is paused.*\n.*store-2 is paused/],
       [{ type: 'partition', a: ['apiserver'], b: ['store-replica'] }, /store-3 is cut off from apiserver/],
       [{ type: 'drop', from: ['store-*'], to: ['store-*'], probability: 1 }, /store-1 is cut off from store-2 by the drop fault/],
       [{ type: 'pause', actors: ['apiserver'] }, /apiserver is paused/],
     ]) {
-      const injection = await s.inject(fault)
+      const injection = await scene.inject(fault)
       await t.rejects(ask(), { message: text })
       await injection.heal()
       t.notMatch(await ask(), 'Component')
     }
-    await s.inject({ type: 'pause', actors: ['store-1', 'scheduler'] })
-    await s.wait(3)
-    await s.create(api.pods, podOf('x'))
-    t.same((await s.why(api.pods, 'x')).match(/Component \S+/g), ['Component scheduler'], 'a minority is not blamed')
+    await scene.inject({ type: 'pause', actors: ['store-1', 'scheduler'] })
+    await scene.wait(3)
+    await scene.create(api.pods, podOf('x'))
+    t.same((await scene.why(api.pods, 'x')).match(/Component \S+/g), ['Component scheduler'], 'a minority is not blamed')
   })
   t.equal(outcome, 'passed', message)
 })

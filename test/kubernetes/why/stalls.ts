@@ -25,6 +25,8 @@ export async function inNamespace(given: Tools) {
   return {
     namespace,
     hand,
+    client,
+    supervisor: hand.supervisor,
     wait: (seconds: number) => wait(given, seconds),
     create: (type: ResourceType, object: Loose) =>
       given.create(type, { ...object, metadata: { name: 'x', ...scope(type), ...object.metadata } }),

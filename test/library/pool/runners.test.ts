@@ -54,28 +54,30 @@ const otherNodes = ['OLDEST', 'OTHER', 'NEWEST'].flatMap((name) => process.env[`
 for (const [name, node] of [...Object.keys(runners).map((name) => [name]), ...otherNodes.map((node) => ['node:test', node])]) {
   const title = `${name}${node ? ` on ${node}` : ''}`
 
-  t.test(`${title}: parallel files share clusters under fake timers, and a failure stays one`, settings, async (t) => {
+  t.test(`${title}: parallel files share clusters under fake timers, and a failed test does not affect the next`, settings, async (t) => {
     const { file, start, records, leftovers } = project(t, name, node)
     const body = `${fakeTimers[name]}
       beforeAll(() => add('set-up'))
       afterAll(() => add('torn-down').then(() => record()))
       test('fails', async () => { await add('by-test'); await cluster.waitFor('secret/by-test', () => false, { timeoutMs: 50 }) })
       test('passes', () => record())`
-    for (const name of 'abcd') file(name, body)
-    const run = start({ workers: 2 })
+    const files = ['a', 'b', 'c', 'd']
+    for (const name of files) file(name, body)
+    const workers = 2
+    const run = start({ workers })
     await run.exited
     t.same(leftovers(), [], 'the runner waited for the pool')
     t.equal(await run.closed, 1)
     t.match(run.output, /4 failed.* 4 passed|pass 4\n.*fail 4/)
     t.match(run.output, /when the test failed/)
     t.notMatch(run.output, /TroupeWarning|did not exit|failed to exit|timed out after 10000/)
-    t.same(
-      records()
-        .map(({ names }) => names)
-        .sort(),
-      [...Array(4).fill('first,set-up'), ...Array(4).fill('first,set-up,torn-down')],
-    )
-    t.ok(new Set(records().map(({ dataDir }) => dataDir)).size <= 2)
+
+    const secretsSeen = records().map(({ names }) => names)
+    const inSecondTests = files.map(() => 'first,set-up')
+    const inAfterAll = files.map(() => 'first,set-up,torn-down')
+    t.same(secretsSeen.sort(), [...inSecondTests, ...inAfterAll], "the failed test's Secret is gone, and that of beforeAll() stays")
+    const clusters = new Set(records().map(({ dataDir }) => dataDir))
+    t.ok(clusters.size <= workers, 'a worker reuses its cluster for the next file')
   })
 
   t.test(`${title}: watch mode keeps the cluster until a manifest changes, and Ctrl-C leaves nothing`, settings, async (t) => {
@@ -96,7 +98,7 @@ for (const [name, node] of [...Object.keys(runners).map((name) => [name]), ...ot
     manifest('second')
     await rerunUntil(() => records().at(-1).names === 'second')
     const family = familyOf(run.child.pid)
-    t.equal(family.filter(({ command }) => command.includes('pool/main')).length, 1)
+    t.equal(family.filter(({ command }) => command.includes('pool-main')).length, 1)
     process.kill(-run.child.pid, 'SIGINT')
     await until('every process has ended', () => survivors(family).length === 0)
     t.same(leftovers(), [])

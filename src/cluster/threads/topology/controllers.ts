@@ -9,6 +9,7 @@ import { featureApis, inRelease } from '../../../kubernetes/api/meta/promoted.js
 import type { Prefill } from '../../../kubernetes/apiserver/config.js'
 import type { ControllerAccount } from '../../../kubernetes/apiserver/protocol.js'
 import { controllerCatalog } from '../../../kubernetes/controllers/catalog.js'
+import type { ActivatorConfig } from '../../../kubernetes/controllers/framework/activation/config.js'
 import type { ControllerDefinition, PrivateSettings } from '../../../kubernetes/controllers/framework/definition.js'
 import { holdsVolumes } from '../../config/node-mounts.js'
 import type { ClusterSettings } from '../../config/options.js'
@@ -36,17 +37,13 @@ interface ControllerEnvironment {
 }
 
 /** Returns the enabled controllers. Those with triggers start on demand, and are followed by the activator that starts them. */
-export function controllerWorkers(
-  settings: ClusterSettings,
-  { pki, directory, prefills, followsHints }: ControllerEnvironment,
-  powerLossObstacle?: string,
-): WorkerSpec[] {
+export function controllerWorkers(settings: ClusterSettings, environment: ControllerEnvironment, powerLossObstacle?: string): WorkerSpec[] {
+  const { pki, directory, prefills } = environment
   const { components, kubernetesVersion } = settings
   const apisOn = components?.apiServer.apisOn ?? []
   const apis = featureApis({ ...components?.apiServer, kubernetesVersion })
-  const manager = electionOf(settings, 'kube-controller-manager')
   const shared = {
-    ...manager,
+    ...electionOf(settings, 'kube-controller-manager'),
     kubernetesVersion,
     rootCa: pki.caCertificate,
     ...components?.controllerSettings,
@@ -54,32 +51,44 @@ export function controllerWorkers(
     ...(apisOn.length > 0 ? { apisOn } : {}),
   }
   const available = { ...privateSettingsOf(settings, pki, directory), ...(powerLossObstacle ? { powerLossObstacle } : {}) }
-  const enabled = controllerCatalog.filter(
-    ({ name, requiresApi, requiresSetting, ...rest }) =>
-      isInRelease(rest, shared) &&
-      !components?.controllersOff.includes(name) &&
-      (!requiresApi || requiresApi.some((api) => apis.includes(api))) &&
-      (!requiresSetting || available[requiresSetting] !== undefined),
-  )
-  const triggers = Object.fromEntries(
-    enabled.flatMap((one) => (one.triggers && !isAlwaysActive(one, apisOn) ? [[one.name, triggersIn(one, shared)]] : [])),
-  )
+  const isEnabled = (definition: ControllerDefinition): boolean => {
+    const { name, requiresApi, requiresSetting } = definition
+    const isTurnedOff = components?.controllersOff.includes(name)
+    const hasApi = !requiresApi || requiresApi.some((api) => apis.includes(api))
+    const hasSetting = !requiresSetting || available[requiresSetting] !== undefined
+    return isInRelease(definition, shared) && !isTurnedOff && hasApi && hasSetting
+  }
+  const enabled = controllerCatalog.filter(isEnabled)
+  const onDemand = enabled.filter((one) => one.triggers && !isAlwaysActive(one, apisOn))
+  const triggers = Object.fromEntries(onDemand.map((one) => [one.name, triggersIn(one, shared)]))
   const specs = enabled.map(({ name, privateSettings = [], startsWithNodes, isPrefilled }) => {
     const hasWorkAtStart = (isPrefilled && !prefills) || (startsWithNodes && settings.nodes.length > 0)
     const workers = components?.workers[name]
     const config = { controller: name, ...shared, ...pick(available, privateSettings), ...(workers === undefined ? {} : { workers }) }
-    return worker('controller', name, config, name in triggers ? { onDemand: hasWorkAtStart ? 'active' : 'dormant' } : {})
+    const firstState = hasWorkAtStart ? 'active' : 'dormant'
+    return worker('controller', name, config, name in triggers ? { onDemand: firstState } : {})
   })
-  const names = Object.keys(triggers)
-  if (names.length === 0) return specs
-  const { election } = manager
-  const kept = settings.keepsControllersActive ? { releasesOnce: true } : {}
-  const prefilled = prefills ? prefillOf(settings, pki).controllers : []
-  const hints = Object.fromEntries(enabled.flatMap((one) => (followsHints && one.hints ? [[one.name, one.hints]] : [])))
-  return [
-    ...specs,
-    worker('activator', 'activator', { triggers, hints, prefilled, ...kept, ...(election ? { elected: { election, names } } : {}) }),
-  ]
+  if (onDemand.length === 0) return specs
+  return [...specs, activatorWorker(settings, environment, enabled, triggers)]
+}
+
+/** `triggers` has an entry for each of the `enabled` controllers that starts on demand. */
+function activatorWorker(
+  settings: ClusterSettings,
+  { pki, prefills, followsHints }: ControllerEnvironment,
+  enabled: readonly ControllerDefinition[],
+  triggers: ActivatorConfig['triggers'],
+): WorkerSpec {
+  const hints = followsHints ? enabled.flatMap((one) => (one.hints ? [[one.name, one.hints] as const] : [])) : []
+  const { election } = electionOf(settings, 'kube-controller-manager')
+  const config: ActivatorConfig = {
+    triggers,
+    hints: Object.fromEntries(hints),
+    prefilled: prefills ? prefillOf(settings, pki).controllers : [],
+    ...(settings.keepsControllersActive && { keepsControllersActive: true }),
+    ...(election && { elected: { election, names: Object.keys(triggers) } }),
+  }
+  return worker('activator', 'activator', config)
 }
 
 /** It does not read the table of gates, which the main thread would have to load at every start. */

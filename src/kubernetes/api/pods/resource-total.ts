@@ -37,57 +37,94 @@ interface TotalOptions<T> {
  * that precede it. Pod-level resources replace the result. The overhead is added to all requests, and to the limits that are set.
  */
 export function podTotal<T>(spec: PodSpec, options: TotalOptions<T>): Map<string, T> {
-  const { list, arithmetic, resizes, defaultsOf } = options
-  const { add } = arithmetic
-  const larger = (a: T, b: T): T => (arithmetic.isLess(a, b) ? b : a)
-  const parse = (given: ResourceList = {}): Map<string, T> =>
-    new Map(Object.entries(given).map(([name, text]) => [name, arithmetic.parse(name, text)]))
-  const status = resizes?.status ?? {}
-  const statuses = [...(status.containerStatuses ?? []), ...(status.initContainerStatuses ?? [])]
-  const isInfeasible = status.conditions?.some(({ type, reason }) => type === 'PodResizePending' && reason === 'Infeasible')
-  const resized = (desired: ResourceList | undefined, actual: Allocation | undefined): Map<string, T> => {
-    const isReported = resizes?.of === 'all' ? actual?.resources?.[list] || actual?.allocatedResources : actual?.resources
-    if (!isReported) return parse(desired)
-    const held = merge(parse(isInfeasible ? {} : desired), parse(actual?.resources?.[list]), larger)
-    return list === 'requests' ? merge(held, parse(actual?.allocatedResources), larger) : held
-  }
+  const { list, arithmetic, resizes } = options
+  const total = containersTotal(spec, options)
+
+  const podLevel = spec.resources?.[list] ?? {}
+  const podAllocation = resizes?.of === 'all' && resizes.status?.resources ? resizes.status : undefined
+  const heldByPod = heldAmounts(podLevel, podAllocation, options)
+  for (const [name, text] of Object.entries(podLevel))
+    if (isPodLevel(name)) total.set(name, heldByPod.get(name) ?? arithmetic.parse(name, text))
+
+  const overhead = parseAmounts(spec.overhead, arithmetic)
+  const countedOverhead = [...overhead].filter(([name]) => list === 'requests' || total.has(name))
+  addTo(total, countedOverhead, arithmetic)
+  return total
+}
+
+/** For each resource, the higher of what the running pod needs and what it needs at any moment of its initialization. */
+function containersTotal<T>(spec: PodSpec, options: TotalOptions<T>): Map<string, T> {
+  const { arithmetic, resizes, defaultsOf } = options
+  const statuses = [...(resizes?.status?.containerStatuses ?? []), ...(resizes?.status?.initContainerStatuses ?? [])]
   const amountsOf = (container: Container, mayResize: boolean): Map<string, T> => {
-    const own = resized(container.resources?.[list], mayResize ? findNamed(statuses, container.name) : undefined)
-    return defaultsOf ? merge(own, parse(defaultsOf(container)), (set) => set) : own
+    const allocation = mayResize ? findNamed(statuses, container.name) : undefined
+    const amounts = heldAmounts(container.resources?.[options.list], allocation, options)
+    if (!defaultsOf) return amounts
+    for (const [name, amount] of parseAmounts(defaultsOf(container), arithmetic)) if (!amounts.has(name)) amounts.set(name, amount)
+    return amounts
   }
 
   const total = new Map<string, T>()
-  for (const container of spec.containers ?? []) merge(total, amountsOf(container, true), add)
-  const sidecars = new Map<string, T>()
-  const peak = new Map<string, T>()
+  for (const container of spec.containers ?? []) addTo(total, amountsOf(container, true), arithmetic)
+
+  const startedSidecars = new Map<string, T>()
+  const initPeak = new Map<string, T>()
   for (const container of spec.initContainers ?? []) {
     const isSidecar = container.restartPolicy === 'Always'
     const own = amountsOf(container, isSidecar || resizes?.of === 'all')
-    if (isSidecar) merge(total, own, add)
-    // Only this container's resources can reach a new peak.
-    const running = [...own].map(([name, amount]) => [name, sidecars.has(name) ? add(sidecars.get(name) as T, amount) : amount] as const)
-    if (isSidecar) merge(sidecars, own, add)
-    merge(peak, running, larger)
+    // Only the resources that this container names can reach a new peak.
+    const whileItStarts = new Map<string, T>()
+    for (const [name, amount] of own) {
+      const ofSidecars = startedSidecars.get(name)
+      whileItStarts.set(name, ofSidecars === undefined ? amount : arithmetic.add(ofSidecars, amount))
+    }
+    raiseTo(initPeak, whileItStarts, arithmetic)
+    if (isSidecar) {
+      addTo(startedSidecars, own, arithmetic)
+      addTo(total, own, arithmetic)
+    }
   }
-  merge(total, peak, larger)
+  raiseTo(total, initPeak, arithmetic)
+  return total
+}
 
-  const ofPod = spec.resources?.[list] ?? {}
-  const heldByPod = resized(ofPod, resizes?.of === 'all' && status.resources ? status : undefined)
-  for (const [name, text] of Object.entries(ofPod))
-    if (isPodLevel(name)) total.set(name, heldByPod.get(name) ?? arithmetic.parse(name, text))
-  const overhead = [...parse(spec.overhead)].filter(([name]) => list === 'requests' || total.has(name))
-  return merge(total, overhead, add)
+/** The amounts that a container or a pod holds. They can differ from the desired ones while a resize is in progress: see `resizes`. */
+function heldAmounts<T>(desired: ResourceList | undefined, allocation: Allocation | undefined, options: TotalOptions<T>): Map<string, T> {
+  const { list, arithmetic, resizes } = options
+  const actual = allocation?.resources?.[list]
+  const allocated = allocation?.allocatedResources
+  const isReported = resizes?.of === 'all' ? actual || allocated : allocation?.resources
+  if (!isReported) return parseAmounts(desired, arithmetic)
+
+  const isInfeasible = resizes?.status?.conditions?.some(({ type, reason }) => type === 'PodResizePending' && reason === 'Infeasible')
+  const held = parseAmounts(isInfeasible ? undefined : desired, arithmetic)
+  raiseTo(held, parseAmounts(actual, arithmetic), arithmetic)
+  if (list === 'requests') raiseTo(held, parseAmounts(allocated, arithmetic), arithmetic)
+  return held
 }
 
 type Allocation = Pick<ContainerStatus, 'resources' | 'allocatedResources'>
 
-/** Changes `into` in place, and returns it. */
-function merge<T>(into: Map<string, T>, more: Iterable<readonly [string, T]>, combine: (a: T, b: T) => T): Map<string, T> {
-  for (const [name, amount] of more) {
-    const present = into.get(name)
-    into.set(name, present === undefined ? amount : combine(present, amount))
+type Amounts<T> = Iterable<readonly [string, T]>
+
+function parseAmounts<T>(given: ResourceList | undefined, arithmetic: Arithmetic<T>): Map<string, T> {
+  return new Map(Object.entries(given ?? {}).map(([name, text]) => [name, arithmetic.parse(name, text)]))
+}
+
+/** Adds each amount to the one of the same name in `total`. */
+function addTo<T>(total: Map<string, T>, amounts: Amounts<T>, arithmetic: Arithmetic<T>): void {
+  for (const [name, amount] of amounts) {
+    const present = total.get(name)
+    total.set(name, present === undefined ? amount : arithmetic.add(present, amount))
   }
-  return into
+}
+
+/** Raises each amount in `maximum` to at least the given one of the same name. */
+function raiseTo<T>(maximum: Map<string, T>, amounts: Amounts<T>, arithmetic: Arithmetic<T>): void {
+  for (const [name, amount] of amounts) {
+    const present = maximum.get(name)
+    if (present === undefined || arithmetic.isLess(present, amount)) maximum.set(name, amount)
+  }
 }
 
 const isPodLevel = (name: string): boolean => name === 'cpu' || name === 'memory' || name.startsWith('hugepages-')

@@ -19,6 +19,10 @@ export interface Copies {
 
 export type Muting = 'now' | 'once it leads'
 
+/**
+ * Stands between the student's server and the network. The server sends through actor(), and the lab calls announced() whenever the server
+ * names a leader. A scenario reads `copies`, repeats them with send(), and calls mute().
+ */
 export class Outbox {
   readonly #context: ActorContext
   readonly #latest = new Map<string, Copy>()
@@ -39,19 +43,22 @@ export class Outbox {
     const { actor, name: from } = this.#context
     const ref = actor(to)
     const cast = (method: string, message: unknown): void => {
-      if (this.#muting === 'now' && to !== from) return
+      const isToPeer = to !== from
+      if (isToPeer && this.#muting === 'now') return
       ref.cast(method, message)
-      if (to !== from) this.#latest.set(to, { from, to, method, message: structuredClone(message) })
+      if (isToPeer) this.#latest.set(to, { from, to, method, message: structuredClone(message) })
     }
     return { ...ref, cast } as never
   }
 
+  /** Does nothing unless the server announces itself as the leader, for the first time in this term. */
   announced(term: number, leader: string): void {
-    if (leader !== this.#context.name || term === this.#ledTerm) return
+    const hasBecomeLeader = leader === this.#context.name && term !== this.#ledTerm
+    if (!hasBecomeLeader) return
     this.#ledTerm = term
     this.#ledAt = this.#context.now()
-    this.#muting &&= 'now'
     this.#beforeLeading = this.copies.latest
+    if (this.#muting === 'once it leads') this.#muting = 'now'
   }
 
   /** Drops the messages that the student's code sends to other actors, from `when` on. */

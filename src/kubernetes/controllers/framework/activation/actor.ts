@@ -46,12 +46,12 @@ class Demand implements TriggerTarget {
   constructor(
     context: Context,
     name: string,
-    { triggers, releasesOnce, prefilled = [] }: ActivatorConfig,
+    { triggers, keepsControllersActive, prefilled = [] }: ActivatorConfig,
     collections: Collections,
     metrics: ManagerMetrics,
   ) {
     this.#metrics = metrics
-    this.#releasesLeft = releasesOnce ? 1 : Number.POSITIVE_INFINITY
+    this.#releasesLeft = keepsControllersActive ? 1 : Number.POSITIVE_INFINITY
     this.#context = context
     this.name = name
     this.#isPrefilled = prefilled.includes(name)

@@ -9,7 +9,7 @@ export interface ActivatorConfig {
   /** Controllers that have no work while their objects are as the API server created them. */
   readonly prefilled?: readonly string[]
   /** A controller that is needed again after a release stays active. It suits a cluster that repeats one workload. */
-  readonly releasesOnce?: boolean
+  readonly keepsControllersActive?: boolean
   /** Actors that stay dormant until this host wins the election. */
   readonly elected?: { readonly election: Election; readonly names: readonly string[] }
 }
