@@ -9,7 +9,7 @@ const tags = { passed: undefined, failed: 'failure', inconclusive: 'error' } as 
 
 /** Formats the result of checkManifests() as JUnit XML. */
 export function manifestReportJunit(result: ManifestResult, options: ManifestReportOptions = {}): string {
-  checkReportOptions('manifestReportJunit()', options)
+  checkReportOptions('junitReport()', options)
   const { outcome, findings, notChecked } = result
   const caseOf = (finding: ManifestFinding): TestCase => ({
     group: finding.rule,
