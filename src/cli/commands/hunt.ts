@@ -14,14 +14,13 @@ import { ifRewritable, writeText } from '../../kernel/trace/drivers/save.js'
 import { toYaml } from '../../kubernetes/api/codec/yaml-text.js'
 import { type HuntProgress, type HuntResult, htmlReport, hunt, junitReport, textReport } from '../../library/hunt.js'
 import type { Cluster } from '../../library/index.js'
-import { exitCodes } from '../exit-codes.js'
+import { exitCodeByOutcome, exitCodes } from '../exit-codes.js'
 import { type HuntFlags, optionsOf } from '../hunt-options.js'
 import { publish } from '../local-clusters/publish.js'
 import { find } from '../local-clusters/registry.js'
 import { print } from '../output.js'
 import { progressBar } from '../progress.js'
 
-export const exitCodeByVerdict = { passed: exitCodes.ok, failed: exitCodes.violated, inconclusive: exitCodes.inconclusive }
 const barWidth = 20
 
 export async function runHunt(flags: HuntFlags, command: readonly string[]): Promise<number> {
@@ -70,7 +69,7 @@ export async function runHunt(flags: HuntFlags, command: readonly string[]): Pro
   }
   if (flags.learnOnly) print(result, json, textReport)
   else await reportHunt(result, { report, junit, json, quiet }, save)
-  return stopped.signal.aborted ? stopped.signal.reason : exitCodeByVerdict[result.outcome]
+  return stopped.signal.aborted ? stopped.signal.reason : exitCodeByOutcome[result.outcome]
 }
 
 /** Prints a final result, and writes its files. */

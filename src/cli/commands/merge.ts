@@ -14,8 +14,9 @@ import { readHuntResult } from '../../finders/hunt/stored-result.js'
 import type { HuntResult } from '../../finders/hunt/types.js'
 import { writeText } from '../../kernel/trace/drivers/save.js'
 import { unreadable } from '../../kubernetes/client/drivers/user-file.js'
+import { exitCodeByOutcome } from '../exit-codes.js'
 import { print } from '../output.js'
-import { exitCodeByVerdict, makeFolders, reportHunt, resultWriter } from './hunt.js'
+import { makeFolders, reportHunt, resultWriter } from './hunt.js'
 
 interface MergeFlags {
   readonly out: string
@@ -49,7 +50,7 @@ export async function merge(flags: MergeFlags, paths: readonly string[]): Promis
   if (searches.length > 0) return reportSearch({ ...flags, report }, searches)
   const result = mergeHunts(hunts)
   await reportHunt(result, { report, junit, json }, resultWriter(join(out, resultName)))
-  return exitCodeByVerdict[result.outcome]
+  return exitCodeByOutcome[result.outcome]
 }
 
 /**
@@ -85,5 +86,5 @@ async function reportSearch(flags: MergeFlags & { readonly report: string }, sha
   if (junit) await writeText(junit, reportJunit(merged, search.shown ? [`The figures below are of one try. ${search.shown}`] : []))
   const files = formatSections({ Report: [report], Plans: plans.map((_, i) => fileOf(i)) })
   print(merged, json, () => `${searchText({ ...search, run: merged }, formatDuration(search.searchMs))}\n${files}`)
-  return exitCodeByVerdict[search.outcome]
+  return exitCodeByOutcome[search.outcome]
 }
