@@ -8,7 +8,6 @@ import type { ExpectedCrash } from '../../cluster/sim/crash-watch.js'
 export type Handler = (message: never, from: string) => unknown
 
 /** Message handlers by name. */
-/** The message handlers of an actor, by name. */
 export type Handlers = Record<string, Handler>
 
 /** What an actor may return: its handlers, or an instance whose methods are its handlers. */
