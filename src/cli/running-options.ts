@@ -1,13 +1,12 @@
 /** `troupe up` for a cluster that is already running succeeds only if that cluster has the requested options. */
 
-import { join } from 'node:path'
 import { CodedError } from '../base/errors.js'
 import { requestedVersion } from '../cluster/config/kubernetes-version.js'
 import { valueAt } from '../cluster/config/option-table.js'
 import { describeOptions, lastingOptions, missingOptions, pathOfOption, without } from '../cluster/config/remembered-options.js'
 import { parseRuntimes } from '../cluster/config/runtime-preference.js'
 import { realPathOf } from './local-clusters/known-clusters.js'
-import { type Registration, readRecord, type StartOptions, startOptionsOf } from './local-clusters/registry.js'
+import { type Registration, type StartOptions, startOptionsOf } from './local-clusters/registry.js'
 
 /** These concern only the command, or are compared with what the start made of them. */
 const notCompared = ['name', 'kubeconfig', 'startTimeoutMs', 'takeOver', 'runtime', 'port', 'dataDir', 'kubernetesVersion'].map((name) => [
@@ -16,7 +15,7 @@ const notCompared = ['name', 'kubeconfig', 'startTimeoutMs', 'takeOver', 'runtim
 
 /** Throws 'ClusterMismatch'. */
 export function checkRunningOptions(running: Registration, wanted: StartOptions, forget: readonly string[] = []): void {
-  const started = startOptionsOf(running.name) ?? readRecord<{ options: StartOptions }>(join(running.dataDir, 'options.json'))?.options
+  const started = startOptionsOf(running.name)
   const missing = [
     ...missingOutcomes(running, wanted, started ?? {}),
     ...(started ? differences(wanted, effective(started, running)) : describeOptions(without(wanted, notCompared))),

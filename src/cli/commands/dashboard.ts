@@ -2,8 +2,7 @@
 import { openBrowser } from '../../study/dashboard/drivers/browser.js'
 import { exitCodes } from '../exit-codes.js'
 import { registrationOf } from '../local-clusters/registry.js'
-import { send } from '../local-clusters/socket/client.js'
-import type { DashboardAddress } from '../local-clusters/socket/dashboard.js'
+import { call } from '../local-clusters/socket/call.js'
 import { print } from '../output.js'
 
 interface DashboardFlags {
@@ -19,11 +18,10 @@ const timeoutMs = 40_000
 export async function dashboard({ name, open, port, json = false, stop }: DashboardFlags): Promise<number> {
   const { socket } = await registrationOf(name, 'start it with "troupe start"')
   if (stop) {
-    await send(socket, 'POST /control/dashboard-stop', { body: {}, timeoutMs }).json()
+    await call(socket, 'dashboard.stop', {}, { timeoutMs })
     return exitCodes.ok
   }
-  const response = send(socket, 'POST /control/dashboard-start', { body: { port }, timeoutMs })
-  const { singleUseUrl, ...address } = await response.json<DashboardAddress>()
+  const { singleUseUrl, ...address } = await call(socket, 'dashboard.start', { port }, { timeoutMs })
   print(address, json, ({ url }) => url)
   if (open && !(await openBrowser(singleUseUrl))) process.stderr.write('Cannot start a browser. Open the URL above.\n')
   return exitCodes.ok

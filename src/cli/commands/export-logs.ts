@@ -6,14 +6,14 @@ import { dirname, join, resolve } from 'node:path'
 import { CodedError, messageOf } from '../../base/errors.js'
 import { makeDirectory } from '../../base/machine/make-directory.js'
 import { troupeVersion } from '../../base/version.js'
-import { type SecretEntry, SecretValues } from '../../faults/verdicts/secrets.js'
+import { SecretValues } from '../../faults/verdicts/secrets.js'
+import { exactJson } from '../../kubernetes/api/codec/exact-json.js'
 import type { KubeObject } from '../../kubernetes/api/meta/object.js'
 import type { Pod } from '../../kubernetes/api/types/core-v1.js'
 import { exitCodes } from '../exit-codes.js'
 import { dataDirOf } from '../local-clusters/known-clusters.js'
 import { detachedLogOf, find, registrationOf } from '../local-clusters/registry.js'
-import { send } from '../local-clusters/socket/client.js'
-import { listText } from '../local-clusters/socket/released-routes.js'
+import { call } from '../local-clusters/socket/call.js'
 import { print } from '../output.js'
 import { type ControlOptions, send as control } from './control.js'
 import { statusTimeoutMs } from './inspect.js'
@@ -98,21 +98,17 @@ async function saveActors(out: Export, socket: string): Promise<void> {
     for await (const entry of readJournal(socket, {})) text += `${formatEntry(entry)}\n`
     return text
   })
-  for (const part of ['actors', 'status'])
-    await out.save(
-      [`${part}.json`],
-      async () => `${JSON.stringify(await send(socket, `GET /${part}`, { timeoutMs: statusTimeoutMs }).json(), null, 2)}\n`,
-    )
+  const jsonOf = async (method: 'actors' | 'process.status') =>
+    `${exactJson(await call(socket, method, {}, { timeoutMs: statusTimeoutMs }), 2)}\n`
+  await out.save(['actors.json'], () => jsonOf('actors'))
+  await out.save(['status.json'], () => jsonOf('process.status'))
 }
 
 /** The current Secrets, and the earlier values that the cluster remembers. */
 async function readSecrets(options: ControlOptions, socket: string): Promise<SecretValues> {
   const secrets = new SecretValues()
   for (const one of await control(options, 'client.list', { type: 'secrets', allNamespaces: true })) secrets.learn(one as KubeObject)
-  const { status, text } = await send(socket, 'GET /secret-values', { timeoutMs: statusTimeoutMs }).withStatus()
-  // A cluster that an earlier release started lacks the route.
-  if (status !== 200 && status !== 404) throw new CodedError('RequestFailed', `Cannot read the earlier values of the Secrets: ${text}`)
-  for (const entry of status === 200 ? (JSON.parse(text) as SecretEntry[]) : []) secrets.add(entry)
+  for (const entry of await call(socket, 'secrets.values', {}, { timeoutMs: statusTimeoutMs })) secrets.add(entry)
   return secrets
 }
 
@@ -134,10 +130,12 @@ async function saveObjects(out: Export, options: ControlOptions, socket: string)
     .filter(({ verbs }) => verbs.includes('list'))
     .map(({ name, apiVersion }) => [name, ...apiVersion.split('/').slice(0, -1)].join('.'))
   const wanted = [...new Set(names)].filter((name) => name !== 'secrets' && name !== 'events.events.k8s.io')
-  await forEach(wanted, (resource) =>
-    out.save(['resources', `${resource}.json`], async () => listText(masked(await list(resource))) || undefined),
-  )
+  await forEach(wanted, (resource) => out.save(['resources', `${resource}.json`], async () => listText(masked(await list(resource)))))
 }
+
+/** A List as JSON text, which keeps 64-bit integers. Undefined if there is no object. */
+const listText = (items: readonly unknown[]): string | undefined =>
+  items.length > 0 ? `${exactJson({ apiVersion: 'v1', kind: 'List', items }, 2)}\n` : undefined
 
 async function savePodLogs(out: Export, options: ControlOptions, { metadata, status = {} }: Pod, secrets: SecretValues): Promise<void> {
   const { name = '', namespace = '' } = metadata

@@ -8,7 +8,6 @@ import { shellOf } from '../../base/shell.js'
 import { describePorts } from '../../cluster/config/published-ports.js'
 import { isAlive, isSuspended } from '../../cluster/threads/drivers/process-identity.js'
 import { printable } from '../../kubernetes/why/format.js'
-import type { ActorInfo } from '../../library/index.js'
 import { fullTable, terminalTable } from '../actor-table.js'
 import { exitCodes } from '../exit-codes.js'
 import { type ServiceUrl, urlOf } from '../local-clusters/exposed.js'
@@ -22,8 +21,8 @@ import {
   stoppingStep,
   unregister,
 } from '../local-clusters/registry.js'
-import { send } from '../local-clusters/socket/client.js'
-import type { ClusterStatus } from '../local-clusters/socket/status.js'
+import { call } from '../local-clusters/socket/call.js'
+import { post } from '../local-clusters/socket/client.js'
 import { print } from '../output.js'
 
 export interface InspectOptions {
@@ -43,7 +42,7 @@ const loopbackInUrl = /(?<=\/\/)(127\.[\d.]+|localhost|\[::1?\])(?=:)/
 
 export async function status({ name, json = false, check }: InspectOptions): Promise<number> {
   const { socket, runtime } = await registrationOf(name, 'start it with "troupe start"')
-  const { exposed, ...found } = await send(socket, 'GET /status', { timeoutMs: statusTimeoutMs }).json<ClusterStatus>()
+  const { exposed, ...found } = await call(socket, 'process.status', {}, { timeoutMs: statusTimeoutMs })
   const reach = { publishedPorts: found.publishedPorts, isInContainer: found.container !== undefined, isSimulated: runtime?.name === 'sim' }
   const urls = exposed?.map((one) => urlOf(one, reach))
   print(
@@ -88,7 +87,7 @@ function urlLines(urls: readonly ServiceUrl[]): string[] {
 
 export async function ps({ name, json = false, all = false }: InspectOptions): Promise<number> {
   const { socket } = await registrationOf(name)
-  const actors = await send(socket, 'GET /actors').json<ActorInfo[]>()
+  const actors = await call(socket, 'actors')
   const { isTTY, columns } = process.stdout
   print(actors, json, () => (isTTY ? terminalTable(actors, columns || 80, all) : fullTable(actors)))
   return exitCodes.ok
@@ -109,9 +108,9 @@ export async function kubeconfig({ name, internal }: InspectOptions): Promise<nu
 
 export async function kill({ name }: InspectOptions, actor: string): Promise<number> {
   const { socket } = await registrationOf(name)
-  const response = await send(socket, `POST /actors/${encodeURIComponent(actor)}/kill`).json<{ killed: boolean } | undefined>()
+  const wasKilled = await call(socket, 'kill', { name: actor })
   process.stderr.write(
-    response?.killed === false ? `Nothing was killed: "${actor}" is not running\n` : `Killed "${actor}"; its supervisor starts it again\n`,
+    wasKilled ? `Killed "${actor}"; its supervisor starts it again\n` : `Nothing was killed: "${actor}" is not running\n`,
   )
   return exitCodes.ok
 }
@@ -128,7 +127,7 @@ export async function stopCluster(name: string, gracePeriod?: number): Promise<b
   if (!registration) return cancelStart(name)
   const { localPid, isRunning } = processOf(registration)
   if (localPid && isSuspended(localPid)) process.kill(localPid, 'SIGCONT')
-  await send(registration.socket, `POST /down${gracePeriod === undefined ? '' : `?graceMs=${gracePeriod}`}`).json()
+  await post(registration.socket, gracePeriod === undefined ? '/down' : `/down?graceMs=${gracePeriod}`)
   // The process of `troupe up -- COMMAND` lives as long as its command, which may be waiting for us.
   const outlivesCluster = name.endsWith(`.${registration.pid}`)
   while (outlivesCluster ? await find(name) : await isRunning()) await sleep(20)

@@ -4,7 +4,7 @@ import { writeSnapshot } from '../../cluster/threads/store/drivers/backup-files.
 import { exitCodes } from '../exit-codes.js'
 import { registrationOf } from '../local-clusters/registry.js'
 import { call } from '../local-clusters/socket/call.js'
-import { send } from '../local-clusters/socket/client.js'
+import { stream } from '../local-clusters/socket/session.js'
 import { megabytes, print, table } from '../output.js'
 
 interface LiveOptions {
@@ -86,7 +86,11 @@ export async function save({ name, revision, time }: LiveOptions & { readonly re
   if (revision !== undefined || time !== undefined)
     throw new CodedError('InvalidOption', 'Cannot save a snapshot: --revision and --time need --data-dir')
   const { socket } = await registrationOf(name)
-  const bytes = await writeSnapshot(file, send(socket, 'GET /store/snapshot', { timeoutMs: 0 }).bytes())
+  const bytes = await writeSnapshot(file, snapshotOf(socket))
   process.stderr.write(`Wrote ${megabytes(bytes)} to "${file}"\n`)
   return exitCodes.ok
+}
+
+async function* snapshotOf(socket: string): AsyncGenerator<Uint8Array> {
+  for await (const chunk of stream<string>(socket, 'store.snapshot')) yield Buffer.from(chunk, 'base64')
 }

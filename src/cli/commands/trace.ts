@@ -1,17 +1,19 @@
 /** `troupe trace`: exports the messages of a simulated run, a running cluster or a trace file, and compares two traces. */
+
 import { setMaxListeners } from 'node:events'
 import { readFile } from 'node:fs/promises'
+import { assert } from '../../base/assert.js'
 import { CodedError, messageOf } from '../../base/errors.js'
 import { nextTurn } from '../../base/platform/event-loop.js'
 import { nameCreatedObjects } from '../../kernel/trace/created.js'
 import { firstDivergence, formatDivergence } from '../../kernel/trace/difference.js'
 import { renderTrace, type TraceFormat, writeText } from '../../kernel/trace/drivers/save.js'
-import type { TraceFile } from '../../kernel/trace/event.js'
+import type { TraceFile, TraceRecord } from '../../kernel/trace/event.js'
 import { parseTrace } from '../../kernel/trace/file.js'
 import { keepTrace } from '../../kernel/trace/recorder.js'
 import { exitCodes } from '../exit-codes.js'
-import { find } from '../local-clusters/registry.js'
-import { send } from '../local-clusters/socket/client.js'
+import { find, requireSameVersion } from '../local-clusters/registry.js'
+import { openSession } from '../local-clusters/socket/session.js'
 import { print } from '../output.js'
 import { planOf } from './sim.js'
 
@@ -90,9 +92,26 @@ async function recordSimulation(seed: string, options: Partial<TraceExportOption
 async function recordCluster(name: string, durationMs: number): Promise<TraceFile> {
   const registration = await find(name)
   if (!registration) throw new CodedError('NotRunning', `Cannot record cluster "${name}": it is not running`)
+  requireSameVersion(registration)
   process.stderr.write(`Recording cluster "${name}" for ${durationMs / 1000} s\n`)
-  const text = await send(registration.socket, `GET /trace?ms=${durationMs}`, { timeoutMs: durationMs + 10_000 }).text()
-  return nameCreatedObjects(parseTrace(text))
+  const { calls, description, explain, close } = await openSession(registration.socket, durationMs + 10_000)
+  const over = new AbortController()
+  let timer: NodeJS.Timeout | undefined
+  try {
+    const recording = calls.subscribe({ method: 'trace', signal: over.signal })
+    await recording.result
+    assert(description, 'a joined node refuses to be traced')
+    timer = setTimeout(() => over.abort(), durationMs)
+    const records: TraceRecord[] = []
+    for await (const record of calls.items<TraceRecord>(recording)) records.push(record)
+    if (!over.signal.aborted) throw new CodedError('NotRunning', 'The cluster stopped during the recording')
+    return nameCreatedObjects({ header: description.traceHeader, records })
+  } catch (error) {
+    throw explain(error)
+  } finally {
+    clearTimeout(timer)
+    close()
+  }
 }
 
 async function readTrace(path: string): Promise<TraceFile> {

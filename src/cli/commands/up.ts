@@ -36,6 +36,7 @@ import {
   noteStarting,
   ownKubeconfigOf,
   type Registration,
+  requireSameVersion,
   type StartOptions,
   stoppingStep,
   unregister,
@@ -70,6 +71,7 @@ export async function upWith(config: Config<UpFlags>, command: readonly string[]
   if (running && options.restore !== undefined)
     throw new CodedError('NotEmpty', `Cannot restore: cluster "${options.name}" is running. Choose another --name`)
   if (running) {
+    requireSameVersion(running)
     const { checkRunningOptions } = await import('../running-options.js')
     checkRunningOptions(running, await comparable(options), flags.forget)
     process.stderr.write(

@@ -26,6 +26,7 @@ const commandSocket = `${inputPath}/commands.sock`
 const credentialSocket = `${inputPath}/credentials.sock`
 const request: StartRequest = JSON.parse(readFileSync(`${inputPath}/${requestName}`, 'utf8'))
 const starting = new AbortController()
+let hasStarted = false
 let running: Promise<Cluster | undefined> | undefined
 /** The loopback port for each target that the cluster itself publishes. */
 const published = new Map<string, string>()
@@ -54,12 +55,8 @@ async function start(writeLog: (line: string) => void): Promise<Cluster> {
     emit({ progress }),
   )
   for (const port of cluster.publishedPorts ?? []) published.set(clusterSideOf(port), String(port.hostPort))
-  // The host's process handles POST /down.
-  Object.assign(
-    routes,
-    routesOf(cluster, Date.now(), () => {}),
-    imageRoutes(cluster.dataDir),
-  )
+  Object.assign(routes, routesOf(cluster, Date.now()), imageRoutes(cluster.dataDir))
+  hasStarted = true
   emit({ started: describe(cluster) })
   return cluster
 }
@@ -75,7 +72,7 @@ function describe({ servers, kubeconfig, runtime, etcd }: Cluster): Started {
 }
 
 async function stop(args: Parameters<Cluster['stop']>): Promise<void> {
-  if (!routes['GET /status']) starting.abort()
+  if (!hasStarted) starting.abort()
   const cluster = await running
   await cluster?.stop(...args)
   emit({ stopped: cluster?.crashes() ?? [] })

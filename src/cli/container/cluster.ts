@@ -20,7 +20,7 @@ import { removeContainer, runEngine, volumesOf } from '../local-clusters/contain
 import type { ContainerCluster } from '../local-clusters/container-record.js'
 import { type ContainerRecord, containerOf, removeFromEngine } from '../local-clusters/container-record.js'
 import { commandSocket } from '../local-clusters/registry.js'
-import { send } from '../local-clusters/socket/client.js'
+import { post, postForLines } from '../local-clusters/socket/client.js'
 import { originalOf } from './copies.js'
 import { shareFolders } from './folders.js'
 import { serveHost } from './host-services.js'
@@ -204,7 +204,7 @@ async function startAgent(
   let outcome: { resolve(started: Started): void; reject(error: unknown): void } | undefined
   const starting = new Promise<Started>((resolve, reject) => (outcome = { resolve, reject }))
   async function readEvents(): Promise<void> {
-    for await (const event of send(agent, 'POST /start', { timeoutMs: 0 }).lines<AgentEvent>()) {
+    for await (const event of postForLines<AgentEvent>(agent, '/start', { timeoutMs: 0 })) {
       if ('progress' in event) onProgress(event.progress)
       else if ('log' in event) onLog?.(event.log)
       else if ('started' in event) outcome?.resolve(event.started)
@@ -227,12 +227,10 @@ async function startAgent(
   run.defer(() =>
     Promise.race([
       over,
-      send(agent, 'POST /stop', { body: run.stopArguments, timeoutMs: 0 })
-        .json()
-        .then(
-          () => over,
-          () => {},
-        ),
+      post(agent, '/stop', { body: run.stopArguments, timeoutMs: 0 }).then(
+        () => over,
+        () => {},
+      ),
     ]),
   )
   signal?.addEventListener('abort', () => outcome?.reject(signal.reason))

@@ -1,12 +1,12 @@
 /** The command socket of a cluster in a container. The host's process handles what concerns the host, and passes on the rest. */
-import { once } from 'node:events'
-import { request as httpRequest, type IncomingMessage, type ServerResponse } from 'node:http'
-import { json } from 'node:stream/consumers'
+
+import type { IncomingMessage, ServerResponse } from 'node:http'
 import { pipeline } from 'node:stream/promises'
 import { CodedError } from '../../base/errors.js'
-import { send } from '../local-clusters/socket/client.js'
-import type { DashboardAddress } from '../local-clusters/socket/dashboard.js'
-import type { Routes } from '../local-clusters/socket/handler.js'
+import { sendRequest } from '../../base/machine/http-request.js'
+import { call } from '../local-clusters/socket/call.js'
+import type { DashboardMethods } from '../local-clusters/socket/dashboard.js'
+import { methodRoutes, type Routes, untilClosed } from '../local-clusters/socket/handler.js'
 import type { ClusterStatus } from '../local-clusters/socket/status.js'
 import type { HostPorts } from './ports.js'
 
@@ -14,30 +14,34 @@ export interface HostSide {
   /** A socket of the host that leads to the agent's routes. */
   readonly agent: string
   readonly ports: HostPorts
-  /** Replaces the container's paths and process in the response to GET /status. */
+  /** Replaces the container's paths and process in the result of process.status. */
   readonly status: Partial<ClusterStatus>
 }
+
+/** The command has its own timeout. */
+const noLimit = { timeoutMs: 0 }
 
 export function containerRoutes(side: HostSide, startedAt: number): Routes {
   const { agent, status } = side
   return {
-    'GET /status': async () => ({ ...(await send(agent, 'GET /status', { timeoutMs: 0 }).json<ClusterStatus>()), ...status, startedAt }),
-    'POST /(troupe/v1/tokens.create|control/token-create)': () => {
-      throw new CodedError('InvalidOption', 'Cannot use "troupe token create" on a cluster in a container: no node can join it')
-    },
-    ...dashboardRoutes(side),
+    ...methodRoutes({
+      'process.status': async () => ({ ...(await call(agent, 'process.status', {}, noLimit)), ...status, startedAt }),
+      'tokens.create'() {
+        throw new CodedError('InvalidOption', 'Cannot use "troupe token create" on a cluster in a container: no node can join it')
+      },
+      ...dashboardMethods(side),
+    }),
     '\\w+ /.+': ({ request, response }) => passOn(agent, request, response),
   }
 }
 
 /** The dashboard has any port in the container, and the one that the user asked for on the host. */
-function dashboardRoutes({ agent, ports }: HostSide): Routes {
+function dashboardMethods({ agent, ports }: HostSide): DashboardMethods {
   let published: Promise<number> | undefined
   return {
-    'POST /control/dashboard-start': async ({ request }): Promise<DashboardAddress> => {
-      const { port: wanted = 0 } = (await json(request)) as { port?: number }
+    async 'dashboard.start'({ port: wanted = 0 }) {
       if (wanted > 65_535) throw new CodedError('InvalidOption', 'Cannot start the dashboard: port must be an integer from 0 to 65535')
-      const inside = await send(agent, 'POST /control/dashboard-start', { body: {}, timeoutMs: 0 }).json<DashboardAddress>()
+      const inside = await call(agent, 'dashboard.start', {}, noLimit)
       published ??= ports.open(wanted, String(inside.port))
       const port = await published.catch((error: unknown) => {
         published = undefined
@@ -48,23 +52,23 @@ function dashboardRoutes({ agent, ports }: HostSide): Routes {
       const onHost = (url: string): string => Object.assign(new URL(url), { port }).href
       return { url: onHost(inside.url), port, singleUseUrl: onHost(inside.singleUseUrl) }
     },
-    'POST /control/dashboard-stop': async () => {
+    async 'dashboard.stop'() {
       const closing = published
       published = undefined
       if (closing) ports.close(await closing)
-      return send(agent, 'POST /control/dashboard-stop', { body: {}, timeoutMs: 0 }).json()
+      await call(agent, 'dashboard.stop', {}, noLimit)
     },
   }
 }
 
 async function passOn(socketPath: string, request: IncomingMessage, response: ServerResponse): Promise<void> {
-  const outgoing = httpRequest({ socketPath, method: request.method, path: request.url })
-  // The agent cancels a chaos run, a trace or a pull when its client disconnects.
-  response.once('close', () => outgoing.destroy())
-  request.pipe(outgoing.on('error', () => {}))
-  const [incoming] = (await once(outgoing, 'response').catch((cause: unknown) => {
-    throw new CodedError('NotRunning', "Cannot reach the cluster's container", { cause })
-  })) as [IncomingMessage]
-  response.writeHead(incoming.statusCode ?? 500, { 'content-type': incoming.headers['content-type'] }).flushHeaders()
+  // The agent ends a session or a pull when its client disconnects.
+  const { signal } = untilClosed(response)
+  const incoming = await sendRequest({ socketPath, method: request.method, path: request.url, body: request, signal }).catch(
+    (cause: unknown) => {
+      throw new CodedError('NotRunning', "Cannot reach the cluster's container", { cause })
+    },
+  )
+  response.writeHead(incoming.statusCode ?? 500, { 'content-type': incoming.headers['content-type'] ?? 'application/json' }).flushHeaders()
   await pipeline(incoming, response)
 }

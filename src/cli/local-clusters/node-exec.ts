@@ -4,7 +4,7 @@ import { once } from 'node:events'
 import { constants } from 'node:os'
 import { CodedError } from '../../base/errors.js'
 import { processOf, type Registration } from './registry.js'
-import { send } from './socket/client.js'
+import { call } from './socket/call.js'
 
 export interface NodeCommand {
   readonly node: string
@@ -30,8 +30,7 @@ export async function execOnNode(cluster: Registration, options: NodeCommand): P
   if (container && descriptor !== undefined) throw refusal('the cluster runs in a container, and so cannot open the files of this machine')
   if (!container && !processOf(cluster).localPid) throw refusal('the cluster runs in another PID namespace. Run the command there')
   const paths = pathsIn([directory, ...command.slice(1), ...Object.values(options.env ?? {})])
-  const route = `POST /nodes/${encodeURIComponent(node)}/shell` as const
-  const prefix = await send(socket, route, { body: { paths }, timeoutMs: 60_000 }).json<string[]>()
+  const prefix = await call(socket, 'nodes.shell', { node, paths }, { timeoutMs: 60_000 })
   const env = {
     PATH: '/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin',
     HOME: '/root',

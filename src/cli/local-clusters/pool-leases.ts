@@ -5,7 +5,7 @@ import { join } from 'node:path'
 import { text } from 'node:stream/consumers'
 import { CodedError } from '../../base/errors.js'
 import { controlOf } from '../../cluster/threads/control/endpoint.js'
-import { failureOf, responseOf, type WireResponse } from '../../cluster/threads/control/wire.js'
+import type { WireResponse } from '../../cluster/threads/control/wire.js'
 import { withManifestsRead } from '../../cluster/threads/remote/pool-lease.js'
 import { parseExact } from '../../kubernetes/api/codec/exact-json.js'
 import type { Cluster, ClusterOptions } from '../../library/index.js'
@@ -24,17 +24,17 @@ const portsPerClusterMax = 2_000
 
 export class Leases {
   readonly routes: Routes = {
-    'POST /leases': ({ request, response }) => this.#grant(request, response).catch((error: unknown) => fail(response, error)),
+    'POST /leases': ({ request, response }) => this.#grant(request, response),
     'POST /leases/*/*': async ({ params: [id = '', method], query, request, response }) => {
       const left = untilClosed(response).signal
       const body = await text(request)
       const granted = this.#granted.get(id)
-      if (!granted) return fail(response, new CodedError('NoSuchSession', 'the lease has ended'))
+      if (!granted) throw new CodedError('NoSuchSession', 'the lease has ended')
       // Closing the session first would abort the running calls, and so hide them from the lease.
       const isEnd = method === 'session.close'
       const reply = await granted.service.serve(`${isEnd ? 'session.sync' : method}?${query}`, body, left)
       if (isEnd) granted.ended.abort()
-      send(response, reply)
+      response.writeHead(reply.status).end(reply.text)
     },
   }
   readonly #clusters: Clusters
@@ -74,6 +74,3 @@ export class Leases {
     response.writeHead(200, { location: `/leases/${id}`, 'troupe-members': members }).flushHeaders()
   }
 }
-
-const send = (response: ServerResponse, { status, text }: WireResponse): void => void response.writeHead(status).end(text)
-const fail = (response: ServerResponse, error: unknown): void => send(response, responseOf(failureOf(error)))

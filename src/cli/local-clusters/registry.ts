@@ -12,6 +12,7 @@ import { isDeepStrictEqual } from 'node:util'
 import { CodedError } from '../../base/errors.js'
 import { makeDirectory } from '../../base/machine/make-directory.js'
 import { home, stateDir } from '../../base/machine/user-directories.js'
+import { troupeVersion } from '../../base/version.js'
 import type { ConfigFile } from '../../cluster/config/config-file.js'
 import { isHeldBy, isListening } from '../../cluster/threads/drivers/directory-lock.js'
 import { isAlive, isSuspended, pidScope, startOf } from '../../cluster/threads/drivers/process-identity.js'
@@ -26,9 +27,9 @@ export interface Registration {
   readonly socket: string
   readonly kubeconfig: string
   readonly dataDir: string
-  /** Absent when an older version started the cluster. */
+  /** Absent for a joined node. */
   readonly runtime?: ClusterRuntime
-  /** Absent when an older version started the cluster, and for one in a container. */
+  /** Absent for a joined node, and for a cluster in a container. */
   readonly kubernetesVersion?: string
   /** Present if the cluster runs in a container. The process and the paths are then those on this machine. */
   readonly container?: ContainerRecord
@@ -41,7 +42,7 @@ export interface Registration {
 /** What `troupe up` started a cluster with. It can hold passwords, so it is not part of the Registration, which commands print. */
 export type StartOptions = ConfigFile & { readonly isCri?: boolean; readonly containerRuntimeEndpoint?: string | undefined }
 
-type StoredRecord = Registration & Identity & { readonly options?: StartOptions }
+type StoredRecord = Registration & Identity & { readonly options?: StartOptions; readonly troupeVersion?: string }
 
 export { stateDir }
 
@@ -79,7 +80,7 @@ export function ownKubeconfigOf({ dataDir, kubeconfig }: Registration): string {
   return existsSync(own) ? own : kubeconfig
 }
 
-/** Older versions recorded no `scope`, and the oldest no `processStart`. */
+/** A cluster of any version must be found, so that it can be stopped. Older ones recorded no `scope`, and the oldest no `processStart`. */
 interface Identity {
   readonly pid: number
   readonly processStart?: string
@@ -113,7 +114,10 @@ export async function register(registration: Registration, options?: StartOption
   makeDirectory(stateDir(), 0o700)
   await unregister(name)
   try {
-    writeFileSync(fileOf(name), `${JSON.stringify({ ...registration, ...ownIdentity(), options })}\n`, { mode: 0o600, flag: 'wx' })
+    writeFileSync(fileOf(name), `${JSON.stringify({ ...registration, ...ownIdentity(), options, troupeVersion })}\n`, {
+      mode: 0o600,
+      flag: 'wx',
+    })
   } catch (error) {
     if ((error as NodeJS.ErrnoException).code !== 'EEXIST') throw error
     const cause = recordOf(name) ? 'another cluster has it' : `"${fileOf(name)}" is in the way`
@@ -136,11 +140,11 @@ export async function unregister(name: string): Promise<void> {
 export async function find(name: string): Promise<Registration | undefined> {
   const record = recordOf(name)
   if (!record || !(await isRunning(record))) return undefined
-  const { processStart: _start, scope: _scope, options: _options, ...registration } = record
+  const { processStart: _start, scope: _scope, options: _options, troupeVersion: _version, ...registration } = record
   return registration
 }
 
-/** Undefined if an older version or another command started the cluster. */
+/** Undefined if a command other than `troupe up` started the cluster. */
 export const startOptionsOf = (name: string): StartOptions | undefined => recordOf(name)?.options
 
 export interface ClusterProcess {
@@ -214,9 +218,26 @@ export async function runningClusters(): Promise<Registration[]> {
   return found.flatMap((registration) => registration ?? [])
 }
 
-/** Like find(), but throws code 'NotRunning'. The message lists the running clusters, or has the hint `otherwise` if there are none. */
+/** Throws 'ClusterMismatch' if another version of Troupe runs the cluster. Commands can only list, stop and delete such a cluster. */
+export function requireSameVersion({ name }: Registration): void {
+  const record = recordOf(name)
+  // Without a record, the cluster has just stopped.
+  if (!record || record.troupeVersion === troupeVersion) return
+  const theirs = record.troupeVersion ? `Troupe ${record.troupeVersion}` : 'an earlier version of Troupe'
+  const stop = `troupe stop${name === 'troupe' ? '' : ` --name ${name}`}`
+  throw new CodedError(
+    'ClusterMismatch',
+    `Cannot use cluster "${name}": it runs on ${theirs}, and this command is ${troupeVersion}. Restart the cluster: run "${stop}", and start it again`,
+  )
+}
+
+/**
+ * Like find() and requireSameVersion(), but throws code 'NotRunning'. The message lists the running clusters, or has the hint `otherwise`
+ * if there are none.
+ */
 export async function registrationOf(name: string, otherwise?: string): Promise<Registration> {
   const registration = await find(name)
+  if (registration) requireSameVersion(registration)
   if (registration && processOf(registration).localPid && isSuspended(registration.pid))
     throw new CodedError(
       'NotRunning',

@@ -1,13 +1,18 @@
 /** Runs chaos plans on a running cluster, through its command socket. */
+
 import { CodedError } from '../../base/errors.js'
 import { readManifests } from '../../cluster/threads/handle/drivers/manifests.js'
+import { runPlan } from '../../cluster/threads/remote/callbacks.js'
 import type { Plan } from '../../faults/plan/plan.js'
 import type { DeployOptions, PlanCluster } from '../../finders/chaos/plan-cluster.js'
 import { rolloutMsDefault } from '../../finders/chaos/rollout.js'
 import { registrationOf } from './registry.js'
-import { call, requireControlApi } from './socket/call.js'
-import type { ChaosLine } from './socket/chaos.js'
-import { send } from './socket/client.js'
+import { call } from './socket/call.js'
+import { CutOffError } from './socket/client.js'
+import { openSession } from './socket/session.js'
+
+/** The time that a cluster gets to confirm an interrupt. */
+const confirmMs = 10_000
 
 /**
  * Connects to the running cluster `name`. `otherwise` is the advice if no cluster runs. If `renewal` has manifests, their objects are deleted
@@ -20,7 +25,6 @@ export async function runningCluster(
 ): Promise<PlanCluster> {
   const { socket } = await registrationOf(name, otherwise)
   const limits = { timeoutMs: 0, signal: interrupt }
-  if (renewal?.manifests) await requireControlApi(socket, limits)
   let isUsed = true
   const renew = async (plan: Plan): Promise<void> => {
     if (!renewal?.manifests || !isUsed) return
@@ -31,7 +35,7 @@ export async function runningCluster(
       isPatient: renewal.startTimeout !== undefined,
       plan,
     }
-    const { warning } = await send(socket, 'POST /chaos/redeploy', { ...limits, body }).json<{ warning?: string }>()
+    const warning = await call(socket, 'chaos.redeploy', body, limits)
     if (warning) process.stderr.write(`${warning}\n`)
     isUsed = false
   }
@@ -42,32 +46,21 @@ export async function runningCluster(
     async run(plan, { mayIdle, workload, onEvent }) {
       await renew(plan)
       isUsed = true
-      let run: string | undefined
-      const disconnect = new AbortController()
-      // Prefer to cancel the run by its id, because it then still sends its result. Before the id arrives, only disconnecting can end the
-      // run.
-      const cancel = (): void => {
-        if (run)
-          send(socket, `POST /chaos/cancel/${run}`)
-            .json()
-            .catch(() => disconnect.abort())
-        else disconnect.abort()
-      }
-      if (interrupt.aborted) cancel()
-      interrupt.addEventListener('abort', cancel)
+      const { calls, explain, close } = await openSession(socket)
+      // An interrupted run still sends its result, unless the cluster does not respond.
+      const closeIfSilent = () => calls.session.call({ method: 'session.sync', deadlineMs: confirmMs }).catch(close)
+      interrupt.addEventListener('abort', closeIfSilent)
       try {
-        const query = [mayIdle && 'mayIdle', workload === false && 'noWorkload'].filter(Boolean).join('&')
-        const response = send(socket, `POST /chaos${query && `?${query}`}`, { body: plan, timeoutMs: 0, signal: disconnect.signal })
-        for await (const line of response.lines<ChaosLine>()) {
-          if ('run' in line) run = line.run
-          if ('event' in line) onEvent(line.event)
-          else if ('result' in line) return line.result
-          else throw new CodedError(line.code, line.message)
-        }
+        const options = { mayIdle: mayIdle ?? false, ...(workload === false && { workload }), onEvent, signal: interrupt }
+        return await runPlan(calls, plan, options).result
+      } catch (error) {
+        throw explain(error) instanceof CutOffError
+          ? new CodedError('NotRunning', `Cluster "${name}" stopped before the plan finished`)
+          : error
       } finally {
-        interrupt.removeEventListener('abort', cancel)
+        interrupt.removeEventListener('abort', closeIfSilent)
+        close()
       }
-      throw new CodedError('NotRunning', `Cluster "${name}" stopped before the plan finished`)
     },
     close: async () => {},
   }

@@ -3,9 +3,8 @@ import { mkdtemp, rm } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import t from 'tap'
-import { send } from '../../../src/cli/local-clusters/socket/client.js'
+import { call } from '../../../src/cli/local-clusters/socket/call.js'
 import { serveCommands } from '../../../src/cli/local-clusters/socket/server.js'
-import type { ClusterStatus } from '../../../src/cli/local-clusters/socket/status.js'
 import { isUp } from '../../../src/cluster/threads/handle/actor-info.js'
 import type { ClusterEvent } from '../../../src/library/index.js'
 import { apiOf, startCluster, until } from '../../support/cluster.js'
@@ -22,7 +21,7 @@ t.test('a cluster reports that it is degraded after an actor fails too often, an
   const commands = await serveCommands(socket, cluster, Date.now(), () => {})
   t.teardown(() => commands.close())
   // What `troupe status --json` prints.
-  const status = () => send(socket, 'GET /status').json<ClusterStatus>()
+  const status = () => call(socket, 'process.status')
   t.match(await status(), { state: 'running' })
 
   const events: ClusterEvent[] = []

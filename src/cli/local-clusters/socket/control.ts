@@ -1,48 +1,50 @@
-/** Serves the control API on the command socket, under the API server's path and under the routes of earlier releases. */
+/** Serves the control API on the command socket, under the same path as the API server does. */
+
 import { text } from 'node:stream/consumers'
 import { CodedError } from '../../../base/errors.js'
+import type { JoinedNode } from '../../../cluster/join/types.js'
 import { controlOf } from '../../../cluster/threads/control/endpoint.js'
-import { type Method, takesOption } from '../../../cluster/threads/control/methods.js'
-import { type Fields, notRemote, type Reply, resultOf, type WireResponse } from '../../../cluster/threads/control/wire.js'
-import { exactJson, parseExact } from '../../../kubernetes/api/codec/exact-json.js'
+import type { ControlService } from '../../../cluster/threads/control/service.js'
+import { notRemote } from '../../../cluster/threads/control/wire.js'
 import type { Cluster } from '../../../library/index.js'
-import { type Handler, type Routes, untilClosed } from './handler.js'
-import { type ReleasedRoute, releasedRoutes } from './released-routes.js'
+import { type Routes, untilClosed } from './handler.js'
 
-type Serve = (method: string, body: string, left: AbortSignal) => Promise<WireResponse>
+const nodeMethods = '(actors|kill|journal|session[.]\\w+|held[.]\\w+)'
 
-export function controlRoutes(cluster: Cluster): Routes {
-  let service: Promise<{ serve: Serve }> | undefined
-  const serve: Serve = async (method, body, left) => {
-    // Only the user who runs the cluster can open the socket.
-    service ??= controlOf(cluster).openService(cluster, true)
-    return (await service).serve(encodeURIComponent(method), body, left)
+export function controlRoutes(target: Cluster | JoinedNode): Routes {
+  let service: Promise<ControlService> | undefined
+  const heldSessions = new Set<string | null>()
+  async function serve(method: string, query: URLSearchParams, body: string, left: AbortSignal) {
+    service ??= openService(target)
+    return (await service).serve(`${encodeURIComponent(method)}?${query}`, body, left)
   }
-  const aliases = Object.entries(releasedRoutes).map(([method, released]) => [released.route, aliasOf(serve, method as Method, released)])
   return {
-    'POST /troupe/v1/*': async ({ params: [method = ''], query, request, response }) => {
+    // The response never ends. A session lasts as long as this request, so that a killed command leaves no plan or stream running.
+    'POST /troupe/v1/session.hold': ({ query, response }) => {
+      const left = untilClosed(response).signal
+      heldSessions.add(query.get('session'))
+      left.addEventListener('abort', () => {
+        heldSessions.delete(query.get('session'))
+        void serve('session.close', query, '', left)
+      })
+      response.writeHead(200).flushHeaders()
+    },
+    [`POST /troupe/v1/${'store' in target ? '*' : nodeMethods}`]: async ({ params: [method = ''], query, request, response }) => {
       // The process would stay, registered as a running cluster.
       if (method === 'stop') throw notRemote('call stop', 'use "troupe down"')
-      // Nothing would end a session whose client has gone.
-      if (query.size > 0) throw new CodedError('InvalidOption', `Cannot call ${method}: the command socket takes no query`)
       const left = untilClosed(response).signal
-      const reply = await serve(method, await text(request), left)
+      const body = await text(request)
+      if (query.has('session') && !heldSessions.has(query.get('session')))
+        throw new CodedError('NoSuchSession', 'no request holds the session')
+      const reply = await serve(method, query, body, left)
       response.writeHead(reply.status, { 'content-type': 'application/json' }).end(reply.text)
     },
-    ...Object.fromEntries(aliases),
   }
 }
 
-function aliasOf(serve: Serve, method: Method, { route, toFields, toResponse }: ReleasedRoute): Handler {
-  return async ({ params, query, request, response }) => {
-    const left = untilClosed(response).signal
-    const call = async (name: Method, fields: Fields = {}): Promise<unknown> =>
-      resultOf(parseExact((await serve(name, exactJson(fields), left)).text) as Reply)
-    // Released commands send a timeout even to a method that never waits.
-    const { timeoutMs, ...body } = JSON.parse((await text(request)) || '{}') as Fields
-    const fields = toFields?.(body, params, query) ?? body
-    const result = await call(method, takesOption(method, 'timeoutMs') ? { ...fields, timeoutMs } : fields)
-    const converted = toResponse ? await toResponse(result, call) : result
-    return converted ?? (route.startsWith('POST /control/') ? {} : undefined)
-  }
+/** The caller is the owner, because only the user who runs the cluster can open the socket. */
+async function openService(target: Cluster | JoinedNode): Promise<ControlService> {
+  if ('store' in target) return controlOf(target).openService(target, true)
+  const { serviceOfNode } = await import('../../../cluster/threads/control/service.js')
+  return serviceOfNode(target)
 }

@@ -1,9 +1,7 @@
-/** The routes behind `troupe dashboard`. A cluster has at most one such dashboard. */
-import { json } from 'node:stream/consumers'
+/** The methods behind `troupe dashboard`. A cluster has at most one such dashboard. */
 import { CodedError } from '../../../base/errors.js'
 import type { Dashboard } from '../../../library/dashboard.js'
 import type { Cluster } from '../../../library/index.js'
-import type { Routes } from './handler.js'
 
 export interface DashboardAddress {
   readonly url: string
@@ -11,11 +9,15 @@ export interface DashboardAddress {
   readonly singleUseUrl: string
 }
 
-export function dashboardRoutes(cluster: Cluster): Routes {
+export type DashboardMethods = {
+  'dashboard.start'(fields: { readonly port?: number }): Promise<DashboardAddress>
+  'dashboard.stop'(): Promise<void>
+}
+
+export function dashboardMethods(cluster: Cluster): DashboardMethods {
   let current: Promise<Dashboard> | undefined
   return {
-    async 'POST /control/dashboard-start'({ request }): Promise<DashboardAddress> {
-      const { port } = (await json(request)) as { port?: number }
+    async 'dashboard.start'({ port }) {
       current ??= import('../../../library/dashboard.js').then(({ startDashboard }) => startDashboard(cluster, { port }))
       const dashboard = await current.catch((error: unknown) => {
         current = undefined
@@ -25,11 +27,10 @@ export function dashboardRoutes(cluster: Cluster): Routes {
         throw new CodedError('InvalidOption', `The dashboard already runs on port ${dashboard.port}. Stop it first with --stop`)
       return { url: dashboard.url, port: dashboard.port, singleUseUrl: dashboard.singleUseUrl() }
     },
-    async 'POST /control/dashboard-stop'(): Promise<object> {
+    async 'dashboard.stop'() {
       const stopping = current
       current = undefined
       await (await stopping)?.close()
-      return {}
     },
   }
 }

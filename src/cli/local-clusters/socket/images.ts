@@ -5,7 +5,7 @@ import { CodedError, fromWire, toWire, type WireError } from '../../../base/erro
 import { unreadable } from '../../../kubernetes/client/drivers/user-file.js'
 import { openImageStore } from '../../../kubernetes/images/drivers/store.js'
 import type { ImageProgress, ImageStore, TransferOptions } from '../../../kubernetes/images/types.js'
-import { type SendOptions, send } from './client.js'
+import { postForLines, type SendOptions } from './client.js'
 import type { Routes } from './handler.js'
 
 /** What `troupe image` uses. */
@@ -84,7 +84,7 @@ export function remoteImageStore(socket: string): ImageCommands {
     { onProgress, upload }: TransferOptions & Pick<SendOptions, 'upload'> = {},
   ): Promise<T> {
     const parameters = new URLSearchParams({ ...query, platform: process.env['TROUPE_IMAGE_PLATFORM'] ?? '' })
-    for await (const line of send(socket, `POST /images/${verb}?${parameters}`, { upload, timeoutMs: 0 }).lines<Line>()) {
+    for await (const line of postForLines<Line>(socket, `/images/${verb}?${parameters}`, { upload, timeoutMs: 0 })) {
       if ('error' in line) throw fromWire(line.error)
       if ('result' in line) return line.result as T
       onProgress?.(line.progress)

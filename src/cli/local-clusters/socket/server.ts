@@ -1,8 +1,10 @@
 /** Serves the commands of a running cluster: JSON over HTTP, on a Unix socket that only its user can open. routes.ts lists them. */
+
 import { chmod, rm } from 'node:fs/promises'
 import { createServer, type IncomingMessage, type ServerResponse } from 'node:http'
-import { CodedError, messageOf } from '../../../base/errors.js'
+import { CodedError } from '../../../base/errors.js'
 import type { JoinedNode } from '../../../cluster/join/types.js'
+import { failureOf } from '../../../cluster/threads/control/wire.js'
 import { exactJson } from '../../../kubernetes/api/codec/exact-json.js'
 import type { Cluster } from '../../../library/index.js'
 import type { Routes } from './handler.js'
@@ -23,14 +25,14 @@ export function serveCommands(
 ): Promise<CommandServer> {
   if ('routes' in cluster) return serveRoutes(path, { ...downRoute(down), ...cluster.routes(startedAt) })
   const nodeRefusal = () => new CodedError('InvalidOption', `"${cluster.name}" is a joined node. Run this command on a control-plane host.`)
-  return serveRoutes(path, routesOf(cluster, startedAt, down), 'store' in cluster ? undefined : nodeRefusal)
+  return serveRoutes(path, { ...downRoute(down), ...routesOf(cluster, startedAt) }, 'store' in cluster ? undefined : nodeRefusal)
 }
 
 /** `routes` may gain entries later. */
 export async function serveRoutes(
   path: string,
   routes: Routes,
-  unknownRoute = (route: string): CodedError => new CodedError('NotFound', `Cannot ${route}: no such command`),
+  unknownRoute = (route: string): CodedError => new CodedError('NoSuchMethod', `Cannot ${route}: no such command`),
 ): Promise<CommandServer> {
   let wasUsed = false
   // An image archive can take longer to arrive than Node's limit of five minutes.
@@ -81,6 +83,6 @@ function sendError(response: ServerResponse, error: unknown): void {
     response.destroy()
     return
   }
-  const code = error instanceof CodedError ? error.code : 'Internal'
-  sendJson(response, code === 'NoSuchActor' || code === 'NotFound' ? 404 : 500, { code, message: messageOf(error) })
+  const failure = failureOf(error)
+  sendJson(response, failure.code ?? 500, failure)
 }

@@ -1,4 +1,4 @@
-/** The response to GET /status. */
+/** The result of the socket's method process.status. */
 
 import { messageOf } from '../../../base/errors.js'
 import type { JoinedNode } from '../../../cluster/join/types.js'

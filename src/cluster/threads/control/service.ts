@@ -9,7 +9,7 @@ import { parseJson } from '../../../kubernetes/api/codec/json-text.js'
 import { offsetOf } from '../handle/clock.js'
 import type { Cluster } from '../types.js'
 import { invalidCall } from './invoke.js'
-import type { NamedCheckpoints } from './named-checkpoints.js'
+import { NamedCheckpoints } from './named-checkpoints.js'
 import { checkApiCall } from './restrictions.js'
 import { Session } from './session.js'
 import { singleCall } from './single-call.js'
@@ -18,6 +18,8 @@ import { type Description, type Fields, failureOf, type LiveState, type Reply, r
 interface Served {
   readonly cluster: Cluster
   readonly isOwner: boolean
+  /** `cluster` is a joined node, which has no description and only a part of the live state. */
+  readonly isNode?: true
   readonly checkpoints: NamedCheckpoints
   readonly stopping: AbortSignal
 }
@@ -94,7 +96,7 @@ export class ControlService {
   async #callInSession(session: Session, method: string, fields: Fields, query: URLSearchParams, left: AbortSignal): Promise<unknown> {
     for (const id of query.getAll('done')) void session.finish(Number(id))
     for (const id of query.getAll('cancel')) session.cancel(Number(id))
-    if (method === 'session.open') return describe(this.#served.cluster)
+    if (method === 'session.open') return this.#served.isNode ? undefined : describe(this.#served.cluster)
     if (method === 'session.sync') return undefined
     if (method === 'session.watch') return this.#untilLiveChanges(Number(query.get('live')), left)
     if (method === 'session.close') return this.#closeSession(String(query.get('session')))
@@ -123,7 +125,8 @@ export class ControlService {
   }
 
   #liveSince(version: number): Reply {
-    const live = liveStateOf(this.#served.cluster)
+    const { cluster, isNode } = this.#served
+    const live = isNode ? ({ state: cluster.state } as LiveState) : liveStateOf(cluster)
     const text = exactJson(live)
     if (text !== this.#live.text) this.#live = { liveVersion: this.#live.liveVersion + 1, text }
     const { liveVersion } = this.#live
@@ -136,6 +139,12 @@ export class ControlService {
     const woken = stopping.aborted ? left : AbortSignal.any([left, stopping])
     while (!woken.aborted && !this.#liveSince(version).live) await sleep(this.#clock, livePollMs, woken).catch(() => {})
   }
+}
+
+/** Serves a joined node to its owner. The caller must refuse the methods that a node lacks. */
+export function serviceOfNode(node: Pick<Cluster, 'state' | 'actors' | 'kill' | 'journal'>): ControlService {
+  const stopping = new AbortController().signal
+  return new ControlService({ cluster: node as Cluster, isOwner: true, isNode: true, checkpoints: new NamedCheckpoints(), stopping })
 }
 
 function fieldsOf(method: string, body: string): Fields {

@@ -1,10 +1,15 @@
 /** One client for each protocol. Each has a connection of its own, so that it can be reset. */
+
+import { randomUUID } from 'node:crypto'
 import { request } from 'node:http'
 import { connect as connectHttp2, constants } from 'node:http2'
 import { connect, type NetConnectOpts } from 'node:net'
 import { type ConnectionOptions, connect as connectTls } from 'node:tls'
 import WebSocket, { createWebSocketStream } from 'ws'
 import { resetSocket } from '../../../../src/base/tcp-reset.js'
+import { Calls } from '../../../../src/cluster/threads/remote/calls.js'
+import { Poster } from '../../../../src/cluster/threads/remote/drivers/post.js'
+import { SessionClient } from '../../../../src/cluster/threads/remote/session-client.js'
 import { createHeaderCompression } from '../../../../src/kubernetes/http/drivers/compression.js'
 import { spdyDictionary } from '../../../../src/kubernetes/http/spdy-dictionary.js'
 
@@ -62,9 +67,9 @@ export class Client {
   }
 }
 
-export function http1(address: Address, path: string, { method = 'GET', headers = {}, body = undefined, upload = false } = {}) {
+export function http1(address: Address, path: string, { headers = {}, upload = false } = {}) {
   const client = new Client(address)
-  const outgoing = request({ createConnection: () => client.socket, method: upload ? 'POST' : method, path, headers })
+  const outgoing = request({ createConnection: () => client.socket, method: upload ? 'POST' : 'GET', path, headers })
   outgoing.on('error', (error) => client.end('cut', error.message))
   outgoing.on('response', (response) => {
     client.source = response.on('data', () => client.flowing.resolve()).on('error', () => {})
@@ -73,7 +78,37 @@ export function http1(address: Address, path: string, { method = 'GET', headers 
   })
   client.write = (bytes, done) => outgoing.write(bytes, done)
   if (upload) outgoing.write('x')
-  else outgoing.end(JSON.stringify(body))
+  else outgoing.end()
+  return client
+}
+
+/** A stream of the control API on the command socket. The client's own connection is the one that holds the session. */
+export function inSession(address: Address, method: string, fields = {}) {
+  const client = new Client(address)
+  const id = randomUUID()
+  const poster = new Poster({ socketPath: address.to.path, path: '/troupe/v1/' })
+  const calls = new Calls(new SessionClient(poster, id))
+  let resumed: ReturnType<typeof deferred<void>> | undefined
+  client.source = { pause: () => (resumed = deferred()), resume: () => resumed?.resolve() }
+  async function read() {
+    await calls.session.call({ method: 'session.open' })
+    const call = calls.subscribe({ method, fields })
+    await call.result
+    client.opened.resolve()
+    for await (const _ of calls.items(call)) {
+      client.flowing.resolve()
+      await resumed
+    }
+  }
+  const cut = (error: Error) => client.end('cut', error.message)
+  const hold = request({ createConnection: () => client.socket, method: 'POST', path: `/troupe/v1/session.hold?session=${id}` })
+  hold.on('error', cut).end()
+  hold.on('response', (response) => {
+    response.on('error', () => {}).on('close', () => poster.close())
+    read()
+      .then(() => client.end('complete'), cut)
+      .finally(() => poster.close())
+  })
   return client
 }
 

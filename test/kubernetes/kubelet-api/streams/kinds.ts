@@ -1,5 +1,5 @@
 /** Every kind of stream: its protocols, the phases that it can be in, and what its client must see after each ending. */
-import { type Client, http1, http2, type SpdySession, spdy, spdyInWebSocket, upgraded, webSocket } from './clients.js'
+import { type Client, http1, http2, inSession, type SpdySession, spdy, spdyInWebSocket, upgraded, webSocket } from './clients.js'
 import { scripts } from './pod.js'
 import type { System } from './system.js'
 
@@ -261,28 +261,28 @@ export const kinds: readonly Kind[] = [
     name: 'backup',
     reaches: 'control plane',
     phases: [...early, 'client not reading'],
-    protocols: { 'command socket': ({ system }) => http1(system.commands, '/store/snapshot') },
+    protocols: { 'command socket': ({ system }) => inSession(system.commands, 'store.snapshot') },
     outcomes: { 'kill the store': 'cut', 'stop the cluster': 'cut' },
   },
   {
     name: 'trace',
     reaches: 'control plane',
     phases: [...early, 'transferring', 'client not reading'],
-    protocols: { 'command socket': ({ system }) => http1(system.commands, '/trace?ms=3600000') },
+    protocols: { 'command socket': ({ system }) => inSession(system.commands, 'trace') },
     outcomes: { 'stop the cluster': 'cut' },
   },
   {
     name: 'journal',
     reaches: 'control plane',
     phases: [...early, 'idle'],
-    protocols: { 'command socket': ({ system }) => http1(system.commands, '/journal', { method: 'POST', body: { follow: true } }) },
+    protocols: { 'command socket': ({ system }) => inSession(system.commands, 'journal', { follow: true }) },
     outcomes: { 'stop the cluster': 'any' },
   },
   {
     name: 'chaos run',
     reaches: 'control plane',
     phases: early,
-    protocols: { 'command socket': ({ system }) => http1(system.commands, '/chaos', { method: 'POST', body: chaosPlan }) },
+    protocols: { 'command socket': ({ system }) => inSession(system.commands, 'chaos.run', { plan: chaosPlan }) },
     outcomes: { 'stop the cluster': 'any' },
   },
 ]

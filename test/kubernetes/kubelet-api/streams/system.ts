@@ -5,8 +5,9 @@ import { globalAgent } from 'node:http'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { setTimeout as sleep } from 'node:timers/promises'
-import { callWithin } from '../../../../src/cli/local-clusters/socket/call.js'
-import { send } from '../../../../src/cli/local-clusters/socket/client.js'
+import { call, callWithin } from '../../../../src/cli/local-clusters/socket/call.js'
+import { post } from '../../../../src/cli/local-clusters/socket/client.js'
+import { stream } from '../../../../src/cli/local-clusters/socket/session.js'
 import { type Api, apiOf, until } from '../../../support/cluster.js'
 import { backend, ingress, object } from '../../../support/ingress.js'
 import { programsOf, type Running, startTroupe } from '../../../support/troupe.js'
@@ -98,11 +99,11 @@ export class System {
   tick = (value: number) => this.#rest.request('PATCH', `${paths.configMaps}/ticker`, { data: { value: String(value) } }, mergePatch)
   testDelivery = (t, skipped?: RegExp) => testDelivery(t, this.#rest, this.api, this.kubelet.slice('kubelet-'.length), skipped)
   deletePod = () => this.#rest.request('DELETE', `${paths.pods}/${this.pod}`)
-  stopDashboard = () => send(this.#socket, 'POST /control/dashboard-stop', { body: {}, timeoutMs: 60_000 }).json()
+  stopDashboard = () => call(this.#socket, 'dashboard.stop', {}, { timeoutMs: 60_000 })
 
   /** Resolves when the command socket has closed. Until then it serves its streams, and a backup could finish. */
   async stop() {
-    await send(this.#socket, 'POST /down').json()
+    await post(this.#socket, '/down')
     await until('the command socket is closed', () => !existsSync(this.#socket))
   }
 
@@ -114,7 +115,7 @@ export class System {
   }
 
   async startDashboard() {
-    const { url, port } = await send(this.#socket, 'POST /control/dashboard-start', { body: {}, timeoutMs: 60_000 }).json()
+    const { url, port } = await call(this.#socket, 'dashboard.start', {}, { timeoutMs: 60_000 })
     this.dashboard = { address: { to: { host: '127.0.0.1', port } }, token: url.split('#token=')[1] }
   }
 
@@ -149,10 +150,10 @@ export class System {
   /** Resolves when the actors run again. */
   async kill(...names: string[]) {
     const socket = (names[0] === this.kubelet && this.#node?.socket) || this.#socket
-    const actors = async () => (await send(socket, 'GET /actors').json()).filter(({ name }) => names.includes(name))
+    const actors = async () => (await call(socket, 'actors')).filter(({ name }) => names.includes(name))
     const before = await actors()
     if (before.length !== names.length) throw new Error(`No such actors: ${names}`)
-    await Promise.all(names.map((name) => send(socket, `POST /actors/${name}/kill`).json()))
+    await Promise.all(names.map((name) => call(socket, 'kill', { name })))
     await until(`${names} restarted`, async () =>
       (await actors()).every(({ state, restarts }, i) => state === 'running' && restarts > before[i].restarts),
     )
@@ -179,17 +180,13 @@ export class System {
   async crashes(): Promise<string[]> {
     const found = []
     for (const socket of this.#sockets())
-      for await (const { type, actor, message, stack = '' } of send(socket, 'POST /journal', {
-        body: { kind: 'event' },
-        timeoutMs: 0,
-        signal: AbortSignal.timeout(60_000),
-      }).lines())
+      for await (const { type, actor, message, stack = '' } of stream(socket, 'journal', { kind: 'event' }))
         if (type === 'ended' && !/^ended \((killed|shutdown)/.test(message)) found.push(`${actor} ${message} ${stack}`)
     return found
   }
 
   async #activeActors(): Promise<number> {
-    const actors = (await Promise.all(this.#sockets().map((socket) => send(socket, 'GET /actors').json()))).flat()
+    const actors = (await Promise.all(this.#sockets().map((socket) => call(socket, 'actors')))).flat()
     return actors.filter(({ state }) => state === 'running').length
   }
 
