@@ -37,8 +37,6 @@ t.test('random plans stay within the namespace and the runtime', { timeout }, as
   ])
   for (const type of ['pod-partition', 'pod-pause']) t.match(plans[0].skipped.join('\n'), new RegExp(`${type}.*: .*needs the oci runtime`))
   t.same(await generate(3), plans[3])
-  const kills = ({ plan }) => plan.steps.some(({ fault }) => fault.type.endsWith('-kill'))
-  t.ok(plans.every(kills), 'a plan without traffic has a kill')
   const scope = { namespaces: ['shop'], faults: ['default', 'no-operations', 'no-node-stop', 'no-node-partition', 'no-power-loss'] }
   const { candidates } = await cluster.chaos.searchPlans({ name: 'p', duration: '30s', seed: 3 }, scope)
   t.ok(

@@ -35,7 +35,11 @@ t.test('a resumed hunt of a sample keeps its changes and points, and accepts its
   const { sampleChanges, points, findings, notes } = await huntIn(dir, flags, old.command, 0)
   t.strictSame(
     { sampleChanges, points, findings },
-    { sampleChanges: old.sampleChanges, points: old.points, findings: [{ ...old.findings[0], accepted: 'The new-password bug' }] },
+    {
+      sampleChanges: old.sampleChanges,
+      points: old.points,
+      findings: [{ ...old.findings[0], harm: 'data-loss', accepted: 'The new-password bug' }],
+    },
   )
   t.match(notes.join('\n'), `Resumed: ${old.points.length} points`)
 })

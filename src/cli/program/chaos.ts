@@ -82,7 +82,7 @@ function addRun(chaos: Command, run: Run): void {
     .option('--random', 'Generate faults from the seed, in place of the steps of the plan')
     .option('-n, --namespace <name>', 'With --random: namespace of the workloads')
     .addOption(new Option('--dry-run', 'With --random: print the plan without running it').conflicts(resultOptions))
-    .option('--duration <time>', "Override the plan's duration (default without a plan file: 30s)", duration)
+    .option('--duration <time>', "Override the plan's duration, which --random can lengthen (default without a plan file: 30s)", duration)
     .option('--save-plan <file>', 'Write the plan to this file as JSON before it runs')
     .option('--shrink', 'Shrink a failing plan (default with --random)')
     .option('--no-shrink', 'Do not shrink a failing plan')
