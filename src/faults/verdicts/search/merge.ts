@@ -9,7 +9,7 @@ import { some, without } from '../report/parts.js'
 import { differingInputs, isShard, type ShardRecord } from './shard.js'
 
 /** The part of a result that all searches have. */
-export interface ShardResult extends Assessment {
+interface ShardResult extends Assessment {
   /** Absent if the result is not that of a shard. */
   readonly shard?: ShardRecord | undefined
   /** The digests of the search's inputs, by name, such as 'manifests'. All shards must have the same ones. */
