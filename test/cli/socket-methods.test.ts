@@ -1,4 +1,5 @@
 /** Commands reach a cluster through the control API on its socket, directly and through a container's host process. */
+
 import { randomUUID } from 'node:crypto'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
@@ -7,6 +8,7 @@ import { containerRoutes } from '../../src/cli/container/routes.js'
 import { call, callWithin } from '../../src/cli/local-clusters/socket/call.js'
 import { CutOffError, post } from '../../src/cli/local-clusters/socket/client.js'
 import { controlPlaneMethods, processMethods } from '../../src/cli/local-clusters/socket/command-methods.js'
+import { imageRoutes, remoteImageStore } from '../../src/cli/local-clusters/socket/images.js'
 import { serveCommands } from '../../src/cli/local-clusters/socket/server.js'
 import { openSession, stream } from '../../src/cli/local-clusters/socket/session.js'
 import { startCluster, until } from '../support/cluster.js'
@@ -83,6 +85,16 @@ for (const [name, socket] of Object.entries(sockets)) {
     await t.resolves(until('the fault is healed', () => schedulerIs('running')))
   })
 }
+
+t.test("an image's upload passes through a container's host process", async (t) => {
+  const dataDir = t.testdir({ 'junk.tar': 'x'.repeat(3_000_000) })
+  const agent = await serve({ routes: () => imageRoutes(dataDir) })
+  const host = await serve({ routes: () => containerRoutes({ agent: agent.path }, 0) })
+  const images = remoteImageStore(host.path)
+  await t.rejects(images.import(join(dataDir, 'junk.tar')), { code: /^(?!NotRunning)/, message: /tar|archive/ })
+  await t.rejects(images.import(join(dataDir, 'missing.tar')), { code: 'FileUnusable' })
+  t.strictSame(await images.list(), [])
+})
 
 t.test('a stream is cut off when the socket closes', async (t) => {
   const { path, close } = await serve(cluster)

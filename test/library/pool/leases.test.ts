@@ -144,8 +144,8 @@ t.test('a pod that was entered over HTTPS is not passed on', needsProc, async (t
 
 t.test('the end of the pool fails the files that use it', needsProc, async (t) => {
   const end = async () => {
-    process.kill(descendant(/pool\/main/).pid)
-    await until('the pool has ended', () => !descendant(/pool\/main/))
+    process.kill(descendant(/pool-main/).pid)
+    await until('the pool has ended', () => !descendant(/pool-main/))
   }
   await t.rejects(file(end), { code: 'NotRunning', message: /pool ended/ })
   await t.rejects(file(), { code: 'NotRunning', message: /Start the test runner again/ })
