@@ -60,7 +60,7 @@ t.test('up succeeds only with options that the running cluster has', slow, async
   for (const same of [
     flags,
     [],
-    ['--nodes', '2', '--runtime', 'oci,process', '--apiservers', '1', '--addons', 'none', '--forget', 'chaos'],
+    ['--nodes', '2', '--runtime', 'oci,process', '--api-servers', '1', '--addons', 'none', '--forget', 'chaos'],
   ])
     t.match(await command('up', '-d', ...same), { code: 0, stderr: /already running/ })
   const others = [

@@ -15,7 +15,7 @@ function optionsOf(line, yaml = '') {
 t.test('flags and the file give the same options', async (t) => {
   for (const [line, options] of [
     ['', {}],
-    ['--apiservers 2 --replicas 5 --spares 0 --etcd-port 0', { apiServers: 2, replicas: 5, spares: 0, etcdPort: 0 }],
+    ['--api-servers 2 --replicas 5 --spares 0 --etcd-port 0', { apiServers: 2, replicas: 5, spares: 0, etcdPort: 0 }],
     ['--hang-timeout 2s --start-timeout 1m30s', { hangMs: 2000, startTimeoutMs: 90_000 }],
     ['--hang-timeout 2s --start-timeout 1m --raft-profile fast', { hangMs: 2000, startTimeoutMs: 60_000, raftProfile: 'fast' }],
     ['--tls-san a --tls-san b --processes x,y --shared-threads=', { tlsSans: ['a', 'b'], processes: ['x', 'y'], sharedThreads: [] }],

@@ -15,7 +15,7 @@ const clusterGroups = {
   'Optional features:': 'addon-option chaos federation cluster-failure-threshold',
   'Kubernetes components:': 'disable kube-apiserver-arg kube-controller-manager-arg kube-scheduler-arg kubelet-arg kube-proxy-arg',
   'External etcd:': 'store etcd-cafile etcd-certfile etcd-keyfile etcd-prefix pki take-over',
-  'Advanced:': 'apiservers replicas etcd-port fsync raft-profile why-history spares processes shared-threads hang-timeout seed',
+  'Advanced:': 'api-servers replicas etcd-port fsync raft-profile why-history spares processes shared-threads hang-timeout seed',
 }
 
 /** By command and heading: flag names, separated by spaces. Headings and flags are printed in this order. */

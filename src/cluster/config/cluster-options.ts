@@ -252,7 +252,7 @@ export const clusterOptions = {
   apiServers: option(count, {
     default: 1,
     range: integer(1, 5),
-    flag: '--apiservers <n>',
+    flag: '--api-servers <n>',
     help: 'Number of API servers, on consecutive ports from --port',
   }),
   /** MiB of memory in which each API server keeps the causes of recent writes for `why()`, at most 256. 0 records none. Default 12. */
