@@ -11,7 +11,7 @@ import { build } from 'esbuild'
 import { lazyPackages, loadOnUse } from './libraries.mjs'
 import { namesByTarget, readGraph } from './module-graph.mjs'
 import { partition, startRoots, viewerRoot } from './partition.mjs'
-import { bundling, compact, dirname, forPackage, join, outputOf, sources, specifierOf, write } from './project.mjs'
+import { bundling, compact, dirname, entryPoints, forPackage, join, outputOf, sources, specifierOf, write } from './project.mjs'
 import { replacement } from './replacement.mjs'
 
 const chunksDir = 'dist/src/chunks'
@@ -28,6 +28,8 @@ export const hasChunks = () => existsSync(chunksDir)
 const fromRoot = (path) => nativeRelative('.', path).replaceAll('\\', '/')
 const reexport = (names, dir, file) => `export { ${names.join(', ')} } from "${specifierOf(dir, file)}";\n`
 const moduleUrls = replacement('import.meta.url', 'the merged modules')
+
+const isEntryPoint = (file) => entryPoints.some(({ source }) => outputOf(source) === file)
 
 /** The folder that has most of the modules names their chunk in stack traces. */
 function chunkName(modules) {
@@ -48,7 +50,9 @@ function planChunks(graph, groups, roots) {
     ...groups.flatMap(({ modules }) => importsOf(modules)),
   ])
   return groups.map(({ modules, isForStart }, i) => {
-    const exports = new Map(modules.filter((file) => exported.has(file)).map((file) => [file, exported.get(file)]))
+    // A chunk loads its modules in this order, and the guard that an entry point imports must run before anything else.
+    const entriesFirst = modules.toSorted((a, b) => isEntryPoint(b) - isEntryPoint(a))
+    const exports = new Map(entriesFirst.filter((file) => exported.has(file)).map((file) => [file, exported.get(file)]))
     // If only one module is used from outside, the chunk replaces it and needs no stub.
     const isInPlace = forPackage && exports.size === 1
     const outfile = isInPlace ? [...exports.keys()][0] : `${chunksDir}/${chunkName(modules)}-${i}.mjs`
