@@ -123,7 +123,7 @@ t.test('encryption in the simulator is deterministic', async (t) => {
       },
     )
   const [one, again] = [await runWithSeed('5'), await runWithSeed('5')]
-  t.match(one, { ok: true })
+  t.equal(one.outcome, 'passed')
   t.equal(again.hash, one.hash, 'the same seed gives the same run')
 })
 
