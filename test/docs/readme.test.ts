@@ -29,7 +29,7 @@ for (const [use, exitCode] of Object.entries({
   'Checking manifests': 6,
   'Chaos testing': 0,
   'Finding bugs in an operator': 6,
-  'Studying concurrency': 1,
+  'Studying concurrency': 6,
 }))
   t.test(`"${use}" prints what the README shows`, { timeout }, async (t) => {
     const { block, sh } = docExamples(t, 'README.md')
