@@ -71,7 +71,9 @@ t.test('every way of installing gives the same image, in which each package find
   const lists = Object.entries(layouts).map(([name, create]) => packageFiles(create(join(root, name))))
   t.equal(new Set(lists.map((files) => contentHash(files, ''))).size, 1)
   for (const [target, source] of lists[2]) cpSync(source, join(root, 'image', target))
-  const loaded = execFileSync(process.execPath, ['-p', 'JSON.stringify(require("./dist/src/library/index.js"))'], { cwd: join(root, 'image') })
+  const loaded = execFileSync(process.execPath, ['-p', 'JSON.stringify(require("./dist/src/library/index.js"))'], {
+    cwd: join(root, 'image'),
+  })
   t.same(JSON.parse(loaded), ['troupe', ['a', ['b2', ['c']]], ['b1', ['c']]])
   t.same(
     [...lists[1].keys()].filter((path) => /native|unrelated|\.node$|\.code$|^src|test/.test(path)),
