@@ -9,7 +9,7 @@ import { type TraceFile, type TraceHeader, type TraceRecord, traceKinds } from '
 const traceVersion = 1
 
 /** Formats the header line, without the newline. */
-export function formatHeader(header: TraceHeader): string {
+function formatHeader(header: TraceHeader): string {
   return JSON.stringify(header)
 }
 

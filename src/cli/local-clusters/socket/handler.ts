@@ -12,7 +12,7 @@ interface Call {
 }
 
 /** It writes the response itself, or returns its JSON body. Undefined is sent as 204. */
-export type Handler = (call: Call) => unknown
+type Handler = (call: Call) => unknown
 
 /** Handlers by method and path. The first that matches is called. */
 export type Routes = Readonly<Record<string, Handler>>
