@@ -94,7 +94,7 @@ export async function testDelivery(t, rest, api: Address, node: string, skipped 
   const pod = `${pods}/sink-${node}`
   await rest.request('POST', pods, manifest(`sink-${node}`, node))
   await until('the pod runs', async () => (await rest.request('GET', pod)).body.status.containerStatuses.every(({ ready }) => ready))
-  await until('the pod listens', () => resultOf(api, pod, 'none'))
+  await until('the pod listens', async () => (await resultOf(api, pod, 'none')) !== undefined)
   const large = randomBytes(3_000_000)
   const uploads = Object.entries(clientsOf(api, pod)).flatMap(([name, open]) => {
     if (skipped.test(name)) return []
@@ -105,7 +105,7 @@ export async function testDelivery(t, rest, api: Address, node: string, skipped 
   const idOf = (name: string) => name.replace(/\W/g, '').toLowerCase()
   await Promise.all(uploads.map(({ name, open, bytes }) => sendAndClose(open(idOf(name)), bytes)))
   for (const { name, bytes } of uploads) {
-    const result = await until('the end of input', async () => (await resultOf(api, pod, idOf(name))) || false)
+    const result = await until('the end of input', () => resultOf(api, pod, idOf(name)))
     t.equal(result, `${bytes.length} ${createHash('sha1').update(bytes).digest('hex')}`, name)
   }
   await rest.request('DELETE', pod)
