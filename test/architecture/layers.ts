@@ -173,7 +173,6 @@ export const packages: Readonly<Record<string, string>> = {
   ignore: '^src/finders/manifests/gitops/drivers/flux-kustomization[.]ts$',
   picomatch: '^src/finders/manifests/gitops/drivers/argo(-set)?[.]ts$',
   fzstd: '^src/kubernetes/images/drivers/tar[.]ts$',
-  '@exodus/bytes': '^src/kubernetes/client/drivers/user-file[.]ts$',
   koffi: '^src/kubernetes/node/(faults/drivers/packet-socket|runtime/drivers/oci/tracer/ptrace)[.]ts$',
   'cross-spawn': '^src/base/machine/spawn-command[.]ts$',
   open: '^src/study/dashboard/drivers/browser[.]ts$',

@@ -3,7 +3,7 @@ import { CodedError } from '../../../base/errors.js'
 import type { Dashboard } from '../../../library/dashboard.js'
 import type { Cluster } from '../../../library/index.js'
 
-interface DashboardAddress {
+type DashboardAddress = {
   readonly url: string
   readonly port: number
   readonly singleUseUrl: string

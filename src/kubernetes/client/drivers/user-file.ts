@@ -1,7 +1,6 @@
 /** Reads the files that users write: manifests, plans, workloads, kubeconfigs and configuration files. */
 import { isUtf8 } from 'node:buffer'
 import { closeSync, openSync, readSync, statSync } from 'node:fs'
-import { legacyHookDecode } from '@exodus/bytes/encoding-lite.js'
 import { CodedError, messageOf } from '../../../base/errors.js'
 import type { YamlDocument, YamlRules } from '../../api/codec/yaml.js'
 
@@ -55,9 +54,12 @@ export async function readTextStream(name: string, stream: AsyncIterable<Buffer>
   }
 }
 
-/** The decoder honours a byte order mark and drops it. It replaces invalid bytes with U+FFFD, which would silently change a value. */
+const encodingByMark: Readonly<Record<string, string>> = { fffe: 'utf-16le', feff: 'utf-16be' }
+
+/** The decoder drops a byte order mark. It replaces invalid bytes with U+FFFD, which would silently change a value. */
 function decode(bytes: Buffer, allowsInvalid: boolean): string {
-  const text = legacyHookDecode(bytes)
+  const encoding = encodingByMark[bytes.toString('hex', 0, 2)] ?? 'utf-8'
+  const text = new TextDecoder(encoding).decode(bytes)
   const replacedAt = text.indexOf('\ufffd')
   if (allowsInvalid || replacedAt < 0 || isUtf8(bytes)) return text
   const line = text.slice(0, replacedAt).split('\n').length
