@@ -17,7 +17,7 @@ import { replacement } from './replacement.mjs'
 const chunksDir = 'dist/src/chunks'
 const stubHeader = '// Merged into a chunk by the build.\n'
 /** Every start needs these. Other packages stay imports. */
-const inlinedPackages = /^(@exodus\/bytes|comlink|msgpackr|nanoid|valibot)(\/|$)/
+const inlinedPackages = /^(comlink|msgpackr|nanoid|valibot)(\/|$)/
 /** commonjs-loader.cjs provides `import.meta.require`. */
 const requireOnUse =
   "const requireOnUse = (name) => (import.meta.require ?? process.getBuiltinModule('module').createRequire(import.meta.url))(name);"
