@@ -17,9 +17,13 @@ hostOnly.addSubnet('fe80::', 10, 'ipv6')
 export function isHostOnly(host: string, alias?: string): boolean {
   const [address = ''] = host.split('%')
   if (isIP(address) === 0) return false
+  const family = isIP(address) === 4 ? 'ipv4' : 'ipv6'
+  if (hostOnly.check(address, family)) return true
+  if (!alias) return false
+  // Comparing the text would miss the IPv4-mapped forms.
   const aliases = new BlockList()
-  if (alias) aliases.addAddress(alias)
-  return [hostOnly, aliases].some((list) => list.check(address, isIP(address) === 4 ? 'ipv4' : 'ipv6'))
+  aliases.addAddress(alias)
+  return aliases.check(address, family)
 }
 
 export function hostOnlyError(host: string, port: number): Error {

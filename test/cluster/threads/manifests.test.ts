@@ -28,13 +28,14 @@ t.test('bytes that are not valid text are refused, and never change a value', as
     'latin1.yaml': Buffer.from('a: 1\nb: café\n', 'latin1'),
     'cut.yaml': Buffer.from('\ufeffa: 1\nb: 2', 'utf16le').subarray(0, -1),
     'replacement.yaml': 'a: \ufffd',
+    'replacement-16.yaml': Buffer.from('\ufeffa: \ufffd', 'utf16le'),
   })
   const invalid = { code: 'FileUnusable', message: /line 2 is not valid text; save the file as UTF-8/ }
   for (const name of ['latin1.yaml', 'cut.yaml']) {
     await t.rejects(readManifests(join(dir, name)), invalid, name)
     await t.rejects(readTextStream(name, createReadStream(join(dir, name)), 1), invalid, name)
   }
-  t.same(await readDocument(join(dir, 'replacement.yaml')), { a: '\ufffd' })
+  for (const name of ['replacement.yaml', 'replacement-16.yaml']) t.same(await readDocument(join(dir, name)), { a: '\ufffd' }, name)
 })
 
 t.test('an error names the file and the cause', async (t) => {

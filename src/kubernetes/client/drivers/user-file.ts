@@ -1,5 +1,4 @@
 /** Reads the files that users write: manifests, plans, workloads, kubeconfigs and configuration files. */
-import { isUtf8 } from 'node:buffer'
 import { closeSync, openSync, readSync, statSync } from 'node:fs'
 import { CodedError, messageOf } from '../../../base/errors.js'
 import type { YamlDocument, YamlRules } from '../../api/codec/yaml.js'
@@ -56,14 +55,16 @@ export async function readTextStream(name: string, stream: AsyncIterable<Buffer>
 
 const encodingByMark: Readonly<Record<string, string>> = { fffe: 'utf-16le', feff: 'utf-16be' }
 
-/** The decoder drops a byte order mark. It replaces invalid bytes with U+FFFD, which would silently change a value. */
+/** The decoder drops a byte order mark. Unless it is fatal, it replaces invalid bytes with U+FFFD, which would silently change a value. */
 function decode(bytes: Buffer, allowsInvalid: boolean): string {
   const encoding = encodingByMark[bytes.toString('hex', 0, 2)] ?? 'utf-8'
-  const text = new TextDecoder(encoding).decode(bytes)
-  const replacedAt = text.indexOf('\ufffd')
-  if (allowsInvalid || replacedAt < 0 || isUtf8(bytes)) return text
-  const line = text.slice(0, replacedAt).split('\n').length
-  throw new Error(`line ${line} is not valid text; save the file as UTF-8, or as UTF-16 with a byte order mark`)
+  try {
+    return new TextDecoder(encoding, { fatal: !allowsInvalid }).decode(bytes)
+  } catch {
+    const [validStart = ''] = new TextDecoder(encoding).decode(bytes).split('\ufffd', 1)
+    const line = validStart.split('\n').length
+    throw new Error(`line ${line} is not valid text; save the file as UTF-8, or as UTF-16 with a byte order mark`)
+  }
 }
 
 interface YamlFileOptions extends FileOptions {
