@@ -14,7 +14,7 @@ const sharedLog = join(scratch, folder, 'shared.log')
 const sharingTest = (runner: string, entry: string) => `import { appendFileSync } from 'node:fs'
   import { test } from '${runner}'
   import { useCluster } from 'troupe/${entry}'
-  const cluster = useCluster({ nodes: 1 })
+  const cluster = useCluster({ nodes: 1, runtime: 'sim' })
   test('writes', async () => {
     await cluster.client.create({ apiVersion: 'v1', kind: 'Secret', metadata: { name: 'once' } })
     appendFileSync('shared.log', cluster.dataDir + '\\n')
@@ -63,7 +63,7 @@ for (const version of windowsNodes)
     })
 
     await t.test('a detached cluster', settings, async (t) => {
-      await t.rejects(troupe('up', '-d'), /--runtime sim/)
+      await t.rejects(troupe('up', '-d'), { state: /--runtime sim/ })
       t.match(await troupe('up', '-d', '--runtime', 'sim'), /\$env:KUBECONFIG = 'C:\\/)
       t.match(await troupe('status', '--check'), /running/)
       const banner = await succeed('cmd', '/c', 'node node_modules/troupe/dist/src/cli/main.js up -d')
