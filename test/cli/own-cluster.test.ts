@@ -91,11 +91,11 @@ t.test("kubectl wrappers never reach the user's cluster", { skip: noShellScripts
 
   await test('troupe up gives no warning for a script that uses its cluster, and unsets variables that name another', async (t) => {
     install('plain')
-    const env = { KUBERNETES_MASTER: own.server, HELM_KUBEAPISERVER: own.server, HELM_KUBETOKEN: 'own' }
-    const { code, stdout, stderr } = await up(
-      ['sh', '-c', `${create('a').join(' ')}; echo "$KUBERNETES_MASTER$HELM_KUBEAPISERVER$HELM_KUBETOKEN"`],
-      env,
-    )
+    const env = {
+      ...{ KUBERNETES_MASTER: own.server, HELM_KUBEAPISERVER: own.server, HELM_KUBETOKEN: 'own' },
+      ...{ KUBE_CONFIG_PATH: 'own', KUBE_HOST: own.server, KUBE_TOKEN: 'own', K8S_AUTH_KUBECONFIG: 'own' },
+    }
+    const { code, stdout, stderr } = await up(['sh', '-c', `${create('a').join(' ')}; echo "$${Object.keys(env).join('$')}"`], env)
     t.strictSame([code, stdout], [0, 'configmap/a created\n\n'])
     t.notMatch(stderr, /Warning/)
     const status = await up([process.execPath, join(import.meta.dirname, '../../src/cli/main.js'), 'ps'])

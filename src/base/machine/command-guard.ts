@@ -34,14 +34,22 @@ const whyUnproved = 'a trial read did not reach Troupe, even with --kubeconfig'
 /** Where Node looks for a program if there is no PATH. */
 const defaultPath = '/usr/bin:/bin'
 
-/** Removes the variables that client libraries and Helm prefer to KUBECONFIG, because they would lead to the user's cluster or releases. */
+/** Where Terraform's Kubernetes and Helm providers find a cluster and its credentials. They do not read KUBECONFIG. */
+const terraformVariables = [
+  ...['CONFIG', 'CONFIG_PATH', 'CONFIG_PATHS', 'CTX', 'CTX_AUTH_INFO', 'CTX_CLUSTER', 'HOST', 'PROXY_URL', 'TLS_SERVER_NAME'],
+  ...['TOKEN', 'USER', 'PASSWORD', 'CLIENT_CERT_DATA', 'CLIENT_KEY_DATA', 'CLUSTER_CA_CERT_DATA'],
+].map((name) => `KUBE_${name}`)
+const ansiblePrefix = 'K8S_AUTH_'
+
+/** Removes the variables that client libraries and tools prefer to KUBECONFIG, because they would lead to the user's cluster or releases. */
 export function withoutOtherClusters(env: NodeJS.ProcessEnv): NodeJS.ProcessEnv {
   const names = [
     ...['KUBERNETES_SERVICE_HOST', 'KUBERNETES_SERVICE_PORT', 'KUBERNETES_MASTER', 'HELM_KUBECONTEXT'],
     ...(env['HELM_KUBEAPISERVER'] ? ['HELM_KUBEAPISERVER', 'HELM_KUBETOKEN', 'HELM_KUBECAFILE', 'HELM_KUBETLS_SERVER_NAME'] : []),
     ...(env['HELM_DRIVER'] === 'sql' ? ['HELM_DRIVER'] : []),
+    ...terraformVariables,
   ]
-  return Object.fromEntries(Object.entries(env).filter(([name]) => !names.includes(name)))
+  return Object.fromEntries(Object.entries(env).filter(([name]) => !names.includes(name) && !name.startsWith(ansiblePrefix)))
 }
 
 /** Checks commands before they run. It caches the result of each program's trial. */
