@@ -24,15 +24,14 @@ export function keyOf(options: ClusterOptions): string | undefined {
 export async function resetToStart(cluster: Cluster): Promise<boolean> {
   if (cluster.state !== 'running') return false
   await cluster.reset()
-  if (controlOf(cluster).isUsed || (await hasEnteredPods(cluster))) return false
+  if (controlOf(cluster).isUsed || (await keepsPrograms(cluster))) return false
   if (await keepsFiles(cluster)) return false
   return (await cluster.actors()).every(({ restarts }) => restarts === 0) && cluster.crashes().length === 0
 }
 
-/** A pod that outlives the reset keeps what `kubectl exec` or `port-forward` did to it. */
-async function hasEnteredPods({ runtime, client }: Cluster): Promise<boolean> {
-  if (runtime.name === 'sim' || (await client.list('pods', { allNamespaces: true, limit: 1 })).length === 0) return false
-  return /subresource="(exec|attach|portforward|proxy)"/.test(await client.raw('/metrics'))
+/** A pod that outlives the reset keeps its memory and its container's files, which any request to it may have changed. */
+async function keepsPrograms({ runtime, client }: Cluster): Promise<boolean> {
+  return runtime.name !== 'sim' && (await client.list('pods', { allNamespaces: true, limit: 1 })).length > 0
 }
 
 /** The time of the last journal entry of each cluster's start. */

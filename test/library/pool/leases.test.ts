@@ -122,17 +122,9 @@ t.test('only its user can reach the pool', { skip: process.platform === 'win32' 
 const needsProc = { skip: process.platform !== 'linux' && 'needs /proc' }
 const descendant = (pattern) => familyOf(process.pid).find(({ command }) => pattern.test(command))
 
-t.test('a pod that was entered over HTTPS is not passed on', needsProc, async (t) => {
+t.test('a pod that runs a program is not passed on', needsProc, async (t) => {
   const containers = [{ name: 'c', image: 'busybox', command: ['sleep', '600'] }]
   const options = { nodes: 1, runtime: 'process', disable: [], manifests: { ...secret('p'), kind: 'Pod', spec: { containers } } }
-  const first = await file(undefined, options)
-  const second = await file(
-    (cluster) => apiOf(cluster.kubeconfig).request('POST', '/api/v1/namespaces/default/pods/p/exec?command=true'),
-    options,
-  )
-  t.equal(second.dataDir, first.dataDir)
-  t.not((await file(undefined, options)).dataDir, first.dataDir)
-
   expectCrash(/runtime-server/)
   const crash = async (cluster) => {
     process.kill(descendant(/drivers\/process\/server/).pid, 'SIGSEGV')
@@ -140,6 +132,10 @@ t.test('a pod that was entered over HTTPS is not passed on', needsProc, async (t
   }
   await t.rejects(file(crash, options), { code: 'ActorCrashed' }, 'a crash fails its file')
   await t.resolves(file(undefined, options), 'and not the next')
+
+  const dataDirs = async (given) => [(await file(undefined, given)).dataDir, (await file(undefined, given)).dataDir]
+  t.equal(new Set(await dataDirs(options)).size, 2, 'each file has a cluster of its own')
+  t.equal(new Set(await dataDirs({ ...options, runtime: 'sim' })).size, 1, 'a simulated pod has no state')
 })
 
 t.test('the end of the pool fails the files that use it', needsProc, async (t) => {
