@@ -81,12 +81,8 @@ async function run(flags: ManifestFlags, loadRecorder: Caller['loadRecorder']): 
   }
 }
 
-async function read(path: unknown, options: ReadOptions): Promise<Manifest[]> {
-  if (path === '-') return readStandardInput(options)
-  const manifests = await readPath(String(path), options)
-  if (manifests.length === 0 && !options.filter?.excludes(String(path)))
-    process.stderr.write(`Warning: "${printable(String(path))}" has no Kubernetes object\n`)
-  return manifests
+function read(path: unknown, options: ReadOptions): Promise<Manifest[]> {
+  return path === '-' ? readStandardInput(options) : readPath(String(path), options)
 }
 
 async function readStandardInput({ signal, counter }: ReadOptions): Promise<Manifest[]> {

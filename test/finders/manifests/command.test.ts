@@ -35,7 +35,7 @@ t.test('wrong command lines', async (t) => {
     ['--chart chart --chart chart', 2, 'only once'],
     ['- --upgrade-to -', 2, 'only once'],
     ["web.yaml --steps ''", 2, 'step'],
-    ['empty.yaml', 8, 'Warning: "empty.yaml" has no Kubernetes object'],
+    ['empty.yaml', 8, 'the input has no Kubernetes object'],
     ['web.yaml -', 8, 'standard input: it has no Kubernetes object'],
     ["'\x1b[2J'", 8, '"\ufffd[2J": there is no such file'],
     ['web.yaml --accepted bad.yaml', 8, 'entry 1: id'],

@@ -135,6 +135,21 @@ t.test('a chart in a folder prevents a pass, unless it is checked, excluded or a
   t.equal(await outcomeOf({ chart: at('chart'), base: 'HEAD', steps: ['upgrade'] }), 'passed')
 })
 
+t.test('an empty input or a packaged chart prevents a pass, unless it is excluded', async (t) => {
+  const { at, write } = repository(t)
+  write('rendered/app.yaml', '# Source: app/templates/app.yaml\n')
+  write('packed/app-1.0.0.tgz', 'an archive')
+  for (const [path, notChecked] of [
+    ['rendered/app.yaml', /^named paths that are empty .*app.yaml$/],
+    ['rendered', /^named paths that are empty .*rendered$/],
+    ['packed', /^Helm charts .*app-1.0.0.tgz$/],
+  ]) {
+    const input = [at('k8s'), at(path)]
+    t.match(await checkManifests(input, quick), { outcome: 'inconclusive', notChecked: [notChecked] }, path)
+    t.equal((await checkManifests(input, { ...quick, exclude: [at(path)] })).outcome, 'passed')
+  }
+})
+
 t.test('a linked folder prevents a pass, unless it is read too', async (t) => {
   const { at, link, write } = repository(t)
   write('shared/db.yaml', deployment('db'))

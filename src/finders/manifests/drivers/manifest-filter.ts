@@ -7,7 +7,7 @@ import type { ReaderRemarks } from '../input/gitops.js'
 import type { Skipped } from '../input/remarks.js'
 
 /** What is skipped for these reasons can hold objects that a cluster would get, so it prevents a pass. */
-const unreadReasons: readonly SkipReason[] = ['chart', 'inflated', 'link']
+const unreadReasons: readonly SkipReason[] = ['empty', 'chart', 'inflated', 'link']
 
 export class ManifestFilter implements FileFilter {
   readonly hint: string
@@ -61,6 +61,7 @@ export class ManifestFilter implements FileFilter {
     const titles: Record<SkipReason, string> = {
       excluded: `paths that match ${this.#nameOf('exclude')}`,
       foreign: 'files that are not Kubernetes objects',
+      empty: `named paths that are empty (write them again, ${orExclude})`,
       ksops: 'the Secrets of these KSOPS generators',
       inflated: `kustomizations with helmCharts (check each by itself, ${orExclude})`,
       chart: `Helm charts (check each by itself, ${orExclude})`,

@@ -7,14 +7,15 @@ import { matchesGlob } from '../../../../base/glob.js'
  *
  * - excluded: the user excluded it.
  * - foreign: it has no Kubernetes objects.
- * - chart: it is a Helm chart.
+ * - empty: the user named it, and it has nothing in it.
+ * - chart: it is a Helm chart, as a folder or an archive.
  * - link: it is a symbolic link to a folder elsewhere.
  * - unused: no kustomization uses it.
  * - inflated: it is a kustomization with `helmCharts`.
  * - ksops: it is a KSOPS generator of Secrets.
  * - undeployed: no Flux or Argo CD application deploys it.
  */
-export type SkipReason = 'excluded' | 'foreign' | 'chart' | 'link' | 'unused' | 'inflated' | 'ksops' | 'undeployed'
+export type SkipReason = 'excluded' | 'foreign' | 'empty' | 'chart' | 'link' | 'unused' | 'inflated' | 'ksops' | 'undeployed'
 
 export interface FileFilter {
   /** Advice that is appended to an error about a file in a folder. */

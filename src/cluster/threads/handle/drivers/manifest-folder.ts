@@ -31,6 +31,8 @@ export async function manifestFilesIn(folder: string, filter: FileFilter | undef
     const path = join(folder, entry.name)
     const mayHoldManifests = filter && entry.isSymbolicLink() && !/^(\.|node_modules$)/.test(entry.name)
     if (mayHoldManifests && leadsToOtherFolder(path, top) && !filter.excludes(path)) filter.skip(path, 'link')
+    const isPackagedChart = entry.isFile() && /^[^.].*\.tgz$/.test(entry.name)
+    if (filter && isPackagedChart && !filter.excludes(path)) filter.skip(path, 'chart')
     if (!(entry.isDirectory() || /\.(ya?ml|json)$/.test(entry.name)) || filter?.excludes(path)) continue
     if (entry.name.startsWith('.') || /^kustomizeconfig\.ya?ml$/.test(entry.name)) continue
     if (filter && entry.name === 'node_modules') filter.skip(path, 'foreign')

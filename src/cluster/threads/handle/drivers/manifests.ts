@@ -73,22 +73,29 @@ export async function readPart(part: unknown, options: ReadOptions): Promise<Man
 }
 
 export async function readPath(given: string, options: ReadOptions): Promise<Manifest[]> {
-  const { filter, counter } = options
+  const { filter } = options
   try {
     if (/^https?:\/\//.test(given)) throw new Error('URLs are not downloaded; fetch it and pass the text')
     const path = given.startsWith('file:') ? fileURLToPath(given) : given
     const isFolder = (await stat(path)).isDirectory()
     if (filter?.excludes(path)) return []
     filter?.use(path)
-    if (!isFolder) return await readFiles(path, [path], readFile, options)
-    const files = await manifestFilesIn(path, filter)
-    if (files.length === 0 && !filter?.hasSkippedIn(path)) throw new Error('the folder has no .yaml, .yml or .json manifest')
-    if (!filter) return await readFiles(path, files, readFile, options)
-    const reading = readFiles(path, files, (file) => readOrSkip(file, filter, counter), options)
-    return await (files.length > 1 ? withHint(reading, filter.hint) : reading)
+    const manifests = await (isFolder ? readFolder(path, options) : readFiles(path, [path], readFile, options))
+    // The command that was to write it has probably failed.
+    if (manifests.length === 0 && !(isFolder && filter?.hasSkippedIn(path))) filter?.skip(path, 'empty')
+    return manifests
   } catch (error) {
     throw error instanceof CodedError ? error : unreadable(given, error)
   }
+}
+
+async function readFolder(path: string, options: ReadOptions): Promise<Manifest[]> {
+  const { filter, counter } = options
+  const files = await manifestFilesIn(path, filter)
+  if (files.length === 0 && !filter?.hasSkippedIn(path)) throw new Error('the folder has no .yaml, .yml or .json manifest')
+  if (!filter) return readFiles(path, files, readFile, options)
+  const reading = readFiles(path, files, (file) => readOrSkip(file, filter, counter), options)
+  return files.length > 1 ? withHint(reading, filter.hint) : reading
 }
 
 /** Adds a line to the error of reading. */
