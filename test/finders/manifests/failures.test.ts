@@ -32,3 +32,9 @@ for (const [name, rule, line, why] of cases)
     t.same(replayed.findings.find(({ id }) => id === finding.id).story, finding.story, 'the replay has the same story')
     t.same((await rehearse(repaired(text))).found, [], 'its repair passes')
   })
+
+t.test('the id of a preemption changes with its victim', async (t) => {
+  const idIn = async (text) => (await rehearse(text)).findings.find(({ object }) => object.name === 'web').id
+  const text = fixture('preemption')
+  t.not(await idIn(text.replaceAll('queue', 'database')), await idIn(text))
+})

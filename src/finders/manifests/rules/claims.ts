@@ -27,6 +27,7 @@ export function watchClaims(run: Rehearsal): Watcher {
           rule: 'shared-claim',
           isNote: true,
           object: owner,
+          cause: disk.name,
           field: [...podSpecPath(owner), 'volumes'],
           message: `${workload} needs the ReadWriteOnce claim ${disk.name} on two nodes at once. With a cloud disk, its new pod would wait for ever.`,
           remedy: remedyOf(singleAttach, isSurgePod),

@@ -62,6 +62,7 @@ export function budgetProblem({ ledger }: Rehearsal, outage: Outage): Problem | 
   return {
     rule: 'budget-broken',
     object: workload,
+    cause: object.metadata.name,
     isNote: isInvoluntary(disruption),
     field: fieldToChange(outage),
     message: `${describeObject(object)} asks for ${count(needed, 'ready pod')}, but has only ${lowest} ${occasions[disruption]}.`,

@@ -60,6 +60,7 @@ export async function checkPreemptions(
     run.ledger.add({
       rule: 'preemption',
       object: origin.owner,
+      cause: direct.toSorted(),
       isNote,
       field: [...podSpecPath(origin.owner), 'priorityClassName'],
       message: `${name} preempts pods of ${some(direct)} ${occasion}.${further.length > 0 ? ` Their replacements preempt pods of ${some(further)}.` : ''}`,
