@@ -69,19 +69,28 @@ export async function loadArchives(line: CommandLine): Promise<void> {
   await withStore(line, async (store) => {
     for (const path of line.args) {
       // Standard input can be a socket, which cannot be opened by its path.
-      const loaded = await store.import(path === '/dev/stdin' ? process.stdin : path)
-      for (const image of loaded) await warnIfShadowed(store, image)
+      const isStandardInput = path === '/dev/stdin'
+      const loaded = await store.import(isStandardInput ? process.stdin : path)
+      const canBeTagged = !isStandardInput && loaded.length === 1
+      for (const name of await shadowedNames(store, loaded)) {
+        if (!canBeTagged)
+          throw new Error(`pods that name ${quoted(name)} would get an earlier image. Load the new one from a file of its own`)
+        await store.import(path, { tag: name })
+      }
     }
   })
 }
 
 /** Podman saves "app" as "localhost/app". A pod that names "app" gets it only if the store has no "docker.io/library/app". */
-async function warnIfShadowed(store: ImageCommands, { id, repoTags }: Image): Promise<void> {
-  for (const tag of repoTags.filter((one) => one.startsWith('localhost/'))) {
-    const name = tag.slice('localhost/'.length)
-    if (((await imageForPods(store, name))?.id ?? id) !== id)
-      log(`Warning: pods that name ${quoted(name)} get an earlier image, and not ${quoted(tag)}. Remove it with "troupe image rm ${name}"`)
-  }
+async function shadowedNames(store: ImageCommands, images: readonly Image[]): Promise<string[]> {
+  const shadowed: string[] = []
+  for (const { id, repoTags } of images)
+    for (const tag of repoTags.filter((one) => one.startsWith('localhost/'))) {
+      const name = tag.slice('localhost/'.length)
+      const forPods = await imageForPods(store, name)
+      if (forPods && forPods.id !== id) shadowed.push(name)
+    }
+  return shadowed
 }
 
 async function withStore(
