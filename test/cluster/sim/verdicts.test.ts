@@ -43,6 +43,18 @@ t.test('a bug in a controller or a scenario fails the run', { timeout }, async (
     t.match(await run(reconcile, more), { outcome: 'failed', message }, String(message))
 })
 
+t.test('a run with a pod says that no program ran', { timeout }, async (t) => {
+  const pod = { apiVersion: 'v1', kind: 'Pod', metadata: shop.metadata, spec: { containers: [{ name: 'c', image: 'nginx' }] } }
+  async function createPod(sim) {
+    await workload(sim)
+    await sim.settled()
+    await sim.client.create(pods, pod)
+  }
+  const withPod = await run(nothing, { topology: 'cluster', run: createPod })
+  t.match([withPod.outcome, withPod.notChecked.join()], ['passed', /no program ran/])
+  t.notMatch((await run(nothing)).notChecked.join(), /no program ran/)
+})
+
 t.test("settled() waits for the cluster and for a user's controller, and names one that never finishes", { timeout }, async (t) => {
   const createPod = async (client) => void (await client.create(pods, pod).catch(() => {}))
   const pod = { apiVersion: 'v1', kind: 'Pod', metadata: shop.metadata, spec: { containers: [{ name: 'c', image: 'nginx' }] } }

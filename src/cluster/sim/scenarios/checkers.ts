@@ -6,6 +6,7 @@
 import { unmeasured } from '../../../base/obligations.js'
 import { programmingErrorOf } from '../../../base/programming-error.js'
 import { summaryOf } from '../../../faults/contention/result.js'
+import { noProgramRan } from '../../../faults/coverage.js'
 import { runPlan } from '../../../faults/nemesis.js'
 import type { Step } from '../../../faults/plan/plan.js'
 import { randomPlan } from '../../../faults/plan/random-plan.js'
@@ -75,10 +76,12 @@ export async function runChecked(sim: ScenarioContext, options: ScenarioOptions,
     if (monitor.violations.length > 0) stop()
   }
   let changes = 0
+  let hasPods = false
   const { observeChanges = (listener) => observeObjects(sim, listener) } = scenario
   observeChanges((event) => {
     const { namespace, name } = event.object.metadata
     changes++
+    hasPods ||= event.object.kind === 'Pod'
     history.observe(event, monitor.cluster.get(groupKindOf(event.object), namespace, name))
     observe(event)
   })
@@ -96,6 +99,7 @@ export async function runChecked(sim: ScenarioContext, options: ScenarioOptions,
     met: `the Kubernetes invariants, on ${changes} changes in the store`,
     unmet: 'The invariants saw no change in the store',
   })
+  if (scenario.hasUserCode && hasPods) reporter.measured(noProgramRan)
   if (reference)
     reporter.measured({
       measured: reference.length,
