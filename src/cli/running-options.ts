@@ -22,10 +22,20 @@ export function checkRunningOptions(running: Registration, wanted: StartOptions,
     ...forget.filter((name) => wouldDrop(name, started ?? {}, effective(wanted, running))).map((name) => `--forget ${name}`),
   ]
   if (missing.length === 0) return
-  const down = `troupe stop${running.name === 'troupe' ? '' : ` --name ${running.name}`}`
-  throw new CodedError(
+  throw mismatch(running, `${started ? 'was not' : 'is not known to have been'} started with ${missing.join(' ')}`)
+}
+
+/** Throws 'ClusterMismatch' unless the cluster was started with objects of this digest. */
+export function checkRunningManifests(running: Registration, digest: string): void {
+  if (startOptionsOf(running.name)?.manifestsDigest !== digest)
+    throw mismatch(running, 'the files of --manifests have changed since its start')
+}
+
+function mismatch({ name }: Registration, difference: string): CodedError {
+  const stop = `troupe stop${name === 'troupe' ? '' : ` --name ${name}`}`
+  return new CodedError(
     'ClusterMismatch',
-    `Cluster "${running.name}" is already running, and ${started ? 'was not' : 'is not known to have been'} started with ${missing.join(' ')}. Run "${down}" first, or use another --name`,
+    `Cluster "${name}" is already running, and ${difference}. Run "${stop}" first, or use another --name`,
   )
 }
 

@@ -56,6 +56,15 @@ t.test('each node has its own labels and taints, also after a reset', slow, asyn
   ])
 })
 
+t.test('up succeeds only with the manifests that the running cluster got', slow, async (t) => {
+  const write = (value) => file('app.yaml', `{apiVersion: v1, kind: ConfigMap, metadata: {name: app}, data: {a: ${value}}}`)
+  const start = (path) => command('up', '-d', '--name', 'edited', '--runtime', 'sim', '--nodes', '0', '--ephemeral', '--manifests', path)
+  t.teardown(() => command('stop', '--name', 'edited'))
+  t.match(await start(write('first')), { code: 0 })
+  t.match(await start(write("'first'")), { code: 0, stderr: /already running/ })
+  t.match(await start(write('second')), { code: 5, stderr: /--manifests have changed .* Run "troupe stop --name edited" first/ })
+})
+
 t.test('up succeeds only with options that the running cluster has', slow, async (t) => {
   for (const same of [
     flags,

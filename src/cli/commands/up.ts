@@ -1,5 +1,6 @@
 /** `troupe up`: starts a cluster and runs it until it is stopped, or runs one command against a temporary cluster. */
 
+import { hash } from 'node:crypto'
 import { readFile } from 'node:fs/promises'
 import { constants } from 'node:os'
 import { join, resolve } from 'node:path'
@@ -16,7 +17,9 @@ import { withAbsolutePaths } from '../../cluster/config/drivers/absolute-paths.j
 import { withDefaults } from '../../cluster/config/option-table.js'
 import { checkRanges } from '../../cluster/config/options.js'
 import { contentOf } from '../../cluster/threads/drivers/delete-data-dir.js'
+import { readManifests } from '../../cluster/threads/handle/drivers/manifests.js'
 import { isAddonEnabled } from '../../kubernetes/addons/framework/names.js'
+import { exactJson } from '../../kubernetes/api/codec/exact-json.js'
 import { type Cluster, type ClusterOptions, createCluster } from '../../library/index.js'
 import { countCertificateRequests } from '../certificate-requests.js'
 import type { Config } from '../config.js'
@@ -72,11 +75,10 @@ export async function upWith(config: Config<UpFlags>, command: readonly string[]
     throw new CodedError('NotEmpty', `Cannot restore: cluster "${options.name}" is running. Choose another --name`)
   if (running) {
     requireSameVersion(running)
-    const { checkRunningOptions } = await import('../running-options.js')
+    const { checkRunningManifests, checkRunningOptions } = await import('../running-options.js')
     checkRunningOptions(running, await comparable(options), flags.forget)
-    process.stderr.write(
-      `Cluster "${options.name}" is already running${options.cluster.manifests ? '. Its manifests are not applied again' : ''}\n`,
-    )
+    if (options.cluster.manifests) checkRunningManifests(running, digestOfManifests(await readManifests(options.cluster.manifests)))
+    process.stderr.write(`Cluster "${options.name}" is already running\n`)
     if (options.cluster.kubeconfig) await mergeRunning(running, options.cluster.kubeconfig)
     await onReady?.(running)
     announce(running, options)
@@ -112,6 +114,8 @@ async function comparable({ cluster, ephemeral, isCri, containerRuntimeEndpoint 
     containerRuntimeEndpoint,
   }
 }
+
+const digestOfManifests = (objects: readonly object[]): string => hash('sha256', exactJson(objects))
 
 async function mergeRunning(running: Registration, path: string): Promise<void> {
   const { mergeAndRecord } = await import('../../cluster/threads/pki/drivers/merged-kubeconfigs.js')
@@ -154,7 +158,12 @@ function checkCombinations(options: UpOptions, command: readonly string[]): void
   const invalid = (problem: string) => new CodedError('InvalidOption', `Cannot start a cluster: ${problem}`)
   if (cluster.dataDir && ephemeral) throw invalid('--data-dir and --ephemeral cannot be used together')
   if (restore !== undefined && (ephemeral || command.length > 0)) throw invalid('--restore needs a data directory to restore to')
-  const lasting = { '--data-dir': cluster.dataDir, '--detach': options.detach, '--json': options.json, '--forget': options.forget }
+  const lasting = {
+    '--data-dir (dataDir in a --config file)': cluster.dataDir,
+    '--detach': options.detach,
+    '--json': options.json,
+    '--forget': options.forget,
+  }
   const unused = Object.entries(lasting).flatMap(([flag, value]) => (value ? [flag] : []))
   if (command.length > 0 && unused.length > 0)
     throw invalid(
@@ -216,15 +225,23 @@ async function foreground(options: UpOptions, launcher?: Launcher): Promise<numb
   const startedAt = Date.now()
   noteStarting(options.name, 'waiting for the cluster to be ready')
   try {
-    const { cluster, stopped } = await start(options, false)
+    // They are read once, so that the digest is that of the objects which the cluster gets.
+    const manifests = options.cluster.manifests && (await readManifests(options.cluster.manifests))
+    const { cluster, stopped } = await start(manifests ? { ...options, cluster: { ...options.cluster, manifests } } : options, false)
     launcher?.started()
-    return await serve(options, cluster, startedAt, stopped).finally(() => stop(cluster))
+    const started = { startedAt, manifestsDigest: manifests ? digestOfManifests(manifests) : undefined }
+    return await serve(options, cluster, started, stopped).finally(() => stop(cluster))
   } finally {
     noteStarting(options.name, undefined)
   }
 }
 
-async function serve(options: UpOptions, cluster: UpCluster, startedAt: number, stopped: Promise<number>): Promise<number> {
+async function serve(
+  options: UpOptions,
+  cluster: UpCluster,
+  { startedAt, manifestsDigest }: { readonly startedAt: number; readonly manifestsDigest: string | undefined },
+  stopped: Promise<number>,
+): Promise<number> {
   let requestDown: (graceMs?: number) => void = () => {}
   const down = new Promise<{ code: number; graceMs: number | undefined }>((resolve) => {
     requestDown = (graceMs) => resolve({ code: exitCodes.ok, graceMs })
@@ -235,7 +252,7 @@ async function serve(options: UpOptions, cluster: UpCluster, startedAt: number, 
     cluster,
     { name: options.name, ephemeral: options.ephemeral === true, startedAt },
     requestDown,
-    await comparable(options),
+    { ...(await comparable(options)), manifestsDigest },
   )
   noteStarting(options.name, undefined)
   announce(registration, options)

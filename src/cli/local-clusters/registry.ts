@@ -40,7 +40,12 @@ export interface Registration {
 }
 
 /** What `troupe up` started a cluster with. It can hold passwords, so it is not part of the Registration, which commands print. */
-export type StartOptions = ConfigFile & { readonly isCri?: boolean; readonly containerRuntimeEndpoint?: string | undefined }
+export type StartOptions = ConfigFile & {
+  readonly isCri?: boolean
+  readonly containerRuntimeEndpoint?: string | undefined
+  /** Of the objects that the files of `manifests` had at the start. */
+  readonly manifestsDigest?: string | undefined
+}
 
 type StoredRecord = Registration & Identity & { readonly options?: StartOptions; readonly troupeVersion?: string }
 
