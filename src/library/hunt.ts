@@ -7,7 +7,7 @@ import { createSystemClock } from '../base/platform/system-clock.js'
 import { readManifests } from '../cluster/threads/handle/drivers/manifests.js'
 import { SecretValues } from '../faults/verdicts/secrets.js'
 import { besideFile, readJson } from '../finders/hunt/drivers/files.js'
-import { identify } from '../finders/hunt/drivers/input-digests.js'
+import { identify, identifyWithPasswords } from '../finders/hunt/drivers/input-digests.js'
 import { readLearning, writeLearning } from '../finders/hunt/drivers/learning-file.js'
 import { localKey, sharedKey } from '../finders/hunt/drivers/learning-key.js'
 import { readMachine } from '../finders/hunt/drivers/machine.js'
@@ -99,12 +99,14 @@ async function huntWithin(given: Settings, clock: Clock, budget: Budget): Promis
   const contents = [workloadFile, inputs.sample, ...(typeof standIns === 'string' ? [await readDocument(standIns)] : [])]
   const fingerprint = fingerprintOf(given, contents)
   const { shard: _, ...whole } = given
-  const digests = await identify(settings, {
+  const read = {
     manifests: inputs.manifests,
     workloadCommand: inputs.workload && 'command' in inputs.workload ? inputs.workload.command : [],
     workload: [workloadFile ?? settings.workload, contents.slice(1), inputs.workloadParts, typeof standIns === 'string' || standIns],
-  })
-  const resumed = resume === undefined ? undefined : await readEarlier(resume, { settings: given, inputs: contents, digests }, readJson)
+  }
+  const digests = await identify(settings, read)
+  const resuming = { settings: given, inputs: contents, digests, digestsWithPasswords: () => identifyWithPasswords(settings, read) }
+  const resumed = resume === undefined ? undefined : await readEarlier(resume, resuming, readJson)
   if (process.platform === 'win32') throw invalidOption('it needs process groups, which Windows lacks; use WSL')
   const mayAddNodes = settings.cluster?.nodes === undefined && simulatesPods(settings)
   const { saved, save, notes } = await openLearning(settings, digests)

@@ -4,6 +4,7 @@ import { isRecord } from '../../base/records.js'
 import type { SearchPlans } from '../../faults/candidates/candidate.js'
 import { hasFault, namedFaults } from '../../faults/candidates/fault-groups.js'
 import type { Plan } from '../../faults/plan/plan.js'
+import { withoutPasswords } from '../../faults/verdicts/masking/without-passwords.js'
 import { count } from '../../faults/verdicts/report/parts.js'
 import { isListOf, isShardRecord, isTextList, type ShardFormat, ShardMerge } from '../../faults/verdicts/search/merge.js'
 import { linesOfOtherShards } from '../../faults/verdicts/search/shard.js'
@@ -25,7 +26,7 @@ interface Searched {
   readonly isFinished: boolean
 }
 
-const digestOfInputs = (...inputs: unknown[]): string => hashOf(inputs).slice(0, 16)
+const digestOfInputs = (...inputs: unknown[]): string => hashOf(withoutPasswords(inputs)).slice(0, 16)
 
 /** Builds the `shard` field of a search's result. The search calls it once, when its tries have ended or it was interrupted. */
 export function shardOf(id: string, { base, settings, objects, offered, found, isFinished }: Searched): ChaosSearchShard {

@@ -3,10 +3,11 @@ import { chmodSync, readFileSync, statSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import t from 'tap'
 import { differingInputs } from '../../../src/faults/verdicts/search/shard.js'
-import { identify } from '../../../src/finders/hunt/drivers/input-digests.js'
+import { identify, identifyWithPasswords } from '../../../src/finders/hunt/drivers/input-digests.js'
 import { readLearning, writeLearning } from '../../../src/finders/hunt/drivers/learning-file.js'
 import { localKey, sharedKey } from '../../../src/finders/hunt/drivers/learning-key.js'
 import { resolveSettings } from '../../../src/finders/hunt/options.js'
+import { fingerprintOf, readEarlier } from '../../../src/finders/hunt/search/resume.js'
 
 const contents = { manifests: [], workload: [], workloadCommand: [] }
 const identityOf = (options, more = {}) => identify(resolveSettings(options), { ...contents, ...more })
@@ -44,6 +45,39 @@ t.test('a digest changes with what is tested, and with nothing else', async (t) 
     writeFileSync(join(dir, 'a', name), '2')
     t.same(differingInputs([before, await identityOf(optionsIn('a'))]), parts, name)
   }
+})
+
+t.test('no digest confirms a guess of a password', async (t) => {
+  const values = join(t.testdir(), 'values.yaml')
+  const identities = async (password, user = 'app') => {
+    writeFileSync(values, `db:\n  user: ${user}\n  rootPassword: "${password}"\n`)
+    const options = {
+      command: ['operator', '--db-password', password, `--db=postgres://${user}:${password}@db/shop`],
+      ...{ chart: 'repo/chart', values: [values], set: [`auth.password=${password},auth.user=${user}`] },
+    }
+    const manifests = [
+      { kind: 'Secret', metadata: { name: user }, data: { root: btoa(password) } },
+      { kind: 'Pod', spec: { containers: [{ env: [{ name: 'DB_PASS', value: password }] }] } },
+    ]
+    const workload = [{ spec: { user, password } }]
+    return { ...(await identityOf(options, { manifests, workload })), fingerprint: fingerprintOf(resolveSettings(options), workload) }
+  }
+  const first = await identities('Summer2026')
+  t.strictSame(await identities('Winter@2027'), first)
+  t.strictSame(differingInputs([await identities('Summer2026', 'other'), first]), Object.keys(first), 'what is beside it still counts')
+})
+
+t.test('a hunt resumes a result whose digests cover a password', async (t) => {
+  const resume = async (password) => {
+    const settings = resolveSettings({ chart: 'repo/chart', set: [`password=${password}`] })
+    const digestsWithPasswords = () => identifyWithPasswords(settings, contents)
+    return readEarlier(stored, { settings, inputs: [], digests: await identify(settings, contents), digestsWithPasswords })
+  }
+  // These were computed with the password in the inputs, as in 0.5.0.
+  const digests = { operator: '656bf38c9180819f', manifests: '3e674208eaa44dc4', workload: 'dd59d923b23f77bf', options: '085e9dff5978b44c' }
+  const stored = { verdict: 'passed', command: [], notes: [], varying: [], findings: [], points: [], fingerprint: '2702cb17568a', digests }
+  await t.resolves(resume('Summer2026'))
+  await t.rejects(resume('Winter2027'), { code: 'InvalidOption' })
 })
 
 t.test('the file can be read only with the same inputs and the same key', async (t) => {

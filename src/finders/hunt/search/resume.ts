@@ -2,6 +2,7 @@
 
 import { digestOf } from '../../../base/digest.js'
 import { CodedError } from '../../../base/errors.js'
+import { withoutPasswords } from '../../../faults/verdicts/masking/without-passwords.js'
 import { differingInputs } from '../../../faults/verdicts/search/shard.js'
 import { sampleChangesProblem } from '../explore/point.js'
 import { namedFaults, type Settings } from '../options.js'
@@ -28,7 +29,8 @@ export function searchOptionsOf(settings: Settings): [string, unknown][] {
 }
 
 /** `inputs` is the content of the workload's file and the sample. Saved results hold this digest, so what it covers must not change. */
-export const fingerprintOf = (settings: Settings, inputs: unknown): string => digestOf([searchOptionsOf(settings), inputs])
+export const fingerprintOf = (settings: Settings, inputs: unknown): string =>
+  digestOf(withoutPasswords([searchOptionsOf(settings), inputs]))
 
 const unknownInputs = 'An earlier release saved the resumed result, so hunt cannot tell whether the operator or its manifests have changed.'
 
@@ -37,6 +39,8 @@ interface Resuming {
   readonly settings: Settings
   readonly inputs: unknown
   readonly digests: InputDigests
+  /** Up to 0.5.0, the fingerprint and the digests covered passwords too. */
+  readonly digestsWithPasswords: () => Promise<InputDigests>
 }
 
 /**
@@ -45,7 +49,7 @@ interface Resuming {
  */
 export async function readEarlier(
   given: string | HuntResult,
-  { settings, inputs, digests }: Resuming,
+  { settings, inputs, digests, digestsWithPasswords }: Resuming,
   readJson: (path: string) => Promise<unknown>,
 ): Promise<{ readonly result: HuntResult; readonly notes: readonly string[] }> {
   const earlier = readHuntResult(typeof given === 'string' ? await readJson(given) : given)
@@ -54,10 +58,13 @@ export async function readEarlier(
   if (!earlier) throw refusal('it is not the result of a hunt')
   // The command of 0.2.0 always passed a number of nodes.
   const withNodes = { ...settings, cluster: { nodes: 1, ...settings.cluster } }
-  if (![settings, withNodes].some((one) => fingerprintOf(one, inputs) === earlier.fingerprint))
+  const fingerprints = [settings, withNodes].flatMap((one) => [fingerprintOf(one, inputs), digestOf([searchOptionsOf(one), inputs])])
+  if (!fingerprints.some((one) => one === earlier.fingerprint))
     throw refusal('that hunt had another command, workload or options. Only time limits, jobs, --fail-on and accepted findings may differ.')
-  const changed = earlier.digests ? differingInputs([digests, earlier.digests]) : []
-  if (changed.length > 0) throw refusal(`these have changed since that hunt: ${changed.join(', ')}. Start again without --resume.`)
+  const changedFrom = (own: InputDigests): string[] => (earlier.digests ? differingInputs([own, earlier.digests]) : [])
+  const changed = changedFrom(digests)
+  if (changed.length > 0 && changedFrom(await digestsWithPasswords()).length > 0)
+    throw refusal(`these have changed since that hunt: ${changed.join(', ')}. Start again without --resume.`)
   const problem = sampleChangesProblem(earlier.sampleChanges)
   if (problem) throw refusal(problem)
   const points = earlier.points.filter((point) => !isMisfiled(point, earlier.findings))
