@@ -205,7 +205,8 @@ t.test('a lab gets the variables that it reads while it loads, and a submission 
     'class/ann.mjs': solution,
     'class/bob.mjs': doing('process.env.POINTS'),
   })
-  t.match(JSON.parse(grade(process.execPath, root, 'class').stdout).submissions, [{ score: 7 }, { score: 0, error: /cannot be read/ }])
+  const submissions = [{ score: 7 }, { score: 0, error: /cannot be read/ }]
+  t.match(JSON.parse(grade(process.execPath, root, 'class').stdout), { outcome: 'failed', submissions })
 })
 
 for (const signal of ['SIGTERM', 'SIGKILL'] as const)

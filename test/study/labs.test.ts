@@ -79,11 +79,11 @@ t.test('a student copies, edits and grades', { timeout }, async (t) => {
   write(`console.log('chatter')\n${solutionOf('exactly-once')}`)
   t.match(study('copy', 'exactly-once'), { status: 8, stderr: /already exists/ })
   const solved = study('grade', 'exactly-once.mjs', '--json')
-  t.match([solved.status, JSON.parse(solved.stdout)], [0, { lab: 'exactly-once', score: 100, maxScore: 100 }])
+  t.match([solved.status, JSON.parse(solved.stdout)], [0, { outcome: 'passed', lab: 'exactly-once', score: 100, maxScore: 100 }])
 
   write(solutionOf('exactly-once').replace('let number = 0', 'process.exit(0)'))
   const exited = study('grade', 'exactly-once.mjs', '--json')
-  t.match([exited.status, JSON.parse(exited.stdout)], [6, { score: 0, tests: [{ summary: /process.exit/ }] }])
+  t.match([exited.status, JSON.parse(exited.stdout)], [6, { outcome: 'failed', score: 0, tests: [{ summary: /process.exit/ }] }])
   write(solutionOf('exactly-once').replace('every(200,', 'every(200 + Math.random(),'))
   const unchecked = study('grade', 'exactly-once.mjs', '--json')
   t.match([unchecked.status, JSON.parse(unchecked.stdout)], [7, { score: 0, tests: [{ outcome: 'inconclusive', summary: /Math.random/ }] }])

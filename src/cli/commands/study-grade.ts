@@ -64,8 +64,9 @@ async function gradeAll(request: Request, { trace, json = false }: GradeFlags): 
   const lab = await labOfSolution(grading)
   const { trace: recorded, ...result } = await gradeFile(grading, lab, progressLines(lab.tests.length))
   if (trace !== undefined && recorded) await saveTrace(trace, recorded)
-  print({ ...result, tests: result.tests.map((test) => withReplay(request, test)) }, json, describeGrade)
-  return outcomeOf(result.tests)
+  const outcome = outcomeOf(result.tests)
+  print({ outcome, ...result, tests: result.tests.map((test) => withReplay(request, test)) }, json, describeGrade)
+  return outcome
 }
 
 /** Runs one test of the lab. It prints no score, which could be mistaken for the score of the whole lab. */
@@ -94,9 +95,11 @@ async function gradeFolder(request: Request, json: boolean): Promise<Outcome> {
   }
   const maxScore = lab.tests.reduce((sum, { points }) => sum + points, 0)
   const rows = graded.map((one) => [oneLine(one.name), `${one.score}/${maxScore}`, oneLine(one.error ?? firstProblem(one))])
-  print({ lab: lab.name, maxScore, submissions: graded, skipped }, json, () => table(['SUBMISSION', 'SCORE', 'FIRST PROBLEM'], rows))
-  if (graded.some(({ error }) => error !== undefined)) return 'failed'
-  return outcomeOf(graded.flatMap(({ tests }) => tests))
+  const outcome = graded.some(({ error }) => error !== undefined) ? 'failed' : outcomeOf(graded.flatMap(({ tests }) => tests))
+  print({ outcome, lab: lab.name, maxScore, submissions: graded, skipped }, json, () =>
+    table(['SUBMISSION', 'SCORE', 'FIRST PROBLEM'], rows),
+  )
+  return outcome
 }
 
 function outcomeOf(tests: readonly Checked[]): Outcome {
