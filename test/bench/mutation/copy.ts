@@ -3,7 +3,7 @@
  * single mutant written into its source.
  */
 import { execFileSync } from 'node:child_process'
-import { copyFileSync, mkdirSync, readFileSync, symlinkSync, writeFileSync } from 'node:fs'
+import { mkdirSync, readFileSync, symlinkSync, writeFileSync } from 'node:fs'
 import { join, resolve } from 'node:path'
 
 /** This mutant changes nothing. It adds the id of each site that a run reaches to `globalThis.reachedSites`. */
@@ -35,8 +35,6 @@ export function buildWithMutants(folder, sites) {
   edit(join(folder, 'src/cluster/sim/mutants/catalog.ts'), (text) =>
     text.replace('  raft: raftMutants,', (line) => `${line}\n  generated: ${JSON.stringify(table)},`),
   )
-  // The build of an earlier commit may not know `occurrence`.
-  copyFileSync('test/build/mutants.mjs', join(folder, 'test/build/mutants.mjs'))
   build(folder)
 }
 

@@ -1,8 +1,6 @@
 /** Decides for each mutant whether it already fails without faults, and if not, whether the simulator's search finds it in time. */
 import { fork } from 'node:child_process'
 import { once } from 'node:events'
-import { existsSync } from 'node:fs'
-import { join } from 'node:path'
 import { mutantName, reachProbe } from './copy.js'
 
 const budgetSeconds = 60
@@ -30,14 +28,11 @@ const noFaults = { name: 'none', stage: 'sim', seed: '1', duration: '5s', steps:
 
 /** Runs the commit without a mutant, and records the cost of each run and the sites that it reaches. */
 export async function reference(folder) {
-  const hasOneSearch = existsSync(join(folder, 'src/cluster/sim/scenarios/everything.ts'))
-  // A commit without the scenario `everything` runs its other scenarios in turn.
-  const scenarios = hasOneSearch ? ['everything'] : ['store', 'contention', 'storm', 'store', 'contention', 'controllers', 'tour']
   const calm = [
     { scenario: 'storm', seed: '1', strategy: 'directed:0' },
     ...['contention', 'controllers'].map((scenario) => ({ scenario, seed: '1', plan: noFaults })),
   ]
-  const search = Array.from({ length: 2_000 }, (_, i) => ({ scenario: scenarios[i % scenarios.length], seed: String(i + 1) }))
+  const search = Array.from({ length: 2_000 }, (_, i) => ({ scenario: 'everything', seed: String(i + 1) }))
   const record = async (runs, budget) => {
     const { results, hasHung, crash } = await simulate(folder, reachProbe, runs, budget)
     if (hasHung || crash) throw new Error(`The simulator does not work without a mutant: ${crash ?? 'it hangs'}`)
