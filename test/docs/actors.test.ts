@@ -18,7 +18,8 @@ t.test('the search finds the blocking case, outside any project', { timeout }, a
   const blocked = stdout.match(/Blocked: prepared,prepared,prepared/g).length
   t.ok(blocked < 15, `${blocked} of 30 seeds block`)
   t.notMatch(stdout, 'disagree')
-  const read = await shOutside(block('Read the trace', 'sh'))
+  const [, seed] = /^seed (\d+) +FAILED/m.exec(stdout)
+  const read = await shOutside(block('Read the trace', 'sh').replaceAll('--seed 18', `--seed ${seed}`))
   t.match(read.stderr, 'Blocked: prepared,prepared,prepared')
   t.match(read.stdout, /"state": ?"prepared"/)
   t.match(readFileSync(join(outside, 'blocked.html'), 'utf8'), '<title>Two-phase commit')
