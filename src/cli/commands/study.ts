@@ -40,7 +40,7 @@ export async function list({ json = false }: OutputOptions): Promise<number> {
 
 type RunOptions = LessonOptions & { readonly fixed?: boolean }
 
-/** Exits with 0 if the lesson's properties held, and with 1 otherwise. */
+/** The exit code is that of the run's outcome. */
 export async function run(name: string, { trace, json = false, fixed = false, ...options }: RunOptions & OutputOptions): Promise<number> {
   const loaded = await loadLesson(name, fixed)
   if (trace !== undefined) traceFormatOf(trace)

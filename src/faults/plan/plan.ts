@@ -39,7 +39,7 @@ export interface Plan {
   readonly probes: readonly Probe[]
   /** Your programs that use the application meanwhile, and whose histories are checked. */
   readonly clients?: readonly PlanClient[]
-  /** From parsing: the fields that had no value. */
+  /** The warnings that version 0.5.0 or earlier stored with the plan. */
   readonly warnings?: readonly string[]
 }
 
