@@ -136,7 +136,7 @@ t.test('a chart in a folder prevents a pass, unless it is checked, excluded or a
 })
 
 t.test('an empty input or a packaged chart prevents a pass, unless it is excluded', async (t) => {
-  const { at, write } = repository(t)
+  const { at, write, commit } = repository(t)
   write('rendered/app.yaml', '# Source: app/templates/app.yaml\n')
   write('packed/app-1.0.0.tgz', 'an archive')
   for (const [path, notChecked] of [
@@ -148,6 +148,12 @@ t.test('an empty input or a packaged chart prevents a pass, unless it is exclude
     t.match(await checkManifests(input, quick), { outcome: 'inconclusive', notChecked: [notChecked] }, path)
     t.equal((await checkManifests(input, { ...quick, exclude: [at(path)] })).outcome, 'passed')
   }
+  commit()
+  const sinceCommit = async () =>
+    (await checkManifests([at('k8s'), at('rendered/app.yaml')], { seeds: 1, steps: ['upgrade'], base: 'HEAD' })).outcome
+  t.equal(await sinceCommit(), 'inconclusive', 'although no manifest has changed')
+  write('rendered/app.yaml', deployment('app'))
+  t.equal(await sinceCommit(), 'passed', 'it was empty only in the base revision')
 })
 
 t.test('a linked folder prevents a pass, unless it is read too', async (t) => {

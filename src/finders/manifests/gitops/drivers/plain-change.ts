@@ -1,6 +1,10 @@
 /** Loads the current and base revisions of an input that has no Flux or Argo CD objects, only manifests and at most one chart. */
 import { existsSync, readFileSync, statSync } from 'node:fs'
 import { isAbsolute, resolve } from 'node:path'
+import { orNone } from '../../../../cluster/threads/handle/drivers/kustomize-tree.js'
+import { manifestMiBMax } from '../../../../cluster/threads/handle/drivers/manifests.js'
+import { eachDocument } from '../../../../kubernetes/api/codec/yaml.js'
+import { readTextFile } from '../../../../kubernetes/client/drivers/user-file.js'
 import type { CheckInput } from '../../check.js'
 import { type Change, ignoreInput } from '../change.js'
 import { chartIn } from './charts.js'
@@ -32,12 +36,18 @@ export interface PlainInput extends Files {
 /** With `isUnchanged`, the base revision has the same objects, chart and values. */
 export type PlainChange = Change & { readonly isUnchanged?: boolean }
 
+/** A file that was empty in the base revision counts as new. Only its first document is parsed. */
+function isEmptyFile(path: string): boolean {
+  const firstDocument = () => eachDocument(readTextFile(path, { maxMiB: manifestMiBMax, regularOnly: true })).next()
+  return orNone(() => [firstDocument()]).some(({ done }) => done)
+}
+
 export async function plainChange(input: PlainInput): Promise<PlainChange> {
   const { paths, chart, values = [], exclude, inBase, read } = input
   const current = (): Promise<CheckInput> => read(paths, { chart, values, exclude })
   const isFolder = chart !== undefined && statSync(chart, { throwIfNoEntry: false })?.isDirectory() === true
   const old = {
-    paths: paths.map(inBase).filter(existsSync),
+    paths: paths.map(inBase).filter((path) => existsSync(path) && !isEmptyFile(path)),
     values: values.map(inBase).filter(existsSync),
     chart: chart !== undefined && existsSync(chart) ? inBase(chart) : chart,
     exclude: exclude?.map((pattern) => (isAbsolute(pattern) || /^\.\.?(\/|$)/.test(pattern) ? inBase(pattern) : pattern)),
