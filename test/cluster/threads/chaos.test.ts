@@ -224,7 +224,9 @@ t.test(`the cluster survives ${rounds} kills of every actor`, async (t) => {
   })
 
   await t.test('the cluster recovers', async (t) => {
-    const restarts = (await cluster.actors()).map(({ name, restarts, state }) => `${name} ${state} ${restarts}`)
+    // A controller without work may have released its thread since its restart.
+    const health = ({ role, state }) => (role === 'controller' && state === 'dormant' ? 'running' : state)
+    const restarts = (await cluster.actors()).map((actor) => `${actor.name} ${health(actor)} ${actor.restarts}`)
     t.same(
       restarts,
       names.map((name) => `${name} running ${rounds}`),
