@@ -92,6 +92,10 @@ await t.test('up has every add-on, and options that 0.5.0 remembered keep their 
 
 await t.test('a command is refused together with flags for a lasting cluster', async (t) => {
   for (const flag of [`--data-dir ${home}/kept`, '--detach', '--json', '--forget all'])
-    t.match(await troupe(`up --runtime sim ${flag} -- node -v`), { code: 2, stdout: /^$/, stderr: `remove ${flag.split(' ')[0]}. To keep` })
+    t.match(await troupe(`up --runtime sim ${flag} -- node -v`), {
+      code: 2,
+      stdout: /^$/,
+      stderr: new RegExp(`remove ${flag.split(' ')[0]}( \\(dataDir in a --config file\\))?\\. To keep`),
+    })
   t.notOk(existsSync(join(home, 'kept')))
 })

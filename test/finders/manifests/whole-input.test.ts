@@ -149,11 +149,11 @@ t.test('an empty input or a packaged chart prevents a pass, unless it is exclude
     t.equal((await checkManifests(input, { ...quick, exclude: [at(path)] })).outcome, 'passed')
   }
   commit()
-  const sinceCommit = async () =>
-    (await checkManifests([at('k8s'), at('rendered/app.yaml')], { seeds: 1, steps: ['upgrade'], base: 'HEAD' })).outcome
-  t.equal(await sinceCommit(), 'inconclusive', 'although no manifest has changed')
+  const paths = ['rendered/app.yaml', 'rendered']
+  const sinceCommit = async (path) => (await checkManifests([at('k8s'), at(path)], { seeds: 1, steps: ['upgrade'], base: 'HEAD' })).outcome
+  for (const path of paths) t.equal(await sinceCommit(path), 'inconclusive', `${path}, although no manifest has changed`)
   write('rendered/app.yaml', deployment('app'))
-  t.equal(await sinceCommit(), 'passed', 'it was empty only in the base revision')
+  for (const path of paths) t.equal(await sinceCommit(path), 'passed', `${path} was empty only in the base revision`)
 })
 
 t.test('a linked folder prevents a pass, unless it is read too', async (t) => {

@@ -2,6 +2,7 @@
 import { existsSync, readFileSync, statSync } from 'node:fs'
 import { isAbsolute, resolve } from 'node:path'
 import { orNone } from '../../../../cluster/threads/handle/drivers/kustomize-tree.js'
+import { manifestFilesIn } from '../../../../cluster/threads/handle/drivers/manifest-folder.js'
 import { manifestMiBMax } from '../../../../cluster/threads/handle/drivers/manifests.js'
 import { eachDocument } from '../../../../kubernetes/api/codec/yaml.js'
 import { readTextFile } from '../../../../kubernetes/client/drivers/user-file.js'
@@ -36,10 +37,21 @@ export interface PlainInput extends Files {
 /** With `isUnchanged`, the base revision has the same objects, chart and values. */
 export type PlainChange = Change & { readonly isUnchanged?: boolean }
 
-/** A file that was empty in the base revision counts as new. Only its first document is parsed. */
+/** Only the first document is parsed. */
 function isEmptyFile(path: string): boolean {
   const firstDocument = () => eachDocument(readTextFile(path, { maxMiB: manifestMiBMax, regularOnly: true })).next()
   return orNone(() => [firstDocument()]).some(({ done }) => done)
+}
+
+/** A file or folder that was empty in the base revision counts as new. */
+async function withContent(paths: readonly string[]): Promise<string[]> {
+  const kept: string[] = []
+  for (const path of paths.filter(existsSync)) {
+    const files = statSync(path).isDirectory() ? await manifestFilesIn(path, undefined) : [path]
+    const isEmpty = files.length > 0 && files.every(isEmptyFile)
+    if (!isEmpty) kept.push(path)
+  }
+  return kept
 }
 
 export async function plainChange(input: PlainInput): Promise<PlainChange> {
@@ -47,7 +59,7 @@ export async function plainChange(input: PlainInput): Promise<PlainChange> {
   const current = (): Promise<CheckInput> => read(paths, { chart, values, exclude })
   const isFolder = chart !== undefined && statSync(chart, { throwIfNoEntry: false })?.isDirectory() === true
   const old = {
-    paths: paths.map(inBase).filter((path) => existsSync(path) && !isEmptyFile(path)),
+    paths: await withContent(paths.map(inBase)),
     values: values.map(inBase).filter(existsSync),
     chart: chart !== undefined && existsSync(chart) ? inBase(chart) : chart,
     exclude: exclude?.map((pattern) => (isAbsolute(pattern) || /^\.\.?(\/|$)/.test(pattern) ? inBase(pattern) : pattern)),
