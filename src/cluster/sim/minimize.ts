@@ -1,4 +1,4 @@
-/** Shrinks a failing run: first its faults, then its schedule. A smaller run is kept only if it fails with the same symptom. */
+/** Shrinks a failing run: first its faults, then its generated requests, then its schedule. A smaller run is kept only if it fails with the same symptom. */
 
 import { shrink } from '../../base/shrink.js'
 import type { Plan } from '../../faults/plan/plan.js'
@@ -14,7 +14,7 @@ export interface Minimized {
   readonly tries: number
 }
 
-/** `failed` is the result of `spec`. `run` is called at most `triesMax` times for the faults, and as often for the schedule. */
+/** `failed` is the result of `spec`. `run` is called at most `triesMax` times in each stage, and four times as often for the requests. */
 export async function minimize(
   spec: RunSpec,
   failed: RunResult,
@@ -37,10 +37,16 @@ export async function minimize(
     const withPlan = (plan: Plan): RunSpec => ({ ...smallest.spec, plan })
     await shrinkPlan(failed.plan, (plan) => stillFails(withPlan(plan)), triesMax)
   }
-  const numbers = (failed.injected ?? []).map((_, index) => index + 1)
-  const keeping = (kept: readonly number[]): RunSpec => ({ ...smallest.spec, skip: numbers.filter((number) => !kept.includes(number)) })
-  const active = numbers.filter((number) => !spec.skip?.includes(number))
-  await shrink(active, (kept) => stillFails(keeping(kept)), { trialsMax: triesMax })
+  const skipSome = async (numbers: readonly number[], trialsMax: number): Promise<void> => {
+    const skipped = smallest.spec.skip ?? []
+    const active = numbers.filter((number) => !skipped.includes(number))
+    const skipFor = (kept: readonly number[]): number[] => [...skipped, ...active.filter((number) => !kept.includes(number))]
+    await shrink(active, (kept) => stillFails({ ...smallest.spec, skip: skipFor(kept).sort((a, b) => a - b) }), { trialsMax })
+  }
+  const { injected = [], requests = [] } = failed
+  const faults = injected.map((_, index) => index + 1).filter((number) => !requests.includes(number))
+  await skipSome(faults, triesMax)
+  await skipSome(requests, 4 * triesMax)
   const deviations = parseDeviations(smallest.spec.schedule ?? smallest.result.deviations)
   if (deviations.length > 0)
     await shrink(deviations, (some) => stillFails({ ...smallest.spec, schedule: formatDeviations(some) }), {

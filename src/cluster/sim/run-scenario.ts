@@ -38,7 +38,13 @@ export interface ScenarioRun {
   readonly settings?: Pick<SimulateOptions, 'nodes' | 'wire'> | undefined
   readonly options?: Partial<Omit<ScenarioOptions, 'reporter'>> | undefined
   /** Receives these reports of the scenario as they happen. */
-  readonly listener?: Partial<Pick<ScenarioReporter, 'planStarted' | 'faultRequested' | 'finalObjects'>>
+  readonly listener?: Partial<Pick<ScenarioReporter, 'planStarted' | 'finalObjects'>>
+}
+
+/** Something that `skip` can leave out. Its number is its position in the list, from 1. */
+interface Numbered {
+  readonly description: string
+  readonly isRequest: boolean
 }
 
 export interface ScenarioOutcome {
@@ -51,6 +57,7 @@ export interface ScenarioOutcome {
   readonly refused?: CodedError | undefined
   /** See ScenarioReporter.historyChecked. Absent if no history was checked. */
   readonly judged?: number | undefined
+  readonly numbered: readonly Numbered[]
   readonly assessment: RunAssessment
 }
 
@@ -58,7 +65,7 @@ export interface ScenarioOutcome {
 export async function runScenario(request: ScenarioRun, { scenario: _, drive, ...environment }: RunEnvironment): Promise<ScenarioOutcome> {
   const { seed, mutants, schedule, observer, wrapBinding, settings, options } = request
   const scenario = request.scenario.fresh?.() ?? request.scenario
-  const reported: Reported = { obligations: [], goals: [] }
+  const reported: Reported = { obligations: [], goals: [], numbered: [] }
   const { obligations, goals } = reported
   const reporter = reporterInto(reported, request.listener)
   let refused: CodedError | undefined
@@ -90,8 +97,8 @@ export async function runScenario(request: ScenarioRun, { scenario: _, drive, ..
     })
   })
   const assessment = { ...assess(result, result.events), ...(goals.length > 0 && { goals }) }
-  const { plan, chaos, judged } = reported
-  return { result: { ...result, outcome: assessment.outcome }, plan, chaos, judged, assessment, refused }
+  const { plan, chaos, judged, numbered } = reported
+  return { result: { ...result, outcome: assessment.outcome }, plan, chaos, judged, numbered, assessment, refused }
 }
 
 /** What a scenario has reported so far. */
@@ -101,10 +108,11 @@ interface Reported {
   judged?: number
   readonly obligations: Obligation[]
   readonly goals: Obligation[]
+  readonly numbered: Numbered[]
 }
 
 function reporterInto(reported: Reported, listener: ScenarioRun['listener'] = {}): ScenarioReporter {
-  const { obligations, goals } = reported
+  const { obligations, goals, numbered } = reported
   return {
     planStarted(plan) {
       reported.plan = plan
@@ -120,7 +128,8 @@ function reporterInto(reported: Reported, listener: ScenarioRun['listener'] = {}
     measured: (obligation) => void obligations.push(obligation),
     goal: (goal) => void goals.push(goal),
     unchecked: (reason, topic) => void obligations.push(unmeasured(reason, topic)),
-    faultRequested: (description) => listener.faultRequested?.(description),
+    faultRequested: (description) => numbered.push({ description, isRequest: false }),
+    requestDrawn: (description) => numbered.push({ description, isRequest: true }),
     finalObjects: (objects) => listener.finalObjects?.(objects),
   }
 }

@@ -38,7 +38,7 @@ export interface RunSpec {
   readonly mutants?: readonly string[] | undefined
   /** For `directed:N`, the names or roles of the actors to target. */
   readonly targets?: readonly string[] | undefined
-  /** For a system of actors, the numbers of the scenario's faults to leave out, from 1. */
+  /** The numbers of the scenario's own faults and generated requests to leave out, from 1. */
   readonly skip?: readonly number[] | undefined
   /** Whether to record coverage. */
   readonly coverage?: boolean | undefined
@@ -64,8 +64,10 @@ export interface RunResult extends SimulationResult, RunAssessment {
   readonly deviations: string
   /** With the `coverage` option: the messages and faults that the run exercised. */
   readonly coverage?: Coverage
-  /** The faults that a system's scenario asked for, in order. `skip` numbers these. */
+  /** The faults and generated requests that the scenario asked for, in order. `skip` numbers these. */
   readonly injected?: readonly string[]
+  /** The numbers in `injected` that are requests. */
+  readonly requests?: readonly number[]
   /** For a failed run of the model checker, a description of each step. */
   readonly steps?: readonly string[]
   /** Those steps as lines for a reader: folded, and with the values that they changed. */
@@ -111,10 +113,6 @@ export async function executeRun(spec: RunSpec, environment: RunEnvironment): Pr
   const scenario = checkSpec(spec, environment.scenario)
   const checker = checkerOf(scenario)
   if (checker) return checker.execute(spec, environment)
-  const injected: string[] = []
-  const listener: ScenarioRun['listener'] = {
-    faultRequested: (description) => void injected.push(description),
-  }
   const recorder = spec.coverage ? recordCoverage() : undefined
   const number = pointOf(spec.strategy)
   const swarm = spec.strategy === 'swarm' ? swarmOf(seed) : undefined
@@ -125,15 +123,16 @@ export async function executeRun(spec: RunSpec, environment: RunEnvironment): Pr
   let about: string | undefined
   if (number === undefined) {
     const { options, ...overrides } = swarmOverrides(swarm, plan)
-    outcome = await runScenario({ ...common, ...overrides, options: { ...options, skip: spec.skip }, listener }, environment)
+    outcome = await runScenario({ ...common, ...overrides, options: { ...options, skip: spec.skip } }, environment)
     about = swarm?.description
   } else {
     const point = await runPoint({ ...common, targets, number, plan }, environment)
     outcome = point
     about = point.point?.about ?? 'no faults'
   }
-  const { result, chaos, judged, assessment } = outcome
+  const { result, chaos, judged, numbered, assessment } = outcome
   if (outcome.refused) throw outcome.refused
+  const requests = numbered.flatMap(({ isRequest }, index) => (isRequest ? [index + 1] : []))
   return {
     ...result,
     scenario: scenario.name,
@@ -143,7 +142,8 @@ export async function executeRun(spec: RunSpec, environment: RunEnvironment): Pr
     ...assessment,
     ...(judged === undefined ? {} : { judged }),
     ...(outcome.plan ? { plan: outcome.plan, faults: summarize(outcome.plan) } : {}),
-    ...(injected.length > 0 && { injected }),
+    ...(numbered.length > 0 && { injected: numbered.map(({ description }) => description) }),
+    ...(requests.length > 0 && { requests }),
     deviations: formatDeviations(schedule?.deviations ?? []),
     ...(recorder ? { coverage: recorder.coverage(chaos) } : {}),
   }

@@ -19,8 +19,10 @@ export interface ScenarioReporter {
   /** The chaos plan that is about to run. */
   readonly planStarted: (plan: Plan) => void
   readonly planFinished: (result: ChaosResult) => void
-  /** A fault of the scenario's own, which `skip` could leave out. */
-  readonly faultRequested: (description: string) => void
+  /** A fault of the scenario's own. Returns the number by which `skip` leaves it out. */
+  readonly faultRequested: (description: string) => number
+  /** A generated request. Returns its number, which is in one sequence with those of the faults. */
+  readonly requestDrawn: (description: string) => number
   /** The number of client operations checked, or 0 if the linearizability search gave up. */
   readonly historyChecked: (operations: number) => void
   /** Something that this run must have measured in order to pass, and how much of it there was. */
@@ -46,7 +48,7 @@ export interface ScenarioOptions {
   readonly isReference?: boolean
   /** The final objects of the reference run. This run must end in the same state. */
   readonly reference?: readonly KubeObject[] | undefined
-  /** The numbers of the scenario's own faults to leave out, from 1. */
+  /** The numbers of the scenario's own faults and generated requests to leave out, from 1. */
   readonly skip?: readonly number[] | undefined
   /** The scenario calls this at the point where exhaustive exploration should start to vary the order of events. */
   readonly explore?: () => void
@@ -78,6 +80,14 @@ export interface Scenario {
   readonly exhaustible?: boolean
   /** Rejects with code 'Violated' if a check fails, and with another code if the scenario could not run. */
   readonly run: (sim: ScenarioContext, options: ScenarioOptions) => Promise<void>
+}
+
+/**
+ * Numbers the requests, and returns those that `skip` does not name. Call it before the first fault, so that the numbers do not depend on
+ * the course of the run.
+ */
+export function withoutSkipped<T>({ reporter, skip = [] }: ScenarioOptions, requests: readonly T[], describe: (request: T) => string): T[] {
+  return requests.filter((request) => !skip.includes(reporter.requestDrawn(describe(request))))
 }
 
 /** The number of violations described in an error message. */

@@ -41,7 +41,7 @@ export class OwnFaults {
   readonly #liar: string | undefined
   readonly #untilMs: number
   readonly #pending: Promise<unknown>[] = []
-  #count = 0
+  #lastNumber = 0
 
   constructor(run: Run, plan: Plan) {
     this.#run = run
@@ -79,8 +79,8 @@ export class OwnFaults {
   /** Gives the fault the next number and reports it. Returns false if `--skip-faults` names that number. */
   #isWanted(description: string): boolean {
     const { reporter, skip = [] } = this.#run.options
-    reporter.faultRequested(description)
-    return !skip.includes(++this.#count)
+    this.#lastNumber = reporter.faultRequested(description)
+    return !skip.includes(this.#lastNumber)
   }
 
   #actions(): (() => void)[] {
@@ -127,7 +127,7 @@ export class OwnFaults {
     const { sim, shape } = this.#run
     const forMs = faultCatalog[fault.type].lasts ? this.#random.between(shape.electionMs / 2, 5 * shape.electionMs) : 0
     if (!this.#isWanted(`${fault.type} (${about})`)) return
-    const id = `own-${this.#count}`
+    const id = `own-${this.#lastNumber}`
     const ended = new AbortController()
     const injectAndHeal = async (): Promise<void> => {
       const injection = await inject(sim.faultTarget, parseFault(fault), { id, random: this.#random.fork(id), signal: ended.signal })
