@@ -18,8 +18,9 @@ export interface Timer {
  * - 'timer': nothing happens until a timer fires.
  * - 'check': the timer of a periodic check that has something to write. Only settled() asks for these, because finding out can take requests.
  * - 'expiry': the time at which the oldest Event expires. Only settled() asks for it.
+ * - 'watch': a watch that a client wants, or that a server holds. It is no work. Only the check at rest (faults/rest/) asks for these.
  */
-export type TaskKind = 'cache' | 'work' | 'container' | 'removal' | 'timer' | 'check' | 'expiry'
+export type TaskKind = 'cache' | 'work' | 'container' | 'removal' | 'timer' | 'check' | 'expiry' | 'watch'
 
 /** Why a timer is set. It does not affect when the timer fires. */
 export interface TimerPurpose {

@@ -11,6 +11,8 @@ export interface Task {
   readonly what: string
   /** For a timer: the time until it fires. */
   readonly inMs?: number
+  /** For a timer: whether it ends the back-off of an attempt that failed. */
+  readonly isRetry?: boolean | undefined
 }
 
 /** The revision that a cache of each collection must have reached. */
