@@ -61,6 +61,11 @@ export interface OwnRunOptions extends RunOptions {
   readonly localLogs?: LocalLogs
   /** The values that the cluster's Secrets had before the run, for `diagnostics`. */
   readonly secrets?: SecretValues
+  /**
+   * The contests to choose from, in a temporary cluster that is known to allow them. They get no trial rounds, and their namespace is not
+   * removed. Default: all.
+   */
+  readonly contests?: readonly string[] | undefined
 }
 
 /** Executes the plan. Rejects before anything starts, with code 'InvalidPlan', if the plan cannot run on this cluster. */
@@ -125,7 +130,7 @@ class Run {
     this.#safety = safety
     this.#options = options
     this.#random = createRandom(`nemesis/${plan.seed}`)
-    this.#contention = plan.contention ? new ContentionRunner(plan, context, this.#random.fork('contention')) : undefined
+    this.#contention = plan.contention ? new ContentionRunner(plan, context, this.#random.fork('contention'), options.contests) : undefined
     this.#phase = new FaultPhase(cluster.clock)
     this.#log = new EventLog(cluster.clock, (event) => {
       this.#recovery.observe(event)

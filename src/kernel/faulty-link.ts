@@ -9,10 +9,9 @@
  * 3. Nothing is sent on a closed link. A cast that was still delayed or held goes to `late`, and so can reach the peer's next incarnation.
  */
 
-import { assert } from '../base/assert.js'
 import type { Clock, Timer } from '../base/clock.js'
 import type { Random } from '../base/random.js'
-import { decodeEnvelope } from './codec.js'
+import { decodeEnvelope, encodeEnvelope } from './codec.js'
 import { type FaultOf, type Faults, matchesActor } from './faults.js'
 import type { Link } from './link.js'
 
@@ -123,8 +122,10 @@ export function createFaultyLink(link: Link, { faults, clock, random, late, dela
     pass:
       link.pass &&
       ((envelope) => {
-        assert(faults.of('message').length === 0, 'message faults act only on encoded messages')
-        link.pass?.(envelope)
+        if (closed) return
+        const active = faults.of('message').filter(({ peers }) => matchesActor(peers, link.peer))
+        if (active.length === 0 && queue.length === 0) link.pass?.(envelope)
+        else sendWithFaults(encodeEnvelope(envelope), active)
       }),
     send(frame) {
       if (closed) return

@@ -4,10 +4,13 @@
 import t from 'tap'
 import { drawPlan } from '../../src/cluster/sim/scenarios/everything/plan.js'
 import { shapeOf } from '../../src/cluster/sim/scenarios/everything/shape.js'
+import { slices } from '../../src/cluster/sim/scenarios/everything/slices.js'
+import { treeOf } from '../../src/cluster/sim/tree.js'
+import { workersOf } from '../../src/cluster/threads/topology/placement.js'
 import { actorPlans } from '../../src/faults/candidates/actor-plans.js'
 import { actorTypes } from '../../src/faults/candidates/fault-groups.js'
 import { faultCatalog, faultTypes } from '../../src/faults/catalog.js'
-import { contestedControllers } from '../../src/faults/contention/contention.js'
+import { allContests, contestedControllers } from '../../src/faults/contention/contention.js'
 import { checkPlan } from '../../src/faults/plan/check-plan.js'
 import { lyingReplicaOf } from '../../src/faults/plan/episodes.js'
 import { parsePlan } from '../../src/faults/plan/parse-plan.js'
@@ -35,7 +38,7 @@ const safe = faultTypes.filter((type) => faultCatalog[type].within !== 'unsafe' 
 
 const simulated = seeds.map((seed) => {
   const shape = shapeOf(seed)
-  const actors = shape.settings.topology === 'store' ? replicasOf(shape.settings.replicas) : clusterOf(shape.settings)
+  const actors = workersOf(treeOf(shape.settings)).map(({ start: { name, role } }) => ({ name, role, running: true }))
   return { shape, actors, plan: drawPlan({ faultTarget: { actors: () => actors } }, seed, shape) }
 })
 const live = (seed, actors = clusterOf(), types = actorTypes) => actorPlans(actors, parsePlan({ name: 'p', duration: 1, seed }), types)
@@ -57,8 +60,26 @@ t.test("the simulator's plans have repeated faults, and faults that restarts and
   t.ok(steps.some(({ times }) => times > 1))
   t.ok(steps.some(({ when }) => when?.event === 'running' && when.actors[0].endsWith('-controller')))
   t.ok(steps.some(({ when }) => when?.moment === 'after'))
-  const clusters = simulated.filter(({ shape }) => shape.settings.topology !== 'store')
+  const clusters = simulated.filter(({ shape }) => shape.settings.apiServers > 1)
   t.ok(clusters.filter(({ shape }) => shape.lagMs > 0).length > clusters.length / 2, 'one API server usually lags')
+})
+
+t.test('consecutive seeds take turns, and other seeds are spread over the same kinds of run', async (t) => {
+  const nameOf = ({ kind, slice }) => slice?.name ?? kind
+  const everyName = [...new Set(['store', 'cluster', ...slices.map(({ name }) => name)])].sort()
+  const namesIn = (shapes) => [...new Set(shapes.map(nameOf))].sort()
+  for (const first of [0, 7, 250]) {
+    const shapes = simulated.slice(first, first + 57).map(({ shape }) => shape)
+    const counts = ['cluster', 'store', 'slice'].map((kind) => shapes.filter((shape) => shape.kind === kind).length)
+    const rewinds = shapes.filter(({ kind }) => kind === 'cluster').map(({ rewind }) => rewind)
+    t.strictSame([counts, namesIn(shapes), rewinds.sort()], [[3, 27, 27], everyName, ['none', 'reset', 'restore']])
+  }
+  t.strictSame(namesIn(seeds.map((seed) => shapeOf(`text-${seed}`))), everyName)
+  for (const seed of ['', '0', '-1', '1.5', '9'.repeat(30)]) t.ok(everyName.includes(nameOf(shapeOf(seed))), `seed "${seed}"`)
+})
+
+t.test('the slices have all contests', async (t) => {
+  t.strictSame([...new Set(slices.flatMap(({ contests }) => contests))].sort(), allContests.map(({ name }) => name).sort())
 })
 
 t.test('the required plans of a live search have every safe fault of the components', async (t) => {

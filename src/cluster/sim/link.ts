@@ -13,6 +13,8 @@ export interface Wire {
   latencyMs(from: string, to: string): number
   /** See Link.pass. Such messages are not part of the run's hash. */
   readonly skipsEncoding?: boolean
+  /** Leaves the encoded messages out of the hash too, so that it is the same with and without `skipsEncoding`. */
+  readonly skipsHashing?: boolean
 }
 
 export interface WireSettings {
@@ -20,12 +22,14 @@ export interface WireSettings {
   readonly slowShare?: number
   /** The latency of a slow frame. Default: 2 ms. */
   readonly slowMs?: number
+  /** Whether a message that no fault acts on may be passed without encoding. The hash then covers no message's contents. Default: false. */
+  readonly maySkipEncoding?: boolean
 }
 
 /** Creates a wire with seeded latencies: 20 to 300 µs, and `slowMs` for slow frames. */
-export function createWire(timeline: Timeline, { slowShare = 0.02, slowMs = 2 }: WireSettings = {}): Wire {
+export function createWire(timeline: Timeline, { slowShare = 0.02, slowMs = 2, maySkipEncoding = false }: WireSettings = {}): Wire {
   const random = timeline.random.fork('wire')
-  return { latencyMs: () => (random.chance(slowShare) ? slowMs : 0.02 + random.float() * 0.28) }
+  return { latencyMs: () => (random.chance(slowShare) ? slowMs : 0.02 + random.float() * 0.28), skipsHashing: maySkipEncoding }
 }
 
 class End implements Link {
@@ -93,7 +97,7 @@ class End implements Link {
     this.#lastArrival = at
     const owner = { actor: this.peer.name, lane: this.#lane, frame }
     const run = () => {
-      if (frame) this.#timeline.note(label, frame)
+      if (frame && !this.#wire.skipsHashing) this.#timeline.note(label, frame)
       if (this.other) arrive(this.other)
     }
     this.#timeline.after(at - now, label, run, owner)

@@ -132,10 +132,13 @@ export async function simulate(options: SimulateOptions, scenario: (sim: Scenari
     over ??= { outcome: 'failed', message, symptom }
   }
   let refused: ReturnType<typeof refusedStatusOf>
+  const { takesShortcuts = false } = options
+  // A trace shows vector clocks, and the stepper shows frames. Both need encoded messages.
+  const passesMessages = options.wire?.maySkipEncoding === true && !trace && !options.drive
   const host = createSimHost({
     timeline,
-    wire: { ...createWire(timeline, options.wire), skipsEncoding: options.takesShortcuts ?? false },
-    platform: options.takesShortcuts ? shortcutPlatform : undefined,
+    wire: { ...createWire(timeline, options.wire), skipsEncoding: takesShortcuts || passesMessages },
+    platform: takesShortcuts ? shortcutPlatform : passesMessages ? { tracing: { unrecordedSlots: 0 } } : undefined,
     ...(options.isLean && { clockOf: (actor: string) => leanClock(actor, timeline.clockOf(actor)) }),
     manyListeners: options.manyListeners,
     bind(spec) {

@@ -37,13 +37,15 @@ export class ContentionRunner {
   readonly #plan: Plan
   readonly #context: RecoveryContext
   readonly #random: Random
+  /** See OwnRunOptions.contests. */
+  readonly #allowed: readonly string[] | undefined
   #contention: Contention | undefined
   #restarts: { cancel(): void } | undefined
   /** Whether the plan has no faults, or the cluster has recovered from them. */
   #isCalm = false
 
   /** Throws code 'InvalidPlan'. */
-  constructor(plan: Plan, context: RecoveryContext, random: Random) {
+  constructor(plan: Plan, context: RecoveryContext, random: Random, allowed?: readonly string[]) {
     const names = allContests.map(({ name }) => name)
     for (const glob of plan.optionalContests ?? [])
       if (!names.some((name) => matchesGlob(glob, name)))
@@ -51,6 +53,7 @@ export class ContentionRunner {
     this.#plan = plan
     this.#context = context
     this.#random = random
+    this.#allowed = allowed
   }
 
   async start(): Promise<void> {
@@ -71,6 +74,7 @@ export class ContentionRunner {
     try {
       this.#contention = await Contention.start({
         ...{ clock, random, routes, signal, pauseMs, contests: this.#contests(), isExcused: await this.#excuses() },
+        skipsTrial: this.#allowed !== undefined,
         isUndisturbed: () => this.#isCalm && cluster.name === 'sim' && !hasActiveFault(cluster),
         preferredRoute: () => (clock.monotonic() - restarted.atMs < recoveringMs ? restarted.name : undefined),
       })
@@ -98,6 +102,7 @@ export class ContentionRunner {
     const { cluster, findings, signal } = this.#context
     await this.finish(0, false)
     this.#restarts?.cancel()
+    if (this.#allowed) return
     const limitMs = signal.aborted ? cancelledCleanUpMs : endingMs
     const warning = await this.#contention?.cleanUp(cluster.signal?.aborted ? 1 : limitMs)
     if (warning) findings.warnings.push(warning)
@@ -122,7 +127,8 @@ export class ContentionRunner {
     const { cluster, findings } = this.#context
     const movesClocks = this.#plan.steps.some(({ fault: { type } }) => type === 'clock-skew' || type === 'clock-jump')
     const possible = allContests.filter(({ needsClocks }) => !(needsClocks && movesClocks))
-    const chosen = cluster.name === 'sim' ? this.#random.shuffle(possible).slice(0, simulatedContests) : possible
+    const allowed = possible.filter(({ name }) => this.#allowed?.includes(name) ?? true)
+    const chosen = cluster.name === 'sim' ? this.#random.shuffle(allowed).slice(0, simulatedContests) : allowed
     for (const contest of allContests.filter((one) => !chosen.includes(one)))
       findings.obligations.push(outOfScope(`contention for ${contest.name}${possible.includes(contest) ? '' : ': the plan moves clocks'}`))
     return chosen

@@ -40,6 +40,8 @@ export interface ContentionOptions extends Omit<Arena, 'namespace' | 'connect' |
   readonly random: Random
   readonly routes: readonly Route[]
   readonly contests: readonly Contest[]
+  /** Whether the cluster is known to allow the contests, so that they need no winner before the faults. */
+  readonly skipsTrial?: boolean
   /** The name of a route that should get most requests now, because its server is recovering. */
   preferredRoute?(): string | undefined
 }
@@ -145,7 +147,7 @@ export class Contention {
   async #begin(): Promise<string | undefined> {
     const [problems, hasWon] = await Promise.all([
       checkRoutes(this.#arena, this.#options.routes, this.#watchers, requestTimeoutMs),
-      Promise.all(this.#tallies.map((tally) => this.#playUntilWon(tally, trialRoundsMax, true))),
+      Promise.all(this.#tallies.map((tally) => this.#options.skipsTrial || this.#playUntilWon(tally, trialRoundsMax, true))),
     ])
     if (problems[0]) return problems[0].message
     const playable = this.#tallies.filter((_, i) => hasWon[i])

@@ -8,7 +8,9 @@ import { nextTurn } from '../../../src/base/platform/event-loop.js'
 import { minimize } from '../../../src/cluster/sim/minimize.js'
 import { executeRun } from '../../../src/cluster/sim/run.js'
 import { shapeOf } from '../../../src/cluster/sim/scenarios/everything/shape.js'
+import { slices } from '../../../src/cluster/sim/scenarios/everything/slices.js'
 import { parsePlan } from '../../../src/faults/plan/parse-plan.js'
+import { createTraceRecorder } from '../../../src/kernel/trace/recorder.js'
 
 const timeout = 900_000
 setMaxListeners(0)
@@ -16,7 +18,7 @@ t.setTimeout(timeout)
 const run = (spec) => executeRun({ scenario: 'everything', ...spec }, { turn: nextTurn })
 const seeds = Array.from({ length: 1_000 }, (_, i) => String(Number(process.env['SEED'] ?? 1) + i))
 const seedWith = (has) => seeds.find((seed) => has(shapeOf(seed)))
-const isStoreOnly = ({ settings }) => settings.topology === 'store'
+const isStoreOnly = ({ kind }) => kind === 'store'
 
 t.test('every shape of run passes', { timeout }, async (t) => {
   const chosen = new Set([
@@ -24,14 +26,25 @@ t.test('every shape of run passes', { timeout }, async (t) => {
     ...['reset', 'restore'].map((rewind) => seedWith((shape) => shape.rewind === rewind)),
     ...['raft', 'operator', 'lost-disk'].map((membership) => seedWith((shape) => shape.membership === membership)),
     seedWith((shape) => shape.types.includes('disk-lost-fsync') && !isStoreOnly(shape)),
-    // With this seed, a replica that has lost its log has not yet rejoined the Raft configuration when the faults end.
-    '1401791',
+    ...slices.map((slice) => seedWith((shape) => shape.slice === slice)),
   ])
   for (const seed of chosen) {
     const { outcome, message, checked, judged } = await run({ seed })
-    t.strictSame([outcome, message, judged > 0], ['passed', '', true], `seed ${seed}`)
-    if (!isStoreOnly(shapeOf(seed)))
-      for (const line of [/competing clients/, /Kubernetes invariants/, /watch events/]) t.match(checked.join(), line)
+    const { kind, slice } = shapeOf(seed)
+    t.strictSame([outcome, message, judged > 0], ['passed', '', kind !== 'slice'], `seed ${seed}`)
+    if (kind === 'store') continue
+    for (const line of [/Kubernetes invariants/, /watch events/]) t.match(checked.join(), line)
+    if (slice?.contests.length !== 0) t.match(checked.join(), /competing clients/)
+  }
+})
+
+t.test('a run is the same whether or not its messages are encoded', { timeout }, async (t) => {
+  const passing = (has) => seedWith((shape) => shape.settings.wire.maySkipEncoding && has(shape))
+  const kinds = ['store', 'cluster'].map((kind) => passing((shape) => shape.kind === kind))
+  for (const seed of new Set([...kinds, ...slices.map((slice) => passing((shape) => shape.slice === slice))])) {
+    // A trace makes the run encode every message.
+    const trace = createTraceRecorder(() => {})
+    t.strictSame(await executeRun({ scenario: 'everything', seed }, { turn: nextTurn, trace }), await run({ seed }), `seed ${seed}`)
   }
 })
 

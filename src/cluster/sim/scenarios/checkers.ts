@@ -33,6 +33,8 @@ export interface CheckedScenario {
   readonly faultsMs: number
   /** A background client that writes during the faults. Directed runs omit it. */
   readonly workload: WorkloadOptions | false
+  /** See OwnRunOptions.contests. */
+  readonly contests?: readonly string[] | undefined
   /** Invariants to check in addition to the Kubernetes catalog. */
   readonly invariants?: readonly Invariant[]
   /** Kinds and paths to ignore in the comparison with the reference run, in addition to the default mask. */
@@ -130,6 +132,7 @@ async function runWorkAndFaults(
   }
   const result = await runPlan(sim.faultTarget, plan, {
     workload: isDirected(options) ? false : scenario.workload,
+    contests: scenario.contests,
     mayIdle: scenario.mayIdle ?? (scenario.hasOwnFault === true && !options.plan),
     onEvent(event) {
       if (event.type === 'phase' && event.phase === 'during') scenario.onFaultsBegin?.()

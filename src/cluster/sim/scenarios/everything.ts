@@ -1,7 +1,7 @@
 /**
- * The main search for bugs in Troupe's own actors, modelled on TigerBeetle's VOPR simulator. The seed chooses the cluster, its limits and a
- * subset of the faults that Troupe must survive (everything/shape.ts). Every check that applies then runs. See
- * src/cluster/sim/README.md.
+ * The main search for bugs in Troupe's own actors, modelled on TigerBeetle's VOPR simulator. The seed chooses the store alone, a slice or a
+ * whole cluster, its limits and a subset of the faults that Troupe must survive (everything/shape.ts). Every check that applies then runs.
+ * See src/cluster/sim/README.md.
  *
  * 1. Clients and workloads run under a plan of faults, and under further faults that Raft events trigger, such as an election.
  * 2. Everything must recover, and all histories must be legal.
@@ -24,7 +24,7 @@ import { mustSettle, prepareRewind } from './everything/rewinds.js'
 import { type Run, untilViolation } from './everything/run.js'
 import { shapeOf, usualCompactionMs } from './everything/shape.js'
 import { StoreClients } from './everything/store-clients.js'
-import { deploy, deploymentName, runWorkloads, scale } from './everything/workloads.js'
+import { deploy, deploymentName, prepareSlice, runWorkloads, scale } from './everything/workloads.js'
 import { clusterMustServe } from './liveness/cluster.js'
 import { pickMinority } from './liveness/minority.js'
 import { storeMustServe } from './liveness/store.js'
@@ -51,7 +51,7 @@ export const everything: Scenario = {
     const components = await loadComponents(options.mutants)
     await untilViolation(sim, members, (fail) => {
       const run: Run = { sim, options, shape, log, members, components, fail }
-      return shape.settings.topology === 'store' ? runStore(run, plan) : runCluster(run, plan, () => restored.abort())
+      return shape.kind === 'store' ? runStore(run, plan) : runCluster(run, plan, () => restored.abort())
     })
   },
 }
@@ -87,22 +87,24 @@ async function runStore(run: Run, plan: Plan): Promise<void> {
 
 async function runCluster(run: Run, plan: Plan, onRestore: () => void): Promise<void> {
   const { sim, options, shape, log } = run
-  await deploy(sim)
+  const { slice } = shape
+  await (slice ? prepareSlice(sim) : deploy(sim))
   const rewind = await prepareRewind(run, onRestore)
   const readers = new Readers(run)
   const checkInformers = startInformers(run)
   let beginFaults = (): void => {}
   const begun = new Promise<void>((resolve) => (beginFaults = resolve))
-  const withPlan: ScenarioOptions = { ...options, plan: { contention: true, ...plan } }
+  const withPlan: ScenarioOptions = { ...options, plan: { contention: slice?.contests.length !== 0, ...plan } }
   await runChecked(sim, withPlan, {
     faultsMs: plan.durationMs,
     workload: false,
+    contests: slice?.contests,
     mayIdle: !options.plan,
     observeChanges: (listener) => log.replayAndFollow(listener),
     onFaultsBegin: beginFaults,
     async work() {
       await begun
-      await Promise.all([startStoreLoad(run, plan)(), runWorkloads(run, plan)])
+      await Promise.all([slice ? undefined : startStoreLoad(run, plan)(), runWorkloads(run, plan)])
     },
   })
   log.stopFollowing()

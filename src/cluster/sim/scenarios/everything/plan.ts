@@ -9,15 +9,14 @@ import type { ScenarioContext } from '../../scenario-context.js'
 import type { Shape } from './shape.js'
 
 const busyControllers = [...contestedControllers, 'deployment-controller', 'garbage-collector-controller', 'endpointslice-controller']
-const busy = ['scheduler', 'kubelet', ...busyControllers]
 
 const watchedResources = ['pods', 'replicasets', 'persistentvolumes', 'persistentvolumeclaims', 'jobs']
 
 /** Kills the controllers as if they shared a process. Each of their new lists takes a random time, so the caches fill in any order. */
-function restartOfControllers(random: Random, durationMs: number): DrawnStep[] {
-  const at = random.between(durationMs / 4, durationMs - 1_000)
+function restartOfControllers(random: Random, { faultsMs, slice }: Shape): DrawnStep[] {
+  const at = random.between(faultsMs / 4, faultsMs - 1_000)
   const slow = { type: 'api-latency', requests: { actor: ['controller'], verb: ['read'] }, delayMs: 1, jitterMs: 400 } as const
-  const actors = [...new Set([...busyControllers, 'persistentvolume-binder-controller', 'job-controller'])]
+  const actors = slice?.controllers ?? [...new Set([...busyControllers, 'persistentvolume-binder-controller', 'job-controller'])]
   return [
     { at, for: 1_000, fault: slow, optional: true },
     { at, fault: { type: 'kill', actors }, optional: true },
@@ -32,6 +31,7 @@ export function drawPlan({ faultTarget }: ScenarioContext, seed: string, shape: 
   const usable = shape.types.filter((type) => type !== 'pod-kill' && actors.some((actor) => canAim(type, actor, actors)))
   const drawn = Array.from({ length: random.between(3, 12) }, () => random.pick(usable))
   const types = shape.types.includes('disk-lost-fsync') ? ([...drawn, 'disk-lost-fsync', 'kill', 'kill', 'kill'] as const) : drawn
+  const busy = ['scheduler', 'kubelet', ...(shape.slice?.controllers ?? busyControllers)]
   const episodes = drawEpisodes({ random, actors, types, stage: 'sim', durationMs, electionMs, busy })
   const lag = { type: 'delay', from: 'store-replica', to: 'apiserver-2', delayMs: lagMs } as const
   // Only three resources lag, so a controller's caches disagree with each other and with its own writes.
@@ -41,7 +41,7 @@ export function drawPlan({ faultTarget }: ScenarioContext, seed: string, shape: 
   const throughout = [...(lagMs > 0 ? [lag] : []), ...(staleMs > 0 ? [stale] : []), ...(lostShare > 0 ? [lost] : [])]
   const steps = [
     ...throughout.map((fault): DrawnStep => ({ at: 0, fault, optional: true })),
-    ...(shape.restartsControllers ? restartOfControllers(random, durationMs) : []),
+    ...(shape.restartsControllers ? restartOfControllers(random, shape) : []),
     ...episodes.flatMap((episode) => episode.steps),
   ]
   return parsePlan({ name: `everything-${seed}`, stage: 'sim', seed, duration: durationMs, steps })

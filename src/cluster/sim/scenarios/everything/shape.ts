@@ -5,10 +5,16 @@
 import { createRandom, type Random } from '../../../../base/random.js'
 import type { FaultType } from '../../../../faults/catalog.js'
 import { drawableKinds } from '../../../../faults/plan/random-faults.js'
+import { controllerNames } from '../../../../kubernetes/controllers/catalog.js'
+import type { ComponentSettings } from '../../../config/options.js'
 import { controllerComponents } from '../controllers/components.js'
 import type { Scenario } from '../scenario.js'
+import { controllersOf, type Slice, slices } from './slices.js'
 
 export interface Shape {
+  /** What runs: only the store, a slice, or a whole cluster. */
+  readonly kind: 'store' | 'slice' | 'cluster'
+  readonly slice: Slice | undefined
   readonly settings: ReturnType<NonNullable<Scenario['settings']>>
   readonly electionMs: number
   /** How long the faults last. */
@@ -33,27 +39,46 @@ export interface Shape {
   readonly breaksMinority: boolean
 }
 
-/** The share of seeds that run only the store. Those runs are cheap, so together they take only about a quarter of the CPU time. */
-const storeOnlyShare = 0.75
+/**
+ * Consecutive seeds go through a cycle, so that even a short search has every kind of run. One seed of each cycle runs a whole cluster,
+ * which takes about a third of the cycle's CPU time. The others alternate between the store alone and the next slice. The length is a prime,
+ * so that every shard of a search gets every kind.
+ */
+const cycleLength = 19
+const wholeClusterAt = 4
+const rewinds = ['reset', 'restore', 'none'] as const
 const electionTicks = 10
 export const usualCompactionMs = 300_000
 const tinyHistory = { revisionsAtStart: 10, keptMs: 400, trimEveryMs: 200, eventsMin: 3, eventsMax: 12 }
 
+/** Returns the seed's kind of run, and how many runs of that kind come before it. A seed that is no number gets a random place. */
+function turnOf(seed: string): { readonly kind: Shape['kind']; readonly turn: number } {
+  const index = /^[1-9]\d{0,14}$/.test(seed) ? Number(seed) - 1 : createRandom(`everything/turn/${seed}`).below(1_000_000)
+  const cycles = Math.floor(index / cycleLength)
+  const place = index % cycleLength
+  if (place === wholeClusterAt) return { kind: 'cluster', turn: cycles }
+  const smallRuns = index - cycles - Number(place > wholeClusterAt)
+  return { kind: smallRuns % 2 === 0 ? 'store' : 'slice', turn: Math.floor(smallRuns / 2) }
+}
+
 export function shapeOf(seed: string): Shape {
   const random = createRandom(`everything/${seed}`)
-  const isStoreOnly = random.chance(storeOnlyShare)
-  const replicas = random.pick(isStoreOnly ? [3, 3, 3, 5] : [3, 3, 3, 3, 3, 1])
-  const apiServers = random.pick([2, 2, 2, 2, 2, 1, 3])
+  const { kind, turn } = turnOf(seed)
+  const isStoreOnly = kind === 'store'
+  const slice = kind === 'slice' ? slices[turn % slices.length] : undefined
+  const hasControllers = slice ? slice.controllers.length > 0 : !isStoreOnly
+  const replicas = random.pick({ store: [3, 3, 3, 5], slice: [1], cluster: [3, 3, 3, 3, 3, 1] }[kind])
+  const apiServers = random.pick(slice && hasControllers ? [1, 2] : [2, 2, 2, 2, 2, 1, 3])
   const tickMs = isStoreOnly ? 10 : 50
   const types = drawTypes(random, replicas)
   const mayChangeMembers = replicas > 1 && !types.includes('disk-lost-fsync')
-  const common = { replicas, store: storeSettings(random, tickMs, isStoreOnly), failsOnLoggedBugs: true }
+  const common = { replicas, store: storeSettings(random, tickMs, kind), failsOnLoggedBugs: true }
   const cluster = {
-    nodes: random.between(1, 2),
+    nodes: slice?.hasNodes === false ? 0 : random.between(1, 2),
     apiServers,
     spreadsApiServers: true,
-    prefills: random.chance(0.8),
-    components: controllerComponents(),
+    prefills: slice !== undefined || random.chance(0.8),
+    components: slice ? componentsOf(slice) : controllerComponents(),
     apiServer: {
       compactionMs: random.pick([500, 2_000, usualCompactionMs]),
       ...(random.chance(0.5) && { cacheHistory: tinyHistory }),
@@ -61,22 +86,30 @@ export function shapeOf(seed: string): Shape {
     },
   }
   return {
+    kind,
+    slice,
     settings: {
       ...common,
-      wire: random.pick([{}, {}, { slowShare: 0.2 }, { slowShare: 0.05, slowMs: 20 }]),
+      wire: { ...random.pick([{}, {}, { slowShare: 0.2 }, { slowShare: 0.05, slowMs: 20 }]), maySkipEncoding: random.chance(0.8) },
       ...(isStoreOnly ? { topology: 'store' } : cluster),
     },
     electionMs: tickMs * electionTicks,
     faultsMs: isStoreOnly ? 3_000 : 6_000,
     types,
     lagMs: !isStoreOnly && apiServers > 1 && random.chance(0.7) ? random.pick([20, 100, 300]) : 0,
-    staleMs: !isStoreOnly && random.chance(0.6) ? random.pick([30, 150, 500]) : 0,
-    lostShare: isStoreOnly ? 0 : random.pick([0, 0.1, 0.3]),
-    restartsControllers: !isStoreOnly && random.chance(0.6),
+    staleMs: hasControllers && random.chance(0.6) ? random.pick([30, 150, 500]) : 0,
+    lostShare: hasControllers ? random.pick([0, 0.1, 0.3]) : 0,
+    restartsControllers: hasControllers && random.chance(0.6),
     membership: mayChangeMembers ? random.pick(['fixed', 'fixed', isStoreOnly ? 'raft' : 'fixed', 'operator', 'lost-disk']) : 'fixed',
-    rewind: isStoreOnly ? 'none' : random.pick(['none', 'reset', 'restore']),
+    rewind: (kind === 'cluster' && rewinds[turn % rewinds.length]) || 'none',
     breaksMinority: replicas > 1 && random.chance(isStoreOnly ? 0.6 : 0.3),
   }
+}
+
+function componentsOf(slice: Slice): ComponentSettings {
+  const running = controllersOf(slice)
+  const controllersOff = controllerNames.filter((name) => !running.includes(name))
+  return { ...controllerComponents(), hasScheduler: slice.hasNodes, hasKubelets: slice.hasNodes, controllersOff }
 }
 
 function drawTypes(random: Random, replicas: number): FaultType[] {
@@ -89,12 +122,13 @@ function drawTypes(random: Random, replicas: number): FaultType[] {
 }
 
 /** Draws the store's settings. The small limits make snapshots, truncation of the log and progress notifications frequent. */
-function storeSettings(random: Random, tickMs: number, isStoreOnly: boolean): Readonly<Record<string, unknown>> {
+function storeSettings(random: Random, tickMs: number, kind: Shape['kind']): Readonly<Record<string, unknown>> {
+  const isStoreOnly = kind === 'store'
   return {
     tickMs,
     electionTicks,
     // A snapshot of a whole cluster is costly.
-    snapshotEntries: random.pick(isStoreOnly ? [7, 25, 100, 10_000] : [100, 300, 10_000]),
+    snapshotEntries: random.pick({ store: [7, 25, 100, 10_000], slice: [10_000], cluster: [100, 300, 10_000] }[kind]),
     catchUpEntries: random.pick([0, 3, 20]),
     segmentBytesMax: random.pick([isStoreOnly ? 4_096 : 65_536, 1_048_576]),
     windows: random.pick([{}, {}, { inflightMessagesMax: 2 }, { messageBytesMax: isStoreOnly ? 100 : 4_000, inflightMessagesMax: 8 }]),

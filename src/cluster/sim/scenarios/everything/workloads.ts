@@ -1,4 +1,4 @@
-/** The user activity in a run with a whole cluster, during the faults. A Deployment always runs, and the seed adds a few other tasks. */
+/** The user activity during the faults. In a whole cluster, a Deployment always runs. The seed adds a few other tasks. */
 import { sleep } from '../../../../base/clock.js'
 import type { Plan } from '../../../../faults/plan/plan.js'
 import * as api from '../../../../kubernetes/client/resources.js'
@@ -18,13 +18,15 @@ import { volumeTasks } from './tasks/volumes.js'
 
 export const deploymentName = 'front'
 
-type Task = (user: User, plan: Plan) => Promise<void>
+export type Task = (user: User, plan: Plan) => Promise<void>
 
 /** `share` is the probability with which each task of a group is included in a run. */
 const taskGroups: readonly { readonly tasks: readonly Task[]; readonly share: number }[] = [
   { tasks: [...ownershipTasks, ...lifecycleTasks, ...serviceTasks, ...volumeTasks, ...sequenceTasks, ...requestTasks], share: 0.4 },
   { tasks: [...workloadTasks, ...storageTasks, ...credentialTasks, ...clusterTasks, passingSelectors], share: 0.25 },
 ]
+
+const tasksOfSlice = 4
 
 const userOf = (sim: ScenarioContext, clockFaultsMs = 0): User => new User(sim, sleep(sim.context.clock, clockFaultsMs))
 
@@ -41,6 +43,13 @@ export async function deploy(sim: ScenarioContext): Promise<void> {
   await user.create(api.deployments, deploymentName, { spec })
   await user.create(api.services, deploymentName, { spec: { selector: { app: deploymentName }, ports: [{ port: 80 }] } })
   await awaitReplicas(user, spec.replicas)
+}
+
+/** Waits until the API server accepts pods. Without controllers, nothing else would create their ServiceAccount. */
+export async function prepareSlice(sim: ScenarioContext): Promise<void> {
+  const user = userOf(sim)
+  await user.expect(api.services, 'kubernetes', 'exists')
+  await user.create(api.serviceAccounts, 'default')
 }
 
 export async function scale(sim: ScenarioContext, replicas: number): Promise<void> {
@@ -64,6 +73,8 @@ export async function runWorkloads({ sim, shape }: Run, plan: Plan): Promise<voi
     await soon()
     await scale(sim, random.between(1, 2))
   }
-  const tasks = [changeDeployment, ...taskGroups.flatMap(({ tasks, share }) => tasks.filter(() => random.chance(share)))]
+  const tasks = shape.slice
+    ? random.shuffle(shape.slice.tasks).slice(0, tasksOfSlice)
+    : [changeDeployment, ...taskGroups.flatMap(({ tasks, share }) => tasks.filter(() => random.chance(share)))]
   await Promise.all(tasks.map((task) => soon().then(() => task(user, plan))))
 }

@@ -145,9 +145,11 @@ async function evictions(step: Step, name: string, user: User): Promise<void> {
   await user.release(api.pods, name)
 }
 
+export const evictionTask = sequence(evictions, 'evicted', (user, name) => user.release(api.pods, name))
+
 export const requestTasks = [
   sequence(preconditions, 'guarded', (user, name) => user.release(api.configMaps, name)),
   sequence(patches, 'patched'),
   sequence(gracePeriods, 'graceful', (user, name) => user.delete(api.pods, name, { gracePeriodSeconds: 0 })),
-  sequence(evictions, 'evicted', (user, name) => user.release(api.pods, name)),
+  evictionTask,
 ]

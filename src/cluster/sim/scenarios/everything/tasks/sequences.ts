@@ -173,11 +173,14 @@ async function ownScheduler(step: Step, name: string): Promise<void> {
   await step('bind the pod again', bind, 409)
 }
 
+export const newNamespaceTask = sequence(newNamespace, 'new')
+export const scopedQuotaTask = sequence(scopedQuota, 'scoped')
+
 export const sequenceTasks = [
   sequence(ownScheduler, 'bound'),
   sequence(handOver, 'port'),
-  sequence(newNamespace, 'new'),
+  newNamespaceTask,
   sequence(newKind, 'kind'),
   sequence(specialPorts, 'special'),
-  sequence(scopedQuota, 'scoped'),
+  scopedQuotaTask,
 ]

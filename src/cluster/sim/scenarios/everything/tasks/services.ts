@@ -56,7 +56,7 @@ async function lateDeletion(user: User): Promise<void> {
 }
 
 /** Each create is charged to both quotas, and each deletion must be credited to them. */
-async function twoQuotas(user: User): Promise<void> {
+export async function twoQuotas(user: User): Promise<void> {
   const expectUsed = async (count: string): Promise<void> => {
     for (const name of ['a', 'b'])
       await user.expect(api.resourceQuotas, `limited/${name}`, `counts ${count}`, ({ status }) => status?.used?.['services'] === count)
