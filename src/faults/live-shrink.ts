@@ -36,6 +36,8 @@ export interface Shrunk {
   readonly stopped?: string
   /** Whether it stopped because a run without faults showed damage. */
   readonly isDamaged?: boolean
+  /** For a simulated run: the `troupe sim` command that replays the smallest one. */
+  readonly replay?: string
 }
 
 /** A fault is not halved to less than a second. */

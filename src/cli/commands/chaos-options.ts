@@ -4,7 +4,7 @@ import { existsSync } from 'node:fs'
 import { CodedError } from '../../base/errors.js'
 import { isShard, shardFormat } from '../../faults/verdicts/search/shard.js'
 import { whyNoPowerLoss } from '../../finders/chaos/deploy.js'
-import { mayHaveJobs, runtimeOf, type SearchSettings, searchesActors } from '../../finders/chaos/settings.js'
+import { runtimeOf, type SearchSettings, searchesActors } from '../../finders/chaos/settings.js'
 
 export interface RunOptions extends SearchSettings {
   /** The running cluster. A search of temporary clusters has none. */
@@ -65,7 +65,6 @@ export function checkSearchFlags(options: RunOptions): void {
     [shard && seed === undefined, '--shard needs --seed, so that all shards divide the same plans'],
     [jobs !== undefined && jobs < 1, '--jobs must be at least 1'],
     [jobs && jobs > 1 && !ephemeral, '--jobs above 1 needs temporary clusters. Remove --name'],
-    [jobs && jobs > 1 && !mayHaveJobs(options), '--jobs above 1 needs --manifests, and no faults of actors'],
     [deleteData && ephemeral, '--delete-data needs --name. Without it, each try already starts from empty data'],
     [deleteData && !manifests, '--delete-data needs --manifests, which lists what to delete and to create again'],
     [

@@ -2,9 +2,11 @@
 
 import { access, constants } from 'node:fs/promises'
 import { dirname, join, resolve } from 'node:path'
+import { defined } from '../../base/assert.js'
 import { CodedError, messageOf } from '../../base/errors.js'
 import { makeDirectory } from '../../base/machine/make-directory.js'
 import { shellOf } from '../../base/shell.js'
+import { replayLine } from '../../cluster/sim/replay-line.js'
 import { type LiveShrinkOptions, type Shrunk, shrinkLive } from '../../faults/live-shrink.js'
 import { describeStep } from '../../faults/plan/describe-fault.js'
 import { formatPlan, type Plan } from '../../faults/plan/plan.js'
@@ -15,6 +17,7 @@ import { historyFiles } from '../../faults/verdicts/histories/elle.js'
 import { failedStartHtml } from '../../faults/verdicts/report/diagnostics.js'
 import { formatSections } from '../../faults/verdicts/report/parts.js'
 import type { PlanCluster } from '../../finders/chaos/plan-cluster.js'
+import type { OpenSearch } from '../../finders/chaos/search.js'
 import { shrinkRunsDefault } from '../../finders/chaos/settings.js'
 import { type SearchSummary, searchHtml } from '../../finders/chaos/tries/report.js'
 import { ifRewritable, writeText } from '../../kernel/trace/drivers/save.js'
@@ -75,7 +78,7 @@ export async function writeReports(options: RunOptions, run: ChaosResult, search
       reportJunit(withVerdict(run, search), search?.shown ? [`The figures below are of one try. ${search.shown}`] : []),
     )
   if (histories) await writeHistories(histories, run)
-  const hasEvidence = run.diagnostics && (search ? search.outcome !== 'passed' : ephemeral)
+  const hasEvidence = (run.diagnostics || run.stage === 'sim') && (search ? search.outcome !== 'passed' : ephemeral)
   return report ?? (hasEvidence ? keepReport(options, run.plan, 'report', searchHtml(run, search)) : undefined)
 }
 
@@ -115,6 +118,21 @@ export async function shrink(options: RunOptions, cluster: PlanCluster, failed: 
   await save(shrunk.plan)
   const saved = { ...shrunk, file, replay: replayCommand(options, file) }
   if (!options.json) process.stdout.write(`${describeShrunk(options, failed.plan, saved)}\n`)
+  return saved
+}
+
+/** As shrink(), for the simulated run that failed with the plan `failed`. The file is named after `base`, the plan of the search. */
+export async function shrinkSimulated(opened: OpenSearch<RunOptions>, base: Plan, failed: Plan): Promise<Saved | undefined> {
+  const { settings: options } = opened
+  if (shrinkRunsOf(options) === 0) return undefined
+  note('Shrinking the simulated run. Ctrl-C keeps the smallest one so far.')
+  const { spec, shrunk } = defined(await opened.shrinkSimulated(options.shrinkRuns), 'a simulated failure with a plan can be shrunk')
+  const file = shrunkFileOf(options, base)
+  await writeText(file, `${formatPlan(shrunk.plan)}\n`)
+  const shell = shellOf(process)
+  const replay = replayLine({ ...spec, plan: undefined }, shell) + (spec.plan ? ` --plan ${shell.word(file)}` : '')
+  const saved = { ...shrunk, file, replay }
+  if (!options.json) process.stdout.write(`${describeShrunk(options, failed, saved)}\n`)
   return saved
 }
 

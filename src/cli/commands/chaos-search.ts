@@ -2,11 +2,12 @@
 import { formatPlan } from '../../faults/plan/plan.js'
 import { reportHtml } from '../../faults/report/html.js'
 import type { ChaosResult } from '../../faults/result.js'
-import { formatSections } from '../../faults/verdicts/report/parts.js'
+import { count, formatSections } from '../../faults/verdicts/report/parts.js'
 import { type OpenSearch, withSearch } from '../../finders/chaos/search.js'
-import { withTryDurations } from '../../finders/chaos/settings.js'
+import { withDefaultBudget, withTryDurations } from '../../finders/chaos/settings.js'
 import { type SearchSummary, searchText } from '../../finders/chaos/tries/report.js'
 import type { SearchResult } from '../../finders/chaos/tries/run.js'
+import { failureOf } from '../../finders/chaos/tries/simulation.js'
 import type { ChaosSearchProgress } from '../../finders/chaos/types.js'
 import { ifRewritable, writeText } from '../../kernel/trace/drivers/save.js'
 import { exitCodeByOutcome, exitCodes } from '../exit-codes.js'
@@ -14,15 +15,15 @@ import { runningCluster } from '../local-clusters/running-plan-cluster.js'
 import { print } from '../output.js'
 import { checkSearchFlags, type RunOptions } from './chaos-options.js'
 import { note, printProgress } from './chaos-progress.js'
-import { checkOutputs, failedStartKeeper, jsonOf, keepReport, shrink, writeReports } from './chaos-results.js'
+import { checkOutputs, failedStartKeeper, jsonOf, keepReport, shrink, shrinkSimulated, writeReports } from './chaos-results.js'
 import { basePlan, interruption } from './chaos-start.js'
 
 const minutesOf = (ms: number): string => `${Math.floor(ms / 60_000)}:${String(Math.floor(ms / 1_000) % 60).padStart(2, '0')}`
-const spentOf = ({ budget = 0 }: RunOptions, spentMs: number): string => `${minutesOf(spentMs)} of ${minutesOf(budget)}`
+const spentOf = ({ budget }: RunOptions, spentMs: number): string => minutesOf(spentMs) + (budget ? ` of ${minutesOf(budget)}` : '')
 
 export async function search(flags: RunOptions, path: string | undefined): Promise<number> {
   const { name, deleteData, dryRun } = flags
-  const options: RunOptions = { ...flags, ephemeral: name === undefined, random: true }
+  const options: RunOptions = withDefaultBudget({ ...flags, ephemeral: name === undefined, random: true })
   checkSearchFlags(options)
   const given = await basePlan(options, path)
   await checkOutputs(options, given)
@@ -56,8 +57,10 @@ function printSearchProgress(options: RunOptions, { type, message, spentMs, try:
 
 async function listPlans(opened: OpenSearch<RunOptions>): Promise<number> {
   const plans = await opened.plans()
+  const { simulation } = plans
+  const simulated = simulation && [`${count(simulation.required, 'run')} of the scenario "everything" from seed ${simulation.firstSeed}`]
   print(plans, opened.settings.json ?? false, () =>
-    formatSections({ Plans: plans.candidates.map(({ title }) => title), 'Left out': plans.skipped }),
+    formatSections({ Simulator: simulated, Plans: plans.candidates.map(({ title }) => title), 'Left out': plans.skipped }),
   )
   return exitCodes.ok
 }
@@ -71,13 +74,17 @@ async function searchAndReport(opened: OpenSearch<RunOptions>): Promise<number> 
       `${searchText(found, spentOf(options, summary.searchMs))}\n${report ? `${formatSections({ Report: [report] })}\n` : ''}`,
     )
   const symptom = found.tries.at(-1)?.symptom
-  const shrunk = found.outcome === 'failed' ? await shrink(options, cluster, run, { ...limits, symptom }) : undefined
+  const failedPlan = failureOf(found.simulation)?.plan
+  const shrinkFailure = () =>
+    failedPlan ? shrinkSimulated(opened, run.plan, failedPlan) : shrink(options, cluster, run, { ...limits, symptom })
+  const shrunk = found.outcome === 'failed' ? await shrinkFailure() : undefined
   if (options.json) print({ ...jsonOf(run, summary), shrunk }, true, String)
   return exitCodeByOutcome[found.outcome]
 }
 
 async function save(options: RunOptions, run: ChaosResult, summary: SearchSummary): Promise<string | undefined> {
-  if (summary.shown && options.savePlan) await writeText(options.savePlan, `${formatPlan(run.plan)}\n`)
+  const plan = failureOf(summary.simulation)?.plan ?? run.plan
+  if (summary.shown && options.savePlan) await writeText(options.savePlan, `${formatPlan(plan)}\n`)
   return writeReports(options, run, summary)
 }
 

@@ -8,6 +8,7 @@ import { formatDuration } from '../../faults/verdicts/duration.js'
 import { formatSections } from '../../faults/verdicts/report/parts.js'
 import { mergeSearches, readSearchReport } from '../../finders/chaos/shards.js'
 import { searchHtml, searchText } from '../../finders/chaos/tries/report.js'
+import { failureOf } from '../../finders/chaos/tries/simulation.js'
 import type { ChaosSearchReport } from '../../finders/chaos/types.js'
 import { mergeHunts } from '../../finders/hunt/search/shards.js'
 import { readHuntResult } from '../../finders/hunt/stored-result.js'
@@ -79,7 +80,9 @@ async function reportSearch(flags: MergeFlags & { readonly report: string }, sha
   const merged = mergeSearches(shards)
   const { search } = merged
   const failed = shards.filter((shard) => shard.search.outcome === 'failed')
-  const plans = [...new Set(failed.map(({ shrunk, plan }) => formatPlan(shrunk?.plan ?? plan)))]
+  const plans = [
+    ...new Set(failed.map((shard) => formatPlan(shard.shrunk?.plan ?? failureOf(shard.search.simulation)?.plan ?? shard.plan))),
+  ]
   const fileOf = (i: number): string => join(out, `finding-${i + 1}.json`)
   for (const [i, plan] of plans.entries()) await writeText(fileOf(i), `${plan}\n`)
   await writeText(report, searchHtml(merged, search))

@@ -2,7 +2,6 @@
 
 import { type Command, Option } from 'commander'
 import { modelNames } from '../../faults/verdicts/histories/signatures.js'
-import { searchBudgetMsDefault } from '../../finders/chaos/types.js'
 import { clusterName, duration, integer, listed, type Run, registeredName } from './arguments.js'
 
 /** The options that act on a run's result, of which --dry-run has none. */
@@ -99,15 +98,15 @@ function addSearch(chaos: Command, run: Run): void {
   chaos
     .command('search')
     .description(
-      "Try faults until one causes a failure: on your application, or else on Troupe's actors. The search starts temporary clusters, unless you name a running one. Exits 6 on a failure",
+      "Try faults until one causes a failure: on your application, or else on Troupe's actors, both simulated and live. The search starts temporary clusters, unless you name a running one. Exits 6 on a failure",
     )
     .summary('Try faults until one causes a failure')
     .argument('[plan]', "YAML or JSON file, or a module that exports `plan`, with your application's probes and clients")
     .option('--manifests <paths...>', 'Files or folders with your application')
-    .addOption(
-      new Option('--budget <time>', 'Start no new try after this time, and stop the running ones 10s later')
-        .argParser(duration)
-        .default(searchBudgetMsDefault, '2m'),
+    .option(
+      '--budget <time>',
+      'Search for this long, and stop the running tries 10s later (default: 2m with --manifests or --name, otherwise until the required work is done)',
+      duration,
     )
     .option('--seed <seed>', 'Random seed (default: a new one)')
     .option(
@@ -127,7 +126,7 @@ function addSearch(chaos: Command, run: Run): void {
         'resume',
       ]),
     )
-    .option('--allow-partial', 'Exit with 0 even if some strong faults were not tried')
+    .option('--allow-partial', 'Exit with 0 even if some strong faults or simulated runs are missing')
     // TROUPE_CLUSTER is no default here, because the faults of a search can destroy a cluster's data.
     .addOption(
       new Option('--name <name>', 'Search this running cluster instead of temporary ones')
@@ -146,11 +145,11 @@ function addSearch(chaos: Command, run: Run): void {
     .option('--histories <dir>', "Write each client's history to this folder")
     .option('--save-plan <file>', 'Write the plan of the reported try to this file as JSON')
     .option('--json', 'Print the full result as JSON')
-    .option('--jobs <n>', 'With --manifests: number of tries at once (default: by idle cores and memory)', integer)
+    .option('--jobs <n>', 'Number of tries at once with --manifests, or else of simulated runs (default: by cores and memory)', integer)
     .option('--shard <i/n>', 'With --seed: try only the Ith of N parts of the plans')
     .option('--resume <file>', 'Save the search to this file after each try, and continue it if the file exists')
     .option('--shrink', 'Shrink a failing plan (default)')
     .option('--no-shrink', 'Do not shrink a failing plan')
-    .option('--shrink-runs <n>', 'Shrink a failing plan in at most this many runs (default: 20)', integer)
+    .option('--shrink-runs <n>', 'Shrink a failing plan in at most this many runs (default: 20, or a minute of simulated runs)', integer)
     .action((plan: string | undefined, options) => run(async () => (await import('../commands/chaos-search.js')).search(options, plan)))
 }

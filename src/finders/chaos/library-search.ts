@@ -5,8 +5,8 @@ import { anyObject, boolean, custom, list, number, oneOf, string, where } from '
 import { shrinkLive } from '../../faults/live-shrink.js'
 import { parseWrittenPlan } from '../../faults/plan/parse-plan.js'
 import { withSearch } from './search.js'
-import { emptyPlan, newSeed, searchesActors, shrinkRunsDefault, withTryDurations } from './settings.js'
-import { type ChaosSearchOptions, type ChaosSearchResult, searchBudgetMsDefault } from './types.js'
+import { emptyPlan, newSeed, searchesActors, shrinkRunsDefault, withDefaultBudget, withTryDurations } from './settings.js'
+import type { ChaosSearchOptions, ChaosSearchResult } from './types.js'
 
 const schemas: OptionSchemas<ChaosSearchOptions> = {
   manifests: list(string),
@@ -27,14 +27,15 @@ const invalid = (option: string, problem: string): CodedError =>
 
 export async function runLibrarySearch(options: ChaosSearchOptions): Promise<ChaosSearchResult> {
   checkCall('searchChaos()', options, schemas)
-  const { plan, manifests, faults, runtime, nodes, allowPartial, onProgress } = options
+  const { plan, manifests, faults, runtime, nodes, allowPartial, budgetMs, onProgress } = options
   const signal = options.signal ?? new AbortController().signal
-  const settings = {
-    ...{ ephemeral: true, budget: options.budgetMs ?? searchBudgetMsDefault, manifests: manifests ?? [], faults: faults ?? [] },
+  const settings = withDefaultBudget({
+    ...{ ephemeral: true, manifests: manifests ?? [], faults: faults ?? [] },
+    ...(budgetMs && { budget: budgetMs }),
     ...(runtime && { runtime }),
     ...(typeof nodes === 'number' && { nodes }),
     ...(allowPartial && { allowPartial }),
-  }
+  })
   if (settings.manifests.length === 0 && searchesActors(settings) !== 'only')
     throw invalid('manifests', 'is needed for these faults, because a temporary cluster has no workloads')
   const seed = options.seed ?? plan?.seed ?? newSeed()
@@ -43,9 +44,12 @@ export async function runLibrarySearch(options: ChaosSearchOptions): Promise<Cha
   try {
     signal.throwIfAborted()
     const request = { settings, ...withTryDurations(given, plan !== undefined), signal, onProgress: onProgress ?? (() => {}) }
-    const result = await withSearch(request, async ({ run, cluster, limits }) => {
+    const result = await withSearch(request, async ({ run, cluster, limits, shrinkSimulated }) => {
       const { found } = await run()
-      if (found.outcome !== 'failed' || !found.run?.plan.steps.length || options.shrink === false) return found
+      if (found.outcome !== 'failed' || options.shrink === false) return found
+      const simulated = await shrinkSimulated()
+      if (simulated) return { ...found, shrunk: simulated.shrunk }
+      if (!found.run?.plan.steps.length) return found
       const shrunk = await shrinkLive(found.run, {
         ...{ ...limits, isFresh: true, runsMax: shrinkRunsDefault, symptom: found.tries.at(-1)?.symptom },
         run: (smaller) => cluster.run(smaller, { mayIdle: true, onEvent() {} }),

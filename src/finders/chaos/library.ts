@@ -2,8 +2,9 @@
 import type { ChaosSearchOptions, ChaosSearchReport, ChaosSearchResult } from './types.js'
 
 /**
- * Tries faults on temporary clusters until one causes a failure or the budget ends, as `troupe chaos search` does. It prints nothing, and
- * writes no report. Rejects with 'InvalidOption', 'InvalidPlan' or 'Aborted', or with the error of a cluster or application that does not start.
+ * Tries faults on temporary clusters until one causes a failure, as `troupe chaos search` does. Without manifests, it also searches in the
+ * simulator. It prints nothing, and writes no report.
+ * Rejects with 'InvalidOption', 'InvalidPlan' or 'Aborted', or with the error of a cluster or application that does not start.
  */
 export async function searchChaos(options: ChaosSearchOptions = {}): Promise<ChaosSearchResult> {
   return (await import('./library-search.js')).runLibrarySearch(options)

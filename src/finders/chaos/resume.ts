@@ -8,6 +8,7 @@ import { troupeVersion } from '../../base/version.js'
 import type { Plan } from '../../faults/plan/plan.js'
 import type { SearchSettings } from './settings.js'
 import type { SearchProgress } from './tries/run.js'
+import { isSimulatedRuns } from './tries/simulation.js'
 
 export interface SavedSearch extends SearchProgress {
   /** The version of this format. */
@@ -38,8 +39,9 @@ export async function readSavedSearch(file: string): Promise<SavedSearch | undef
     throw cannotResume(file, messageOf(error))
   }
   const isSearch = isRecord(saved) && saved['troupeChaosSearch'] === 1 && typeof saved['seed'] === 'string'
-  const { tries, contention, hidden, unexplained } = Object(saved) as SavedSearch
-  if (!isSearch || !Array.isArray(unexplained) || ![tries, contention, hidden].every((list) => Array.isArray(list) && list.every(isRecord)))
+  const { tries, contention, hidden, unexplained, simulation } = Object(saved) as SavedSearch
+  const hasLists = Array.isArray(unexplained) && [tries, contention, hidden].every((list) => Array.isArray(list) && list.every(isRecord))
+  if (!isSearch || !hasLists || (simulation !== undefined && !isSimulatedRuns(simulation)))
     throw cannotResume(file, 'it is not a file that --resume has written')
   return saved as SavedSearch
 }
@@ -61,10 +63,12 @@ export async function keepSearch(
     throw cannotResume(file, `Troupe ${saved.troupeVersion} wrote it, and a seed gives other plans in ${troupeVersion}. ${startOver}`)
   if (saved && saved.settings !== head.settings)
     throw cannotResume(file, `its search had another seed, plan, shard, choice of faults, cluster or application. ${startOver}`)
-  const save = ({ tries, contention, hidden, unexplained }: SearchProgress): Promise<void> =>
-    writeAtomically(file, `${JSON.stringify({ ...head, tries, contention, hidden, unexplained })}\n`).catch((error: unknown) => {
-      throw new CodedError('FileUnusable', `Cannot write the search to "${file}": ${messageOf(error)}`)
-    })
+  const save = ({ tries, contention, hidden, unexplained, simulation }: SearchProgress): Promise<void> =>
+    writeAtomically(file, `${JSON.stringify({ ...head, tries, contention, hidden, unexplained, simulation })}\n`).catch(
+      (error: unknown) => {
+        throw new CodedError('FileUnusable', `Cannot write the search to "${file}": ${messageOf(error)}`)
+      },
+    )
   await save(saved ?? { tries: [], contention: [], hidden: [], unexplained: [] })
   return save
 }

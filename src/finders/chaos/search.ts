@@ -22,16 +22,16 @@ import { namespaceOf, whyNoPowerLoss } from './deploy.js'
 import type { PlanCluster } from './plan-cluster.js'
 import { keepSearch, readSavedSearch } from './resume.js'
 import { searchable } from './searchable.js'
-import { mayHaveJobs, runtimeOf, type SearchSettings, searchesActors } from './settings.js'
+import { jobsMaxDefault, mayHaveJobs, runtimeOf, type SearchSettings, searchesActors, whyNoSimulation } from './settings.js'
 import { shardOf } from './shards.js'
+import { openSimulator, type ShrunkRun, shrinkSimulated } from './simulator.js'
 import { ephemeralCluster } from './temporary-cluster.js'
 import type { Job, SideJobs } from './tries/jobs.js'
 import { inShard } from './tries/rounds.js'
-import { type SearchResult, search } from './tries/run.js'
+import { type SearchResult, search, verdictOnly } from './tries/run.js'
+import { type SimulatedRuns, SimulatedSearch } from './tries/simulation.js'
+import { SimulatorTurns } from './tries/turns.js'
 import type { ChaosSearchProgress, ChaosSearchReport } from './types.js'
-
-/** The default limit on jobs. It is low because the probes and histories of all tries share one thread. */
-const jobsMaxDefault = 8
 
 export interface SearchRequest<Settings> {
   readonly settings: Settings
@@ -57,24 +57,27 @@ export interface OpenSearch<Settings> {
   /** For work after the search, such as shrinking. The signal aborts at the budget's deadline too. */
   readonly limits: { readonly signal: AbortSignal; readonly isOutOfTime: () => boolean }
   /** The plans that run() would try. */
-  plans(): Promise<SearchPlans>
+  plans(): Promise<SearchPlans & { readonly simulation?: SimulatedRuns }>
   /** Runs the search. `onFailure` is called with the result so far when a try fails, and again when the failure is confirmed. */
   run(
     onFailure?: (soFar: SearchResult) => Promise<void>,
   ): Promise<{ readonly run: ChaosResult; readonly summary: ChaosSearchReport['search']; readonly found: SearchResult }>
+  /** Shrinks the simulated run that failed in run(), within `limits`. Resolves with undefined if there is nothing to shrink. */
+  shrinkSimulated(runsMax?: number): Promise<ShrunkRun | undefined>
+  close(): Promise<void>
 }
 
 type Report = (progress: Omit<ChaosSearchProgress, 'spentMs'>) => void
 
-/** Opens the search and passes it to `use`. The temporary clusters are stopped when `use` has settled. */
+/** Opens the search and passes it to `use`. The temporary clusters and the simulator's threads are stopped when `use` has settled. */
 export async function withSearch<Settings extends SearchSettings, T>(
   request: SearchRequest<Settings>,
   use: (search: OpenSearch<Settings>) => Promise<T>,
 ): Promise<T> {
-  const budget = new Budget(createSystemClock(), request.settings.budget ?? 0)
+  const budget = new Budget(createSystemClock(), request.settings.budget ?? Number.POSITIVE_INFINITY)
   try {
     const opened = await open(request, budget)
-    return await use(opened).finally(() => opened.cluster.close())
+    return await use(opened).finally(() => opened.close())
   } finally {
     budget.stop()
   }
@@ -86,6 +89,12 @@ async function open<Settings extends SearchSettings>(request: SearchRequest<Sett
   const signal = AbortSignal.any([request.signal, budget.deadline])
   const report: Report = (progress) => request.onProgress({ ...progress, spentMs: Math.round(budget.spentMs()) })
   const onNotice = (message: string): void => report({ type: 'notice', message })
+  const obstacle = whyNoSimulation(given, base)
+  if (obstacle && (given.jobs ?? 1) > 1 && !mayHaveJobs(given))
+    throw new CodedError(
+      'InvalidOption',
+      `Cannot search: --jobs above 1 has no effect. Faults of actors are tried one plan at a time, and ${obstacle}`,
+    )
   const objects = await readManifests(given.manifests ?? [], signal)
   const settings = given.ephemeral ? withClusterDefaults(given, objects) : given
   const earlier = resume === undefined ? undefined : await readSavedSearch(resume)
@@ -113,13 +122,29 @@ async function open<Settings extends SearchSettings>(request: SearchRequest<Sett
   onNotice(`Seed ${base.seed}`)
   if (earlier) onNotice(`Resuming the search in ${resume}, after try ${Math.max(0, ...earlier.tries.map(({ number }) => number))}`)
   const { isOutOfTime, deadline, onFirstResult } = budget
+  const simulator = obstacle ? undefined : openSimulator(signal, given.jobs)
+  const simulated = simulator && new SimulatedSearch(simulator, base.seed, shard, earlier?.simulation)
+  const simulation =
+    simulated &&
+    new SimulatorTurns(simulated, {
+      clock,
+      budgetMs: given.budget,
+      spentMs: () => budget.spentMs(),
+      onProgress: ({ passed, required }) =>
+        report({ type: 'simulation', message: `Simulator: ${passed}${passed > required ? '' : ` of ${required}`} runs have passed` }),
+    })
   return {
     settings,
     cluster,
     limits: { signal, isOutOfTime },
     async plans() {
       const all = await cluster.searchPlans(base, scope)
-      return { ...all, candidates: inShard(all.candidates, shard) }
+      return { ...all, candidates: inShard(all.candidates, shard), ...(simulated && { simulation: simulated.progress }) }
+    },
+    shrinkSimulated: async (runsMax) =>
+      simulator && simulated?.failure && shrinkSimulated(simulator, simulated.failure, isOutOfTime, runsMax),
+    async close() {
+      await Promise.all([cluster.close(), simulator?.close()])
     },
     async run(onFailure) {
       if (!cluster.isFresh) onNotice('The data is kept between tries. To start each from empty data, use --delete-data, or remove --name.')
@@ -128,6 +153,8 @@ async function open<Settings extends SearchSettings>(request: SearchRequest<Sett
       const found = await search(base, {
         ...{ isOutOfTime, deadline, onFirstResult, signal: request.signal, faults, shard, allowPartial, earlier, isFresh: cluster.isFresh },
         ...job,
+        simulation,
+        endsWhenDone: given.budget === undefined,
         async plansFor(plan) {
           const plans = await job.plansFor(plan)
           offered ??= plans
@@ -140,7 +167,8 @@ async function open<Settings extends SearchSettings>(request: SearchRequest<Sett
         onVoid: (number, reason) => report({ type: 'verdict', try: number, message: `does not count, because ${reason}` }),
         onFinding: (title) => report({ type: 'finding', message: `Found: ${title}` }),
       })
-      const { run = emptyRun(base), ...summary } = { ...found, searchMs: Math.round(budget.spentMs()) }
+      const noRun = verdictOnly(base, 'inconclusive', ['no plan was tried'], Date.now())
+      const { run = noRun, ...summary } = { ...found, searchMs: Math.round(budget.spentMs()) }
       const own = shard && { shard: shardOf(shard, { base, settings, objects, offered, found, isFinished: !request.signal.aborted }) }
       return { run, summary: { ...summary, ...own }, found }
     },
@@ -201,22 +229,5 @@ function reportingJobs(
         return result
       },
     }
-  }
-}
-
-function emptyRun(plan: Plan): ChaosResult {
-  const verdict = { outcome: 'inconclusive', within: 'safe', reasons: ['no plan was tried'] } as const
-  return {
-    plan,
-    verdict,
-    outcome: verdict.outcome,
-    stage: 'threads',
-    startedAt: Date.now(),
-    lengthMs: 0,
-    events: [],
-    steps: [],
-    probes: [],
-    recoveries: [],
-    statements: [],
   }
 }

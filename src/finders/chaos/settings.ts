@@ -6,6 +6,9 @@ import type { Plan } from '../../faults/plan/plan.js'
 import type { DeployOptions } from './plan-cluster.js'
 
 export const shrinkRunsDefault = 20
+/** The default limit on jobs. It is low because the probes and histories of all tries share one thread. */
+export const jobsMaxDefault = 8
+const budgetMsDefault = 120_000
 
 export const newSeed = (): string => String(randomInt(1e9))
 
@@ -36,7 +39,7 @@ export interface EphemeralOptions extends DeployOptions {
   readonly isSide?: boolean
 }
 
-/** The fields are named after the flags of `troupe chaos search` and `run`. `budget` is in milliseconds, and is unset for a run that is no search. */
+/** The fields are named after the flags of `troupe chaos search` and `run`. `budget` is in milliseconds. */
 export interface SearchSettings extends EphemeralOptions {
   readonly ephemeral?: boolean
   readonly budget?: number
@@ -55,8 +58,7 @@ export const runtimeOf = ({ runtime, manifests = [] }: EphemeralOptions): string
  * Whether the settings make the search inject faults into Troupe's own actors: 'only' into them, 'also' into them besides pods, or 'no'
  * actor faults. Throws code 'InvalidPlan' for an unknown fault.
  */
-export function searchesActors({ budget, ephemeral, manifests = [], faults = [] }: SearchSettings): 'only' | 'also' | 'no' {
-  if (!budget) return 'no'
+export function searchesActors({ ephemeral, manifests = [], faults = [] }: SearchSettings): 'only' | 'also' | 'no' {
   if (faults.length === 0) return ephemeral && manifests.length === 0 ? 'only' : 'no'
   const isOfActors = faultTypesOf(faults).map((type) => actorTypes.includes(type))
   if (!isOfActors.includes(true)) return 'no'
@@ -65,3 +67,20 @@ export function searchesActors({ budget, ephemeral, manifests = [], faults = [] 
 
 /** Whether tries may run in parallel. They may not with faults of Troupe's actors, because one such try already keeps the cores busy. */
 export const mayHaveJobs = (options: SearchSettings): boolean => options.ephemeral === true && searchesActors(options) === 'no'
+
+/** Whether the search has neither an application nor a running cluster, and so tests only Troupe. */
+export const isOfTroupeAlone = ({ ephemeral, manifests = [] }: SearchSettings): boolean => ephemeral === true && manifests.length === 0
+
+/** A search of Troupe alone gets no default budget. It ends when it has done the work that a pass needs. */
+export const withDefaultBudget = <Settings extends SearchSettings>(settings: Settings): Settings =>
+  isOfTroupeAlone(settings) ? settings : { ...settings, budget: settings.budget ?? budgetMsDefault }
+
+/** Returns why the search has no simulated part, or undefined if it has one. */
+export function whyNoSimulation(settings: SearchSettings, { probes, clients }: Plan): string | undefined {
+  const { ephemeral, faults = [] } = settings
+  if (!ephemeral) return 'the search is of a running cluster'
+  if (!isOfTroupeAlone(settings)) return 'the simulator cannot run your application'
+  if (probes.length > 0 || clients) return 'the simulator cannot run your probes and clients'
+  const types = faults.length > 0 ? faultTypesOf(faults) : actorTypes
+  return actorTypes.every((type) => types.includes(type)) ? undefined : 'the simulator cannot be limited to some faults'
+}

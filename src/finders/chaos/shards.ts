@@ -12,6 +12,7 @@ import { hashOf } from './resume.js'
 import type { SearchSettings } from './settings.js'
 import { inShard } from './tries/rounds.js'
 import type { SearchResult } from './tries/run.js'
+import { describeSimulated, failureOf, isSimulatedRuns, type SimulatedRuns } from './tries/simulation.js'
 import { actedPartsOf, describeFailure, hasResult, type Try } from './tries/verdict.js'
 import type { ChaosSearchReport, ChaosSearchShard } from './types.js'
 
@@ -54,7 +55,7 @@ export function shardOf(id: string, { base, settings, objects, offered, found, i
 export function readSearchReport(value: unknown): ChaosSearchReport | undefined {
   // Up to 0.5.0, the report of a search without a try had no `outcome` and no `statements`.
   const { search, plan, verdict, events, steps, probes, recoveries, statements = [], outcome: ofRun = 'inconclusive' } = Object(value)
-  const { outcome, tries, reasons, checked, notChecked, hidden = [], shard } = Object(search)
+  const { outcome, tries, reasons, checked, notChecked, hidden = [], shard, simulation } = Object(search)
   const isTry = (one: unknown): boolean =>
     isRecord(one) && isListOf(Object(one['plan']).steps, isRecord) && [one['reasons'], one['idleSteps']].every(isTextList)
   const isReport =
@@ -62,6 +63,7 @@ export function readSearchReport(value: unknown): ChaosSearchReport | undefined 
     isListOf(tries, isTry) &&
     [reasons, checked, notChecked, verdict?.reasons].every(isTextList) &&
     [plan?.steps, events, steps, probes, recoveries, statements, hidden].every((list) => isListOf(list, isRecord)) &&
+    (simulation === undefined || isSimulatedRuns(simulation)) &&
     (shard === undefined ||
       (isShardRecord(shard) && isRecord(shard['digests']) && isListOf(shard['plans'], isRecord) && isTextList(shard['namedFaults'])))
   return isReport ? { ...(value as ChaosSearchReport), outcome: ofRun, statements } : undefined
@@ -82,8 +84,10 @@ export function mergeSearches(given: readonly ChaosSearchReport[]): ChaosSearchR
   const tries = mergeTries(reports, shown)
   const failed = tries.filter(({ outcome }) => outcome === 'failed').reverse()
   const shards = reports.flatMap(({ search }) => search.shard ?? [])
+  const simulations = [shown, ...reports.filter((report) => report !== shown)].flatMap(({ search }) => search.simulation ?? [])
+  const simulatedFailures = simulations.flatMap((runs) => failureOf(runs) ?? [])
   const { gaps: _, ...decision } = merge.decide({
-    failures: [...new Set(failed.map(describeFailure))],
+    failures: [...new Set([...simulatedFailures.map(describeSimulated), ...failed.map(describeFailure)])],
     conclusiveTries: actedPartsOf(tries).length,
     noTries: 'no try passed',
     obligations: ofWhole(shards, tries),
@@ -93,6 +97,7 @@ export function mergeSearches(given: readonly ChaosSearchReport[]): ChaosSearchR
     ...decision,
     seed,
     tries,
+    ...(simulations.length > 0 && { simulation: simulations.reduce(addRuns) }),
     ...(title && { shown: shard ? `Shard ${shard.id}. ${title}` : title }),
     searchMs: Math.max(...reports.map(({ search }) => search.searchMs)),
   }
@@ -100,6 +105,13 @@ export function mergeSearches(given: readonly ChaosSearchReport[]): ChaosSearchR
   const { outcome, reasons, checked, notChecked } = decision
   return { ...shown, verdict: { outcome, within: 'safe', reasons }, outcome, checked, notChecked, search }
 }
+
+const addRuns = (a: SimulatedRuns, b: SimulatedRuns): SimulatedRuns => ({
+  firstSeed: String(Math.min(Number(a.firstSeed), Number(b.firstSeed))),
+  required: a.required + b.required,
+  passed: a.passed + b.passed,
+  others: [...a.others, ...b.others],
+})
 
 /** Numbers the tries again. As in one search, the failed tries come last, and the very last is that of the run which is shown. */
 function mergeTries(reports: readonly ChaosSearchReport[], shown: ChaosSearchReport): Try[] {

@@ -5,15 +5,13 @@ import type { ChaosEvent, ChaosResult } from '../../faults/result.js'
 import type { ShardRecord } from '../../faults/verdicts/search/shard.js'
 import type { SearchResult } from './tries/run.js'
 
-export const searchBudgetMsDefault = 120_000
-
 /** One line of a search's progress. */
 export interface ChaosSearchProgress {
   /**
    * The kind of line. 'try' begins a try, which is one run of a generated plan. 'event' reports a step of it, and 'verdict' its outcome.
-   * 'finding' is a failure that fails the search. 'notice' is anything else, such as a warning.
+   * 'simulation' counts the simulated runs. 'finding' is a failure that fails the search. 'notice' is anything else, such as a warning.
    */
-  readonly type: 'try' | 'event' | 'verdict' | 'finding' | 'notice'
+  readonly type: 'try' | 'event' | 'verdict' | 'simulation' | 'finding' | 'notice'
   /** The text of the line. */
   readonly message: string
   /** Milliseconds since the search began. */
@@ -26,11 +24,14 @@ export interface ChaosSearchProgress {
 
 /** The options of searchChaos(). */
 export interface ChaosSearchOptions {
-  /** Files or folders with the application. Without them, the search injects faults into Troupe's own actors. */
+  /** Files or folders with the application. Without them, the search injects faults into Troupe's own actors, both simulated and live. */
   readonly manifests?: readonly string[] | undefined
   /** A plan without steps, which supplies the probes and clients of every try. */
   readonly plan?: PlanInput | undefined
-  /** The time budget in milliseconds. No try starts after it, and running tries are stopped 10 s later. Default 120,000. */
+  /**
+   * The time budget in milliseconds. No try starts after it, and running tries are stopped 10 s later. Default: 120,000 with manifests.
+   * Without them, the search ends when it has done the work that a pass needs.
+   */
   readonly budgetMs?: number | undefined
   /** The seed from which the plans are generated. Default: a random seed. */
   readonly seed?: string | undefined
@@ -40,7 +41,7 @@ export interface ChaosSearchOptions {
   readonly runtime?: 'oci' | 'process' | 'sim' | undefined
   /** The number of nodes in each temporary cluster. Default 3. */
   readonly nodes?: number | undefined
-  /** Whether the search may pass although its budget ended before it had tried the faults that are most likely to find a bug. */
+  /** Whether the search may pass although its budget ended before it had tried the strong faults and made its simulated runs. */
   readonly allowPartial?: boolean | undefined
   /** Whether to shrink a failing plan in what is left of the budget. Default true. */
   readonly shrink?: boolean | undefined

@@ -14,7 +14,7 @@ export class Rounds {
   readonly #base: Plan
   /** The titles of the plans that have been handed out in this round. */
   readonly #taken = new Set<string>()
-  readonly #retried = new Set<string>()
+  readonly #retries = new Map<string, number>()
   #round = 1
   #offered: readonly Candidate[] = []
   #first: SearchPlans | undefined
@@ -55,7 +55,7 @@ export class Rounds {
       }
       this.#round++
       this.#taken.clear()
-      this.#retried.clear()
+      this.#retries.clear()
     }
   }
 
@@ -63,9 +63,10 @@ export class Rounds {
     this.#taken.delete(title)
   }
 
-  /** Makes a plan available again, but at most once in each round. */
-  retry(title: string): void {
-    if (!this.#retried.has(title)) this.putBack(title)
-    this.#retried.add(title)
+  /** Makes a plan available again, but at most `timesMax` times in each round. */
+  retry(title: string, timesMax: number): void {
+    const times = this.#retries.get(title) ?? 0
+    if (times < timesMax) this.putBack(title)
+    this.#retries.set(title, times + 1)
   }
 }

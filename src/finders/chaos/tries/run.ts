@@ -1,6 +1,6 @@
-/** Tries generated plans on a live cluster until one fails or the time is up. */
+/** Tries generated plans on a live cluster until one fails, the time is up or the work is done. The simulator gets its turns in between. */
 import { CodedError, messageOf } from '../../../base/errors.js'
-import type { Decision, HiddenCount } from '../../../base/obligations.js'
+import type { Decision, HiddenCount, Outcome } from '../../../base/obligations.js'
 import type { Candidate, SearchPlans } from '../../../faults/candidates/candidate.js'
 import { type ControlProblem, hasStarted, isProven, problemOf, symptomsOf } from '../../../faults/confirmation.js'
 import type { ContentionResult } from '../../../faults/contention/result.js'
@@ -12,7 +12,9 @@ import { type Conditions, type Job, SearchJobs, type SideJobs } from './jobs.js'
 import type { MachineLoad } from './overload.js'
 import { inShard, Rounds } from './rounds.js'
 import { hasHostCommands } from './sharing.js'
-import { assessSearch, describeFailure, hasResult, type Try } from './verdict.js'
+import { describeSimulated, failureOf, type SimulatedRun, type SimulatedRuns } from './simulation.js'
+import type { SimulatorTurns } from './turns.js'
+import { assessSearch, describeFailure, hasResult, type SearchFacts, type Try } from './verdict.js'
 
 /** Its own `plansFor` and `run` are those of the first job, which also confirms failures. */
 export interface SearchOptions extends SearchLimits, Job {
@@ -25,6 +27,10 @@ export interface SearchOptions extends SearchLimits, Job {
   /** As in SearchScope. */
   readonly faults?: readonly string[]
   readonly allowPartial: boolean
+  /** Set if the search has no budget. It then ends once it has the evidence for a pass, or has made too many tries for it. */
+  readonly endsWhenDone?: boolean
+  /** Absent if the search has no simulated part. It needs a single job. */
+  readonly simulation?: SimulatorTurns | undefined
   readonly signal: AbortSignal
   /** Tries only this part of the plans, such as '2/4'. */
   readonly shard?: string | undefined
@@ -45,6 +51,7 @@ export interface SearchProgress {
   readonly hidden: readonly HiddenCount[]
   /** The titles of the plans that failed in a try that did not count, and have no result yet. */
   readonly unexplained: readonly string[]
+  readonly simulation?: SimulatedRuns | undefined
 }
 
 export interface SearchResult extends Decision {
@@ -52,7 +59,12 @@ export interface SearchResult extends Decision {
   readonly seed: string
   /** A try that failed is the last. */
   readonly tries: readonly Try[]
-  /** The run that failed, or else the first whose failure was not confirmed, or else the last that ended. */
+  /** The simulated runs. Absent if the search had no simulated part. */
+  readonly simulation?: SimulatedRuns
+  /**
+   * The run that failed, or else the first whose failure was not confirmed, or else the last try that ended. For a simulated failure, it has
+   * only the verdict.
+   */
   readonly run?: ChaosResult
   /** Names the try of that run. */
   readonly shown?: string
@@ -69,6 +81,10 @@ interface Disturbance {
 
 const confirmationsMax = 2
 const controlMs = 2_000
+/** Load can leave a try without a result. A search without a budget repeats a strong plan more often, because it has no later round. */
+const retriesMax = { withBudget: 1, withoutBudget: 4 }
+/** The live work is done after this many tries beyond the strong plans, even if the evidence for a pass is still missing. */
+const spareTries = 12
 
 /** Rejects only if the first plans cannot be generated, none of them is in the shard, or `sideJobs` rejects. */
 export async function search(base: Plan, options: SearchOptions): Promise<SearchResult> {
@@ -144,19 +160,22 @@ class Search {
     const limits = { ...options, onFirstResult: () => void (this.#suspects.length === 0 && options.onFirstResult?.()) }
     this.#loop = new SearchLoop(limits, {
       save: () => this.#save(),
-      findings: () => this.#failures().map((one) => ({ id: one.title, title: describeFailure(one) })),
+      findings: () => this.#findings(),
       announce: (title) => options.onFinding?.(title),
     })
   }
 
   async execute(): Promise<SearchResult> {
     const { signal, deadline, isOutOfTime } = this.#options
-    const isWanted = (): boolean => !this.#isOver() && !isOutOfTime()
+    const isWanted = (): boolean => !this.#isOver() && !isOutOfTime() && !this.#isDone()
     // The load of a further job may discard the running tries. An optional plan is not worth the loss of a required one.
     const isHeldBack = (): boolean => this.#requiredRunning > 0 && !this.#rounds.hasRequired
     try {
       await this.#requireHealth('the application is not healthy')
       if (this.#base.clients) await this.#requireHealth('the data is kept between tries, so a client must use new keys in each run')
+      await this.#simulate()
+      if (this.#simulatedFailure()) return this.#result()
+      signal.throwIfAborted()
       do {
         await this.#jobs.each((job) => this.#work(job), { isWanted, isHeldBack })
         await this.#confirmSuspects()
@@ -177,34 +196,77 @@ class Search {
     return [...this.#tries.values()].filter(({ outcome }) => outcome === 'failed')
   }
 
+  #simulatedFailure(): SimulatedRun | undefined {
+    return failureOf(this.#options.simulation?.progress)
+  }
+
+  #findings(): { readonly id: string; readonly title: string }[] {
+    const simulated = this.#simulatedFailure()
+    if (simulated) return [{ id: simulated.seed, title: describeSimulated(simulated) }]
+    return this.#failures().map((one) => ({ id: one.title, title: describeFailure(one) }))
+  }
+
   #isOver(): boolean {
-    return this.#failures().length > 0 || this.#options.signal.aborted || this.#options.deadline?.aborted === true
+    return this.#findings().length > 0 || this.#options.signal.aborted || this.#options.deadline?.aborted === true
+  }
+
+  #isDone(): boolean {
+    return this.#options.endsWhenDone === true && this.#isLiveWorkDone()
+  }
+
+  /** Whether the live tries alone would pass without --allow-partial, or have used up their spare tries. */
+  #isLiveWorkDone(): boolean {
+    const facts = { ...this.#facts(), simulation: undefined, allowPartial: false }
+    const strongPlans = facts.plans.candidates.filter(({ required }) => required).length
+    if (this.#begun - this.#earlierTries >= strongPlans + spareTries) return true
+    return this.#earlierFailures.length + this.#unexplained.size === 0 && assessSearch(facts).outcome === 'passed'
+  }
+
+  /** Gives the simulator its turn. No try runs meanwhile. */
+  async #simulate(): Promise<void> {
+    const { simulation } = this.#options
+    if (!simulation || this.#isOver()) return
+    await simulation.takeTurn(this.#isLiveWorkDone(), () => this.#loop.publish())
+    const failure = this.#simulatedFailure()
+    if (failure) {
+      const reasons = [...failure.message.split('\n'), `Replay it with: ${failure.replay}`]
+      const run: ChaosResult = { ...verdictOnly(this.#base, 'failed', reasons, simulation.clock.now()), stage: 'sim' }
+      this.#shown = { run, shown: `The simulated run of seed ${failure.seed}` }
+      this.#hasUnsavedFailure = true
+    }
+    await this.#loop.publish()
   }
 
   async #save(): Promise<void> {
     const tries = [...this.#earlierFailures, ...this.#tries.values()]
-    await this.#options.onProgress?.({ tries, contention: this.#contention, hidden: this.#hidden, unexplained: [...this.#unexplained] })
+    const unexplained = [...this.#unexplained]
+    const simulation = this.#options.simulation?.progress
+    await this.#options.onProgress?.({ tries, contention: this.#contention, hidden: this.#hidden, unexplained, simulation })
     if (!this.#hasUnsavedFailure) return
     this.#hasUnsavedFailure = false
     await this.#options.onFailure?.(this.#result())
   }
 
-  #result(stopped?: string): SearchResult {
+  #facts(stopped?: string): SearchFacts {
     const others = [...this.#tries.values()].filter(({ outcome }) => outcome !== 'failed').sort((a, b) => a.number - b.number)
-    const base = this.#base
-    const tries = [...others, ...this.#failures()]
     const candidates = inShard(this.#first.candidates, this.#options.shard)
-    const decision = assessSearch({
+    return {
       ...this.#options,
-      base,
-      tries,
+      base: this.#base,
+      tries: [...others, ...this.#failures()],
+      simulation: this.#options.simulation?.progress,
       stopped,
       plans: { ...this.#first, candidates },
       inOtherShards: this.#first.candidates.length - candidates.length,
       contention: this.#contention,
       hidden: this.#hidden,
-    })
-    return { ...decision, seed: base.seed, tries, hidden: this.#hidden, ...this.#shown }
+    }
+  }
+
+  #result(stopped?: string): SearchResult {
+    const facts = this.#facts(stopped)
+    const { base, tries, simulation } = facts
+    return { ...assessSearch(facts), seed: base.seed, tries, ...(simulation && { simulation }), hidden: this.#hidden, ...this.#shown }
   }
 
   #work(job: Job): Promise<void> {
@@ -215,8 +277,11 @@ class Search {
       test: () => this.#tryNext(job),
       record: (_, attempt) => attempt && this.#record(attempt),
       rest: async () => {
-        if (!this.#jobs.pool.isDraining) await this.#checkAftermath()
-        return (await this.#jobs.mayGoOn(job)) && !this.#isOver()
+        if (!this.#jobs.pool.isDraining) {
+          await this.#checkAftermath()
+          await this.#simulate()
+        }
+        return (await this.#jobs.mayGoOn(job)) && !this.#isOver() && !this.#isDone()
       },
     })
   }
@@ -265,7 +330,7 @@ class Search {
       this.#discard(tried, disturbance)
       return { ...ran, tried: { ...tried, outcome: 'inconclusive', reasons: [disturbance.reason] }, isVoid: true }
     }
-    if (required && !hasResult(tried)) this.#rounds.retry(title)
+    if (required && !hasResult(tried)) this.#rounds.retry(title, retriesMax[this.#options.endsWhenDone ? 'withoutBudget' : 'withBudget'])
     if (verdict.outcome === 'failed') this.#jobs.pool.cancel()
     else if (run.contention && !this.#isCutShort(run)) this.#contention.push(run.contention)
     if (tried.outcome === 'unconfirmed') this.#suspects.push({ ...ran, tried })
@@ -395,4 +460,10 @@ function outcomeOf(run: ChaosResult, sharesFiles: boolean): Try['outcome'] {
   if (verdict.outcome === 'passed') return 'passed'
   const isIdle = verdict.outcome !== 'aborted' && steps.length > 0 && steps.every(({ injections, hits }) => injections > 0 && hits === 0)
   return isIdle ? 'no-effect' : 'inconclusive'
+}
+
+/** Takes the place of a live run in the reports, if the search has none to show. */
+export function verdictOnly(plan: Plan, outcome: Outcome, reasons: readonly string[], startedAt: number): ChaosResult {
+  const figures = { startedAt, lengthMs: 0, events: [], steps: [], probes: [], recoveries: [], statements: [] }
+  return { plan, verdict: { outcome, within: 'safe', reasons }, outcome, stage: 'threads', ...figures }
 }

@@ -14,6 +14,7 @@ import { formatDuration } from '../../../faults/verdicts/duration.js'
 import { hiddenLine } from '../../../faults/verdicts/hidden.js'
 import { count } from '../../../faults/verdicts/report/parts.js'
 import { linesOfOtherShards } from '../../../faults/verdicts/search/shard.js'
+import { describeSimulated, failureOf, obligationsOfSimulation, type SimulatedRuns } from './simulation.js'
 
 export interface Try {
   /** The try's number, counted from 1 in the order in which the tries began. */
@@ -40,12 +41,13 @@ export interface Try {
   readonly unrecovered?: string
 }
 
-interface SearchFacts {
+export interface SearchFacts {
   readonly base: Plan
   /** The plans of the first round. */
   readonly plans: SearchPlans
   readonly tries: readonly Try[]
   readonly contention: readonly ContentionResult[]
+  readonly simulation: SimulatedRuns | undefined
   /** Why the search stopped early, if it did. */
   readonly stopped: string | undefined
   readonly hidden: readonly HiddenCount[]
@@ -56,7 +58,7 @@ interface SearchFacts {
 }
 
 export function assessSearch(facts: SearchFacts): Decision {
-  const { base, plans, tries, contention, stopped, allowPartial, inOtherShards } = facts
+  const { base, plans, tries, contention, simulation, stopped, allowPartial, inOtherShards } = facts
   const open = plans.candidates.filter(({ title }) => !tries.some((one) => one.title === title && hasResult(one)))
   const typesOf = (all: readonly { readonly plan: Plan }[]): string[] =>
     all.flatMap(({ plan }) => plan.steps.map(({ fault }) => fault.type))
@@ -68,8 +70,14 @@ export function assessSearch(facts: SearchFacts): Decision {
     .filter(({ required }) => required)
     .map(({ title }) => unmeasured(`no result for a strong fault: ${title}. Raise --budget, or use --allow-partial`))
   const waivable = (one: Obligation): Obligation => ({ ...one, optional: one.optional || allowPartial })
-  return decide(tries.filter(({ outcome }) => outcome === 'failed').map(describeFailure), [
+  const simulatedFailure = failureOf(simulation)
+  const failures = [
+    ...(simulatedFailure ? [describeSimulated(simulatedFailure)] : []),
+    ...tries.filter(({ outcome }) => outcome === 'failed').map(describeFailure),
+  ]
+  return decide(failures, [
     ...(stopped ? [unmeasured(stopped)] : []),
+    ...(simulation ? obligationsOfSimulation(simulation, allowPartial) : []),
     // A try that had not recovered may have found a hang, so it prevents a pass unless a later try of the same plan has a result.
     ...tries
       .filter(
