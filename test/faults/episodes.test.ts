@@ -2,6 +2,7 @@
  * The simulator's search and the search on a live cluster draw actor faults from the same generator. This file checks the plans of both.
  */
 import t from 'tap'
+import { themeNames } from '../../src/cluster/sim/scenarios/everything/generated/themes.js'
 import { drawPlan } from '../../src/cluster/sim/scenarios/everything/plan.js'
 import { shapeOf } from '../../src/cluster/sim/scenarios/everything/shape.js'
 import { slices } from '../../src/cluster/sim/scenarios/everything/slices.js'
@@ -69,16 +70,17 @@ t.test('consecutive seeds take turns, and other seeds are spread over the same k
   const everyName = [...new Set(['store', 'cluster', ...slices.map(({ name }) => name)])].sort()
   const namesIn = (shapes) => [...new Set(shapes.map(nameOf))].sort()
   for (const first of [0, 7, 250]) {
-    const shapes = simulated.slice(first, first + 57).map(({ shape }) => shape)
+    const shapes = simulated.slice(first, first + 69).map(({ shape }) => shape)
     const counts = ['cluster', 'store', 'slice'].map((kind) => shapes.filter((shape) => shape.kind === kind).length)
     const rewinds = shapes.filter(({ kind }) => kind === 'cluster').map(({ rewind }) => rewind)
-    t.strictSame([counts, namesIn(shapes), rewinds.sort()], [[3, 27, 27], everyName, ['none', 'reset', 'restore']])
+    t.strictSame([counts, namesIn(shapes), new Set(rewinds).size], [[6, 36, 27], everyName, 3])
   }
   t.strictSame(namesIn(seeds.map((seed) => shapeOf(`text-${seed}`))), everyName)
   for (const seed of ['', '0', '-1', '1.5', '9'.repeat(30)]) t.ok(everyName.includes(nameOf(shapeOf(seed))), `seed "${seed}"`)
 })
 
-t.test('the slices have all contests', async (t) => {
+t.test('the slices have all contests and all themes', async (t) => {
+  t.strictSame([...new Set(slices.flatMap(({ themes }) => themes))].sort(), themeNames.toSorted())
   t.strictSame([...new Set(slices.flatMap(({ contests }) => contests))].sort(), allContests.map(({ name }) => name).sort())
 })
 

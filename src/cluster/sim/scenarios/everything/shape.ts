@@ -2,14 +2,13 @@
  * The shape of a run is everything that its seed chooses before it starts: the cluster, its settings and the types of fault. Each run
  * leaves most options off, because faults and features can mask each other.
  */
+import { defined } from '../../../../base/assert.js'
 import { createRandom, type Random } from '../../../../base/random.js'
 import type { FaultType } from '../../../../faults/catalog.js'
 import { drawableKinds } from '../../../../faults/plan/random-faults.js'
-import { controllerNames } from '../../../../kubernetes/controllers/catalog.js'
-import type { ComponentSettings } from '../../../config/options.js'
 import { controllerComponents } from '../controllers/components.js'
 import type { Scenario } from '../scenario.js'
-import { controllersOf, type Slice, slices } from './slices.js'
+import { componentsOf, hasNodes, type Slice, slices } from './slices.js'
 
 export interface Shape {
   /** What runs: only the store, a slice, or a whole cluster. */
@@ -40,12 +39,13 @@ export interface Shape {
 }
 
 /**
- * Consecutive seeds go through a cycle, so that even a short search has every kind of run. One seed of each cycle runs a whole cluster,
- * which takes about a third of the cycle's CPU time. The others alternate between the store alone and the next slice. The length is a prime,
- * so that every shard of a search gets every kind.
+ * Consecutive seeds go through this cycle, so that even a short search has every kind of run. Whole clusters take about a third of its CPU
+ * time, and the store alone a fifth. Its length is a prime, so that every shard of a search gets every kind.
  */
-const cycleLength = 19
-const wholeClusterAt = 4
+const cycle: readonly Shape['kind'][] = [
+  ...(['store', 'slice', 'store', 'slice', 'cluster', 'store', 'slice', 'store', 'slice', 'store', 'slice', 'store'] as const),
+  ...(['slice', 'store', 'slice', 'store', 'cluster', 'store', 'slice', 'store', 'slice', 'store', 'store'] as const),
+]
 const rewinds = ['reset', 'restore', 'none'] as const
 const electionTicks = 10
 export const usualCompactionMs = 300_000
@@ -54,11 +54,10 @@ const tinyHistory = { revisionsAtStart: 10, keptMs: 400, trimEveryMs: 200, event
 /** Returns the seed's kind of run, and how many runs of that kind come before it. A seed that is no number gets a random place. */
 function turnOf(seed: string): { readonly kind: Shape['kind']; readonly turn: number } {
   const index = /^[1-9]\d{0,14}$/.test(seed) ? Number(seed) - 1 : createRandom(`everything/turn/${seed}`).below(1_000_000)
-  const cycles = Math.floor(index / cycleLength)
-  const place = index % cycleLength
-  if (place === wholeClusterAt) return { kind: 'cluster', turn: cycles }
-  const smallRuns = index - cycles - Number(place > wholeClusterAt)
-  return { kind: smallRuns % 2 === 0 ? 'store' : 'slice', turn: Math.floor(smallRuns / 2) }
+  const place = index % cycle.length
+  const kind = defined(cycle[place], 'the place is in the cycle')
+  const countIn = (kinds: readonly Shape['kind'][]): number => kinds.filter((one) => one === kind).length
+  return { kind, turn: Math.floor(index / cycle.length) * countIn(cycle) + countIn(cycle.slice(0, place)) }
 }
 
 export function shapeOf(seed: string): Shape {
@@ -74,7 +73,7 @@ export function shapeOf(seed: string): Shape {
   const mayChangeMembers = replicas > 1 && !types.includes('disk-lost-fsync')
   const common = { replicas, store: storeSettings(random, tickMs, kind), failsOnLoggedBugs: true }
   const cluster = {
-    nodes: slice?.hasNodes === false ? 0 : random.between(1, 2),
+    nodes: slice && !hasNodes(slice) ? 0 : random.between(1, 2),
     apiServers,
     spreadsApiServers: true,
     prefills: slice !== undefined || random.chance(0.8),
@@ -104,12 +103,6 @@ export function shapeOf(seed: string): Shape {
     rewind: (kind === 'cluster' && rewinds[turn % rewinds.length]) || 'none',
     breaksMinority: replicas > 1 && random.chance(isStoreOnly ? 0.6 : 0.3),
   }
-}
-
-function componentsOf(slice: Slice): ComponentSettings {
-  const running = controllersOf(slice)
-  const controllersOff = controllerNames.filter((name) => !running.includes(name))
-  return { ...controllerComponents(), hasScheduler: slice.hasNodes, hasKubelets: slice.hasNodes, controllersOff }
 }
 
 function drawTypes(random: Random, replicas: number): FaultType[] {

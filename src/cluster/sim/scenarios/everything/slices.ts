@@ -2,8 +2,11 @@
  * A slice is a small cluster: one replica, real API servers, and only the controllers and nodes that its workload needs. A run of a slice
  * costs a fraction of a whole cluster's, and all its faults hit the components that have work.
  */
-import type { ControllerName } from '../../../../kubernetes/controllers/catalog.js'
+import { type ControllerName, controllerNames } from '../../../../kubernetes/controllers/catalog.js'
+import type { ComponentSettings } from '../../../config/options.js'
+import { controllerComponents } from '../controllers/components.js'
 import { workloadTasks } from '../controllers/workloads.js'
+import { controllersOf, type ThemeName, themes } from './generated/themes.js'
 import { lifecycleTasks } from './tasks/lifecycles.js'
 import { ownershipTasks } from './tasks/ownership.js'
 import { evictionTask, requestTasks } from './tasks/requests.js'
@@ -14,10 +17,12 @@ import type { Task } from './workloads.js'
 
 export interface Slice {
   readonly name: string
-  /** The controllers that the workload keeps busy. */
+  /** The themes of its generated workload. They decide whether it has nodes, and add the controllers that their kinds can trigger. */
+  readonly themes: readonly ThemeName[]
+  /** The controllers that the workload keeps busy. Most faults are aimed at these. */
   readonly controllers: readonly ControllerName[]
-  /** Whether it has a scheduler and kubelets. */
-  readonly hasNodes: boolean
+  /** Further controllers that its tasks need. */
+  readonly taskControllers?: readonly ControllerName[]
   /** The names of the contests that its controllers make possible. */
   readonly contests: readonly string[]
   readonly tasks: readonly Task[]
@@ -27,8 +32,8 @@ const policyTasks: readonly Task[] = [twoQuotas, scopedQuotaTask, evictionTask, 
 
 const api: Slice = {
   name: 'API servers',
+  themes: [],
   controllers: [],
-  hasNodes: false,
   contests: [
     ...['counters', 'creates and deletes', 'JSON patches', 'finalizers', 'server-side apply', 'paged lists'],
     ...['Leases', 'pod bindings', 'node ports', 'cluster addresses'],
@@ -36,53 +41,89 @@ const api: Slice = {
   tasks: [...requestTasks, ...sequenceTasks, ...serviceTasks].filter((task) => !policyTasks.includes(task)),
 }
 
+const services: Slice = {
+  name: 'Services',
+  themes: ['services'],
+  controllers: ['endpoints-controller', 'endpointslice-controller', 'endpointslice-mirroring-controller'],
+  contests: [],
+  tasks: [passingSelectors],
+}
+
+const workloads: Slice = {
+  name: 'Deployments and ReplicaSets',
+  themes: ['workloads'],
+  controllers: ['deployment-controller', 'replicaset-controller', 'garbage-collector-controller'],
+  taskControllers: ['endpointslice-controller'],
+  contests: ['replicas'],
+  tasks: ownershipTasks,
+}
+
 const volumes: Slice = {
   name: 'volumes',
+  themes: ['volumes'],
   controllers: [
     'persistentvolume-binder-controller',
     'persistentvolume-protection-controller',
     'persistentvolumeclaim-protection-controller',
   ],
-  hasNodes: false,
   contests: ['volumes'],
   tasks: volumeTasks,
 }
 
-const policies: Slice = {
-  name: 'quotas and evictions',
-  controllers: ['resourcequota-controller', 'disruption-controller', 'namespace-controller'],
-  hasNodes: false,
-  contests: ['quotas', 'evictions'],
-  tasks: policyTasks,
-}
-
-const owners: Slice = {
-  name: 'owners',
-  controllers: ['replicaset-controller', 'garbage-collector-controller', 'job-controller', 'endpointslice-controller'],
-  hasNodes: true,
-  contests: ['replicas'],
-  tasks: [...ownershipTasks, passingSelectors],
-}
-
-const workloads: Slice = {
-  name: 'workloads',
-  controllers: [
-    ...(['deployment-controller', 'replicaset-controller', 'statefulset-controller', 'daemonset-controller'] as const),
-    ...(['replicationcontroller-controller', 'job-controller', 'cronjob-controller', 'ttl-after-finished-controller'] as const),
-    ...(['endpoints-controller', 'endpointslice-controller', 'endpointslice-mirroring-controller'] as const),
-    ...(['horizontal-pod-autoscaler-controller', 'disruption-controller', 'garbage-collector-controller'] as const),
+const otherWorkloads: Slice = {
+  name: 'StatefulSets, DaemonSets and Jobs',
+  themes: ['stateful', 'batch'],
+  controllers: ['statefulset-controller', 'daemonset-controller', 'job-controller', 'cronjob-controller'],
+  taskControllers: [
+    ...workloads.controllers,
+    ...services.controllers,
+    'replicationcontroller-controller',
+    'horizontal-pod-autoscaler-controller',
     'taint-eviction-controller',
   ],
-  hasNodes: true,
   contests: [],
   tasks: [...workloadTasks, ...lifecycleTasks],
 }
 
-/** The order in which the slices take turns. */
-export const slices: readonly Slice[] = [api, owners, volumes, api, policies, workloads]
+const limits: Slice = {
+  name: 'quotas and evictions',
+  themes: ['limits'],
+  controllers: ['resourcequota-controller', 'disruption-controller', 'namespace-controller'],
+  contests: ['quotas', 'evictions'],
+  tasks: policyTasks,
+}
 
-/** Returns all controllers that run in a slice. Pods need a ServiceAccount, and a node needs its first taint removed. */
-export function controllersOf({ controllers, hasNodes }: Slice): readonly ControllerName[] {
-  if (controllers.length === 0) return []
-  return [...controllers, 'serviceaccount-controller', ...(hasNodes ? (['node-lifecycle-controller'] as const) : [])]
+const scheduling: Slice = {
+  name: 'scheduling and nodes',
+  themes: ['scheduling', 'nodes'],
+  controllers: ['replicaset-controller', 'daemonset-controller', 'taint-eviction-controller'],
+  contests: [],
+  tasks: [],
+}
+
+const mounts: Slice = {
+  name: 'pods with volumes',
+  themes: ['mounts'],
+  controllers: ['persistentvolume-binder-controller', 'persistentvolumeclaim-protection-controller', 'statefulset-controller'],
+  contests: [],
+  tasks: [],
+}
+
+/** The order in which the slices take turns. */
+export const slices: readonly Slice[] = [api, services, workloads, volumes, otherWorkloads, api, limits, scheduling, mounts]
+
+/** Whether the slice has a scheduler and kubelets. */
+export const hasNodes = (slice: Slice): boolean => slice.themes.some((name) => themes[name].needsNodes)
+
+/** Returns the settings that turn off all components that the slice does not need. */
+export function componentsOf(slice: Slice): ComponentSettings {
+  const running: readonly ControllerName[] = [
+    ...slice.controllers,
+    ...(slice.taskControllers ?? []),
+    ...(slice.themes.length > 0 ? controllersOf(slice.themes) : []),
+    // A new node has a taint until this controller removes it.
+    ...(hasNodes(slice) ? (['node-lifecycle-controller'] as const) : []),
+  ]
+  const controllersOff = controllerNames.filter((name) => !running.includes(name))
+  return { ...controllerComponents(), hasScheduler: hasNodes(slice), hasKubelets: hasNodes(slice), controllersOff }
 }
