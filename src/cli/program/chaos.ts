@@ -147,7 +147,7 @@ function addSearch(chaos: Command, run: Run): void {
     .option('--json', 'Print the full result as JSON')
     .option('--jobs <n>', 'Number of tries at once with --manifests, or else of simulated runs (default: by cores and memory)', integer)
     .option('--shard <i/n>', 'With --seed: try only the Ith of N parts of the plans')
-    .option('--resume <file>', 'Save the search to this file after each try, and continue it if the file exists')
+    .option('--resume <file>', 'Save the progress to this file, and continue the search if the file exists')
     .option('--shrink', 'Shrink a failing plan (default)')
     .option('--no-shrink', 'Do not shrink a failing plan')
     .option('--shrink-runs <n>', 'Shrink a failing plan in at most this many runs (default: 20, or a minute of simulated runs)', integer)

@@ -26,6 +26,7 @@ const examples: Readonly<Record<string, readonly string[]>> = {
   ],
   'chaos search': [
     'troupe chaos search',
+    'troupe chaos search --budget 1h --resume search.json',
     'troupe chaos search probes.yaml --manifests k8s/ --budget 10m',
     'troupe chaos search probes.yaml --name staging --namespace shop',
   ],

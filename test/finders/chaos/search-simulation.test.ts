@@ -137,6 +137,12 @@ t.test('a resumed search makes each run that has not passed', async (t) => {
   t.match(await searchWith({ earlier: withoutSimulation }), { outcome: 'passed', seeds: { length: required }, tries: { length: 7 } })
 })
 
+t.test('a progress file that cannot be written ends all simulated runs', async (t) => {
+  const found = await searchWith({ onProgress: () => Promise.reject(new Error('the disk is full')) })
+  t.match(found, { outcome: 'inconclusive', reasons: [/the disk is full/] })
+  t.strictSame(found.simulation.others, [])
+})
+
 t.test('shards divide the simulated runs, and their merge keeps a failure', async (t) => {
   const shards = (options) => Promise.all(['1/2', '2/2'].map((shard) => searchWith({ shard, ...options })))
   const [first, second] = await shards()

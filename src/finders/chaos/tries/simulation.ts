@@ -102,16 +102,21 @@ export class SimulatedSearch {
     return this.#passed + this.#others.size
   }
 
-  /** Starts runs on all threads until `isWanted` returns false, a run fails or the simulator is aborted. Resolves when all have ended. */
+  /**
+   * Starts runs on all threads until `isWanted` returns false, a run fails, the simulator is aborted or `afterRun` rejects. It settles when
+   * all runs have ended, and rejects only with the error of `afterRun`.
+   */
   async runWhile(isWanted: () => boolean, afterRun: () => Promise<void>): Promise<void> {
     const { threads, signal } = this.#simulator
+    const errors: unknown[] = []
     const work = async (): Promise<void> => {
-      while (this.#failures.size === 0 && !signal.aborted && isWanted()) {
+      while (this.#failures.size + errors.length === 0 && !signal.aborted && isWanted()) {
         await this.#run(this.#toRepeat.shift() ?? this.#begun + 1)
-        await afterRun()
+        await afterRun().catch((error: unknown) => errors.push(error))
       }
     }
     await Promise.all(Array.from({ length: threads }, work))
+    if (errors.length > 0) throw errors[0]
   }
 
   async #run(number: number): Promise<void> {
