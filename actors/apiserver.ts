@@ -31,7 +31,7 @@ void runActor(apiServerActor, {
   manifestFiles,
   ciphers: nodeCiphers,
   chaosRights: loadChaosRights,
-  readTemplates: () => readTemplates(new URL('../src/kubernetes/apiserver/bootstrap/templates.json', import.meta.url)),
+  readTemplates: () => readTemplates(new URL('../src/kubernetes/apiserver/bootstrap/templates.json.gz', import.meta.url)),
   spareTime,
   usage: processUsage,
   ...egress(),

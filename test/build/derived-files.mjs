@@ -1,5 +1,6 @@
 /** Writes the files in dist/ that have no TypeScript source of their own. */
 import { existsSync, readFileSync } from 'node:fs'
+import { gzipSync } from 'node:zlib'
 import { transpile } from './compile.mjs'
 import { forPackage, outputOf, write } from './project.mjs'
 
@@ -21,9 +22,10 @@ export async function writeDescriptions() {
 }
 
 export async function writeBootstrapTemplates() {
-  const target = 'dist/src/kubernetes/apiserver/bootstrap/templates.json'
+  const target = 'dist/src/kubernetes/apiserver/bootstrap/templates.json.gz'
   if (existsSync(target)) return
-  write(target, JSON.stringify((await import('../../dist/src/kubernetes/apiserver/bootstrap/templates.js')).bootstrapTemplates()))
+  const { bootstrapTemplates } = await import('../../dist/src/kubernetes/apiserver/bootstrap/templates.js')
+  write(target, gzipSync(JSON.stringify(bootstrapTemplates())))
 }
 
 /** `troupe up --in` builds its image from this file. */

@@ -32,7 +32,11 @@ function save(version: number): void {
 
 const builtFiles = () => pathsIn(path('dist')).filter((file) => statSync(path(`dist/${file}`)).isFile())
 const filesWith = (version: number) => builtFiles().filter((file) => readFileSync(path(`dist/${file}`)).includes(markerOf(version)))
-const derived = ['src/kubernetes/apiserver/bootstrap/templates.json', 'src/commonjs/index.json', 'src/study/dashboard/assets/licenses.txt']
+const derived = [
+  'src/kubernetes/apiserver/bootstrap/templates.json.gz',
+  'src/commonjs/index.json',
+  'src/study/dashboard/assets/licenses.txt',
+]
 const existingDerived = () => derived.filter((file) => existsSync(path(`dist/${file}`)))
 
 function assertBundled(t, version: number): void {

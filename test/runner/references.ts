@@ -26,7 +26,7 @@ const readsCheckout = /import\.meta\.dirname, '[./]+'|import \{[^}]*\broot\b|(Sy
 const buildProducts: Readonly<Record<string, readonly string[]>> = {
   'src/cluster/sim/mutants/patched.mjs': ['src/cluster/sim/'],
   'src/kubernetes/api/generated/descriptions.json.gz': ['src/kubernetes/api/generated/'],
-  'src/kubernetes/apiserver/bootstrap/templates.json': ['src/kubernetes/apiserver/bootstrap/templates.ts'],
+  'src/kubernetes/apiserver/bootstrap/templates.json.gz': ['src/kubernetes/apiserver/bootstrap/templates.ts'],
   'src/study/dashboard/assets/': ['src/study/dashboard/ui/'],
   'src/study/site/assets/': ['src/study/site/', 'src/study/dashboard/ui/icon.svg'],
 }
