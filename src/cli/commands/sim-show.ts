@@ -26,18 +26,18 @@ export function show({ spec, result }: CompletedRun, json: boolean): void {
       ...(result.explanation ?? []),
       ...remarksOn(result),
       ...(isFailed && faults ? [`faults: ${faults}`] : []),
-      ...(isFailed && spec.skip ? remainingOf(result, spec.skip) : []),
+      ...(isFailed && (spec.skip || result.plan) ? remainingOf(result, spec.skip) : []),
       ...(isFailed || hasCrashed(result) ? [`replay: ${replayLine(spec, shellOf(process))}`] : []),
     ].join('\n'),
   )
 }
 
-/** Lists the scenario's own faults and the generated requests that `skip` has left. */
-function remainingOf({ injected, requests = [] }: RunResult, skip: readonly number[]): string[] {
+/** Lists the scenario's own faults that `skip` has left. The generated requests are many, so they are listed only if there is a `skip`. */
+function remainingOf({ injected, requests = [] }: RunResult, skip: readonly number[] | undefined): string[] {
   if (!injected) return []
   const remaining = (isRequest: boolean): string[] =>
-    injected.filter((_, i) => !skip.includes(i + 1) && requests.includes(i + 1) === isRequest)
-  return [`faults: ${remaining(false).join(', ') || 'none'}`, ...remaining(true).map((request) => `request: ${request}`)]
+    injected.filter((_, i) => !skip?.includes(i + 1) && requests.includes(i + 1) === isRequest)
+  return [`faults: ${remaining(false).join(', ') || 'none'}`, ...(skip ? remaining(true) : []).map((request) => `request: ${request}`)]
 }
 
 /** A seed replays only in the version that printed it. */

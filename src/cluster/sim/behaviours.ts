@@ -3,8 +3,10 @@
  * a real machine, such as a disk or a node's containers, is kept here.
  */
 
+import type { Clock } from '../../base/clock.js'
 import { CodedError } from '../../base/errors.js'
 import type { Random } from '../../base/random.js'
+import type { Context } from '../../kernel/context.js'
 import type { StartSpec } from '../../kernel/host.js'
 import { metricsActor } from '../../kubernetes/addons/metrics/actor.js'
 import { activatorActor } from '../../kubernetes/controllers/framework/activation/actor.js'
@@ -24,12 +26,20 @@ import { createSimCiphers } from './ciphers.js'
 import { createSimControllerCrypto, createSimCrypto } from './crypto.js'
 import { createSimDisk, type SimDisk } from './disk.js'
 import type { ActorBinding } from './host.js'
+import { leanClock } from './lean.js'
 import type { Components } from './mutants/load.js'
 import { createRaftInspector, type RaftInspector, type StoreInspector } from './raft-probe.js'
+import { rareClock, rareRuntime, rareStore, withRareRequests } from './rare-paths/ports.js'
+import { RarePaths } from './rare-paths/switches.js'
 import { withSharedWatches } from './shortcuts/shared-watches.js'
 import type { Surroundings } from './surroundings.js'
 import type { Timeline } from './timeline.js'
 import type { TreeOptions } from './tree.js'
+
+/** The actor that sends the scenario's requests and runs its checks. */
+export const scenarioActorName = 'cluster'
+
+const apiClients: readonly string[] = ['activator', 'controller', 'scheduler', 'kubelet']
 
 export interface SimulatedPorts {
   bind(spec: StartSpec): ActorBinding
@@ -41,17 +51,20 @@ export interface SimulatedPorts {
   readonly raft: RaftInspector & StoreInspector
   /** The API servers' history of causes. Unlike on threads, it survives their restarts. */
   readonly causes: CauseHistory
+  readonly rarePaths: RarePaths
+  /** Returns an actor's clock. */
+  clockOf(actor: string): Clock
 }
 
-export function createSimulatedPorts(
-  timeline: Timeline,
-  components: Components,
-  {
-    isLean = false,
-    takesShortcuts,
-    surroundings,
-  }: Pick<TreeOptions, 'isLean' | 'takesShortcuts'> & { readonly surroundings?: Surroundings },
-): SimulatedPorts {
+export interface PortOptions extends Pick<TreeOptions, 'isLean' | 'takesShortcuts'> {
+  /** Default: the scheduler chooses freely, and every volume and network probe works. */
+  readonly surroundings?: Surroundings
+  /** Whether the ports take the rare paths that the scenario switches on (rare-paths/). */
+  readonly hasRarePaths?: boolean
+}
+
+export function createSimulatedPorts(timeline: Timeline, components: Components, options: PortOptions): SimulatedPorts {
+  const { isLean = false, takesShortcuts, surroundings, hasRarePaths = false } = options
   const { apiServerActor, controllerActor, kubeletActor, schedulerActor, storeActor } = components
   const disks = new Map<string, SimDisk>()
   const machines = new Map<string, { readonly machine: SimulatedMachine; readonly random: Random }>()
@@ -68,6 +81,9 @@ export function createSimulatedPorts(
   }
   const raft = createRaftInspector()
   const causes = new CauseHistory()
+  const rarePaths = new RarePaths(timeline.clock, timeline.random.fork('rare paths'))
+  const connectRareStore = (context: Context, replicas: readonly string[]) =>
+    rareStore(components.createStoreClient(context, replicas), rarePaths, context)
   const controllerCrypto = createSimControllerCrypto(timeline.random.fork('controller-crypto'))
   /** Counts API server starts. Each start gets its own random stream, so that nonces do not repeat. */
   let servers = 0
@@ -89,6 +105,7 @@ export function createSimulatedPorts(
         compression: noCompression,
         causes,
         store: surroundings?.store,
+        connectStore: hasRarePaths ? connectRareStore : undefined,
         ciphers: createSimCiphers(timeline.random.fork(`ciphers/${++servers}`)),
       },
     }),
@@ -102,9 +119,10 @@ export function createSimulatedPorts(
       ended: () => kubelets.delete((config as { readonly node: string }).node),
       ports: {
         // Containers outlive their kubelet, so they use the timeline's clock and not the kubelet's.
-        runtime({ node }: { readonly node: string }) {
+        runtime({ node }: { readonly node: string }, context: Context) {
           kubelets.add(node)
-          return createSimulatedRuntime({ clock: timeline.clock, node, assumesSuccess: isLean, ...machine(node) })
+          const runtime = createSimulatedRuntime({ clock: timeline.clock, node, assumesSuccess: isLean, ...machine(node) })
+          return hasRarePaths ? rareRuntime(runtime, rarePaths, context) : runtime
         },
         volumes: () => ({ ...createSimulatedVolumes(), attach: surroundings?.attach }),
         prober: () => ({ ...createSimulatedProber(), failureOf: surroundings?.failureOf }),
@@ -118,10 +136,17 @@ export function createSimulatedPorts(
     endContainers: (node) => powerOffMachine(machine(node).machine, timeline.clock.now()),
     raft,
     causes,
+    rarePaths,
+    clockOf(actor) {
+      const clock = timeline.clockOf(actor)
+      if (isLean) return leanClock(actor, clock)
+      return hasRarePaths && actor !== scenarioActorName ? rareClock(clock, rarePaths, actor) : clock
+    },
     bind(spec) {
       const binding = bindings[spec.entry]
       if (!binding) throw new CodedError('InvalidChildSpec', `Cannot start "${spec.entry}": unknown entry point`)
-      return binding(spec) as ActorBinding
+      const bound = binding(spec) as ActorBinding
+      return hasRarePaths && apiClients.includes(spec.entry) ? { ...bound, behaviour: withRareRequests(bound.behaviour, rarePaths) } : bound
     },
   }
 }

@@ -43,7 +43,7 @@ export async function minimize(
     const skipFor = (kept: readonly number[]): number[] => [...skipped, ...active.filter((number) => !kept.includes(number))]
     await shrink(active, (kept) => stillFails({ ...smallest.spec, skip: skipFor(kept).sort((a, b) => a - b) }), { trialsMax })
   }
-  const { injected = [], requests = [] } = failed
+  const { injected = [], requests = [] } = smallest.result
   const faults = injected.map((_, index) => index + 1).filter((number) => !requests.includes(number))
   await skipSome(faults, triesMax)
   await skipSome(requests, 4 * triesMax)

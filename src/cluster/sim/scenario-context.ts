@@ -28,7 +28,7 @@ import { why } from '../../kubernetes/client/why.js'
 import type { Explanation, WhyOptions } from '../../kubernetes/why/explanation.js'
 import type { CauseHistory } from '../../kubernetes/why/history.js'
 import type { StoreProtocol } from '../../store/protocol.js'
-import type { SimulatedPorts } from './behaviours.js'
+import { type SimulatedPorts, scenarioActorName } from './behaviours.js'
 import { createSimFaultTarget, type SimFaultTargetOptions } from './fault-target.js'
 import type { SimHost } from './host.js'
 import type { RaftInspector, StoreInspector } from './raft-probe.js'
@@ -93,6 +93,8 @@ export interface ScenarioContext extends OwnScenarioContext {
   readonly store: StoreInspector & Pick<SimulatedPorts, 'disk'>
   /** The history behind `why`. Reading it sends no message, so it does not change the run. */
   readonly causes: CauseHistory
+  /** Has an effect only with the setting `hasRarePaths`. */
+  readonly rarePaths: Pick<SimulatedPorts['rarePaths'], 'switchOn'>
 }
 
 /** The timeout of `until`, in virtual time. It is far longer than any recovery. */
@@ -103,9 +105,6 @@ const pollMs = 20
 const hindsightMs = 0.01
 /** The trace column for violations that were detected after the fact. */
 const hindsightColumn = 'judge'
-
-/** The actor that sends the scenario's requests and runs its checks. */
-export const scenarioActorName = 'cluster'
 
 interface ScenarioContextOptions {
   readonly warn: ScenarioContext['warn']
@@ -168,6 +167,7 @@ export async function createScenarioContext(
         why(client, object, { ...options, ...limit, awaits: true }),
       ),
     causes: ports.causes,
+    rarePaths: ports.rarePaths,
     supervisor,
     until,
     settled: () => settled(context, supervisor),

@@ -14,17 +14,15 @@ import { describe } from '../../kernel/trace/describe.js'
 import type { TraceHeader, TracePresentation } from '../../kernel/trace/event.js'
 import type { TraceRecorder } from '../../kernel/trace/recorder.js'
 import { replicaNames } from '../threads/topology/topology.js'
-import { createSimulatedPorts, type SimulatedPorts } from './behaviours.js'
+import { createSimulatedPorts, type PortOptions, type SimulatedPorts, scenarioActorName } from './behaviours.js'
 import { type Crash, type CrashRule, createCrashWatch, givingUpOf } from './crash-watch.js'
 import { type ActorBinding, createSimHost, type SimHost } from './host.js'
-import { leanClock } from './lean.js'
 import { createWire, type WireSettings } from './link.js'
 import { loadComponents } from './mutants/load.js'
 import { bindOwnActor, type OwnActor, withOwnActors } from './own-actor.js'
-import { createScenarioContext, type ScenarioContext, scenarioActorName } from './scenario-context.js'
+import { createScenarioContext, type ScenarioContext } from './scenario-context.js'
 import type { Schedule } from './schedule/strategy.js'
 import { shortcutPlatform } from './shortcuts/platform.js'
-import type { Surroundings } from './surroundings.js'
 import type { RunEnd } from './tally.js'
 import { createTimeline, epochMs, type Timeline, type Turn } from './timeline.js'
 import { type TreeOptions, treeOf } from './tree.js'
@@ -34,7 +32,7 @@ interface RunLimits {
   readonly events: number
 }
 
-export interface SimulateOptions extends TreeOptions {
+export interface SimulateOptions extends TreeOptions, PortOptions {
   readonly seed: string
   /** Schedules a callback after all pending promise callbacks. On Node, this is setImmediate. */
   readonly turn: Turn
@@ -53,8 +51,6 @@ export interface SimulateOptions extends TreeOptions {
   readonly schedule?: Schedule | undefined
   /** Records every message, lifecycle event and violation. */
   readonly trace?: TraceRecorder
-  /** Default: the scheduler chooses freely, and every volume and network probe works. */
-  readonly surroundings?: Surroundings
   /** The scenario's own actors. */
   readonly own?: readonly OwnActor[] | undefined
   /** Called before the run starts. Returns a function that is called after every event. */
@@ -139,7 +135,7 @@ export async function simulate(options: SimulateOptions, scenario: (sim: Scenari
     timeline,
     wire: { ...createWire(timeline, options.wire), skipsEncoding: takesShortcuts || passesMessages },
     platform: takesShortcuts ? shortcutPlatform : passesMessages ? { tracing: { unrecordedSlots: 0 } } : undefined,
-    ...(options.isLean && { clockOf: (actor: string) => leanClock(actor, timeline.clockOf(actor)) }),
+    clockOf: ports.clockOf,
     manyListeners: options.manyListeners,
     bind(spec) {
       const binding = bindOwnActor(spec, options.own) ?? ports.bind(spec)

@@ -4,6 +4,7 @@
  * nemesis.ts runs it.
  */
 
+import { matchesGlob } from '../../base/glob.js'
 import type { Fault } from '../catalog.js'
 import type { PodNames, Sample } from '../pods/selector.js'
 import type { RequestSelector } from '../types/api.js'
@@ -153,10 +154,11 @@ export type Check =
 
 export const cutsPower = ({ steps }: Plan): boolean => steps.some(({ fault }) => fault.type === 'power-loss')
 
-/** The status codes with which the plan rejects requests. */
-export const injectedCodes = ({ steps }: Plan): number[] => [
-  ...new Set(steps.flatMap(({ fault }) => (fault.type === 'api-error' ? Number(fault.code) : []))),
-]
+/** The status codes with which the plan may reject the requests of a test's own clients. In the simulator, the actor `cluster` sends those. */
+export function injectedCodes({ steps, stage }: Plan): number[] {
+  const mayHit = (actors: readonly string[] = ['*']): boolean => stage !== 'sim' || actors.some((glob) => matchesGlob(glob, 'cluster'))
+  return [...new Set(steps.flatMap(({ fault }) => (fault.type === 'api-error' && mayHit(fault.requests.actor) ? Number(fault.code) : [])))]
+}
 
 /** Formats a plan as JSON that parsePlan() reads back unchanged. */
 export function formatPlan(plan: Plan): string {

@@ -65,6 +65,8 @@ export interface ApiServerPorts extends OptionalPorts, Pick<ResourceSettings, 'r
   readonly chaosRights?: () => Promise<ChaosParser>
   /** The simulator's history of causes, which outlives the server. */
   readonly causes?: CauseHistory
+  /** Connects to the store's replicas. Default: createStoreClient(). */
+  readonly connectStore?: typeof createStoreClient | undefined
   /** Replaces the store's replicas in a simulation. */
   readonly store?: StoreClient | undefined
 }
@@ -77,6 +79,7 @@ export const apiServerActor: Behaviour<ApiServerProtocol, ApiServerConfig, ApiSe
   async init(context, config, given) {
     context.activity.reportOnlyDeclared()
     const ports = { ...given, ...(config.podNetwork && given.throughPodNetwork?.(config.podNetwork)) }
+    const { connectStore = createStoreClient } = ports
     const crypto = await ports.createCrypto({ signing: config.serviceAccountKey, verifying: config.serviceAccountPublicKeys ?? [] })
     const registry = builtinRegistry(config)
     const manifests = config.admissionManifests && (await loadManifests(context, config, ports))
@@ -106,7 +109,7 @@ export const apiServerActor: Behaviour<ApiServerProtocol, ApiServerConfig, ApiSe
       afterStreams: listening?.afterStreams,
       context,
       registry,
-      store: withEncryption(ports.store ?? withResetFence(createStoreClient(context, config.replicas)), config, ports, registry),
+      store: withEncryption(ports.store ?? withResetFence(connectStore(context, config.replicas)), config, ports, registry),
       storeNames: config.replicas,
       settings: { ...resourceSettings(config, address), readTemplates: ports.readTemplates },
       verify: crypto.verifySignature,

@@ -63,7 +63,9 @@ export interface Scenario {
   readonly nodes?: number
   readonly replicas?: number
   /** Cluster settings, which may depend on the seed. */
-  readonly settings?: (seed: string) => TreeOptions & Pick<SimulateOptions, 'limits' | 'surroundings' | 'wire' | 'failsOnLoggedBugs'>
+  readonly settings?: (
+    seed: string,
+  ) => TreeOptions & Pick<SimulateOptions, 'limits' | 'surroundings' | 'wire' | 'failsOnLoggedBugs' | 'hasRarePaths'>
   /** Creates the scenario's own actors. It is called for each run. */
   readonly own?: (onUnchecked?: OnUnchecked) => readonly OwnActor[]
   /** Creates a copy of the scenario for one run, if its parts share state. */

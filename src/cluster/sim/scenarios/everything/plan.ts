@@ -5,7 +5,10 @@ import { type DrawnStep, drawEpisodes } from '../../../../faults/plan/episodes.j
 import { parsePlan } from '../../../../faults/plan/parse-plan.js'
 import type { Plan } from '../../../../faults/plan/plan.js'
 import { canAim } from '../../../../faults/plan/random-faults.js'
+import { matchesActor } from '../../../../kernel/faults.js'
 import type { ScenarioContext } from '../../scenario-context.js'
+import { kindsOf } from './generated/themes.js'
+import { drawRareSteps } from './rare-paths.js'
 import type { Shape } from './shape.js'
 
 const busyControllers = [...contestedControllers, 'deployment-controller', 'garbage-collector-controller', 'endpointslice-controller']
@@ -34,12 +37,15 @@ export function drawPlan({ faultTarget }: ScenarioContext, seed: string, shape: 
   const busy = ['scheduler', 'kubelet', ...(shape.slice?.controllers ?? busyControllers)]
   const episodes = drawEpisodes({ random, actors, types, stage: 'sim', durationMs, electionMs, busy })
   const lag = { type: 'delay', from: 'store-replica', to: 'apiserver-2', delayMs: lagMs } as const
-  // Only three resources lag, so a controller's caches disagree with each other and with its own writes.
-  const resource = random.shuffle(watchedResources).slice(0, 3)
+  // Only half of the resources lag, so a controller's caches disagree with each other and with its own writes.
+  const watched = shape.slice ? [...new Set(kindsOf(shape.slice.themes).map(({ resource }) => resource))] : watchedResources
+  const resource = random.shuffle(watched).slice(0, Math.ceil(watched.length / 2))
   const stale = { type: 'view-lagging', requests: { actor: ['controller'], resource }, lagMs: staleMs } as const
   const lost = { type: 'api-response-lost', requests: { actor: ['controller'], verb: ['write'] }, probability: lostShare } as const
   const throughout = [...(lagMs > 0 ? [lag] : []), ...(staleMs > 0 ? [stale] : []), ...(lostShare > 0 ? [lost] : [])]
+  const clients = busy.filter((client) => actors.some((actor) => matchesActor([client], actor)))
   const steps = [
+    ...drawRareSteps(random.fork('rare paths'), clients),
     ...throughout.map((fault): DrawnStep => ({ at: 0, fault, optional: true })),
     ...(shape.restartsControllers ? restartOfControllers(random, shape) : []),
     ...episodes.flatMap((episode) => episode.steps),

@@ -6,8 +6,10 @@ import { defined } from '../../../../base/assert.js'
 import { createRandom, type Random } from '../../../../base/random.js'
 import type { FaultType } from '../../../../faults/catalog.js'
 import { drawableKinds } from '../../../../faults/plan/random-faults.js'
+import type { RarePath } from '../../rare-paths/switches.js'
 import { controllerComponents } from '../controllers/components.js'
 import type { Scenario } from '../scenario.js'
+import { drawRarePaths } from './rare-paths.js'
 import { componentsOf, hasNodes, type Slice, slices } from './slices.js'
 
 export interface Shape {
@@ -20,6 +22,7 @@ export interface Shape {
   readonly faultsMs: number
   /** The types of fault that are switched on. */
   readonly types: readonly FaultType[]
+  readonly rarePaths: readonly RarePath[]
   /** The delay of the store's messages to one API server, or 0. */
   readonly lagMs: number
   /** How late the controllers learn of the changes to some resources, or 0. */
@@ -66,14 +69,17 @@ export function shapeOf(seed: string): Shape {
   const isStoreOnly = kind === 'store'
   const slice = kind === 'slice' ? slices[turn % slices.length] : undefined
   const hasControllers = slice ? slice.controllers.length > 0 : !isStoreOnly
+  const hasKubelets = slice ? hasNodes(slice) : !isStoreOnly
   const replicas = random.pick({ store: [3, 3, 3, 5], slice: [1], cluster: [3, 3, 3, 3, 3, 1] }[kind])
   const apiServers = random.pick(slice && hasControllers ? [1, 2] : [2, 2, 2, 2, 2, 1, 3])
   const tickMs = isStoreOnly ? 10 : 50
   const types = drawTypes(random, replicas)
   const mayChangeMembers = replicas > 1 && !types.includes('disk-lost-fsync')
-  const common = { replicas, store: storeSettings(random, tickMs, kind), failsOnLoggedBugs: true }
+  const roles = [...(isStoreOnly ? [] : ['apiserver']), ...(hasControllers ? ['controller'] : []), ...(hasKubelets ? ['kubelet'] : [])]
+  const rarePaths = drawRarePaths(random.fork('rare paths'), roles)
+  const common = { replicas, store: storeSettings(random, tickMs, kind), failsOnLoggedBugs: true, hasRarePaths: rarePaths.length > 0 }
   const cluster = {
-    nodes: slice && !hasNodes(slice) ? 0 : random.between(1, 2),
+    nodes: hasKubelets ? random.between(1, 2) : 0,
     apiServers,
     spreadsApiServers: true,
     prefills: slice !== undefined || random.chance(0.8),
@@ -95,8 +101,9 @@ export function shapeOf(seed: string): Shape {
     electionMs: tickMs * electionTicks,
     faultsMs: isStoreOnly ? 3_000 : 6_000,
     types,
+    rarePaths,
     lagMs: !isStoreOnly && apiServers > 1 && random.chance(0.7) ? random.pick([20, 100, 300]) : 0,
-    staleMs: hasControllers && random.chance(0.6) ? random.pick([30, 150, 500]) : 0,
+    staleMs: hasControllers && random.chance(0.6) ? random.pick([30, 150, 500, 2_500]) : 0,
     lostShare: hasControllers ? random.pick([0, 0.1, 0.3]) : 0,
     restartsControllers: hasControllers && random.chance(0.6),
     membership: mayChangeMembers ? random.pick(['fixed', 'fixed', isStoreOnly ? 'raft' : 'fixed', 'operator', 'lost-disk']) : 'fixed',

@@ -4,7 +4,8 @@ import { createRandom, type Random } from '../../../../base/random.js'
 import type { Fault } from '../../../../faults/catalog.js'
 import { inject } from '../../../../faults/injection.js'
 import type { StoreProtocol } from '../../../../store/protocol.js'
-import { type ScenarioContext, scenarioActorName } from '../../scenario-context.js'
+import { scenarioActorName } from '../../behaviours.js'
+import type { ScenarioContext } from '../../scenario-context.js'
 
 type Names = readonly string[]
 
