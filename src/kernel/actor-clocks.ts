@@ -4,7 +4,7 @@
  *   the platform's clock -> clock faults -> clock advances -> runCallback: `clock`
  *   the platform's clock -> clock faults -------------------> runCallback: `steadyClock`
  */
-import type { Clock } from '../base/clock.js'
+import type { Clock, Timer } from '../base/clock.js'
 import type { FaultSet } from './faults.js'
 import { createFaultyClock } from './faulty-clock.js'
 import { OffsetClock } from './offset-clock.js'
@@ -28,10 +28,21 @@ export function createActorClocks(platformClock: Clock, faults: FaultSet, runCal
 }
 
 function guardClock(clock: Clock, runCallback: RunCallback): Clock {
+  /** A callback that a pause has postponed must not run if an earlier one cancels its timer. */
+  function guard(run: () => void, start: (fire: () => void) => Timer): Timer {
+    let isCancelled = false
+    const timer = start(() => runCallback(() => isCancelled || run()))
+    return {
+      cancel() {
+        isCancelled = true
+        timer.cancel()
+      },
+    }
+  }
   return {
     now: () => clock.now(),
     monotonic: () => clock.monotonic(),
-    after: (delayMs, run, purpose) => clock.after(delayMs, () => runCallback(run), purpose),
-    every: (periodMs, run) => clock.every(periodMs, () => runCallback(run)),
+    after: (delayMs, run, purpose) => guard(run, (fire) => clock.after(delayMs, fire, purpose)),
+    every: (periodMs, run) => guard(run, (fire) => clock.every(periodMs, fire)),
   }
 }

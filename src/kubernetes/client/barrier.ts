@@ -9,6 +9,7 @@
  * The actors need not be idle at the same moment, so the heartbeats of many nodes cannot keep a pass from ending.
  */
 
+import { assert } from '../../base/assert.js'
 import { type Clock, sleep, type TaskKind } from '../../base/clock.js'
 import { messageOf } from '../../base/errors.js'
 import type { CacheGoals, Task } from '../../kernel/activity.js'
@@ -164,6 +165,7 @@ class Barrier {
     for (let before = await this.#progress(this.#options.revision); ;) {
       const asked = new Map(participants(supervisor, includes).map((worker) => [worker, worker.incarnation]))
       const answers = await this.#pass([...asked.keys()], before.goals)
+      assert(answers.length === asked.size, 'every actor has answered')
       const after = this.#silent.length > 0 ? before : await this.#progress(Math.max(before.revision, before.lastOwnWrite?.revision ?? 0))
       const write = after.lastOwnWrite
       const news = [
@@ -175,6 +177,7 @@ class Barrier {
       ]
       if (news.length === 0 || this.#isOverdue) {
         const busy = [...this.#silent, ...busyIn(answers), ...news]
+        assert(busy.length === 0 || this.#options.patienceMs !== undefined, 'only a limit on its patience ends the barrier early')
         const now = this.#parts.clock.monotonic()
         const [expiry] = timersIn(answers, ['expiry'], now)
         const pending = { timers: timersIn(answers, ['timer', 'check'], now), ...(expiry && { eventsExpireInMs: expiry.inMs }) }

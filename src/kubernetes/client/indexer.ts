@@ -1,7 +1,8 @@
 /** A cache of objects by key, with secondary indexes. Cached objects must not be modified. */
+import { assert, defined } from '../../base/assert.js'
 import { type ApiObject, keyOf } from './resources.js'
 
-/** Returns the index values of an object: none, one or many. */
+/** Returns the index values of an object: none, one or many. They must depend only on the object. */
 export type IndexFunction<T> = (object: T) => readonly string[]
 
 /** A read-only view of a cache. Results are in insertion order. */
@@ -44,10 +45,7 @@ export function createIndexer<T extends ApiObject>(indexes: Readonly<Record<stri
     list: () => [...objects.values()],
     byIndex(index, value) {
       const found: T[] = []
-      for (const key of indexed.get(index)?.get(value) ?? []) {
-        const object = objects.get(key)
-        if (object) found.push(object)
-      }
+      for (const key of indexed.get(index)?.get(value) ?? []) found.push(defined(objects.get(key), 'an index names only cached objects'))
       return found
     },
     get size() {
@@ -65,6 +63,7 @@ export function createIndexer<T extends ApiObject>(indexes: Readonly<Record<stri
       const old = objects.get(key)
       if (old) removeFromIndexes(key, old)
       objects.delete(key)
+      if (objects.size === 0) for (const values of indexed.values()) assert(values.size === 0, 'an empty cache has empty indexes')
       return old
     },
   }

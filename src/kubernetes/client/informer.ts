@@ -1,11 +1,12 @@
 /**
  * An informer uses a reflector to maintain a cache of one collection, and notifies handlers of changes. Handlers run in order, after the
- * cache has been updated, and must not throw.
+ * cache has been updated, and must not throw. A failed assertion in a handler rejects run(), which crashes the actor.
  *
  * It also reports its progress, so that a controller can wait until it has observed its own writes (consistency.ts).
  */
 
 import { eitherSignal } from '../../base/abort.js'
+import { assert } from '../../base/assert.js'
 import { isRecord } from '../../base/records.js'
 import type { Context } from '../../kernel/context.js'
 import type { InterestTerm } from '../api/meta/interest.js'
@@ -118,8 +119,12 @@ export function createInformer<T extends ApiObject>(
     const old = cache.get(keyOf(object))
     // The object was deleted and recreated between two observations, so report a delete and an add.
     if (old && old.metadata.uid !== object.metadata.uid) remove(keyOf(object), undefined, list)
-    cache.set(object)
     const before = old?.metadata.uid === object.metadata.uid ? old : undefined
+    assert(
+      cache.get(keyOf(object))?.metadata.uid === (before && object.metadata.uid),
+      'a namesake leaves the cache before its successor enters',
+    )
+    cache.set(object)
     deliver(
       { resource, change: before || isModified ? 'modified' : 'added', object, old: before, list, isWidening, isOutput: options.isOutput },
       () => {
@@ -137,6 +142,7 @@ export function createInformer<T extends ApiObject>(
     })
   }
   function replace(items: readonly T[], at: string, { isWidening, trimmed }: ListOrigin): void {
+    assert(listsAsked > 0, 'a list is announced before it arrives')
     const list = listSeen === 0 ? 'start' : 'relist'
     resourceVersion = at
     listSeen = listsAsked
@@ -145,11 +151,16 @@ export function createInformer<T extends ApiObject>(
     for (const object of items) {
       const known = cache.get(keyOf(object))?.metadata
       // Compare the uid too, because a restored store reuses resourceVersions.
-      if (known?.resourceVersion !== object.metadata.resourceVersion || known?.uid !== object.metadata.uid)
+      if (!known || known.resourceVersion !== object.metadata.resourceVersion || known.uid !== object.metadata.uid)
         put(object, { list, isWidening, isTrimmed: trimmed?.has(object) })
     }
+    assert(cache.size === kept.size, 'after a list, the cache has the listed objects and no others')
     for (const resolve of waiting.splice(0)) resolve()
     options.onListed?.()
+  }
+  function advance(at: string): void {
+    assert(listSeen > 0, 'no event arrives before the first list')
+    resourceVersion = at
   }
   const reader: WatchReader<T> = {
     resource,
@@ -164,21 +175,20 @@ export function createInformer<T extends ApiObject>(
       },
       replace: (items, at, isWidening) => replace(items, at, { isWidening }),
       apply(type, object, at) {
-        resourceVersion = at
+        advance(at)
         if (type === 'DELETED') {
           delete object.metadata.managedFields
           remove(keyOf(object), object)
         } else put(object, { isModified: type === 'MODIFIED' })
       },
       leave(object, at) {
-        resourceVersion = at
+        advance(at)
+        assert(options.interest, 'only an interest makes an object leave')
         if (!cache.get(keyOf(object))) return
         put(object)
         cache.delete(keyOf(object))
       },
-      bookmark(at) {
-        resourceVersion = at
-      },
+      bookmark: advance,
     },
   }
   const actor = options.isRemote ? undefined : context
@@ -212,7 +222,8 @@ export function createInformer<T extends ApiObject>(
 }
 
 /** Whether the cache has observed a write with resourceVersion `written`, made when `listsAtWrite` lists had been started. */
-export function hasObserved({ resourceVersion, listSeen }: Progress, written: string, listsAtWrite: number): boolean {
+export function hasObserved({ resourceVersion, listSeen, listsAsked }: Progress, written: string, listsAtWrite: number): boolean {
+  assert(listSeen <= listsAsked, 'a list is started before it is seen')
   // A list started after the write always counts, because resourceVersions go backwards when a store is restored.
   return listSeen > listsAtWrite || compareResourceVersions(resourceVersion, written) >= 0
 }

@@ -4,7 +4,7 @@
  */
 
 import { onAbort } from '../../base/abort.js'
-import { defined } from '../../base/assert.js'
+import { assert, defined } from '../../base/assert.js'
 import type { Context } from '../../kernel/context.js'
 import { resourceKeyOf } from '../api/meta/object.js'
 import type { Client } from './client.js'
@@ -42,11 +42,14 @@ class KeptWatch implements ReflectorSink<ApiObject> {
   }
 
   attach(reader: WatchReader<ApiObject>): void {
+    assert(!this.reader, 'a watch has at most one reader')
+    assert(idOf(reader) === this.id, 'a reader takes over only a watch of its own collection')
     const position = this.reflector.position()
     this.reader = reader
     this.#wanted = reader.interest
     reader.sink.listing()
     const items = [...this.#objects].sort(([a], [b]) => (a < b ? -1 : 1)).map(([, object]) => object)
+    assert(position !== '' || items.length === 0, 'no object arrives before the first list')
     if (position !== '') reader.inherit(items, position, this.#trimmed)
     this.#objects.clear()
     this.#trimmed.clear()
@@ -117,6 +120,7 @@ export class KeptWatches {
       watch.attach(reader)
       await new Promise<void>((resolve) => reader.signal.addEventListener('abort', () => resolve(), { once: true }))
       if (watch.reader === reader) this.#close(watch)
+      assert(watch.reader !== reader || watch.stop.signal.aborted, 'a watch ends with its reader, unless it was kept')
     }
     return {
       run,
@@ -132,9 +136,11 @@ export class KeptWatches {
 
   closeUnused(): void {
     for (const watch of this.#all) if (!watch.reader) this.#close(watch)
+    for (const watch of this.#all) assert(watch.reader, 'every watch that stays open has a reader')
   }
 
   #close(watch: KeptWatch): void {
+    assert(!watch.reader || watch.reader.signal.aborted, 'a watch stays open while its reader runs')
     this.#all.delete(watch)
     watch.stop.abort()
   }

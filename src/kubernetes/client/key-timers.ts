@@ -1,4 +1,5 @@
 /** The delayed keys of a work queue. Each key has at most one timer: the earliest. */
+import { assert } from '../../base/assert.js'
 import { asHeartbeat, type Clock, type Timer, type TimerPurpose } from '../../base/clock.js'
 import type { Task } from '../../kernel/activity.js'
 
@@ -33,11 +34,13 @@ export class KeyTimers {
     const at = clock.monotonic() + delayMs
     if (at < (this.#wanted.get(key)?.at ?? Number.POSITIVE_INFINITY)) this.#wanted.set(key, { ...delay, at })
     const known = this.#timers.get(key)
+    assert(this.#wanted.has(key) || !Number.isFinite(at), 'the barrier learns of every delay')
     if (known && known.at <= at) return
     known?.timer.cancel()
     const wallAt = clock.now() + delayMs
     const wait = (ms: number): void => {
       const check = (): void => {
+        assert(Object.is(this.#timers.get(key)?.at, at), 'a timer that was replaced or cleared does not fire')
         const left = ms > wallCheckMs ? Math.min(at - clock.monotonic(), wallAt - clock.now()) : 0
         if (left > 0) return wait(left)
         this.#timers.delete(key)
@@ -48,6 +51,11 @@ export class KeyTimers {
       this.#timers.set(key, { ...delay, at, timer: clock.after(Math.min(ms, wallCheckMs), check, asHeartbeat) })
     }
     wait(delayMs)
+    assert(this.#wanted.size <= this.#timers.size && this.#kept.size <= this.#timers.size, 'only keys with a timer are reported')
+  }
+
+  has(key: string): boolean {
+    return this.#timers.has(key)
   }
 
   /** Call it when the key is processed. Its timer still fires, but is expected to find nothing to do. */
@@ -69,7 +77,7 @@ export class KeyTimers {
       const isKept = this.#kept.has(key)
       if (!wanted) return isKept ? { kind: 'check', what: `reconciling ${key}`, inMs: until(pending.at) } : []
       const { kind, what, dueAt = isKept ? pending.at : nextEffectAt(wanted, pending) } = wanted.purpose
-      return kind === 'heartbeat' ? [] : { kind, what, inMs: until(dueAt) }
+      return kind === 'heartbeat' ? [] : { kind, what, inMs: until(dueAt), isRetry: wanted.isRetry }
     })
   }
 

@@ -40,7 +40,10 @@ export class ListedInterest {
   /** The interest to list next. It includes the current one. */
   next(): Interest {
     const awaited = this.#waiting.map(({ term }) => term)
-    return interestIn([...this.#wanted(), ...awaited, ...this.#current])
+    const interest = interestIn([...this.#wanted(), ...awaited, ...this.#current])
+    const coversAwaited = awaited.every((term) => covers(interest, term))
+    assert(coversAwaited, 'the next list has every term that a caller waits for')
+    return interest
   }
 
   /**

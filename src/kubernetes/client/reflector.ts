@@ -3,7 +3,7 @@
  * client-go's tools/cache/reflector.go. Its position is the resourceVersion up to which the sink is complete.
  *
  * Invariants:
- * 1. Between two lists, the position never decreases (checkReflector).
+ * 1. Between two lists, the position never decreases (checkOrder).
  * 2. Every list is linearizable, so it includes all writes that completed before it started.
  * 3. No event is applied before the first list.
  *
@@ -15,10 +15,11 @@
  * watch and lists again with a wider interest. A watch always has the interest of the list that it continues.
  */
 
-import { assert } from '../../base/assert.js'
+import { assert, InvariantError } from '../../base/assert.js'
 import { asHeartbeat, type Clock, sleep } from '../../base/clock.js'
-import { messageOf } from '../../base/errors.js'
+import { CodedError, messageOf } from '../../base/errors.js'
 import type { Logger } from '../../base/log.js'
+import { bugFieldOf } from '../../base/programming-error.js'
 import type { Random } from '../../base/random.js'
 import type { CacheGoals, Task } from '../../kernel/activity.js'
 import type { Context } from '../../kernel/context.js'
@@ -70,7 +71,7 @@ export interface ReflectorOptions<T extends ApiObject> {
 }
 
 export interface Reflector {
-  /** Lists and watches. Resolves after the signal is aborted. */
+  /** Lists and watches. Resolves after the signal is aborted. Rejects only if an assertion fails, also one of the sink. */
   run(): Promise<void>
   /** Starts a new list, even if one is already in progress. */
   relist(): void
@@ -114,21 +115,24 @@ class ListWatcher<T extends ApiObject> implements Reflector {
   }
 
   async run(): Promise<void> {
-    const { resource, log, signal, actor } = this.#options
+    const { resource, signal, actor } = this.#options
     const interrupt = (): void => {
       this.#watching?.abort(signal.reason)
       this.#retry?.skip.abort()
     }
     signal.addEventListener('abort', interrupt, { once: true })
     actor?.activity.declare((goals) => this.#tasks(goals), signal)
+    actor?.activity.declare(() => [{ kind: 'watch', what: resourceKeyOf(resource) }], signal)
     // A reset may have removed the cause of the failures.
     actor?.resets.onPhase((phase) => phase !== 'running' && this.#forgetFailures(), signal)
     while (!signal.aborted)
       try {
+        assert(!this.#retry, 'no request is sent during a backoff')
         if (this.#needsList) await this.#list()
         else await this.#watch()
       } catch (error) {
         if (signal.aborted) break
+        if (error instanceof InvariantError) throw error
         const wasInterrupted = this.#watching?.signal.aborted && this.#needsList
         this.#watching = undefined
         if (wasInterrupted) continue
@@ -137,7 +141,7 @@ class ListWatcher<T extends ApiObject> implements Reflector {
         // A restarted server refuses the old position. The outage is then over, so its backoff must not delay the list.
         if (isExpired(error) && this.#refusals === 1) this.#backoff.reset()
         if (isExpired(error)) this.#relistWanted = true
-        else log.debug('watch broken', { resource: resource.resource, position: this.#position, error: messageOf(error) })
+        else this.#logFailure(error)
         await this.#backOff()
       }
     this.#stuck.clear()
@@ -174,6 +178,13 @@ class ListWatcher<T extends ApiObject> implements Reflector {
     return [{ kind: 'timer', what: `retrying to watch ${this.#name}`, inMs: Math.max(0, Math.ceil(this.#retry.at - clock.monotonic())) }]
   }
 
+  #logFailure(error: unknown): void {
+    const { resource, log } = this.#options
+    const bug = bugFieldOf(error)
+    const level = bug.programmingError ? 'error' : 'debug'
+    log[level]('watch broken', { resource: resource.resource, position: this.#position, error: messageOf(error), ...bug })
+  }
+
   #forgetFailures(): void {
     this.#refusals = 0
     this.#backoff.reset()
@@ -198,6 +209,7 @@ class ListWatcher<T extends ApiObject> implements Reflector {
       const interest = this.#interest?.next()
       const { items, resourceVersion } = await this.#readPages(interest)
       if (interest) this.#interest?.listed(interest)
+      assert(this.#interest?.current === interest, 'a watch continues with the interest of its list')
       this.#position = resourceVersion
       this.#completeThrough = Number(resourceVersion) || 0
       sink.replace(items, resourceVersion, isWidening)
@@ -252,7 +264,7 @@ class ListWatcher<T extends ApiObject> implements Reflector {
       for await (const { type, object } of events) {
         if (signal.aborted) return
         const resourceVersion = object.metadata.resourceVersion ?? this.#position
-        checkReflector(this.#position, resourceVersion)
+        checkOrder(this.#position, resourceVersion)
         this.#position = resourceVersion
         this.#completeThrough = (Number(resourceVersion) || 0) - (type === 'BOOKMARK' ? 0 : 1)
         if (type === 'BOOKMARK') sink.bookmark(resourceVersion)
@@ -271,9 +283,9 @@ class ListWatcher<T extends ApiObject> implements Reflector {
   }
 }
 
-/** Asserts invariant 1 for a step from one position to the next. */
-function checkReflector(position: string, next: string): void {
-  assert(compareResourceVersions(position, next) <= 0, `a watch never goes back: from ${position} to ${next}`)
+/** Keeps invariant 1. It is no assertion, because the server may be another program. */
+function checkOrder(position: string, next: string): void {
+  if (compareResourceVersions(position, next) > 0) throw new CodedError('BadMessage', `The watch went back from ${position} to ${next}`)
 }
 
 /** The options that a reflector takes from the actor in which it runs. */

@@ -3,7 +3,7 @@
  * most one worker at a time. A key that is added during processing is queued again when its worker is done. With one entry per key, the
  * number of objects bounds the queue. Each key keeps the trigger that queued it, for `troupe why` (queue-causes.ts).
  */
-import { assert } from '../../base/assert.js'
+import { assert, defined } from '../../base/assert.js'
 import { asHeartbeat, asTimer, asWork, type Clock, type Timer, type TimerPurpose } from '../../base/clock.js'
 import type { QueueMetrics } from '../../base/queue-metrics.js'
 import type { Task } from '../../kernel/activity.js'
@@ -79,6 +79,8 @@ export function createWorkQueue(clock: Clock, options: WorkQueueOptions = {}): W
   let isShutDown = false
 
   function take(key: string): string {
+    assert(!processing.has(key), 'a key is with at most one worker')
+    assert(!waiting.has(key) && !dirty.has(key), 'a key leaves the queue when a worker takes it')
     processing.add(key)
     metrics?.started(key)
     postponed.get(key)?.cancel()
@@ -90,7 +92,12 @@ export function createWorkQueue(clock: Clock, options: WorkQueueOptions = {}): W
   function add(key: string, trigger = currentTrigger(key)): void {
     if (isShutDown) return
     causes.offer(key, trigger)
-    if (waiting.has(key)) return
+    const wasProcessing = processing.has(key)
+    if (!waiting.has(key)) enqueue(key)
+    assert(wasProcessing ? dirty.has(key) : waiting.has(key) !== processing.has(key), 'a key that is added will be processed')
+    assert(waiting.size === 0 || takers.length === 0, 'no key waits while a worker is idle')
+  }
+  function enqueue(key: string): void {
     metrics?.added(key)
     if (processing.has(key)) {
       dirty.add(key)
@@ -108,6 +115,7 @@ export function createWorkQueue(clock: Clock, options: WorkQueueOptions = {}): W
     metrics?.delayed()
     if (delay.delayMs <= 0) return add(key, cause)
     delayed.set(key, delay, () => add(key, causes.fired(key, cause)))
+    assert(delayed.has(key), 'a delayed key has a timer')
   }
   return {
     add,
@@ -141,15 +149,17 @@ export function createWorkQueue(clock: Clock, options: WorkQueueOptions = {}): W
     next() {
       if (isShutDown) return Promise.resolve(undefined)
       if (waiting.size === 0) return new Promise((resolve) => takers.push(resolve))
-      const key = oldestFirst.next().value as string
+      const key = defined(oldestFirst.next().value, 'the iterator reaches every waiting key')
       waiting.delete(key)
       return Promise.resolve(take(key))
     },
     done(key) {
-      assert(processing.delete(key), `the key "${key}" was with a worker`)
+      assert(processing.delete(key), 'a key that is done was with a worker')
+      const isWanted = dirty.has(key)
       metrics?.finished(key)
       causes.end(key)
       if (dirty.delete(key)) add(key)
+      assert(isWanted === (waiting.has(key) || processing.has(key)), 'a key returns exactly if it was added while it was processed')
     },
     get size() {
       return waiting.size

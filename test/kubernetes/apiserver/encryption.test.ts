@@ -174,7 +174,7 @@ t.test('the server encrypts the configured resources transparently', async (t) =
       registry,
     )
   await t.rejects(reading(9).range({ key: '/registry/deployments/default/d' }), {
-    name: 'InvariantError',
+    name: 'Error',
     message: /unable to transform key/,
   })
   t.match(text((await reading(5).range({ key: '/registry/deployments/default/d' })).items[0]?.value as Uint8Array), /"kind":"Deployment"/)

@@ -3,6 +3,7 @@
  * is part of the write's transaction, so concurrent writes cannot overshoot a limit and a failed write is never charged. The quota
  * controller releases usage.
  */
+import { assert } from '../../../base/assert.js'
 import type { KubeObject } from '../../api/meta/object.js'
 import { Quantity } from '../../api/meta/quantity.js'
 import type { Amounts } from '../../api/quota/pod-amounts.js'
@@ -70,8 +71,10 @@ function charge(attributes: Attributes, context: AdmissionContext, quota: KubeOb
       `exceeded quota: ${name}, requested: ${requested}, used: ${print((resource) => used[resource])}, limited: ${print((resource) => hard[resource])}`,
     )
   }
+  assert(operation === 'CREATE' || operation === 'UPDATE', 'only a write that stores an object is charged')
   const changed = { ...used, ...Object.fromEntries([...next].map(([resource, amount]) => [resource, String(amount)])) }
   const { key, value, revision } = context.rewrite(quotas, quota, { ...quota.status, used: changed })
+  assert(revision > 0, 'a charge is conditional on the version of the quota that it read')
   attributes.companions.compare.push({ key, target: 'modRevision', is: '=', value: revision })
   attributes.companions.operations.push({ type: 'put', key, value: value() })
 }

@@ -60,6 +60,8 @@ export function pickOffset(
   random: { below(bound: number): number },
   taken: (offset: number) => boolean,
 ): number | undefined {
+  // A ServiceCIDR of one or two addresses has none to allocate.
+  if (last < first) return undefined
   const from = Math.min(Math.max(dynamicFrom, first), last)
   const size = last - from + 1
   const start = random.below(size)

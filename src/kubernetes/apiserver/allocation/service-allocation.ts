@@ -4,6 +4,7 @@
  * with the Service. The store thus enforces uniqueness, and no repair loop is needed after a crash.
  */
 
+import { assert } from '../../../base/assert.js'
 import { grouped } from '../../../base/lists.js'
 import { cloneJson } from '../../../base/records.js'
 import type { Context } from '../../../kernel/context.js'
@@ -118,8 +119,10 @@ class ServiceClaim {
 
   made(): Claim {
     const release = (): void => {
-      for (const address of this.#picked.addresses) this.#pending?.addresses.delete(address)
-      for (const port of this.#picked.ports) this.#pending?.ports.delete(port)
+      const pending = this.#pending
+      if (!pending) return
+      for (const address of this.#picked.addresses) assert(pending.addresses.delete(address), 'an address stays reserved for its claim')
+      for (const port of this.#picked.ports) assert(pending.ports.delete(port), 'a node port stays reserved for its claim')
     }
     try {
       this.#work()
@@ -157,6 +160,7 @@ class ServiceClaim {
     if (this.#needsAddresses(service)) this.#addresses(service, held.addresses)
     if (mayHaveNodePorts(service)) this.#nodePorts(service, held.ports)
     if (needsHealthCheckPort(service) && !(old && needsHealthCheckPort(old))) this.#healthPort(service)
+    checkFilled(service, old)
     return holdingsOf(service)
   }
 
@@ -221,7 +225,9 @@ class ServiceClaim {
       const offset = pickOffset(first, range.last, range.dynamicFrom, this.#options.context.random, (at) =>
         this.#isTaken(addressAt(range, at)),
       )
-      if (offset !== undefined) return this.#hold(addressAt(range, offset))
+      if (offset === undefined) continue
+      assert(offset >= first && offset <= range.last, 'a picked address is in its range')
+      return this.#hold(addressAt(range, offset))
     }
     throw internalError('failed to allocate a serviceIP: range is full')
   }
@@ -234,6 +240,7 @@ class ServiceClaim {
     )
   }
   #hold(address: string): string {
+    assert(!this.#isTaken(address), 'only a free address is reserved')
     this.#pending?.addresses.add(address)
     this.#picked.addresses.push(address)
     return address
@@ -291,6 +298,7 @@ class ServiceClaim {
     const dynamicFrom = first + Math.min(Math.max(16, Math.floor(size / 32)), 128)
     const port = pickOffset(first, last, dynamicFrom, this.#options.context.random, (one) => this.#isPortTaken(one))
     if (port === undefined) throw internalError(`${failure}: range is full`)
+    assert(port >= first && port <= last, 'a picked node port is in its range')
     return this.#holdPort(port)
   }
 
@@ -302,6 +310,7 @@ class ServiceClaim {
     )
   }
   #holdPort(port: number): number {
+    assert(!this.#isPortTaken(port), 'only a free node port is reserved')
     this.#pending?.ports.add(port)
     this.#picked.ports.push(port)
     return port
@@ -334,6 +343,14 @@ class ServiceClaim {
   #refuse(at: FieldPath, value: unknown, why: string): never {
     throw invalidObject(this.#kind, this.#object?.metadata.name ?? '', [invalid(at, value, why)])
   }
+}
+
+/** Asserts what allocation promises. A stored Service may lack values that an update does not add. */
+function checkFilled(service: ServiceSpec, old: ServiceSpec | undefined): void {
+  const lackedHealthPort = old !== undefined && needsHealthCheckPort(old) && !old.healthCheckNodePort
+  const hasNodePorts = (service.ports ?? []).every(({ nodePort }) => nodePort)
+  assert(hasNodePorts || !needsNodePorts(service), 'every port that needs a node port has one')
+  assert(service.healthCheckNodePort || !needsHealthCheckPort(service) || lackedHealthPort, 'a health check has a node port')
 }
 
 function portKey(port: number): string {

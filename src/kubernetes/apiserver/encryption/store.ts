@@ -72,7 +72,8 @@ function decrypt(transformer: Transformer, stored: KeyValue, marksFailures: bool
     return { ...stored, value: transformer.fromStore(stored.value, stored.key) }
   } catch (error) {
     if (codeOf(error) !== 'CannotDecrypt') throw error
-    if (!marksFailures) throw new InvariantError(messageOf(error))
+    // Without a code, the error is fatal to the watch cache. A request that reads an old revision only fails.
+    if (!marksFailures) throw new Error(messageOf(error))
     return { ...stored, decryptionProblem: ((error as CodedError).details as { why: string }).why }
   }
 }

@@ -1,5 +1,6 @@
 /** Authorizes a request and runs its handler, and does so once more if a stale watch cache may have caused a refusal. */
 
+import { assert } from '../../../base/assert.js'
 import { toYaml } from '../../api/codec/yaml-text.js'
 import { type Gates, isGateOn } from '../../api/gates/history.js'
 import { omitManagedFieldsHeader } from '../../api/meta/headers.js'
@@ -58,6 +59,7 @@ export async function handle(options: PipelineOptions, request: RequestContext):
   } catch (error) {
     if (first.isRefused || !isRefusal(error) || !(await isOutdated(error))) throw error
   }
+  assert(first.committedRevision === undefined, 'a request that has written is not handled again')
   forgetAnnotations?.()
   delete headers.warning
   delete headers['content-type']

@@ -4,7 +4,8 @@
  * latter by the sender's address.
  *
  * Invariants:
- *   1. serve() never rejects. An ApiError becomes a response. Any other error is a bug, and becomes a 500 and a log line.
+ *   1. serve() never rejects. An ApiError becomes a response. Any other error is a bug, and becomes a 500 and a log line. A failed
+ *      assertion also crashes the actor.
  *   2. Nothing is read or changed for a request until it is authorized, and content negotiation precedes the handler.
  *   3. A refusal is never due to a stale watch cache (stale-refusals.ts).
  */

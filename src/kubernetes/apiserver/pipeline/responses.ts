@@ -1,6 +1,6 @@
 /** Turns a handler's result or error into an HTTP response. */
 
-import { unreachable } from '../../../base/assert.js'
+import { InvariantError, unreachable } from '../../../base/assert.js'
 import { messageOf } from '../../../base/errors.js'
 import { bugFieldOf } from '../../../base/programming-error.js'
 import type { Context } from '../../../kernel/context.js'
@@ -100,7 +100,7 @@ export function errorResponse(
       body: `Internal Server Error: ${JSON.stringify(incoming.url)}: ${error.message}\n`,
     }
   const known = error instanceof ApiError
-  if (!known && incoming.signal.aborted) return { type: 'whole', status: 499, headers, body: '' }
+  if (!known && !(error instanceof InvariantError) && incoming.signal.aborted) return { type: 'whole', status: 499, headers, body: '' }
   if (!known) logBug(context, incoming, error)
   const { status } = known ? error : internalError(messageOf(error))
   if (status.code === 401 && closesConnection(registry, incoming)) headers['connection'] = 'close'
@@ -110,9 +110,11 @@ export function errorResponse(
   return wholeResponse(encodeStatus(status, { ...negotiateError(incoming.headers, query.get('pretty')), toYaml, protobuf }), headers)
 }
 
-export function logBug({ log }: Context, { method, url }: HttpRequest, error: unknown): void {
+/** A failed assertion also crashes the server, because its cache or its reservations may be wrong. */
+export function logBug(context: Context, { method, url }: HttpRequest, error: unknown): void {
   const stack = error instanceof Error ? error.stack : undefined
-  log.error('a request failed', { method, url, error: messageOf(error), stack, ...bugFieldOf(error) })
+  context.log.error('a request failed', { method, url, error: messageOf(error), stack, ...bugFieldOf(error) })
+  if (error instanceof InvariantError) context.crash(error)
 }
 
 /** Whether a 401 response closes the connection, which limits an unauthenticated client to one request per HTTP/2 connection. */

@@ -7,6 +7,7 @@
  * transaction as additional compares and operations.
  */
 
+import { assert } from '../../../base/assert.js'
 import { CodedError } from '../../../base/errors.js'
 import { limits } from '../../../base/limits.js'
 import type { StoreClient } from '../../../store/client.js'
@@ -18,6 +19,7 @@ import { ApiError, type GroupResource, serverTimeout, timeout } from '../../api/
 import type { ApiCall } from '../pipeline/request.js'
 import type { ResourceCache } from '../watch-cache/resource-cache.js'
 import type { WatchCache } from '../watch-cache/watch-cache.js'
+import { registryPrefix } from './keys.js'
 import { noSpace, tooManyObjects } from './no-space.js'
 import type { Caller } from './read.js'
 
@@ -74,12 +76,16 @@ export interface Committer {
 export function createCommitter({ store, watchCache }: { store: StoreClient; watchCache: WatchCache }): Committer {
   return {
     async commit(write, caller) {
+      assert(write.value !== undefined || write.expected > 0, 'only an object that exists is deleted')
+      assert(write.key.startsWith(write.resourceCache.storage, registryPrefix.length), "a write's key belongs to its resource")
       if (write.expected === 0 && watchCache.size >= limits.objectsMax && !write.resourceCache.get(write.key)) throw tooManyObjects()
       if (caller?.attempt) caller.attempt.isFinal = true
       for (let attempt = 1; ; attempt++) {
         try {
+          assert(attempt <= attemptsMax, 'a write is sent a limited number of times')
           const result = await store.txn(transactionOf(write), { resolvesOutcome: true })
           if (!result.succeeded) return refusal(write, result)
+          assert(result.revision > write.expected, 'a write gets a later revision than the object had')
           if (caller?.attempt) caller.attempt.committedRevision = result.revision
           return { type: 'done', revision: result.revision }
         } catch (error) {

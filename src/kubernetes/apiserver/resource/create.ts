@@ -4,6 +4,7 @@
  * the last two checks fails, the whole attempt is repeated.
  */
 
+import { assert } from '../../../base/assert.js'
 import type { Kind } from '../../api/kind.js'
 import type { KubeObject } from '../../api/meta/object.js'
 import { ApiError, alreadyExists, serverTimeout } from '../../api/meta/status.js'
@@ -115,6 +116,7 @@ async function createOnce(scope: RequestScope, { call, target, dryRun, make }: C
     await pace?.()
     await scope.admission.validate(attributes)
     const { name } = object.metadata
+    assert(name && object.metadata.uid, 'a valid new object has a name and a uid')
     const key = keyOf(kind, namespace, name)
     const resourceCache = scope.watchCache.resource(kind)
     if (dryRun) {
@@ -125,6 +127,7 @@ async function createOnce(scope: RequestScope, { call, target, dryRun, make }: C
     }
     // Upstream's storage layer makes this check, so a dry run skips it.
     if (object.metadata.resourceVersion) throw new ApiError(500, '', 'resourceVersion should not be set on objects to be created')
+    assert(!dryRun, 'a dry run creates nothing')
     const stored = await scope.converter.toStorage(kind, object)
     const { committed, text } = await commitShrinking(
       scope.committer,
@@ -147,6 +150,7 @@ async function createOnce(scope: RequestScope, { call, target, dryRun, make }: C
       await scope.reader.fresh('', call)
       return { type: 'again' }
     }
+    assert(committed.type === 'done', 'a creation is acknowledged only if it was stored')
     const item = new StoredItem({ key, namespace, name }, committed.revision, text, resourceCache.form)
     await scope.converter.prepare(kind, [item])
     return { type: 'created', served: present(kind, item) }

@@ -3,7 +3,7 @@
  * orphan or foreground propagation adds. In that case it gets a deletionTimestamp and is removed later.
  */
 
-import { InvariantError } from '../../../base/assert.js'
+import { assert, InvariantError } from '../../../base/assert.js'
 import { messageOf } from '../../../base/errors.js'
 import { cloneJson } from '../../../base/records.js'
 import type { Kind } from '../../api/kind.js'
@@ -103,8 +103,11 @@ export async function deleteObject(scope: RequestScope, call: ApiCall, target: R
       if (marked) return { served: present(kind, marked), gone: true }
       throw notFound(resourceOf(kind), name)
     }
+    assert(!marked || marked === item, 'a delete skips admission only for the version that it marked itself')
     await scope.converter.prepare(kind, [item])
     const step: Step = marked ? { type: 'delete' } : await admitAndPlan(scope, { call, target, options, item })
+    assert(step.type !== 'pending' || present(kind, item).object.metadata.deletionTimestamp, 'only a terminating object is left as it is')
+    assert(step.type !== 'mark' || step.object.metadata.deletionTimestamp, 'a marked object has a deletionTimestamp')
     if (step.type === 'pending') return { served: present(kind, item), gone: false }
     const companions = { compare: [], operations: [] }
     if (options.dryRun)
@@ -112,6 +115,7 @@ export async function deleteObject(scope: RequestScope, call: ApiCall, target: R
         served: step.type === 'mark' ? await dryRunResult(scope, target, step.object, item.revision) : present(kind, item),
         gone: step.type === 'delete',
       }
+    assert(!options.dryRun, 'a dry run deletes nothing')
     const claim = step.type === 'delete' ? scope.allocation.claim(kind, undefined, present(kind, item).object) : undefined
     const text =
       step.type === 'mark' ? storedText(await scope.converter.toStorage(kind, step.object), resourceCache.form.schema) : undefined
@@ -130,6 +134,7 @@ export async function deleteObject(scope: RequestScope, call: ApiCall, target: R
     )
     if (committed.type === 'done') {
       if (text === undefined) {
+        assert(step.type === 'delete', 'an object is reported as gone only if it was removed')
         await afterRemoval(scope, call, target)
         return { served: present(kind, item.at(committed.revision)), gone: true }
       }

@@ -8,6 +8,7 @@
  *                This also applies to N with a limit and no resourceVersionMatch, and to the later pages of a list.
  */
 
+import { assert } from '../../../base/assert.js'
 import type { Clock } from '../../../base/clock.js'
 import { CodedError, codeOf } from '../../../base/errors.js'
 import type { StoreClient } from '../../../store/client.js'
@@ -114,7 +115,10 @@ export class Reader {
   /** Waits until the watch cache satisfies `resourceVersion`. Throws 504 on timeout. */
   async fresh(resourceVersion: string, caller?: Caller): Promise<void> {
     if (resourceVersion === '') return this.#waitForLatest(caller)
-    if (resourceVersion !== '0') await this.#waitForRevision(parseResourceVersion(resourceVersion), caller)
+    if (resourceVersion === '0') return
+    const revision = parseResourceVersion(resourceVersion)
+    await this.#waitForRevision(revision, caller)
+    assert(this.#watchCache.revision >= revision, 'a read is not older than its resourceVersion')
   }
 
   /** Waits until the watch cache has this revision, unless the store itself does not have it. */
@@ -160,6 +164,10 @@ export class Reader {
     const page = await this.#page({ target, options, selection, prefix, caller })
     await this.#converter.prepare(target.kind, page.items)
     const more = page.last !== undefined
+    const isPaged = options.limit > 0 && (options.resourceVersion !== '0' || options.continue !== '')
+    assert(isPaged ? page.items.length <= options.limit : !more, 'a list is paged exactly as its limit says')
+    assert(more === page.remaining > 0, 'a list continues exactly if keys remain')
+    assert(!more || page.last?.startsWith(prefix), 'a list continues within its collection')
     return {
       items: page.items,
       metadata: {
@@ -234,6 +242,7 @@ export class Reader {
       return this.#pageFromCache(request, from, this.#watchCache.revision, limit)
     }
     await this.#waitForRevision(revision, caller)
+    assert(this.#watchCache.revision >= revision, 'the cache has reached the revision of an exact list')
     const isReadable = revision === this.#watchCache.revision || !(await isCompacted(this.#store, revision))
     if (isReadable && revision >= Math.max(resourceCache.start, this.#watchCache.compacted))
       return this.#pageFromCache(request, from, revision, limit)

@@ -4,6 +4,7 @@
  * no-op is confirmed against the latest state before it is returned.
  */
 
+import { assert } from '../../../base/assert.js'
 import type { KeyValue } from '../../../store/protocol.js'
 import { omitEmpty } from '../../api/codec/omit-empty.js'
 import type { KubeObject } from '../../api/meta/object.js'
@@ -82,6 +83,7 @@ export async function updateObject(scope: RequestScope, request: UpdateRequest):
   }
   for (let attempt = 0; attempt < attemptsMax; attempt++) {
     if ((!item || callsWebhooks || request.dryRun) && !current) await refresh()
+    assert(current || (item && !request.dryRun), 'an absence or a dry run is never decided from a stale cache')
     let outcome: Outcome
     try {
       if (item) await scope.converter.prepare(kind, [item])
@@ -117,6 +119,7 @@ export async function updateObject(scope: RequestScope, request: UpdateRequest):
     else {
       refuseUpdate(outcome.current && findUnreadable(outcome.current, resourceCache.form))
       item = outcome.current && itemOf(resourceCache, { key, namespace, name }, outcome.current)
+      assert(item?.revision === outcome.current?.modRevision, 'after a conflict, an update starts from the stored object')
       current = true
     }
   }
@@ -186,6 +189,8 @@ async function write(scope: RequestScope, { request, object: validated, item, at
   const object = omitEmpty(validated, kind.schema)
   const old = present(kind, item).object
   const deletes = shouldDeleteDuringUpdate(kind.plural, object, old)
+  assert((object.metadata.uid || '') === (old.metadata.uid || ''), 'an update keeps the uid')
+  assert(!deletes || (old.metadata.deletionTimestamp && !object.metadata.finalizers?.length), 'an update removes only a released object')
   const operations = [...attributes.companions.operations, ...claimed.operations]
   // An object encrypted with an old key is rewritten even if it is unchanged. Key rotation depends on that.
   const changes = deletes || operations.length > 0 || scope.store.isOutdated?.(item.key) === true
@@ -198,6 +203,7 @@ async function write(scope: RequestScope, { request, object: validated, item, at
   const stored = withUntouchedPart(kind, target.subresource !== undefined, converted, item.object)
   const fullText = storedText(stored, resourceCache.form.schema)
   if (!changes && fullText === item.text) return { type: 'same', item }
+  assert(!dryRun, 'a dry run stores nothing')
   const given = deletes ? scope.allocation.claim(kind, undefined, old) : undefined
   const update = {
     resource: resourceOf(kind),
@@ -214,6 +220,7 @@ async function write(scope: RequestScope, { request, object: validated, item, at
     : await commitShrinking(scope.committer, update, { object: stored, text: fullText }, call)
   if (committed.type === 'conflict') return committed
   if (committed.type === 'refused') return { type: 'companion-conflict' }
+  assert(committed.type === 'done', 'an update is acknowledged only if it was stored')
   if (deletes) await afterRemoval(scope, call, target)
   const { key, namespace, name } = item
   return { type: 'stored', item: new StoredItem({ key, namespace, name }, committed.revision, text, resourceCache.form) }

@@ -11,6 +11,7 @@
  * or if several of the watched objects share it, because the client may then have seen only the first (distinct-versions.ts).
  */
 
+import { assert, defined } from '../../../base/assert.js'
 import type { Timer } from '../../../base/clock.js'
 import { Feed, later, over } from '../../../base/feed.js'
 import type { Context } from '../../../kernel/context.js'
@@ -169,6 +170,7 @@ class Watch extends Feed<Batch> {
       const batch = this.#batch(follower, end)
       if (batch.length > 0) return batch
       if (follower.cursor < this.#resourceCache.end) continue
+      assert(follower.cursor === this.#resourceCache.end, 'a watch has sent every event before it waits, ends or sends a bookmark')
       if (this.#due === 'end') return over
       if (this.#due === undefined) return this.#wait(wake, follower)
       this.#due = undefined
@@ -188,6 +190,7 @@ class Watch extends Feed<Batch> {
       // Selectors cannot be evaluated before webhook conversion, so every event wakes the watcher.
       matches: kind.versions?.webhook ? () => true : (event) => this.#eventOf(event) !== undefined,
       wake: undefined,
+      signal,
       confirm: this.#settings.isOwnInformer ? () => this.#confirm() : undefined,
     }
     const following = this.#resourceCache.follow(follower, indexKeyOf(this.#settings))
@@ -239,7 +242,12 @@ class Watch extends Feed<Batch> {
       throw expired(`resource version ${this.#after} is not in the store's history: it was lost in a restore, or never existed`)
     if (this.#after < this.#resourceCache.start) throw expired(`too old resource version: ${this.#after} (${this.#resourceCache.start})`)
     if (this.#isSharedVersion()) throw expired(`cannot resume from resource version ${this.#after}: several objects may share it`)
-    return this.#resourceCache.positionAfter(this.#after)
+    const position = this.#resourceCache.positionAfter(this.#after)
+    const skipped = this.#resourceCache.event(position - 1)
+    const first = this.#resourceCache.event(position)
+    assert(!skipped || skipped.revision <= this.#after, 'a watch skips no event after its resourceVersion')
+    assert(!first || first.revision > this.#after, 'a watch repeats no event up to its resourceVersion')
+    return position
   }
 
   /** Whether revision #after may have several events for this client, which may then have received only some of them. */
@@ -281,10 +289,12 @@ class Watch extends Feed<Batch> {
     const batch: ServedEvent[] = []
     for (let bytes = 0; follower.cursor < end && !isFull(batch, bytes); follower.cursor++) {
       if (this.#resourceCache.isTrimmed(follower.cursor)) throw this.#fellBehind()
-      const event = this.#eventOf(this.#resourceCache.event(follower.cursor) as CacheEvent)
+      const change = defined(this.#resourceCache.event(follower.cursor), 'the log has every event from its start to its end')
+      const event = this.#eventOf(change)
       if (event) batch.push(event)
       bytes += event?.served.size ?? 0
     }
+    assert(batch.length <= batchEventsMax, 'a batch stays within its limit')
     return batch
   }
 
@@ -310,10 +320,12 @@ class Watch extends Feed<Batch> {
     const before = previous !== undefined && selection.matches(previous)
     if (now) return { type: before ? 'MODIFIED' : 'ADDED', served: present(kind, item) }
     if (!before) return undefined
-    return { type: 'DELETED', served: present(kind, type === 'DELETED' ? item : leftSelection(previous as StoredItem, revision)) }
+    return { type: 'DELETED', served: present(kind, type === 'DELETED' ? item : leftSelection(kind, previous as StoredItem, revision)) }
   }
 
   #bookmark(revision: number, initialEnd: boolean): ServedEvent {
+    assert(this.#settings.options.allowWatchBookmarks, 'only a client that allows bookmarks gets one')
+    assert(revision >= this.#confirmed, 'bookmarks do not go back')
     this.#confirmed = revision
     const { kind } = this.#settings
     const object = {
@@ -343,6 +355,8 @@ class Watch extends Feed<Batch> {
 
   /** Waits for a timer or the end of the watch, and for a matching event if `follower` is given. */
   #wait(wake: () => void, follower?: Follower): typeof later {
+    assert(!this.#settings.signal.aborted && !this.#scope.context.signal.aborted, 'a watch that was stopped does not wait')
+    assert(follower ? this.#due === undefined : this.#conversion, 'a watch waits only for an event or a conversion')
     this.#lastEvaluated = undefined
     const once = (): void => {
       if (follower) this.#resourceCache.resume(follower)
@@ -364,7 +378,9 @@ function indexKeyOf({ selection: { name, nodeName }, namespace }: WatchSettings)
 }
 
 /** The object for a synthetic DELETED event: its previous state, at the change's revision. All watchers share one copy. */
-function leftSelection(previous: StoredItem, revision: number): StoredItem {
+function leftSelection(kind: Kind, previous: StoredItem, revision: number): StoredItem {
+  // A shared copy would lack the versions that a webhook has converted since it was made.
+  if (kind.versions?.webhook) return previous.at(revision)
   const known = leftItems.get(previous)
   if (known?.revision === revision) return known
   const item = previous.at(revision)

@@ -3,6 +3,7 @@
  * the `bindings` resource does the same.
  */
 
+import { assert } from '../../../base/assert.js'
 import { minorOf } from '../../../base/kubernetes-version.js'
 import { cloneJson } from '../../../base/records.js'
 import { type Gates, isGateOn } from '../../api/gates/history.js'
@@ -38,7 +39,7 @@ export async function binding(scope: RequestScope, call: ApiCall, requested: Res
   const errors = bindingErrors(node, scope.registry.gates)
   if (errors.length > 0) throw new ApiError(500, '', errors.map(({ field: at, detail }) => `${at}: ${detail}`).join(', '))
   const now = formatTime(scope.context.clock.now())
-  await updateObject(scope, {
+  const { created } = await updateObject(scope, {
     call,
     target,
     dryRun: options.dryRun,
@@ -48,6 +49,7 @@ export async function binding(scope: RequestScope, call: ApiCall, requested: Res
     admitted: () => object,
     make: (old) => bound(target, old as Pod, { binding: object, now, gates: scope.registry.gates }),
   })
+  assert(!created, 'a binding creates no pod')
   const status: Status = { kind: 'Status', apiVersion: 'v1', metadata: {}, status: 'Success', code: 201 }
   return { type: 'status', status }
 }
@@ -85,6 +87,7 @@ function bound(
   if (old.metadata?.deletionTimestamp) throw refuse(`pod ${target.name} is being deleted, cannot be assigned to a host`)
   if (old.spec?.nodeName) throw refuse(`pod ${target.name} is already assigned to node "${old.spec.nodeName}"`)
   if (old.spec?.schedulingGates?.length) throw refuse(`pod ${target.name} has non-empty .spec.schedulingGates`)
+  assert(node.name, 'a valid binding names its node')
   const pod = cloneJson(old) as Pod & KubeObject
   if (pod.spec) pod.spec.nodeName = node.name
   if (metadata.annotations) pod.metadata.annotations = { ...pod.metadata.annotations, ...metadata.annotations }

@@ -3,6 +3,7 @@
  * a compare-and-swap before the Pod is deleted. Pods that are not running bypass the budget.
  */
 
+import { assert } from '../../../base/assert.js'
 import { minorOf } from '../../../base/kubernetes-version.js'
 import { cloneJson } from '../../../base/records.js'
 import { findCondition, setCondition } from '../../api/meta/conditions.js'
@@ -58,6 +59,7 @@ export async function eviction(scope: RequestScope, call: ApiCall, target: Resou
   }
   const markedVersion = dryRun ? undefined : await markDisrupted(scope, call, target, check)
   const resourceVersion = preconditions.resourceVersion && (markedVersion ?? preconditions.resourceVersion)
+  assert(!dryRun || markedVersion === undefined, 'a dry run marks no pod')
   await deleteObject(scope, call, { ...target, verb: 'delete' }, { ...given, dryRun, preconditions: { ...preconditions, resourceVersion } })
   const status: Status = { kind: 'Status', apiVersion: 'v1', metadata: {}, status: 'Success', code: 201 }
   return { type: 'status', status }
@@ -140,6 +142,7 @@ function chargedStatus({ context, registry }: RequestScope, old: KubeObject, pod
   }
   const now = formatTime(context.clock.now())
   const charged = { ...status, disruptionsAllowed: status.disruptionsAllowed - 1, disruptedPods: { ...disruptedPods, [pod]: now } }
+  assert(charged.disruptionsAllowed >= 0, 'an eviction never overdraws its budget')
   if (charged.disruptionsAllowed > 0) return charged
   const { observedGeneration } = status
   const exhausted = { type: 'DisruptionAllowed', status: 'False', reason: 'InsufficientPods', message: '', observedGeneration }

@@ -9,6 +9,7 @@
  * 5. For a key in `unreadable`, `items` keeps the last readable version, if there was one. Only the server's own lookups may use it.
  */
 
+import { assert } from '../../../base/assert.js'
 import type { StorageOf } from '../resource/keys.js'
 import type { Form } from '../resource/wire-form.js'
 import { defaultHistory, type HistoryLimits } from './limits.js'
@@ -34,6 +35,8 @@ export interface Follower {
   wake: (() => void) | undefined
   /** Sends a bookmark, unless the watcher has had one since the last change. Only the informers of Troupe's actors have it. */
   readonly confirm?: (() => void) | undefined
+  /** Aborted when the watcher's client has left. */
+  readonly signal?: AbortSignal
 }
 
 const byKey = (a: { key: string }, b: { key: string }): number => (a.key < b.key ? -1 : a.key > b.key ? 1 : 0)
@@ -85,6 +88,7 @@ export class ResourceCache {
 
   /** Whether this revision may have changed several objects that pass the filter. It must not be below `start`. */
   mayBeShared(revision: number, filter: (event: CacheEvent) => boolean = () => true): boolean {
+    assert(revision >= this.#start, 'the log reaches back to the revision')
     if (revision === this.#start) return this.#mayShareStart
     const from = this.positionAfter(revision - 1)
     const to = this.positionAfter(revision)
@@ -121,6 +125,7 @@ export class ResourceCache {
 
   /** Like range(), but as of `revision`, which must not be below `start`. */
   rangeAt(from: string, to: string, revision: number): StoredItem[] {
+    assert(revision >= this.#start, 'the log reaches back to the revision of a list')
     const then = new Map<string, StoredItem | undefined>()
     for (const { item, previous } of this.#log.slice(this.positionAfter(revision) - this.#first))
       if (item.key >= from && item.key < to && !then.has(item.key)) then.set(item.key, previous)
@@ -161,6 +166,7 @@ export class ResourceCache {
   fill(item: StoredItem): void {
     const at = this.#position(item.key)
     this.#items.splice(at, this.#items[at]?.key === item.key ? 1 : 0, item)
+    this.#checkPlace(at, item)
   }
 
   /** Discards all decoded objects after a schema change. Logs no events. */
@@ -176,6 +182,7 @@ export class ResourceCache {
     if (previous) this.#items[at] = item
     else if (at === this.#items.length) this.#items.push(item)
     else this.#items.splice(at, 0, item)
+    this.#checkPlace(at, item)
     this.#append({ type: previous ? 'MODIFIED' : 'ADDED', revision: item.revision, item, ...(previous ? { previous } : {}) })
   }
 
@@ -185,6 +192,7 @@ export class ResourceCache {
     const previous = this.#items[at]
     if (previous?.key !== key) return
     this.#items.splice(at, 1)
+    assert(this.#items[at]?.key !== key, 'a deleted key is gone')
     this.#append({ type: 'DELETED', revision, item: previous.at(revision), previous })
   }
 
@@ -211,6 +219,7 @@ export class ResourceCache {
       })
       releaseReplaced(event)
     }
+    assert(this.#dispatched === this.end, 'every event has been offered to the watchers')
   }
 
   follow(follower: Follower, key: IndexKey | undefined): { cancel(): void } {
@@ -221,6 +230,7 @@ export class ResourceCache {
   resume(follower: Follower): void {
     if (follower.wake) follower.cursor = Math.max(follower.cursor, this.#dispatched)
     follower.wake = undefined
+    assert(follower.cursor <= this.end, 'a cursor is never ahead of the log')
   }
 
   listen(listener: (event: CacheEvent) => void): { cancel(): void } {
@@ -242,6 +252,7 @@ export class ResourceCache {
     for (const previous of old.values()) differences.push({ type: 'DELETED', revision: start, item: previous.at(start), previous })
     this.restartHistory(start)
     this.beginAt(start)
+    assert(this.#log.length === 0 && this.changedAt === start, 'no event from before a rebuild is left')
     return differences
   }
 
@@ -271,15 +282,20 @@ export class ResourceCache {
   }
 
   #append(event: CacheEvent): void {
+    assert(event.revision >= this.changedAt, 'the log is in the order of revisions')
+    assert((event.type === 'ADDED') === (event.previous === undefined), 'only an added object has no previous state')
     this.#log.push(event)
     this.historyBytes += event.previous?.size ?? 0
     // Trimming half at a time keeps the amortized cost per event constant.
     if (this.#log.length >= this.#limits.eventsMax * 2) this.#cut(this.#limits.eventsMax)
+    assert(this.#log.length < this.#limits.eventsMax * 2, 'the log stays within its limit')
+    assert(this.#log.at(-1) === event, 'a new event is not trimmed at once')
     this.publish(event)
   }
 
   /** Drops the `count` oldest events. */
   #cut(count: number): void {
+    assert(count > 0 && count <= this.#log.length, 'only events of the log are dropped')
     const { revision } = this.#log[count - 1] as CacheEvent
     this.#mayShareStart = this.mayBeShared(revision)
     this.#start = revision
@@ -290,10 +306,20 @@ export class ResourceCache {
       // A watcher may have decoded them again since notify().
       releaseReplaced(event)
     }
+    assert(this.#log.length > 0 ? this.historyBytes >= 0 : this.historyBytes === 0, "the history's bytes are those of the log")
   }
 
   publish(event: CacheEvent): void {
     for (const listener of this.#listeners) listener(event)
+  }
+
+  /** Asserts invariant 1 around an item that has just been stored at this index. */
+  #checkPlace(at: number, item: StoredItem): void {
+    const before = at > 0 ? this.#items[at - 1] : undefined
+    const after = this.#items[at + 1]
+    assert(this.#items[at] === item, 'an item is stored at its position')
+    assert(!before || before.key < item.key, 'the previous item has a lower key')
+    assert(!after || after.key > item.key, 'the next item has a higher key')
   }
 
   /** Binary search: the index at which the key is or would be inserted. */

@@ -10,6 +10,7 @@
  * 3. Keys of unknown resources are kept, with their events, until a resource claims them, as custom resources do after startup.
  */
 
+import { assert } from '../../../base/assert.js'
 import type { Timer } from '../../../base/clock.js'
 import { sleep } from '../../../base/clock.js'
 import { CodedError, codeOf, messageOf } from '../../../base/errors.js'
@@ -123,6 +124,7 @@ class StoreWatchCache implements WatchCache {
     const resourceCache = new ResourceCache(kind, this.#formOf(kind), this.#start, this.#history)
     this.#resources.set(kind.storage, resourceCache)
     this.#claim(resourceCache)
+    assert(resourceCache.start >= this.#folded, 'no watch starts before the events that were folded')
     return resourceCache
   }
 
@@ -182,6 +184,7 @@ class StoreWatchCache implements WatchCache {
           const goal = await this.#list()
           void this.reached(goal, Number.MAX_SAFE_INTEGER, signal).then(this.#markFilled, () => {})
         }
+        assert(this.revision > 0, 'a list precedes the watch')
         // Watch all keys, not only /registry/, so that the cache sees every revision regardless of its writer.
         for await (const item of this.#store.watch({ key: '\0', end: '\0', startRevision: this.revision + 1 }, { signal: watching.signal }))
           this.#take(item)
@@ -214,6 +217,7 @@ class StoreWatchCache implements WatchCache {
         else at = compactRevision > at ? Math.min(current, compactRevision) : current
       }
     await this.#reset(items, at)
+    assert(this.revision === at, 'the cache is at the revision of its list')
     return current
   }
 
@@ -221,11 +225,14 @@ class StoreWatchCache implements WatchCache {
     const { signal } = this.#context
     const items: Listed[] = []
     const end = prefixEnd(registryPrefix)
+    let previousKey: string | undefined
     for (let key = registryPrefix; ;) {
       const page = await this.#store.range({ key, end, revision, limit: listPageKeys, skipCount: true }, { signal, onePage: true })
       for (const item of page.items) items.push(this.#listed(item))
       const last = page.items.at(-1)
+      assert(!last || page.items[0]?.key !== previousKey, 'pages do not overlap')
       if (!page.more || !last) return items
+      previousKey = last.key
       key = `${last.key}\0`
     }
   }
@@ -288,6 +295,7 @@ class StoreWatchCache implements WatchCache {
       }
     }
     this.#advance(revision)
+    assert(this.has(revision), 'the cache has the revision of the events that it took')
     for (const resourceCache of touched) resourceCache.notify()
     if (touched.size > 0) this.#boundHistory()
     this.#trimHistory()
@@ -366,6 +374,7 @@ class StoreWatchCache implements WatchCache {
   }
 
   #keepUnclaimed(event: StoreEvent): void {
+    assert(!this.#resourceOf(event.item.key), 'only the keys of unknown resources are kept aside')
     this.#unclaimedEvents.push(event)
     this.#unclaimedBytes += event.item.value.length
     if (this.#unclaimedEvents.length <= unclaimedEventsMax * 2 && this.#unclaimedBytes <= cacheLimits.historyBytesMax) return
@@ -393,6 +402,7 @@ class StoreWatchCache implements WatchCache {
       this.#unclaimedBytes -= event.item.value.length
       this.#apply(resourceCache, event)
     }
+    assert(this.#unclaimedEvents.length > 0 || this.#unclaimedBytes === 0, 'the unclaimed bytes are those of the unclaimed events')
     resourceCache.notify()
   }
 }

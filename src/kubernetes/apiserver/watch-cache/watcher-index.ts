@@ -1,4 +1,5 @@
 /** Groups watchers by the node, name or namespace they select, so that an event is offered only to those that can match it. */
+import { assert } from '../../../base/assert.js'
 import type { StoredItem } from './stored-item.js'
 
 /** A value that every object of a watch has. */
@@ -13,6 +14,7 @@ export class WatcherIndex<W> {
   readonly #indexes = new Map<IndexKey['field'], Map<string, Set<W>>>()
 
   add(watcher: W, key: IndexKey | undefined): { cancel(): void } {
+    assert(!this.all.has(watcher), 'a watcher is added once')
     const group = key ? this.#groupOf(key) : this.#unindexed
     group.add(watcher)
     this.all.add(watcher)
