@@ -3,6 +3,7 @@
 import type { FaultTarget } from './fault-target.js'
 import type { OwnRunOptions } from './nemesis.js'
 import type { Plan } from './plan/plan.js'
+import type { RecoveryContext } from './recovery.js'
 import { type ChaosEvent, type ChaosResult, resetReason } from './result.js'
 
 interface ActiveRunOptions extends OwnRunOptions {
@@ -16,6 +17,8 @@ export class ActiveRuns {
   /** The runs that a reset ends, until they have their verdict. */
   readonly #undecided = new Map<AbortController, Promise<unknown>>()
   #reset: Promise<unknown> | undefined
+  /** As in OwnRunOptions, for every run. It may reset the cluster. */
+  lastChecks: ((plan: Plan, context: RecoveryContext) => Promise<void>) | undefined
 
   run(cluster: FaultTarget, plan: Plan, { outlastsReset, ...options }: ActiveRunOptions): Promise<ChaosResult> {
     const cancel = new AbortController()
@@ -30,7 +33,13 @@ export class ActiveRuns {
       options.onEvent?.(event)
     }
     const signal = options.signal ? AbortSignal.any([options.signal, cancel.signal]) : cancel.signal
-    const start = async (): Promise<ChaosResult> => (await import('./nemesis.js')).runPlan(cluster, plan, { ...options, signal, onEvent })
+    const lastChecks = async (context: RecoveryContext): Promise<void> => {
+      if (!this.lastChecks) return
+      this.#undecided.delete(cancel)
+      await this.lastChecks(plan, context)
+    }
+    const start = async (): Promise<ChaosResult> =>
+      (await import('./nemesis.js')).runPlan(cluster, plan, { ...options, signal, onEvent, lastChecks })
     const result = (this.#reset ? this.#reset.then(start, start) : start()).finally(() => {
       onHealed()
       this.#undecided.delete(cancel)

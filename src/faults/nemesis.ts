@@ -31,7 +31,7 @@ import { resolvePlan } from './plan/resolve-plan.js'
 import { planWarnings } from './plan/warnings.js'
 import { ProbeRunner } from './probe-runner.js'
 import { checkReads } from './read-check.js'
-import { RecoveryCheck } from './recovery.js'
+import { RecoveryCheck, type RecoveryContext } from './recovery.js'
 import type { ChaosEvent, ChaosResult, ClientResult, Recovery, Verdict } from './result.js'
 import { resetReason } from './result.js'
 import { StepRunner } from './step-runner.js'
@@ -61,6 +61,8 @@ export interface OwnRunOptions extends RunOptions {
   readonly localLogs?: LocalLogs
   /** The values that the cluster's Secrets had before the run, for `diagnostics`. */
   readonly secrets?: SecretValues
+  /** Adds findings to a run that has no failure and no doubt, while the competing clients' objects still exist. It may restart actors. */
+  readonly lastChecks?: (context: RecoveryContext) => Promise<void>
   /**
    * The contests to choose from, in a temporary cluster that is known to allow them. They get no trial rounds, and their namespace is not
    * removed. Default: all.
@@ -93,7 +95,7 @@ class Run {
   readonly #cluster: FaultTarget
   readonly #plan: Plan
   readonly #safety: PlanSafety
-  readonly #options: RunOptions
+  readonly #options: OwnRunOptions
   readonly #random: Random
   readonly #log: EventLog
   readonly #recovery: RecoveryCheck
@@ -171,9 +173,10 @@ class Run {
       this.#observation?.stop()
       this.#recovery.stop()
       for (const client of await Promise.all(this.#clients.map((runner) => runner.finish()))) if (client) clients.push(client)
+      listening.cancel()
+      await this.#runLastChecks()
       await this.#contention?.close()
       this.#meter.stop()
-      listening.cancel()
       signal?.removeEventListener('abort', stop)
       this.#cluster.signal?.removeEventListener('abort', gone)
     }
@@ -184,6 +187,12 @@ class Run {
     const isCancelled = this.#cancelled.signal.aborted && result.outcome !== 'failed'
     const diagnostics = result.outcome === 'passed' || isCancelled ? undefined : await this.#recorder?.collect()
     return { ...result, application, ...(diagnostics && { diagnostics }), ...(causes.length > 0 && { causes }) }
+  }
+
+  async #runLastChecks(): Promise<void> {
+    const findings = this.#findings
+    if (findings.failures.length + findings.doubts.length + this.#aborted.length > 0) return
+    await this.#options.lastChecks?.({ cluster: this.#cluster, meter: this.#meter, findings, signal: this.#cancelled.signal })
   }
 
   /** Such a crash is a bug in Troupe, so it fails only a plan that tests Troupe itself. */

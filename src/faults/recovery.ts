@@ -46,7 +46,7 @@ const writeMsMin = 1_000
 /** How long a kubelet may take to report a kill, on an idle machine. */
 const killReportMs = 2_000
 
-function problemOf(kind: 'invariant' | 'convergence', violation: Violation): Problem {
+export function problemOf(kind: 'invariant' | 'convergence', violation: Violation): Problem {
   const label = kind === 'invariant' ? 'invariant violated' : 'not converged'
   const subject = violation.invariant
   return { kind, subject, symptom: `${label}: ${subject}`, message: `${label}: ${describeViolation(violation)}` }

@@ -48,6 +48,7 @@ export const storeActor: Behaviour<StoreProtocol, StoreReplicaConfig, StorePorts
         revision: () => (replica.lessor.isPrimary ? replica.keyspace.revision : undefined),
         compact: (revision) => service.compact(revision),
       })
+    context.activity.declare(() => replica.watches.owners().map((what) => ({ kind: 'watch', what })), context.signal)
     const etcd = settings.etcd && (await ports.serveEtcd?.(context, service, settings.etcd))
     return {
       calls: {

@@ -284,6 +284,20 @@ export const filters = {
     why: 'Kubernetes never starts them again',
   },
 
+  // The check at rest.
+  'owed-timer': {
+    hides: 'actors that were not restarted at rest',
+    objects: 'Controllers, the scheduler and kubelets',
+    when: 'When a poll or a retry of the actor has not run since the last write, and the check cannot wait for it',
+    why: 'A restart would rightly do that work at once',
+  },
+  'due-timer': {
+    hides: 'timers that were due during the restarts at rest',
+    objects: 'Any',
+    when: 'When there was a write. The restarted actors then do not count as checked',
+    why: 'The write may be the work of the timer',
+  },
+
   ...manifestFilters,
 } as const satisfies Record<string, Filter>
 

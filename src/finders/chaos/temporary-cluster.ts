@@ -11,9 +11,10 @@ import type { ChaosResult } from '../../faults/result.js'
 import type { KubeObject } from '../../kubernetes/api/meta/object.js'
 import { enterLoopback } from '../hunt/drivers/operator/enter-loopback.js'
 import { deploy, enablePowerLoss, separateClients } from './deploy.js'
+import { addLastChecks } from './last-checks.js'
 import type { PlanCluster, PlanRunOptions } from './plan-cluster.js'
 import { rolloutMsDefault } from './rollout.js'
-import { type EphemeralOptions, runtimeOf } from './settings.js'
+import { type EphemeralOptions, runtimeOf, type SearchSettings, searchesActors } from './settings.js'
 import { startInTurn } from './starts.js'
 import { hasHostCommands, reasonForOneJob } from './tries/sharing.js'
 
@@ -29,7 +30,13 @@ interface EphemeralCluster extends PlanCluster {
   hasMissedNetwork(): boolean
 }
 
-function startCluster(options: EphemeralOptions, signal: AbortSignal): Promise<Cluster> {
+/** Whether the plans test Troupe alone, so that nothing else writes to the cluster. */
+function testsTroupeAlone(options: SearchSettings, { contention, clients, probes }: Plan): boolean {
+  const isEmpty = !options.manifests?.length && !clients && probes.length === 0 && runtimeOf(options) === 'sim'
+  return isEmpty && (contention ?? searchesActors(options) !== 'no')
+}
+
+function startCluster(options: EphemeralOptions, hasAddons: boolean, signal: AbortSignal): Promise<Cluster> {
   const { nodes = 1, replicas, apiServers = 1, startTimeout, sharesThreads, isSide } = options
   return startInTurn(isSide === true, signal, () => {
     // A cancelled run still reads its logs, so the signal stops only a cluster that is starting.
@@ -41,6 +48,7 @@ function startCluster(options: EphemeralOptions, signal: AbortSignal): Promise<C
       ...{ name: 'chaos', nodes, apiServers, runtime: runtimeOf(options), signal: cancelStart.signal },
       ...(startTimeout !== undefined && { startTimeoutMs: startTimeout }),
       ...(replicas && { replicas }),
+      ...(hasAddons && { addons: 'all' }),
       ...(sharesThreads && { sharedThreads: ['controller', 'scheduler'], spares: 0 }),
     } as ClusterOptions).finally(() => started.abort())
   })
@@ -57,6 +65,7 @@ export function ephemeralCluster(
   { onNotice, onFailedStart }: StartListener,
 ): EphemeralCluster {
   const { manifests = [], startTimeout, powerLoss, clientNode, isSide } = options
+  const isAlone = testsTroupeAlone(options, base)
   let cluster: Cluster | undefined
   let starts = 0
   let hasMissedNetwork = false
@@ -64,7 +73,8 @@ export function ephemeralCluster(
     const limits = { timeoutMs: startTimeout ?? rolloutMsDefault, signal }
     const files = await readEachSource(manifests, signal)
     const isFirst = ++starts === 1 && !isSide
-    cluster = await startCluster(options, signal)
+    cluster = await startCluster(options, isAlone, signal)
+    if (isAlone) addLastChecks(cluster)
     if (powerLoss) await enablePowerLoss(cluster, limits)
     if (clientNode) await separateClients(cluster, files.flat(), base, limits)
     for (const [i, objects] of files.entries()) {

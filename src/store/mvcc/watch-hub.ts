@@ -42,6 +42,8 @@ export interface WatchHub {
   /** Ends all watches with this error. */
   closeAll(error: CodedError): void
   readonly watchers: number
+  /** The owner of each watch. */
+  owners(): string[]
 }
 
 /** `keyspace` is a function, because installing a snapshot replaces the keyspace. */
@@ -58,6 +60,7 @@ export function createWatchHub(keyspace: () => Keyspace): WatchHub {
     get watchers() {
       return watchers.size
     },
+    owners: () => [...watchers].map(({ owner }) => owner),
     async serve(params, stream, owner) {
       const cursor = cursorOf(keyspace(), params)
       const start = cursor.next

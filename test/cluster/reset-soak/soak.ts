@@ -2,11 +2,16 @@
 import { setTimeout as sleep } from 'node:timers/promises'
 import { createRandom } from '../../../src/base/random.js'
 import { isUp } from '../../../src/cluster/threads/handle/actor-info.js'
+import { checkLiveRest } from '../../../src/cluster/threads/handle/rest.js'
+import { describeViolation } from '../../../src/faults/verdicts/invariants/violation.js'
+import { describeBusy } from '../../../src/kubernetes/client/barrier.js'
 import { activities } from './activities.js'
 import { takeCheckpoints } from './checkpoints.js'
 import { differences, listEverything, nameOf } from './compare.js'
 
 const delayMsMax = 150
+/** The check at rest starts a thread for every controller, so it follows only some of the resets. */
+const roundsPerRestCheck = 20
 
 /** One could delete what the other needs. Such pairs never share a round, so every failed request is an error. */
 const conflict = (a, b) => a === b || (a.app && a.app === b.app) || (a.node && (b.app || b.node)) || (b.node && a.app)
@@ -84,6 +89,14 @@ async function resetAndCompare(cluster, target, disturbed, shouldSettle) {
   return result
 }
 
+/** Controllers keep their caches through resets. What these have missed, and the watches that resets have leaked, show only here. */
+async function problemsAtRest(cluster) {
+  const { violations, busy, confirmed } = await checkLiveRest(cluster, new AbortController().signal)
+  if (busy.length > 0) return [`at rest: still busy: ${describeBusy(busy)}`]
+  if (violations.length > 0) return violations.map((violation) => `at rest: ${describeViolation(violation)}`)
+  return confirmed.length > 0 ? [] : ['at rest: no controller could be checked']
+}
+
 /** Yields `{ round, description, resetMs, problems }` for each reset. The seed fixes the rounds, but not the timing of threads. */
 export async function* soak(cluster, { seed, resets }) {
   const random = createRandom(seed)
@@ -100,6 +113,7 @@ export async function* soak(cluster, { seed, resets }) {
     // After another checkpoint or a failed round, any pod can have run again since `target.objects` was listed.
     const disturbed = disturbedPods(target.objects, chosen, target !== current || hasFailed)
     const { resetMs, problems } = await resetAndCompare(cluster, target, disturbed, random.chance(0.3))
+    if (round % roundsPerRestCheck === 0 && problems.length === 0 && cluster.settled) problems.push(...(await problemsAtRest(cluster)))
     const description = `round ${round}, ${current.name} to ${target.name}, ${delayMs} ms after: ${chosen.map(({ name }) => name).join(', ')}`
     hasFailed = problems.length > 0
     current = target

@@ -4,7 +4,7 @@
  * See src/cluster/sim/README.md.
  *
  * 1. Clients and workloads run under a plan of faults, and under further faults that Raft events trigger, such as an election.
- * 2. Everything must recover, and all histories must be legal.
+ * 2. Everything must recover, and all histories must be legal. Restarting the controllers at rest must change nothing.
  * 3. Some seeds then reset the cluster or restore it from a backup, while its watchers stay connected.
  * 4. Some seeds finally break a minority of the store's replicas for good, and check that the cluster keeps serving.
  */
@@ -19,8 +19,10 @@ import { CommitLog } from './everything/commit-log.js'
 import { startInformers } from './everything/informers.js'
 import { OwnFaults } from './everything/own-faults.js'
 import { drawPlan } from './everything/plan.js'
+import { switchOnRarePaths } from './everything/rare-paths.js'
 import { Readers } from './everything/readers.js'
-import { mustSettle, prepareRewind } from './everything/rewinds.js'
+import { mustRest } from './everything/rest.js'
+import { prepareRewind } from './everything/rewinds.js'
 import { type Run, untilViolation } from './everything/run.js'
 import { shapeOf, usualCompactionMs } from './everything/shape.js'
 import { StoreClients } from './everything/store-clients.js'
@@ -76,6 +78,7 @@ async function runStore(run: Run, plan: Plan): Promise<void> {
   const { sim, options, shape, members } = run
   options.reporter.planStarted(plan)
   await sim.leader()
+  switchOnRarePaths(run, plan)
   const finishLoad = startStoreLoad(run, plan)
   const result = await runPlan(sim.faultTarget, plan, { workload: false, mayIdle: !options.plan })
   options.reporter.planFinished(result)
@@ -104,11 +107,12 @@ async function runCluster(run: Run, plan: Plan, onRestore: () => void): Promise<
     onFaultsBegin: beginFaults,
     async work() {
       await begun
+      switchOnRarePaths(run, plan)
       await Promise.all([slice ? undefined : startStoreLoad(run, plan)(), runWorkloads(run, plan)])
     },
   })
   log.stopFollowing()
-  await mustSettle(sim)
+  await mustRest(run)
   checkAllocations(run)
   if (rewind) {
     await rewind()

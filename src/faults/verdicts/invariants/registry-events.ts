@@ -4,6 +4,7 @@
  */
 import type { KubeObject } from '../../../kubernetes/api/meta/object.js'
 import type { StoreEvent, WatchItem } from '../../../store/protocol.js'
+import type { Write } from './kubernetes/idempotence.js'
 import type { ObjectEvent } from './observed.js'
 
 /** The watch request. Add `startRevision`: with 1 it replays all history, unless that has been compacted. */
@@ -16,6 +17,15 @@ export function registryEvents({ events }: WatchItem, timeMs: number): ObjectEve
   return events.flatMap((event) => {
     const change = registryEvent(event, timeMs)
     return change ? [change] : []
+  })
+}
+
+/** Returns the writes of API objects among a watch's events, with the versions that they replaced. */
+export function registryWrites(events: readonly StoreEvent[]): Write[] {
+  return events.flatMap((event) => {
+    const { item, previous } = event
+    const change = item.key.startsWith(registryWatch.key) && registryEvent(event, 0)
+    return change ? { ...change, previous: previous && objectIn(previous.value, previous.modRevision) } : []
   })
 }
 

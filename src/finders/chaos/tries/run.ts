@@ -14,7 +14,7 @@ import { inShard, Rounds } from './rounds.js'
 import { hasHostCommands } from './sharing.js'
 import { describeSimulated, failureOf, type SimulatedRun, type SimulatedRuns } from './simulation.js'
 import type { SimulatorTurns } from './turns.js'
-import { assessSearch, describeFailure, hasResult, type SearchFacts, type Try } from './verdict.js'
+import { assessSearch, describeFailure, hasResult, lastChecksSubject, type SearchFacts, type Try } from './verdict.js'
 
 /** Its own `plansFor` and `run` are those of the first job, which also confirms failures. */
 export interface SearchOptions extends SearchLimits, Job {
@@ -314,6 +314,9 @@ class Search {
     const observed = observation && { observedMs: observation.observedMs }
     const idleSteps = run.steps.filter(({ hits }) => hits === 0).map(({ name }) => name)
     const reasons = this.#isCutShort(run) ? ['the time budget ended it'] : verdict.reasons
+    const lastChecks = run.statements.flatMap(({ status, subject, message }) =>
+      status === 'checked' && subject === lastChecksSubject ? message : [],
+    )
     const tried: Try = {
       number,
       title,
@@ -324,6 +327,7 @@ class Search {
       lengthMs,
       ...observed,
       ...(run.unrecovered && { unrecovered: run.unrecovered }),
+      ...(lastChecks.length > 0 && { lastChecks }),
     }
     const disturbance = verdict.outcome === 'aborted' && this.#isOver() ? undefined : disturbanceOf(job, run, ran)
     if (disturbance) {

@@ -16,6 +16,9 @@ import { count } from '../../../faults/verdicts/report/parts.js'
 import { linesOfOtherShards } from '../../../faults/verdicts/search/shard.js'
 import { describeSimulated, failureOf, obligationsOfSimulation, type SimulatedRuns } from './simulation.js'
 
+/** The subject of the statements of a run that come from last-checks.ts. */
+export const lastChecksSubject = 'last checks'
+
 export interface Try {
   /** The try's number, counted from 1 in the order in which the tries began. */
   readonly number: number
@@ -39,6 +42,8 @@ export interface Try {
   readonly symptom?: string
   /** For an inconclusive try: what had not recovered long after its faults were healed. */
   readonly unrecovered?: string
+  /** What the check at rest and the reset have shown, in a try that tests Troupe alone. */
+  readonly lastChecks?: readonly string[]
 }
 
 export interface SearchFacts {
@@ -90,6 +95,7 @@ export function assessSearch(facts: SearchFacts): Decision {
     ...contention.flatMap(({ doubts }) => doubts.map((doubt) => unmeasured(doubt))),
     // The totals come before the tries, because the summary shows only the start of each list.
     ...ofContention.map(waivable),
+    ...(contention.length > 0 ? ofLastChecks(tries) : []),
     ...(plans.isSimulated ? [noProgramRan] : []),
     ...tries.flatMap(obligationOf),
     ...(isBlind ? [outOfScope(`your application under the faults: add a client, or a probe with the phase "during"`)] : []),
@@ -100,6 +106,14 @@ export function assessSearch(facts: SearchFacts): Decision {
     ...plans.skipped.map((line) => outOfScope(`left out: ${line}`)),
     ...ofStrongFaults.map(waivable),
   ])
+}
+
+/** A try that should have made these checks, and could not, is inconclusive itself. */
+function ofLastChecks(tries: readonly Try[]): Obligation[] {
+  const lines = tries.flatMap(({ outcome, lastChecks = [] }) => (outcome === 'passed' ? lastChecks : []))
+  if (lines.length === 0)
+    return [outOfScope('the cluster at rest, and reset(): they are checked on a temporary cluster without an application')]
+  return lines.map((line) => ({ measured: 1, met: line, unmet: line }))
 }
 
 const isEffective = ({ outcome }: Try): boolean => outcome === 'passed' || outcome === 'failed'

@@ -56,7 +56,7 @@ async function onResource(scope: RequestScope, call: ApiCall, target: ResourceTa
         target,
         call.query,
         call.signal,
-        call.sender !== undefined && omitManagedFieldsHeader in call.headers,
+        omitManagedFieldsHeader in call.headers ? call.sender?.name : undefined,
         interestOf(call),
       )
     case 'create':

@@ -1,6 +1,7 @@
 /** The API server's part of the barrier (client/barrier.ts). */
 
 import { CodedError, messageOf } from '../../../base/errors.js'
+import type { Task } from '../../../kernel/activity.js'
 import { resourceKeyOf } from '../../api/meta/object.js'
 import type { WriteProgress } from '../protocol.js'
 import type { RequestScope } from './request-scope.js'
@@ -27,4 +28,13 @@ export async function writeProgress(
   }
   const { lastOwnWrite } = committer
   return { revision: watchCache.revision, goals, watchedRevision, ...(lastOwnWrite && { lastOwnWrite }) }
+}
+
+/** For the check at rest: a task for each informer's watch, with the name of its actor, and one without a name if the client has left. */
+export function heldWatches({ registry, watchCache }: RequestScope): Task[] {
+  const caches = new Set([...registry.kinds()].filter(({ verbs }) => verbs.includes('watch')).map((kind) => watchCache.resource(kind)))
+  const clients = [...caches].flatMap(({ followers }) =>
+    [...followers].flatMap(({ informer, signal }) => (signal?.aborted ? '' : (informer ?? []))),
+  )
+  return clients.map((what) => ({ kind: 'watch', what }))
 }

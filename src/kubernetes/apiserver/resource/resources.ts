@@ -70,7 +70,7 @@ import { changeObject, type ObjectRef, withOwnStatus } from './internal-writes.j
 import { keyOf, type StorageOf } from './keys.js'
 import { ignoreNoSpace } from './no-space.js'
 import type { AccessCheck, ResourceSettings, TokenClaims } from './options.js'
-import { writeProgress } from './progress.js'
+import { heldWatches, writeProgress } from './progress.js'
 import { Reader } from './read.js'
 import type { RequestScope } from './request-scope.js'
 import { type Form, storedText } from './wire-form.js'
@@ -150,6 +150,7 @@ export function createResources(options: ResourcesOptions): Resources {
     const { context, registry, watchCache } = scope
     for (const kind of registry.kinds()) watchCache.resource(kind)
     context.spawn('watch-cache', () => watchCache.run())
+    context.activity.declare((_, kinds) => (kinds.includes('watch') ? heldWatches(scope) : []), context.signal)
     await watchCache.filled
     const serviceCidrs = serviceCidrsOf(settings)
     const system = planSystemObjects(scope, settings, serviceCidrs)

@@ -58,7 +58,7 @@ export async function watch(
   target: ResourceTarget,
   query: URLSearchParams,
   signal: AbortSignal,
-  isOwnInformer = false,
+  informer?: string,
   interest?: Selection['matches'],
 ): Promise<HandlerResult> {
   const { kind, namespace, name } = target
@@ -87,7 +87,7 @@ export async function watch(
     type: 'watch',
     kind,
     isCompressible,
-    events: new Watch(scope, { kind, namespace, options, selection, initial, signal, isOwnInformer, interest }),
+    events: new Watch(scope, { kind, namespace, options, selection, initial, signal, informer, interest }),
   }
 }
 
@@ -98,8 +98,8 @@ interface WatchSettings {
   readonly selection: Selection
   readonly initial: boolean
   readonly signal: AbortSignal
-  /** The watcher is an informer in one of Troupe's actors. */
-  readonly isOwnInformer: boolean
+  /** The name of the actor, if the watcher is an informer in one of Troupe's. */
+  readonly informer: string | undefined
   /** A change is sent only if this accepts the object before or after it. Unlike a selector, it does not alter the event's type. */
   readonly interest: Selection['matches'] | undefined
 }
@@ -191,7 +191,8 @@ class Watch extends Feed<Batch> {
       matches: kind.versions?.webhook ? () => true : (event) => this.#eventOf(event) !== undefined,
       wake: undefined,
       signal,
-      confirm: this.#settings.isOwnInformer ? () => this.#confirm() : undefined,
+      informer: this.#settings.informer,
+      confirm: this.#settings.informer ? () => this.#confirm() : undefined,
     }
     const following = this.#resourceCache.follow(follower, indexKeyOf(this.#settings))
     const wake = (): void => this.#wake?.()

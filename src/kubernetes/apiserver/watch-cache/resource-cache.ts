@@ -37,6 +37,8 @@ export interface Follower {
   readonly confirm?: (() => void) | undefined
   /** Aborted when the watcher's client has left. */
   readonly signal?: AbortSignal
+  /** The actor whose informer is watching. */
+  readonly informer?: string | undefined
 }
 
 const byKey = (a: { key: string }, b: { key: string }): number => (a.key < b.key ? -1 : a.key > b.key ? 1 : 0)

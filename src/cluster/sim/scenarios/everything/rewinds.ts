@@ -3,6 +3,7 @@ import { defined } from '../../../../base/assert.js'
 import { sleep, type TaskKind } from '../../../../base/clock.js'
 import { codeOf } from '../../../../base/errors.js'
 import { namesWithRole } from '../../../../faults/plan/random-faults.js'
+import { violationsOfBusy } from '../../../../faults/rest/check.js'
 import { barrier } from '../../../../kubernetes/client/barrier.js'
 import { pods } from '../../../../kubernetes/client/resources.js'
 import { ignoreNotFound } from '../../../../kubernetes/client/status-error.js'
@@ -30,10 +31,10 @@ export async function prepareRewind(run: Run, onRestore: () => void): Promise<Re
 /**
  * Waits until no actor has work left, and resolves with a resourceVersion that all of them have seen. A checkpoint needs such a version.
  */
-export async function mustSettle({ context, supervisor }: ScenarioContext): Promise<string> {
+async function mustSettle({ context, supervisor }: ScenarioContext): Promise<string> {
   const { clock, signal } = context
   const { resourceVersion, busy } = await barrier({ context, supervisor, clock }, { kinds: restingKinds, signal, patienceMs: resetMsMax })
-  mustHold(busy.map(({ actor, what }) => ({ invariant: 'Converges', objects: [actor], message: `is still busy with ${what}` })))
+  mustHold(violationsOfBusy(busy))
   return resourceVersion
 }
 

@@ -1,0 +1,35 @@
+/** Follows the timers of a cluster at rest, to tell when a restart would only bring forward what a timer was going to do. */
+import type { ActorTask } from './tasks.js'
+
+/** A timer that is due within this time may be a poll. A later one is a deadline or a resync, unless it ends a back-off. */
+const pollMsMax = 30_000
+
+export interface RestTimer {
+  readonly actor: string
+  readonly what: string
+  readonly dueAt: number
+  /** Whether it may be a poll or a retry that has not seen the latest write. A restart would do its work at once. */
+  readonly isOwed: boolean
+}
+
+export class RestTimers {
+  /** When each timer is first due after the latest write. */
+  readonly #firstDueAt = new Map<string, number>()
+
+  /** Call it after a write, which every timer then has to see. */
+  forget(): void {
+    this.#firstDueAt.clear()
+  }
+
+  update(tasks: readonly ActorTask[], now: number): RestTimer[] {
+    return tasks.map(({ actor, role, kind, what, isRetry, inMs = 0 }) => {
+      const name = `${actor}: ${what}`
+      const dueAt = now + inMs
+      const firstDueAt = Math.min(dueAt, this.#firstDueAt.get(name) ?? dueAt)
+      this.#firstDueAt.set(name, firstDueAt)
+      // A kubelet forgets its back-offs in a restart, and reports them together with its deadlines.
+      const isBackOff = isRetry === true || (role === 'kubelet' && kind === 'timer')
+      return { actor, what, dueAt, isOwed: firstDueAt >= now && (isBackOff || inMs <= pollMsMax) }
+    })
+  }
+}
