@@ -3,12 +3,16 @@
  * single mutant written into its source.
  */
 import { execFileSync } from 'node:child_process'
-import { mkdirSync, readFileSync, symlinkSync, writeFileSync } from 'node:fs'
+import { mkdirSync, mkdtempSync, readFileSync, realpathSync, rmSync, symlinkSync, writeFileSync } from 'node:fs'
+import { tmpdir } from 'node:os'
 import { join, resolve } from 'node:path'
+import { pathToFileURL } from 'node:url'
 
 /** This mutant changes nothing. It adds the id of each site that a run reaches to `globalThis.reachedSites`. */
 export const reachProbe = 'generated-reach'
 export const mutantName = ({ id }) => `generated-${id}`
+
+export const commitOf = (revision) => execFileSync('git', ['rev-parse', revision], { encoding: 'utf8' }).trim()
 
 export function extract(revision, folder) {
   mkdirSync(folder, { recursive: true })
@@ -16,7 +20,18 @@ export function extract(revision, folder) {
   symlinkSync(resolve('node_modules'), join(folder, 'node_modules'))
 }
 
-const build = (folder) => execFileSync(process.execPath, ['build.mjs'], { cwd: folder, stdio: ['ignore', 2, 2] })
+/** Calls `use` with a folder that holds the commit's files, and removes the folder afterwards. */
+export async function inTemporaryCopy(revision, use) {
+  const folder = realpathSync(mkdtempSync(join(tmpdir(), 'troupe-mutation-')))
+  try {
+    extract(revision, folder)
+    return await use(folder)
+  } finally {
+    rmSync(folder, { recursive: true, force: true })
+  }
+}
+
+export const build = (folder, ...flags) => execFileSync(process.execPath, ['build.mjs', ...flags], { cwd: folder, stdio: ['ignore', 2, 2] })
 
 function edit(file, change) {
   const text = readFileSync(file, 'utf8')
@@ -26,7 +41,7 @@ function edit(file, change) {
 }
 
 /** Adds a table of mutants to the copy's catalog, so that its `troupe sim --mutant` accepts them. */
-export function buildWithMutants(folder, sites) {
+export async function buildWithMutants(folder, sites) {
   const patchOf = ({ file, find, occurrence }, replace) => ({ file, find, occurrence, replace })
   const table = {
     ...Object.fromEntries(sites.map((site) => [mutantName(site), { about: site.operator, patches: [patchOf(site, site.replace)] }])),
@@ -36,6 +51,9 @@ export function buildWithMutants(folder, sites) {
     text.replace('  raft: raftMutants,', (line) => `${line}\n  generated: ${JSON.stringify(table)},`),
   )
   build(folder)
+  // A mutant that does not apply refuses to run, which would count as a failure that the mutant caused.
+  const { broken } = await import(pathToFileURL(join(folder, 'dist/src/cluster/sim/mutants/patched.mjs')).href)
+  for (const name of Object.keys(table)) if (broken[name]) throw new Error(broken[name])
 }
 
 /** A cluster on threads has no switches for mutants, so this changes the source itself. */

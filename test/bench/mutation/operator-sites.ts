@@ -3,7 +3,8 @@
  */
 import { readFileSync } from 'node:fs'
 import { join } from 'node:path'
-import { changesAt, shuffled, sitesIn, ts } from './sites.js'
+import { ts } from './assertions.js'
+import { changesAt, shuffled, sitesIn } from './sites.js'
 
 const isCatch = (node) =>
   ts.isCallExpression(node) && ts.isPropertyAccessExpression(node.expression) && node.expression.name.text === 'catch'

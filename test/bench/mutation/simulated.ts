@@ -3,42 +3,72 @@ import { fork } from 'node:child_process'
 import { once } from 'node:events'
 import { mutantName, reachProbe } from './copy.js'
 
-const budgetSeconds = 60
-/** A process that finishes no run for this long is taken to be in an endless loop. */
-const silenceMsMax = 120_000
+/** Each mutant leaves its own instance of the components in the process that ran it. */
+const mutantsPerProcessMax = 10
 
-/** Runs simulations in a child process. Resolves with the finished runs, and with whether the process hung or crashed. */
-async function simulate(folder, mutant, runs, budget) {
-  const child = fork(new URL('./trial.js', import.meta.url), {
-    execArgv: ['--max-old-space-size=2048'],
-    stdio: ['ignore', 2, 'pipe', 'ipc'],
-  })
-  const results = []
-  let [stderr, hasHung] = ['', false]
-  const watchdog = setTimeout(() => (hasHung = child.kill('SIGKILL')), silenceMsMax)
-  child.stderr.on('data', (chunk) => (stderr = `${stderr}${chunk}`.slice(-4000)))
-  child.on('message', (result) => results.push(result) && watchdog.refresh())
-  child.send({ folder, mutant, runs, budget })
-  const [code] = await once(child, 'close')
-  clearTimeout(watchdog)
-  return { results, hasHung, crash: code === 0 || hasHung ? undefined : (/^\S*Error\b.*/m.exec(stderr)?.[0] ?? stderr.slice(-400)) }
+/** A child process that runs trial.ts. */
+class Trials {
+  count = 0
+  readonly #child
+  readonly #exited
+  #stderr = ''
+
+  constructor(env = {}) {
+    const options = { execArgv: ['--max-old-space-size=2048'], env: { ...process.env, ...env }, serialization: 'advanced' }
+    this.#child = fork(new URL('./trial.js', import.meta.url), { ...options, stdio: ['ignore', 2, 'pipe', 'ipc'] })
+    this.#child.stderr.on('data', (chunk) => (this.#stderr = `${this.#stderr}${chunk}`.slice(-4000)))
+    this.#exited = Promise.all([once(this.#child, 'exit'), once(this.#child.stderr, 'close')]).then(([[, signal]]) => signal)
+  }
+
+  get isAlive() {
+    return this.#child.connected
+  }
+
+  /** Resolves with the finished runs, and with whether the process ran out of time or crashed. */
+  async run(request) {
+    this.count++
+    const results = []
+    const done = Promise.withResolvers()
+    const collect = (message) => (message === 'done' ? done.resolve(message) : results.push(message))
+    this.#child.on('message', collect).send(request)
+    const end = await Promise.race([done.promise, this.#exited])
+    this.#child.off('message', collect)
+    if (end === 'SIGKILL') throw new Error('A simulation was killed, perhaps because the machine has run out of memory')
+    if (end === 'done' || end === 'SIGTERM') return { results, isOutOfTime: end === 'SIGTERM' }
+    return { results, crash: /^\S*Error\b.*/m.exec(this.#stderr)?.[0] ?? `The process ended: ${this.#stderr.slice(-400)}` }
+  }
+
+  async close() {
+    if (this.isAlive) this.#child.disconnect()
+    await this.#exited
+  }
+}
+
+/** Runs a request in a new process, which pays for its warm-up as a user's search does. */
+export async function runCold(request, env) {
+  const trials = new Trials(env)
+  try {
+    return await trials.run(request)
+  } finally {
+    await trials.close()
+  }
 }
 
 const noFaults = { name: 'none', stage: 'sim', seed: '1', duration: '5s', steps: [] }
+const calmRuns = [
+  { scenario: 'storm', seed: '1', strategy: 'directed:0' },
+  ...['contention', 'controllers'].map((scenario) => ({ scenario, seed: '1', plan: noFaults })),
+]
+export const searchRuns = Array.from({ length: 20_000 }, (_, i) => ({ scenario: 'everything', seed: String(i + 1), secondsMax: 120 }))
 
 /** Runs the commit without a mutant, and records the cost of each run and the sites that it reaches. */
-export async function reference(folder) {
-  const calm = [
-    { scenario: 'storm', seed: '1', strategy: 'directed:0' },
-    ...['contention', 'controllers'].map((scenario) => ({ scenario, seed: '1', plan: noFaults })),
-  ]
-  const search = Array.from({ length: 2_000 }, (_, i) => ({ scenario: 'everything', seed: String(i + 1) }))
+export async function reference(folder, seconds) {
   const record = async (runs, budget) => {
-    const { results, hasHung, crash } = await simulate(folder, reachProbe, runs, budget)
-    if (hasHung || crash) throw new Error(`The simulator does not work without a mutant: ${crash ?? 'it hangs'}`)
+    const { results, isOutOfTime, crash } = await runCold({ folder, mutants: [reachProbe], runs, budget })
+    if (isOutOfTime || crash) throw new Error(`The simulator does not work without a mutant: ${crash ?? 'it hangs'}`)
     return results
   }
-  return { calm: await record(calm, Number.MAX_VALUE), search: await record(search, budgetSeconds) }
+  return { calm: await record(calmRuns, Number.POSITIVE_INFINITY), search: await record(searchRuns, seconds) }
 }
 
 /**
@@ -54,18 +84,37 @@ function runsThatReach({ id }, recorded) {
   })
 }
 
-/** The outcome is 'easy' (it fails without faults), 'found', 'hung', 'survived' or 'unreached'. */
-export async function tryMutant(folder, site, { calm, search }) {
-  const attempt = async (recorded, budget) => {
-    const runs = runsThatReach(site, recorded)
-    if (runs.length === 0) return { outcome: 'unreached' }
-    const { results, hasHung, crash } = await simulate(folder, mutantName(site), runs, budget)
-    const last = results.at(-1)
-    if (hasHung) return { outcome: 'hung', run: runs[results.length] }
-    if (crash) return { outcome: 'found', run: runs[results.length], message: crash, seconds: last?.seconds ?? 0 }
-    if (last?.ok !== false || last.seconds > budget) return { outcome: 'survived' }
-    return { outcome: 'found', run: last.spec, message: last.message, seconds: last.seconds }
+/** Runs mutants without faults. The time of these runs is not scored, so several mutants share one warm process. */
+export class CalmRuns {
+  #trials: Trials | undefined
+
+  /** Resolves with the outcome 'easy' if the mutant fails or hangs, and otherwise with undefined. */
+  async try(folder, site, { calm }) {
+    const secondsMax = 10 + 5 * Math.max(...calm.map(({ cost }) => cost))
+    const runs = runsThatReach(site, calm).map((run) => ({ ...run, secondsMax }))
+    if (runs.length === 0) return undefined
+    if (!this.#trials?.isAlive || this.#trials.count >= mutantsPerProcessMax) {
+      await this.close()
+      this.#trials = new Trials()
+    }
+    const request = { folder, mutants: [mutantName(site)], runs, budget: Number.POSITIVE_INFINITY, endsAtFailure: true }
+    const { results, isOutOfTime, crash } = await this.#trials.run(request)
+    const message = isOutOfTime ? 'It hangs' : (crash ?? results.find(({ ok }) => !ok)?.message)
+    return message === undefined ? undefined : { outcome: 'easy', message }
   }
-  const first = await attempt(calm, Number.MAX_VALUE)
-  return first.outcome === 'found' || first.outcome === 'hung' ? { ...first, outcome: 'easy' } : attempt(search, budgetSeconds)
+
+  async close() {
+    await this.#trials?.close()
+  }
+}
+
+/** The outcome is 'found', 'survived', or 'unreached' if no run within the budget reaches the site. A run that never ends finds nothing. */
+export async function searchFor(folder, site, { search }, budget) {
+  const runs = runsThatReach(site, search)
+  if (runs.length === 0) return { outcome: 'unreached' }
+  const { results, crash } = await runCold({ folder, mutants: [mutantName(site)], runs, budget, endsAtFailure: true })
+  const last = results.at(-1)
+  if (crash) return { outcome: 'found', run: runs[results.length], message: crash, seconds: last?.seconds ?? 0 }
+  if (last?.ok !== false || last.seconds > budget) return { outcome: 'survived', runs: results.length }
+  return { outcome: 'found', run: last.spec, message: last.message, seconds: last.seconds }
 }
