@@ -18,6 +18,11 @@ export function defined<T>(value: T | undefined | null, message: string): T {
   return value
 }
 
+/** Call it first where errors are retried, logged or reported, so that a failed assertion still crashes the actor. */
+export function rethrowInvariant(error: unknown): undefined {
+  if (error instanceof InvariantError) throw error
+}
+
 /** Marks the end of an exhaustive switch. The call fails to compile if a case is missing. */
 export function unreachable(value: never): never {
   throw new InvariantError(`Unreachable case: ${String(value)}`)

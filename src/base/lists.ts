@@ -18,6 +18,8 @@ export function tally<T>(values: readonly T[]): Map<T, number> {
   return counts
 }
 
+export const areDistinct = (values: readonly unknown[]): boolean => new Set(values).size === values.length
+
 /** Whether each value equals an earlier one. */
 export function repeats(values: readonly unknown[]): boolean[] {
   const seen = new Set<unknown>()

@@ -5,7 +5,7 @@
  * Afterwards the pod is either bound and in the cache, or forgotten and requeued unless it was deleted.
  */
 
-import { InvariantError } from '../../base/assert.js'
+import { assert, InvariantError } from '../../base/assert.js'
 import type { Clock } from '../../base/clock.js'
 import { messageOf } from '../../base/errors.js'
 import { versionOf } from '../client/causes.js'
@@ -41,6 +41,7 @@ export interface Placement {
 export function assumeAndReserve(options: Pick<BindingOptions, 'cache'>, placement: Placement): Status {
   const { framework, entry, state, node } = placement
   options.cache.assume(entry.pod, node)
+  assert(options.cache.snapshot().get(node)?.pods.has(entry.pod.uid), 'later cycles see an assumed pod on its node')
   const reserved = framework.reserve(state, entry.pod, node)
   const status = reserved.code === 'Success' ? framework.permit(state, entry.pod, node) : reserved
   if (status.code === 'Success' || status.code === 'Wait') return success
@@ -97,6 +98,7 @@ function rollBack(options: BindingOptions, placement: Placement, status: Status)
 
 function handleFailure(options: BindingOptions, entry: QueuedPod, status: Status): void {
   const { pod } = entry
+  assert(status.code !== 'Success' && !options.cache.isAssumed(pod.uid), 'a pod that was not bound gives up its node')
   options.failed(entry, status)
   // For other pods, this is the same as an assigned pod leaving the node.
   options.queue.move({ type: 'AssignedPod', action: 'Delete', old: pod.pod }, isRejected(status) ? pod.uid : undefined)

@@ -11,7 +11,7 @@
  * server. check() asserts that every pod is counted on exactly one node, and that each node's totals match its pods.
  */
 
-import { assert } from '../../base/assert.js'
+import { assert, defined } from '../../base/assert.js'
 import { checkNodeInfo, NodeInfo, placeholderNode } from '../api/scheduling/node-info.js'
 import type { PodInfo } from '../api/scheduling/pod-info.js'
 import type { Node } from '../api/types/core-v1.js'
@@ -59,14 +59,17 @@ export function createCache(): Cache {
     if (!info) nodes.set(node, (info = new NodeInfo(placeholderNode(node))))
     info.add(pod)
     podStates.set(pod.uid, { pod, node, assumed })
+    assert(nodes.get(node)?.pods.get(pod.uid) === pod, 'a pod is counted on its node')
   }
   function removePod(uid: string): void {
     const known = podStates.get(uid)
     if (!known) return
     podStates.delete(uid)
-    const info = nodes.get(known.node)
-    info?.remove(uid)
-    if (info?.pods.size === 0 && !existing.has(known.node)) nodes.delete(known.node)
+    const info = defined(nodes.get(known.node), 'a counted pod has a node')
+    assert(info.pods.has(uid), 'a pod is counted on its node')
+    info.remove(uid)
+    assert(!info.pods.has(uid), "a removed pod frees its node's resources")
+    if (info.pods.size === 0 && !existing.has(known.node)) nodes.delete(known.node)
   }
   return {
     setNode(node) {
@@ -86,7 +89,7 @@ export function createCache(): Cache {
     addPod: (pod, node) => putPod(pod, node, false),
     deletePod: removePod,
     assume(pod, node) {
-      assert(!podStates.has(pod.uid), `pod ${pod.key} is assumed once`)
+      assert(!podStates.has(pod.uid), 'a pod is assumed once')
       putPod(pod, node, true)
     },
     bound(uid, at) {
@@ -99,7 +102,11 @@ export function createCache(): Cache {
     isAssumed: (uid) => podStates.get(uid)?.assumed ?? false,
     nodeOf: (uid) => podStates.get(uid)?.node,
     overdue: (since) => [...podStates.values()].filter(({ assumed, boundAt }) => assumed && boundAt !== undefined && boundAt < since),
-    snapshot: () => (snapshot ??= createSnapshot([...nodes.values()].filter(({ name }) => existing.has(name)))),
+    snapshot() {
+      snapshot ??= createSnapshot([...nodes.values()].filter(({ name }) => existing.has(name)))
+      assert(snapshot.nodes.length === existing.size, 'a snapshot has the nodes that exist')
+      return snapshot
+    },
     check() {
       let counted = 0
       for (const node of nodes.values()) {

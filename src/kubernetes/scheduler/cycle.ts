@@ -3,6 +3,8 @@
  * failure. It is synchronous, so the cluster state cannot change during it.
  */
 
+import { assert } from '../../base/assert.js'
+import { areDistinct } from '../../base/lists.js'
 import type { Random } from '../../base/random.js'
 import type { NodeInfo } from '../api/scheduling/node-info.js'
 import type { PodInfo } from '../api/scheduling/pod-info.js'
@@ -99,6 +101,8 @@ export function createCycle({ random, percentageOfNodesToScore, profilePercentag
       else if (isRejected(status)) diagnosis.set(node.name, status)
       else return status
     }
+    assert(areDistinct(feasible), 'a node is found once')
+    assert(feasible.length > 0 || diagnosis.size === nodes.length, 'a pod is unschedulable only if every node has rejected it')
     // After feasibleNodes() has moved the start, the run with the extenders' results must not move it again.
     if (!attempt.extraFilter) startIndex = (startIndex + feasible.length + diagnosis.size) % Math.max(1, among.nodes.length)
     return feasible

@@ -114,6 +114,12 @@ interface HeapItem extends Queued {
   readonly move: number
 }
 
+interface MissedEvent {
+  readonly event: ClusterEvent
+  readonly except: string | undefined
+  readonly trigger?: Trigger | undefined
+}
+
 class PriorityQueue implements SchedulingQueue {
   readonly #options: QueueOptions
   readonly #entries = new Map<string, QueuedPod>()
@@ -121,10 +127,7 @@ class PriorityQueue implements SchedulingQueue {
   readonly #backoff = new Heap<HeapItem>((a, b) => a.until < b.until || (a.until === b.until && a.ordinal < b.ordinal))
   readonly #unschedulable = new Set<QueuedPod>()
   /** The events since each in-flight pod was popped. */
-  readonly #inFlight = new Map<
-    QueuedPod,
-    { readonly event: ClusterEvent; readonly except: string | undefined; readonly trigger?: Trigger | undefined }[]
-  >()
+  readonly #inFlight = new Map<QueuedPod, MissedEvent[]>()
   readonly #counts = { active: 0, backoff: 0 }
   readonly #flush: Timer
   #flushedAt: number
@@ -161,6 +164,7 @@ class PriorityQueue implements SchedulingQueue {
     }
     this.#entries.set(pod.uid, entry)
     this.#enter(entry, 'active')
+    this.#assertCounts()
   }
 
   update(old: Pod, pod: PodInfo): void {
@@ -183,11 +187,13 @@ class PriorityQueue implements SchedulingQueue {
     this.#entries.delete(uid)
     this.#leave(entry)
     entry.state = 'gone'
+    this.#assertCounts()
   }
 
   pop(): QueuedPod | undefined {
     this.#flushBackoff()
     const item = this.#take(this.#active, 'active') ?? this.#takeEarly()
+    assert(item || this.#counts.active === 0, 'every active pod is in the heap')
     if (!item) return undefined
     return this.#markInFlight(item.entry)
   }
@@ -199,11 +205,14 @@ class PriorityQueue implements SchedulingQueue {
   }
 
   #markInFlight(entry: QueuedPod): QueuedPod {
+    assert(this.#entries.get(entry.pod.uid) === entry, 'a deleted pod is not scheduled')
+    assert(entry.state !== 'in-flight' && entry.gate === undefined, 'a pod is in one cycle at a time, and in none while it is gated')
     this.#leave(entry)
     entry.state = 'in-flight'
     entry.attempts++
     entry.attemptedAt = this.#options.clock.monotonic()
     this.#inFlight.set(entry, [])
+    this.#assertCounts()
     return entry
   }
 
@@ -233,7 +242,14 @@ class PriorityQueue implements SchedulingQueue {
     entry.failures = isError ? entry.failures + 1 : 0
     entry.backoffUntil = now + this.#backoffOf(entry)
     entry.unschedulableSince = now
-    if (rejectors.size === 0) return this.#enter(entry, 'backoff')
+    if (rejectors.size === 0) this.#enter(entry, 'backoff')
+    else this.#setAside(entry, events)
+    assert(this.#entries.get(entry.pod.uid) === entry && entry.state !== 'in-flight', 'a pod that was not bound waits in the queue')
+    this.#assertCounts()
+  }
+
+  /** Makes a rejected pod unschedulable, and replays the events that its cycle did not see. */
+  #setAside(entry: QueuedPod, events: readonly MissedEvent[]): void {
     this.#put(entry, 'unschedulable')
     for (const { event, except, trigger } of events) {
       if (except !== entry.pod.uid) this.#requeueIfHinted(entry, event)
@@ -247,12 +263,14 @@ class PriorityQueue implements SchedulingQueue {
     this.#inFlight.delete(entry)
     if (this.#entries.get(entry.pod.uid) !== entry || entry.state !== 'in-flight') return
     this.#entries.delete(entry.pod.uid)
+    this.#assertCounts()
   }
 
   move(event: ClusterEvent, except?: string): void {
     const trigger = this.#inFlight.size > 0 ? currentTrigger('')?.trigger : undefined
     for (const events of this.#inFlight.values()) events.push({ event, except, trigger })
     for (const entry of [...this.#unschedulable]) if (entry.pod.uid !== except) this.#requeueIfHinted(entry, event)
+    this.#assertCounts()
   }
 
   activate(key: string): void {
@@ -285,6 +303,14 @@ class PriorityQueue implements SchedulingQueue {
     assert(counts.gone === 0, 'every queued pod has a state')
     assert(counts.active === this.#counts.active && counts.backoff === this.#counts.backoff, 'active and backoff are counted')
     assert(counts.unschedulable === this.#unschedulable.size, 'unschedulable pods are in their set')
+  }
+
+  /** The part of check() whose cost does not depend on the number of pods. */
+  #assertCounts(): void {
+    if (this.#isShutDown) return
+    const { active, backoff } = this.#counts
+    assert(active + backoff + this.#unschedulable.size + this.#inFlight.size === this.#entries.size, 'each queued pod is in one state')
+    if (this.#waiters.length > 0) assert(active === 0 && (backoff === 0 || this.#wake), 'the loop sleeps only until a pod is ready')
   }
 
   /** Requeues an unschedulable pod if the queueing hint of a plugin that rejected it accepts the event. */
@@ -328,6 +354,7 @@ class PriorityQueue implements SchedulingQueue {
     entry.state = state
     entry.moves++
     if (state === 'unschedulable') {
+      assert(entry.rejectors.size > 0, "an unschedulable pod waits for some plugin's events")
       this.#unschedulable.add(entry)
       return
     }

@@ -7,7 +7,7 @@
  * cycle.
  */
 
-import { InvariantError } from '../../base/assert.js'
+import { assert, InvariantError, rethrowInvariant } from '../../base/assert.js'
 import { asHeartbeat, sleep } from '../../base/clock.js'
 import { CodedError, messageOf } from '../../base/errors.js'
 import type { Context } from '../../kernel/context.js'
@@ -193,7 +193,7 @@ class SchedulerLoop {
         try {
           await run()
         } catch (error) {
-          if (error instanceof InvariantError) throw error
+          rethrowInvariant(error)
           if (!signal.aborted) log.warn(`${label} failed`, { error: messageOf(error) })
         }
       })
@@ -257,6 +257,7 @@ class SchedulerLoop {
   async #run(): Promise<void> {
     const { clock, signal } = this.#context
     await this.#sources.synced()
+    assert(this.#sources.hasSynced(), 'no pod is scheduled before every cache has synced')
     while (!signal.aborted) {
       await this.#queue.ready()
       if (this.#bindings >= bindingsMax)
@@ -283,6 +284,7 @@ class SchedulerLoop {
 
   /** Schedules the pod, or its whole group, and returns the placements to bind. */
   #schedule(entry: QueuedPod): readonly Placement[] | Promise<readonly Placement[]> {
+    assert(entry.state === 'in-flight' && !entry.pod.pod.spec?.nodeName, 'only a popped pod without a node is scheduled')
     if (this.#gangs && groupKeyOf(entry.pod.pod) !== undefined) return this.#gangs.schedule(entry)
     if (this.#dropIfDeleting(entry)) return []
     const extenders = this.#extenders.filter((one) => one.isInterested(entry.pod))
@@ -340,11 +342,13 @@ class SchedulerLoop {
 
   #bind(placement: Placement): void {
     this.#bindings++
+    assert(this.#bindings <= bindingsMax || this.#gangs, 'only a gang exceeds the limit on concurrent bindings')
     this.#context.spawn(`bind ${placement.entry.pod.key}`, async () => {
       try {
         await bind(this.#binding, placement)
       } finally {
         this.#bindings--
+        assert(this.#bindings >= 0, 'a binding ends once')
         this.#slot?.()
         this.#slot = undefined
       }
@@ -393,6 +397,7 @@ class SchedulerLoop {
       if (now.metadata.uid === uid && now.spec?.nodeName === node) return this.#cache.bound(uid, clock.monotonic())
       log.warn('binding succeeded but the pod is not on the node', { pod: keyOf(now), node })
     } catch (error) {
+      rethrowInvariant(error)
       if (!isNotFound(error)) return
     }
     this.#cache.forget(uid)

@@ -3,6 +3,7 @@
  * terminal pods.
  */
 
+import { assert } from '../../base/assert.js'
 import type { Context } from '../../kernel/context.js'
 import { podFieldRemover } from '../api/gates/drop.js'
 import { type Gates, isGateOn } from '../api/gates/history.js'
@@ -79,6 +80,7 @@ export interface Sources {
   /** Returns the latest version of a pod. */
   pod(key: string): PodInfo | undefined
   synced(): Promise<void>
+  hasSynced(): boolean
 }
 
 export interface SourcesOptions {
@@ -165,6 +167,7 @@ export function watchSources(options: SourcesOptions): Sources {
   return {
     ...sources,
     pod: (key) => infos.get(key),
+    hasSynced: () => informers.every((informer) => informer.hasSynced()),
     async synced() {
       await Promise.all(informers.map((informer) => informer.synced()))
     },
@@ -178,10 +181,17 @@ function addPodHandlers(informer: Informer<Pod>, { cache, queue, nominator, isOu
     queue.delete(info.uid)
     nominator.forget(info.uid)
     cache.addPod(info, node)
+    assert(cache.nodeOf(info.uid) === node && !cache.isAssumed(info.uid), 'a bound pod is counted on its node')
+    assert(!queue.has(info.uid) && !nominator.nodeOf(info.uid), 'a bound pod waits for no node')
     if (!old?.spec?.nodeName) queue.move({ type: 'AssignedPod', action: 'Add', pod: info.pod })
     else for (const action of podChanges(old, info.pod)) queue.move({ type: 'AssignedPod', action, old, pod: info.pod })
   }
   function putUnscheduled(old: Pod | undefined, info: PodInfo): void {
+    // The restore of a store can take a binding back.
+    if (old?.spec?.nodeName) {
+      cache.deletePod(info.uid)
+      queue.move({ type: 'AssignedPod', action: 'Delete', old })
+    }
     // An assumed pod is being bound. Either the watch will show it bound, or a failed binding will requeue it.
     if (!isOurs(info.pod) || cache.isAssumed(info.uid)) return
     nominator.update(old, info)
@@ -205,6 +215,7 @@ function addPodHandlers(informer: Informer<Pod>, { cache, queue, nominator, isOu
     queue.delete(uid)
     nominator.forget(uid)
     cache.deletePod(uid)
+    assert(!queue.has(uid) && !nominator.nodeOf(uid) && !cache.nodeOf(uid), 'a pod that is gone holds no place')
     if (!pod.spec?.nodeName) gone(info)
     if (held) queue.move({ type: 'AssignedPod', action: 'Delete', old: pod })
   }

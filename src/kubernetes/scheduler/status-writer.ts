@@ -3,6 +3,7 @@
  * for a pod are merged, and one that changes nothing is skipped.
  */
 
+import { rethrowInvariant } from '../../base/assert.js'
 import { messageOf } from '../../base/errors.js'
 import type { Context } from '../../kernel/context.js'
 import { formatTime } from '../api/meta/time.js'
@@ -60,6 +61,7 @@ export function createStatusWriter({ context, client, pod: newest }: StatusWrite
       )
       queue.forget(key)
     } catch (error) {
+      rethrowInvariant(error)
       if (context.signal.aborted || isNotFound(error)) return
       if (!isConflict(error)) context.log.warn('cannot write pod status', { pod: key, error: messageOf(error) })
       if (!updates.has(key)) updates.set(key, wanted)

@@ -2,6 +2,7 @@
 import t from 'tap'
 import type { Plugin } from '../../../src/kubernetes/scheduler/framework/plugin.js'
 import { success } from '../../../src/kubernetes/scheduler/framework/status.js'
+import { runScheduler } from '../../../src/kubernetes/scheduler/scheduler.js'
 import { writeWithStatus } from '../../support/controller-harness.js'
 import type { Loose } from '../../support/resource-harness.js'
 import { createSchedulerHarness, kubelets, type SchedulerHarness } from './harness.js'
@@ -19,6 +20,26 @@ t.test('a pod is bound to a node that has room, with an event and its condition'
   await harness.run(100)
   t.strictSame(harness.events('Scheduled'), ['Successfully assigned default/a to n1'])
   t.equal(condition(harness, 'a').status, 'True')
+  harness.stop()
+})
+
+t.test('a pod whose binding a restore has taken back is scheduled again', async (t) => {
+  const harness = createSchedulerHarness('restored')
+  const { api } = harness
+  async function* restored(chunks: AsyncIterable<Uint8Array>) {
+    for await (const chunk of chunks) {
+      const text = Buffer.from(chunk).toString()
+      yield text.includes('"restored"') ? Buffer.from(text.replace('"nodeName":"n1",', '')) : chunk
+    }
+  }
+  const open = (...given) => api.transport.open(...given).then((response) => ({ ...response, chunks: restored(response.chunks) }))
+  await harness.addNode('n1')
+  await harness.addPod('a', { cpu: '3' })
+  runScheduler(harness.actor('scheduler', { ...api.transport, open }))
+  await harness.run(1000)
+  await api.put('pods', { ...harness.pod('a'), metadata: { ...harness.pod('a').metadata, labels: { restored: 'yes' } } })
+  await harness.run(1000)
+  t.equal(api.writes.filter((write) => write.endsWith('/a/binding')).length, 2)
   harness.stop()
 })
 

@@ -142,7 +142,7 @@ export const controllerMutants = {
       {
         file: 'src/kubernetes/controllers/namespace/controller.ts',
         find: 'await deleteContent($kit, $namespace)',
-        replace: '{ failures: [], deletionErrors: [], remaining: new Map(), finalizers: new Map() }',
+        replace: '{ failures: [], deletionErrors: [], remaining: new Map(), finalizers: new Map(), awaited: [] }',
       },
     ],
   },

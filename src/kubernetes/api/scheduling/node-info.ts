@@ -61,7 +61,7 @@ export class NodeInfo implements NodeView {
   }
 
   add(pod: PodInfo): void {
-    assert(!this.pods.has(pod.uid), `pod ${pod.key} is counted once on ${this.name}`)
+    assert(!this.pods.has(pod.uid), 'a pod is counted once on its node')
     this.pods.set(pod.uid, pod)
     this.#count(pod, 1)
     addResources(this.requested, pod.requests)

@@ -3,6 +3,7 @@
  * crash or a lost response cannot start the same run twice.
  */
 
+import { assert, rethrowInvariant } from '../../../base/assert.js'
 import { messageOf } from '../../../base/errors.js'
 import { cloneJson } from '../../../base/records.js'
 import { parseSchedule, type Schedule } from '../../api/meta/cron.js'
@@ -118,6 +119,7 @@ async function deleteJob(sync: SyncState, job: Job): Promise<boolean> {
   try {
     await deleteDependent(kit, keyOf(cronJob), caches.jobs, job, { propagationPolicy: 'Background' })
   } catch (error) {
+    rethrowInvariant(error)
     kit.events.event(cronJob, 'Warning', 'FailedDelete', `Deleted job: ${messageOf(error)}`)
     return false
   }
@@ -151,6 +153,11 @@ function syncActiveJobs(sync: SyncState, jobs: readonly Job[]): void {
   for (const { uid, name } of sync.active)
     if (!existing.has(uid)) kit.events.event(cronJob, 'Normal', 'MissingJob', `Active job went missing: ${name}`)
   sync.active = sync.active.filter(({ uid }) => existing.has(uid) && !ended.has(uid))
+  const running = new Set(jobs.filter((job) => !finishedCondition(job)).map(({ metadata }) => metadata.uid))
+  assert(
+    sync.active.every(({ uid }) => running.has(uid)),
+    'only Jobs that run stay active',
+  )
 }
 
 async function startScheduledJob(sync: SyncState): Promise<ReconcileResult | undefined> {
@@ -173,12 +180,14 @@ async function startScheduledJob(sync: SyncState): Promise<ReconcileResult | und
   try {
     due = mostRecentSchedule(cronJob, schedule, now)
   } catch (error) {
+    rethrowInvariant(error)
     return warn('InvalidSchedule', `invalid schedule: ${text} : ${messageOf(error)}`)
   }
   // A reset takes lastScheduleTime back, but not the clock. The times in between were not missed.
   const at = due.at !== undefined && due.at > kit.context.resets.lastAt ? due.at : undefined
   if (due.isManyMissed && at === due.at)
     warn('TooManyMissedTimes', 'too many missed start times. Set or decrease .spec.startingDeadlineSeconds or check clock skew')
+  assert(at === undefined || at <= now, 'no Job starts before its time')
   if (at !== undefined) {
     const isLate = startingDeadlineSeconds !== undefined && at + Number(startingDeadlineSeconds) * 1000 < now
     if (isLate) warn('MissSchedule', `Missed scheduled time to start a job: ${new Date(at).toUTCString().replace('GMT', '+0000')}`)
@@ -207,6 +216,8 @@ async function start(sync: SyncState, at: number): Promise<void> {
       const running = caches.jobs.cache.get(`${namespace}/${before}`)
       if (running && !(await deleteJob(sync, running))) throw new Error(`could not replace job ${namespace}/${before}`)
     }
+  assert(!cronJob.spec?.suspend && !cronJob.metadata.deletionTimestamp, 'a suspended or deleted CronJob starts no Job')
+  assert(policy !== 'Forbid' || sync.active.length === 0, 'the policy Forbid allows one Job at a time')
   let created: Job
   try {
     created = await createDependent(kit, keyOf(cronJob), caches.jobs, job)

@@ -2,6 +2,7 @@
  * Computes a CronJob's most recent and next scheduled times (pkg/controller/cronjob/utils.go). Times are in milliseconds since the epoch.
  */
 
+import { rethrowInvariant } from '../../../base/assert.js'
 import type { Schedule } from '../../api/meta/cron.js'
 import { parseTime } from '../../api/meta/time.js'
 import type { CronJob } from '../../api/types/batch-v1.js'
@@ -43,7 +44,8 @@ export function nextStartMs(cronJob: CronJob, schedule: Schedule, now: number): 
   let since = now
   try {
     since = mostRecentSchedule(cronJob, schedule, now, false).since
-  } catch {
+  } catch (error) {
+    rethrowInvariant(error)
     // The schedule is invalid but may be fixed later. Compute the next start from now.
   }
   const next = schedule.next(since)

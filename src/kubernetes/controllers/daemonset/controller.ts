@@ -3,6 +3,7 @@
  * manages the revisions. The scheduler binds the pods.
  */
 
+import { assert } from '../../../base/assert.js'
 import { minOf } from '../../../base/lists.js'
 import { semanticallyEqual } from '../../api/meta/equality.js'
 import type { ControllerRevision, DaemonSet, DaemonSetStatus } from '../../api/types/apps-v1.js'
@@ -18,7 +19,7 @@ import { claim, controllerOf } from '../framework/ownership.js'
 import { pace } from '../framework/pace.js'
 import { createPods, deletePods } from '../framework/pod-control.js'
 import { availabilityTime, availableInMs } from '../framework/pods.js'
-import { type SelectedPods, watchClaimablePods } from '../framework/selected-pods.js'
+import { assertListed, type SelectedPods, watchClaimablePods } from '../framework/selected-pods.js'
 import { isEmptySelector, matcherOf } from '../framework/selector.js'
 import { daemonSetDefinition } from './definition.js'
 import { constructHistory, trimHistory } from './history.js'
@@ -114,6 +115,7 @@ async function reconcile(kit: ControllerKit, state: State, key: string): Promise
   const matches = matcherOf(set.spec?.selector)
   const owned = { client: kit.client, writes: kit.writes, owner: set, ownerResource: daemonSetsResource, matches }
   await state.pods.listedFor(set)
+  assertListed(state.pods, set)
   const revisions = await claim({ ...owned, informer: state.revisions, candidates: claimable(state.revisions.cache, set) })
   const pods = await claim({ ...owned, informer: state.pods, candidates: claimable(state.pods.cache, set) })
   const history = await constructHistory(kit, state, set, revisions, pods)
@@ -150,6 +152,7 @@ function failureKey({ metadata, status }: DaemonSet, node: string): string {
 
 /** Creates and deletes the plan's pods. Returns an error if any request failed. */
 async function applyPlan(kit: ControllerKit, state: State, set: DaemonSet, plan: Plan, hash: string): Promise<unknown> {
+  assert(!set.metadata.deletionTimestamp, 'a deleted DaemonSet changes no pod')
   for (const pod of plan.ended) {
     const { namespace, name } = pod.metadata
     const node = nodeOf(pod) ?? ''

@@ -3,6 +3,7 @@
  * util/daemonset_util.go).
  */
 
+import { assert } from '../../../base/assert.js'
 import { memoized } from '../../../base/memo.js'
 import { matchesRequiredNodeAffinity } from '../../api/meta/node-selector.js'
 import { tolerationOf } from '../../api/meta/tolerations.js'
@@ -55,7 +56,7 @@ export function podFor(set: DaemonSet, node: string, hash: string): Pod {
   const pod = podFromTemplate(set.spec?.template ?? {}, namespace, `${name}-`, controllerReference(set))
   const generation = generationOf(set)
   const spec = pod.spec ?? { containers: [] }
-  return {
+  const made = {
     ...pod,
     metadata: {
       ...pod.metadata,
@@ -63,6 +64,8 @@ export function podFor(set: DaemonSet, node: string, hash: string): Pod {
     },
     spec: { ...spec, tolerations: tolerationsOf(spec), affinity: affinityForNode(node, spec.affinity) },
   }
+  assert(isUpToDate(set, made, hash), 'a new pod is not taken for an outdated one')
+  return made
 }
 
 /** Replaces the required node affinity with one that selects the node. The node already matches the template's affinity. */

@@ -3,6 +3,7 @@
  * node exactly one pod. The rolling update proceeds only when that needs no change.
  */
 
+import { assert } from '../../../base/assert.js'
 import { minOf } from '../../../base/lists.js'
 import { scaledValue } from '../../api/meta/int-or-string.js'
 import { isPodTerminal } from '../../api/pods/phase.js'
@@ -51,9 +52,32 @@ export function planDaemonSet(observed: Observed): Plan {
   for (const [node, pods] of byNode) if (!known.has(node)) draft.remove.push(...pods.filter(({ spec }) => !spec?.nodeName))
   const { create, remove, ended, waits } = draft
   const again = waits.length > 0 ? { requeueAfterMs: minOf(waits) } : {}
-  if (create.length + remove.length > 0 || observed.set.spec?.updateStrategy?.type === 'OnDelete')
-    return { create, remove, ended, ...again }
-  return { ...rollingUpdate(observed, byNode), ended: [], ...again }
+  const isUpdating = create.length + remove.length === 0 && observed.set.spec?.updateStrategy?.type !== 'OnDelete'
+  const changes = isUpdating ? rollingUpdate(observed, byNode) : { create, remove }
+  assertChanges(observed, byNode, changes)
+  return { ...changes, ended, ...again }
+}
+
+function assertChanges({ set, nodes, hash }: Observed, byNode: ByNode, { create, remove }: Changes): void {
+  const created = new Set(create)
+  const removed = new Set(remove)
+  assert(created.size === create.length && removed.size === remove.length, 'a node gets one new pod, and a pod is deleted once')
+  for (const node of nodes) {
+    const { start, stay } = nodeShouldRunPod(set, node)
+    const pods = byNode.get(node.metadata.name) ?? []
+    const live = pods.filter(({ metadata }) => !metadata.deletionTimestamp)
+    const [only] = live.length === 1 ? live : []
+    if (created.has(node.metadata.name))
+      assert(start && (pods.length === 0 || surgeOf(set, 1) > 0), 'only a surge adds a second pod to a node')
+    else assert(!start || pods.length > 0, 'every eligible node gets a pod')
+    if (!stay)
+      assert(
+        live.every((pod) => removed.has(pod)),
+        'no pod stays on a node that it must leave',
+      )
+    else if (only && removed.has(only) && !isPodTerminal(only))
+      assert(!isUpToDate(set, only, hash) && set.spec?.updateStrategy?.type !== 'OnDelete', "only a rolling update takes a node's last pod")
+  }
 }
 
 /** Groups pods by node, leaving out terminal pods that are already being deleted. */
@@ -208,6 +232,7 @@ export function daemonSetStatus({ set, pods, nodes, hash, now }: Observed): Daem
     if (isPodAvailable(pod, set.spec?.minReadySeconds ?? 0, now)) counts.available++
     if (isUpToDate(set, pod, hash)) counts.updated++
   }
+  assert(counts.available <= counts.ready && counts.ready <= counts.current, 'an available pod is ready, and a ready one exists')
   return {
     ...set.status,
     observedGeneration: set.metadata.generation,

@@ -3,6 +3,7 @@
  * reconcile.ts, applies it and updates the status. The resulting watch events trigger the next step.
  */
 
+import { rethrowInvariant } from '../../../base/assert.js'
 import { messageOf } from '../../../base/errors.js'
 import { isGateOn } from '../../api/gates/history.js'
 import { semanticallyEqual } from '../../api/meta/equality.js'
@@ -18,7 +19,7 @@ import { type Controller, type ControllerKit, enqueueSelf, type ReconcileResult 
 import { claimable, claimIndexes, dependentHandler, namespaceIndexes } from '../framework/dependent-handler.js'
 import { createDependent, deleteDependent, tryAgain } from '../framework/dependents.js'
 import { claim, controllerOf } from '../framework/ownership.js'
-import { type SelectedPods, watchSelectedPods } from '../framework/selected-pods.js'
+import { assertListed, type SelectedPods, watchSelectedPods } from '../framework/selected-pods.js'
 import { isEmptySelector, matcherOf } from '../framework/selector.js'
 import { trimPod } from '../framework/trim-pod.js'
 import { deploymentDefinition } from './definition.js'
@@ -103,6 +104,7 @@ async function reconcile(kit: ControllerKit, caches: Caches, key: string): Promi
     matches,
   })
   await caches.pods.listedFor(deployment)
+  assertListed(caches.pods, deployment)
   const hasRunningPods = (uid: string) =>
     caches.pods.cache.byIndex('claim', uid).some((pod) => matches(pod.metadata.labels) && !isPodTerminal(pod))
   const plan = planDeployment({ deployment, replicaSets, hasRunningPods, now: kit.now() })
@@ -158,6 +160,7 @@ async function createReplicaSet(kit: ControllerKit, caches: Caches, deployment: 
   try {
     await createDependent(kit, keyOf(deployment), caches.replicaSets, replicaSet)
   } catch (error) {
+    rethrowInvariant(error)
     if (isNamespaceTerminating(error)) throw error
     if (isAlreadyExists(error)) return resolveCollision(kit, caches, deployment, replicaSet)
     const message = `Failed to create new replica set "${replicaSet.metadata.name}": ${messageOf(error)}`
@@ -166,7 +169,7 @@ async function createReplicaSet(kit: ControllerKit, caches: Caches, deployment: 
       const conditions = withCondition(deployment.status?.conditions ?? [], failed)
       // observedGeneration stays behind. Beside the old counts, a current one would mean that the rollout is complete.
       // The refusal is reported and retried even if this write fails.
-      await updateStatus(kit, caches, deployment, { actions: [], status: { ...deployment.status, conditions } }).catch(() => undefined)
+      await updateStatus(kit, caches, deployment, { actions: [], status: { ...deployment.status, conditions } }).catch(rethrowInvariant)
     }
     kit.events.event(deployment, 'Warning', 'ReplicaSetCreateError', message)
     throw error

@@ -7,8 +7,10 @@
  * - Recreate: scale the old ReplicaSets to 0, wait for their pods to terminate, then scale up the new one.
  * - RollingUpdate: scale the new ReplicaSet up within maxSurge, or else the old ones down within maxUnavailable.
  */
+import { assert } from '../../../base/assert.js'
 import { semanticallyEqual } from '../../api/meta/equality.js'
 import type { Deployment, DeploymentCondition, DeploymentStatus, ReplicaSet } from '../../api/types/apps-v1.js'
+import { assertActions } from './invariants.js'
 import {
   annotateReplicas,
   annotateRevision,
@@ -22,10 +24,12 @@ import {
   compareCreation,
   desiredReplicasAnnotation,
   isRollingUpdate,
+  maxSurgeOf,
   newReplicasOf,
   replicasOf,
   scaleDownOld,
   scaleProportionally,
+  totalReplicas,
 } from './rollout.js'
 import {
   baseStatus,
@@ -99,6 +103,8 @@ export function planDeployment(observed: Observed): Plan {
   }
   if (isRollingUpdate(deployment)) roll(draft)
   else recreate(draft)
+  const sizeMax = Math.max(totalReplicas(replicaSets), replicasOf(deployment) + maxSurgeOf(deployment))
+  assert(totalReplicas(allReplicaSets(draft)) <= sizeMax, 'a rollout stays within maxSurge')
   return finish(draft, rolloutStatus(draft.deployment, allReplicaSets(draft), draft.newSet, now))
 }
 
@@ -119,6 +125,7 @@ function finish(draft: Draft, status: DeploymentStatus): Plan {
     )
       actions.push({ type: 'update', replicaSet, from: replicasOf(was) })
   }
+  assertActions(draft.observed, actions, draft)
   const { revision } = draft
   const requeueAfterMs = progressCheckMs(draft.deployment, status, draft.observed.now)
   return {
@@ -206,6 +213,7 @@ function roll(draft: Draft): void {
   const size = replicasOf(newSet)
   const desired = replicasOf(deployment)
   const target = size > desired ? desired : newReplicasOf(deployment, allReplicaSets(draft), size)
+  assert(target <= desired && target >= Math.min(size, desired), 'the new ReplicaSet moves towards spec.replicas')
   if (resize(draft, newSet, target)) return
   const down = scaleDownOld(deployment, newSet, old)
   for (const { replicaSet, replicas } of down) resize(draft, replicaSet, replicas)
@@ -257,7 +265,9 @@ function isSaturated(deployment: Deployment, newSet: ReplicaSet): boolean {
 
 /** Deletes old ReplicaSets beyond revisionHistoryLimit, lowest revision first, except those that still have pods. */
 function cleanUp(draft: Draft): void {
-  const limit = draft.deployment.spec?.revisionHistoryLimit
+  const { deployment } = draft
+  assert(deployment.spec?.paused || isComplete(deployment, deployment.status), 'a rollout in progress keeps its history')
+  const limit = deployment.spec?.revisionHistoryLimit
   if (limit === undefined || limit === 2 ** 31 - 1) return
   const old = draft.old
     .filter(({ metadata }) => !metadata.deletionTimestamp)

@@ -1,3 +1,4 @@
+import { assert } from '../../../base/assert.js'
 import { resolveFenceposts } from '../../api/meta/rolling-update.js'
 import type { Deployment, ReplicaSet } from '../../api/types/apps-v1.js'
 
@@ -70,6 +71,12 @@ export function scaleDownOld(
     one.replicas -= taken
     spare -= taken
   }
+  const lost = sizes.reduce((sum, { replicaSet, replicas }) => sum + Math.max(0, availableOf(replicaSet) - replicas), 0)
+  assert(lost === 0 || all.reduce((sum, one) => sum + availableOf(one), 0) - lost >= minAvailable, 'a rollout stays within maxUnavailable')
+  assert(
+    sizes.every(({ replicaSet, replicas }) => replicas >= 0 && replicas <= replicasOf(replicaSet)),
+    'old ReplicaSets only shrink',
+  )
   return sizes.filter(({ replicaSet, replicas }) => replicas !== replicasOf(replicaSet))
 }
 

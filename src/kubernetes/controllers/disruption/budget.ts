@@ -1,5 +1,6 @@
 /** Pure functions that compute a PodDisruptionBudget's status (pkg/controller/disruption). */
 
+import { assert } from '../../../base/assert.js'
 import { minOf } from '../../../base/lists.js'
 import { conditionIs, findCondition, setCondition } from '../../api/meta/conditions.js'
 import { scaledValue } from '../../api/meta/int-or-string.js'
@@ -56,6 +57,10 @@ export function computeStatus(
   const disrupted = live.filter((pod) => (leftMs(pod) ?? -1) >= 0)
   const currentHealthy = live.filter((pod) => (leftMs(pod) ?? -1) < 0 && isPodReady(pod)).length
   const disruptionsAllowed = expected <= 0 ? 0 : Math.max(0, currentHealthy - healthy)
+  assert(currentHealthy + disrupted.length <= live.length, 'an evicted pod does not count as healthy')
+  assert(currentHealthy <= live.filter(isPodReady).length, 'only ready pods count as healthy')
+  if (disruptionsAllowed > 0)
+    assert(expected > 0 && currentHealthy - disruptionsAllowed >= healthy, 'the allowed disruptions keep the budget')
   const waits = disrupted.map((pod) => leftMs(pod) ?? 0)
   return {
     status: withCondition(

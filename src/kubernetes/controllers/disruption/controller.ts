@@ -3,6 +3,7 @@
  * budget.ts computes the status, and scales.ts gets the expected pod count.
  */
 
+import { rethrowInvariant } from '../../../base/assert.js'
 import { messageOf } from '../../../base/errors.js'
 import { semanticallyEqual } from '../../api/meta/equality.js'
 import { formatTime } from '../../api/meta/time.js'
@@ -78,6 +79,7 @@ async function reconcile(kit: ControllerKit, caches: Caches, key: string): Promi
   try {
     return await syncBudget(kit, caches, budget)
   } catch (error) {
+    rethrowInvariant(error)
     // A conflict means that another write, such as an eviction, came first. Retry without marking the budget as failed.
     if (isConflict(error)) throw error
     await updateStatus(kit, caches, budget, failedStatus(budget, messageOf(error), kit.now()))

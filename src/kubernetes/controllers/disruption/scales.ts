@@ -1,5 +1,6 @@
 /** Sums the desired replicas of the controllers that own a set of pods, counting each once (disruption.go getExpectedScale). */
 
+import { rethrowInvariant } from '../../../base/assert.js'
 import { CodedError } from '../../../base/errors.js'
 import type { Scale } from '../../api/types/autoscaling-v1.js'
 import type { Pod } from '../../api/types/core-v1.js'
@@ -81,7 +82,7 @@ async function scaleOf(client: Client, reference: OwnerReference, namespace: str
   } catch (error) {
     if (!isNotFound(error)) throw error
     // Either the object does not exist, or its kind has no scale subresource.
-    const existing = await client.get(resource, reference.name, { namespace, metadataOnly: true }).catch(() => undefined)
+    const existing = await client.get(resource, reference.name, { namespace, metadataOnly: true }).catch(rethrowInvariant)
     const groupResource = resource.group ? `${resource.resource}.${resource.group}` : resource.resource
     if (existing) throw new CodedError('NoScale', `${groupResource} does not implement the scale subresource`)
     return undefined

@@ -10,7 +10,7 @@ import { isAlreadyExists, isConflict, isNamespaceTerminating } from '../../clien
 import { type Controller, type ControllerKit, enqueueSelf } from '../framework/controller.js'
 import { deleteDependent, tryAgain } from '../framework/dependents.js'
 import { pace } from '../framework/pace.js'
-import { watchSelectedPods } from '../framework/selected-pods.js'
+import { assertListed, watchSelectedPods } from '../framework/selected-pods.js'
 import { matcherOfPairs } from '../framework/selector.js'
 import { isHeadless, lastTriggerTime, podsOfService, servicePodHandler, trimToEndpoint } from '../framework/service-endpoints.js'
 import { endpointsDefinition } from './definition.js'
@@ -49,6 +49,7 @@ export const endpointsController: Controller = {
       const selector = podsOfService(service)?.labels
       if (!selector) return undefined
       await pods.listedFor(service)
+      assertListed(pods, service)
       const matches = matcherOfPairs(selector)
       const selected = pods.cache.byIndex('namespace', service.metadata.namespace ?? '').filter(({ metadata }) => matches(metadata.labels))
       const { subsets, truncated } = planEndpoints(service, selected)

@@ -1,5 +1,7 @@
 /** A pure function that computes the subsets of a Service's Endpoints (pkg/controller/endpoint). */
+import { assert, defined } from '../../../base/assert.js'
 import { oncePerNamedPorts, targetPortOf } from '../../api/meta/service-ports.js'
+import { isPodTerminal } from '../../api/pods/phase.js'
 import type { EndpointAddress, EndpointPort, EndpointSubset, Pod, Service } from '../../api/types/core-v1.js'
 import { isPodReady } from '../framework/pods.js'
 import { endpointHostname, isEndpointPod, isHeadless, isIpv6, podIps } from '../framework/service-endpoints.js'
@@ -25,14 +27,29 @@ export function planEndpoints(service: Service, pods: readonly Pod[]): Endpoints
     return publishNotReady || isPodReady(pod) ? subsetOf([address], [], ports) : subsetOf([], [address], ports)
   })
   const subsets = repackSubsets(ofPods)
+  assertAddresses(subsets, pods, publishNotReady)
   const ready = subsets.map(({ addresses = [] }) => addresses)
   const notReady = subsets.map(({ notReadyAddresses = [] }) => notReadyAddresses)
   if (countOf(ready) + countOf(notReady) <= addressesMax) return { subsets, truncated: false }
   // Ready addresses come first.
   const keptReady = truncate(ready, addressesMax)
   const keptNotReady = truncate(notReady, Math.max(0, addressesMax - countOf(ready)))
+  assert(countOf(keptReady) + countOf(keptNotReady) <= addressesMax, 'truncated Endpoints are within the limit')
   const kept = subsets.map(({ ports }, i) => subsetOf(keptReady[i] ?? [], keptNotReady[i] ?? [], ports))
   return { subsets: kept.filter(({ addresses, notReadyAddresses }) => addresses || notReadyAddresses), truncated: true }
+}
+
+function assertAddresses(subsets: readonly EndpointSubset[], pods: readonly Pod[], publishNotReady: boolean): void {
+  const byName = new Map<string | undefined, Pod>(pods.map((pod) => [pod.metadata.name, pod]))
+  for (const { addresses = [], notReadyAddresses = [] } of subsets)
+    for (const [at, { targetRef }] of [...addresses, ...notReadyAddresses].entries()) {
+      const pod = defined(byName.get(targetRef?.name), 'an address belongs to a selected pod')
+      assert(
+        !isPodTerminal(pod) && (publishNotReady || !pod.metadata.deletionTimestamp),
+        'a pod that has ended or is leaving has no address',
+      )
+      assert(at < addresses.length === (publishNotReady || isPodReady(pod)), 'an address is ready exactly if its pod is')
+    }
 }
 
 const countOf = (lists: readonly EndpointAddress[][]): number => lists.reduce((sum, { length }) => sum + length, 0)

@@ -16,7 +16,7 @@ import { isNamespaceTerminating } from '../../client/status-error.js'
 import { type Controller, type ControllerKit, enqueueSelf } from '../framework/controller.js'
 import { createDependent, deleteDependent } from '../framework/dependents.js'
 import { pace } from '../framework/pace.js'
-import { type SelectedPods, watchSelectedPods } from '../framework/selected-pods.js'
+import { assertListed, type SelectedPods, watchSelectedPods } from '../framework/selected-pods.js'
 import { matcherOfPairs } from '../framework/selector.js'
 import { lastTriggerTime, podsOfService, servicePodHandler, trimToEndpoint } from '../framework/service-endpoints.js'
 import { endpointSliceDefinition } from './definition.js'
@@ -108,6 +108,7 @@ async function reconcile(kit: ControllerKit, state: State, key: string): Promise
   // As upstream, a Service keeps the slices that it had before it lost its selector or became an ExternalName.
   if (!selector) return undefined
   await state.pods.listedFor(service)
+  assertListed(state.pods, service)
   const matches = matcherOfPairs(selector)
   const pods = state.pods.cache.byIndex('namespace', service.metadata.namespace ?? '').filter(({ metadata }) => matches(metadata.labels))
   const isKnown = !service.spec?.trafficDistribution?.startsWith('PreferSame') || isGateOn('PreferSameTrafficDistribution', kit.settings)

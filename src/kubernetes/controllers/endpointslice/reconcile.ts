@@ -6,10 +6,12 @@
  * slice. New endpoints go where they cost the fewest writes.
  */
 
+import { assert, defined } from '../../../base/assert.js'
 import { zoneLabel } from '../../../base/cluster-names.js'
-import { grouped } from '../../../base/lists.js'
+import { areDistinct, grouped } from '../../../base/lists.js'
 import { semanticallyEqual } from '../../api/meta/equality.js'
 import { oncePerNamedPorts, targetPortOf } from '../../api/meta/service-ports.js'
+import { isPodTerminal } from '../../api/pods/phase.js'
 import type { Node, Pod, Service } from '../../api/types/core-v1.js'
 import type { Endpoint, EndpointPort, EndpointSlice } from '../../api/types/discovery-v1.js'
 import { controllerReference } from '../framework/ownership.js'
@@ -87,7 +89,25 @@ export function planSlices(observed: ObservedService): SlicePlan {
     }
     remove.push(...unused)
   }
+  assertOutcome(observed, live, { create, update, remove })
   return { create, update, remove }
+}
+
+/** Asserts what the slices hold once the plan has been applied to the `live` ones. */
+function assertOutcome(observed: ObservedService, live: readonly EndpointSlice[], { create, update, remove }: SlicePlan): void {
+  const changed = new Set([...update, ...remove].map(({ metadata }) => metadata.name))
+  assert(changed.size === update.length + remove.length, 'a slice is written once')
+  // A Service that is being deleted gets no new slices.
+  if (observed.service.metadata.deletionTimestamp) return
+  const after = grouped([...live.filter(({ metadata }) => !changed.has(metadata.name)), ...update, ...create], (one) => one.addressType)
+  const types = addressTypesOf(observed.service)
+  assert(after.size === types.length, 'the slices have the address types of their Service')
+  const backends = observed.pods.filter((pod) => !isPodTerminal(pod) && !lacksNode(observed, pod))
+  for (const type of types) {
+    const wanted = backends.filter((pod) => podIps(pod).some((ip) => isIpv6(ip) === (type === 'IPv6')))
+    const listed = defined(after.get(type), 'every address type has a slice').flatMap(({ endpoints }) => endpoints ?? [])
+    assert(listed.length === wanted.length && areDistinct(listed.map(endpointKey)), 'every pod with an address is in exactly one slice')
+  }
 }
 
 /** Returns the address types of the Service's IP families. A headless Service without families gets IPv4. */

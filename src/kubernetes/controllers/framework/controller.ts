@@ -6,16 +6,18 @@
  * 1. No reconcile starts before every cache has synced.
  * 2. A key is reconciled by one worker at a time.
  * 3. A key is not reconciled until the caches show the last writes made for it (client/consistency.ts).
- * 4. A failed reconcile is retried indefinitely, with exponential backoff.
+ * 4. A failed reconcile is retried indefinitely, with exponential backoff. A failed assertion crashes the actor instead.
+ *
+ * In return, a reconcile must await its writes. Otherwise 2 and 3 would not hold for them.
  */
 
-import { InvariantError } from '../../../base/assert.js'
+import { assert, InvariantError, rethrowInvariant } from '../../../base/assert.js'
 import { asWork, sleep, type TimerPurpose } from '../../../base/clock.js'
 import { CodedError, messageOf } from '../../../base/errors.js'
 import { bugFieldOf } from '../../../base/programming-error.js'
 import { createQueueMetrics } from '../../../base/queue-metrics.js'
 import type { Context } from '../../../kernel/context.js'
-import { startReconcile } from '../../client/causes.js'
+import { startReconcile, withCause } from '../../client/causes.js'
 import type { Client } from '../../client/client.js'
 import { createReadYourWrites, type ReadYourWrites } from '../../client/consistency.js'
 import { createEventRecorder, type EventRecorder } from '../../client/events.js'
@@ -148,11 +150,14 @@ export function runController(
       const informer = createInformer(context, client, resource, options)
       idle.informers.push(informer)
       if (!options.unawaited) awaited.push(informer)
+      assert(awaited.includes(informer) !== Boolean(options.unawaited), 'workers wait for exactly the caches that reconciles need')
       context.spawn(`watch ${resource.resource}`, () => informer.run())
       return informer
     },
   }
   const reconcile = controller.start(kit)
+  const needed = [...awaited]
+  const reconciling = new Set<string>()
   const stop = () => queue.shutDown()
   context.signal.addEventListener('abort', stop, { once: true })
 
@@ -162,8 +167,11 @@ export function runController(
     for (let key = await queue.next(); key !== undefined; key = await queue.next()) {
       const done = idle.begin()
       try {
+        assert(!reconciling.has(key), 'a key is reconciled by one worker at a time')
+        reconciling.add(key)
         await processKey(key)
       } finally {
+        reconciling.delete(key)
         queue.done(key)
         done()
       }
@@ -177,10 +185,19 @@ export function runController(
     pause = undefined
   }
   async function processKey(key: string): Promise<void> {
+    assert(
+      needed.every((informer) => informer.hasSynced()),
+      'no reconcile starts before every cache has synced',
+    )
     const seen = polled.begin(key)
     if (!writes.fresh(key)) {
       queue.postpone(key, staleRetryMs)
       return
+    }
+    const failures = queue.failures(key)
+    let hasSucceeded = false
+    const onWrite = (): void => {
+      if (hasSucceeded) context.crash(new InvariantError('Assertion failed: a reconcile awaits its writes'))
     }
     try {
       const queued = queue.triggerOf(key)
@@ -190,22 +207,25 @@ export function runController(
         events.event(...occurrence)
       }
       const result = await startReconcile(client, queue, key, (own) =>
-        reconcile(key, { ...kit, client: own, queue: { ...queue, add }, events: { event } }),
+        reconcile(key, { ...kit, client: withCause(own, {}, onWrite), queue: { ...queue, add }, events: { event } }),
       )
+      hasSucceeded = true
+      assert(reconciling.has(key), 'a worker holds its key until the reconcile ends')
       queue.forget(key)
+      assert(queue.failures(key) === 0, 'a success resets the backoff')
       if (result?.requeueAfterMs !== undefined) queue.addAfter(key, Math.max(1, result.requeueAfterMs), result.purpose)
       if (result?.polls) polled.add(key, { resources: result.polls, seen, repeat: () => add(key) })
     } catch (error) {
-      // A violated invariant is a bug that may have corrupted state, so crash and restart. Every other error is retried.
-      if (error instanceof InvariantError) throw error
+      rethrowInvariant(error)
       if (context.signal.aborted) return
       const level = isConflict(error) || isNamespaceTerminating(error) ? 'debug' : 'warn'
-      context.log[level]('reconcile failed', { key, failures: queue.failures(key) + 1, error: messageOf(error), ...bugFieldOf(error) })
+      context.log[level]('reconcile failed', { key, failures: failures + 1, error: messageOf(error), ...bugFieldOf(error) })
       queue.addRateLimited(key)
+      assert(queue.failures(key) === failures + 1, 'a failed key is retried with a longer backoff')
     }
   }
   context.spawn('workers', async () => {
-    await Promise.all(awaited.map((informer) => informer.synced()))
+    await Promise.all(needed.map((informer) => informer.synced()))
     await Promise.all(Array.from({ length: settings.workers ?? controller.workers ?? 5 }, runWorker))
   })
   return () => ({

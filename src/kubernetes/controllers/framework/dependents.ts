@@ -4,6 +4,7 @@
  * An outcome that is still unknown after the retries forces a relist (client/consistency.ts).
  */
 
+import { assert, rethrowInvariant } from '../../../base/assert.js'
 import { sleep } from '../../../base/clock.js'
 import { CodedError } from '../../../base/errors.js'
 import { exactJson } from '../../api/codec/exact-json.js'
@@ -49,6 +50,8 @@ export async function createDependent<T extends ApiObject>(
   }
   for (let attempt = 1; ; attempt++)
     try {
+      assert(attempt <= attemptsMax, 'the attempts to create are limited')
+      assert(wanted.metadata.name, 'the controller names a dependent, so that a retry cannot duplicate it')
       const made = await client.create(informer.resource, wanted)
       writes.wrote(ownerKey, informer, made)
       return made
@@ -85,6 +88,7 @@ export async function deleteDependent<T extends ApiObject>(
   const { name, namespace, uid } = object.metadata
   for (let attempt = 1; ; attempt++)
     try {
+      assert(attempt <= attemptsMax, 'the attempts to delete are limited')
       await client.delete(informer.resource, name, { ...options, ...(namespace ? { namespace } : {}), preconditions: uid ? { uid } : {} })
       writes.deleted(ownerKey, informer, object)
       return true
@@ -110,10 +114,19 @@ export async function slowStart(count: number, make: (ordinal: number) => Promis
     const from = made
     const results = await Promise.allSettled(Array.from({ length: size }, (_, i) => make(from + i)))
     made += results.filter(({ status }) => status === 'fulfilled').length
-    const failed = results.find((result) => result.status === 'rejected')
-    if (failed) return { made, error: failed.reason }
+    const error = firstError(results)
+    if (error !== undefined) return { made, error }
+    assert(made === from + size, 'a slow start goes on only after a batch without failures')
   }
+  assert(made === count, 'a slow start without a failure makes all')
   return { made }
+}
+
+/** Returns the reason of the first rejection. A failed assertion is thrown instead, so that no other error hides it. */
+export function firstError(results: readonly PromiseSettledResult<unknown>[]): unknown {
+  const errors = results.flatMap((result): unknown[] => (result.status === 'rejected' ? [result.reason] : []))
+  for (const error of errors) rethrowInvariant(error)
+  return errors[0]
 }
 
 /** Returns an error that makes the worker retry the key after an expected, temporary condition. */
@@ -129,5 +142,6 @@ const burstBytesMax = 8 * 2 ** 20
 export function burstOf(missing: number, spec: object | undefined): number {
   if (missing <= 1) return missing
   const fitting = Math.ceil(burstBytesMax / exactJson(spec ?? {}).length)
+  assert(fitting >= 1, 'a burst has room for a pod of any size')
   return Math.min(missing, burstPodsMax, fitting)
 }

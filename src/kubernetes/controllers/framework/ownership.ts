@@ -4,6 +4,7 @@
  * and the cache may be stale.
  */
 
+import { assert } from '../../../base/assert.js'
 import { CodedError } from '../../../base/errors.js'
 import { ApiError } from '../../api/meta/status.js'
 import type { OwnerReference } from '../../api/types/meta-v1.js'
@@ -68,12 +69,13 @@ export interface ClaimOptions<O extends ApiObject, T extends ApiObject> {
 export async function claim<O extends ApiObject, T extends ApiObject>(options: ClaimOptions<O, T>): Promise<T[]> {
   const { owner, candidates, matches, eligible } = options
   const owned: T[] = []
-  let mayAdopt: Promise<void> | undefined
+  let confirmed: O | undefined
   for (const { type, object } of planClaims(owner, candidates, matches, eligible)) {
+    assertClaim(options, { type, object })
     if (type === 'keep') owned.push(object)
     if (type === 'adopt') {
-      mayAdopt ??= confirmOwner(options)
-      await mayAdopt
+      confirmed ??= await confirmOwner(options)
+      assert(confirmed.metadata.uid === owner.metadata.uid && !confirmed.metadata.deletionTimestamp, 'only an owner that exists adopts')
       const adopted = await adopt(options, object)
       if (adopted) owned.push(adopted)
     }
@@ -82,7 +84,21 @@ export async function claim<O extends ApiObject, T extends ApiObject>(options: C
   return owned
 }
 
-async function confirmOwner<O extends ApiObject, T extends ApiObject>({ client, owner, ownerResource }: ClaimOptions<O, T>): Promise<void> {
+function assertClaim<O extends ApiObject, T extends ApiObject>(
+  { owner, matches, eligible }: ClaimOptions<O, T>,
+  { type, object }: Claim<T>,
+): void {
+  const controller = controllerOf(object)
+  const isOwn = controller !== undefined && controller.uid === owner.metadata.uid
+  const fits = matches(object.metadata.labels) && eligible?.(object) !== false
+  const isFree = !controller && !object.metadata.deletionTimestamp && object.metadata.namespace === owner.metadata.namespace
+  const mayAct = !owner.metadata.deletionTimestamp
+  assert((type === 'keep') === (isOwn && fits), 'an owner keeps exactly its dependents that match')
+  assert((type === 'release') === (mayAct && isOwn && !fits), 'a live owner releases exactly its dependents that do not match')
+  assert((type === 'adopt') === (mayAct && isFree && fits), 'a live owner adopts exactly the live orphans that match')
+}
+
+async function confirmOwner<O extends ApiObject, T extends ApiObject>({ client, owner, ownerResource }: ClaimOptions<O, T>): Promise<O> {
   const { name, namespace, uid } = owner.metadata
   const fresh = await client.get(ownerResource, name, namespace ? { namespace } : {})
   const what = `${namespace}/${name}`
@@ -90,6 +106,7 @@ async function confirmOwner<O extends ApiObject, T extends ApiObject>({ client, 
     throw new CodedError('OwnerGone', `original ${owner.kind} ${what} is gone: got uid ${fresh.metadata.uid}, wanted ${uid}`)
   if (fresh.metadata.deletionTimestamp)
     throw new CodedError('OwnerGone', `${what} has just been deleted at ${fresh.metadata.deletionTimestamp}`)
+  return fresh
 }
 
 async function adopt<O extends ApiObject, T extends ApiObject>(

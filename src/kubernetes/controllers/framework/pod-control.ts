@@ -1,12 +1,13 @@
 /** Creates and deletes an owner's pods and records the events (pkg/controller/controller_utils.go RealPodControl). */
 
+import { assert } from '../../../base/assert.js'
 import { messageOf } from '../../../base/errors.js'
 import type { Pod } from '../../api/types/core-v1.js'
 import type { Informer } from '../../client/informer.js'
 import { type ApiObject, keyOf } from '../../client/resources.js'
 import { isNamespaceTerminating } from '../../client/status-error.js'
 import type { ControllerKit } from './controller.js'
-import { createDependent, deleteDependent, slowStart } from './dependents.js'
+import { createDependent, deleteDependent, firstError, slowStart } from './dependents.js'
 
 /**
  * Creates `count` pods in slow-start batches and returns the first error. A terminating namespace is not an error, because it needs no
@@ -33,6 +34,10 @@ export async function createPods(
 
 /** Deletes pods concurrently and returns the first error. */
 export async function deletePods(kit: ControllerKit, pods: Informer<Pod>, owner: ApiObject, surplus: readonly Pod[]): Promise<unknown> {
+  assert(
+    surplus.every((pod) => pod.metadata.uid),
+    'a pod is deleted by its UID, which spares a successor of the same name',
+  )
   const results = await Promise.allSettled(
     surplus.map(async (pod) => {
       try {
@@ -44,5 +49,5 @@ export async function deletePods(kit: ControllerKit, pods: Informer<Pod>, owner:
       }
     }),
   )
-  return results.find((result) => result.status === 'rejected')?.reason
+  return firstError(results)
 }

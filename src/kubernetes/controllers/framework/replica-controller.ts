@@ -4,6 +4,7 @@
  * (client/consistency.ts), where upstream uses expectations.
  */
 
+import { assert } from '../../../base/assert.js'
 import { messageOf } from '../../../base/errors.js'
 import { minOf } from '../../../base/lists.js'
 import { isGateOn } from '../../api/gates/history.js'
@@ -23,7 +24,7 @@ import { pace } from './pace.js'
 import { createPods, deletePods } from './pod-control.js'
 import { availableInMs, isPodActive, podFromTemplate } from './pods.js'
 import { planReplicas, type ReplicaPlan, type Replicated, replicaSetStatus } from './replicas.js'
-import { type SelectedPods, watchClaimablePods } from './selected-pods.js'
+import { assertListed, type SelectedPods, watchClaimablePods } from './selected-pods.js'
 import { matcherOf } from './selector.js'
 
 export interface ReplicaKind<T extends Replicated> extends Pick<Controller, 'name' | 'component'> {
@@ -76,6 +77,7 @@ async function reconcile<T extends Replicated>(kit: ControllerKit, caches: Cache
     return undefined
   }
   await caches.pods.listedFor(replicaSet)
+  assertListed(caches.pods, replicaSet)
   // Terminal pods are not replicas, and are neither adopted nor released.
   const candidates = claimable(caches.pods.cache, replicaSet).filter(
     (pod) => isPodActive(pod) || pod.metadata.deletionTimestamp !== undefined,
@@ -123,6 +125,11 @@ async function manageReplicas(
   replicaSet: Replicated,
   { create, remove }: ReplicaPlan,
 ): Promise<unknown> {
+  assert(!replicaSet.metadata.deletionTimestamp, 'an owner that is being deleted does not scale')
+  assert(
+    remove.every((pod) => isPodActive(pod)),
+    'only active pods are scaled away',
+  )
   const { namespace = '', name } = replicaSet.metadata
   const podOf = () => podFromTemplate(replicaSet.spec?.template ?? {}, namespace, `${name}-`, controllerReference(replicaSet))
   return (await createPods(kit, pods, replicaSet, create, podOf)) ?? deletePods(kit, pods, replicaSet, remove)

@@ -3,8 +3,10 @@
  * (pkg/controller/replicaset and pkg/controller/controller_utils.go ActivePodsWithRanks).
  */
 
+import { assert } from '../../../base/assert.js'
 import { type Gates, isGateOn } from '../../api/gates/history.js'
 import { formatTime, parseTime } from '../../api/meta/time.js'
+import { isPodTerminal } from '../../api/pods/phase.js'
 import type { ReplicaSetCondition, ReplicaSetStatus } from '../../api/types/apps-v1.js'
 import type { ContainerStatus, Pod, PodTemplateSpec } from '../../api/types/core-v1.js'
 import type { ApiObject } from '../../client/resources.js'
@@ -41,7 +43,9 @@ export function planReplicas(
   const surplus = active.length - (replicaSet.spec?.replicas ?? 1)
   if (surplus <= 0) return { create: burstOf(Math.abs(surplus), replicaSet.spec), remove: [] }
   const count = Math.min(surplus, burstPodsMax)
-  return { create: 0, remove: count < active.length ? rankForDeletion(active, related, now, gates).slice(0, count) : active }
+  const remove = count < active.length ? rankForDeletion(active, related, now, gates).slice(0, count) : active
+  assert(remove.length > 0 && remove.length <= surplus, 'a scale-down removes pods, and no more than the surplus')
+  return { create: 0, remove }
 }
 
 /** Sorts `pods` in deletion order, least valuable first. */
@@ -77,7 +81,7 @@ export function sortForDeletion(pods: readonly Pod[], { preference, age }: Delet
     if (timeA === timeB) return 0
     return timeA === undefined ? -1 : timeB === undefined ? 1 : age(timeA, timeB, a, b)
   }
-  return [...pods].sort(
+  const sorted = [...pods].sort(
     (a, b) =>
       // Unassigned < assigned.
       Number(Boolean(a.spec?.nodeName)) - Number(Boolean(b.spec?.nodeName)) ||
@@ -90,6 +94,12 @@ export function sortForDeletion(pods: readonly Pod[], { preference, age }: Delet
       maxRestarts(sidecarStatuses(b)) - maxRestarts(sidecarStatuses(a)) ||
       byTime(({ metadata }) => parseTime(metadata.creationTimestamp), a, b),
   )
+  const worth = (pod: Pod): number => (pod.spec?.nodeName ? 6 : 0) + 2 * phaseOrdinal(pod) + Number(isPodReady(pod))
+  assert(
+    sorted.every((pod, at) => worth(sorted[at - 1] ?? pod) <= worth(pod)),
+    'unscheduled, pending and unready pods are deleted first',
+  )
+  return sorted
 }
 
 function phaseOrdinal({ status }: Pod): number {
@@ -145,7 +155,8 @@ export function replicaSetStatus(
   const labelled = Object.entries(spec?.template?.metadata?.labels ?? {})
   const isFullyLabelled = matcherOf({ matchLabels: Object.fromEntries(labelled) })
   const conditions = nextConditions(status?.conditions ?? [], active.length - (spec?.replicas ?? 1), failure, now)
-  return {
+  assert(conditions.some(({ type }) => type === 'ReplicaFailure') === (failure !== undefined), 'ReplicaFailure reports the last attempt')
+  const next = {
     replicas: active.length,
     fullyLabeledReplicas: active.filter((pod) => isFullyLabelled(pod.metadata.labels)).length,
     readyReplicas: active.filter(isPodReady).length,
@@ -154,6 +165,12 @@ export function replicaSetStatus(
     observedGeneration: metadata.generation,
     ...(conditions.length > 0 ? { conditions } : {}),
   }
+  assert(
+    next.replicas + next.terminatingReplicas + pods.filter(isPodTerminal).length === pods.length,
+    'a pod is active, terminating or terminal',
+  )
+  assert(next.availableReplicas <= next.readyReplicas, 'an available pod is ready')
+  return next
 }
 
 function nextConditions(

@@ -2,6 +2,7 @@
  * ControllerRevisions record the past templates of a StatefulSet or DaemonSet, for `kubectl rollout history` and `undo`
  * (pkg/controller/history). A revision's data is a strategic merge patch that replaces the whole template.
  */
+import { assert } from '../../../base/assert.js'
 import { canonicalJson, semanticallyEqual } from '../../api/meta/equality.js'
 import type { ControllerRevision } from '../../api/types/apps-v1.js'
 import type { PodTemplateSpec } from '../../api/types/core-v1.js'
@@ -41,10 +42,17 @@ export function isRevisionOf(revision: ControllerRevision, template: PodTemplate
   return semanticallyEqual(templateOf(revision), template)
 }
 
+const numberOf = ({ revision }: ControllerRevision): number => Number(revision ?? 0)
+
 /** Sorts by revision number, then creation time, then name. */
 export function sortRevisions(revisions: readonly ControllerRevision[]): ControllerRevision[] {
   const text = ({ metadata }: ControllerRevision) => `${metadata.creationTimestamp ?? ''}/${metadata.name}`
-  return [...revisions].sort((a, b) => Number(a.revision) - Number(b.revision) || (text(a) < text(b) ? -1 : text(a) > text(b) ? 1 : 0))
+  const sorted = [...revisions].sort((a, b) => numberOf(a) - numberOf(b) || (text(a) < text(b) ? -1 : text(a) > text(b) ? 1 : 0))
+  assert(
+    sorted.every((one, at) => numberOf(sorted[at - 1] ?? one) <= numberOf(one)),
+    'the newest revision is last',
+  )
+  return sorted
 }
 
 export interface NewRevision {
@@ -80,6 +88,7 @@ export async function createRevision(
     data: revisionData(template),
     revision,
   }
+  assert(isRevisionOf(wanted, template), 'the next reconcile recognizes a new revision by its template')
   try {
     return await createDependent(kit, keyOf(owner), informer, wanted)
   } catch (error) {

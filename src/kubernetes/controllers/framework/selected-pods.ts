@@ -2,6 +2,7 @@
  * Pod informers that hold the pods that a controller's objects own, select or may adopt, so that other workloads cost it little. They can
  * hold other pods too, such as those of a former selector, so a controller must filter what it reads.
  */
+import { assert } from '../../../base/assert.js'
 import { generalized, type InterestTerm } from '../../api/meta/interest.js'
 import type { Pod } from '../../api/types/core-v1.js'
 import type { LabelSelector } from '../../api/types/meta-v1.js'
@@ -43,6 +44,11 @@ export function watchSelectedPods<O extends ApiObject>(
       return term && informer.cover(term)
     },
   }
+}
+
+/** Call it where the owner's pods are read. Missing pods would be created again, or dropped from a Service. */
+export function assertListed<O extends ApiObject>(selected: SelectedPods<O>, owner: O): void {
+  assert(selected.listedFor(owner) === undefined, "an owner's pods are read only after they were listed")
 }
 
 /**

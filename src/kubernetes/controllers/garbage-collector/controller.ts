@@ -4,6 +4,7 @@
  * owners from the API server.
  */
 
+import { assert, rethrowInvariant } from '../../../base/assert.js'
 import { asHeartbeat, asTimer, sleep } from '../../../base/clock.js'
 import { messageOf } from '../../../base/errors.js'
 import { apiVersionOf } from '../../api/meta/object.js'
@@ -146,6 +147,7 @@ async function syncMonitors(kit: ControllerKit, state: State): Promise<void> {
       await sleep(clock, discoveryDelayMs, delay.signal, asHeartbeat).catch(() => undefined)
       delay = undefined
     } catch (error) {
+      rethrowInvariant(error)
       if (signal.aborted) return
       log.warn('discovery failed', { error: messageOf(error) })
       await sleep(clock, 1000, signal).catch(() => undefined)
@@ -271,6 +273,7 @@ async function getLatest(
 }
 
 async function attemptToDelete(kit: ControllerKit, state: State, uid: string): Promise<ReconcileResult | undefined> {
+  assert(state.ready, 'nothing is collected before the first lists have arrived or timed out')
   const node = state.graph.get(uid)
   if (!node || (node.deleting && !node.deletingDependents)) return undefined
   const resource = resourceOf(state, node.identity)
@@ -282,6 +285,7 @@ async function attemptToDelete(kit: ControllerKit, state: State, uid: string): P
     if (identityKey(node.identity) === identityKey(identity)) enqueue(kit, state.graph.remove(uid))
     return undefined
   }
+  assert(live.metadata.uid === uid, 'a later object of the same name is not collected in its place')
   if (node.virtual) return { requeueAfterMs: recheckMs }
   if (node.deletingDependents) return waitForDependents(kit, state, resource, node, live)
   const owners: [OwnerReference, OwnerState][] = []
@@ -308,6 +312,11 @@ async function attemptToDelete(kit: ControllerKit, state: State, uid: string): P
       return undefined
     }
     case 'delete': {
+      assert(owners.length > 0 && owners.length === live.metadata.ownerReferences?.length, 'every owner was looked up')
+      assert(
+        owners.every(([, found]) => found !== 'solid'),
+        'an object with an owner is not collected',
+      )
       let latest = live
       if (decision.unblock)
         latest = await setOwners(
@@ -377,6 +386,7 @@ async function waitForDependents(
   node: GraphNode,
   live: ApiObject,
 ): Promise<undefined> {
+  assert(node.deleting, 'only an owner that is being deleted waits for its dependents')
   const blocking = blockingDependents(node)
   if (blocking.length === 0) {
     // Some dependents must see the owner while it waits, although they cannot block it: those that pass the foreground deletion on to their
@@ -384,7 +394,10 @@ async function waitForDependents(
     const isKept = live.metadata.finalizers?.some((one) => one !== foregroundFinalizer)
     for (const { identity, deleting, dependents } of [...node.dependents])
       if (!deleting && (isKept || dependents.size > 0))
-        await attemptToDelete(kit, state, identity.uid).catch(() => kit.queue.add(`delete ${identity.uid}`))
+        await attemptToDelete(kit, state, identity.uid).catch((error: unknown) => {
+          rethrowInvariant(error)
+          kit.queue.add(`delete ${identity.uid}`)
+        })
     await removeFinalizer(because(kit, 'no dependent blocked it'), resource, live, foregroundFinalizer)
   }
   for (const { identity, deleting } of blocking) if (!deleting) kit.queue.add(`delete ${identity.uid}`)

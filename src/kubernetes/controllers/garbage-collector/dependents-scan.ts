@@ -3,6 +3,7 @@
  * resource, so it can show that an owner is being deleted before it shows all dependents. When the deletion should orphan them, a dependent
  * that was missed would be deleted with its owner.
  */
+import { rethrowInvariant } from '../../../base/assert.js'
 import { apiVersionOf } from '../../api/meta/object.js'
 import type { Client } from '../../client/client.js'
 import type { DiscoveredResource } from '../../client/discovery.js'
@@ -53,5 +54,6 @@ async function scan(client: Client, resources: readonly DiscoveredResource[], na
   }
   const inScope = resources.filter(({ namespaced }) => namespaced || namespace === '')
   await Promise.all(inScope.map((resource) => add(resource).catch((error: unknown) => failures.push(error))))
+  for (const error of failures) rethrowInvariant(error)
   return { dependents, failures }
 }

@@ -129,7 +129,13 @@ export function createGraph(): Graph {
       // A new dependent of an owner in foreground deletion must be deleted too.
       if (added.some(({ uid: owner }) => nodes.get(owner)?.deletingDependents)) items.push({ type: 'delete', uid })
       node.owners = owners
+      assert(
+        owners.every((one) => nodes.get(one.uid)?.dependents.has(node)),
+        'an object is a dependent of each of its owners',
+      )
+      assert(!removed.some((one) => nodes.get(one.uid)?.dependents.has(node)), 'an object is no dependent of a former owner')
       pushAll(items, transitions(node, object))
+      assert(node.deleting === (object.metadata.deletionTimestamp !== undefined), 'the graph knows which objects are being deleted')
       return items
     },
     remove(uid) {
@@ -137,10 +143,12 @@ export function createGraph(): Graph {
       if (!node) return []
       const items: WorkItem[] = []
       unlink(node, node.owners)
+      assert(!node.owners.some((one) => nodes.get(one.uid)?.dependents.has(node)), 'a deleted object blocks no owner')
       for (const { uid: owner } of node.owners) if (nodes.get(owner)?.deletingDependents) items.push({ type: 'delete', uid: owner })
       for (const dependent of node.dependents) items.push({ type: 'delete', uid: dependent.identity.uid })
       if (node.dependents.size === 0) nodes.delete(uid)
       else Object.assign(node, { virtual: true, missing: true, owners: [], deleting: false, deletingDependents: false })
+      assert(nodes.has(uid) === node.dependents.size > 0, 'a deleted object stays in the graph only for its dependents')
       return items
     },
   }

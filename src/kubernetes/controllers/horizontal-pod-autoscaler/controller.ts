@@ -4,6 +4,7 @@
  * is reported in conditions and events.
  */
 
+import { rethrowInvariant } from '../../../base/assert.js'
 import { messageOf } from '../../../base/errors.js'
 import { isGateOn } from '../../api/gates/history.js'
 import { conditionIs, setCondition } from '../../api/meta/conditions.js'
@@ -110,6 +111,7 @@ async function scale(kit: ControllerKit, state: State, autoscaler: HorizontalPod
     scales = resourceType(group ? `${group}/${version}` : version, resource, 'Scale')
     target = await kit.client.get(scales, name, { namespace, subresource: 'scale' })
   } catch (error) {
+    rethrowInvariant(error)
     const message = `the HPA controller was unable to get the target's current scale: ${messageOf(error)}`
     warn('FailedGetScale', messageOf(error))
     putCondition('AbleToScale', { status: 'False', reason: 'FailedGetScale', message })
@@ -158,6 +160,7 @@ async function scale(kit: ControllerKit, state: State, autoscaler: HorizontalPod
   try {
     await updateScale(kit, scales, target, desired)
   } catch (error) {
+    rethrowInvariant(error)
     warn('FailedRescale', `New size: ${desired}; reason: ${rescaleReason}; error: ${messageOf(error)}`)
     const message = `the HPA controller was unable to update the target scale: ${messageOf(error)}`
     putCondition('AbleToScale', { status: 'False', reason: 'FailedUpdateScale', message })

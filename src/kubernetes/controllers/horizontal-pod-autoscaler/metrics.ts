@@ -3,6 +3,7 @@
  * milli-units. Each function throws CodedError if the API is not served or returns no metrics.
  */
 
+import { rethrowInvariant } from '../../../base/assert.js'
 import { CodedError, messageOf } from '../../../base/errors.js'
 import { getOwn } from '../../../base/records.js'
 import { parseDuration } from '../../api/meta/duration.js'
@@ -56,6 +57,7 @@ async function fetchMetrics<T>(client: Client, api: string, path: string, query:
     const response = await client.raw({ method: 'GET', path: `/apis/${path}${text ? `?${text}` : ''}` })
     items = (response as { readonly items?: readonly T[] }).items ?? []
   } catch (error) {
+    rethrowInvariant(error)
     throw new CodedError('NoMetrics', `unable to fetch metrics from ${api} metrics API: ${describeFailure(error, path)}`)
   }
   if (items.length === 0) throw new CodedError('NoMetrics', `no metrics returned from ${api} metrics API`)

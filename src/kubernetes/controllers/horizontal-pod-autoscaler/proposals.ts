@@ -1,5 +1,6 @@
 /** Computes a replica count for each metric of an autoscaler and takes the highest (horizontal.go computeReplicasForMetrics). */
 
+import { rethrowInvariant } from '../../../base/assert.js'
 import { CodedError, messageOf } from '../../../base/errors.js'
 import { minorOf } from '../../../base/kubernetes-version.js'
 import { isGateOn } from '../../api/gates/history.js'
@@ -69,6 +70,7 @@ export async function proposeFromAll(request: MetricsRequest): Promise<MetricsRe
       proposals.push(proposal)
       statuses.push(proposal.status)
     } catch (error) {
+      rethrowInvariant(error)
       statuses.push({ type: '' })
       const reason = `FailedGet${spec.type}Metric`
       const message = messageOf(error)
@@ -180,6 +182,7 @@ const selectorOf = ({ selector }: MetricIdentifier): string => (selector ? goSel
 const unable =
   (what: string, where = '') =>
   (error: unknown): never => {
+    rethrowInvariant(error)
     throw new CodedError('NoMetrics', `unable to get ${what}: ${messageOf(error)}${where}`)
   }
 
@@ -228,6 +231,7 @@ async function fromResource(
       current: { averageUtilization: utilizationOf(proposal.usages, requests), averageValue: quantity(meanOf(proposal.usages), resource) },
     }
   } catch (error) {
+    rethrowInvariant(error)
     throw new CodedError('NoMetrics', `failed to get ${resource} ${what}: ${messageOf(error)}`)
   }
 }

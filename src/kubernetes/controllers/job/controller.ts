@@ -3,6 +3,7 @@
  * and then removes the finalizers of the pods that the status records. This order keeps the counts exact across crashes; see tally.ts.
  */
 
+import { assert } from '../../../base/assert.js'
 import { messageOf } from '../../../base/errors.js'
 import { isGateOn } from '../../api/gates/history.js'
 import { semanticallyEqual } from '../../api/meta/equality.js'
@@ -14,10 +15,10 @@ import { jobs as jobsResource, keyOf, pods as podsResource } from '../../client/
 import { isNamespaceTerminating, isNotFound } from '../../client/status-error.js'
 import { type Controller, type ControllerKit, enqueueSelf, type ReconcileResult } from '../framework/controller.js'
 import { claimable, dependentHandler, namespaceIndexes } from '../framework/dependent-handler.js'
-import { createDependent, deleteDependent, slowStart } from '../framework/dependents.js'
+import { createDependent, deleteDependent, firstError, slowStart } from '../framework/dependents.js'
 import { claim, controllerOf } from '../framework/ownership.js'
 import { pace } from '../framework/pace.js'
-import { type SelectedPods, watchClaimablePods } from '../framework/selected-pods.js'
+import { assertListed, type SelectedPods, watchClaimablePods } from '../framework/selected-pods.js'
 import { matcherOf } from '../framework/selector.js'
 import { getUncached } from '../framework/uncached.js'
 import { jobDefinition } from './definition.js'
@@ -101,6 +102,7 @@ async function reconcile(kit: ControllerKit, state: State, key: string): Promise
     return undefined
   }
   await state.pods.listedFor(job)
+  assertListed(state.pods, job)
   const pods = await claim({
     client: kit.client,
     writes: kit.writes,
@@ -115,8 +117,9 @@ async function reconcile(kit: ControllerKit, state: State, key: string): Promise
   const caused = dueToDeadline(kit, job, plan)
   const failure = await scale(plan.create.length > 0 ? because(kit, progressOf(job)) : caused, state, job, plan)
   await updateStatus(caused, state, job, plan)
-  await Promise.all(plan.release.map((pod) => releasePod(kit, key, state.pods, pod)))
-  if (failure !== undefined) throw failure
+  const released = await Promise.allSettled(plan.release.map((pod) => releasePod(kit, key, state.pods, pod)))
+  const error = firstError(released) ?? failure
+  if (error !== undefined) throw error
   if (plan.create.length + plan.remove.length === 0) await pace(kit, pods.length)
   return plan.requeueAfterMs === undefined ? undefined : { requeueAfterMs: plan.requeueAfterMs }
 }
@@ -153,7 +156,7 @@ async function scale(kit: ControllerKit, { pods }: State, job: Job, { create, re
       throw error
     }
   })
-  return removed.find((result) => result.status === 'rejected')?.reason ?? (isNamespaceTerminating(error) ? undefined : error)
+  return firstError(removed) ?? (isNamespaceTerminating(error) ? undefined : error)
 }
 
 async function updateStatus(kit: ControllerKit, state: State, job: Job, { status, record, events }: JobPlan): Promise<void> {
@@ -167,6 +170,7 @@ async function updateStatus(kit: ControllerKit, state: State, job: Job, { status
 }
 
 async function releasePod(kit: ControllerKit, key: string, pods: Informer<Pod>, pod: Pod): Promise<void> {
+  assert(isTracked(pod), 'only a tracked pod is released')
   const { name, namespace } = pod.metadata
   const patch = { metadata: { uid: pod.metadata.uid, '$deleteFromPrimitiveList/finalizers': [trackingFinalizer] } }
   try {

@@ -1,4 +1,5 @@
 /** Sets of completion indexes, as Job status writes them: '1,3-5,7' (pkg/controller/job/indexed_job_utils.go). */
+import { assert } from '../../../base/assert.js'
 import { bisect } from '../../../base/lists.js'
 
 /** Both ends are included. */
@@ -20,6 +21,10 @@ export class IndexSet {
       if (!previous || first > previous.last + 1) this.#intervals.push({ first, last })
       else this.#intervals[this.#intervals.length - 1] = { first: previous.first, last: Math.max(previous.last, last) }
     }
+    assert(
+      this.#intervals.every(({ first }, at) => first > (this.#intervals[at - 1]?.last ?? -2) + 1),
+      'intervals ascend, with gaps',
+    )
     this.size = this.#intervals.reduce((sum, { first, last }) => sum + last - first + 1, 0)
   }
 

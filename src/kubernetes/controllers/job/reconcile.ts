@@ -16,6 +16,7 @@ import { burstOf, burstPodsMax } from '../framework/dependents.js'
 import { isPodActive, isPodTerminating } from '../framework/pods.js'
 import { sortForDeletion } from '../framework/replicas.js'
 import { IndexSet } from './intervals.js'
+import { assertCounting, assertScaling } from './invariants.js'
 import { deadlineMs, failedIndexesOf, findCondition, jobCondition, outcomeOf } from './outcome.js'
 import {
   completionsOf,
@@ -101,6 +102,8 @@ export function planJob(observed: ObservedJob): JobPlan {
     conditions,
     ...(complete ? { completionTime: job.status?.completionTime ?? formatTime(completedAt) } : {}),
   }
+  assertScaling(job, tally, scale, outcome !== undefined)
+  assertCounting(job, tally, status, counting.release)
   const waits = [scale.waitMs, outcome ? undefined : deadlineMs(job, now)].filter((ms) => ms !== undefined)
   return {
     create: scale.create,

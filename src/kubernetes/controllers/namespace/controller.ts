@@ -4,6 +4,7 @@
  * finalized when every discovered resource is empty.
  */
 
+import { assert } from '../../../base/assert.js'
 import { messageOf } from '../../../base/errors.js'
 import { conditionIs } from '../../api/meta/conditions.js'
 import { semanticallyEqual } from '../../api/meta/equality.js'
@@ -64,6 +65,7 @@ async function reconcile(kit: ControllerKit, namespaces: Informer<Namespace>, ke
   }
   if (result.hasPods || result.remaining.size + result.deletionErrors.length + result.failures.length > 0)
     return { requeueAfterMs: retryMs, polls: result.awaited }
+  assert(result.awaited.length === 0, 'a namespace is finalized only when it is empty')
   await finalize(deleting('its content was gone'), namespaces, latest)
   return undefined
 }
@@ -73,6 +75,7 @@ async function deleteContent(
   kit: ControllerKit,
   terminating: Namespace,
 ): Promise<DeletionResult & { hasPods: boolean; awaited: DiscoveredResource[] }> {
+  assert(terminating.metadata.deletionTimestamp, 'only a namespace that is being deleted is emptied')
   const { client } = kit
   const namespace = terminating.metadata.name
   const { resources, failures } = await discover(client)
@@ -83,6 +86,7 @@ async function deleteContent(
   const content = resources.filter(({ namespaced, verbs }) => namespaced && verbs.includes('delete') && verbs.includes('list'))
   const isPods = ({ group, resource }: DiscoveredResource) => group === '' && resource === 'pods'
   const deleteResource = async (resource: DiscoveredResource) => {
+    assert(!awaited.some(isPods), 'pods are gone before anything else is deleted')
     const options = { namespace, propagationPolicy: 'Background' as const }
     try {
       const before = await client.list(resource, { namespace, metadataOnly: true })

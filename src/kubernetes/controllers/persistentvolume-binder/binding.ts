@@ -2,6 +2,7 @@
  * Binds a PersistentVolume and a claim. The volume is updated first, so that after a crash no other claim can take it. Each step is skipped
  * if it is already done.
  */
+import { assert } from '../../../base/assert.js'
 import { semanticallyEqual } from '../../api/meta/equality.js'
 import { Quantity } from '../../api/meta/quantity.js'
 import type { PersistentVolume, PersistentVolumeClaim, PersistentVolumeStatus } from '../../api/types/core-v1.js'
@@ -30,6 +31,9 @@ export interface Binder {
 
 /** Binds the volume and the claim. `key` is the queue key that the writes are recorded under. */
 export async function bind(binder: Binder, key: string, volume: PersistentVolume, claim: PersistentVolumeClaim): Promise<void> {
+  const { claimRef } = volume.spec ?? {}
+  assert(!claimRef || claimRef.uid === claim.metadata.uid || isVolumeOfClaim(volume, claim), 'no volume is taken from another claim')
+  assert(!claim.spec?.volumeName || claim.spec.volumeName === volume.metadata.name, 'a claim that names a volume gets no other')
   const reserved = await bindVolumeToClaim(binder, key, volume, claim)
   const bound = await setVolumePhase(binder, key, reserved, 'Bound')
   const boundClaim = await bindClaimToVolume(binder, key, claim, bound)
@@ -81,6 +85,9 @@ export async function setClaimPhase(
   phase: 'Pending' | 'Bound' | 'Lost',
   volume?: PersistentVolume,
 ): Promise<boolean> {
+  assert((phase === 'Bound') === (volume !== undefined), 'a claim is Bound exactly if it has a volume')
+  if (!volume)
+    assert((phase === 'Lost') === Boolean(claim.metadata.annotations?.[bindCompletedAnnotation]), 'only a claim that was bound is Lost')
   const { accessModes: _modes, capacity, currentVolumeAttributesClassName, ...rest } = claim.status ?? {}
   const isNew = claim.status?.phase !== phase
   const attributes = claim.status?.phase === 'Pending' ? volume?.spec?.volumeAttributesClassName : currentVolumeAttributesClassName
@@ -123,6 +130,7 @@ export async function setVolumePhase(
 export async function unbind(binder: Binder, key: string, volume: PersistentVolume): Promise<void> {
   const { [boundByControllerAnnotation]: boundByController, ...annotations } = volume.metadata.annotations ?? {}
   const { claimRef, ...spec } = volume.spec ?? {}
+  assert(claimRef?.uid, 'only a bound volume is unbound')
   const { uid: _uid, ...kept } = claimRef ?? {}
   const freed = boundByController ? spec : { ...spec, claimRef: kept }
   const written = await writeVolume(binder, key, { ...volume, metadata: { ...volume.metadata, annotations }, spec: freed })

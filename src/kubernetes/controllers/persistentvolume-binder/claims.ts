@@ -1,4 +1,5 @@
 /** Reconciles a PersistentVolumeClaim (pkg/controller/volume/persistentvolume syncUnboundClaim, syncBoundClaim). */
+import { assert } from '../../../base/assert.js'
 import { isPodTerminal } from '../../api/pods/phase.js'
 import type { PersistentVolume, PersistentVolumeClaim } from '../../api/types/core-v1.js'
 import type { StorageClass } from '../../api/types/storage-v1.js'
@@ -45,6 +46,7 @@ async function syncPrebound(
   claim: PersistentVolumeClaim,
   volume: PersistentVolume | undefined,
 ): Promise<void> {
+  assert(claim.spec?.volumeName, 'a pre-bound claim names its volume')
   if (volume?.spec?.claimRef && !isVolumeOfClaim(volume, claim))
     recordEvent(binder, claim, 'Warning', 'FailedBinding', `volume "${volume.metadata.name}" already bound to a different claim.`)
   else if (volume) {
@@ -56,6 +58,7 @@ async function syncPrebound(
 }
 
 async function syncBound(binder: ClaimBinder, key: string, claim: PersistentVolumeClaim): Promise<void> {
+  assert(claim.metadata.annotations?.[bindCompletedAnnotation], 'a bound claim has its annotation')
   const { volumeName } = claim.spec ?? {}
   const volume = volumeName ? binder.volumes.cache.get(volumeName) : undefined
   if (volume && (!volume.spec?.claimRef || volume.spec.claimRef.uid === claim.metadata.uid)) return bind(binder, key, volume, claim)
@@ -70,11 +73,15 @@ async function assignDefaultClass({ kit, classes, claims }: ClaimBinder, key: st
   if (claim.spec?.storageClassName !== undefined || classOfClaim(claim) !== '') return false
   const isDefault = ({ metadata }: StorageClass) => defaultAnnotations.some((name) => metadata.annotations?.[name] === 'true')
   const createdAt = ({ metadata }: StorageClass) => metadata.creationTimestamp ?? ''
-  const [newest] = classes.cache
-    .list()
-    .filter(isDefault)
-    .sort((a, b) => (createdAt(a) === createdAt(b) ? (a.metadata.name < b.metadata.name ? -1 : 1) : createdAt(a) > createdAt(b) ? -1 : 1))
+  const defaults = classes.cache.list().filter(isDefault)
+  const [newest] = defaults.sort((a, b) =>
+    createdAt(a) === createdAt(b) ? (a.metadata.name < b.metadata.name ? -1 : 1) : createdAt(a) > createdAt(b) ? -1 : 1,
+  )
   if (!newest) return false
+  assert(
+    defaults.every((one) => createdAt(one) <= createdAt(newest)),
+    'the newest default class is chosen',
+  )
   const spec = { ...claim.spec, storageClassName: newest.metadata.name }
   kit.writes.wrote(key, claims, await kit.client.update(persistentVolumeClaims, { ...claim, spec }))
   return true

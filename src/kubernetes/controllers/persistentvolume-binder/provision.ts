@@ -2,6 +2,7 @@
  * Dynamic provisioning. The built-in provisioner creates hostPath volumes, as kube-controller-manager does with
  * --enable-hostpath-provisioner. It also serves the classes of stand-in.ts. For any other provisioner, the claim is only annotated.
  */
+import { assert } from '../../../base/assert.js'
 import type { PersistentVolume, PersistentVolumeClaim, PersistentVolumeSpec } from '../../api/types/core-v1.js'
 import type { StorageClass } from '../../api/types/storage-v1.js'
 import { boundByControllerAnnotation, classOfClaim, selectedNodeAnnotation } from '../../api/volumes/matching.js'
@@ -33,6 +34,9 @@ export async function provision(
   claim: PersistentVolumeClaim,
   storageClass: StorageClass | undefined,
 ): Promise<'recheck' | undefined> {
+  const hasNode = claim.metadata.annotations?.[selectedNodeAnnotation] !== undefined
+  assert(!claim.spec?.volumeName && classOfClaim(claim) !== '', 'a volume is provisioned only for an unbound claim with a class')
+  assert(hasNode || storageClass?.volumeBindingMode !== 'WaitForFirstConsumer', 'delayed binding waits for the scheduler')
   if (!storageClass) return fail(binder, claim, `storageclass.storage.k8s.io "${classOfClaim(claim)}" not found`)
   const { provisioner, metadata, mountOptions = [] } = storageClass
   const { volumeDirectory } = binder.kit.settings
@@ -94,6 +98,7 @@ async function createVolume(
     ...(node && (await affinityTo(binder, node, traits))),
   })
   const volume = parameters?.['powerLoss'] === 'true' ? withPowerLoss(plain) : plain
+  assert(!nodeLocalVolumes || volume.spec?.nodeAffinity, "a directory on one host is tied to that host's node")
   try {
     await kit.client.create(persistentVolumes, volume)
   } catch (error) {

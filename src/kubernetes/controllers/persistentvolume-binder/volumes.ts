@@ -1,5 +1,6 @@
 /** Reconciles a PersistentVolume (pkg/controller/volume/persistentvolume syncVolume, reclaimVolume). */
 
+import { assert } from '../../../base/assert.js'
 import { messageOf } from '../../../base/errors.js'
 import type { PersistentVolume, PersistentVolumeClaim } from '../../api/types/core-v1.js'
 import { hasModeMismatch } from '../../api/volumes/matching.js'
@@ -31,6 +32,7 @@ export async function syncVolume(binder: Binder, key: string, volume: Persistent
   }
   const claim = await claimOf(binder, key, volume)
   if (!claim) return release(binder, key, volume)
+  assert(claim.metadata.uid === claimRef.uid, 'a later claim of the same name does not inherit a volume')
   const { volumeName } = claim.spec ?? {}
   if (!volumeName) {
     if (hasModeMismatch(volume, claim)) {
@@ -70,6 +72,7 @@ async function claimOf({ kit, claims }: Binder, key: string, volume: PersistentV
 }
 
 async function release(binder: Binder, key: string, volume: PersistentVolume): Promise<void> {
+  assert(volume.spec?.claimRef?.uid, 'only a volume that had a claim is released')
   const released = volume.status?.phase === 'Failed' ? volume : await setVolumePhase(binder, key, volume, 'Released')
   const { persistentVolumeReclaimPolicy: policy = 'Retain' } = volume.spec ?? {}
   if (policy === 'Retain' || volume.metadata.annotations?.['pv.kubernetes.io/migrated-to']) return
@@ -77,6 +80,7 @@ async function release(binder: Binder, key: string, volume: PersistentVolume): P
   // An external provisioner deletes its own volumes.
   if (policy === 'Delete' && (volume.spec?.csi || (provisioner && provisioner !== hostPathProvisioner))) return
   if (policy === 'Recycle') return fail(binder, key, released, 'VolumeFailedRecycle', 'No recycler plugin found for the volume!')
+  assert(!['Retain', 'Recycle'].includes(policy), 'only the policy Delete removes data')
   const {
     volumeFolders,
     settings: { volumeDirectory = '' },

@@ -6,6 +6,7 @@
  * conflicts and is retried. A resource is watched only while some quota counts it.
  */
 
+import { assert } from '../../../base/assert.js'
 import { asCheck } from '../../../base/clock.js'
 import { memoized } from '../../../base/memo.js'
 import { getOwn } from '../../../base/records.js'
@@ -118,6 +119,7 @@ async function reconcile(kit: ControllerKit, state: State, key: string): Promise
     const total = totalOf(kit, quota, resource, items)
     for (const one of names) used[one] = String(total.get(one) ?? Quantity.zero)
   }
+  assert(unserved || Object.keys(hard).every((one) => !countedFor(one) || one in used), 'every limit that counts something has a usage')
   if (!semanticallyEqual(quota.status, { hard, used })) await kit.client.updateStatus(resourceQuotas, { ...quota, status: { hard, used } })
   await pace(kit, listed * listCost)
   if (unserved) return { requeueAfterMs: unservedRetryMs, polls }
@@ -165,6 +167,7 @@ async function monitor(
   const resource = (await countable()).get(name)
   const meanwhile = state.monitors.get(name)
   if (!resource || meanwhile) return meanwhile?.resource
+  assert(!state.monitors.has(name), 'a resource has one monitor')
   const stop = new AbortController()
   state.monitors.set(name, { resource, stop })
   const informer = createInformer<Counted>(kit.context, kit.client, resource, {

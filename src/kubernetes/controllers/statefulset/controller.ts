@@ -3,6 +3,7 @@
  * the current and update revisions, plans one step (reconcile.ts), applies it (members.ts) and updates the status.
  */
 
+import { assert } from '../../../base/assert.js'
 import type { ControllerRevision, StatefulSet, StatefulSetStatus } from '../../api/types/apps-v1.js'
 import { controllerRevisions, keyOf, persistentVolumeClaims, statefulSets as statefulSetsResource } from '../../client/resources.js'
 import { isNotFound } from '../../client/status-error.js'
@@ -14,7 +15,7 @@ import { claim } from '../framework/ownership.js'
 import { pace } from '../framework/pace.js'
 import { availabilityTime } from '../framework/pods.js'
 import { createRevision, isRevisionOf, renumberRevision, sortRevisions } from '../framework/revisions.js'
-import { watchClaimablePods } from '../framework/selected-pods.js'
+import { assertListed, watchClaimablePods } from '../framework/selected-pods.js'
 import { matcherOf } from '../framework/selector.js'
 import { revisionHash } from '../framework/template-hash.js'
 import { statefulSetDefinition } from './definition.js'
@@ -62,6 +63,7 @@ async function reconcile(kit: ControllerKit, caches: Caches, key: string): Promi
   const matches = matcherOf(set.spec?.selector)
   const owned = { client: kit.client, writes: kit.writes, owner: set, ownerResource: statefulSetsResource, matches }
   await caches.pods.listedFor(set)
+  assertListed(caches.pods, set)
   const history = await claim({
     ...owned,
     informer: caches.revisions,
@@ -113,6 +115,10 @@ async function resolveRevisions(
 ): Promise<Revisions> {
   const template = set.spec?.template
   const newest = history.at(-1)
+  assert(
+    history.every(({ revision }) => Number(revision ?? 0) <= Number(newest?.revision ?? 0)),
+    'the history is sorted',
+  )
   const next = Number(newest?.revision ?? 0) + 1
   const same = history.filter((one) => isRevisionOf(one, template)).at(-1)
   let collisionCount = set.status?.collisionCount ?? 0

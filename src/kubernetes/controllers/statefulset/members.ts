@@ -1,5 +1,6 @@
 /** Applies the plan from reconcile.ts: creates, repairs and deletes pods and their claims, and records events. */
 
+import { rethrowInvariant } from '../../../base/assert.js'
 import { CodedError, messageOf } from '../../../base/errors.js'
 import { minorOf } from '../../../base/kubernetes-version.js'
 import type { ControllerRevision, StatefulSet } from '../../api/types/apps-v1.js'
@@ -56,6 +57,7 @@ async function create(kit: ControllerKit, caches: Caches, set: StatefulSet, pod:
     await createClaims(kit, caches, set, pod, ordinal)
     const created = await createDependent(because(kit, `ordinal ${ordinal} had no pod`), keyOf(set), caches.pods, pod).catch(
       async (error: unknown) => {
+        rethrowInvariant(error)
         // The retention policy also applies to the claims of a pod that was refused.
         if (!isAlreadyExists(error)) await setOwners(kit, caches, set, pod, ordinal)
         throw error
@@ -97,6 +99,7 @@ async function createClaims(kit: ControllerKit, { claims }: Caches, set: Statefu
       await createDependent(because(kit, `ordinal ${ordinal} had no claim`), keyOf(set), claims, claim)
       kit.events.event(set, 'Normal', 'SuccessfulCreate', `${spelled(kit, 'Create')} ${subject} success`)
     } catch (error) {
+      rethrowInvariant(error)
       failures.push(`failed to create PVC ${name}: ${messageOf(error)}`)
       if (!isAlreadyExists(error))
         kit.events.event(

@@ -20,6 +20,7 @@ import { burstOf, burstPodsMax } from '../framework/dependents.js'
 import { availableInMs, isPodAvailable, isPodReady } from '../framework/pods.js'
 import { templateOf } from '../framework/revisions.js'
 import { claimsFor, identityPatch, isInRange, ordinalOf, podFor, replicasOf, revisionOf, startOrdinal } from './identity.js'
+import { assertSteps } from './invariants.js'
 import { isClaimStale, ownersToSet } from './retention.js'
 
 export interface Observed {
@@ -242,7 +243,9 @@ function statusOf({ set, pods, current, update, now }: Observed): StatefulSetSta
 }
 
 /** Completes the plan. Once all pods are updated and ready, the update revision becomes the current revision. */
-function finish({ set, pods, now, gates }: Observed, stages: Plan['stages'], status: StatefulSetStatus): Plan {
+function finish(observed: Observed, stages: Plan['stages'], status: StatefulSetStatus): Plan {
+  assertSteps(observed, stages.flat())
+  const { set, pods, now, gates } = observed
   const wanted = replicasOf(set)
   const isComplete =
     (set.spec?.updateStrategy?.type === 'RollingUpdate' || minorOf(gates?.kubernetesVersion) >= 37) &&

@@ -2,6 +2,7 @@
  * Implements spec.persistentVolumeClaimRetentionPolicy (KEP-1847) with owner references, which the garbage collector acts on. A claim is
  * owned by its pod if that is being scaled away, by the StatefulSet, or by neither.
  */
+import { assert } from '../../../base/assert.js'
 import type { StatefulSet } from '../../api/types/apps-v1.js'
 import type { PersistentVolumeClaim, Pod } from '../../api/types/core-v1.js'
 import type { OwnerReference } from '../../api/types/meta-v1.js'
@@ -47,6 +48,8 @@ export function ownersToSet(claim: PersistentVolumeClaim, set: StatefulSet, pod:
   const ours = references.filter(({ uid }) => uid === set.metadata.uid || uid === pod.metadata.uid)
   if (hasOtherController(claim, set, pod)) return ours.length > 0 ? others : undefined
   const wanted = wantedOwner(set, pod)
+  assert(wanted !== pod || policyOf(set).isDeletedWhenScaled, 'a claim goes with its pod only if whenScaled is Delete')
+  assert(wanted !== set || policyOf(set).isDeletedWithSet, 'a claim goes with its set only if whenDeleted is Delete')
   const isRight = ours.every(({ controller, uid }) => controller && uid === wanted?.metadata.uid) && ours.length === (wanted ? 1 : 0)
   return isRight ? undefined : [...others, ...(wanted ? [controllerReference(wanted)] : [])]
 }

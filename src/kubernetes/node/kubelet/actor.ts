@@ -5,6 +5,7 @@
  * pod-lifecycle.ts has the pod state machine, and pod-worker.ts executes its actions.
  */
 
+import { InvariantError } from '../../../base/assert.js'
 import { asCheck, asHeartbeat, asWork, sleep, type TimerPurpose } from '../../../base/clock.js'
 import { CodedError, messageOf } from '../../../base/errors.js'
 import type { Behaviour } from '../../../kernel/behaviour.js'
@@ -446,8 +447,12 @@ function repeat(
   })
 }
 
-async function attempt({ log }: Context, task: string, run: () => Promise<unknown>): Promise<void> {
-  await run().catch((error: unknown) => log.debug('periodic task failed', { task, error: messageOf(error) }))
+/** Never rejects. A failed assertion crashes the actor, and any other error is left to the next attempt. */
+async function attempt(context: Context, task: string, run: () => Promise<unknown>): Promise<void> {
+  await run().catch((error: unknown) => {
+    if (error instanceof InvariantError) context.crash(error)
+    else context.log.debug('periodic task failed', { task, error: messageOf(error) })
+  })
 }
 
 const noKeys: CreatePodKey = async () => {

@@ -3,6 +3,7 @@
  * pod-lifecycle.ts derives the consequences for the pod.
  */
 
+import { assert } from '../../../base/assert.js'
 import { findNamed } from '../../../base/memo.js'
 import {
   type ContainerRecord,
@@ -102,6 +103,7 @@ export function killContainer(
   actions: PodAction[],
   { message, restart, graceMs }: { message: string; restart: boolean; graceMs: number },
 ): void {
+  assert(record.phase === 'running', 'only a running container is stopped')
   record.phase = 'stopping'
   record.restartAnyway = restart
   // A terminating pod stays ready until it is gone, because its Service may still need it (KEP-1669).

@@ -3,6 +3,7 @@
  * five minutes old (pkg/kubelet/kubelet_node_status.go, component-helpers lease controller).
  */
 
+import { rethrowInvariant } from '../../../base/assert.js'
 import { asCheck, asHeartbeat, asWork, sleep } from '../../../base/clock.js'
 import { CodedError, codeOf, messageOf } from '../../../base/errors.js'
 import type { Context } from '../../../kernel/context.js'
@@ -143,6 +144,7 @@ export function keepNodeRegistered(parts: RegistrationParts): NodeRegistration {
         }
         await pause(config.skipsHeartbeats ? dayMs : statusMs, nextUpdate)
       } catch (error) {
+        rethrowInvariant(error)
         if (context.signal.aborted) return
         if (codeOf(error) === 'NodeLost') {
           if (!isLost) context.log.warn(messageOf(error))
@@ -167,6 +169,7 @@ export function keepNodeRegistered(parts: RegistrationParts): NodeRegistration {
     try {
       await read(() => parts.client.get(nodes, config.node))
     } catch (error) {
+      rethrowInvariant(error)
       context.log.debug('node not read', { error: messageOf(error) })
     }
   }
@@ -274,6 +277,7 @@ async function renewLease(parts: RegistrationParts, nodeUid: () => string | unde
       if (clock.now() - renewedAt > 2 * renewMs) resumed()
       renewedAt = clock.now()
     } catch (error) {
+      rethrowInvariant(error)
       lease = undefined
       pauseMs = isConflict(error) ? 10 : 500
     }

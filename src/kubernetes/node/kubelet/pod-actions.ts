@@ -1,5 +1,6 @@
 /** Implements the actions of the pod state machine: setting up volumes, starting and stopping containers, and cleaning up. */
 
+import { rethrowInvariant } from '../../../base/assert.js'
 import { asCheck, asWork, sleep } from '../../../base/clock.js'
 import { codeOf, messageOf } from '../../../base/errors.js'
 import { minorOf } from '../../../base/kubernetes-version.js'
@@ -151,6 +152,7 @@ export async function setUpVolumes(
       setup.volumes.set(volume.name, { ...mounted, group: annotatedGroup(persistent) })
       observeMount(parts, volumePluginOf(volume, persistent), startedAt, 'success')
     } catch (error) {
+      rethrowInvariant(error)
       observeMount(parts, volumePluginOf(volume, persistent), startedAt, 'fail-unknown')
       if (error instanceof AttachLimitError) throw error
       const step = persistent?.spec?.volumeMode === 'Block' ? 'MapVolume.MapPodDevice' : 'MountVolume.SetUp'
@@ -225,6 +227,7 @@ export async function startContainer(
   try {
     image = state.ending ? undefined : await untilEnding(setup, pullImages(parts, state, setup, spec, recordEvent))
   } catch (error) {
+    rethrowInvariant(error)
     const code = codeOf(error)
     return failed(
       code === 'InvalidImageName' || code === 'ErrImageNeverPull' ? code : code === 'RuntimeDown' ? 'CreateContainerError' : 'ErrImagePull',
@@ -253,6 +256,7 @@ export async function startContainer(
     await widenSandbox(parts, state)
     id = await runtime.createContainer(state.sandboxId ?? '', await configWithDevices(parts, state, setup, spec, given))
   } catch (error) {
+    rethrowInvariant(error)
     return failed(
       error instanceof ConfigError || codeOf(error) === 'CreateContainerConfig' ? 'CreateContainerConfigError' : 'CreateContainerError',
       error,

@@ -16,6 +16,8 @@
  * 2. A main container starts only after all init containers have succeeded and all sidecars have started.
  * 3. A container has at most one start or stop in progress. A stop may be repeated with a shorter grace period.
  * 4. Clean-up begins only when no container runs.
+ * 5. The pod's object is deleted, and the pod is forgotten, only after the clean-up.
+ * 6. Until its clean-up, a pod always waits for an action, a container or a timer.
  *
  * Upstream: pkg/kubelet/kuberuntime computePodActions, pkg/kubelet/pod_workers.go.
  */
@@ -33,7 +35,7 @@ import {
   ruleAction,
   willRestart,
 } from './container-lifecycle.js'
-import { checkInvariants } from './pod-invariants.js'
+import { assertActions, assertState } from './pod-invariants.js'
 import {
   type ContainerRecord,
   containerSpec,
@@ -54,7 +56,8 @@ export function advance(state: PodState, event: PodEvent, now: number): PodActio
   apply(state, event, now, actions)
   decide(state, now, actions)
   const needed = withoutRepeatedStops(actions)
-  checkInvariants(state, needed)
+  assertActions(state, needed)
+  assertState(state, needed)
   return needed
 }
 
@@ -65,7 +68,7 @@ export function advance(state: PodState, event: PodEvent, now: number): PodActio
 export function recordEvent(state: PodState, event: ContainerEvent, now: number): PodAction[] {
   const actions: PodAction[] = []
   applyToContainer(state, event, now, actions)
-  checkInvariants(state, actions)
+  assertActions(state, actions)
   return actions
 }
 
@@ -515,6 +518,8 @@ function stopInOrder(state: PodState, actions: PodAction[], graceMs: number): bo
 
 function finish(state: PodState, actions: PodAction[]): void {
   if (state.cleanup === 'none') {
+    // A kubelet can adopt running containers of a pod that it rejects, or whose phase another writer has made terminal.
+    if (stopInOrder(state, actions, podGraceOf(state))) return
     state.cleanup = 'pending'
     actions.push({ type: 'clean-up' })
   }

@@ -1,5 +1,6 @@
 /** The pods of one node: admits new pods and resizes, and keeps a worker for each pod. */
 
+import { assert } from '../../../base/assert.js'
 import { formatTime, parseTime } from '../../api/meta/time.js'
 import type { Node, Pod } from '../../api/types/core-v1.js'
 import type { RuntimeInfo, RuntimeState } from '../runtime/runtime.js'
@@ -150,6 +151,7 @@ export class PodManager {
   #admit(pod: Pod): Rejection | undefined {
     const { parts, admit } = this.#options
     const { uid, deletionTimestamp } = pod.metadata
+    assert(!this.workers.has(uid ?? ''), 'a pod is admitted once, and is not counted against itself')
     const hasStarted =
       (pod.status?.phase ?? 'Pending') !== 'Pending' || this.#found.sandboxes.some(({ config, ready }) => ready && config.uid === uid)
     if (hasStarted || deletionTimestamp) return undefined
@@ -184,6 +186,9 @@ export class PodManager {
     if (this.#isFrozen) return
     const { parts, info } = this.#options
     const uid = pod.metadata.uid ?? ''
+    assert(!this.workers.has(uid), 'a pod has one worker')
+    // A reset can restore a pod as running while its admission is being checked again.
+    this.#rechecking.delete(uid)
     const found = this.#found
     this.#found = {
       sandboxes: found.sandboxes.filter(({ config }) => config.uid !== uid),

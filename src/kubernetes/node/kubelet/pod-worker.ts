@@ -4,7 +4,7 @@
  * pod's status to the API.
  */
 
-import { unreachable } from '../../../base/assert.js'
+import { assert, rethrowInvariant, unreachable } from '../../../base/assert.js'
 import { asTimer, sleep, type Timer } from '../../../base/clock.js'
 import { CodedError, messageOf } from '../../../base/errors.js'
 import { findNamed } from '../../../base/memo.js'
@@ -22,6 +22,7 @@ import type { KubeletParts } from './parts.js'
 import { cleanUp, type PodSetup, removePodRemains, setUpVolumes, startContainer, stopContainer, untilEnding } from './pod-actions.js'
 import { adopt } from './pod-adoption.js'
 import { hasFeature } from './pod-fields.js'
+import { assertExpected } from './pod-invariants.js'
 import { advance, recordEvent, repeatInitContainers } from './pod-lifecycle.js'
 import { createPodProbes, type PodProbes } from './pod-probes.js'
 import {
@@ -132,6 +133,7 @@ export class PodWorker {
   /** Runs one step of the state machine, publishes the new status, and starts the step's actions. */
   dispatch(event: PodEvent): void {
     if (this.#stopped) return
+    assertExpected(this.state, event)
     this.#adjustDeadlines()
     const now = this.#parts.context.clock.now()
     if (this.state.containers.length > unbatchedContainersMax && isContainerEvent(event)) {
@@ -153,6 +155,7 @@ export class PodWorker {
     if (this.#stopped) return
     this.#setTimer(now)
     this.#probes.update()
+    assert(this.#wakeAt === Number.POSITIVE_INFINITY || this.#timer, 'a pod that waits for a time has a timer')
     if (this.state.ending) for (const abandon of this.#setup.onEnding) abandon()
   }
 
@@ -205,9 +208,10 @@ export class PodWorker {
     const changing = (state.pod.spec?.volumes ?? []).filter(({ name, projected }) =>
       config.runtime === 'sim' ? projected?.sources?.some((source) => source.podCertificate) : this.#setup.volumes.get(name)?.generated,
     )
-    await setUpVolumes(this.#parts, state, this.#setup, changing).catch((error: unknown) =>
-      context.log.debug('volumes not refreshed', { pod: state.pod.metadata.name, error: messageOf(error) }),
-    )
+    await setUpVolumes(this.#parts, state, this.#setup, changing).catch((error: unknown) => {
+      rethrowInvariant(error)
+      context.log.debug('volumes not refreshed', { pod: state.pod.metadata.name, error: messageOf(error) })
+    })
   }
 
   /** Completes the resizes of local volumes. */
@@ -265,6 +269,7 @@ export class PodWorker {
 
   #setTimer(now: number): void {
     this.#timer?.cancel()
+    this.#timer = undefined
     if (this.#wakeAt === Number.POSITIVE_INFINITY) return
     const purpose = asTimer(`the back-off or deadline of pod ${keyOf(this.state.pod)}`)
     this.#timer = this.#parts.context.clock.after(Math.max(1, this.#wakeAt - now), () => this.dispatch({ type: 'timer' }), purpose)
@@ -339,9 +344,13 @@ export class PodWorker {
     this.#actions++
     this.#busySince ??= this.#parts.context.steadyClock.monotonic()
     run()
-      .catch((error: unknown) => failed?.(messageOf(error), error))
+      .catch((error: unknown) => {
+        rethrowInvariant(error)
+        return failed?.(messageOf(error), error)
+      })
       .then((event) => {
         this.#actions--
+        assert(this.#actions >= 0, 'an action ends once')
         if (event) this.dispatch(event)
         if (this.#actions === 0) this.#endSync()
       })
@@ -362,6 +371,7 @@ export class PodWorker {
       try {
         return await run()
       } catch (error) {
+        rethrowInvariant(error)
         log.debug('pod action failed', { pod: this.state.pod.metadata.name, error: messageOf(error) })
         await sleep(clock, delayMs, this.#removed.signal).catch(() => {})
       }
@@ -390,6 +400,7 @@ export class PodWorker {
     try {
       if (devices) await untilEnding(this.#setup, devices.allocate(this.state.pod, this.#removed.signal))
     } catch (error) {
+      rethrowInvariant(error)
       this.#reject('UnexpectedAdmissionError', `Allocate failed due to ${messageOf(error)}, which is unexpected`)
     }
   }
@@ -414,6 +425,7 @@ export class PodWorker {
     try {
       await (parts.dra ? parts.dra.prepare(state.pod) : reservedClaims(parts, state.pod))
     } catch (error) {
+      rethrowInvariant(error)
       return { type: 'devices-refused', message: `prepare dynamic resources: ${messageOf(error)}` }
     }
     // Mounts may have been lost together with the last sandbox.

@@ -4,6 +4,7 @@
  * the mirror pod does not affect it.
  */
 
+import { rethrowInvariant } from '../../../base/assert.js'
 import { messageOf } from '../../../base/errors.js'
 import type { Node, Pod } from '../../api/types/core-v1.js'
 import { pods } from '../../client/resources.js'
@@ -67,6 +68,7 @@ export function createStaticPods(parts: KubeletParts, manager: PodManager, read:
       if (!holder || holder.uid === hash) observe(await client.create(pods, mirror))
       else if (!holder.state.ending) report(entry.file, `another pod is named ${mirror.metadata.name}`)
     } catch (error) {
+      rethrowInvariant(error)
       if (!isAlreadyExists(error) || !entry.mirror) report(entry.file, messageOf(error))
     }
   }

@@ -4,6 +4,7 @@
  * status, as the node controller does for an unresponsive node, it is sent again (upstream's status manager, needsReconcile).
  */
 
+import { assert, rethrowInvariant } from '../../../base/assert.js'
 import { asTimer, asWork, sleep, type Timer } from '../../../base/clock.js'
 import { messageOf } from '../../../base/errors.js'
 import { exactJson } from '../../api/codec/exact-json.js'
@@ -39,6 +40,7 @@ export function createStatusSync(
   let sentText = ''
   let sent: PodStatus | undefined = pod().status
   let running: Promise<void> | undefined
+  let isSending = false
   /** The pod's resourceVersion after the last successful status write. */
   let sentVersion = ''
   let delay: Timer | undefined
@@ -46,6 +48,8 @@ export function createStatusSync(
   removed.addEventListener('abort', () => delay?.cancel(), { once: true })
 
   async function send(): Promise<void> {
+    assert(!isSending, 'statuses are sent one at a time, so that none overtakes a newer one')
+    isSending = true
     while (pending && !context.signal.aborted && !removed.aborted) {
       const status = pending
       pending = undefined
@@ -67,6 +71,7 @@ export function createStatusSync(
         // The watch can deliver a later write before this response arrives.
         if (isOverwritten(status, sentVersion, pod())) pending ??= status
       } catch (error) {
+        rethrowInvariant(error)
         if (
           isNotFound(error) ||
           reasonOf(error) === 'Invalid' ||
@@ -83,6 +88,8 @@ export function createStatusSync(
         await sleep(context.clock, 200, removed, asWork(describe())).catch(() => {})
       }
     }
+    assert(!pending || delay || context.signal.aborted || removed.aborted, 'a status that was not sent has a timer')
+    isSending = false
     running = undefined
   }
   /** A pod with thousands of containers outgrows the store's limit for an object. Its status must not hold up its deletion. */
@@ -94,7 +101,7 @@ export function createStatusSync(
   function flush(): void {
     delay?.cancel()
     delay = undefined
-    if (pending) running ??= send()
+    if (pending) running ??= send().catch((error: unknown) => context.crash(error))
   }
   return {
     push(full) {
@@ -108,6 +115,7 @@ export function createStatusSync(
       if (!running && (isStopping || (isCreating && status.phase === 'Pending')))
         delay ??= context.clock.after(creatingDelayMs, flush, { kind: 'container', what: describe() })
       else flush()
+      assert(!pending || running || delay, 'a new status is being sent, or has a timer')
     },
     async flushed() {
       flush()
@@ -128,6 +136,7 @@ async function isGone(client: Client, pod: Pod): Promise<boolean> {
   try {
     return (await client.get(pods, name, { namespace })).metadata.uid !== uid
   } catch (error) {
+    rethrowInvariant(error)
     if (reasonOf(error) !== 'Forbidden') return isNotFound(error)
     // A 403 can mean that the name now belongs to a pod on another node, but it has other causes too. This node's own pods show which.
     const fieldSelector = `spec.nodeName=${pod.spec?.nodeName},metadata.name=${name}`

@@ -4,6 +4,7 @@
  * states give equal statuses and nothing is sent twice.
  */
 
+import { assert } from '../../../base/assert.js'
 import { lookupBy, memoized } from '../../../base/memo.js'
 import { formatTime } from '../../api/meta/time.js'
 import type { ContainerState, ContainerStatus, Pod, PodCondition, PodStatus } from '../../api/types/core-v1.js'
@@ -54,6 +55,8 @@ export function podStatus(known: PodState, hostIp: string, now: number, previous
   const init = statuses('init', 'sidecar')
   const main = statuses('main').sort(byName)
   const ephemeral = statuses('ephemeral').sort(byName)
+  const isReady = status.conditions?.some((one) => one.type === 'Ready' && one.status === 'True')
+  if (isReady) assert(phase === 'Running' && main.every(({ ready }) => ready), 'a ready pod runs, and its containers are ready')
   return {
     ...status,
     ...resourcesOf(state),

@@ -3,6 +3,7 @@
  * claim exists only in memory. It differs by node, because a node may offer the resource in its allocatable instead.
  */
 
+import { rethrowInvariant } from '../../../base/assert.js'
 import { sleep } from '../../../base/clock.js'
 import { messageOf } from '../../../base/errors.js'
 import { classOfResource, extendedRequests } from '../../api/devices/extended-resources.js'
@@ -94,6 +95,7 @@ export async function patchPodClaimStatus(
     await client.patch(pods, name, 'strategic', change, { namespace, subresource: 'status', signal })
     return undefined
   } catch (error) {
+    rethrowInvariant(error)
     if (signal.aborted) throw error
     return `update pod ${key} ExtendedResourceClaimStatus: ${messageOf(error)}`
   }
@@ -116,6 +118,7 @@ export async function discardClaim(handle: Handle, { metadata }: ResourceClaim):
       await client.delete(resourceClaims, name, { namespace, signal })
       return
     } catch (error) {
+      rethrowInvariant(error)
       if (isNotFound(error)) return
       if (signal.aborted) throw error
       await sleep(clock, retryMs, signal)

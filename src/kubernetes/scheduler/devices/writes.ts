@@ -1,5 +1,6 @@
 /** The scheduler's writes to ResourceClaims: allocating, reserving, deallocating and unreserving. */
 
+import { rethrowInvariant } from '../../../base/assert.js'
 import { sleep } from '../../../base/clock.js'
 import { messageOf } from '../../../base/errors.js'
 import { isReservedFor } from '../../api/devices/pod-claims.js'
@@ -36,6 +37,7 @@ export async function bindClaim(
     try {
       return await reserve(handle, consumer, current, allocation)
     } catch (error) {
+      rethrowInvariant(error)
       if (handle.signal.aborted) throw error
       const step = allocation ? 'add allocation and reservation to claim' : 'add reservation to claim'
       const failure = `${step} ${keyOf(claim)}: ${messageOf(error)}`
@@ -59,6 +61,7 @@ async function read({ client, clock, signal }: Handle, { metadata }: ResourceCla
       const found = await client.get(resourceClaims, name, { namespace, signal })
       return found.metadata.uid === uid ? found : undefined
     } catch (error) {
+      rethrowInvariant(error)
       if (isNotFound(error)) return undefined
       if (signal.aborted) throw error
     }
@@ -103,6 +106,7 @@ export async function unreserve(handle: Handle, claim: ResourceClaim, uid: strin
   try {
     devices().wrote(await client.patch(resourceClaims, name, 'strategic', change, { namespace, subresource: 'status', signal }))
   } catch (error) {
+    rethrowInvariant(error)
     if (signal.aborted) throw error
     const newest = await read(handle, claim)
     if (newest) devices().wrote(newest)

@@ -3,7 +3,7 @@
  * extenders are called first, with the nodes that are feasible now, and an ordinary synchronous cycle then runs with their results.
  */
 
-import { InvariantError } from '../../../base/assert.js'
+import { rethrowInvariant } from '../../../base/assert.js'
 import { messageOf } from '../../../base/errors.js'
 import type { NodeView } from '../../api/scheduling/node-info.js'
 import type { PodInfo } from '../../api/scheduling/pod-info.js'
@@ -36,7 +36,7 @@ export async function callExtenders(cycle: ExtendedCycle): Promise<() => Decisio
     const candidates = nodes.length === 0 ? await reviewPreemption(cycle, search) : []
     return () => cycle.decide({ ...search, reviewCandidates: () => candidates })
   } catch (error) {
-    if (error instanceof InvariantError) throw error
+    rethrowInvariant(error)
     return () => ({ type: 'failed', message: messageOf(error) })
   }
 }
@@ -80,6 +80,7 @@ async function reviewPreemption(cycle: ExtendedCycle, search: Search): Promise<r
 
 function onFailure({ handle }: ExtendedCycle, { config }: Extender, ignorable = config.ignorable): (error: unknown) => undefined {
   return (error) => {
+    rethrowInvariant(error)
     if (!ignorable) throw error
     handle.log.warn('skipping a failed extender', { extender: config.urlPrefix, error: messageOf(error) })
   }

@@ -6,6 +6,7 @@
  * kube-scheduler gives the node to another pod instead, and a late binding then overcommits it.
  */
 
+import { rethrowInvariant } from '../../../base/assert.js'
 import { sleep } from '../../../base/clock.js'
 import { messageOf } from '../../../base/errors.js'
 import type { PodInfo } from '../../api/scheduling/pod-info.js'
@@ -35,6 +36,7 @@ export const defaultBinder: PluginFactory = (handle) => ({
         await client.create(bindings, binding, { name, namespace, subresource: 'binding', signal })
         return success
       } catch (error) {
+        rethrowInvariant(error)
         if (signal.aborted) throw error
         mayStillApply ||= mayHaveApplied(error)
         if (attempt === 1 && !mayStillApply && !isConflict(error)) return failed(messageOf(error))
@@ -57,6 +59,7 @@ async function readPlacement({ client, signal }: Handle, pod: PodInfo, node: str
     if (spec?.nodeName === node) return 'here'
     return spec?.nodeName || metadata.deletionTimestamp ? 'never' : 'unbound'
   } catch (error) {
+    rethrowInvariant(error)
     if (signal.aborted) throw error
     return isNotFound(error) ? 'never' : 'unknown'
   }

@@ -3,6 +3,7 @@
  * and is activated if no further event would requeue it.
  */
 
+import { rethrowInvariant } from '../../../base/assert.js'
 import { messageOf } from '../../../base/errors.js'
 import { formatTime } from '../../api/meta/time.js'
 import type { PodInfo } from '../../api/scheduling/pod-info.js'
@@ -64,6 +65,7 @@ export function createPreemptionExecutor(handle: Handle): PreemptionExecutor {
           await evict(handle, preemptor, last, nodeName)
           wake = handle.pod(last.key)?.uid !== last.uid
         } catch (error) {
+          rethrowInvariant(error)
           wake = true
           if (!handle.signal.aborted)
             handle.log.warn('preemption failed', { [preemptor.type]: key, node: nodeName, error: messageOf(error) })

@@ -82,6 +82,19 @@ t.test('a pod gets volumes, a sandbox and containers, in that order', async (t) 
   t.equal(conditionOf(pod.status(), 'Ready').status, 'True')
 })
 
+t.test('the adopted containers of a pod that has ended are stopped before the clean-up', async (t) => {
+  for (const event of [{ type: 'timer' }, { type: 'rejected', reason: 'OutOfcpu', message: '' }] as const) {
+    const pod = drive({ containers: [container('a')] })
+    pod.prepare()
+    pod.run('a')
+    // As after a restart of the kubelet, if another writer has set the phase.
+    if (event.type === 'timer') pod.state.terminal = { phase: 'Failed', reason: '', message: '' }
+    t.same(names(pod.step(event)), ['stop-container a'])
+    t.same(names(pod.exit('a', 143)), ['clean-up'])
+    t.equal(pod.status().phase, 'Failed')
+  }
+})
+
 t.test('failed volume and sandbox setup is retried', async (t) => {
   const pod = drive({ containers: [container('a')] })
   pod.step({ type: 'spec', pod: pod.state.pod })
