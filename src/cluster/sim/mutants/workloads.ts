@@ -14,7 +14,11 @@ export const controllerMutants = {
   },
   'relist-keeps-deleted': {
     about: "an informer's new list does not remove the objects that were deleted while it was not watching",
-    patches: [{ file: 'src/kubernetes/client/informer.ts', find: '!kept.has(keyOf(object))', replace: 'false' }],
+    patches: [
+      { file: 'src/kubernetes/client/informer.ts', find: '!kept.has(keyOf(object))', replace: 'false' },
+      // The informer's own assertion would find it before the invariant that it must prove.
+      { file: 'src/kubernetes/client/informer.ts', find: 'cache.size === kept.size', replace: 'true' },
+    ],
   },
   'interest-narrows': {
     about: 'an informer promises the pods of a selector while it is listing without that selector, so a Service loses its endpoints',

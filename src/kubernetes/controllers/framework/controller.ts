@@ -197,7 +197,7 @@ export function runController(
     const failures = queue.failures(key)
     let hasSucceeded = false
     const onWrite = (): void => {
-      if (hasSucceeded) context.crash(new InvariantError('Assertion failed: a reconcile awaits its writes'))
+      if (hasSucceeded) context.crash(new InvariantError('Assertion failed: a reconcile awaits its writes, and its kit is not used later'))
     }
     try {
       const queued = queue.triggerOf(key)

@@ -32,7 +32,7 @@ export const attachDetachController: Controller = {
       }
       const volume = volumes.get(key) ?? new VolumeReconciler(kit, caches, key, id)
       volumes.set(key, volume)
-      return volume.reconcile()
+      return volume.reconcile(kit)
     }
   },
 }
@@ -40,7 +40,8 @@ export const attachDetachController: Controller = {
 const volumesInUse = memoized(({ status }: Node) => new Set(status?.volumesInUse))
 
 class VolumeReconciler {
-  readonly #kit: ControllerKit
+  /** That of the latest reconcile, so that each write names its own cause. */
+  #kit: ControllerKit
   readonly #caches: VolumeCaches
   readonly #key: string
   readonly #id: CsiVolumeId
@@ -57,7 +58,8 @@ class VolumeReconciler {
     this.#id = id
   }
 
-  async reconcile(): Promise<ReconcileResult> {
+  async reconcile(kit: ControllerKit): Promise<ReconcileResult> {
+    this.#kit = kit
     const [volume] = this.#caches.persistentVolumes(this.#id)
     const users = this.#caches.users(this.#id, this.#users)
     this.#users = [...users.values()].flat()

@@ -1,5 +1,6 @@
 /** The kubelet's side of attaching: it reports status.volumesInUse, and holds pods back until their volumes are attached. */
 
+import { rethrowInvariant } from '../../../base/assert.js'
 import { asTimer } from '../../../base/clock.js'
 import type { Context } from '../../../kernel/context.js'
 import { attachmentName, type CsiVolumeId, uniqueVolumeName } from '../../api/volumes/attachment.js'
@@ -87,7 +88,7 @@ export class Attachments {
   async #isExhausted(volume: CsiVolumeId): Promise<boolean> {
     const { client, node } = this.#parts
     // Until the VolumeAttachment exists, the Node authorizer refuses the request.
-    const attachment = await client.get(volumeAttachments, attachmentName(volume, node)).catch(() => undefined)
+    const attachment = await client.get(volumeAttachments, attachmentName(volume, node)).catch(rethrowInvariant)
     return attachment?.status?.attachError?.errorCode === resourceExhausted && !attachment.metadata.deletionTimestamp
   }
 

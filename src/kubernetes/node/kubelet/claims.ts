@@ -1,5 +1,6 @@
 /** From a pod's claim to its PersistentVolume, with the checks of upstream's volume manager (pkg/kubelet/volumemanager/populator). */
 
+import { rethrowInvariant } from '../../../base/assert.js'
 import { messageOf } from '../../../base/errors.js'
 import { matchesNodeSelector } from '../../api/meta/node-selector.js'
 import type { PersistentVolume, PersistentVolumeClaim, Pod, Volume } from '../../api/types/core-v1.js'
@@ -63,6 +64,7 @@ export async function boundVolume(
   const claim = claimNameOf(state.pod, volume)
   if (claim === undefined) return undefined
   const persistent = await lookUp(parts, state.pod, volume, claim, since).catch((error: unknown) => {
+    rethrowInvariant(error)
     const lists = `unmounted volumes=[${volume.name}], unattached volumes=[], failed to process volumes=[${volume.name}]`
     throw new VolumeError(`Unable to attach or mount volumes: ${lists}: ${messageOf(error)}`)
   })

@@ -1,5 +1,6 @@
 /** The node's step of a volume resize: it grows the mounted volume, then records the new size in the claim. */
 
+import { rethrowInvariant } from '../../../base/assert.js'
 import { asCheck, type TimerPurpose } from '../../../base/clock.js'
 import { messageOf } from '../../../base/errors.js'
 import type { Context } from '../../../kernel/context.js'
@@ -28,7 +29,7 @@ export function whileResizing(
 ): TimerPurpose {
   let isResizing = false
   const wantsMore = async (name: string, namespace = ''): Promise<boolean> => {
-    const { spec, status } = (await client.get(persistentVolumeClaims, name, { namespace }).catch(() => undefined)) ?? {}
+    const { spec, status } = (await client.get(persistentVolumeClaims, name, { namespace }).catch(rethrowInvariant)) ?? {}
     return status?.phase === 'Bound' && bytesOf(spec?.resources?.requests?.['storage']) > bytesOf(status.capacity?.['storage'])
   }
   // A new pod can bring a claim that was enlarged earlier.

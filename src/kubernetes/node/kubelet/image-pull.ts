@@ -1,5 +1,6 @@
 /** Makes a pod's images available according to their pull policies, and records upstream's events (pkg/kubelet/images). */
 
+import { rethrowInvariant } from '../../../base/assert.js'
 import { CodedError, codeOf } from '../../../base/errors.js'
 import { minorOf } from '../../../base/kubernetes-version.js'
 import { decodeText } from '../../api/pods/environment.js'
@@ -82,7 +83,7 @@ export async function readPullSecrets({ objects, recorder }: KubeletParts, state
   for (const name of new Set(pod.spec?.imagePullSecrets?.map(({ name }) => name))) {
     if (!name) continue
     checkAbandonment()
-    const secret = await objects.get(secrets, pod.metadata.namespace ?? '', name).catch(() => undefined)
+    const secret = await objects.get(secrets, pod.metadata.namespace ?? '', name).catch(rethrowInvariant)
     const encoded = secret?.data?.['.dockerconfigjson'] ?? secret?.data?.['.dockercfg']
     if (encoded === undefined) missing.push(name)
     else texts.push(decodeText(encoded))

@@ -80,7 +80,7 @@ export function keepNodeRegistered(parts: RegistrationParts): NodeRegistration {
   let hasDrifted = false
   const nextUpdate = asCheck('restoring its Node', () => hasDrifted)
   readWhenSettling(context, nodes, async () => {
-    const found = await parts.client.get(nodes, config.node).catch(() => undefined)
+    const found = await parts.client.get(nodes, config.node).catch(rethrowInvariant)
     hasDrifted =
       !found || Boolean(metadataPatch(config, newNode(config, info, nodeIp), found) ?? statusPatch(statusOf(found), found.status))
   })

@@ -219,7 +219,10 @@ export class PodWorker {
     const { context } = this.#parts
     if (this.state.volumes !== 'ready' || this.state.terminal || this.#stopped) return
     for (const [name, { expand }] of this.#setup.volumes)
-      await expand?.().catch((error: unknown) => context.log.debug('volume not resized', { volume: name, error: messageOf(error) }))
+      await expand?.().catch((error: unknown) => {
+        rethrowInvariant(error)
+        context.log.debug('volume not resized', { volume: name, error: messageOf(error) })
+      })
   }
 
   /** Continues from the object that a reset has restored, so that its conditions keep their times. */
