@@ -99,11 +99,12 @@ t.test('troupe chaos search saves and resumes a search, and refuses conflicting 
   const search = 'troupe chaos search --budget 1s'
   const partial = JSON.parse((await sh(`${search} --save-plan last.json --resume search.json --json`, 7)).stdout)
   t.match(partial.search, { tries: [{ title: /^kill the store's leader/, outcome: 'passed' }] })
-  t.match(partial.search.reasons.join(), 'no result for a strong fault')
+  t.match(partial.search.reasons.join(), /no result for \d+ of \d+ simulated runs.*no result for a strong fault/)
   t.ok(partial.plan.durationMs < 10_000)
   t.match((await sh('troupe chaos run last.json --ephemeral')).stdout, 'requests of competing clients')
   t.match(JSON.stringify(partial.plan), 'apiserver-2', 'two API servers are the default')
   t.notMatch((await sh(`${search} --api-servers 1 --dry-run`)).stdout, 'apiserver-2')
+  t.match((await sh(`${search} --faults kill --dry-run`)).stdout, /^Plans .*^Left out +simulated runs: /ms)
 
   const resumed = JSON.parse((await sh(`${search} --resume search.json --allow-partial --json`)).stdout).search
   t.strictSame([resumed.seed, resumed.tries[0]], [partial.search.seed, partial.search.tries[0]])
@@ -112,6 +113,6 @@ t.test('troupe chaos search saves and resumes a search, and refuses conflicting 
   t.match((await sh(`${search} --resume search.json --faults kill`, 2)).stderr, /Cannot resume "search.json": its search had another/)
   t.match((await sh(`${search} --resume last.json`, 2)).stderr, /not a file that --resume has written/)
   t.match((await sh('cat last.json')).stdout, '"steps"', 'that file is left alone')
-  for (const flags of ['--faults default,actors', '--namespace shop', '--shard 1/2', '--seed 1 --shard 3/2'])
+  for (const flags of ['--faults default,actors', '--namespace shop', '--shard 1/2', '--seed 1 --shard 3/2', '--faults kill --jobs 2'])
     t.match((await sh(`${search} ${flags}`, 2)).stderr, /Cannot search: (these faults need )?--/, flags)
 })

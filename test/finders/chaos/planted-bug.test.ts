@@ -1,7 +1,9 @@
-/** `troupe chaos search` with a bug that only its simulated runs have. */
+/** `troupe chaos search` and searchChaos() with a bug that only their simulated runs have. */
 import { readFileSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import t from 'tap'
+import { searchChaos } from '../../../src/library/index.js'
+import './planted-bug.js'
 import { startTroupe, troupe } from '../../support/troupe.js'
 
 const timeout = 300_000
@@ -10,10 +12,10 @@ const dir = t.testdir({ 'exits.mjs': 'process.exit(0)' })
 const file = (name) => join(dir, name)
 const read = (name) => readFileSync(file(name), 'utf8')
 const planted = (fields) => ({ NODE_OPTIONS: `--import=${import.meta.resolve('./planted-bug.js')}`, PLANTED: JSON.stringify(fields) })
+const mutant = 'event-version-one'
 const search = ['chaos', 'search', '--nodes', '1', '--save-plan', file('plan.json')]
 
 t.test('a simulated failure fails the command, its reports and a merge, and its commands replay it', { timeout }, async (t) => {
-  const mutant = 'event-version-one'
   const outputs = ['--json', '--junit', file('junit.xml'), '--report', file('report.html')]
   const flags = ['--seed', '1', '--shard', '1/1', '--jobs', '2', '--shrink-runs', '3', ...outputs]
   const { code, stdout, stderr } = await troupe([...search, ...flags], planted({ mutants: [mutant] }))
@@ -53,4 +55,12 @@ t.test('a simulated run whose thread exits is no pass, and an interruption ends 
   const { reasons, simulation } = JSON.parse(stdout).search
   t.match(reasons, ['the search was interrupted', /ended without a result.*Replay it with: troupe sim/])
   t.strictSame(JSON.parse(read('search.json')).simulation, simulation)
+})
+
+t.test('the library resolves with a simulated failure, and shrinks it', { timeout }, async (t) => {
+  process.env.PLANTED = planted({ mutants: [mutant] }).PLANTED
+  const { outcome, simulation, shrunk } = await searchChaos({ seed: '1', nodes: 1 })
+  t.equal(outcome, 'failed')
+  t.match(shrunk.replay, simulation.others.find((run) => run.outcome === 'failed').replay)
+  t.ok(shrunk.runs > 0)
 })

@@ -141,6 +141,7 @@ t.test('a progress file that cannot be written ends all simulated runs', async (
   const found = await searchWith({ onProgress: () => Promise.reject(new Error('the disk is full')) })
   t.match(found, { outcome: 'inconclusive', reasons: [/the disk is full/] })
   t.strictSame(found.simulation.others, [])
+  t.ok(found.seeds.length < required)
 })
 
 t.test('shards divide the simulated runs, and their merge keeps a failure', async (t) => {

@@ -165,7 +165,8 @@ export function obligationsOfSimulation({ firstSeed, required, passed, others }:
   const notBegun = Math.max(0, required - passed - others.length)
   const missing = notBegun + unfinished.filter(({ number }) => number <= required).length
   const met = `${count(passed, 'simulated run')} of the scenario "everything" from seed ${firstSeed}, against its invariants`
-  const ofMissing = unmeasured(`no result for ${missing} of ${count(required, 'simulated run')}. Raise --budget, or use --allow-partial`)
+  const advice = others.some(({ outcome }) => outcome === 'failed') ? '' : '. Raise --budget, or use --allow-partial'
+  const ofMissing = unmeasured(`no result for ${missing} of ${count(required, 'simulated run')}${advice}`)
   return [
     ...(passed > 0 ? [{ measured: passed, met, unmet: met }] : []),
     ...others
