@@ -89,7 +89,9 @@ function adoptContainer(record: ContainerRecord, runs: readonly Container[], bef
     if (older?.state.type === 'exited') record.last = exitOf(older)
     if (newest.state.type === 'running') {
       record.phase = 'running'
-      record.startedAt = newest.state.startedAt
+      // The status has the time of the runtime's response, which can be later than the runtime's own.
+      const reported = idOf(before?.containerID) === newest.id ? before?.state?.running?.startedAt : undefined
+      record.startedAt = parseTime(reported ?? '') ?? newest.state.startedAt
       // The spec's image may have changed while no kubelet was running.
       record.image = newest.image
       record.started = before?.started ?? false

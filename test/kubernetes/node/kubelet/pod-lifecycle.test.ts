@@ -2,6 +2,7 @@
 import t from 'tap'
 import { createRandom, type Random } from '../../../../src/base/random.js'
 import { backoff } from '../../../../src/kubernetes/node/kubelet/container-lifecycle.js'
+import { adopt } from '../../../../src/kubernetes/node/kubelet/pod-adoption.js'
 import { advance } from '../../../../src/kubernetes/node/kubelet/pod-lifecycle.js'
 import { newPodState, type PodAction, type PodEvent, type PodState } from '../../../../src/kubernetes/node/kubelet/pod-state.js'
 import { podStatus, qosClassOf } from '../../../../src/kubernetes/node/kubelet/status.js'
@@ -764,3 +765,20 @@ function randomEvent(state: PodState, random: Random): PodEvent {
       return { type: 'timer' }
   }
 }
+
+t.test('a restarted kubelet keeps the start time that the status has for a running container', async (t) => {
+  const before = drive({ containers: [{ name: 'main', image: 'a' }] })
+  before.prepare()
+  // The runtime started the container two seconds before it responded.
+  before.at(2_000)
+  before.run('main')
+  const status = podStatus(before.state, '127.0.0.1', before.now, {})
+  const startedAtWith = (id: string) => {
+    const state = newPodState({ ...before.state.pod, status }, epoch + 9_000)
+    const container = { id, podUid: 'u', name: 'main', image: 'a', attempt: 0, state: { type: 'running', startedAt: epoch } }
+    adopt(state, { sandboxes: [], containers: [container] } as never, { postpone() {} } as never)
+    return state.containers[0]?.startedAt
+  }
+  t.equal(startedAtWith('main-1'), epoch + 2_000)
+  t.equal(startedAtWith('main-2'), epoch, 'a later run has its own time')
+})
