@@ -12,7 +12,7 @@ import type { Plan } from '../../../faults/plan/plan.js'
 import { count } from '../../../faults/verdicts/report/parts.js'
 import { isListOf, isTextList } from '../../../faults/verdicts/search/merge.js'
 
-/** The simulated runs that a search needs for a pass. Together they take about a minute of CPU time. */
+/** The simulated runs that a search needs for a pass. Together they take a minute or two of CPU time. */
 export const simulatedRunsDefault = 100
 
 export interface Simulator {
