@@ -22,6 +22,8 @@ export interface Converter {
   prepare(kind: Kind, items: readonly StoredItem[]): Promise<void> | undefined
   /** Converts to the storage version. The caller must not use `object` afterwards. Rejects with ApiError 500. */
   toStorage(kind: Kind, object: KubeObject): Promise<KubeObject> | KubeObject
+  /** Converts through the kind's webhook. Rejects with ApiError 500. */
+  into(object: KubeObject, apiVersion: string, versions: CustomVersions): Promise<KubeObject>
   /** Returns a copy in another version of the same resource. Rejects with ApiError 500. */
   readonly between: (object: KubeObject, from: Kind, to: Kind) => Promise<KubeObject>
 }
@@ -98,6 +100,7 @@ export function createConverter({ call, ids, onFailure }: ConverterPorts): Conve
 
   return {
     prepare,
+    into,
     toStorage: (kind, object) => (kind.versions?.webhook ? into(object, kind.versions.stored, kind.versions) : toStorage(kind, object)),
     between: async (object, from, to) => {
       const copy = cloneJson(object)

@@ -18,6 +18,7 @@ import { applyJsonPatch, equalJson } from '../../api/patch/json-patch.js'
 import { applyMergePatch } from '../../api/patch/merge-patch.js'
 import { printKind, printObject } from '../../api/patch/server-side-apply.js'
 import { applyStrategicMerge } from '../../api/patch/strategic-merge.js'
+import { withWebhookConversions } from '../custom-resources/apply-conversions.js'
 import type { ApiCall, HandlerResult, ResourceTarget } from '../pipeline/request.js'
 import { mediaTypeOf, unsupportedMediaType } from './body.js'
 import { pacedSteps, paceOf } from './pacing.js'
@@ -26,7 +27,7 @@ import type { UpdateRules } from './prepare.js'
 import { checkName } from './put.js'
 import { warnTo } from './request-attributes.js'
 import type { RequestScope } from './request-scope.js'
-import { applyWrite, trackWrite } from './tracking.js'
+import { applyWrite, type Tracked, trackWrite } from './tracking.js'
 import { updateObject } from './update.js'
 import { type FieldValidation, parseWriteOptions, type WriteOptions } from './write-options.js'
 
@@ -147,13 +148,16 @@ export async function patch(scope: RequestScope, call: ApiCall, target: Resource
     rules,
     creates: type === 'apply' && !target.subresource,
     uidIsField: true,
-    make: (old) => pacedSteps(transform(old), pace),
+    make: (old) =>
+      type === 'apply' && kind.versions?.webhook
+        ? withWebhookConversions(scope.converter, kind.versions, target.name, (convert) => pacedSteps(transform(old, convert), pace))
+        : pacedSteps(transform(old), pace),
   })
   return { type: 'object', code: created ? 201 : 200, served, kind }
 }
 
 /** Builds the new object from the old one, if there is one. */
-type Transform = (old: KubeObject | undefined) => Steps<KubeObject>
+type Transform = (old: KubeObject | undefined, convert?: Tracked['convert']) => Steps<KubeObject>
 
 interface PatchRequest {
   readonly scope: RequestScope
@@ -185,8 +189,9 @@ function patchTransform({ scope, call, target, options, type }: PatchRequest): T
 function applyTransform(scope: RequestScope, call: ApiCall, target: ResourceTarget, options: WriteOptions): Transform {
   const { kind, subresource } = target
   const configuration = parseConfiguration(call, options.fieldValidation)
-  return function* (old) {
+  return function* (old, convert) {
     const tracked = {
+      convert,
       registry: scope.registry,
       kind,
       subresource: subresource?.name ?? '',

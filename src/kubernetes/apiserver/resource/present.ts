@@ -1,4 +1,5 @@
 /** Converts watch cache items to the version that the client requested. */
+import { convertCustom } from '../../api/custom/versions.js'
 import type { Kind } from '../../api/kind.js'
 import type { KubeObject } from '../../api/meta/object.js'
 import { apiVersionOf } from '../../api/meta/object.js'
@@ -8,7 +9,11 @@ import { fromStorage, isStorageVersion } from './conversion.js'
 
 /** Each item is converted at most once per version. For webhook conversion, call Converter.prepare() first. */
 export function present(kind: Kind, item: StoredItem): Served {
-  if (kind.versions?.webhook) return item.viewIn(apiVersionOf(kind))
+  const { versions } = kind
+  if (versions?.webhook) return item.viewIn(apiVersionOf(kind))
+  // An item is decoded to the CRD's latest storage version, which may have changed since the request or the watch began.
+  if (versions && versions.schemas.size > 1)
+    return item.view(apiVersionOf(kind), (object) => convertCustom(object, apiVersionOf(kind), versions), kind.schema)
   return isStorageVersion(kind) ? item : item.view(apiVersionOf(kind), (object) => fromStorage(kind, object), kind.schema)
 }
 

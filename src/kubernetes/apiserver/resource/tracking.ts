@@ -24,6 +24,8 @@ export interface Tracked {
   readonly manager: string
   /** Milliseconds since the epoch. */
   readonly now: number
+  /** Replaces the local conversion between the kind's versions. */
+  readonly convert?: ((object: KubeObject, apiVersion: string) => KubeObject) | undefined
 }
 
 /** Returns a copy of `object` whose managedFields record the changes from `old`, which is undefined for a create. */
@@ -53,7 +55,7 @@ export function applyWrite(tracked: Tracked, { configuration, old, force }: Appl
   return serverSideApply({ ...common(tracked), live, applied: configuration as Record<string, unknown>, force })
 }
 
-function common({ registry, kind, subresource, manager, now }: Tracked) {
+function common({ registry, kind, subresource, manager, now, convert }: Tracked) {
   const resetFields = resetFieldsOf(kind, subresource, registry.gates)
   const minor = minorOf(registry.kubernetesVersion)
   return {
@@ -65,7 +67,7 @@ function common({ registry, kind, subresource, manager, now }: Tracked) {
     resetFields,
     resetsOnlyOwnVersion: kind.versions !== undefined && (subresource !== 'status' || minor < 35),
     prunesToNull: minor < 35,
-    convert: converter(registry, kind),
+    convert: converter(registry, kind, convert),
   }
 }
 
@@ -79,13 +81,14 @@ function resetFieldsOf({ strategy, subresources }: Tracked['kind'], subresource:
 }
 
 /** Converts an object to the API versions that other managers used. */
-function converter(registry: Registry, kind: Tracked['kind']): ConvertVersion {
+function converter(registry: Registry, kind: Tracked['kind'], given: Tracked['convert']): ConvertVersion {
   return (object, apiVersion) => {
     const { group, version = '' } = parseApiVersion(apiVersion) ?? {}
     // The field manager does not convert between the two groups of Event.
     if (group !== kind.group) return undefined
     const schema = kind.versions?.schemas.get(apiVersion) ?? registry.schemaOf({ group, version, kind: kind.kind })
     if (!schema) return undefined
+    if (given) return { object: given(object, apiVersion), schema }
     const convert = conversionOf(kind, object.apiVersion, apiVersion)
     const from = kind.versions ? undefined : registry.schemaOf({ group, version, ...parseApiVersion(object.apiVersion), kind: kind.kind })
     if (!from) return { object: convert(cloneJson(object), true), schema }

@@ -151,6 +151,7 @@ export class StoredItem implements Served, Evictable {
   view(apiVersion: string, convert: (object: KubeObject) => KubeObject, schema: ObjectSchema): Served {
     const converted = (): Served => {
       const decoded = this.#decode()
+      if (decoded.object.apiVersion === apiVersion) return this
       decoded.views ??= new Map()
       const known = decoded.views.get(apiVersion)
       if (known) return known
