@@ -28,6 +28,7 @@ import { createSimDisk, type SimDisk } from './disk.js'
 import type { ActorBinding } from './host.js'
 import { leanClock } from './lean.js'
 import type { Components } from './mutants/load.js'
+import { createSimOutbound } from './outbound.js'
 import { createRaftInspector, type RaftInspector, type StoreInspector } from './raft-probe.js'
 import { rareClock, rareRuntime, rareStore, withRareRequests } from './rare-paths/ports.js'
 import { RarePaths } from './rare-paths/switches.js'
@@ -81,6 +82,7 @@ export function createSimulatedPorts(timeline: Timeline, components: Components,
   }
   const raft = createRaftInspector()
   const causes = new CauseHistory()
+  const outbound = surroundings?.respond && createSimOutbound(timeline.clock, timeline.random.fork('outbound'), surroundings.respond)
   const rarePaths = new RarePaths(timeline.clock, timeline.random.fork('rare paths'))
   const connectRareStore = (context: Context, replicas: readonly string[]) =>
     rareStore(components.createStoreClient(context, replicas), rarePaths, context)
@@ -105,6 +107,7 @@ export function createSimulatedPorts(timeline: Timeline, components: Components,
         compression: noCompression,
         causes,
         store: surroundings?.store,
+        outbound,
         connectStore: hasRarePaths ? connectRareStore : undefined,
         ciphers: createSimCiphers(timeline.random.fork(`ciphers/${++servers}`)),
       },

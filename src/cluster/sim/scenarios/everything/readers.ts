@@ -10,11 +10,11 @@ import { clientOf } from '../../../../faults/fault-target.js'
 import { namesWithRole } from '../../../../faults/plan/random-faults.js'
 import type { Client, ListOptions } from '../../../../kubernetes/client/client.js'
 import { type ApiObject, keyOf, pathOf } from '../../../../kubernetes/client/resources.js'
-import { isExpired } from '../../../../kubernetes/client/status-error.js'
+import { isExpired, isNotFound } from '../../../../kubernetes/client/status-error.js'
 import type { Transport } from '../../../../kubernetes/client/transport.js'
 import { decodeWatch, type WatchEvent } from '../../../../kubernetes/client/watch-stream.js'
 import type { Run } from './run.js'
-import { describeView, differenceAt, drawView, nextEvent, type View, versionOf } from './views.js'
+import { describeView, differenceAt, drawView, isCustom, nextEvent, type View, versionOf } from './views.js'
 
 const readersCount = 3
 const connectionsPerList = 5
@@ -52,7 +52,8 @@ export class Readers {
       sim.until(`a watch of ${describeView(cache.view)} has caught up`, () =>
         this.#watch(cache, { forMs: 1_300, untilRevision: end }, sim.context.signal).then(
           () => cache.revision >= end,
-          (error: unknown) => isExpired(error) || Promise.reject(error),
+          // The CRD of a custom resource may have been deleted.
+          (error: unknown) => isExpired(error) || (isCustom(cache.view.resource) && isNotFound(error)) || Promise.reject(error),
         ),
       )
     // Resume the six oldest copies, which have missed the most events, and four random others.
@@ -87,7 +88,8 @@ export class Readers {
     const tolerate = (error: unknown): undefined => void (programmingErrorOf(error) && sim.context.crash(error))
     const pause = (): Promise<void> => sleep(sim.context.clock, random.below(random.pick([10, 300])), signal).catch(tolerate)
     for (; !signal.aborted; await pause()) {
-      const cache = await (random.chance(0.8) ? this.#list(drawView(log, random)) : this.#watchList(drawView(log, random))).catch(tolerate)
+      const view = drawView(log, random, { hasCustom: true })
+      const cache = await (random.chance(0.8) ? this.#list(view) : this.#watchList(view)).catch(tolerate)
       for (let connection = 0; cache && connection < connectionsPerList && !signal.aborted; connection++) {
         const limits = { forMs: random.pick([100, 400, 1_300]), events: random.pick([1, 1, 3, 100]) }
         const before = cache.revision
@@ -109,7 +111,8 @@ export class Readers {
       { resourceVersion: String(past), resourceVersionMatch: 'NotOlderThan' },
       { resourceVersion: String(past), resourceVersionMatch: 'Exact' },
     ])
-    const common = { ...view.select, signal: this.#stopped.signal, timeoutMs: 5_000, limit: random.pick([0, 0, 2, 7]) }
+    const metadataOnly = random.chance(0.2)
+    const common = { ...view.select, metadataOnly, signal: this.#stopped.signal, timeoutMs: 5_000, limit: random.pick([0, 0, 2, 7]) }
     let page = await this.#connect().list(view.resource, { ...common, ...consistency })
     const revision = Number(page.resourceVersion)
     const items = page.items
@@ -170,7 +173,7 @@ export class Readers {
     const options = { ...cache.view.select, signal, resourceVersion: String(cache.revision), allowWatchBookmarks: true, timeoutSeconds: 3 }
     try {
       let count = 0
-      for await (const event of await this.#connect().watch(cache.view.resource, options)) {
+      for await (const event of await this.#connect().watch(cache.view.resource, { ...options, metadataOnly: this.#random.chance(0.2) })) {
         this.#apply(cache, event)
         if (++count >= events || cache.revision >= untilRevision) return
       }

@@ -1,10 +1,11 @@
 /** A view is a resource with selectors, as in a list or a watch request. The commit log determines what a client must see in a view. */
 
 import type { Random } from '../../../../base/random.js'
-import type { KubeObject } from '../../../../kubernetes/api/meta/object.js'
+import { apiVersionOf, type KubeObject } from '../../../../kubernetes/api/meta/object.js'
 import type { ListOptions } from '../../../../kubernetes/client/client.js'
 import * as api from '../../../../kubernetes/client/resources.js'
 import type { CommitLog } from './commit-log.js'
+import { fieldsOf, payloadOf, widgetsOf, widgetVersions } from './requests/request.js'
 
 export interface View {
   readonly resource: api.ResourceType
@@ -17,13 +18,18 @@ const resources: readonly api.ResourceType[] = [
   ...[api.replicaSets, api.deployments, api.persistentVolumes, api.persistentVolumeClaims, api.controllerRevisions],
 ]
 
+export const isCustom = (resource: api.ResourceType): boolean => !resources.includes(resource)
+
 /** Picks a random view. It contains an object that has changed recently, because such an object is likely to change again. */
-export function drawView(log: CommitLog, random: Random): View {
-  const recent = log.objects.slice(-200).filter(({ object }) => resources.some(({ kind }) => kind === object.kind))
+export function drawView(log: CommitLog, random: Random, { hasCustom = false } = {}): View {
+  const version = random.pick(widgetVersions)
+  const resourceOf = (object: KubeObject): api.ResourceType | undefined =>
+    resources.find(({ kind }) => kind === object.kind) ?? (hasCustom ? widgetsOf(object, version) : undefined)
+  const recent = log.objects.slice(-200).filter(({ object }) => resourceOf(object))
   const kinds = [...new Set(recent.map(({ object }) => object.kind))]
   const kind = kinds.length > 0 ? random.pick(kinds) : 'Pod'
-  const resource = resources.find((one) => one.kind === kind) ?? api.pods
   const { object } = recent.findLast((change) => change.object.kind === kind) ?? {}
+  const resource = (object && resourceOf(object)) ?? api.pods
   if (!object || random.chance(0.4)) return { resource, select: {}, matches: () => true }
   const { name, labels = {} } = object.metadata
   const namespace = random.chance(0.6) ? object.metadata.namespace : undefined
@@ -31,12 +37,18 @@ export function drawView(log: CommitLog, random: Random): View {
   const selectors: (readonly [View['select'], View['matches']])[] = [
     [{}, () => true],
     [{ fieldSelector: `metadata.name=${name}` }, ({ metadata }) => metadata.name === name],
-    ...Object.entries(labels)
-      .slice(0, 2)
-      .map(
-        ([key, value]) => [{ labelSelector: `${key}=${value}` }, ({ metadata }: KubeObject) => metadata.labels?.[key] === value] as const,
-      ),
+    [{ fieldSelector: `metadata.name!=${name}` }, ({ metadata }) => metadata.name !== name],
   ]
+  for (const [key, value] of Object.entries(labels).slice(0, 2)) {
+    const labelOf = ({ metadata }: KubeObject): string | undefined => metadata.labels?.[key]
+    selectors.push([{ labelSelector: `${key}=${value}` }, (one) => labelOf(one) === value])
+    selectors.push([{ labelSelector: `${key},${key} notin (${value})` }, (one) => labelOf(one) !== undefined && labelOf(one) !== value])
+  }
+  if (isCustom(resource)) {
+    const { value = '' } = fieldsOf(object)
+    const fieldSelector = `spec.${payloadOf(apiVersionOf(resource))}=${value}`
+    selectors.push([{ fieldSelector }, (one) => (fieldsOf(one).value ?? '') === value])
+  }
   if (kind === 'Pod') selectors.push([{ fieldSelector: `spec.nodeName=${nodeOf(object)}` }, (pod) => nodeOf(pod) === nodeOf(object)])
   const [select, matches] = random.pick(selectors)
   return {
@@ -54,6 +66,9 @@ export const versionOf = (object: api.ApiObject): string =>
 
 /** Returns how the objects differ from the view at a revision, or undefined if they do not. */
 export function differenceAt(log: CommitLog, view: View, revision: number, objects: readonly api.ApiObject[]): string | undefined {
+  const served = [apiVersionOf(view.resource), 'meta.k8s.io/v1']
+  const unconverted = objects.find(({ apiVersion = '' }) => !served.includes(apiVersion))
+  if (unconverted) return `has ${versionOf(unconverted)} in the version ${unconverted.apiVersion}`
   const expected = log.objectsAt(view.resource.kind, revision).filter(view.matches).map(versionOf)
   const actual = objects.map(versionOf)
   const missing = expected.find((one) => !actual.includes(one))

@@ -1,0 +1,171 @@
+/** A client that sends generated requests to changing API servers, and checks each response against the states of its namespace. */
+import { sleep } from '../../../../../base/clock.js'
+import { programmingErrorOf } from '../../../../../base/programming-error.js'
+import type { KubeObject } from '../../../../../kubernetes/api/meta/object.js'
+import { namespaces } from '../../../../../kubernetes/client/resources.js'
+import type { Transport } from '../../../../../kubernetes/client/transport.js'
+import type { User } from '../../controllers/user.js'
+import { mustHold } from '../../scenario.js'
+import type { CommitLogInvariant } from '../invariants.js'
+import { current, names, type Step } from './draw.js'
+import { Fixtures, type WebhookServer } from './fixtures.js'
+import { encode, type Request, resourceOf, type Setting, type Subject } from './request.js'
+import { type Exchange, objectProblem, type State, targetIn } from './rules.js'
+
+const invariant: CommitLogInvariant = 'ResponseIsJustified'
+const retryMs = { first: 50, max: 2_000 }
+
+/** The cluster under test: the simulated one, or upstream's in the test that confirms the rules. */
+export interface Stage {
+  readonly user: User
+  readonly servers: readonly { readonly name: string; readonly transport: Transport }[]
+  readonly webhooks: WebhookServer
+  /** Whether controllers maintain the quotas and the disruption budget. Otherwise the client writes their status. */
+  readonly hasControllers: boolean
+  /** Whether a controller may change the client's objects. */
+  readonly hasOtherWriters: boolean
+  /** How long a request may keep failing because of faults. */
+  readonly failingMsMax: number
+  /** Returns the namespace's state now, and a function that returns all its states from now until that call. */
+  observe(): Promise<{ readonly state: State; statesSince(): Promise<readonly State[]> }>
+}
+
+const isRequest = (action: Step['action']): action is Request => typeof action === 'object' && 'verb' in action
+
+export const describeStep = ({ namespace }: Setting, { action }: Step): string => `in ${namespace}: ${JSON.stringify(action)}`
+
+export class RequestClient {
+  readonly #stage: Stage
+  readonly #setting: Setting
+  readonly #steps: readonly Step[]
+  readonly #subjects: ReadonlySet<Subject>
+  readonly #fixtures: Fixtures
+  /** The objects with a write that overlaps others, or whose outcome is unknown. Such a write can take effect at any later time. */
+  readonly #inDoubt = new Set<string>()
+
+  constructor(stage: Stage, setting: Setting, steps: readonly Step[]) {
+    this.#stage = stage
+    this.#setting = setting
+    this.#steps = steps
+    this.#subjects = new Set(steps.flatMap(({ action }) => (isRequest(action) ? action.subject : [])))
+    this.#fixtures = new Fixtures(stage.user, setting)
+  }
+
+  /** Call it before the faults. A stale cache may accept what a new webhook would deny, so every server has to catch up. */
+  async prepare(): Promise<void> {
+    const { user, servers, webhooks, hasControllers } = this.#stage
+    if (this.#steps.length === 0) return
+    await user.create(namespaces, this.#setting.namespace)
+    if (this.#subjects.has('Pod')) {
+      await this.#fixtures.createForPods()
+      await (hasControllers ? this.#fixtures.untilCounted() : this.#fixtures.refill())
+    }
+    if (this.#subjects.has('Widget')) await this.#fixtures.createDefinition(webhooks)
+    if (this.#setting.hasAdmission) await this.#fixtures.createWebhooks(webhooks)
+    const read = { method: 'GET', path: `/api/v1/namespaces/${this.#setting.namespace}` }
+    for (const { name, transport } of servers)
+      await user.retry(`${name} responds`, async () => (await transport.request(read)).status === 200)
+  }
+
+  /** Rejects with code 'Violated' at the first wrong response. A fault can cause the `injectedCodes`, so those prove nothing. */
+  async run(injectedCodes: readonly number[]): Promise<void> {
+    const running: Promise<void>[] = []
+    for (const step of this.#steps) {
+      if (running.length === 0) await sleep(this.#stage.user.sim.context.clock, step.pauseMs)
+      if (isRequest(step.action) && step.overlaps) this.#doubt(step.action)
+      const done = this.#take(step, injectedCodes)
+      // Promise.all() below reports its failure.
+      done.catch(() => {})
+      running.push(done)
+      if (!step.overlaps) await Promise.all(running.splice(0))
+    }
+    await Promise.all(running)
+  }
+
+  /** Leaves nothing that waits for a finalizer or a node. */
+  async cleanUp(deletesDefinition: boolean): Promise<void> {
+    const { user } = this.#stage
+    if (this.#setting.hasAdmission) await this.#fixtures.deleteWebhooks()
+    const { state } = await this.#stage.observe()
+    for (const subject of this.#subjects) {
+      const resource = resourceOf(this.#setting, subject)
+      for (const { metadata } of state.filter(({ kind }) => kind === resource.kind)) {
+        const key = `${metadata.namespace}/${metadata.name}`
+        if (metadata.finalizers?.length) await user.release(resource, key)
+        if (subject === 'Pod') await user.delete(resource, key, { gracePeriodSeconds: 0 })
+      }
+    }
+    if (deletesDefinition && this.#subjects.has('Widget')) await this.#fixtures.deleteDefinition()
+  }
+
+  #doubt({ verb, subject, name }: Request): void {
+    if (verb !== 'get') for (const one of verb === 'deletecollection' ? names : [name]) this.#inDoubt.add(`${subject}/${one}`)
+  }
+
+  /** Repeats a request until a response can be checked. */
+  async #take({ action, turn }: Step, injectedCodes: readonly number[]): Promise<void> {
+    const { user, servers, hasControllers, failingMsMax } = this.#stage
+    const { clock } = user.sim.context
+    if (action === 'refill') return hasControllers || !this.#subjects.has('Pod') ? undefined : this.#fixtures.refill()
+    if (!isRequest(action)) return this.#subjects.has('Widget') ? this.#fixtures.storeIn(action.storageVersion) : undefined
+    const deadline = clock.monotonic() + failingMsMax
+    for (let attempt = 0; ; attempt++) {
+      const { name, transport } = servers[(turn + attempt) % servers.length] as Stage['servers'][number]
+      const { code, problem } = await this.#send(transport, action)
+      if (code >= 500) this.#doubt(action)
+      if (!problem) return
+      const mayBeFault = code >= 500 || injectedCodes.includes(code)
+      if (!mayBeFault || clock.monotonic() > deadline)
+        mustHold([
+          {
+            invariant,
+            objects: [`${action.verb} ${action.subject} ${this.#setting.namespace}/${action.name}`],
+            message: `${name} ${problem}`,
+          },
+        ])
+      await sleep(clock, Math.min(retryMs.first * 2 ** attempt, retryMs.max))
+    }
+  }
+
+  async #send(transport: Transport, drawn: Request): Promise<{ code: number; problem: string | undefined }> {
+    const setting = this.#setting
+    const { state, statesSince } = await this.#stage.observe()
+    const request = completed(drawn, targetIn(state, setting, drawn))
+    const response = await transport.request(encode(setting, request)).catch((error: unknown) => {
+      if (programmingErrorOf(error)) throw error
+    })
+    if (!response) return { code: 504, problem: `did not respond to ${JSON.stringify(request)}` }
+    const { status: code, headers } = response
+    const text = new TextDecoder().decode(response.body)
+    const body: KubeObject = headers['content-type']?.includes('json') ? JSON.parse(text) : { message: text }
+    const { hasControllers } = this.#stage
+    const exchange = { setting, request, code, body, hasControllers, hasWarning: 'warning' in headers, hasRival: this.#inDoubt.size > 0 }
+    const problem = this.#check(exchange, await statesSince())
+    const refusal = code >= 300 ? ` (${body['message']})` : ''
+    return { code, problem: problem && `responded with ${code}${refusal} to ${JSON.stringify(request)}, but ${problem}` }
+  }
+
+  /** A deletecollection is one deletion for each name. It fails if any of them does, and the others may then have been applied. */
+  #check(exchange: Exchange, states: readonly State[]): string | undefined {
+    const { request, code } = exchange
+    const isCollection = request.verb === 'deletecollection'
+    const problems = (isCollection ? names : [request.name]).map((name) => {
+      const isAlone = !this.#stage.hasOtherWriters && !this.#inDoubt.has(`${request.subject}/${name}`)
+      return objectProblem({ ...exchange, request: { ...request, name } }, states, isAlone)
+    })
+    if (!isCollection || code < 300) return problems.find(Boolean)
+    this.#doubt(request)
+    return problems.includes(undefined) ? undefined : problems[0]
+  }
+}
+
+/** Fills in what a client would take from the object that it has read. */
+function completed(request: Request, known: KubeObject | undefined): Request {
+  const { uid, resourceVersion, verb, subject } = request
+  return {
+    ...request,
+    uid: uid === current ? known?.metadata.uid : uid,
+    resourceVersion: resourceVersion === current ? known?.metadata.resourceVersion : resourceVersion,
+    ...(known && verb === 'update' && subject === 'Pod' && { spec: known['spec'] as object }),
+  }
+}

@@ -1,0 +1,110 @@
+/** The objects on which a client's requests depend: its namespace, quotas, disruption budget, CRD and webhooks. */
+import * as api from '../../../../../kubernetes/client/resources.js'
+import type { User } from '../../controllers/user.js'
+import { payloadOf, resourceOf, type Setting, widgetVersions } from './request.js'
+import { budgeted } from './rules.js'
+
+export interface WebhookServer {
+  readonly url: string
+  readonly caBundle?: string
+}
+
+const quotas = {
+  all: { hard: { pods: '4' } },
+  scoped: { hard: { pods: '2', 'requests.cpu': '1' }, scopes: ['Terminating'] },
+}
+
+const configurationOf = (type: string): api.ResourceType =>
+  api.resourceType('admissionregistration.k8s.io/v1', `${type.toLowerCase()}webhookconfigurations`, `${type}WebhookConfiguration`, false)
+
+export class Fixtures {
+  readonly #user: User
+  readonly #setting: Setting
+  readonly #widgets: api.ResourceType
+  readonly #definition: string
+
+  constructor(user: User, setting: Setting) {
+    this.#user = user
+    this.#setting = setting
+    this.#widgets = resourceOf(setting, 'Widget')
+    this.#definition = `${this.#widgets.resource}.${this.#widgets.group}`
+  }
+
+  async createForPods(): Promise<void> {
+    const { namespace } = this.#setting
+    await this.#user.create(api.serviceAccounts, `${namespace}/default`)
+    for (const [name, spec] of Object.entries(quotas)) await this.#user.create(api.resourceQuotas, `${namespace}/${name}`, { spec })
+    const spec = { minAvailable: 1, selector: { matchLabels: { app: budgeted } } }
+    await this.#user.create(api.podDisruptionBudgets, `${namespace}/budget`, { spec })
+  }
+
+  async refill(): Promise<void> {
+    const write = (resource: api.ResourceType, name: string, status: object): Promise<void> =>
+      this.#user.patch(resource, `${this.#setting.namespace}/${name}`, { status }, { subresource: 'status' })
+    for (const [name, { hard }] of Object.entries(quotas))
+      await write(api.resourceQuotas, name, { hard, used: Object.fromEntries(Object.keys(hard).map((resource) => [resource, '0'])) })
+    await write(api.podDisruptionBudgets, 'budget', { observedGeneration: 1, disruptionsAllowed: 1, disruptedPods: null })
+  }
+
+  async untilCounted(): Promise<void> {
+    const { namespace } = this.#setting
+    for (const name of Object.keys(quotas))
+      await this.#user.expect(api.resourceQuotas, `${namespace}/${name}`, 'is counted', ({ status }) => status?.used?.['pods'])
+    await this.#user.expect(api.podDisruptionBudgets, `${namespace}/budget`, 'is counted', ({ status }) => status?.observedGeneration)
+  }
+
+  async createDefinition(server: WebhookServer): Promise<void> {
+    const { group, resource: plural, kind } = this.#widgets
+    const webhook = { clientConfig: { ...server, url: `${server.url}/convert` }, conversionReviewVersions: ['v1'] }
+    const conversion = this.#setting.hasConversion ? { strategy: 'Webhook', webhook } : undefined
+    const spec = { group, scope: 'Namespaced', names: { plural, kind }, versions: this.#versions('v1'), conversion }
+    await this.#user.create(api.customResourceDefinitions, this.#definition, { spec })
+    await this.#user.expectList(this.#widgets, '', 'are served', () => true)
+  }
+
+  storeIn(version: string): Promise<void> {
+    return this.#user.patch(api.customResourceDefinitions, this.#definition, { spec: { versions: this.#versions(version) } })
+  }
+
+  async deleteDefinition(): Promise<void> {
+    await this.#user.delete(api.customResourceDefinitions, this.#definition)
+  }
+
+  async createWebhooks(server: WebhookServer): Promise<void> {
+    const { namespace } = this.#setting
+    const create = (type: string, path: string, operations: string[], subresources: string[]): Promise<void> => {
+      const rules = [
+        { operations, apiGroups: [''], apiVersions: ['v1'], resources: ['configmaps', 'pods', 'services', ...subresources] },
+        { operations, apiGroups: [this.#widgets.group], apiVersions: ['v2'], resources: [this.#widgets.resource] },
+      ]
+      const namespaceSelector = { matchLabels: { 'kubernetes.io/metadata.name': namespace } }
+      const clientConfig = { ...server, url: `${server.url}${path}` }
+      const webhook = {
+        name: 'hook.example.com',
+        clientConfig,
+        rules,
+        namespaceSelector,
+        sideEffects: 'None',
+        admissionReviewVersions: ['v1'],
+      }
+      return this.#user.create(configurationOf(type), namespace, { webhooks: [webhook] })
+    }
+    await create('Mutating', '/mutate', ['CREATE', 'UPDATE'], [])
+    await create('Validating', '/validate', ['CREATE', 'UPDATE', 'DELETE'], ['pods/binding', 'pods/eviction'])
+  }
+
+  async deleteWebhooks(): Promise<void> {
+    for (const type of ['Mutating', 'Validating']) await this.#user.delete(configurationOf(type), this.#setting.namespace)
+  }
+
+  #versions(stored: string): object[] {
+    return widgetVersions.map((name) => {
+      const payload = payloadOf(`${this.#widgets.group}/${name}`)
+      const spec = { type: 'object', properties: { [payload]: { type: 'string', maxLength: 1 } } }
+      const status = { type: 'object', properties: { phase: { type: 'string' } } }
+      const schema = { openAPIV3Schema: { type: 'object', properties: { spec, status } } }
+      const selectableFields = [{ jsonPath: `.spec.${payload}` }]
+      return { name, served: true, storage: name === stored, schema, selectableFields, subresources: { status: {} } }
+    })
+  }
+}

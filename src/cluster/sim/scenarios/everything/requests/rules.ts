@@ -1,0 +1,285 @@
+/**
+ * The rules behind ResponseIsJustified. A refusal needs a reason in the state before the request, and changes nothing. A success needs a
+ * state without such a reason, and has the effect that was asked for. The rules do not say which of several reasons is reported.
+ */
+import { apiVersionOf, type KubeObject } from '../../../../../kubernetes/api/meta/object.js'
+import { Quantity } from '../../../../../kubernetes/api/meta/quantity.js'
+import type { Pod, PodSpec, ResourceQuota, Service, ServiceSpec } from '../../../../../kubernetes/api/types/core-v1.js'
+import type { PodDisruptionBudget } from '../../../../../kubernetes/api/types/policy-v1.js'
+import { type Fields, fieldsOf, pathsOf, type Request, resourceOf, type Setting, valueAt } from './request.js'
+import { allocationProblem, serviceRefusals } from './services.js'
+import { denied, locked, mark } from './webhooks.js'
+
+/** The objects of one namespace at one moment. */
+export type State = readonly KubeObject[]
+
+export interface Exchange {
+  readonly setting: Setting
+  readonly request: Request
+  readonly code: number
+  readonly body: KubeObject
+  readonly hasWarning: boolean
+  /** Whether another request of this client may be in progress. */
+  readonly hasRival: boolean
+  /** Whether controllers write too. */
+  readonly hasControllers: boolean
+}
+
+/** The object that a request names, as it was and as it is afterwards. */
+interface Transition extends Exchange {
+  readonly before: State
+  readonly after: State
+  readonly old: KubeObject | undefined
+  readonly next: KubeObject | undefined
+}
+
+export const invalidLabel = 'not valid'
+/** The schema of the custom resource refuses it. */
+export const longValue = 'long'
+/** The disruption budget covers the pods with this label. */
+export const budgeted = 'a'
+export const graceSeconds = 600
+
+const ofKind = <T>(state: State, kind: string): T[] => state.filter((one) => one.kind === kind) as T[]
+
+export function targetIn(state: State, setting: Setting, { subject, name }: Request): KubeObject | undefined {
+  const { kind } = resourceOf(setting, subject)
+  return state.find((one) => one.kind === kind && one.metadata.name === name)
+}
+
+const isSame = (a: unknown, b: unknown): boolean => JSON.stringify(a) === JSON.stringify(b)
+const writesObject = ({ verb }: Request): boolean => ['create', 'update', 'merge', 'strategic', 'json', 'apply'].includes(verb)
+const createsIfAbsent = ({ verb, subject }: Request): boolean =>
+  verb === 'create' || verb === 'apply' || (verb === 'update' && subject === 'Service')
+
+function managersOf(object: KubeObject, field: keyof Fields): (string | undefined)[] {
+  const path = pathsOf(object)[field].map((name) => `f:${name}`)
+  return (object.metadata.managedFields ?? []).filter(({ fieldsV1 }) => valueAt(fieldsV1, path)).map(({ manager }) => manager)
+}
+
+/** The fields that a successful write gives the object. */
+function fieldsAfter({ request, old }: Transition): Fields {
+  const { verb, subject, fields, manager } = request
+  const was: Fields = old ? fieldsOf(old) : { phase: subject === 'Pod' ? 'Pending' : undefined }
+  if (verb === 'status') return { ...was, phase: fields.phase }
+  const kept = verb === 'update' ? {} : was
+  const givesUpLabel = verb === 'apply' && old && isSame(managersOf(old, 'app'), [manager])
+  const merged = verb === 'strategic' && fields.finalizers?.length ? (was.finalizers ?? []) : []
+  return {
+    app: fields.app ?? (givesUpLabel ? undefined : kept.app),
+    value: fields.value ?? kept.value,
+    finalizers: [...new Set([...merged, ...(fields.finalizers ?? kept.finalizers ?? [])])].sort(),
+    phase: was.phase,
+  }
+}
+
+/** What a new pod adds to each limited resource of a quota. It is undefined for one that the pod must request, but does not. */
+function chargesOf(spec: PodSpec, quota: ResourceQuota): [resource: string, amount: string | undefined][] {
+  if (quota.spec?.scopes && spec.activeDeadlineSeconds === undefined) return []
+  const cpu = spec.containers[0]?.resources?.requests?.['cpu']
+  return Object.keys(quota.status?.hard ?? {}).map((resource) => [resource, resource === 'pods' ? '1' : cpu])
+}
+
+const usedOf = (quota: ResourceQuota | undefined, resource: string): Quantity => Quantity.parse(quota?.status?.used?.[resource] ?? '0')
+
+function exceedsQuota(spec: PodSpec, state: State): boolean {
+  return ofKind<ResourceQuota>(state, 'ResourceQuota').some((quota) =>
+    chargesOf(spec, quota).some(([resource, amount]) => {
+      const limit = Quantity.parse(quota.status?.hard?.[resource] ?? '0')
+      return !amount || usedOf(quota, resource).add(Quantity.parse(amount)).cmp(limit) > 0
+    }),
+  )
+}
+
+/** The budget that must allow the pod's eviction. Every running pod here is ready. */
+function budgetOf(pod: KubeObject, state: State): PodDisruptionBudget | undefined {
+  const { app, phase } = fieldsOf(pod)
+  const isCovered = app === budgeted && phase === 'Running' && !pod.metadata.deletionTimestamp
+  return isCovered ? ofKind<PodDisruptionBudget>(state, 'PodDisruptionBudget')[0] : undefined
+}
+
+/** Returns the codes of the reasons for which the request must be refused, and of those for which it may be. */
+function refusalsOf(transition: Transition): { must: number[]; may: number[] } {
+  const { setting, request, before, old, hasRival } = transition
+  const { verb, subject, name, fields, uid, resourceVersion, dryRun = false } = request
+  const must: number[] = []
+  const may: number[] = []
+  const refuse = (code: number, condition: unknown, list = must): unknown => condition && list.push(code)
+  const was = old && fieldsOf(old)
+  const { spec: podSpec, metadata } = (old ?? {}) as Partial<Pod>
+  refuse(404, request.isAstray || (!old && !createsIfAbsent(request) && verb !== 'deletecollection'))
+  refuse(409, uid && uid !== metadata?.uid)
+  refuse(409, old && resourceVersion && resourceVersion !== metadata?.resourceVersion)
+  refuse(409, old && verb === 'create')
+  refuse(415, verb === 'strategic' && subject === 'Widget')
+  refuse(422, verb === 'update' && subject === 'Widget' && !resourceVersion)
+  refuse(422, request.tests && request.tests !== was?.app)
+  if (writesObject(request)) {
+    const next = fieldsAfter(transition)
+    refuse(422, next.app === invalidLabel || (subject === 'Widget' && next.value === longValue))
+    refuse(422, metadata?.deletionTimestamp && next.finalizers?.some((one) => !was?.finalizers?.includes(one)))
+    refuse(403, setting.hasAdmission && next.app === denied)
+  }
+  if (verb === 'apply' && old && !request.force)
+    for (const field of ['app', 'value'] as const)
+      refuse(409, fields[field] && fields[field] !== was?.[field] && managersOf(old, field).some((one) => one !== request.manager))
+  if (subject === 'Pod' && verb === 'create') {
+    const spec = request.spec as PodSpec
+    refuse(403, spec.serviceAccountName)
+    // A dry run may see an earlier state of the quota.
+    refuse(403, exceedsQuota(spec, before), dryRun ? may : must)
+  }
+  // The update was built from a pod that has been bound or replaced since.
+  if (subject === 'Pod' && verb === 'update' && old && !isSame(request.spec, podSpec)) may.push(403, 422)
+  if (subject === 'Service' && request.spec) {
+    const others = ofKind<Service>(before, 'Service').filter((one) => one !== old)
+    const replaced = verb === 'update' ? (old as Service | undefined)?.spec : undefined
+    const ofService = serviceRefusals({ spec: request.spec, old: replaced, others, dryRun, hasRival })
+    must.push(...ofService.must)
+    may.push(...ofService.may, ...(verb === 'create' && old ? [422, 500] : []))
+  }
+  if (verb === 'delete' || verb === 'deletecollection') refuse(403, setting.hasAdmission && was?.app === locked && isSelected(transition))
+  if (verb === 'bind') {
+    refuse(409, podSpec?.nodeName || podSpec?.schedulingGates || metadata?.deletionTimestamp)
+    refuse(403, setting.hasAdmission && request.node === denied)
+  }
+  if (verb === 'evict') {
+    const budget = old && budgetOf(old, before)
+    refuse(429, budget && !budget.status?.disruptionsAllowed)
+    refuse(403, setting.hasAdmission && name === denied)
+  }
+  return { must, may }
+}
+
+function isSelected({ request: { verb, fields }, old }: Transition): boolean {
+  return old !== undefined && (verb !== 'deletecollection' || !fields.app || fields.app === fieldsOf(old).app)
+}
+
+const changeIn = ({ old, next }: Transition): string | undefined =>
+  old?.metadata.resourceVersion === next?.metadata.resourceVersion ? undefined : 'changed the object'
+
+const differenceOf = (what: string, seen: unknown, wanted: unknown): string | undefined =>
+  isSame(seen, wanted) ? undefined : `${what} is ${JSON.stringify(seen)}, but must be ${JSON.stringify(wanted)}`
+
+/** Checks that the response is this version of the object, in the version of the API that was asked for. */
+function responseProblem({ setting, request, body }: Transition, object: KubeObject): string | undefined {
+  const identityOf = (one: KubeObject): unknown[] => [one.metadata?.uid, one.metadata?.resourceVersion, one.metadata && fieldsOf(one)]
+  const apiVersion = apiVersionOf(resourceOf(setting, request.subject, request.version))
+  return (
+    differenceOf("the response's version", body.apiVersion, apiVersion) ??
+    differenceOf('the response', identityOf(body), identityOf(object))
+  )
+}
+
+function writeProblem(transition: Transition): string | undefined {
+  const { setting, request, code, body, old, next } = transition
+  const wanted = fieldsAfter(transition)
+  const wrongCode = differenceOf('the code', code, old ? 200 : 201)
+  if (wrongCode) return wrongCode
+  const isReleased = old?.metadata.deletionTimestamp && !old.metadata.deletionGracePeriodSeconds && wanted.finalizers?.length === 0
+  if (isReleased && !request.dryRun) return next && 'kept an object that nothing holds'
+  const result = request.dryRun ? body : next
+  if (!result) return 'stored nothing'
+  const isMarked = setting.hasAdmission && writesObject(request)
+  // A custom object is stored again if its CRD has another storage version.
+  const isNoChange = old && request.verb === 'merge' && request.subject !== 'Widget' && isSame(wanted, fieldsOf(old))
+  const oldSpec = (old as Service | undefined)?.spec
+  const isAllocated = request.subject === 'Service' && request.spec && !isReleased
+  const allocation = isAllocated && allocationProblem(request.spec, oldSpec, result['spec'] as ServiceSpec, setting)
+  return (
+    (allocation ? `the Service ${allocation}` : undefined) ??
+    (isReleased ? undefined : differenceOf('the result', fieldsOf(result), wanted)) ??
+    (old && differenceOf('the uid', result.metadata.uid, old.metadata.uid)) ??
+    (isMarked && !isReleased ? differenceOf("the webhook's mark", result.metadata.annotations?.[mark], wanted.app ?? '') : undefined) ??
+    (request.dryRun || (isNoChange && !isMarked) ? changeIn(transition) : undefined) ??
+    (request.dryRun ? undefined : (responseProblem(transition, result) ?? chargeProblem(transition)))
+  )
+}
+
+function chargeProblem({ request, before, after, hasControllers }: Transition): string | undefined {
+  if (request.subject !== 'Pod' || request.verb !== 'create' || hasControllers) return undefined
+  for (const quota of ofKind<ResourceQuota>(before, 'ResourceQuota')) {
+    const charged = ofKind<ResourceQuota>(after, 'ResourceQuota').find(({ metadata }) => metadata.name === quota.metadata.name)
+    const charges = new Map(chargesOf(request.spec as PodSpec, quota))
+    for (const resource of Object.keys(quota.status?.hard ?? {})) {
+      const wanted = usedOf(quota, resource).add(Quantity.parse(charges.get(resource) ?? '0'))
+      if (usedOf(charged, resource).cmp(wanted) !== 0)
+        return `left ${resource} of quota ${quota.metadata.name} at ${usedOf(charged, resource)}`
+    }
+  }
+  return undefined
+}
+
+/** A request can shorten a grace period, but cannot extend it. Only a pod that may be running has one. */
+function gracePeriodOf(object: KubeObject, asked: number | undefined): number {
+  const { spec, status, metadata } = object as Pod
+  const current = metadata.deletionGracePeriodSeconds
+  if (current !== undefined) return Math.min(asked ?? Number(current), Number(current))
+  return spec?.nodeName && status?.phase !== 'Failed' ? (asked ?? graceSeconds) : 0
+}
+
+const deletionStartOf = ({ metadata }: KubeObject): number =>
+  Date.parse(metadata.deletionTimestamp ?? '') - 1000 * Number(metadata.deletionGracePeriodSeconds)
+
+function deletionProblem(transition: Transition, old: KubeObject): string | undefined {
+  const { request, next, before, after, body, hasWarning, hasControllers } = transition
+  if (hasWarning) return 'came with a warning'
+  const deletedUid = body.metadata?.uid ?? valueAt(body, ['details', 'uid'])
+  if (request.verb === 'delete' && deletedUid !== old.metadata.uid) return 'named another object'
+  if (request.dryRun) return changeIn(transition)
+  const budget = request.verb === 'evict' && !hasControllers && budgetOf(old, before)
+  const allowed = ofKind<PodDisruptionBudget>(after, 'PodDisruptionBudget')[0]?.status?.disruptionsAllowed ?? 0
+  if (budget && allowed !== (budget.status?.disruptionsAllowed ?? 0) - 1) return 'did not charge the budget once'
+  const seconds = gracePeriodOf(old, request.gracePeriodSeconds)
+  if (seconds === 0 && !old.metadata.finalizers?.length) return next && 'kept the object'
+  if (!next?.metadata.deletionTimestamp) return next ? 'did not mark the object' : 'removed the object too early'
+  if (request.verb === 'evict' && !(next as Pod).status?.conditions?.some(({ type }) => type === 'DisruptionTarget'))
+    return 'set no DisruptionTarget'
+  const isShortened = old.metadata.deletionTimestamp && seconds > 0
+  return (
+    differenceOf('the grace period', next.metadata.deletionGracePeriodSeconds, seconds) ??
+    differenceOf('the object', fieldsOf(next), fieldsOf(old)) ??
+    (isShortened ? differenceOf('the start of the grace period', deletionStartOf(next), deletionStartOf(old)) : undefined)
+  )
+}
+
+function problemOf(transition: Transition): string | undefined {
+  const { request, code, old, next } = transition
+  const { must, may } = refusalsOf(transition)
+  if (code >= 300) return must.includes(code) || may.includes(code) ? changeIn(transition) : 'had no reason for that'
+  if (must.length > 0) return `had to refuse it with ${[...new Set(must)].join(' or ')}`
+  switch (request.verb) {
+    case 'get':
+      return old && responseProblem(transition, old)
+    case 'delete':
+    case 'deletecollection':
+    case 'evict':
+      return old && isSelected(transition) ? deletionProblem(transition, old) : changeIn(transition)
+    case 'bind': {
+      if (request.dryRun || !old) return changeIn(transition)
+      const wanted = [request.node, { ...fieldsOf(old), ...request.fields }, old.metadata.annotations?.[mark]]
+      return differenceOf('the pod', next && [(next as Pod).spec?.nodeName, fieldsOf(next), next.metadata.annotations?.[mark]], wanted)
+    }
+    default:
+      return writeProblem(transition)
+  }
+}
+
+/**
+ * Returns why no two of the states justify the response, as those before and after the request. `states` has every state from the request
+ * to its response. If `isAlone`, nobody else has written to the object, so the request must explain all its changes.
+ */
+export function objectProblem(exchange: Exchange, states: readonly State[], isAlone: boolean): string | undefined {
+  const targets = states.map((state) => (exchange.request.isAstray ? undefined : targetIn(state, exchange.setting, exchange.request)))
+  let first: string | undefined
+  for (const [i, before] of states.entries())
+    for (let j = states.length - 1; j >= i; j--) {
+      const old = targets[i]
+      const next = targets[j]
+      if (isAlone && (old !== targets[0] || next !== targets.at(-1))) continue
+      const problem = problemOf({ ...exchange, before, after: states[j] ?? [], old, next })
+      if (!problem) return undefined
+      first ??= problem
+    }
+  return first
+}
