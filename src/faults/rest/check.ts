@@ -119,8 +119,10 @@ class RestCheck {
   async #restart(names: readonly string[], timers: readonly RestTimer[]): Promise<void> {
     this.#left = this.#left.filter((name) => !names.includes(name))
     await Promise.all(names.map((name) => this.#target.supervisor.restart(name)))
-    const writes = await this.#settle()
+    const all = await this.#settle()
     if (this.#hasEnded) return
+    const writes = all.filter((write) => !isNewSchedulingMessage(write))
+    for (const { object } of all.filter(isNewSchedulingMessage)) this.#hidden.add('scheduling-message', describeObject(object))
     const due = timers.find(({ dueAt }) => dueAt <= this.#now)
     if (writes.length === 0) this.#confirmed.push(...names)
     else if (due) this.#hidden.add('due-timer', `${due.actor}: ${due.what}`)
@@ -139,6 +141,11 @@ class RestCheck {
     if (writes.length > 0) this.#timers.forget()
     return writes
   }
+}
+
+function isNewSchedulingMessage(write: Write): boolean {
+  const paths = changedPathsOf(write)
+  return paths.length > 0 && paths.every((path) => path === 'status.conditions[PodScheduled].message')
 }
 
 function violationOf(write: Write): Violation {

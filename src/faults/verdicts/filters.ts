@@ -291,6 +291,12 @@ export const filters = {
     when: 'When a poll or a retry of the actor has not run since the last write, and the check cannot wait for it',
     why: 'A restart would rightly do that work at once',
   },
+  'scheduling-message': {
+    hides: 'new messages of unschedulable pods after the restarts at rest',
+    objects: 'Pods',
+    when: 'When only the message of the condition PodScheduled changed',
+    why: 'The scheduler tries a pod again only after a change that may let it fit, so the message can be out of date',
+  },
   'due-timer': {
     hides: 'timers that were due during the restarts at rest',
     objects: 'Any',

@@ -35,6 +35,8 @@ export interface CheckedScenario {
   readonly workload: WorkloadOptions | false
   /** See OwnRunOptions.contests. */
   readonly contests?: readonly string[] | undefined
+  /** Replaces the Kubernetes catalog. */
+  readonly catalog?: readonly Invariant[]
   /** Invariants to check in addition to the Kubernetes catalog. */
   readonly invariants?: readonly Invariant[]
   /** Kinds and paths to ignore in the comparison with the reference run, in addition to the default mask. */
@@ -61,11 +63,11 @@ export const isDirected = ({ reference, isReference = false }: ScenarioOptions):
 export async function runChecked(sim: ScenarioContext, options: ScenarioOptions, scenario: CheckedScenario): Promise<void> {
   const { clock } = sim.context
   const { reference, isReference, reporter } = options
-  const { invariants = [], mask = {} } = scenario
+  const { catalog = scenario.hasUserCode ? kubernetesInvariants : selfTestInvariants, invariants = [], mask = {} } = scenario
   const history = new ChangeHistory(mask)
   const comparison = reference ? [sameEndState(reference, mask, (object) => history.scheduled.strip(object))] : []
   const monitor = createMonitor({
-    invariants: [...(scenario.hasUserCode ? kubernetesInvariants : selfTestInvariants), ...invariants, ...comparison],
+    invariants: [...catalog, ...invariants, ...comparison],
   })
   let stop = (): void => {}
   const violated = new Promise<void>((resolve) => (stop = resolve))

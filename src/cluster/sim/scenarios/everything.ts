@@ -16,6 +16,7 @@ import { runChecked } from './checkers.js'
 import { administer } from './everything/administration.js'
 import { checkAllocations } from './everything/allocations.js'
 import { CommitLog } from './everything/commit-log.js'
+import { invariantsBesideGenerated } from './everything/generated/run.js'
 import { startInformers } from './everything/informers.js'
 import { OwnFaults } from './everything/own-faults.js'
 import { drawPlan } from './everything/plan.js'
@@ -101,6 +102,7 @@ async function runCluster(run: Run, plan: Plan, onRestore: () => void): Promise<
   await runChecked(sim, withPlan, {
     faultsMs: plan.durationMs,
     workload: false,
+    catalog: invariantsBesideGenerated,
     contests: slice?.contests,
     mayIdle: !options.plan,
     observeChanges: (listener) => log.replayAndFollow(listener),

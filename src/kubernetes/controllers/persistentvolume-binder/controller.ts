@@ -4,6 +4,7 @@
  */
 
 import { asHeartbeat } from '../../../base/clock.js'
+import { semanticallyEqual } from '../../api/meta/equality.js'
 import type { PersistentVolume, PersistentVolumeClaim } from '../../api/types/core-v1.js'
 import { keyOf, persistentVolumeClaims, persistentVolumes, pods, storageClasses } from '../../client/resources.js'
 import type { Controller } from '../framework/controller.js'
@@ -22,7 +23,7 @@ export const persistentVolumeBinderController: Controller = {
   start(kit) {
     const binder: ClaimBinder = {
       kit,
-      claims: kit.watch(persistentVolumeClaims),
+      claims: kit.watch(persistentVolumeClaims, { indexes: { volume: ({ spec }) => (spec?.volumeName ? [spec.volumeName] : []) } }),
       volumes: kit.watch(persistentVolumes, { indexes: { claim: ({ spec }) => (spec?.claimRef?.uid ? [spec.claimRef.uid] : []) } }),
       classes: kit.watch(storageClasses),
       waiting: new Map(),
@@ -36,8 +37,9 @@ export const persistentVolumeBinderController: Controller = {
     const enqueueVolumesOf = ({ metadata }: PersistentVolumeClaim): void => {
       for (const volume of volumes.cache.byIndex('claim', metadata.uid ?? '')) kit.queue.add(`volume ${volume.metadata.name}`)
     }
-    const enqueueClaimOf = ({ spec }: PersistentVolume): void => {
+    const enqueueClaimsOf = ({ metadata, spec }: PersistentVolume): void => {
       if (spec?.claimRef) kit.queue.add(`claim ${spec.claimRef.namespace}/${spec.claimRef.name}`)
+      for (const claim of claims.cache.byIndex('volume', metadata.name)) kit.queue.add(`claim ${keyOf(claim)}`)
     }
     claims.addHandler({
       add: ({ metadata }) => kit.queue.add(`claim ${metadata.namespace}/${metadata.name}`),
@@ -49,14 +51,19 @@ export const persistentVolumeBinderController: Controller = {
       delete: enqueueVolumesOf,
     })
     volumes.addHandler({
-      add: ({ metadata }) => kit.queue.add(`volume ${metadata.name}`),
+      add(volume) {
+        kit.queue.add(`volume ${volume.metadata.name}`)
+        // A volume that is listed after a gap may be Available already, and then gets no update.
+        if (volume.status?.phase === 'Available') enqueueWaiting()
+        else if (volume.spec?.claimRef) enqueueClaimsOf(volume)
+      },
       update: (old, volume) => {
         // A bound claim takes its volume back, or is lost.
-        if (old.spec?.claimRef?.uid !== volume.spec?.claimRef?.uid && !volume.metadata.deletionTimestamp) enqueueClaimOf(old)
+        if (!semanticallyEqual(old.spec?.claimRef, volume.spec?.claimRef)) enqueueClaimsOf(old)
         kit.queue.add(`volume ${volume.metadata.name}`)
         if (volume.status?.phase === 'Available' && old.metadata.resourceVersion !== volume.metadata.resourceVersion) enqueueWaiting()
       },
-      delete: enqueueClaimOf,
+      delete: enqueueClaimsOf,
     })
     classes.addHandler({ add: enqueueWaiting, update: enqueueWaiting })
     return async (key, kit) => {

@@ -5,7 +5,8 @@
  */
 
 import { assert } from '../../../base/assert.js'
-import { lookupBy, memoized } from '../../../base/memo.js'
+import { findNamed, lookupBy, memoized } from '../../../base/memo.js'
+import { findCondition } from '../../api/meta/conditions.js'
 import { formatTime } from '../../api/meta/time.js'
 import type { ContainerState, ContainerStatus, Pod, PodCondition, PodStatus } from '../../api/types/core-v1.js'
 import { qualifiedImage } from '../runtime/images.js'
@@ -50,8 +51,12 @@ export function podStatus(known: PodState, hostIp: string, now: number, previous
     ...(ip ? { podIP: ip, podIPs: [{ ip }] } : {}),
   }
   if (state.rejected) return status
+  const reported = [...(previous.initContainerStatuses ?? []), ...(previous.containerStatuses ?? [])]
+  // A restarted kubelet knows only the spec's image, which may have changed since the pod ended.
+  const withLastImage = (one: ContainerStatus): ContainerStatus =>
+    hasEnded ? { ...one, image: findNamed(reported, one.name)?.image ?? one.image } : one
   const statuses = (...roles: string[]) =>
-    state.containers.filter(({ role }) => roles.includes(role)).map((record) => containerStatus(state, record))
+    state.containers.filter(({ role }) => roles.includes(role)).map((record) => withLastImage(containerStatus(state, record)))
   const init = statuses('init', 'sidecar')
   const main = statuses('main').sort(byName)
   const ephemeral = statuses('ephemeral').sort(byName)
@@ -191,7 +196,8 @@ function conditionsOf(state: PodState, { phase = '', observedGeneration }: PodSt
       ...(message ? { message } : {}),
     }
   }
-  const terminalReason = phase === 'Succeeded' ? 'PodCompleted' : phase === 'Failed' && !wasDeletedPending(state) ? 'PodFailed' : ''
+  const terminalReason =
+    phase === 'Succeeded' ? 'PodCompleted' : phase === 'Failed' && !wasDeletedPending(state, previous) ? 'PodFailed' : ''
   const containersReady = readiness(state, phase, terminalReason)
   const ready = containersReady.status ? gates(pod) : containersReady
   const incomplete = state.containers
@@ -220,9 +226,11 @@ function conditionsOf(state: PodState, { phase = '', observedGeneration }: PodSt
 
 const hasRun = (record: ContainerRecord): boolean => !isWaiting(record) || record.last !== undefined
 
-/** Upstream fails such a pod only after it has computed the conditions. */
-function wasDeletedPending(state: PodState): boolean {
+/** Upstream fails such a pod only after it has computed the conditions. After a restart, only the reported status still shows that. */
+function wasDeletedPending(state: PodState, previous: PodStatus): boolean {
   const { ending, terminal, containers } = state
+  const reported = findCondition(previous.conditions, 'ContainersReady')?.reason
+  if (ending?.type === 'deleted' && previous.phase === 'Failed' && reported === 'ContainersNotReady') return true
   const initFailed = containers.some((record) => record.role === 'init' && record.exit?.code && !willRestart(state, record))
   return ending?.type === 'deleted' && !terminal?.reason && !initFailed && containers.some((one) => one.role === 'main' && !hasRun(one))
 }

@@ -37,6 +37,13 @@ const slice = (script: Script, uid: string, conditions: Fields = { ready: true }
     { namespace: 'default', name: 'web-1', labels: { 'kubernetes.io/service-name': 'web' } },
     { endpoints: [{ addresses: ['10.0.0.1'], conditions, targetRef: { kind: 'Pod', name: 'a', namespace: 'default', uid } }] },
   )
+const labelledSlice = (script: Script, generation: number, app: string) =>
+  script.put('discovery.k8s.io/v1', 'EndpointSlice', { namespace: 'default', name: 'labelled', generation, labels: { app } })
+const sizedBy = (script: Script, manager: string, replicas: number) => {
+  const managedFields = [{ manager, fieldsV1: { 'f:spec': { 'f:replicas': {} } } }]
+  const metadata = { namespace: 'default', name: 'extra', ...ownedBy('Deployment', 'd'), managedFields }
+  return script.put('apps/v1', 'ReplicaSet', metadata, { spec: { replicas }, status: {} })
+}
 const budget = (script: Script, disruptionsAllowed: number, disruptedPods: Fields = {}) =>
   script.put(
     'policy/v1',
@@ -93,8 +100,10 @@ export const cases: Readonly<Record<string, Case>> = {
       deployment(s, 2, { observedGeneration: 2 }, { ...terminating, generation: 3 })
       for (const generation of [1, 2])
         s.put('admissionregistration.k8s.io/v1', 'ValidatingWebhookConfiguration', { name: 'empty', uid: 'w', generation }, {})
+      for (const generation of [1, 2]) labelledSlice(s, generation, String(generation))
     },
     planted: {
+      'a slice that counts without new labels': [(s) => [labelledSlice(s, 1, 'x'), labelledSlice(s, 2, 'x')], /generation increased/],
       'a spec that is not counted': [
         (s) => [deployment(s, 1), deployment(s, 2, {}, { generation: 1 })],
         /the spec changed, but generation is still 1/,
@@ -119,6 +128,7 @@ export const cases: Readonly<Record<string, Case>> = {
       s
         .pod('a', { finalizers: ['x'] })
         .pod('a', { finalizers: ['x'], ...terminating })
+        .pod('a', { finalizers: ['x', 'orphan'], ...terminating })
         .remove('Pod', 'a'),
     planted: {
       'a vanishing': [(s) => s.pod('a', { finalizers: ['x'] }).remove('Pod', 'a'), /removed with finalizers x/],
@@ -203,8 +213,13 @@ export const cases: Readonly<Record<string, Case>> = {
       set(s, 'new', 2, { availableReplicas: 1 })
       deployment(s, 1, { observedGeneration: 1 })
       set(s, 'old', 0, { availableReplicas: 2 })
+      sizedBy(s, 'kubectl', 9).remove('ReplicaSet', 'extra')
     },
     planted: {
+      "the controller's surge, long after a user's": [
+        (s) => [deployment(s, 3), sizedBy(s, 'kubectl', 5).pass(11_000), sizedBy(s, 'kube-controller-manager', 6)],
+        /scaled up to 6 replicas/,
+      ],
       'a surge beyond': [
         (s) => [deployment(s, 3), set(s, 'old', 3), set(s, 'new', 2)],
         /Deployment default\/owner, ReplicaSet default\/new: scaled up to 5 replicas in total; the maximum is 4/,

@@ -20,7 +20,9 @@ async function ephemeralVolume(user: User): Promise<void> {
   await user.expect(api.persistentVolumeClaims, 'scratch-data', 'is expanded', ({ status }) => status?.capacity?.['storage'] === '2Gi')
   await user.delete(api.pods, 'scratch')
   await user.expectGone(api.persistentVolumeClaims, 'scratch-data')
-  await user.expectList(api.persistentVolumes, '!static', 'none left', ({ length }) => length === 0)
+  await user.expectList(api.persistentVolumes, '', 'none of the class left', (all) =>
+    all.every((one) => one.spec?.storageClassName !== 'growing'),
+  )
 }
 
 /** The task acts as the volume's attacher. */
@@ -28,12 +30,7 @@ async function attachedVolume(user: User): Promise<void> {
   const csi = { driver: cloudDiskDriver, volumeHandle: 'disk' }
   const attachment = attachmentName(csi, 'node-1')
   const common = { storageClassName: '', accessModes: ['ReadWriteOnce'] }
-  await user.create(
-    api.persistentVolumes,
-    'disk',
-    { spec: { ...common, csi, capacity: { storage: '1Gi' } } },
-    { labels: { static: 'true' } },
-  )
+  await user.create(api.persistentVolumes, 'disk', { spec: { ...common, csi, capacity: { storage: '1Gi' } } })
   await user.create(api.persistentVolumeClaims, 'disk', { spec: { ...common, ...requesting('1Gi') } })
   await user.create(api.pods, 'writer', {
     spec: template('writer', { nodeName: 'node-1', volumes: [{ name: 'data', persistentVolumeClaim: { claimName: 'disk' } }] }).spec,

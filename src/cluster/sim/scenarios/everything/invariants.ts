@@ -30,6 +30,12 @@ export const commitLogInvariants = [
     source: 'Kubernetes API conventions, "HTTP Status codes"',
   },
   {
+    name: 'DesiredStateReached',
+    description:
+      'Unless something may block it, each generated object reaches the state that its spec and the objects around it ask for, within the time limit.',
+    source: 'Kubernetes docs, "Controllers", and the pages of each kind',
+  },
+  {
     name: 'LeaseLastsItsTtl',
     description: "A key with one of the store's leases is not deleted before the TTL has passed since the last renewal.",
     source: 'etcd API guarantees, lease APIs',

@@ -5,14 +5,10 @@
 import { type ControllerName, controllerNames } from '../../../../kubernetes/controllers/catalog.js'
 import type { ComponentSettings } from '../../../config/options.js'
 import { controllerComponents } from '../controllers/components.js'
-import { workloadTasks } from '../controllers/workloads.js'
 import { controllersOf, type ThemeName, themes } from './generated/themes.js'
-import { lifecycleTasks } from './tasks/lifecycles.js'
-import { ownershipTasks } from './tasks/ownership.js'
 import { evictionTask, requestTasks } from './tasks/requests.js'
 import { newNamespaceTask, scopedQuotaTask, sequenceTasks } from './tasks/sequences.js'
-import { passingSelectors, serviceTasks, twoQuotas } from './tasks/services.js'
-import { volumeTasks } from './tasks/volumes.js'
+import { serviceTasks, twoQuotas } from './tasks/services.js'
 import type { Task } from './workloads.js'
 
 export interface Slice {
@@ -21,8 +17,6 @@ export interface Slice {
   readonly themes: readonly ThemeName[]
   /** The controllers that the workload keeps busy. Most faults are aimed at these. */
   readonly controllers: readonly ControllerName[]
-  /** Further controllers that its tasks need. */
-  readonly taskControllers?: readonly ControllerName[]
   /** The names of the contests that its controllers make possible. */
   readonly contests: readonly string[]
   readonly tasks: readonly Task[]
@@ -46,16 +40,15 @@ const services: Slice = {
   themes: ['services'],
   controllers: ['endpoints-controller', 'endpointslice-controller', 'endpointslice-mirroring-controller'],
   contests: [],
-  tasks: [passingSelectors],
+  tasks: [],
 }
 
 const workloads: Slice = {
   name: 'Deployments and ReplicaSets',
   themes: ['workloads'],
   controllers: ['deployment-controller', 'replicaset-controller', 'garbage-collector-controller'],
-  taskControllers: ['endpointslice-controller'],
   contests: ['replicas'],
-  tasks: ownershipTasks,
+  tasks: [],
 }
 
 const volumes: Slice = {
@@ -67,22 +60,15 @@ const volumes: Slice = {
     'persistentvolumeclaim-protection-controller',
   ],
   contests: ['volumes'],
-  tasks: volumeTasks,
+  tasks: [],
 }
 
 const otherWorkloads: Slice = {
   name: 'StatefulSets, DaemonSets and Jobs',
   themes: ['stateful', 'batch'],
   controllers: ['statefulset-controller', 'daemonset-controller', 'job-controller', 'cronjob-controller'],
-  taskControllers: [
-    ...workloads.controllers,
-    ...services.controllers,
-    'replicationcontroller-controller',
-    'horizontal-pod-autoscaler-controller',
-    'taint-eviction-controller',
-  ],
   contests: [],
-  tasks: [...workloadTasks, ...lifecycleTasks],
+  tasks: [],
 }
 
 const limits: Slice = {
@@ -119,7 +105,6 @@ export const hasNodes = (slice: Slice): boolean => slice.themes.some((name) => t
 export function componentsOf(slice: Slice): ComponentSettings {
   const running: readonly ControllerName[] = [
     ...slice.controllers,
-    ...(slice.taskControllers ?? []),
     ...(slice.themes.length > 0 ? controllersOf(slice.themes) : []),
     // A new node has a taint until this controller removes it.
     ...(hasNodes(slice) ? (['node-lifecycle-controller'] as const) : []),

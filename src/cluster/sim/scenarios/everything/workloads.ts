@@ -1,4 +1,4 @@
-/** The user activity during the faults. In a whole cluster, a Deployment always runs. The seed adds a few other tasks. */
+/** The user activity during the faults. In a whole cluster, a Deployment always runs. The seed adds a generated workload and a few tasks. */
 import { sleep } from '../../../../base/clock.js'
 import type { Plan } from '../../../../faults/plan/plan.js'
 import * as api from '../../../../kubernetes/client/resources.js'
@@ -8,13 +8,12 @@ import { credentialTasks } from '../controllers/credentials.js'
 import { storageTasks } from '../controllers/storage.js'
 import { template, User } from '../controllers/user.js'
 import { workloadTasks } from '../controllers/workloads.js'
+import { runGenerated } from './generated/run.js'
+import { themeNames, themes } from './generated/themes.js'
 import type { Run } from './run.js'
-import { lifecycleTasks } from './tasks/lifecycles.js'
-import { ownershipTasks } from './tasks/ownership.js'
 import { requestTasks } from './tasks/requests.js'
 import { sequenceTasks } from './tasks/sequences.js'
-import { passingSelectors, serviceTasks } from './tasks/services.js'
-import { volumeTasks } from './tasks/volumes.js'
+import { serviceTasks } from './tasks/services.js'
 
 export const deploymentName = 'front'
 
@@ -22,8 +21,8 @@ export type Task = (user: User, plan: Plan) => Promise<void>
 
 /** `share` is the probability with which each task of a group is included in a run. */
 const taskGroups: readonly { readonly tasks: readonly Task[]; readonly share: number }[] = [
-  { tasks: [...ownershipTasks, ...lifecycleTasks, ...serviceTasks, ...volumeTasks, ...sequenceTasks, ...requestTasks], share: 0.4 },
-  { tasks: [...workloadTasks, ...storageTasks, ...credentialTasks, ...clusterTasks, passingSelectors], share: 0.25 },
+  { tasks: [...serviceTasks, ...sequenceTasks, ...requestTasks], share: 0.4 },
+  { tasks: [...workloadTasks, ...storageTasks, ...credentialTasks, ...clusterTasks], share: 0.25 },
 ]
 
 const tasksOfSlice = 4
@@ -58,12 +57,12 @@ export async function scale(sim: ScenarioContext, replicas: number): Promise<voi
   await awaitReplicas(user, replicas)
 }
 
-export async function runWorkloads({ sim, shape }: Run, plan: Plan): Promise<void> {
+export async function runWorkloads(run: Run, plan: Plan): Promise<void> {
+  const { sim, shape } = run
   const { durationMs } = plan
   const { clock } = sim.context
   const random = sim.context.random.fork('workloads')
-  const types = [...shape.types, ...plan.steps.map(({ fault }) => fault.type)]
-  const user = userOf(sim, types.some((type) => type.startsWith('clock-')) ? durationMs : 0)
+  const user = userOf(sim, plan.steps.some(({ fault }) => fault.type.startsWith('clock-')) ? durationMs : 0)
   const soon = (): Promise<void> => sleep(clock, random.below(durationMs / 3))
   const changeDeployment: Task = async (): Promise<void> => {
     await user.patch(api.deployments, deploymentName, { spec: { replicas: random.between(3, 4) } })
@@ -76,5 +75,7 @@ export async function runWorkloads({ sim, shape }: Run, plan: Plan): Promise<voi
   const tasks = shape.slice
     ? random.shuffle(shape.slice.tasks).slice(0, tasksOfSlice)
     : [changeDeployment, ...taskGroups.flatMap(({ tasks, share }) => tasks.filter(() => random.chance(share)))]
-  await Promise.all(tasks.map((task) => soon().then(() => task(user, plan))))
+  const drawn = shape.slice ? shape.slice.themes : random.shuffle(themeNames.filter((name) => !themes[name].isDisruptive)).slice(0, 2)
+  const generated = drawn.length > 0 ? runGenerated(run, user, drawn, durationMs) : undefined
+  await Promise.all([generated, ...tasks.map((task) => soon().then(() => task(user, plan)))])
 }

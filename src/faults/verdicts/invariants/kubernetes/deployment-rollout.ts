@@ -1,6 +1,7 @@
 /**
  * Checks a rollout's bounds each time the Deployment controller scales a ReplicaSet. Scaling up must not exceed replicas + maxSurge.
- * Scaling down must not take the available pods below replicas - maxUnavailable, if there were that many before.
+ * Scaling down must not take the available pods below replicas - maxUnavailable, if there were that many before. The bounds do not
+ * hold just after an adoption, a release, or a user's change to the size of one of the ReplicaSets.
  */
 
 import { scaledValue } from '../../../../kubernetes/api/meta/int-or-string.js'
@@ -9,7 +10,7 @@ import type { Deployment, ReplicaSet } from '../../../../kubernetes/api/types/ap
 import { type ClusterState, describeObject, uidOf } from '../cluster-state.js'
 import type { Finding, Invariant } from '../invariant.js'
 import { ofKind } from '../kinds.js'
-import { Specs } from './specs.js'
+import { isSetByUser, Specs } from './specs.js'
 
 /** How long the controller may take to see a ReplicaSet's change when there is no fault. */
 const cacheLagMs = 10_000
@@ -21,6 +22,8 @@ export const deploymentRollout: Invariant = {
   begin() {
     const specs = new Specs('apps/Deployment')
     const stale = new StaleViews()
+    /** By a Deployment's uid: when its ReplicaSets last changed in a way that the rollout did not plan. */
+    const disturbedAtMs = new Map<string, number>()
     return {
       observe({ type, object, previous }, cluster) {
         if (specs.see(object)) {
@@ -36,6 +39,11 @@ export const deploymentRollout: Invariant = {
         if (type === 'DELETED') return undefined
         const owner = controllerOf(object)
         const uid = owner?.uid ?? ''
+        const formerUid = earlier && controllerOf(earlier)?.uid
+        const isResized = earlier?.spec?.replicas !== scaled.spec?.replicas
+        if ((earlier && formerUid !== owner?.uid) || (isResized && isSetByUser(scaled, 'spec', 'replicas')))
+          for (const one of [uid, formerUid ?? '']) disturbedAtMs.set(one, cluster.timeMs)
+        if (mayBeUnseen(disturbedAtMs.get(uid), cluster)) return undefined
         // A fault can delay a write until after its controller has timed out and moved on. It still applies if the ReplicaSet is unchanged.
         const late = cluster.faultPeriods().length > 0 ? specs.outdatedAfter(uid, Number(previous?.metadata.resourceVersion ?? 0)) : []
         const versions = [...late, ...specs.of(uid)].filter(({ spec }) => spec?.strategy?.type !== 'Recreate' && !spec?.paused)
@@ -79,9 +87,14 @@ class StaleViews {
     return views.map(({ siblings }) => siblings)
   }
 
-  #recent(set: ReplicaSet, { faults, timeMs, calmSinceMs }: ClusterState) {
-    return (this.#views.get(uidOf(set)) ?? []).filter(({ untilMs }) => faults > 0 || timeMs - Math.max(untilMs, calmSinceMs) <= cacheLagMs)
+  #recent(set: ReplicaSet, cluster: ClusterState) {
+    return (this.#views.get(uidOf(set)) ?? []).filter(({ untilMs }) => mayBeUnseen(untilMs, cluster))
   }
+}
+
+/** Whether the controller's cache may still lack a change that was made at this time. */
+function mayBeUnseen(atMs: number | undefined, { faults, timeMs, calmSinceMs }: ClusterState): boolean {
+  return atMs !== undefined && (faults > 0 || timeMs - Math.max(atMs, calmSinceMs) <= cacheLagMs)
 }
 
 function tooMany(sets: readonly ReplicaSet[], versions: readonly Deployment[]): string[] {

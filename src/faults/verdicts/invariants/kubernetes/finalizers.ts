@@ -6,6 +6,9 @@
 import { describeObject } from '../cluster-state.js'
 import type { Invariant } from '../invariant.js'
 
+/** A repeated delete can change the propagation policy, which these finalizers record. */
+const ofPropagation = ['orphan', 'foregroundDeletion']
+
 export const finalizers: Invariant = {
   name: 'FinalizersAwaited',
   description: 'An object with finalizers is not removed before it is marked for deletion, and gains no finalizer afterwards.',
@@ -21,7 +24,7 @@ export const finalizers: Invariant = {
           ? [{ objects, message: `removed with finalizers ${waiting.join(', ')} without being marked for deletion` }]
           : undefined
       if (!before.deletionTimestamp) return undefined
-      const added = (object.metadata.finalizers ?? []).filter((one) => !waiting.includes(one))
+      const added = (object.metadata.finalizers ?? []).filter((one) => !waiting.includes(one) && !ofPropagation.includes(one))
       return added.length > 0 ? [{ objects, message: `finalizer ${added.join(', ')} was added after deletion began` }] : undefined
     },
   }),

@@ -55,8 +55,9 @@ function wrongGeneration(object: KubeObject, before: KubeObject): string[] {
     return isMissed ? [`the spec changed, but generation is still ${now}`] : []
   }
   if (object.metadata.deletionTimestamp !== before.metadata.deletionTimestamp) return []
-  // A Deployment's generation also increases when its annotations change.
+  // A Deployment's generation also increases when its annotations change, and an EndpointSlice's when its labels do.
   if (groupKind === 'apps/Deployment' && !isSame(object.metadata.annotations, before.metadata.annotations)) return []
+  if (groupKind === 'discovery.k8s.io/EndpointSlice' && !isSame(object.metadata.labels, before.metadata.labels)) return []
   // For these, upstream also counts an empty list that replaces an absent one, although the stored object does not change.
   if (/^admissionregistration\.k8s\.io\/\w+WebhookConfiguration$/.test(groupKind)) return []
   // Other kinds may keep desired state outside `spec`, and their status counts if it is not a subresource.

@@ -3,7 +3,8 @@
  * allow whatever the most lenient of them allows.
  */
 
-import type { KubeObject } from '../../../../kubernetes/api/meta/object.js'
+import type { ApiObject, KubeObject } from '../../../../kubernetes/api/meta/object.js'
+import { valueAt } from '../../../../kubernetes/why/links/sites.js'
 import { uidOf } from '../cluster-state.js'
 import { type Kinds, ofKind } from '../kinds.js'
 
@@ -57,4 +58,10 @@ export class Specs<K extends keyof Kinds> {
 export function observedGenerationOf(object: KubeObject): number {
   const status = object['status'] as { readonly observedGeneration?: number } | undefined
   return status?.observedGeneration ?? 0
+}
+
+/** Whether the field's value comes from a client other than the built-in controllers. */
+export function isSetByUser({ metadata }: ApiObject, ...path: readonly string[]): boolean {
+  const steps = path.map((name) => `f:${name}`)
+  return metadata.managedFields?.some(({ manager, fieldsV1 }) => manager !== 'kube-controller-manager' && valueAt(fieldsV1, steps)) ?? false
 }

@@ -37,10 +37,9 @@ export const themeNames = Object.keys(table) as ThemeName[]
 
 export const kindsOf = (names: readonly ThemeName[]): api.ResourceType[] => names.flatMap((name) => themes[name].kinds)
 
-/** Returns the controllers that the themes' kinds can trigger, and those that are always active. */
+/** Returns the controllers that any workload needs, and those whose first trigger, their main object, is one of the themes' kinds. */
 export function controllersOf(names: readonly ThemeName[]): ControllerName[] {
   const kinds = kindsOf(names).map(({ kind }) => kind)
-  return controllerCatalog
-    .filter(({ triggers }) => triggers?.some(({ resource }) => kinds.includes(resource.kind)) ?? true)
-    .map(({ name }) => name)
+  const triggered = controllerCatalog.filter(({ triggers }) => kinds.includes(triggers?.[0]?.resource.kind ?? ''))
+  return ['garbage-collector-controller', 'serviceaccount-controller', ...triggered.map(({ name }) => name)]
 }

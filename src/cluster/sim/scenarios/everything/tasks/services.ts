@@ -1,10 +1,7 @@
-/**
- * Tasks that make the API server allocate and release addresses, ports and quota, and one that changes selectors. allocations.ts checks the
- * allocations afterwards.
- */
+/** Tasks that make the API server allocate and release addresses, ports and quota. allocations.ts checks the allocations afterwards. */
 import type { ServiceSpec } from '../../../../../kubernetes/api/types/core-v1.js'
 import * as api from '../../../../../kubernetes/client/resources.js'
-import { namespace, template, type User } from '../../controllers/user.js'
+import { namespace, type User } from '../../controllers/user.js'
 
 const ports = (...numbers: number[]) => numbers.map((port) => ({ name: `port-${port}`, port }))
 
@@ -68,29 +65,6 @@ export async function twoQuotas(user: User): Promise<void> {
   await expectUsed('2')
   await user.delete(api.services, 'limited/x')
   await expectUsed('1')
-}
-
-/** One Service moves to a new selector, and another takes over its old one at almost the same time. That one must get a later pod. */
-export async function passingSelectors(user: User): Promise<void> {
-  const appOf = (step: number): string => `stage-${step}`
-  const select = (name: string, step: number): Promise<void> => user.patch(api.services, name, { spec: { selector: { app: appOf(step) } } })
-  await user.create(api.services, 'leading', { spec: { selector: { app: appOf(1) }, ports: ports(80) } })
-  await user.create(api.services, 'trailing', { spec: { selector: { app: appOf(0) }, ports: ports(80) } })
-  for (let step = 1; step <= 3; step++) {
-    const app = appOf(step)
-    await user.pause(500)
-    await Promise.all([select('leading', step + 1), user.pause(1).then(() => select('trailing', step))])
-    await user.pause(500)
-    await user.retry(`Service trailing has the pod ${app}`, async () => {
-      // A fault can evict the pod, or apply an earlier patch late. Otherwise these writes change nothing after the first attempt.
-      await select('trailing', step)
-      await user.create(api.pods, app, { spec: template(app).spec }, { labels: { app } })
-      const { items } = await user.sim.client.list(api.endpointSlices, { namespace, labelSelector: 'kubernetes.io/service-name=trailing' })
-      const endpoints = items.flatMap((slice) => slice.endpoints ?? [])
-      return endpoints.length === 1 && endpoints[0]?.targetRef?.name === app
-    })
-    await user.delete(api.pods, app)
-  }
 }
 
 export const serviceTasks = [changingTypes, lateDeletion, twoQuotas]

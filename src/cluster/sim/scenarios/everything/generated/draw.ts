@@ -1,0 +1,120 @@
+/** Draws a workload: a list of requests that is a pure function of the seed. */
+import { createRandom, type Random } from '../../../../../base/random.js'
+import { applyStrategicMerge } from '../../../../../kubernetes/api/patch/strategic-merge.js'
+import type { ResourceType } from '../../../../../kubernetes/client/resources.js'
+import { type Edits, editsOf, schemaOf } from './edits.js'
+import { anyLabels, anyNamespace, bases, type Edit, namesOf, statusEdits } from './objects.js'
+import type { Action, Request, Target, Timing } from './request.js'
+import { kindsOf, type ThemeName } from './themes.js'
+
+/** The kinds of which controllers create objects, under names that a workload cannot know. */
+const controlled = new Set(['Pod', 'ReplicaSet', 'Job', 'ControllerRevision', 'EndpointSlice', 'PersistentVolumeClaim'])
+
+/** Draws the action for a target of one kind. Drawing it again for a sibling gives a similar action. */
+type Move = () => Action
+
+class Drawing {
+  readonly requests: Request[] = []
+  readonly #random: Random
+  readonly #kinds: readonly ResourceType[]
+  readonly #edits: ReadonlyMap<ResourceType, Edits>
+  /** The targets that have been created and not deleted. Requests prefer them, but cannot rely on them. */
+  #created: Target[] = []
+
+  constructor(random: Random, kinds: readonly ResourceType[]) {
+    this.#random = random
+    this.#kinds = kinds
+    this.#edits = new Map([...new Set(kinds)].map((kind) => [kind, editsOf(kind, kinds)]))
+  }
+
+  /** Adds a create of each kind. */
+  populate(): void {
+    for (const resource of this.#random.shuffle(this.#kinds))
+      if (bases[resource.kind]) this.#create(resource, { after: 'responses', delayMs: 0 })
+  }
+
+  /** Adds one request, or a few similar ones at almost the same time. */
+  step(): void {
+    const random = this.#random
+    const resource = random.pick(this.#kinds)
+    const timing: Timing = { after: random.chance(0.25) ? 'rest' : 'responses', delayMs: random.pick([0, 0, 5, 30, 200]) }
+    if (bases[resource.kind] && random.chance(this.#createdOf(resource).length < 2 ? 0.6 : 0.2)) {
+      this.#create(resource, timing)
+      return
+    }
+    const move = this.#anyMove(resource)
+    const target = this.#anyTarget(resource)
+    const action = move()
+    this.#add(target, action, timing)
+    if (action.verb === 'delete' && typeof target.name === 'string' && bases[resource.kind] && random.chance(0.5))
+      this.#add(target, this.#creation(resource), { after: 'responses', delayMs: random.pick([0, 0, 30]) })
+    else while (random.chance(0.35)) this.#add(this.#anyTarget(resource), move(), { after: 'nothing', delayMs: random.below(4) })
+  }
+
+  #add(target: Target, action: Action, timing: Timing): void {
+    this.requests.push({ ...target, ...action, ...timing })
+    if (action.verb !== 'create' && action.verb !== 'delete') return
+    this.#created = this.#created.filter((other) => !isSameTarget(other, target))
+    if (action.verb === 'create') this.#created.push(target)
+  }
+
+  #createdOf(resource: ResourceType): Target[] {
+    return this.#created.filter((target) => target.resource === resource)
+  }
+
+  #at(resource: ResourceType, name: Target['name']): Target {
+    return { resource, ...(resource.namespaced && { namespace: anyNamespace(this.#random) }), name }
+  }
+
+  #anyTarget(resource: ResourceType): Target {
+    const random = this.#random
+    const created = this.#createdOf(resource)
+    if (controlled.has(resource.kind) && (created.length === 0 || random.chance(0.5))) return this.#at(resource, random.below(12))
+    return created.length > 0 ? random.pick(created) : this.#at(resource, random.pick(namesOf(resource)))
+  }
+
+  #create(resource: ResourceType, timing: Timing): void {
+    const targets = this.#random.shuffle(namesOf(resource)).map((name) => this.#at(resource, name))
+    const unused = targets.find((target) => !this.#created.some((other) => isSameTarget(other, target)))
+    this.#add(unused ?? this.#random.pick(targets), this.#creation(resource), timing)
+  }
+
+  #anyEdit(resource: ResourceType, which: keyof Edits): Edit {
+    return this.#random.pick(this.#random.pick(this.#edits.get(resource)?.[which] ?? []))
+  }
+
+  #creation(resource: ResourceType): Action {
+    const random = this.#random
+    let body: unknown = { metadata: { labels: anyLabels(random) }, ...bases[resource.kind]?.(random) }
+    for (let edits = random.below(4); edits > 0; edits--)
+      body = applyStrategicMerge(body, this.#anyEdit(resource, 'ofNew')(random), schemaOf(resource))
+    return { verb: 'create', body: body as object }
+  }
+
+  #anyMove(resource: ResourceType): Move {
+    const random = this.#random
+    const { kind } = resource
+    const statusEdit = statusEdits[kind]
+    if (kind !== 'Node' && random.chance(0.2))
+      return () => ({ verb: 'delete', body: { propagationPolicy: random.pick(['Background', 'Background', 'Foreground', 'Orphan']) } })
+    if (kind === 'Pod' && random.chance(0.15)) return () => ({ verb: 'evict' })
+    if (statusEdit && random.chance(kind === 'Pod' ? 0.15 : 0.5))
+      return () => ({ verb: 'patch', subresource: 'status', body: statusEdit(random) })
+    if (resource.namespaced && random.chance(0.06)) {
+      const owners = this.#kinds.filter(({ namespaced }) => namespaced)
+      return () => ({ verb: 'own', owner: this.#anyTarget(random.pick(owners)), body: { blockOwnerDeletion: random.chance(0.5) } })
+    }
+    const edit = this.#anyEdit(resource, 'ofExisting')
+    return () => ({ verb: 'patch', body: edit(random) })
+  }
+}
+
+const isSameTarget = (a: Target, b: Target): boolean => a.resource === b.resource && a.namespace === b.namespace && a.name === b.name
+
+export function drawWorkload(seed: string, themes: readonly ThemeName[]): Request[] {
+  const random = createRandom(`everything/generated/${seed}`)
+  const drawing = new Drawing(random, kindsOf(themes))
+  drawing.populate()
+  for (let steps = random.between(20, 50); steps > 0; steps--) drawing.step()
+  return drawing.requests
+}

@@ -1,0 +1,128 @@
+/** Sends a generated workload, and checks the rules of the desired state whenever it waits for rest, and at its end. */
+import { sleep } from '../../../../../base/clock.js'
+import { programmingErrorOf } from '../../../../../base/programming-error.js'
+import { ClusterState } from '../../../../../faults/verdicts/invariants/cluster-state.js'
+import { defaultBounds, type Finding, type Invariant } from '../../../../../faults/verdicts/invariants/invariant.js'
+import { selfTestInvariants } from '../../../../../faults/verdicts/invariants/kubernetes/catalog.js'
+import { convergence } from '../../../../../faults/verdicts/invariants/kubernetes/convergence.js'
+import { unmetRules } from '../../../../../faults/verdicts/invariants/kubernetes/desired-state/check.js'
+import { namespaceEnds } from '../../../../../faults/verdicts/invariants/kubernetes/namespace-ends.js'
+import type { KubeObject } from '../../../../../kubernetes/api/meta/object.js'
+import type { PersistentVolume } from '../../../../../kubernetes/api/types/core-v1.js'
+import { daemonSets, namespaces, resourceQuotas, services } from '../../../../../kubernetes/client/resources.js'
+import type { User } from '../../controllers/user.js'
+import { mustHold, withoutSkipped } from '../../scenario.js'
+import type { CommitLogInvariant } from '../invariants.js'
+import type { Run } from '../run.js'
+import { drawWorkload } from './draw.js'
+import { namesOf, prefix } from './objects.js'
+import { describeRequest, play, type Request, send } from './request.js'
+import type { ThemeName } from './themes.js'
+
+const invariant: CommitLogInvariant = 'DesiredStateReached'
+const attemptsMax = 3
+const pollMs = { first: 20, max: 1_000 }
+
+export function isGenerated(object: KubeObject): boolean {
+  const { name, namespace } = object.metadata
+  return [namespace ?? name, (object as PersistentVolume).spec?.claimRef?.namespace].some((one) => one?.startsWith(prefix))
+}
+
+/** Hides the changes of generated objects from an invariant, except those of these types. */
+const hiding = (original: Invariant, ...shown: readonly string[]): Invariant => ({
+  ...original,
+  begin(bounds) {
+    const checker = original.begin(bounds)
+    return {
+      ...checker,
+      observe: (change, cluster) =>
+        isGenerated(change.object) && !shown.includes(change.type) ? undefined : checker.observe?.(change, cluster),
+    }
+  },
+})
+
+/** A generated object may be blocked for good. The rules of the desired state allow for that, and replace two time limits that do not. */
+export const invariantsBesideGenerated: readonly Invariant[] = selfTestInvariants.map((one) => {
+  if (one === convergence) return hiding(one)
+  return one === namespaceEnds ? hiding(one, 'ADDED', 'DELETED') : one
+})
+
+class Rules {
+  readonly #run: Run
+  readonly #faultsEndMs: number
+  readonly #cluster = new ClusterState()
+  #applied = 0
+  #unmet: readonly Finding[] = []
+
+  constructor(run: Run, faultsMs: number) {
+    this.#run = run
+    this.#faultsEndMs = run.sim.context.clock.monotonic() + faultsMs
+  }
+
+  /** Resolves when all rules hold. Rejects with code 'Violated' if they do not within the time limit. */
+  async untilMet(): Promise<void> {
+    const { sim } = this.#run
+    const { clock } = sim.context
+    const deadline = Math.max(clock.monotonic(), this.#faultsEndMs) + defaultBounds.convergenceMs
+    for (let waitMs = pollMs.first; this.#check().length > 0 && clock.monotonic() < deadline; waitMs = Math.min(1.5 * waitMs, pollMs.max))
+      await sleep(clock, waitMs)
+    const violations = this.#unmet.map((finding) => ({ invariant, ...finding }))
+    for (const violation of violations) sim.violated(violation)
+    mustHold(violations)
+  }
+
+  #check(): readonly Finding[] {
+    const changes = this.#run.log.objects.slice(this.#applied)
+    this.#applied += changes.length
+    for (const change of changes) this.#cluster.apply(change)
+    if (changes.length > 0) this.#unmet = unmetRules(this.#cluster.everything().filter(isGenerated), this.#cluster)
+    return this.#unmet
+  }
+}
+
+/** Gives up after a few attempts, because no other request depends on this one. */
+async function sendDespiteFaults({ sim }: Run, request: Request): Promise<void> {
+  for (let attempt = 1; attempt <= attemptsMax; attempt++) {
+    try {
+      await send(sim.client, request)
+      return
+    } catch (error) {
+      if (programmingErrorOf(error)) sim.context.crash(error)
+      await sleep(sim.context.clock, 100 * attempt)
+    }
+  }
+}
+
+const touched = { metadata: { annotations: { touched: 'true' } } }
+
+/**
+ * As upstream, three things stay out of date until the next reconcile: a DaemonSet's counts after a NoSchedule taint, Endpoints that a user
+ * has changed, and a quota's usage after a create that failed. These patches cause a reconcile, so that a later restart finds nothing to do.
+ */
+const lastPatches = [
+  [daemonSets, touched],
+  [services, touched],
+  [resourceQuotas, { spec: { hard: { secrets: '9' } } }],
+] as const
+
+async function sendLastPatches(run: Run): Promise<void> {
+  for (const [resource, body] of lastPatches)
+    for (const { metadata } of run.log.objectsAt(resource.kind, run.log.revision).filter(isGenerated)) {
+      const { namespace = '', name } = metadata
+      await sendDespiteFaults(run, { resource, namespace, name, verb: 'patch', body, after: 'responses', delayMs: 0 })
+    }
+}
+
+/** Call it as the faults begin. The rules compare no timestamps, so the workload waits for the end of any clock fault. */
+export async function runGenerated(run: Run, user: User, themes: readonly ThemeName[], faultsMs: number): Promise<void> {
+  const { sim, options } = run
+  const requests = withoutSkipped(options, drawWorkload(options.seed, themes), describeRequest)
+  const rules = new Rules(run, faultsMs)
+  const faultsEnded = sleep(sim.context.clock, faultsMs)
+  await user.clockFaultsEnded
+  for (const name of namesOf(namespaces)) await user.create(namespaces, name)
+  await play(requests, { clock: sim.context.clock, send: (request) => sendDespiteFaults(run, request), untilRest: () => rules.untilMet() })
+  await faultsEnded
+  await rules.untilMet()
+  await sendLastPatches(run)
+}

@@ -1,0 +1,31 @@
+/** A rule of the desired state says what must become true of an object once nothing else changes, unless something may block it. */
+import { type LabelQuery, matchesLabels } from '../../../../../kubernetes/api/meta/labels.js'
+import type { ApiObject } from '../../../../../kubernetes/api/meta/object.js'
+import { controllerOf } from '../../../../../kubernetes/api/meta/owner-references.js'
+import type { ClusterState } from '../../cluster-state.js'
+
+/** Yields a message for each way in which the object is not yet as it must become. */
+type Rule = (object: never, cluster: ClusterState) => Iterable<string>
+
+/** The rules for objects that are not terminating, by kind as groupKindOf() returns it. */
+export type Rules = Readonly<Record<string, Rule>>
+
+export const isTerminating = ({ metadata }: ApiObject): boolean => metadata.deletionTimestamp !== undefined
+export const nameOf = ({ metadata }: ApiObject): string => metadata.name
+
+/** Yields a message for each count or list of names that is not the expected one. An absent count is 0, and lists have no order. */
+export function* differences(pairs: Readonly<Record<string, readonly [actual: unknown, expected: unknown]>>): Iterable<string> {
+  const textOf = (value: unknown = 0): string => (Array.isArray(value) ? `[${value.toSorted().join(', ')}]` : String(value))
+  for (const [what, [actual, expected]] of Object.entries(pairs))
+    if (textOf(actual) !== textOf(expected)) yield `${what} is ${textOf(actual)}, but should be ${textOf(expected)}`
+}
+
+/** Returns the objects of a kind in the namespace of `near`. */
+export const beside = <T extends ApiObject>(near: ApiObject, groupKind: string, cluster: ClusterState): T[] =>
+  cluster.all<T>(groupKind).filter(({ metadata }) => metadata.namespace === near.metadata.namespace)
+
+export const selected = <T extends ApiObject>(query: LabelQuery, objects: readonly T[]): T[] =>
+  objects.filter(({ metadata }) => matchesLabels(query, metadata.labels))
+
+export const controlledBy = <T extends ApiObject>({ metadata: { uid = '' } }: ApiObject, groupKind: string, cluster: ClusterState): T[] =>
+  cluster.dependents<T>(uid, groupKind).filter((object) => controllerOf(object)?.uid === uid)
