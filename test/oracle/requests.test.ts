@@ -23,6 +23,9 @@ const clientsCount = 14
 /** Upstream's admission and allocation read informers, which get this long to see the previous request. */
 const informerLagMs = 150
 
+/** kube-apiserver 1.34 breaks the connection on some updates that make a Service headless. */
+const breaksUpstream = ({ action }) => action.verb === 'update' && action.spec?.clusterIP === 'None'
+
 t.test('upstream meets the rules for generated requests', { skip: noOracle, timeout }, async (t) => {
   const servers = new Servers()
   t.teardown(() => servers.stop())
@@ -54,7 +57,9 @@ t.test('upstream meets the rules for generated requests', { skip: noOracle, time
       hasConversion: index % 3 > 0,
       isDualStack: false,
     }
-    const steps = drawSteps(random, setting, 1).map((step) => ({ ...step, pauseMs: informerLagMs, overlaps: false }))
+    const steps = drawSteps(random, setting, 1)
+      .filter((step) => !breaksUpstream(step))
+      .map((step) => ({ ...step, pauseMs: informerLagMs, overlaps: false }))
     const subjects = new Set(steps.flatMap(({ action }) => action.subject ?? []))
     const resources = [...subjects].map((subject) => resourceOf(setting, subject))
     if (subjects.has('Pod')) resources.push(resourceQuotas, podDisruptionBudgets)
