@@ -47,7 +47,7 @@ async function defaultProvisioning(t, { create, get, remove, settled, gone }: To
 }
 
 /** A claim gets the smallest volume that fits, which is retained after the claim is deleted. */
-async function staticBinding(t, { create, remove, settled, gone }: Tools) {
+async function staticBinding(t, { hand, client, create, remove, settled, gone }: Tools) {
   for (const [name, size] of [
     ['big', '9Gi'],
     ['fits', '2Gi'],
@@ -59,6 +59,9 @@ async function staticBinding(t, { create, remove, settled, gone }: Tools) {
   const claim = await settled(claims, 'own', 'bound', isBound)
   t.equal(claim.spec.volumeName, 'fits')
   t.equal(claim.status.capacity.storage, '2Gi')
+  await hand.settled()
+  await client.patch(volumes, 'fits', 'merge', { spec: { accessModes: ['ReadWriteOnce', 'ReadOnlyMany'] } })
+  await settled(claims, 'own', "with its volume's new access mode", ({ status }) => status.accessModes.length === 2)
   await remove(claims, 'own')
   await settled(volumes, 'fits', 'released', ({ status }) => status.phase === 'Released')
   await remove(volumes, 'fits')

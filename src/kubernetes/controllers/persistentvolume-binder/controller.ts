@@ -58,8 +58,8 @@ export const persistentVolumeBinderController: Controller = {
         else if (volume.spec?.claimRef) enqueueClaimsOf(volume)
       },
       update: (old, volume) => {
-        // A bound claim takes its volume back, or is lost.
-        if (!semanticallyEqual(old.spec?.claimRef, volume.spec?.claimRef)) enqueueClaimsOf(old)
+        // A bound claim takes its volume back, is lost, or shows the volume's new access modes.
+        if (!semanticallyEqual(old.spec, volume.spec)) enqueueClaimsOf(old)
         kit.queue.add(`volume ${volume.metadata.name}`)
         if (volume.status?.phase === 'Available' && old.metadata.resourceVersion !== volume.metadata.resourceVersion) enqueueWaiting()
       },
