@@ -16,7 +16,8 @@ const nameOf = (node) => (node.name ?? node.parent.name)?.getText()
 
 /** `names` are the functions that only assert. */
 function onlyAsserts(node, names) {
-  if (ts.isExpressionStatement(node)) return names.has(calleeOf(node.expression))
+  // By convention, a method `check` asserts the invariants of its object.
+  if (ts.isExpressionStatement(node)) return names.has(calleeOf(node.expression)) || /\.check$/.test(calleeOf(node.expression) ?? '')
   if (ts.isIfStatement(node)) return [node.thenStatement, node.elseStatement ?? []].flat().every((branch) => onlyAsserts(branch, names))
   if (ts.isIterationStatement(node, false)) return onlyAsserts(node.statement, names)
   if (ts.isBlock(node)) return node.statements.length > 0 && node.statements.every((statement) => onlyAsserts(statement, names))
@@ -24,17 +25,22 @@ function onlyAsserts(node, names) {
 }
 
 /** Whether a function asserts, returns nothing, and changes only values that it has created. */
-function isAssertingHelper({ body }, names) {
+function isAssertingHelper(declaration, names) {
+  const { body } = declaration
   if (!ts.isBlock(body)) return names.has(calleeOf(body))
   const nodes = nodesIn(body)
   const isNew = (value) => ts.isNewExpression(value) || ts.isLiteralExpression(value) || /^[[{]/.test(value.getText())
   const own = nodes.filter((node) => ts.isVariableDeclaration(node) && node.initializer && isNew(node.initializer)).map(nameOf)
+  const locals = nodes.filter(ts.isVariableDeclaration).map(nameOf)
+  const changesOwn = (text) => own.includes(/\w+/.exec(text)[0]) || locals.includes(/^\w+(?=\+\+|--| \S*= )/.exec(text)?.[0])
   const hasEffect = (node) => {
-    if (ts.isExpressionStatement(node)) return !onlyAsserts(node, names) && !own.includes(/\w+/.exec(node.getText())[0])
+    if (ts.isExpressionStatement(node)) return !onlyAsserts(node, names) && !changesOwn(node.getText())
     if (ts.isReturnStatement(node)) return node.expression !== undefined && !onlyAsserts(node.expression, names)
     return ts.isThrowStatement(node) || ts.isAwaitExpression(node) || ts.isYieldExpression(node)
   }
-  return nodes.some((node) => ts.isExpressionStatement(node) && onlyAsserts(node, names)) && !nodes.some(hasEffect)
+  const asserts = nodes.some((node) => ts.isExpressionStatement(node) && onlyAsserts(node, names))
+  const isCheckMethod = ts.isMethodDeclaration(declaration) && nameOf(declaration) === 'check'
+  return asserts && (isCheckMethod || !nodes.some(hasEffect))
 }
 
 /** The functions of a file that only assert, given the names of those that it may import. */

@@ -14,6 +14,8 @@ function sites(text: string, helpers: string[] = []) {
 t.test('code that serves only assertions has no sites', async (t) => {
   const helper = `export function checkAll(list) {
     const seen = new Set()
+    let at = list.length
+    while (list[at] < 0) at--
     for (const one of list) { if (one < 0) continue; assert(!seen.has(one), ''); seen.add(one) }
   }`
   t.strictSame(exportedHelpersIn(parse(`${helper} export function put(list) { assert(list, ''); list.push(1) }`)), ['checkAll'])
@@ -24,6 +26,7 @@ t.test('code that serves only assertions has no sites', async (t) => {
       if (a > 1) assert(isSmall(a) && a, '')
       checkAll(list)
       imported(list)
+      list.check()
       const { last } = defined(a ? list : undefined, '')
       if (last) list.push(a)
     }`,
