@@ -46,8 +46,8 @@ async function runLastChecks(cluster: Cluster, plan: Plan, context: RecoveryCont
     const met = 'reset() returned the cluster to its start, after the faults and random changes of the nodes'
     findings.obligations.push({ ...topic, measured: 1, met, unmet: met })
   } catch (error) {
-    const history = done.length > 0 ? ` (after these changes of the nodes: ${done.join(', ')})` : ''
-    if (!signal.aborted) findings.failures.push(problemWith(topic, `cannot ${step}`, messageOf(error) + history))
+    const history = done.length > 0 ? `after the changes of the nodes (${done.join(', ')}): ` : ''
+    if (!signal.aborted) findings.failures.push(problemWith(topic, `cannot ${step}`, history + messageOf(error)))
   }
 }
 

@@ -6,6 +6,7 @@ import { createCluster } from '../../cluster/threads/cluster.js'
 import { createSideCluster, moveHostCommands } from '../../cluster/threads/drivers/side-cluster.js'
 import { readEachSource, readManifests } from '../../cluster/threads/handle/drivers/manifests.js'
 import type { Cluster } from '../../cluster/threads/types.js'
+import { hostCommandsOf } from '../../faults/plan/host-commands.js'
 import type { Plan } from '../../faults/plan/plan.js'
 import type { ChaosResult } from '../../faults/result.js'
 import type { KubeObject } from '../../kubernetes/api/meta/object.js'
@@ -31,9 +32,9 @@ interface EphemeralCluster extends PlanCluster {
 }
 
 /** Whether the plans test Troupe alone, so that nothing else writes to the cluster. */
-function testsTroupeAlone(options: SearchSettings, { contention, clients, probes }: Plan): boolean {
-  const isEmpty = !options.manifests?.length && !clients && probes.length === 0 && runtimeOf(options) === 'sim'
-  return isEmpty && (contention ?? searchesActors(options) !== 'no')
+function testsTroupeAlone(options: SearchSettings, base: Plan): boolean {
+  const isEmpty = !options.manifests?.length && !base.clients && hostCommandsOf(base).length === 0 && runtimeOf(options) === 'sim'
+  return isEmpty && (base.contention ?? searchesActors(options) !== 'no')
 }
 
 function startCluster(options: EphemeralOptions, hasAddons: boolean, signal: AbortSignal): Promise<Cluster> {

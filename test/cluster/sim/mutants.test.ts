@@ -56,6 +56,7 @@ const checkers = [
   ].map(({ name }) => name),
   'SameEndState',
   'MajorityServes',
+  'StoppedWatchEnds',
 ]
 const chosen = process.env['MUTANTS']
 setMaxListeners(0)

@@ -1,6 +1,7 @@
 /** The list of all mutants: planted bugs that prove that the invariant checkers work. See src/cluster/sim/mutants/README.md. */
 import { CodedError } from '../../../base/errors.js'
 import { apiServerMutants } from './apiserver.js'
+import { livenessMutants } from './liveness.js'
 import type { MutantDefinition, MutantTable } from './patch.js'
 import { raftMutants } from './raft.js'
 import { storeMutants } from './store.js'
@@ -19,6 +20,7 @@ const tables: Readonly<Record<string, MutantTable>> = {
   controllers: controllerMutants,
   scheduler: schedulerMutants,
   kubelet: kubeletMutants,
+  liveness: livenessMutants,
   scenario: scenarioMutants,
 }
 

@@ -3,6 +3,7 @@ import { readdirSync, readFileSync, writeFileSync } from 'node:fs'
 import { join, resolve } from 'node:path'
 import t from 'tap'
 import { commitLogInvariants } from '../../../../src/cluster/sim/scenarios/everything/invariants.js'
+import { stoppedWatchEnds } from '../../../../src/faults/rest/watches.js'
 import { storeInvariants } from '../../../../src/faults/verdicts/invariants/check-store.js'
 import { selfTestInvariants } from '../../../../src/faults/verdicts/invariants/kubernetes/catalog.js'
 import { sameEndState } from '../../../../src/faults/verdicts/invariants/kubernetes/same-end-state.js'
@@ -25,6 +26,7 @@ const lists: Readonly<Record<string, readonly Row[]>> = {
   Raft: raftInvariants,
   'API watches': objectWatchGuarantees,
   Kubernetes: [...selfTestInvariants, sameEndState([])],
+  'At rest': [stoppedWatchEnds],
   'Against the commit log': commitLogInvariants,
 }
 

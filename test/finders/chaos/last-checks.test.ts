@@ -1,0 +1,28 @@
+/** Tests the end of a try in which Troupe tests itself: the check at rest on threads, and the reset. */
+import t from 'tap'
+import { internals } from '../../../src/cluster/threads/cluster.js'
+import { checkLiveRest } from '../../../src/cluster/threads/handle/rest.js'
+import { addLastChecks } from '../../../src/finders/chaos/last-checks.js'
+import { startCluster } from '../../support/cluster.js'
+
+const timeout = 600_000
+t.setTimeout(timeout)
+const plan = { name: 'p', seed: 1, duration: '1ms', contention: true, optionalContests: ['*'] }
+const options = { runtime: 'sim', nodes: 1, replicas: 1 } as const
+
+t.test('a failed reset fails the run, after the check at rest has passed', { timeout }, async (t) => {
+  const cluster = await startCluster(t, options)
+  addLastChecks(cluster)
+  cluster.reset = () => Promise.reject(new Error('planted'))
+  const { verdict, checked } = await cluster.chaos.run(plan).result
+  t.match(verdict, { outcome: 'failed', reasons: [/^cannot reset the cluster: .*planted$/] })
+  t.match(checked.join(), 'at rest, restarting the controllers')
+})
+
+t.test('the check at rest finds the work of a dormant controller that was not activated', { timeout }, async (t) => {
+  const cluster = await startCluster(t, options)
+  await internals.get(cluster).supervisor.stopChild('activator')
+  await cluster.apply({ apiVersion: 'v1', kind: 'ResourceQuota', metadata: { name: 'late' }, spec: { hard: { pods: '1' } } })
+  const { violations } = await checkLiveRest(cluster, new AbortController().signal)
+  t.match(violations, [{ invariant: 'QuietMeansNoWrites', objects: ['ResourceQuota default/late'] }])
+})
