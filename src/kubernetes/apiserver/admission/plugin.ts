@@ -23,7 +23,7 @@ export interface AdmissionContext {
   readonly findKind: (kind: GroupVersionKind) => Kind | undefined
   readonly gates: Gates
   /**
-   * Prepares a cached object for a write within another write's transaction, with `status` if that is given. Returns its key, its encoded
+   * Prepares a cached core object for a write within another write's transaction, with `status` if that is given. Returns its key, its encoded
    * value and the revision to compare.
    */
   readonly rewrite: (

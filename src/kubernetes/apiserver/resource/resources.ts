@@ -10,7 +10,7 @@ import type { VerifySignature } from '../../../base/pki/verify/signature.js'
 import type { Context } from '../../../kernel/context.js'
 import { isGateOn } from '../../api/gates/history.js'
 import type { Kind } from '../../api/kind.js'
-import { type GroupVersionResource, type KubeObject, parseApiVersion } from '../../api/meta/object.js'
+import type { GroupVersionResource, KubeObject } from '../../api/meta/object.js'
 import type { GroupResource } from '../../api/meta/status.js'
 import type { Registry } from '../../api/registry.js'
 import type { CauseHistory } from '../../why/history.js'
@@ -335,8 +335,7 @@ function rewritten(
   object: KubeObject,
   status: object | undefined,
 ): { key: string; value: () => Uint8Array; revision: number } {
-  const { version = 'v1' } = parseApiVersion(object.apiVersion) ?? {}
-  const kind = defined(scope.registry.findResource({ group, version, resource }), `${resource} are served`)
+  const kind = defined(scope.registry.findResource({ group, version: 'v1', resource }), `${resource} are served`)
   const { namespace = '', name, resourceVersion } = object.metadata
   return {
     key: keyOf(kind, namespace, name),

@@ -96,7 +96,9 @@ export async function updateObject(scope: RequestScope, request: UpdateRequest):
       }
       if (!(error instanceof ApiError) || error.status.code === 504) throw error
       if (isCaughtUp || (current && error.status.code === 409)) {
-        if (item && request.call.sender) await reportRefusedStatus(scope, request, present(kind, item).object, error)
+        // After a failed conversion, which is a 500, the item cannot be presented.
+        if (item && request.call.sender && error.status.code === 422)
+          await reportRefusedStatus(scope, request, present(kind, item).object, error)
         throw error
       }
       await refresh()

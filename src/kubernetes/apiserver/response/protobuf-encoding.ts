@@ -3,7 +3,6 @@
  * watch events are assembled from those messages (api/codec/protobuf-frames.ts).
  */
 
-import { defined } from '../../../base/assert.js'
 import type { Clock } from '../../../base/clock.js'
 import { encodeMessage } from '../../api/codec/protobuf.js'
 import { envelopeOf, fieldOf, listFrame, listOf, type TypeMeta, watchFrame } from '../../api/codec/protobuf-frames.js'
@@ -54,7 +53,9 @@ export function createProtobufEncoder(registry: Registry): ProtobufEncoder {
   const messageOf = (served: Served): Uint8Array =>
     memoize(messages, served, () => {
       const { apiVersion, kind } = served.object
-      const schema = registry.schemas.findKind({ ...defined(parseApiVersion(apiVersion), 'served objects name their version'), kind })
+      // Another program may have stored the object, with any apiVersion.
+      const groupVersion = parseApiVersion(apiVersion)
+      const schema = groupVersion && registry.schemas.findKind({ ...groupVersion, kind })
       if (!schema) throw notAcceptable(`object ${kind} has no protobuf form`)
       return encodeMessage(served.object, schema)
     })
