@@ -22,6 +22,8 @@ import { OwnFaults } from './everything/own-faults.js'
 import { drawPlan } from './everything/plan.js'
 import { switchOnRarePaths } from './everything/rare-paths.js'
 import { Readers } from './everything/readers.js'
+import { prepareRequests } from './everything/requests/run.js'
+import { review } from './everything/requests/webhooks.js'
 import { mustRest } from './everything/rest.js'
 import { prepareRewind } from './everything/rewinds.js'
 import { type Run, untilViolation } from './everything/run.js'
@@ -44,7 +46,7 @@ export const everything: Scenario = {
   topology: 'cluster',
   skippable: true,
   expectedCrashes: [{ code: 'DiskFull' }, { code: 'DiskFailed' }],
-  settings: (seed) => shapeOf(seed).settings,
+  settings: (seed) => ({ ...shapeOf(seed).settings, surroundings: { respond: review } }),
   async run(sim, options) {
     const shape = shapeOf(options.seed)
     const log = new CommitLog(sim)
@@ -93,6 +95,7 @@ async function runCluster(run: Run, plan: Plan, onRestore: () => void): Promise<
   const { sim, options, shape, log } = run
   const { slice } = shape
   await (slice ? prepareSlice(sim) : deploy(sim))
+  const sendRequests = await prepareRequests(run, plan)
   const rewind = await prepareRewind(run, onRestore)
   const readers = new Readers(run)
   const checkInformers = startInformers(run)
@@ -110,7 +113,7 @@ async function runCluster(run: Run, plan: Plan, onRestore: () => void): Promise<
     async work() {
       await begun
       switchOnRarePaths(run, plan)
-      await Promise.all([slice ? undefined : startStoreLoad(run, plan)(), runWorkloads(run, plan)])
+      await Promise.all([slice ? undefined : startStoreLoad(run, plan)(), runWorkloads(run, plan), sendRequests()])
     },
   })
   log.stopFollowing()

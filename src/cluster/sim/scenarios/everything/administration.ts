@@ -7,9 +7,9 @@
 import { defined } from '../../../../base/assert.js'
 import { codeOf } from '../../../../base/errors.js'
 import type { KeyValue, Operation, StoreProtocol } from '../../../../store/protocol.js'
+import { mustHold } from '../scenario.js'
 import { recovered } from '../store/checks.js'
 import type { Run } from './run.js'
-import { mustBe } from './tasks/sequence.js'
 
 const allKeys = { key: 'a', end: 'z' }
 const recoveryMs = 30_000
@@ -156,4 +156,11 @@ async function compareHashes(run: Run): Promise<void> {
     mustBe(`${name}'s hash of ${span}`, hash, hashes.get(span) ?? hash)
     hashes.set(span, hash)
   }
+}
+
+/** Reports a violation unless `seen` and `wanted` have the same JSON text. */
+function mustBe(what: string, seen: unknown, wanted: unknown): void {
+  const is = JSON.stringify(seen)
+  const right = JSON.stringify(wanted)
+  if (is !== right) mustHold([{ invariant: 'ResponseIsJustified', objects: [what], message: `is ${is}, but must be ${right}` }])
 }

@@ -26,7 +26,8 @@ export const commitLogInvariants = [
   },
   {
     name: 'ResponseIsJustified',
-    description: 'A client that sends one request at a time gets the one right response, whichever API server it reaches.',
+    description:
+      'A refusal has a reason in the stored objects and changes nothing. A success has no such reason, and has the requested effect.',
     source: 'Kubernetes API conventions, "HTTP Status codes"',
   },
   {

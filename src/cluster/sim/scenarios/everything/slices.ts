@@ -6,9 +6,7 @@ import { type ControllerName, controllerNames } from '../../../../kubernetes/con
 import type { ComponentSettings } from '../../../config/options.js'
 import { controllerComponents } from '../controllers/components.js'
 import { controllersOf, type ThemeName, themes } from './generated/themes.js'
-import { evictionTask, requestTasks } from './tasks/requests.js'
-import { newNamespaceTask, scopedQuotaTask, sequenceTasks } from './tasks/sequences.js'
-import { serviceTasks, twoQuotas } from './tasks/services.js'
+import { twoQuotas } from './quota-task.js'
 import type { Task } from './workloads.js'
 
 export interface Slice {
@@ -22,8 +20,6 @@ export interface Slice {
   readonly tasks: readonly Task[]
 }
 
-const policyTasks: readonly Task[] = [twoQuotas, scopedQuotaTask, evictionTask, newNamespaceTask]
-
 const api: Slice = {
   name: 'API servers',
   themes: [],
@@ -32,7 +28,7 @@ const api: Slice = {
     ...['counters', 'creates and deletes', 'JSON patches', 'finalizers', 'server-side apply', 'paged lists'],
     ...['Leases', 'pod bindings', 'node ports', 'cluster addresses'],
   ],
-  tasks: [...requestTasks, ...sequenceTasks, ...serviceTasks].filter((task) => !policyTasks.includes(task)),
+  tasks: [],
 }
 
 const services: Slice = {
@@ -76,7 +72,7 @@ const limits: Slice = {
   themes: ['limits'],
   controllers: ['resourcequota-controller', 'disruption-controller', 'namespace-controller'],
   contests: ['quotas', 'evictions'],
-  tasks: policyTasks,
+  tasks: [twoQuotas],
 }
 
 const scheduling: Slice = {

@@ -10,22 +10,18 @@ import { template, User } from '../controllers/user.js'
 import { workloadTasks } from '../controllers/workloads.js'
 import { runGenerated } from './generated/run.js'
 import { themeNames, themes } from './generated/themes.js'
+import { twoQuotas } from './quota-task.js'
 import type { Run } from './run.js'
-import { requestTasks } from './tasks/requests.js'
-import { sequenceTasks } from './tasks/sequences.js'
-import { serviceTasks } from './tasks/services.js'
 
 export const deploymentName = 'front'
 
-export type Task = (user: User, plan: Plan) => Promise<void>
+export type Task = (user: User) => Promise<void>
 
 /** `share` is the probability with which each task of a group is included in a run. */
 const taskGroups: readonly { readonly tasks: readonly Task[]; readonly share: number }[] = [
-  { tasks: [...serviceTasks, ...sequenceTasks, ...requestTasks], share: 0.4 },
+  { tasks: [twoQuotas], share: 0.4 },
   { tasks: [...workloadTasks, ...storageTasks, ...credentialTasks, ...clusterTasks], share: 0.25 },
 ]
-
-const tasksOfSlice = 4
 
 const userOf = (sim: ScenarioContext, clockFaultsMs = 0): User => new User(sim, sleep(sim.context.clock, clockFaultsMs))
 
@@ -73,9 +69,9 @@ export async function runWorkloads(run: Run, plan: Plan): Promise<void> {
     await scale(sim, random.between(1, 2))
   }
   const tasks = shape.slice
-    ? random.shuffle(shape.slice.tasks).slice(0, tasksOfSlice)
+    ? shape.slice.tasks
     : [changeDeployment, ...taskGroups.flatMap(({ tasks, share }) => tasks.filter(() => random.chance(share)))]
   const drawn = shape.slice ? shape.slice.themes : random.shuffle(themeNames.filter((name) => !themes[name].isDisruptive)).slice(0, 2)
   const generated = drawn.length > 0 ? runGenerated(run, user, drawn, durationMs) : undefined
-  await Promise.all([generated, ...tasks.map((task) => soon().then(() => task(user, plan)))])
+  await Promise.all([generated, ...tasks.map((task) => soon().then(() => task(user)))])
 }
