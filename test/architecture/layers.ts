@@ -92,7 +92,7 @@ export const components: Readonly<Record<string, readonly Part[]>> = {
     { modules: protocol, users: ['kubernetes/client', 'kubernetes/addons', 'faults', 'cluster', 'finders'] },
     { modules: config, users: [threads] },
     { modules: ['pipeline/router'], users: [sim, 'finders/hunt'] },
-    { modules: [...actors, 'ports/crypto', 'encryption/ciphers'], users: [sim] },
+    { modules: [...actors, 'ports/crypto', 'ports/outbound', 'encryption/ciphers'], users: [sim] },
   ],
   'kubernetes/controllers': [
     { modules: ['framework/'], users: ['kubernetes/federation', 'kubernetes/addons'] },

@@ -38,7 +38,7 @@ interface WebhookCall {
 export type CallWebhook = (call: WebhookCall) => Promise<Review>
 
 export interface WebhookClientOptions {
-  /** Absent in the simulator, where every call to a real server fails. */
+  /** If absent, as in most simulations, every call to a real server fails. */
   readonly outbound?: Outbound | undefined
   readonly lookup: Lookup
   readonly random: Random
