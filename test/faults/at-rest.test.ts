@@ -7,6 +7,7 @@ import { runScenario } from '../../src/cluster/sim/run-scenario.js'
 import { template, User } from '../../src/cluster/sim/scenarios/controllers/user.js'
 import { CommitLog } from '../../src/cluster/sim/scenarios/everything/commit-log.js'
 import { checkRest, type RestResult } from '../../src/faults/rest/check.js'
+import { isHeartbeat } from '../../src/faults/verdicts/invariants/kubernetes/idempotence.js'
 import { describeViolation } from '../../src/faults/verdicts/invariants/violation.js'
 import * as api from '../../src/kubernetes/client/resources.js'
 
@@ -124,4 +125,12 @@ t.test('an actor that keeps the barrier from returning ends the check', async (t
     sim.faultTarget.faults.fault('scheduler', { id: 'p', layer: 'actor', type: 'pause' }),
   )
   t.strictSame([busy.map(({ actor }) => actor), confirmed], [['scheduler'], []])
+})
+
+t.test("only a kubelet's part of a Node counts as a heartbeat", async (t) => {
+  const status = { conditions: [{ type: 'Ready', status: 'True' }] }
+  const previous = { apiVersion: 'v1', kind: 'Node', metadata: { name: 'n' }, spec: { taints: [{ key: 'a' }] }, status }
+  const changes = [{ status: { ...status, images: [{}] } }, { status: { ...status, volumesAttached: [{}] } }, { spec: {} }]
+  const verdicts = changes.map((change) => isHeartbeat({ type: 'MODIFIED', previous, object: { ...previous, ...change } }))
+  t.strictSame(verdicts, [true, false, false])
 })
