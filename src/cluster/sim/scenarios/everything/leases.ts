@@ -9,7 +9,10 @@ const ttl = 2
 /** Faults may run a replica's clock 10 % fast. */
 const clockRateMax = 1.1
 
-/** Grants a lease with one key, and renews it for a random part of `forMs`. Returns a function that checks the outcome after recovery. */
+/**
+ * Grants a lease with one key, and renews it for a random time. That often outlasts the `forMs` of the faults, during which each new leader
+ * extends the lease anyway. Returns a function that checks the outcome after recovery.
+ */
 export function holdLeases({ sim, log, shape, fail }: Run, forMs: number): () => Promise<void> {
   const { context, replicas } = sim
   const { clock } = context
@@ -36,7 +39,7 @@ export function holdLeases({ sim, log, shape, fail }: Run, forMs: number): () =>
     }
   }
   // If a fault makes the grant or the put fail, there may be no key to check.
-  const holding = hold(clock.monotonic() + random.below(forMs)).catch(() => {})
+  const holding = hold(clock.monotonic() + random.below(2 * forMs)).catch(() => {})
   const lastChange = () => log.keys.findLast(({ item }) => item.key === key)
   return async () => {
     await holding

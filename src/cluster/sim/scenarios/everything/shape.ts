@@ -133,6 +133,7 @@ function storeSettings(random: Random, tickMs: number, kind: Shape['kind']): Rea
     segmentBytesMax: random.pick([isStoreOnly ? 4_096 : 65_536, 1_048_576]),
     windows: random.pick([{}, {}, { inflightMessagesMax: 2 }, { messageBytesMax: isStoreOnly ? 100 : 4_000, inflightMessagesMax: 8 }]),
     leaderLossHint: random.chance(0.2),
-    ...(isStoreOnly && { progressMs: 300, stallMs: 600, leaseCheckpointMs: 500 }),
+    // A checkpoint sets a lease's expiry again, so frequent ones would hide a mistake in a renewal.
+    ...(isStoreOnly && { progressMs: 300, stallMs: 600, leaseCheckpointMs: random.pick([500, 300_000]) }),
   }
 }
