@@ -1,7 +1,9 @@
 /** Draws a workload: a list of requests that is a pure function of the seed. */
 import { createRandom, type Random } from '../../../../../base/random.js'
+import { semanticallyEqual } from '../../../../../kubernetes/api/meta/equality.js'
 import { applyStrategicMerge } from '../../../../../kubernetes/api/patch/strategic-merge.js'
-import type { ResourceType } from '../../../../../kubernetes/client/resources.js'
+import { pods, type ResourceType } from '../../../../../kubernetes/client/resources.js'
+import { valueAt } from '../../../../../kubernetes/why/links/sites.js'
 import { type Edits, editsOf, schemaOf } from './edits.js'
 import { anyLabels, anyNamespace, bases, type Edit, namesOf, statusEdits } from './objects.js'
 import type { Action, Request, Target, Timing } from './request.js'
@@ -45,10 +47,38 @@ class Drawing {
     const move = this.#anyMove(resource)
     const target = this.#anyTarget(resource)
     const action = move()
+    const siblings = this.#createdOf(resource).filter((other) => !isSameTarget(other, target))
     this.#add(target, action, timing)
     if (action.verb === 'delete' && typeof target.name === 'string' && bases[resource.kind] && random.chance(0.5))
       this.#add(target, this.#creation(resource), { after: 'responses', delayMs: random.pick([0, 0, 30]) })
-    else while (random.chance(0.35)) this.#add(this.#anyTarget(resource), move(), { after: 'nothing', delayMs: random.below(4) })
+    else if (action.verb === 'patch' && siblings.length > 0 && random.chance(0.4))
+      this.#handOver(target, random.pick(siblings), action, move)
+    else while (random.chance(0.25)) this.#add(this.#anyTarget(resource), move(), this.#atOnce())
+    if (random.chance(0.6)) this.#followSelector()
+  }
+
+  #atOnce(): Timing {
+    return { after: 'nothing', delayMs: this.#random.below(5) }
+  }
+
+  /** One object gives up the value of an action, and another takes it over at almost the same time. */
+  #handOver(giver: Target, taker: Target, action: Action, move: Move): void {
+    const different = [move(), move(), move()].find((other) => !semanticallyEqual(other, action))
+    if (!different) return
+    this.#add(giver, different, { after: 'rest', delayMs: 0 })
+    this.#add(taker, action, this.#atOnce())
+  }
+
+  /** If the last request has set a selector, gives a pod the labels that it selects. */
+  #followSelector(): void {
+    const selector = valueAt(this.requests.at(-1), ['body', 'spec', 'selector'])
+    const labels = valueAt(selector, ['matchLabels']) ?? selector
+    if (valueAt(labels, ['app']) === undefined || !this.#kinds.includes(pods)) return
+    this.#add(
+      this.#anyTarget(pods),
+      { verb: 'patch', body: { metadata: { labels } } },
+      { after: 'rest', delayMs: this.#random.pick([0, 200]) },
+    )
   }
 
   #add(target: Target, action: Action, timing: Timing): void {
@@ -115,6 +145,6 @@ export function drawWorkload(seed: string, themes: readonly ThemeName[]): Reques
   const random = createRandom(`everything/generated/${seed}`)
   const drawing = new Drawing(random, kindsOf(themes))
   drawing.populate()
-  for (let steps = random.between(20, 50); steps > 0; steps--) drawing.step()
+  for (let steps = random.between(15, 40); steps > 0; steps--) drawing.step()
   return drawing.requests
 }

@@ -212,10 +212,7 @@ export const kindEdits: Readonly<Record<string, readonly Edit[]>> = {
     }),
   ),
   Service: inSpec(
-    reselect,
-    reselect,
-    reselect,
-    reselect,
+    ...Array.from({ length: 8 }, () => reselect),
     () => ({ selector: null }),
     () => ({ clusterIP: 'None' }),
     (random) => ({ ports: [{ name: 'web', port: 80, targetPort: random.pick(['web', 8080]) }] }),

@@ -20,7 +20,7 @@ const table = {
   workloads: { kinds: [deployments, deployments, replicaSets, api.replicationControllers, pods], needsNodes: true },
   stateful: { kinds: [statefulSets, statefulSets, daemonSets, api.controllerRevisions, pods], needsNodes: true },
   batch: { kinds: [jobs, jobs, api.cronJobs, pods], needsNodes: true },
-  services: { kinds: [services, services, services, pods, pods, api.endpoints, api.endpointSlices], needsNodes: true },
+  services: { kinds: [services, services, services, services, pods, pods, api.endpoints, api.endpointSlices], needsNodes: true },
   volumes: { kinds: [...storage, claims, api.persistentVolumes], needsNodes: false },
   mounts: { kinds: [...storage, pods, statefulSets, api.configMaps], needsNodes: true },
   limits: {

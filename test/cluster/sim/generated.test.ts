@@ -1,0 +1,126 @@
+/** Tests the generated workloads of the scenario `everything`, and the bugs that they have found. */
+import { setMaxListeners } from 'node:events'
+import t from 'tap'
+import { nextTurn } from '../../../src/base/platform/event-loop.js'
+import { minimize } from '../../../src/cluster/sim/minimize.js'
+import { executeRun, type RunSpec } from '../../../src/cluster/sim/run.js'
+import { template, User } from '../../../src/cluster/sim/scenarios/controllers/user.js'
+import { drawWorkload } from '../../../src/cluster/sim/scenarios/everything/generated/draw.js'
+import { describeRequest } from '../../../src/cluster/sim/scenarios/everything/generated/request.js'
+import { kindsOf, themeNames } from '../../../src/cluster/sim/scenarios/everything/generated/themes.js'
+import { shapeOf } from '../../../src/cluster/sim/scenarios/everything/shape.js'
+import { simulate } from '../../../src/cluster/sim/simulation.js'
+import { parsePlan } from '../../../src/faults/plan/parse-plan.js'
+import * as api from '../../../src/kubernetes/client/resources.js'
+import { reasonOf } from '../../../src/kubernetes/client/status-error.js'
+import { firstSeed } from '../../support/seeds.js'
+
+setMaxListeners(0)
+const timeout = 600_000
+t.setTimeout(timeout)
+const seeds = Array.from({ length: 10 }, (_, i) => String(i + 1))
+
+/** Resolves with the message of the run, which is empty if it passed. */
+async function withUser(work: (user: User) => Promise<void>): Promise<string> {
+  const { message } = await simulate({ seed: '1', turn: nextTurn, nodes: 1, replicas: 1, prefills: true }, async (sim) => {
+    await sim.settled()
+    await work(new User(sim, Promise.resolve()))
+  })
+  return message
+}
+
+t.test('a workload is plain data that follows from the seed, and draws each kind of its theme', async (t) => {
+  for (const theme of themeNames) {
+    const requests = seeds.flatMap((seed) => drawWorkload(seed, [theme]))
+    t.same(
+      JSON.parse(JSON.stringify(requests)),
+      seeds.flatMap((seed) => drawWorkload(seed, [theme])),
+      theme,
+    )
+    t.same(new Set(requests.map(({ resource }) => resource.kind)), new Set(kindsOf([theme]).map(({ kind }) => kind)))
+  }
+})
+
+t.test('most new objects of each kind are valid', { timeout }, async (t) => {
+  const creates = themeNames
+    .flatMap((theme) => seeds.flatMap((seed) => drawWorkload(seed, [theme])))
+    .filter(({ verb }) => verb === 'create')
+  const invalid: typeof creates = []
+  const message = await withUser(async ({ sim }) => {
+    for (const request of creates) {
+      const { resource, name, body } = request
+      const object = { ...body, metadata: { ...body.metadata, name } }
+      await sim.client.create(resource, object, { namespace: resource.namespaced ? 'default' : '', dryRun: true }).catch((error) => {
+        if (reasonOf(error) !== 'Forbidden') invalid.push(request)
+      })
+    }
+  })
+  t.equal(message, '')
+  for (const resource of new Set(creates.map((request) => request.resource))) {
+    const [all, refused] = [creates, invalid].map((list) => list.filter((request) => request.resource === resource))
+    t.ok(refused.length < 0.3 * all.length, `${resource.kind}: ${refused.length} of ${all.length} are invalid`, {
+      first: refused.slice(0, 3).map(describeRequest),
+    })
+  }
+})
+
+t.test('a failure is shrunk to a few requests, and the smaller run replays', { timeout }, async (t) => {
+  const run = (spec: RunSpec) => executeRun(spec, { turn: nextTurn })
+  const specOf = (seed: string): RunSpec => ({
+    seed,
+    scenario: 'everything',
+    mutants: ['endpoints-unready'],
+    plan: parsePlan({ name: 'none', duration: '1s' }),
+  })
+  const runServices = async (seed: string) => (shapeOf(seed).slice?.themes.includes('services') ? run(specOf(seed)) : { message: '' })
+  const failed = await firstSeed('an unmet rule', runServices, ({ message }) => message.startsWith('DesiredStateReached'), 500)
+  const { spec, result } = await minimize(specOf(failed.seed), failed, run)
+  const kept = result.requests.filter((number) => !spec.skip.includes(number))
+  t.ok(failed.requests.length > 20 && kept.length <= 5, `${kept.length} of ${failed.requests.length} requests`)
+  t.match(kept.map((number) => result.injected[number - 1]).join('\n'), /create Service gen-/)
+  t.equal((await run(spec)).hash, result.hash)
+})
+
+t.test('a claim takes back a volume whose claimRef has been given another name', async (t) => {
+  const common = { storageClassName: 'manual', accessModes: ['ReadWriteOnce'] }
+  const size = { storage: '1Gi' }
+  const message = await withUser(async (user) => {
+    const expectBound = () =>
+      user.expect(api.persistentVolumes, 'v', 'is bound', ({ spec, status }) => status?.phase === 'Bound' && spec?.claimRef?.name === 'c')
+    await user.create(api.persistentVolumes, 'v', { spec: { ...common, capacity: size, hostPath: { path: '/data' } } })
+    await user.create(api.persistentVolumeClaims, 'c', { spec: { ...common, resources: { requests: size } } })
+    await expectBound()
+    await user.sim.settled()
+    await user.patch(api.persistentVolumes, 'v', { spec: { claimRef: { name: 'other' } } })
+    await expectBound()
+  })
+  t.equal(message, '')
+})
+
+t.test('a restarted kubelet leaves the status of an ended pod as it is', async (t) => {
+  const message = await withUser(async (user) => {
+    const { sim } = user
+    const statuses = async () => (await sim.client.list(api.pods, { namespace: 'default' })).items.map(({ status }) => status)
+    const blocked = { containers: [{ name: 'main', image: 'busybox:1', envFrom: [{ configMapRef: { name: 'missing' } }] }] }
+    for (const [name, more] of Object.entries({ ran: {}, blocked })) {
+      await user.create(api.pods, name, { spec: template(name, more).spec }, { finalizers: ['example.com/hold'] })
+      await user.expect(
+        api.pods,
+        name,
+        'is on its node',
+        ({ status }) => status?.containerStatuses?.[0]?.state?.running ?? (name === 'blocked' && status?.hostIP),
+      )
+      await user.delete(api.pods, name)
+      await user.expect(api.pods, name, 'is stopped', ({ metadata }) => metadata.deletionGracePeriodSeconds === 0)
+      await sim.client.patch(api.pods, name, 'json', [{ op: 'replace', path: '/spec/containers/0/image', value: 'busybox:2' }], {
+        namespace: 'default',
+      })
+    }
+    await sim.settled()
+    const before = await statuses()
+    await sim.supervisor.restart('kubelet-node-1')
+    await sim.settled()
+    t.same(await statuses(), before)
+  })
+  t.equal(message, '')
+})

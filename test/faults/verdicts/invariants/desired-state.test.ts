@@ -1,0 +1,108 @@
+/** Each rule of the desired state reports an object that is wrong, and accepts the same object if something blocks it. */
+import t from 'tap'
+import { ClusterState } from '../../../../src/faults/verdicts/invariants/cluster-state.js'
+import { unmetRules } from '../../../../src/faults/verdicts/invariants/kubernetes/desired-state/check.js'
+import { type Fields, ownedBy, ready, requesting, Script, terminating } from './script.js'
+
+function unmetOf(script: Script, kind: string): string {
+  const cluster = new ClusterState()
+  for (const event of script.events) cluster.apply(event)
+  const objects = cluster.everything().filter((object) => object.kind === kind)
+  return unmetRules(objects, cluster)
+    .map(({ message }) => message)
+    .join('\n')
+}
+
+const own = { namespace: 'default', name: 'a', uid: 'a' }
+const labels = { app: 'x' }
+const selecting = { selector: { matchLabels: labels }, template: { metadata: { labels }, spec: { containers: [] } } }
+const capacity = { storage: '1Gi' }
+const isFalse = (type: string) => ({ conditions: [{ type, status: 'False' }] })
+const node = (s: Script, spec: Fields = {}) =>
+  s.put('v1', 'Node', { name: 'n' }, { spec, status: { allocatable: { cpu: '2' }, conditions: ready.conditions } })
+const fullQuota = (s: Script) =>
+  s.put('v1', 'ResourceQuota', { ...own, uid: 'q' }, { spec: { hard: { pods: '0' } }, status: { used: { pods: '0' } } })
+const pending = (s: Script, priority = 0) =>
+  s.pod('a', { spec: { schedulerName: 'default-scheduler', priority, ...requesting('2') }, status: isFalse('PodScheduled') })
+const occupant = (s: Script, priority: number) =>
+  s.pod('b', { spec: { nodeName: 'n', priority, ...requesting('1') }, ...terminating, finalizers: ['x'] })
+const volume = (s: Script, more: Fields = {}) =>
+  s.put('v1', 'PersistentVolume', { name: 'v' }, { spec: { capacity, ...more }, status: { phase: 'Available' } })
+
+type Step = (script: Script) => unknown
+
+/** The kind to check, a wrong state with its message, and a further change after which that state is right. */
+const cases: Readonly<Record<string, readonly [kind: string, wrong: Step, message: RegExp, excuse: Step]>> = {
+  'a ReplicaSet lacks a pod': [
+    'ReplicaSet',
+    (s) => {
+      const status = { observedGeneration: 1, conditions: [{ type: 'ReplicaFailure', status: 'True' }] }
+      s.put('apps/v1', 'ReplicaSet', own, { spec: { replicas: 1, ...selecting }, status })
+    },
+    /^the number of active pods is 0, but should be 1$/,
+    fullQuota,
+  ],
+  'a ReplicaSet does not adopt': [
+    'ReplicaSet',
+    (s) =>
+      s.put('apps/v1', 'ReplicaSet', own, { spec: { replicas: 0, ...selecting }, status: { observedGeneration: 1 } }).pod('p', { labels }),
+    /what it owns is \[\], but should be \[p\]/,
+    (s) => s.pod('p', { labels, ...ownedBy('Job', 'other') }),
+  ],
+  'a Deployment does not roll out': [
+    'Deployment',
+    (s) => s.put('apps/v1', 'Deployment', own, { spec: { replicas: 1, ...selecting }, status: { observedGeneration: 1 } }),
+    /the size of its ReplicaSets is 0, but should be 1/,
+    (s) => s.put('apps/v1', 'Deployment', own, { spec: { replicas: 1, paused: true, ...selecting }, status: { observedGeneration: 2 } }),
+  ],
+  'a StatefulSet lacks an ordinal': [
+    'StatefulSet',
+    (s) => s.put('apps/v1', 'StatefulSet', own, { spec: { replicas: 1, ...selecting }, status: { observedGeneration: 1 } }),
+    /should be \[a-0\]/,
+    (s) => s.pod('a-0'),
+  ],
+  'a DaemonSet misses a node': [
+    'DaemonSet',
+    (s) => node(s).put('apps/v1', 'DaemonSet', own, { spec: selecting, status: { observedGeneration: 1 } }),
+    /nodes without a pod is \[n\]/,
+    (s) => node(s, { taints: [{ key: 'x', effect: 'NoSchedule' }] }),
+  ],
+  'a Job is idle': [
+    'Job',
+    (s) => s.put('batch/v1', 'Job', own, { spec: { suspend: false, ...selecting } }),
+    /the number of active pods is 0, but should be 1/,
+    fullQuota,
+  ],
+  'a Service lacks an endpoint': [
+    'Service',
+    (s) =>
+      s
+        .put('v1', 'Service', own, { spec: { selector: labels, ports: [{ port: 80 }] } })
+        .pod('p', { labels, status: { ...ready, podIP: '10.0.0.1' } }),
+    /EndpointSlices list is \[\], but should be \[10.0.0.1:80\]\n.*Endpoints list/,
+    (s) => s.pod('p', { labels, status: { phase: 'Failed', podIP: '10.0.0.1' } }),
+  ],
+  'a claim is not bound': [
+    'PersistentVolumeClaim',
+    (s) => volume(s).put('v1', 'PersistentVolumeClaim', own, { spec: { resources: { requests: capacity } }, status: { phase: 'Pending' } }),
+    /although v matches/,
+    (s) => volume(s, { storageClassName: 'other' }),
+  ],
+  'a pod fits a node': ['Pod', (s) => pending(node(s)), /although it fits n/, (s) => occupant(s, 0)],
+  'a pod does not preempt': ['Pod', (s) => occupant(pending(node(s), 2), 1), /can preempt pods on n/, (s) => occupant(s, 2)],
+  'a finalizer stays': [
+    'PersistentVolumeClaim',
+    (s) => s.put('v1', 'PersistentVolumeClaim', { ...own, ...terminating, finalizers: ['kubernetes.io/pvc-protection'] }),
+    /keeps the finalizer/,
+    (s) => s.pod('p', { spec: { nodeName: 'n', volumes: [{ name: 'v', persistentVolumeClaim: { claimName: 'a' } }] } }),
+  ],
+}
+
+for (const [name, [kind, wrong, message, excuse]] of Object.entries(cases))
+  t.test(name, async (t) => {
+    const script = new Script().put('v1', 'ServiceAccount', { namespace: 'default', name: 'default' })
+    wrong(script)
+    t.match(unmetOf(script, kind), message)
+    excuse(script)
+    t.equal(unmetOf(script, kind), '')
+  })
