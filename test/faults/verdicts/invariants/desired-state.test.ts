@@ -2,7 +2,7 @@
 import t from 'tap'
 import { ClusterState } from '../../../../src/faults/verdicts/invariants/cluster-state.js'
 import { unmetRules } from '../../../../src/faults/verdicts/invariants/kubernetes/desired-state/check.js'
-import { type Fields, ownedBy, ready, requesting, Script, terminating } from './script.js'
+import { checkScript, type Fields, ownedBy, ready, requesting, Script, terminating } from './script.js'
 
 function unmetOf(script: Script, kind: string): string {
   const cluster = new ClusterState()
@@ -106,3 +106,15 @@ for (const [name, [kind, wrong, message, excuse]] of Object.entries(cases))
     excuse(script)
     t.equal(unmetOf(script, kind), '')
   })
+
+t.test("EndpointsOnlyReady checks a controller's slice for as long as its Service has a selector", async (t) => {
+  const violationsWith = (laterSpec: Fields): string[] => {
+    const managed = { 'kubernetes.io/service-name': 'a', 'endpointslice.kubernetes.io/managed-by': 'endpointslice-controller.k8s.io' }
+    const endpoints = [{ addresses: ['10.0.0.1'], targetRef: { kind: 'Pod', name: 'gone', uid: 'gone' } }]
+    const script = new Script().put('v1', 'Service', own, { spec: { selector: labels } })
+    script.put('discovery.k8s.io/v1', 'EndpointSlice', { ...own, uid: 's', labels: managed }, { endpoints })
+    return checkScript(script.put('v1', 'Service', own, { spec: laterSpec }).pass(31_000))
+  }
+  t.match(violationsWith({ selector: labels }).join(), /refers to a deleted pod/)
+  t.same(violationsWith({}), [])
+})

@@ -23,7 +23,7 @@ export const endpointsReady: Invariant = {
       const before = marked.get(uid) ?? new Set<string>()
       const now = new Set<string>()
       const isGone = cluster.byUid(uid) === undefined
-      for (const endpoint of isGone || publishesNotReady(slice, cluster) ? [] : (slice.endpoints ?? [])) {
+      for (const endpoint of isGone || publishesNotReady(slice, cluster) || isAbandoned(slice, cluster) ? [] : (slice.endpoints ?? [])) {
         const problem = problemOf(endpoint, slice, cluster)
         const key = `${uid} ${endpoint.targetRef?.uid}`
         const pod = endpoint.targetRef?.uid ?? ''
@@ -44,6 +44,11 @@ export const endpointsReady: Invariant = {
       observe({ object }, cluster) {
         const changed = ofKind('discovery.k8s.io/EndpointSlice', object)
         if (changed) check(changed, cluster)
+        if (groupKindOf(object) === 'Service')
+          for (const [uid, keys] of marked) {
+            const slice = keys.size > 0 ? cluster.byUid<EndpointSlice>(uid) : undefined
+            if (slice) check(slice, cluster)
+          }
         if (groupKindOf(object) === 'Pod')
           for (const uid of slicesOf.get(uidOf(object)) ?? []) {
             const slice = cluster.byUid<EndpointSlice>(uid)
@@ -61,6 +66,18 @@ export const endpointsReady: Invariant = {
 function publishesNotReady({ metadata }: EndpointSlice, cluster: ClusterState): boolean {
   const service = cluster.get<Service>('Service', metadata.namespace, metadata.labels?.['kubernetes.io/service-name'] ?? '')
   return service?.spec?.publishNotReadyAddresses === true
+}
+
+/** The controllers stop updating a terminating slice, and what they leave behind when a Service loses its selector or orphans it. */
+function isAbandoned({ metadata }: EndpointSlice, cluster: ClusterState): boolean {
+  const { namespace, labels = {}, deletionTimestamp } = metadata
+  const name = labels['kubernetes.io/service-name'] ?? ''
+  const manager = labels['endpointslice.kubernetes.io/managed-by']
+  if (manager === 'endpointslicemirroring-controller.k8s.io')
+    return cluster.get('Endpoints', namespace, name)?.metadata.labels?.['endpoints.kubernetes.io/managed-by'] === 'endpoint-controller'
+  if (manager !== 'endpointslice-controller.k8s.io') return false
+  const spec = cluster.get<Service>('Service', namespace, name)?.spec
+  return deletionTimestamp !== undefined || !spec?.selector || spec.type === 'ExternalName'
 }
 
 function problemOf({ targetRef, conditions, addresses }: Endpoint, { metadata }: EndpointSlice, cluster: ClusterState): string | undefined {

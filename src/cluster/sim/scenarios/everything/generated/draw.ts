@@ -47,18 +47,18 @@ class Drawing {
     const move = this.#anyMove(resource)
     const target = this.#anyTarget(resource)
     const action = move()
-    const siblings = this.#createdOf(resource).filter((other) => !isSameTarget(other, target))
+    const siblings = this.#createdOf(resource).filter(({ namespace, name }) => namespace === target.namespace && name !== target.name)
     this.#add(target, action, timing)
     if (action.verb === 'delete' && typeof target.name === 'string' && bases[resource.kind] && random.chance(0.5))
       this.#add(target, this.#creation(resource), { after: 'responses', delayMs: random.pick([0, 0, 30]) })
-    else if (action.verb === 'patch' && siblings.length > 0 && random.chance(0.4))
+    else if (action.verb === 'patch' && siblings.length > 0 && random.chance(0.5))
       this.#handOver(target, random.pick(siblings), action, move)
     else while (random.chance(0.25)) this.#add(this.#anyTarget(resource), move(), this.#atOnce())
-    if (random.chance(0.6)) this.#followSelector()
+    if (random.chance(0.8)) this.#followSelector()
   }
 
   #atOnce(): Timing {
-    return { after: 'nothing', delayMs: this.#random.below(5) }
+    return { after: 'nothing', delayMs: this.#random.pick([0, 0, 1, 1, 2, 10]) }
   }
 
   /** One object gives up the value of an action, and another takes it over at almost the same time. */

@@ -22,6 +22,7 @@ export const topologyKeys = ['kubernetes.io/hostname', zoneLabel, 'app']
 const apps = ['x', 'y', 'z']
 const ownNames: Readonly<Record<string, readonly string[]>> = {
   Node: ['node-1', 'node-2'],
+  Service: ['a', 'b', 'c'],
   // A StatefulSet wants the last name too.
   Pod: ['a', 'b', 'c', 'd', 'a-0'],
   PersistentVolumeClaim: ['a', 'b', 'c', `${partName}-a-0`],
@@ -162,7 +163,8 @@ export const claimTemplate: Edit = (random) => ({
 
 const inSpec = (...edits: Edit[]): Edit[] => edits.map((edit) => (random) => ({ spec: edit(random) }))
 const scale: Edit = (random) => ({ replicas: random.below(5) })
-const reselect: Edit = (random) => ({ selector: anyLabels(random) })
+/** Half of the selectors are likely to be new to the controllers. */
+const reselect: Edit = (random) => ({ selector: random.chance(0.5) ? anyLabels(random) : { app: `new-${random.below(10)}` } })
 const annotate = (key: string, value: unknown): object => ({ metadata: { annotations: { [key]: String(value) } } })
 
 export const kindEdits: Readonly<Record<string, readonly Edit[]>> = {
