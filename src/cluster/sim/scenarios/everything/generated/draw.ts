@@ -29,10 +29,10 @@ class Drawing {
     this.#edits = new Map([...new Set(kinds)].map((kind) => [kind, editsOf(kind, kinds)]))
   }
 
-  /** Adds a create of each kind. */
+  /** Adds a create of each kind. Those without a namespace come first, because other objects name them. */
   populate(): void {
-    for (const resource of this.#random.shuffle(this.#kinds))
-      if (bases[resource.kind]) this.#create(resource, { after: 'responses', delayMs: 0 })
+    const kinds = this.#random.shuffle(this.#kinds).sort((a, b) => Number(a.namespaced) - Number(b.namespaced))
+    for (const resource of kinds) if (bases[resource.kind]) this.#create(resource, { after: 'responses', delayMs: 0 })
   }
 
   /** Adds one request, or a few similar ones at almost the same time. */
@@ -116,7 +116,7 @@ class Drawing {
   #creation(resource: ResourceType): Action {
     const random = this.#random
     let body: unknown = { metadata: { labels: anyLabels(random) }, ...bases[resource.kind]?.(random) }
-    for (let edits = random.below(4); edits > 0; edits--)
+    for (let edits = random.below(5); edits > 0; edits--)
       body = applyStrategicMerge(body, this.#anyEdit(resource, 'ofNew')(random), schemaOf(resource))
     return { verb: 'create', body: body as object }
   }

@@ -10,6 +10,7 @@ import { keyOfType, templatePaths } from '../../../../../kubernetes/why/links/si
 import { links } from '../../../../../kubernetes/why/links/table/catalog.js'
 import * as objects from './objects.js'
 import { anyLabels, anySelector, type Edit, partName } from './objects.js'
+import { priorityClasses } from './themes.js'
 
 let registry: Registry | undefined
 
@@ -120,7 +121,7 @@ export function editsOf(resource: ResourceType, kinds: readonly ResourceType[]):
   // Most of the spec of a pod or a claim is immutable.
   const isFixed = kind === 'Pod' || kind === 'PersistentVolumeClaim'
   const mutable = isFixed ? [metadata, own, ofPods[0]?.slice(0, 1) ?? []] : [own, ...ofSpec, ...ofPods]
-  return { ofNew: filled([metadata.slice(0, 4), ...ofSpec, ...ofPods, ...claimTemplates]), ofExisting: filled([metadata, ...mutable]) }
+  return { ofNew: filled([metadata.slice(0, 4), own, ...ofSpec, ...ofPods, ...claimTemplates]), ofExisting: filled([metadata, ...mutable]) }
 }
 
 function podEditsOf(resource: ResourceType, kinds: readonly ResourceType[], hasClaims: boolean): Edit[][] {
@@ -139,5 +140,6 @@ function podEditsOf(resource: ResourceType, kinds: readonly ResourceType[], hasC
         ),
       ]
     : []
-  return [objects.podSpecEdits, linked, ofClaims].map((edits) => edits.map(at(...template, 'spec')))
+  const contending = kinds.includes(priorityClasses) ? [objects.contendForNode] : []
+  return [objects.podSpecEdits, linked, ofClaims, contending, contending].map((edits) => edits.map(at(...template, 'spec')))
 }

@@ -152,6 +152,12 @@ export const podSpecEdits: readonly Edit[] = [
   () => ({ readinessGates: [{ conditionType: readinessGate }] }),
 ]
 
+/** For a workload that also draws PriorityClasses. Two such pods do not fit one node. */
+export const contendForNode: Edit = (random) => ({
+  ...inContainer({ resources: { requests: { cpu: '5' } } }),
+  ...(random.chance(0.5) && { priorityClassName: random.pick(namesOf({ kind: 'PriorityClass', namespaced: false })) }),
+})
+
 /** For a workload that also draws claims. */
 export const ephemeralVolume: Edit = (random) => ({
   ...mounted,

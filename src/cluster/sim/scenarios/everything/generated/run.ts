@@ -9,7 +9,7 @@ import { unmetRules } from '../../../../../faults/verdicts/invariants/kubernetes
 import { namespaceEnds } from '../../../../../faults/verdicts/invariants/kubernetes/namespace-ends.js'
 import type { KubeObject } from '../../../../../kubernetes/api/meta/object.js'
 import type { PersistentVolume } from '../../../../../kubernetes/api/types/core-v1.js'
-import { daemonSets, namespaces, resourceQuotas, services } from '../../../../../kubernetes/client/resources.js'
+import { daemonSets, namespaces, resourceQuotas, services, statefulSets } from '../../../../../kubernetes/client/resources.js'
 import type { User } from '../../controllers/user.js'
 import { mustHold, withoutSkipped } from '../../scenario.js'
 import type { CommitLogInvariant } from '../invariants.js'
@@ -96,11 +96,13 @@ async function sendDespiteFaults({ sim }: Run, request: Request): Promise<void> 
 const touched = { metadata: { annotations: { touched: 'true' } } }
 
 /**
- * As upstream, three things stay out of date until the next reconcile: a DaemonSet's counts after a NoSchedule taint, Endpoints that a user
- * has changed, and a quota's usage after a create that failed. These patches cause a reconcile, so that a later restart finds nothing to do.
+ * As upstream, some things stay out of date until the next reconcile: a DaemonSet's counts after a NoSchedule taint, a StatefulSet's
+ * revisions and a Service's endpoints after a user has changed them, and a quota's usage after a create that failed. These patches cause a
+ * reconcile, so that a later restart finds nothing to do.
  */
 const lastPatches = [
   [daemonSets, touched],
+  [statefulSets, touched],
   [services, touched],
   [resourceQuotas, { spec: { hard: { secrets: '9' } } }],
 ] as const
