@@ -17,7 +17,8 @@ import { clientOf } from '../../src/faults/fault-target.js'
 import { ClusterState } from '../../src/faults/verdicts/invariants/cluster-state.js'
 import { unmetRules } from '../../src/faults/verdicts/invariants/kubernetes/desired-state/check.js'
 import type { Client } from '../../src/kubernetes/client/client.js'
-import { namespaces, pods } from '../../src/kubernetes/client/resources.js'
+import { namespaces, podDisruptionBudgets, pods } from '../../src/kubernetes/client/resources.js'
+import { ignoreNotFound } from '../../src/kubernetes/client/status-error.js'
 import type { Loose } from '../kubernetes/apiserver/golden/replay.js'
 import { addNode, isActive, zoneLabel } from './controllers/kubelet.js'
 import { Plane } from './controllers/plane.js'
@@ -34,6 +35,11 @@ async function follow(client: Client, cluster: ClusterState, signal: AbortSignal
     for await (const { type, object } of await client.watch(resource, { signal })) cluster.apply({ type, object, timeMs: 0 })
   }
   await Promise.all([...new Set(kindsOf(themeNames))].map(followKind))
+}
+
+function touchBudget(client: Client, { name, namespace }: Loose): Promise<unknown> {
+  const patch = { metadata: { annotations: { touched: String(Date.now()) } } }
+  return client.patch(podDisruptionBudgets, name, 'merge', patch, { namespace }).catch(ignoreNotFound)
 }
 
 let addresses = 0
@@ -96,6 +102,8 @@ t.test('upstream meets the rules of the desired state', { skip: noOracle, timeou
         await setTimeout(300)
         const unmet = unmetRules(cluster.everything().filter(isOwn), cluster).map(({ objects, message }) => `${objects}: ${message}`)
         if (unmet.length === 0) return
+        // Troupe recounts a budget when a pod leaves it. Upstream does so only at the next change to the budget or one of its other pods.
+        for (const { metadata } of cluster.all<Loose>('policy/PodDisruptionBudget').filter(isOwn)) await touchBudget(client, metadata)
         if (clock.monotonic() > deadline) throw new Error([...unmet, ...sent].join('\n'))
       }
     }

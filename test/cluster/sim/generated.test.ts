@@ -11,6 +11,7 @@ import { kindsOf, themeNames } from '../../../src/cluster/sim/scenarios/everythi
 import { shapeOf } from '../../../src/cluster/sim/scenarios/everything/shape.js'
 import { simulate } from '../../../src/cluster/sim/simulation.js'
 import { parsePlan } from '../../../src/faults/plan/parse-plan.js'
+import { checkRest } from '../../../src/faults/rest/check.js'
 import * as api from '../../../src/kubernetes/client/resources.js'
 import { reasonOf } from '../../../src/kubernetes/client/status-error.js'
 import { firstSeed } from '../../support/seeds.js'
@@ -73,7 +74,7 @@ t.test('a failure is shrunk to a few requests, and the smaller run replays', { t
     plan: parsePlan({ name: 'none', duration: '1s' }),
   })
   const runServices = async (seed: string) => (shapeOf(seed).slice?.themes.includes('services') ? run(specOf(seed)) : { message: '' })
-  const failed = await firstSeed('an unmet rule', runServices, ({ message }) => message.startsWith('DesiredStateReached'), 500)
+  const failed = await firstSeed('a failure', runServices, ({ message }) => message !== '', 500)
   const { spec, result } = await minimize(specOf(failed.seed), failed, run)
   const kept = result.requests.filter((number) => !spec.skip.includes(number))
   t.ok(failed.requests.length > 20 && kept.length <= 5, `${kept.length} of ${failed.requests.length} requests`)
@@ -121,6 +122,33 @@ t.test('a restarted kubelet leaves the status of an ended pod as it is', async (
     await sim.supervisor.restart('kubelet-node-1')
     await sim.settled()
     t.same(await statuses(), before)
+  })
+  t.equal(message, '')
+})
+
+t.test('the check at rest excuses only a new message of an unschedulable pod [filter: scheduling-message]', async (t) => {
+  const message = await withUser(async (user) => {
+    const { context, supervisor } = user.sim
+    const { clock, signal } = context
+    const containers = [{ name: 'main', image: 'busybox:1', resources: { requests: { cpu: '100' } } }]
+    await user.create(api.pods, 'huge', { spec: { containers } })
+    await user.sim.settled()
+    await user.patch(api.nodes, 'node-1', { spec: { unschedulable: true } })
+    await user.sim.settled()
+    const previous = await user.sim.client.get(api.pods, 'huge', { namespace: 'default' })
+    const checkWith = (edit: (pod: typeof previous) => object) => {
+      const writes = async () => [
+        { type: 'MODIFIED', previous, object: edit(await user.sim.client.get(api.pods, 'huge', { namespace: 'default' })) },
+      ]
+      return checkRest(
+        { context, clock, supervisor, writes },
+        { roles: ['scheduler'], patienceMs: 10_000, timersMs: 90_000, restartMs: 500, signal },
+      )
+    }
+    const excused = await checkWith((pod) => pod)
+    t.same([excused.violations, excused.hidden.counts().map(({ filter }) => filter)], [[], ['scheduling-message']])
+    const bound = await checkWith((pod) => ({ ...pod, spec: { ...pod.spec, nodeName: 'node-1' } }))
+    t.match(bound.violations, [{ message: /spec\.nodeName/ }])
   })
   t.equal(message, '')
 })
