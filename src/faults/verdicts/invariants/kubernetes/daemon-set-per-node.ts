@@ -2,7 +2,7 @@
 import { controllerOf } from '../../../../kubernetes/api/meta/owner-references.js'
 import type { DaemonSet } from '../../../../kubernetes/api/types/apps-v1.js'
 import type { Pod } from '../../../../kubernetes/api/types/core-v1.js'
-import { type ClusterState, describeObject, groupKindOf } from '../cluster-state.js'
+import { type ClusterState, describeObject, groupKindOf, uidOf } from '../cluster-state.js'
 import { type Invariant, Overdue } from '../invariant.js'
 import { isActive } from './pods.js'
 
@@ -26,6 +26,8 @@ export const daemonSetPerNode: Invariant = {
     }
     return {
       observe({ object, previous }, cluster) {
+        if (groupKindOf(object) === 'apps/DaemonSet')
+          for (const pod of cluster.dependents<Pod>(uidOf(object), 'Pod')) check(uidOf(object), nodeOf(pod) ?? '', cluster)
         if (groupKindOf(object) !== 'Pod') return undefined
         for (const version of [previous, object] as (Pod | undefined)[]) {
           const owner = version && controllerOf(version)

@@ -21,8 +21,10 @@ export const statefulIdentity: Invariant = {
     return {
       observe({ type, object }, cluster) {
         const pod = ofKind('Pod', object)
-        if (!pod || controllerOf(object)?.kind !== 'StatefulSet') return undefined
+        if (!pod) return undefined
         const identity = describeObject(object)
+        // A pod that its StatefulSet has released is followed until it stops.
+        if (controllerOf(object)?.kind !== 'StatefulSet' && !running.get(identity)?.has(uidOf(object))) return undefined
         const own = running.get(identity) ?? new Map<string, string>()
         running.set(identity, own)
         const uid = uidOf(object)

@@ -7,9 +7,18 @@ import { selfTestInvariants } from '../../../../../faults/verdicts/invariants/ku
 import { convergence } from '../../../../../faults/verdicts/invariants/kubernetes/convergence.js'
 import { unmetRules } from '../../../../../faults/verdicts/invariants/kubernetes/desired-state/check.js'
 import { namespaceEnds } from '../../../../../faults/verdicts/invariants/kubernetes/namespace-ends.js'
+import { semanticallyEqual } from '../../../../../kubernetes/api/meta/equality.js'
 import type { KubeObject } from '../../../../../kubernetes/api/meta/object.js'
 import type { PersistentVolume } from '../../../../../kubernetes/api/types/core-v1.js'
-import { daemonSets, namespaces, resourceQuotas, services, statefulSets } from '../../../../../kubernetes/client/resources.js'
+import {
+  daemonSets,
+  namespaces,
+  podDisruptionBudgets,
+  type ResourceType,
+  resourceQuotas,
+  services,
+  statefulSets,
+} from '../../../../../kubernetes/client/resources.js'
 import type { User } from '../../controllers/user.js'
 import { mustHold, withoutSkipped } from '../../scenario.js'
 import type { CommitLogInvariant } from '../invariants.js'
@@ -52,6 +61,7 @@ class Rules {
   readonly #faultsEndMs: number
   readonly #cluster = new ClusterState()
   #applied = 0
+  #hasRelabelledPod = false
   #unmet: readonly Finding[] = []
 
   constructor(run: Run, faultsMs: number) {
@@ -64,8 +74,13 @@ class Rules {
     const { sim } = this.#run
     const { clock } = sim.context
     const deadline = Math.max(clock.monotonic(), this.#faultsEndMs) + defaultBounds.convergenceMs
-    for (let waitMs = pollMs.first; this.#check().length > 0 && clock.monotonic() < deadline; waitMs = Math.min(1.5 * waitMs, pollMs.max))
+    let waitMs = pollMs.first
+    while (this.#check().length > 0 && clock.monotonic() < deadline) {
+      // As upstream, a budget is not recounted when a pod is relabelled away from it.
+      if (waitMs === pollMs.max && this.#hasRelabelledPod) await patchAll(this.#run, podDisruptionBudgets, touched(clock.now()))
       await sleep(clock, waitMs)
+      waitMs = Math.min(1.5 * waitMs, pollMs.max)
+    }
     const violations = this.#unmet.map((finding) => ({ invariant, ...finding }))
     for (const violation of violations) sim.violated(violation)
     mustHold(violations)
@@ -75,6 +90,9 @@ class Rules {
     const changes = this.#run.log.objects.slice(this.#applied)
     this.#applied += changes.length
     for (const change of changes) this.#cluster.apply(change)
+    this.#hasRelabelledPod ||= changes.some(
+      ({ object, previous }) => object.kind === 'Pod' && previous && !semanticallyEqual(object.metadata.labels, previous.metadata.labels),
+    )
     if (changes.length > 0) this.#unmet = unmetRules(this.#cluster.everything().filter(isGenerated), this.#cluster)
     return this.#unmet
   }
@@ -93,26 +111,26 @@ async function sendDespiteFaults({ sim }: Run, request: Request): Promise<void> 
   }
 }
 
-const touched = { metadata: { annotations: { touched: 'true' } } }
+const touched = (atMs = 0): object => ({ metadata: { annotations: { touched: String(atMs) } } })
 
 /**
- * As upstream, some things stay out of date until the next reconcile: a DaemonSet's counts after a NoSchedule taint, a StatefulSet's
- * revisions and a Service's endpoints after a user has changed them, and a quota's usage after a create that failed. These patches cause a
- * reconcile, so that a later restart finds nothing to do.
+ * As upstream, some things stay out of date until the next reconcile: a DaemonSet's counts after a NoSchedule taint, a budget's counts, a
+ * StatefulSet's revisions and a Service's endpoints after a user has changed them, and a quota's usage after a create that failed.
+ * These patches cause a reconcile, so that a later restart finds nothing to do.
  */
 const lastPatches = [
-  [daemonSets, touched],
-  [statefulSets, touched],
-  [services, touched],
+  [daemonSets, touched()],
+  [statefulSets, touched()],
+  [services, touched()],
+  [podDisruptionBudgets, touched()],
   [resourceQuotas, { spec: { hard: { secrets: '9' } } }],
 ] as const
 
-async function sendLastPatches(run: Run): Promise<void> {
-  for (const [resource, body] of lastPatches)
-    for (const { metadata } of run.log.objectsAt(resource.kind, run.log.revision).filter(isGenerated)) {
-      const { namespace = '', name } = metadata
-      await sendDespiteFaults(run, { resource, namespace, name, verb: 'patch', body, after: 'responses', delayMs: 0 })
-    }
+async function patchAll(run: Run, resource: ResourceType, body: object): Promise<void> {
+  for (const { metadata } of run.log.objectsAt(resource.kind, run.log.revision).filter(isGenerated)) {
+    const { namespace = '', name } = metadata
+    await sendDespiteFaults(run, { resource, namespace, name, verb: 'patch', body, after: 'responses', delayMs: 0 })
+  }
 }
 
 /** Call it as the faults begin. The rules compare no timestamps, so the workload waits for the end of any clock fault. */
@@ -126,5 +144,5 @@ export async function runGenerated(run: Run, user: User, themes: readonly ThemeN
   await play(requests, { clock: sim.context.clock, send: (request) => sendDespiteFaults(run, request), untilRest: () => rules.untilMet() })
   await faultsEnded
   await rules.untilMet()
-  await sendLastPatches(run)
+  for (const [resource, body] of lastPatches) await patchAll(run, resource, body)
 }

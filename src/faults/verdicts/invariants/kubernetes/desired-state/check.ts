@@ -30,7 +30,9 @@ const finalizerReasons: Readonly<Record<string, (object: KubeObject, cluster: Cl
 function* deletion(object: KubeObject, cluster: ClusterState): Iterable<string> {
   const { name, finalizers = [], deletionGracePeriodSeconds } = object.metadata
   const content = object.kind === 'Namespace' ? cluster.everything().filter(({ metadata }) => metadata.namespace === name) : []
-  for (const left of content) if (!isTerminating(left)) yield `is terminating, but ${describeObject(left)} is not`
+  // The rest of a namespace is deleted once its pods are gone (KEP-5080).
+  const pods = content.filter(({ kind }) => kind === 'Pod')
+  for (const left of pods.length > 0 ? pods : content) if (!isTerminating(left)) yield `is terminating, but ${describeObject(left)} is not`
   if (deletionGracePeriodSeconds || (finalizers.length === 0 && content.length === 0)) yield 'deletion has not finished'
   for (const finalizer of finalizers)
     if (finalizerReasons[finalizer]?.(object, cluster) === false) yield `keeps the finalizer ${finalizer} without a reason`
