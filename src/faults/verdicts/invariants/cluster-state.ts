@@ -1,5 +1,6 @@
 /** The cluster state that checkers query: the current objects, rebuilt from events, and the run's time and active faults. */
 import type { KubeObject } from '../../../kubernetes/api/meta/object.js'
+import { controllerOf } from '../../../kubernetes/api/meta/owner-references.js'
 import type { ObjectEvent, Observed } from './observed.js'
 
 /** Returns a kind with its group and without its version, such as `Pod` or `apps/Deployment`. */
@@ -77,6 +78,11 @@ export class ClusterState {
   dependents<T = KubeObject>(uid: string, groupKind?: string): T[] {
     const all = [...(this.#dependents.get(uid)?.values() ?? [])]
     return (groupKind === undefined ? all : all.filter((object) => groupKindOf(object) === groupKind)) as T[]
+  }
+
+  /** Returns the dependents of one kind whose controller has this uid. */
+  controlledBy<T = KubeObject>(uid: string, groupKind: string): T[] {
+    return this.dependents(uid, groupKind).filter((object) => controllerOf(object)?.uid === uid) as T[]
   }
 
   /** Returns when the deletion of the object with this uid was observed, if it was. */

@@ -2,7 +2,8 @@
 import t from 'tap'
 import { ClusterState } from '../../../../src/faults/verdicts/invariants/cluster-state.js'
 import { unmetRules } from '../../../../src/faults/verdicts/invariants/kubernetes/desired-state/check.js'
-import { checkScript, type Fields, ownedBy, ready, requesting, Script, terminating } from './script.js'
+import { set } from './cases.js'
+import { checkScript, type Fields, ownedBy, ready, requesting, running, Script, terminating } from './script.js'
 
 function unmetOf(script: Script, kind: string): string {
   const cluster = new ClusterState()
@@ -117,4 +118,35 @@ t.test("EndpointsOnlyReady checks a controller's slice for as long as its Servic
   }
   t.match(violationsWith({ selector: labels }).join(), /refers to a deleted pod/)
   t.same(violationsWith({}), [])
+})
+
+t.test('only the pods that a ReplicaSet controls count towards its size', async (t) => {
+  const violationsWith = (controller: boolean): string[] => {
+    const ownerReferences = [{ ...ownedBy('ReplicaSet', 'a').ownerReferences[0], controller }]
+    const script = new Script().pod('p', { ownerReferences }).put('apps/v1', 'ReplicaSet', own, { spec: { replicas: 0 } })
+    return checkScript(script.pass(31_000))
+  }
+  t.match(violationsWith(true).join(), /1 active pods for 0 replicas/)
+  t.same(violationsWith(false), [])
+})
+
+t.test('a released pod of a StatefulSet counts for as long as it runs', async (t) => {
+  const member = { ...ownedBy('StatefulSet', 'a'), status: running }
+  const violationsWith = (lastStatus: Fields): string[] =>
+    checkScript(new Script().pod('a-0', member).pod('a-0', { status: lastStatus }).remove('Pod', 'a-0').pod('a-0', member))
+  t.match(violationsWith(running).join(), /2 instances are running/)
+  t.same(violationsWith({ phase: 'Failed' }), [])
+})
+
+t.test('a rollout has no bounds once its strategy may be Recreate', async (t) => {
+  const violationsWith = (type: string): string[] => {
+    const script = new Script()
+    const deploy = (strategy: Fields) => script.put('apps/v1', 'Deployment', { ...own, uid: 'd' }, { spec: { replicas: 3, strategy } })
+    deploy({})
+    set(script, 'old', 3, { availableReplicas: 3 })
+    deploy({ type })
+    return checkScript(set(script, 'old', 0, { availableReplicas: 3 }))
+  }
+  t.match(violationsWith('RollingUpdate').join(), /scaled down from 3 to 0/)
+  t.same(violationsWith('Recreate'), [])
 })

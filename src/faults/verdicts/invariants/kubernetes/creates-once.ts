@@ -49,7 +49,7 @@ export const createsOnce: Invariant = {
         const known = owner && limits.get(uidOf(owner))
         if (!pod || !owner || !known) return undefined
         const isRival = (other: Pod): boolean => isActive(other) && (owner.kind !== 'DaemonSet' || nodeOf(other) === nodeOf(pod))
-        const count = cluster.dependents<Pod>(uidOf(owner), 'Pod').filter(isRival).length
+        const count = cluster.controlledBy<Pod>(uidOf(owner), 'Pod').filter(isRival).length
         const limit = Math.max(...known.values())
         if (count <= limit || mayHaveLateCreate(cluster, owner)) return undefined
         const message = `got the new pod ${pod.metadata.name} although it had ${count - 1} active pods and needs ${limit}`

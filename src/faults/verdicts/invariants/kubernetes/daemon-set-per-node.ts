@@ -16,7 +16,7 @@ export const daemonSetPerNode: Invariant = {
       const set = cluster.byUid<DaemonSet>(uid)
       const key = `${uid} ${node}`
       if (!set || set.metadata.deletionTimestamp) return overdue.restart(key)
-      const pods = cluster.dependents<Pod>(uid, 'Pod').filter((pod) => isActive(pod) && nodeOf(pod) === node)
+      const pods = cluster.controlledBy<Pod>(uid, 'Pod').filter((pod) => isActive(pod) && nodeOf(pod) === node)
       const objects = [describeObject(set), `Node ${node}`]
       overdue.mark(
         key,
@@ -27,7 +27,7 @@ export const daemonSetPerNode: Invariant = {
     return {
       observe({ object, previous }, cluster) {
         if (groupKindOf(object) === 'apps/DaemonSet')
-          for (const pod of cluster.dependents<Pod>(uidOf(object), 'Pod')) check(uidOf(object), nodeOf(pod) ?? '', cluster)
+          for (const pod of cluster.controlledBy<Pod>(uidOf(object), 'Pod')) check(uidOf(object), nodeOf(pod) ?? '', cluster)
         if (groupKindOf(object) !== 'Pod') return undefined
         for (const version of [previous, object] as (Pod | undefined)[]) {
           const owner = version && controllerOf(version)

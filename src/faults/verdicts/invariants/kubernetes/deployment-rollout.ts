@@ -46,11 +46,12 @@ export const deploymentRollout: Invariant = {
         if (mayBeUnseen(disturbedAtMs.get(uid), cluster)) return undefined
         // A fault can delay a write until after its controller has timed out and moved on. It still applies if the ReplicaSet is unchanged.
         const late = cluster.faultPeriods().length > 0 ? specs.outdatedAfter(uid, Number(previous?.metadata.resourceVersion ?? 0)) : []
-        const versions = [...late, ...specs.of(uid)].filter(({ spec }) => spec?.strategy?.type !== 'Recreate' && !spec?.paused)
-        if (!owner || versions.length === 0) return undefined
+        const versions = [...late, ...specs.of(uid)]
+        const mayBeUnbounded = versions.some(({ spec }) => spec?.strategy?.type === 'Recreate' || spec?.paused)
+        if (!owner || versions.length === 0 || mayBeUnbounded) return undefined
         const replicas = scaled.spec?.replicas ?? 0
         const before = earlier?.spec?.replicas ?? 0
-        const sets = cluster.dependents<ReplicaSet>(owner.uid, 'apps/ReplicaSet')
+        const sets = cluster.controlledBy<ReplicaSet>(owner.uid, 'apps/ReplicaSet')
         const messages =
           replicas > before ? tooMany(sets, versions) : replicas < before ? tooFew(sets, scaled, before, versions, views, cluster) : []
         return messages.map(
@@ -72,7 +73,7 @@ class StaleViews {
   /** Records the view from before a ReplicaSet lost available pods. `earlier` is its version from then. */
   recordLoss(earlier: ReplicaSet, cluster: ClusterState): void {
     const others = cluster
-      .dependents<ReplicaSet>(controllerOf(earlier)?.uid ?? '', 'apps/ReplicaSet')
+      .controlledBy<ReplicaSet>(controllerOf(earlier)?.uid ?? '', 'apps/ReplicaSet')
       .filter((set) => uidOf(set) !== uidOf(earlier))
     for (const set of others) {
       const siblings = [earlier, ...others.filter((other) => other !== set)]

@@ -15,7 +15,7 @@ export const replicaSetSurplus: Invariant = {
     const check = (uid: string, cluster: ClusterState): void => {
       const set = cluster.byUid<ReplicaSet>(uid)
       if (!set || set.metadata.deletionTimestamp) return overdue.restart(uid)
-      const active = cluster.dependents<Pod>(uid, 'Pod').filter(isActive).length
+      const active = cluster.controlledBy<Pod>(uid, 'Pod').filter(isActive).length
       const replicas = set.spec?.replicas ?? 1
       const finding = { objects: [describeObject(set)], message: `${active} active pods for ${replicas} replicas` }
       overdue.mark(uid, cluster, active > replicas ? finding : undefined)

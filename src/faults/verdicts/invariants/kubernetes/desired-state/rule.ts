@@ -1,7 +1,6 @@
 /** A rule of the desired state says what must become true of an object once nothing else changes, unless something may block it. */
 import { type LabelQuery, matchesLabels } from '../../../../../kubernetes/api/meta/labels.js'
 import type { ApiObject } from '../../../../../kubernetes/api/meta/object.js'
-import { controllerOf } from '../../../../../kubernetes/api/meta/owner-references.js'
 import type { ClusterState } from '../../cluster-state.js'
 
 /** Yields a message for each way in which the object is not yet as it must become. */
@@ -28,4 +27,4 @@ export const selected = <T extends ApiObject>(query: LabelQuery, objects: readon
   objects.filter(({ metadata }) => matchesLabels(query, metadata.labels))
 
 export const controlledBy = <T extends ApiObject>({ metadata: { uid = '' } }: ApiObject, groupKind: string, cluster: ClusterState): T[] =>
-  cluster.dependents<T>(uid, groupKind).filter((object) => controllerOf(object)?.uid === uid)
+  cluster.controlledBy<T>(uid, groupKind)
