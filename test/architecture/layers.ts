@@ -109,7 +109,7 @@ export const components: Readonly<Record<string, readonly Part[]>> = {
     { modules: protocol, users: ['kubernetes/addons', threads, sim] },
     { modules: ['proxy/endpoints'], users: ['kubernetes/addons'] },
     { modules: [...config, 'runtime/drivers/keep-server', 'runtime/drivers/*/launch', 'runtime/drivers/oci/probe'], users: [threads] },
-    { modules: [...actors, 'kubelet/simulated', 'runtime/simulated', 'network/forwarder'], users: [sim] },
+    { modules: [...actors, 'kubelet/simulated', 'runtime/runtime', 'runtime/simulated', 'network/forwarder'], users: [sim] },
     { modules: ['stand-ins/'], users: ['cluster/config', threads, 'finders/hunt'] },
     { modules: ['dns/zone', 'dns/targets', 'dns/message', 'dns/drivers/wire', 'dns/drivers/frames'], users: ['finders/hunt'] },
     {

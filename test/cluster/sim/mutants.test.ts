@@ -185,6 +185,7 @@ function scriptsOf(): ReadonlyMap<string, readonly string[]> {
     ...readdirSync(directory)
       .sort()
       .map((file) => join(directory, file)),
+    'test/cluster/sim/rare-paths.test.ts',
     'test/store/lying-disk.test.ts',
     'test/kubernetes/controllers/lagging-collector.test.ts',
     'test/kubernetes/controllers/changing-selectors.test.ts',

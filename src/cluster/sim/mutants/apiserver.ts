@@ -60,6 +60,50 @@ export const apiServerMutants = {
       },
     ],
   },
+  'refusal-is-conflict': {
+    about: 'a write that the store could not take is reported as a conflict',
+    patches: [
+      {
+        file: 'src/kubernetes/apiserver/resource/commit.ts',
+        find: 'serverTimeout($resource, $action, 1)',
+        replace: "new ApiError(409, 'Conflict', 'modified')",
+      },
+    ],
+  },
+  'read-joins-earlier-read': {
+    about: "a read uses the store's revision from a request that was sent before the read began",
+    patches: [
+      {
+        file: 'src/kubernetes/apiserver/watch-cache/watch-cache.ts',
+        find: 'this.#store.readRevision()',
+        replace: '(this.shared ??= $0.finally(() => (this.shared = undefined)))',
+      },
+    ],
+  },
+  'stalled-cache-serves': {
+    about: 'an API server that has waited in vain for its cache serves the old state',
+    patches: [
+      {
+        file: 'src/kubernetes/apiserver/resource/read.ts',
+        find: 'await this.#watchCache.reached(wanted, $timeoutMs, $signal)',
+        replace: '$0, true',
+      },
+    ],
+  },
+  'rebuild-keeps-old-state': {
+    about: 'a watch cache that lists the store again keeps its old objects',
+    patches: [
+      {
+        file: 'src/kubernetes/apiserver/watch-cache/watch-cache.ts',
+        find: 'resourceCache.replace($own, $at)',
+        replace: 'this.#rebuilds > 1 ? [] : $0',
+      },
+    ],
+  },
+  'cache-reads-first-page': {
+    about: "a watch cache reads only the first page of the store's list",
+    patches: [{ file: 'src/kubernetes/apiserver/watch-cache/watch-cache.ts', find: '!page.more || !last', replace: 'true' }],
+  },
   'bookmark-goes-back': {
     about: "an API server that lags sends a bookmark that is older than the client's resourceVersion",
     patches: [

@@ -12,6 +12,22 @@ export const controllerMutants = {
     about: 'a controller acts on a cache that is older than its own last write',
     patches: [{ file: 'src/kubernetes/controllers/framework/controller.ts', find: 'writes.fresh(key)', replace: '$0, true' }],
   },
+  'informer-reads-first-page': {
+    about: 'an informer reads only the first page of a list',
+    patches: [{ file: 'src/kubernetes/client/reflector.ts', find: "token === ''", replace: 'true' }],
+  },
+  'ended-watch-not-reopened': {
+    about: 'an informer does not open a new watch when the server has ended its last one',
+    patches: [{ file: 'src/kubernetes/client/reflector.ts', find: 'seen === 0 && !hasLasted()', replace: 'await new Promise(() => {})' }],
+  },
+  'late-key-dropped': {
+    about: 'a key is dropped if its timer fires late',
+    patches: [{ file: 'src/kubernetes/client/key-timers.ts', find: 'fire()', replace: 'clock.monotonic() > at + 10 || $0' }],
+  },
+  'failed-reconcile-dropped': {
+    about: 'a reconcile that fails is not retried',
+    patches: [{ file: 'src/kubernetes/controllers/framework/controller.ts', find: 'queue.addRateLimited(key)', replace: 'undefined' }],
+  },
   'relist-keeps-deleted': {
     about: "an informer's new list does not remove the objects that were deleted while it was not watching",
     patches: [
@@ -171,6 +187,20 @@ export const kubeletMutants = {
     patches: [
       { file: 'src/kubernetes/node/kubelet/actor.ts', find: 'createAddressPool($range, $reserved)', replace: '{ ...$0, take: () => {} }' },
     ],
+  },
+  'clean-up-not-retried': {
+    about: "a kubelet tries only once to stop a pod's sandbox",
+    patches: [
+      {
+        file: 'src/kubernetes/node/kubelet/pod-worker.ts',
+        find: 'this.#retry(() => cleanUp(parts, state, setup))',
+        replace: 'cleanUp(parts, state, setup)',
+      },
+    ],
+  },
+  'late-start-hides-exit': {
+    about: 'a container that exits before the response to its start counts as running',
+    patches: [{ file: 'src/kubernetes/node/kubelet/container-lifecycle.ts', find: "record.phase !== 'starting'", replace: 'false' }],
   },
   'node-always-full': {
     about: 'a kubelet rejects every pod for lack of room',
