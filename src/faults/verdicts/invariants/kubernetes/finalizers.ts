@@ -11,7 +11,8 @@ const ofPropagation = ['orphan', 'foregroundDeletion']
 
 export const finalizers: Invariant = {
   name: 'FinalizersAwaited',
-  description: 'An object with finalizers is not removed before it is marked for deletion, and gains no finalizer afterwards.',
+  description:
+    'An object with finalizers is not removed before it is marked for deletion, and gains no finalizer afterwards, except by another delete.',
   source: 'Kubernetes docs, "Finalizers"; apimachinery ValidateObjectMetaAccessorUpdate',
   begin: () => ({
     observe({ type, object, previous }) {
