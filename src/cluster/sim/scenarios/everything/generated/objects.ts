@@ -13,8 +13,8 @@ export type Edit = (random: Random) => object
 
 /** The names of all generated namespaces and cluster-scoped objects start with this. */
 export const prefix = 'gen-'
-export const holdFinalizer = 'example.com/hold'
-export const readinessGate = 'example.com/open'
+const holdFinalizer = 'example.com/hold'
+const readinessGate = 'example.com/open'
 /** The name of each container and volume, so that patches of lists merge. */
 export const partName = 'main'
 export const topologyKeys = ['kubernetes.io/hostname', zoneLabel, 'app']
