@@ -7,7 +7,15 @@ import type { DrawnStep } from '../../../../faults/plan/episodes.js'
 import type { Plan } from '../../../../faults/plan/plan.js'
 import type { DrawnFault } from '../../../../faults/plan/random-faults.js'
 import { type RarePath, rarePathKinds, rarePathNames } from '../../rare-paths/switches.js'
-import type { Run } from './run.js'
+import type { ScenarioContext } from '../../scenario-context.js'
+import type { ScenarioOptions } from '../scenario.js'
+
+/** The parts of a Run that this file needs. */
+interface RunWithPaths {
+  readonly sim: ScenarioContext
+  readonly options: ScenarioOptions
+  readonly shape: { readonly rarePaths: readonly RarePath[] }
+}
 
 /** A run picks one of these as the probability that each path is on. Some runs have none, because the paths can hide other bugs. */
 const pathShares = [0, 0.15, 0.3]
@@ -23,7 +31,7 @@ export function drawRarePaths(random: Random, roles: readonly string[]): RarePat
 }
 
 /** Call it when the faults begin. As with the scenario's own faults, a plan without steps disables all of them. */
-export function switchOnRarePaths({ sim, shape, options }: Run, plan: Plan): void {
+export function switchOnRarePaths({ sim, shape, options }: RunWithPaths, plan: Plan): void {
   if (plan.steps.length === 0) return
   const { reporter, skip = [] } = options
   const wanted = shape.rarePaths.filter((path) => !skip.includes(reporter.faultRequested(describe(path))))

@@ -5,9 +5,11 @@
 import { type ControllerName, controllerNames } from '../../../../kubernetes/controllers/catalog.js'
 import type { ComponentSettings } from '../../../config/options.js'
 import { controllerComponents } from '../controllers/components.js'
+import type { User } from '../controllers/user.js'
 import { controllersOf, type ThemeName, themes } from './generated/themes.js'
 import { twoQuotas } from './quota-task.js'
-import type { Task } from './workloads.js'
+
+export type Task = (user: User) => Promise<void>
 
 export interface Slice {
   readonly name: string

@@ -12,10 +12,9 @@ import { runGenerated } from './generated/run.js'
 import { themeNames, themes } from './generated/themes.js'
 import { twoQuotas } from './quota-task.js'
 import type { Run } from './run.js'
+import type { Task } from './slices.js'
 
 export const deploymentName = 'front'
-
-export type Task = (user: User) => Promise<void>
 
 /** `share` is the probability with which each task of a group is included in a run. */
 const taskGroups: readonly { readonly tasks: readonly Task[]; readonly share: number }[] = [
