@@ -19,7 +19,7 @@ export interface Step {
   readonly action: Request | 'refill' | { readonly storageVersion: string }
 }
 
-const stepsCount = 50
+const stepsCount = 60
 const common: readonly Verb[] = ['get', 'create', 'create', 'create', 'update', 'merge', 'merge', 'strategic', 'json', 'delete', 'delete']
 const verbsOf: Readonly<Record<Subject, readonly Verb[]>> = {
   ConfigMap: [...common, 'apply', 'apply', 'apply'],
@@ -41,9 +41,9 @@ function drawPodSpec(random: Random): object {
   }
 }
 
-function drawRequest(random: Random, setting: Setting, subject: Subject): Request {
+function drawRequest(random: Random, setting: Setting, subject: Subject, wanted?: Verb): Request {
   const maybe = <T>(probability: number, ...values: T[]): T | undefined => (random.chance(probability) ? random.pick(values) : undefined)
-  const verb = maybe<Verb>(0.04, 'deletecollection') ?? random.pick(verbsOf[subject])
+  const verb = wanted ?? maybe<Verb>(0.04, 'deletecollection') ?? random.pick(verbsOf[subject])
   const version = subject === 'Widget' ? random.pick(widgetVersions) : 'v1'
   const app = maybe(0.15, denied, locked, invalidLabel) ?? maybe(0.7, budgeted, budgeted, 'b')
   const value = maybe(0.05, longValue) ?? random.pick(['1', '2', '3'])
@@ -91,19 +91,28 @@ function drawRequest(random: Random, setting: Setting, subject: Subject): Reques
   }
 }
 
+function drawAction(random: Random, setting: Setting, subject: Subject): Step['action'] {
+  if (subject === 'Pod' && random.chance(0.15)) return 'refill'
+  if (subject === 'Widget' && random.chance(0.04)) return { storageVersion: random.pick(widgetVersions) }
+  return drawRequest(random, setting, subject)
+}
+
 /** The steps take about `durationMs`. Some come in bursts, so that they meet an API server that lags. */
 export function drawSteps(random: Random, setting: Setting, durationMs: number): Step[] {
   const kinds: readonly Subject[] = ['ConfigMap', 'Pod', 'Pod', 'Service', 'Service', 'Widget', 'Widget']
   const subjects = random.shuffle(kinds).slice(0, random.pick([1, 1, 2]))
   const overlapShare = random.pick([0, 0, 0.4])
-  return Array.from({ length: stepsCount }, (): Step => {
+  const steps: Step[] = []
+  while (steps.length < stepsCount) {
     const subject = random.pick(subjects)
-    const drawAction = (): Step['action'] => {
-      if (subject === 'Pod' && random.chance(0.12)) return 'refill'
-      if (subject === 'Widget' && random.chance(0.04)) return { storageVersion: random.pick(widgetVersions) }
-      return drawRequest(random, setting, subject)
-    }
+    const action = drawAction(random, setting, subject)
     const pauseMs = random.chance(0.6) ? 0 : random.below(Math.ceil((4 * durationMs) / stepsCount))
-    return { pauseMs, turn: random.below(6), overlaps: random.chance(overlapShare), action: drawAction() }
-  })
+    const turn = random.below(6)
+    steps.push({ pauseMs, turn, overlaps: random.chance(overlapShare), action })
+    // Whatever was freed is often asked for at once, from a server that may not know yet.
+    const frees = action === 'refill' || ('verb' in action && action.verb.startsWith('delete'))
+    if (frees && random.chance(0.7))
+      steps.push({ pauseMs: 0, turn: turn + 1, overlaps: false, action: drawRequest(random, setting, subject, 'create') })
+  }
+  return steps
 }

@@ -10,7 +10,7 @@ export interface WebhookServer {
 }
 
 const quotas = {
-  all: { hard: { pods: '4' } },
+  all: { hard: { pods: '2' } },
   scoped: { hard: { pods: '2', 'requests.cpu': '1' }, scopes: ['Terminating'] },
 }
 

@@ -12,15 +12,18 @@ export function drawServiceSpec(random: Random, { index }: Setting): ServiceSpec
   const type = random.pick(['ClusterIP', 'NodePort', 'NodePort', 'LoadBalancer', 'LoadBalancer', 'ExternalName'])
   if (type === 'ExternalName') return { type, externalName: 'example.com' }
   const firstPort = 30_040 + 3 * index
-  const sometimes = <T>(...values: T[]): T | undefined => (random.chance(0.35) ? random.pick(values) : undefined)
+  // Every second client nearly always asks for its values, so that its Services compete for them.
+  const share = index % 2 === 0 ? 0.85 : 0.35
+  const sometimes = <T>(...values: T[]): T | undefined => (random.chance(share) ? random.pick(values) : undefined)
+  const rarely = <T>(value: T, otherwise: T): T => (random.chance(0.3) ? value : otherwise)
   const ports = random.pick([[port(80)], [port(80), port(81)], [port(53), port(53, 'UDP')]])
-  const nodePort = type === 'ClusterIP' ? undefined : sometimes(firstPort, firstPort, firstPort + 1, portOutside)
+  const nodePort = type === 'ClusterIP' ? undefined : sometimes(firstPort, firstPort, firstPort, rarely(portOutside, firstPort + 1))
   const address = `10.96.0.${100 + index}`
   const isLocal = type === 'LoadBalancer' && random.chance(0.6)
   const spec = {
     type,
     ports: ports.map((one, i) => (i === 0 ? { ...one, nodePort } : one)),
-    clusterIP: sometimes(address, address, addressOutside, type === 'ClusterIP' ? 'None' : address),
+    clusterIP: sometimes(address, undefined, rarely(addressOutside, undefined), type === 'ClusterIP' ? 'None' : address),
     ipFamilyPolicy: sometimes('SingleStack', 'PreferDualStack', 'PreferDualStack'),
     ...(isLocal && { externalTrafficPolicy: 'Local', healthCheckNodePort: sometimes(firstPort + 2) }),
   }
