@@ -58,6 +58,7 @@ const anyTaint = (random: Random): object => ({
 const anyProbe = (random: Random): object => ({ exec: { command: [random.pick(['true', 'false'])] }, periodSeconds: 5 })
 const anyAddresses = (random: Random): object[] => [{ ip: `192.0.2.${random.between(1, 3)}` }]
 
+const gated = { readinessGates: [{ conditionType: readinessGate }] }
 const forEver = { image: 'busybox:1', command: ['sleep', 'infinity'] }
 const podSpec = (container: object = {}): object => ({
   ...inContainer({ ...forEver, ...container }),
@@ -98,7 +99,11 @@ const anySubsets: Edit = (random) => ({
 
 /** The kinds that are missing here are only edited and deleted, because controllers or kubelets create them. */
 export const bases: Readonly<Record<string, Edit>> = {
-  Pod: (random) => ({ spec: random.chance(0.8) ? podSpec() : { ...podSpec({ command: anyExit(random) }), restartPolicy: 'Never' } }),
+  Pod(random) {
+    const life = random.pick(['serves', 'serves', 'serves', 'is gated', 'ends'])
+    if (life === 'ends') return { spec: { ...podSpec({ command: anyExit(random) }), restartPolicy: 'Never' } }
+    return { spec: { ...podSpec(), ...(life === 'is gated' && gated) } }
+  },
   Deployment: replicated,
   ReplicaSet: replicated,
   StatefulSet: replicated,
@@ -149,7 +154,7 @@ export const podSpecEdits: readonly Edit[] = [
   (random) => inContainer({ lifecycle: { [random.pick(['postStart', 'preStop'])]: { sleep: { seconds: 1 } } } }),
   (random) => ({ initContainers: [{ name: 'first', ...forEver, ...random.pick([{ command: ['true'] }, { restartPolicy: 'Always' }]) }] }),
   (random) => ({ tolerations: [random.pick([{ operator: 'Exists' }, anyTaint(random)])] }),
-  () => ({ readinessGates: [{ conditionType: readinessGate }] }),
+  () => gated,
 ]
 
 /** For a workload that also draws PriorityClasses. Two such pods do not fit one node. */
