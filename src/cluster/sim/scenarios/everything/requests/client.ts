@@ -42,6 +42,8 @@ export class RequestClient {
   readonly #fixtures: Fixtures
   /** The objects with a write that overlaps others, or whose outcome is unknown. Such a write can take effect at any later time. */
   readonly #inDoubt = new Set<string>()
+  /** How many requests were sent, and how many of them the servers have certainly finished. */
+  readonly #counts = { sent: 0, finished: 0 }
 
   constructor(stage: Stage, setting: Setting, steps: readonly Step[]) {
     this.#stage = stage
@@ -131,15 +133,19 @@ export class RequestClient {
     const setting = this.#setting
     const { state, statesSince } = await this.#stage.observe()
     const request = completed(drawn, targetIn(state, setting, drawn))
+    const finishedBefore = this.#counts.finished
+    this.#counts.sent++
     const response = await transport.request(encode(setting, request)).catch((error: unknown) => {
       if (programmingErrorOf(error)) throw error
     })
     if (!response) return { code: 504, problem: `did not respond to ${JSON.stringify(request)}` }
     const { status: code, headers } = response
+    if (code !== 504) this.#counts.finished++
+    const hasRival = this.#counts.sent - finishedBefore > 1
     const text = new TextDecoder().decode(response.body)
     const body: KubeObject = headers['content-type']?.includes('json') ? JSON.parse(text) : { message: text }
     const { hasControllers } = this.#stage
-    const exchange = { setting, request, code, body, hasControllers, hasWarning: 'warning' in headers, hasRival: this.#inDoubt.size > 0 }
+    const exchange = { setting, request, code, body, hasControllers, hasWarning: 'warning' in headers, hasRival }
     const problem = this.#check(exchange, await statesSince())
     const refusal = code >= 300 ? ` (${body['message']})` : ''
     return { code, problem: problem && `responded with ${code}${refusal} to ${JSON.stringify(request)}, but ${problem}` }
