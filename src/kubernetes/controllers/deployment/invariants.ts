@@ -2,7 +2,7 @@
 import { assert } from '../../../base/assert.js'
 import { areDistinct } from '../../../base/lists.js'
 import type { ReplicaSet } from '../../api/types/apps-v1.js'
-import type { Action, Observed } from './reconcile.js'
+import type { Action, Observed } from './plan.js'
 import { maxRevision, revisionOf, templateKey } from './revision.js'
 import { isRollingUpdate, replicasOf } from './rollout.js'
 

@@ -11,6 +11,7 @@ import { assert } from '../../../base/assert.js'
 import { semanticallyEqual } from '../../api/meta/equality.js'
 import type { Deployment, DeploymentCondition, DeploymentStatus, ReplicaSet } from '../../api/types/apps-v1.js'
 import { assertActions } from './invariants.js'
+import type { Action, Observed, Plan } from './plan.js'
 import {
   annotateReplicas,
   annotateRevision,
@@ -41,29 +42,6 @@ import {
   rolloutStatus,
   withCondition,
 } from './status.js'
-
-export interface Observed {
-  readonly deployment: Deployment
-  /** The ReplicaSets that the Deployment controls. */
-  readonly replicaSets: readonly ReplicaSet[]
-  /** Reports whether the ReplicaSet with this UID has non-terminal pods. */
-  readonly hasRunningPods: (replicaSetUid: string) => boolean
-  readonly now: number
-}
-
-export type Action =
-  | { readonly type: 'create'; readonly replicaSet: ReplicaSet }
-  /** Changes annotations, minReadySeconds or replicas. `from` is the current replica count. */
-  | { readonly type: 'update'; readonly replicaSet: ReplicaSet; readonly from: number }
-  | { readonly type: 'delete'; readonly replicaSet: ReplicaSet }
-
-export interface Plan {
-  readonly actions: readonly Action[]
-  readonly status: DeploymentStatus
-  /** The Deployment's new revision annotation, if it changes. */
-  readonly revision?: string
-  readonly requeueAfterMs?: number
-}
 
 /** A plan under construction, with mutable copies of the ReplicaSets. */
 interface Draft {

@@ -23,8 +23,9 @@ import { matcherOf } from '../framework/selector.js'
 import { getUncached } from '../framework/uncached.js'
 import { jobDefinition } from './definition.js'
 import { isFinished } from './outcome.js'
+import type { FailureRecord, JobPlan } from './plan.js'
 import { isTracked, podFor, trackingFinalizer } from './pods.js'
-import { type FailureRecord, type JobPlan, planJob } from './reconcile.js'
+import { planJob } from './reconcile.js'
 
 interface State {
   readonly jobs: Informer<Job>

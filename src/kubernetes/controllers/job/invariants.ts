@@ -5,8 +5,8 @@ import type { Job, JobStatus } from '../../api/types/batch-v1.js'
 import { isPodActive } from '../framework/pods.js'
 import { IndexSet } from './intervals.js'
 import { isFinished } from './outcome.js'
+import type { JobPlan } from './plan.js'
 import { completionsOf, indexOf, isCountable, isIndexed, isPodFailed } from './pods.js'
-import type { JobPlan } from './reconcile.js'
 import type { Tally } from './tally.js'
 
 export function assertScaling(job: Job, tally: Tally, { create, remove }: Pick<JobPlan, 'create' | 'remove'>, isDecided: boolean): void {

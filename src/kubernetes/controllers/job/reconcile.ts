@@ -18,6 +18,7 @@ import { sortForDeletion } from '../framework/replicas.js'
 import { IndexSet } from './intervals.js'
 import { assertCounting, assertScaling } from './invariants.js'
 import { deadlineMs, failedIndexesOf, findCondition, jobCondition, outcomeOf } from './outcome.js'
+import type { FailureRecord, JobPlan, ObservedJob } from './plan.js'
 import {
   completionsOf,
   failureCountOf,
@@ -38,37 +39,6 @@ import { type Tally, tallyPods } from './tally.js'
 const uncountedUidsMax = 500
 const backoffMsMin = 10_000
 const backoffMsMax = 600_000
-
-/**
- * The failures since the last success, which set the backoff for new pods. It is kept only in memory, so a restart can cause one early
- * retry.
- */
-export interface FailureRecord {
-  readonly failures: number
-  readonly lastAt: number
-}
-
-export interface ObservedJob {
-  readonly job: Job
-  /** The pods that the Job controls. */
-  readonly pods: readonly Pod[]
-  readonly record: FailureRecord | undefined
-  readonly now: number
-  readonly gates?: Gates
-}
-
-export interface JobPlan {
-  readonly create: readonly PodRequest[]
-  readonly remove: readonly Pod[]
-  /** Whether the pods in `remove` count as failures. If not, they lose the tracking finalizer before they are deleted. */
-  readonly removedPodsFail: boolean
-  readonly status: JobStatus
-  /** The pods whose tracking finalizer to remove after the status is written. */
-  readonly release: readonly Pod[]
-  readonly record: FailureRecord
-  readonly events: readonly { readonly type: 'Normal' | 'Warning'; readonly reason: string; readonly message: string }[]
-  readonly requeueAfterMs?: number
-}
 
 export function planJob(observed: ObservedJob): JobPlan {
   const { now } = observed

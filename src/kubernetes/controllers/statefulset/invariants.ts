@@ -5,7 +5,7 @@ import { isPodTerminal } from '../../api/pods/phase.js'
 import type { Pod } from '../../api/types/core-v1.js'
 import { isPodAvailable } from '../framework/pods.js'
 import { isInRange, ordinalOf, replicasOf, revisionOf, startOrdinal } from './identity.js'
-import type { Observed, Step } from './reconcile.js'
+import type { Observed, Step } from './plan.js'
 
 export function assertSteps({ set, pods, update, now }: Observed, steps: readonly Step[]): void {
   if (steps.length === 0) return

@@ -13,7 +13,7 @@ import type { ControllerKit } from '../framework/controller.js'
 import { createDependent, deleteDependent, slowStart } from '../framework/dependents.js'
 import type { SelectedPods } from '../framework/selected-pods.js'
 import { claimFor, claimsFor, identityPatch } from './identity.js'
-import type { Step } from './reconcile.js'
+import type { Step } from './plan.js'
 import { hasOtherController, ownersToSet } from './retention.js'
 
 export interface Caches {
