@@ -31,12 +31,13 @@ export const rooms: Readonly<Record<string, Readonly<Record<string, readonly str
   faults: { verdicts: [], '.': ['verdicts'] },
   cluster: { config: [], threads: ['config'], sim: ['config', 'threads'], join: ['config', 'threads'] },
   finders: {
+    '.': [],
     manifests: [],
     'manifests/helm': ['manifests'],
     'manifests/gitops': ['manifests', 'manifests/helm'],
     'manifests/drivers': ['manifests', 'manifests/helm', 'manifests/gitops'],
     hunt: [],
-    chaos: ['hunt'],
+    chaos: ['.', 'hunt'],
   },
   study: {
     'user-actors': [],
