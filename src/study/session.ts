@@ -1,10 +1,10 @@
 /** Executes the commands of protocol.ts on a stepper, one at a time. */
 import { CodedError } from '../base/errors.js'
-import { replayLine } from '../cluster/sim/replay-line.js'
 import { scenarios } from '../cluster/sim/scenarios/catalog.js'
 import { steppableRun } from '../cluster/sim/stepper/run-spec.js'
 import { createStepper, type Stepper } from '../cluster/sim/stepper/stepper.js'
 import type { Turn } from '../cluster/sim/timeline.js'
+import { replayLine } from '../finders/replay-line.js'
 import type { TraceRecord } from '../kernel/trace/event.js'
 import { isIncident, isVisible, type Visibility } from '../kernel/trace/focus.js'
 import { packTrace } from '../kernel/trace/pack.js'

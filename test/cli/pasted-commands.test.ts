@@ -5,7 +5,7 @@ import { join } from 'node:path'
 import t from 'tap'
 import { findTool } from '../../src/base/machine/host-tools.js'
 import { shellOf } from '../../src/base/shell.js'
-import { replayLine } from '../../src/cluster/sim/replay-line.js'
+import { replayLine } from '../../src/finders/replay-line.js'
 import { troupe } from '../support/troupe.js'
 
 const dir = t.testdir({ 'words.cjs': 'console.log(JSON.stringify(process.argv.slice(2)))' })

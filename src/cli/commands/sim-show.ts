@@ -4,9 +4,9 @@ import type { Assessment } from '../../base/obligations.js'
 import { shellOf } from '../../base/shell.js'
 import { troupeVersion } from '../../base/version.js'
 import { type Coverage, missing } from '../../cluster/sim/coverage.js'
-import { replayLine } from '../../cluster/sim/replay-line.js'
 import type { RunResult, RunSpec } from '../../cluster/sim/run.js'
 import { hasCrashed, hasFailed } from '../../cluster/sim/tally.js'
+import { replayLine } from '../../finders/replay-line.js'
 import { print, table } from '../output.js'
 
 export interface CompletedRun {

@@ -5,10 +5,10 @@ import { inOrder } from '../../base/in-order.js'
 import { createJobPool } from '../../base/platform/job-pool.js'
 import { shellOf } from '../../base/shell.js'
 import { type Coverage, mergeCoverage } from '../../cluster/sim/coverage.js'
-import { replayLine } from '../../cluster/sim/replay-line.js'
 import type { RunResult, RunSpec } from '../../cluster/sim/run.js'
 import { hasCrashed, hasFailed } from '../../cluster/sim/tally.js'
 import { jobsEntry } from '../../cluster/threads/topology/entries.js'
+import { replayLine } from '../../finders/replay-line.js'
 import type { CompletedRun } from './sim-show.js'
 
 export interface SweepOptions {

@@ -306,7 +306,7 @@ async function finish(
 }
 
 async function showShrunk(first: CompletedRun, own: Scenario | undefined, json: boolean): Promise<void> {
-  const { minimize } = await import('../../cluster/sim/minimize.js')
+  const { minimize } = await import('../../finders/minimize.js')
   const checker = (await import('../../cluster/sim/run.js')).checkerOf(own)
   const run = async (spec: RunSpec) => (await runOnThisThread(spec, own, false)).result
   const byChecker = async ({ schedule, tries }: { readonly schedule: string; readonly tries: number }) => {

@@ -5,11 +5,11 @@
 import { setMaxListeners } from 'node:events'
 import t from 'tap'
 import { nextTurn } from '../../../src/base/platform/event-loop.js'
-import { minimize } from '../../../src/cluster/sim/minimize.js'
 import { executeRun } from '../../../src/cluster/sim/run.js'
 import { shapeOf } from '../../../src/cluster/sim/scenarios/everything/shape.js'
 import { slices } from '../../../src/cluster/sim/scenarios/everything/slices.js'
 import { parsePlan } from '../../../src/faults/plan/parse-plan.js'
+import { minimize } from '../../../src/finders/minimize.js'
 import { createTraceRecorder } from '../../../src/kernel/trace/recorder.js'
 
 const timeout = 900_000

@@ -8,11 +8,11 @@ import { setMaxListeners } from 'node:events'
 import t from 'tap'
 import { nextTurn } from '../../../src/base/platform/event-loop.js'
 import { createRandom } from '../../../src/base/random.js'
-import { minimize } from '../../../src/cluster/sim/minimize.js'
 import { executeRun } from '../../../src/cluster/sim/run.js'
 import { drawRareSteps } from '../../../src/cluster/sim/scenarios/everything/rare-paths.js'
 import { shapeOf } from '../../../src/cluster/sim/scenarios/everything/shape.js'
 import { parsePlan } from '../../../src/faults/plan/parse-plan.js'
+import { minimize } from '../../../src/finders/minimize.js'
 
 const timeout = 900_000
 setMaxListeners(0)

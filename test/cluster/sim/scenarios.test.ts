@@ -7,9 +7,9 @@ import { setMaxListeners } from 'node:events'
 import t from 'tap'
 import { nextTurn } from '../../../src/base/platform/event-loop.js'
 import { createJobPool, type JobPool } from '../../../src/base/platform/job-pool.js'
-import { minimize } from '../../../src/cluster/sim/minimize.js'
 import { executeRun, type RunResult, type RunSpec } from '../../../src/cluster/sim/run.js'
 import { jobsEntry } from '../../../src/cluster/threads/topology/entries.js'
+import { minimize } from '../../../src/finders/minimize.js'
 
 const first = Number(process.env['SEED'] ?? 1)
 const count = Number(process.env['SEEDS'] ?? 6)

@@ -1,9 +1,9 @@
 /** The deadline of a budget, the targets of a directed search, and the failure that shrinking keeps. */
 import t from 'tap'
-import { minimize } from '../../../src/cluster/sim/minimize.js'
 import { DirectedTally } from '../../../src/cluster/sim/tally.js'
 import { parsePlan } from '../../../src/faults/plan/parse-plan.js'
 import { Budget } from '../../../src/faults/verdicts/search/budget.js'
+import { minimize } from '../../../src/finders/minimize.js'
 import { simulate } from '../../../src/library/sim.js'
 
 t.test('the deadline is 10 s after the budget, but a first result gets a minute', async (t) => {

@@ -7,7 +7,6 @@ import { type Obligation, outOfScope, unmeasured } from '../../../base/obligatio
 import { createRandom } from '../../../base/random.js'
 import { isRecord } from '../../../base/records.js'
 import type { RunResult, RunSpec } from '../../../cluster/sim/run.js'
-import { hasCrashed } from '../../../cluster/sim/tally.js'
 import type { Plan } from '../../../faults/plan/plan.js'
 import { count } from '../../../faults/verdicts/report/parts.js'
 import { isListOf, isTextList } from '../../../faults/verdicts/search/merge.js'
@@ -133,7 +132,7 @@ export class SimulatedSearch {
         this.#failures.set(seed, result)
         keep('failed', result.message, result.plan)
       } else if (result.outcome === 'inconclusive') keep('inconclusive', result.unchecked?.join('\n') ?? result.message)
-      else if (hasCrashed(result)) keep('inconclusive', 'an actor crashed')
+      else if (result.crashes?.some(({ expected }) => !expected)) keep('inconclusive', 'an actor crashed')
       else {
         this.#others.delete(number)
         this.#passed++

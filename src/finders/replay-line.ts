@@ -1,6 +1,6 @@
-import { posixShell, type Shell } from '../../base/shell.js'
-import { formatPlan } from '../../faults/plan/plan.js'
-import type { RunSpec } from './run.js'
+import { posixShell, type Shell } from '../base/shell.js'
+import type { RunSpec } from '../cluster/sim/run.js'
+import { formatPlan } from '../faults/plan/plan.js'
 
 /** Returns the command line that replays a run. */
 export function replayLine(spec: RunSpec, { word, quote }: Shell = posixShell): string {

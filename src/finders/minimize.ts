@@ -1,10 +1,12 @@
-/** Shrinks a failing run: first its faults, then its generated requests, then its schedule. A smaller run is kept only if it fails with the same symptom. */
+/**
+ * Shrinks a failing simulated run: first its faults, then its generated requests, then its schedule. A smaller run is kept only if it fails
+ * with the same symptom.
+ */
 
-import { shrink } from '../../base/shrink.js'
-import type { Plan } from '../../faults/plan/plan.js'
-import { shrinkPlan } from '../../faults/plan/random-plan.js'
-import type { RunResult, RunSpec } from './run.js'
-import { formatDeviations, parseDeviations } from './schedule/script.js'
+import { shrink } from '../base/shrink.js'
+import type { RunResult, RunSpec } from '../cluster/sim/run.js'
+import type { Plan } from '../faults/plan/plan.js'
+import { shrinkPlan } from '../faults/plan/random-plan.js'
 
 export interface Minimized {
   readonly spec: RunSpec
@@ -47,11 +49,9 @@ export async function minimize(
   const faults = injected.map((_, index) => index + 1).filter((number) => !requests.includes(number))
   await skipSome(faults, triesMax)
   await skipSome(requests, 4 * triesMax)
-  const deviations = parseDeviations(smallest.spec.schedule ?? smallest.result.deviations)
-  if (deviations.length > 0)
-    await shrink(deviations, (some) => stillFails({ ...smallest.spec, schedule: formatDeviations(some) }), {
-      trialsMax: triesMax,
-    })
+  const schedule = smallest.spec.schedule ?? smallest.result.deviations
+  if (schedule !== '')
+    await shrink(schedule.split(','), (some) => stillFails({ ...smallest.spec, schedule: some.join(',') }), { trialsMax: triesMax })
   return { ...smallest, tries }
 }
 
