@@ -69,7 +69,7 @@ export function searchesActors({ ephemeral, manifests = [], faults = [] }: Searc
 export const mayHaveJobs = (options: SearchSettings): boolean => options.ephemeral === true && searchesActors(options) === 'no'
 
 /** Whether the search has neither an application nor a running cluster, and so tests only Troupe. */
-export const isOfTroupeAlone = ({ ephemeral, manifests = [] }: SearchSettings): boolean => ephemeral === true && manifests.length === 0
+const isOfTroupeAlone = ({ ephemeral, manifests = [] }: SearchSettings): boolean => ephemeral === true && manifests.length === 0
 
 /** A search of Troupe alone gets no default budget. It ends when it has done the work that a pass needs. */
 export const withDefaultBudget = <Settings extends SearchSettings>(settings: Settings): Settings =>

@@ -42,7 +42,7 @@ export function anySelector(random: Random, labels = anyLabels(random)): object 
   return { matchExpressions: [isOneOf, ...(random.chance(0.5) ? [{ key: 'tier', operator: 'DoesNotExist' }] : [])] }
 }
 
-export const inContainer = (fields: object): object => ({ containers: [{ name: partName, ...fields }] })
+const inContainer = (fields: object): object => ({ containers: [{ name: partName, ...fields }] })
 export const mounted = inContainer({ volumeMounts: [{ name: partName, mountPath: '/data' }] })
 
 const anyClass = (random: Random): string => random.pick(namesOf({ kind: 'StorageClass', namespaced: false }))

@@ -5,7 +5,7 @@ import * as api from '../../../../../kubernetes/client/resources.js'
 import type { ApiRequest } from '../../../../../kubernetes/client/transport.js'
 
 export type Subject = 'ConfigMap' | 'Pod' | 'Service' | 'Widget'
-export type Patch = 'merge' | 'strategic' | 'json' | 'apply' | 'status'
+type Patch = 'merge' | 'strategic' | 'json' | 'apply' | 'status'
 export type Verb = 'get' | 'create' | 'update' | Patch | 'delete' | 'deletecollection' | 'bind' | 'evict'
 
 export interface Fields {
@@ -18,7 +18,7 @@ export interface Fields {
   readonly phase?: string | undefined
 }
 
-export interface Preconditions {
+interface Preconditions {
   readonly uid?: string | undefined
   readonly resourceVersion?: string | undefined
 }
