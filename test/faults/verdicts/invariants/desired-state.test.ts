@@ -30,6 +30,12 @@ const occupant = (s: Script, priority: number) =>
 const volume = (s: Script, more: Fields = {}) =>
   s.put('v1', 'PersistentVolume', { name: 'v' }, { spec: { capacity, ...more }, status: { phase: 'Available' } })
 
+const indexedJob = (s: Script, more: Fields = {}) =>
+  s.put('batch/v1', 'Job', own, { spec: { completionMode: 'Indexed', suspend: true, ...more } })
+const ofIndex = { ...ownedBy('Job', 'a'), annotations: { 'batch.kubernetes.io/job-completion-index': '0' } }
+const tracked = (s: Script, more: Fields = {}) =>
+  s.pod('p', { ...ofIndex, finalizers: ['batch.kubernetes.io/job-tracking'], status: { phase: 'Failed' }, ...more })
+
 type Step = (script: Script) => unknown
 
 /** The kind to check, a wrong state with its message, and a further change after which that state is right. */
@@ -91,6 +97,24 @@ const cases: Readonly<Record<string, readonly [kind: string, wrong: Step, messag
   ],
   'a pod fits a node': ['Pod', (s) => pending(node(s)), /although it fits n/, (s) => occupant(s, 0)],
   'a pod does not preempt': ['Pod', (s) => occupant(pending(node(s), 2), 1), /can preempt pods on n/, (s) => occupant(s, 2)],
+  'a Job does not release a deleted pod': [
+    'Pod',
+    (s) => tracked(indexedJob(s), terminating),
+    /keeps the finalizer/,
+    (s) => indexedJob(s, { backoffLimitPerIndex: 1 }),
+  ],
+  'a Job does not release a pod that it has replaced': [
+    'Pod',
+    (s) => tracked(indexedJob(s, { backoffLimitPerIndex: 1 })).pod('next', ofIndex),
+    /its Job has not counted it/,
+    (s) => s.remove('Pod', 'next'),
+  ],
+  'an orphan stays tracked': [
+    'Pod',
+    (s) => tracked(s, { ...terminating, ownerReferences: [] }),
+    /keeps the finalizer/,
+    (s) => tracked(s, { ...terminating, ...ownedBy('ReplicaSet', 'set') }),
+  ],
   'a finalizer stays': [
     'PersistentVolumeClaim',
     (s) => s.put('v1', 'PersistentVolumeClaim', { ...own, ...terminating, finalizers: ['kubernetes.io/pvc-protection'] }),

@@ -8,7 +8,7 @@ import { claimNames } from '../../../../../kubernetes/api/volumes/claim-users.js
 import { type ClusterState, describeObject, groupKindOf, uidOf } from '../../cluster-state.js'
 import type { Finding } from '../../invariant.js'
 import { bindingRules } from './bindings.js'
-import { podRules } from './pods.js'
+import { jobFinalizer, mayStayTracked, podRules } from './pods.js'
 import { beside, isTerminating, type Rules } from './rule.js'
 import { workloadRules } from './workloads.js'
 
@@ -17,7 +17,7 @@ const rules: Rules = { ...workloadRules, ...bindingRules, ...podRules }
 /** For each finalizer of a built-in controller: whether it has a reason to stay. */
 const finalizerReasons: Readonly<Record<string, (object: KubeObject, cluster: ClusterState) => boolean>> = {
   orphan: () => false,
-  'batch.kubernetes.io/job-tracking': () => false,
+  [jobFinalizer]: mayStayTracked,
   foregroundDeletion: (owner, cluster) =>
     cluster
       .dependents(uidOf(owner))

@@ -1,6 +1,8 @@
 /** A pod is scheduled if it fits a node, is evicted from a node that it does not tolerate, and runs as its spec says. */
 import { conditionIs } from '../../../../../kubernetes/api/meta/conditions.js'
 import { matchesRequiredNodeAffinity } from '../../../../../kubernetes/api/meta/node-selector.js'
+import type { ApiObject } from '../../../../../kubernetes/api/meta/object.js'
+import { controllerOf } from '../../../../../kubernetes/api/meta/owner-references.js'
 import { tolerationOf } from '../../../../../kubernetes/api/meta/tolerations.js'
 import { isPodTerminal } from '../../../../../kubernetes/api/pods/phase.js'
 import { isPortTaken } from '../../../../../kubernetes/api/scheduling/host-ports.js'
@@ -8,13 +10,29 @@ import { NodeInfo } from '../../../../../kubernetes/api/scheduling/node-info.js'
 import { type AffinityTerm, meetsAll, type PodInfo, podInfoOf } from '../../../../../kubernetes/api/scheduling/pod-info.js'
 import { constraint, countSpreads, hasKeys, hasRoom } from '../../../../../kubernetes/api/scheduling/spread.js'
 import { untoleratedTaint } from '../../../../../kubernetes/api/scheduling/taints.js'
+import type { Job } from '../../../../../kubernetes/api/types/batch-v1.js'
 import type { Node, PersistentVolume, PersistentVolumeClaim, Pod, VolumeProjection } from '../../../../../kubernetes/api/types/core-v1.js'
 import { claimNames, isOwnClaim } from '../../../../../kubernetes/api/volumes/claim-users.js'
 import type { ClusterState } from '../../cluster-state.js'
-import { isReady } from '../pods.js'
-import { differences, isTerminating, type Rules } from './rule.js'
+import { isActive, isReady } from '../pods.js'
+import { controlledBy, differences, isTerminating, type Rules } from './rule.js'
 
-const jobFinalizer = 'batch.kubernetes.io/job-tracking'
+export const jobFinalizer = 'batch.kubernetes.io/job-tracking'
+
+const indexOf = ({ metadata }: ApiObject): string | undefined => metadata.annotations?.['batch.kubernetes.io/job-completion-index']
+
+/**
+ * Whether a pod that has ended or is terminating may keep the finalizer of Jobs. As upstream, it does if a controller of another kind has
+ * adopted it, or if it holds the failure count of its index and has no replacement yet (canRemoveFinalizer in job_controller.go).
+ */
+export function mayStayTracked(pod: ApiObject, cluster: ClusterState): boolean {
+  const owner = controllerOf(pod)
+  if (owner?.kind !== 'Job') return owner !== undefined
+  const job = cluster.byUid<Job>(owner.uid)
+  if (job?.spec?.backoffLimitPerIndex === undefined || isTerminating(job) || (pod as Pod).status?.phase === 'Succeeded') return false
+  const isDecided = ['FailureTarget', 'SuccessCriteriaMet'].some((type) => conditionIs(job.status?.conditions, type, 'True'))
+  return !isDecided && !controlledBy<Pod>(job, 'Pod', cluster).some((other) => isActive(other) && indexOf(other) === indexOf(pod))
+}
 
 /** Whether each of the pod's claims is bound to a volume that any pod can use on any node. */
 function hasUsableClaims(pod: Pod, cluster: ClusterState): boolean {
@@ -100,7 +118,7 @@ function* pod(owner: Pod, cluster: ClusterState): Iterable<string> {
   const { metadata, spec } = owner
   if (isPodTerminal(owner)) {
     if (isReady(owner)) yield 'has ended, but is ready'
-    if (metadata.finalizers?.includes(jobFinalizer)) yield 'has ended, but its Job has not counted it'
+    if (metadata.finalizers?.includes(jobFinalizer) && !mayStayTracked(owner, cluster)) yield 'has ended, but its Job has not counted it'
     return
   }
   if (!spec?.nodeName) return yield* unscheduled(owner, cluster)
