@@ -84,10 +84,11 @@ export class RequestClient {
     await Promise.all(running)
   }
 
-  /** Leaves nothing that waits for a finalizer or a node. */
+  /** Leaves nothing that waits for a finalizer, a node or a recount. */
   async cleanUp(deletesDefinition: boolean): Promise<void> {
-    const { user } = this.#stage
+    const { user, hasControllers } = this.#stage
     if (this.#setting.hasAdmission) await this.#fixtures.deleteWebhooks()
+    if (hasControllers && this.#subjects.has('Pod')) await this.#fixtures.deleteQuotasAndBudget()
     const { state } = await this.#stage.observe()
     for (const subject of this.#subjects) {
       const resource = resourceOf(this.#setting, subject)

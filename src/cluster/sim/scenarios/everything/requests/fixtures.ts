@@ -38,6 +38,13 @@ export class Fixtures {
     await this.#user.create(api.podDisruptionBudgets, `${namespace}/budget`, { spec })
   }
 
+  /** As upstream, their status stays out of date after a pod is relabelled, or after a create that is charged and then fails. */
+  async deleteQuotasAndBudget(): Promise<void> {
+    const { namespace } = this.#setting
+    for (const name of Object.keys(quotas)) await this.#user.delete(api.resourceQuotas, `${namespace}/${name}`)
+    await this.#user.delete(api.podDisruptionBudgets, `${namespace}/budget`)
+  }
+
   async refill(): Promise<void> {
     const write = (resource: api.ResourceType, name: string, status: object): Promise<void> =>
       this.#user.patch(resource, `${this.#setting.namespace}/${name}`, { status }, { subresource: 'status' })
