@@ -143,9 +143,10 @@ class RestCheck {
   }
 }
 
+/** The scheduler writes the pod's current generation together with a new message. */
 function isNewSchedulingMessage(write: Write): boolean {
-  const paths = changedPathsOf(write)
-  return paths.length > 0 && paths.every((path) => path === 'status.conditions[PodScheduled].message')
+  const paths = changedPathsOf(write).filter((path) => path !== 'status.conditions[PodScheduled].observedGeneration')
+  return paths.length === 1 && paths[0] === 'status.conditions[PodScheduled].message'
 }
 
 function violationOf(write: Write): Violation {

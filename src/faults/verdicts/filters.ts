@@ -294,7 +294,7 @@ export const filters = {
   'scheduling-message': {
     hides: 'new messages of unschedulable pods after the restarts at rest',
     objects: 'Pods',
-    when: 'When only the message of the condition PodScheduled changed',
+    when: 'When only the message of the condition PodScheduled changed, with or without its observedGeneration',
     why: 'The scheduler tries a pod again only after a change that may let it fit, so the message can be out of date',
   },
   'due-timer': {

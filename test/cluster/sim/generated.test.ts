@@ -134,6 +134,7 @@ t.test('the check at rest excuses only a new message of an unschedulable pod [fi
     await user.create(api.pods, 'huge', { spec: { containers } })
     await user.sim.settled()
     await user.patch(api.nodes, 'node-1', { spec: { unschedulable: true } })
+    await user.patch(api.pods, 'huge', { spec: { activeDeadlineSeconds: 600 } })
     await user.sim.settled()
     const previous = await user.sim.client.get(api.pods, 'huge', { namespace: 'default' })
     const checkWith = (edit: (pod: typeof previous) => object) => {
@@ -147,6 +148,9 @@ t.test('the check at rest excuses only a new message of an unschedulable pod [fi
     }
     const excused = await checkWith((pod) => pod)
     t.same([excused.violations, excused.hidden.counts().map(({ filter }) => filter)], [[], ['scheduling-message']])
+    const withReason = (condition: object) => ({ ...condition, reason: 'SchedulerError' })
+    const failed = await checkWith((pod) => ({ ...pod, status: { ...pod.status, conditions: pod.status.conditions.map(withReason) } }))
+    t.match(failed.violations, [{ message: /PodScheduled\]\.observedGeneration/ }])
     const bound = await checkWith((pod) => ({ ...pod, spec: { ...pod.spec, nodeName: 'node-1' } }))
     t.match(bound.violations, [{ message: /spec\.nodeName/ }])
   })
