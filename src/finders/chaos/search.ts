@@ -101,8 +101,10 @@ async function open<Settings extends SearchSettings>(request: SearchRequest<Sett
   const onProgress = resume === undefined ? undefined : await keepSearch(resume, earlier, { base, options: settings, objects })
   const placed = objects.filter(({ kind, metadata, spec }) => metadata.namespace || kind === 'Pod' || spec?.template)
   const scope = { namespaces: namespace ? [namespace] : placed.map(namespaceOf).filter((name) => name !== 'kube-system') }
+  // Plans of actor faults have competing clients, unless the base turns them off.
+  const typicalPlan: Plan = { contention: searchesActors(settings) !== 'no', ...base }
   const temporary = (until: AbortSignal, isSide: boolean) =>
-    ephemeralCluster({ ...settings, isSide }, base, until, { onNotice, ...(onFailedStart && { onFailedStart }) })
+    ephemeralCluster({ ...settings, isSide }, typicalPlan, until, { onNotice, ...(onFailedStart && { onFailedStart }) })
   const first = given.ephemeral ? temporary(signal, false) : undefined
   const cluster = searchable(first ?? (await defined(connect, 'a search has a cluster')(signal)), given, podTryMsMin)
   const jobOf = reportingJobs(scope, report, request.onOtherFailure)

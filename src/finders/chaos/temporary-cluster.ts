@@ -15,7 +15,7 @@ import { deploy, enablePowerLoss, separateClients } from './deploy.js'
 import { addLastChecks } from './last-checks.js'
 import type { PlanCluster, PlanRunOptions } from './plan-cluster.js'
 import { rolloutMsDefault } from './rollout.js'
-import { type EphemeralOptions, runtimeOf, type SearchSettings, searchesActors } from './settings.js'
+import { type EphemeralOptions, runtimeOf } from './settings.js'
 import { startInTurn } from './starts.js'
 import { hasHostCommands, reasonForOneJob } from './tries/sharing.js'
 
@@ -32,9 +32,9 @@ interface EphemeralCluster extends PlanCluster {
 }
 
 /** Whether the plans test Troupe alone, so that nothing else writes to the cluster. */
-function testsTroupeAlone(options: SearchSettings, base: Plan): boolean {
+function testsTroupeAlone(options: EphemeralOptions, base: Plan): boolean {
   const isEmpty = !options.manifests?.length && !base.clients && hostCommandsOf(base).length === 0 && runtimeOf(options) === 'sim'
-  return isEmpty && (base.contention ?? searchesActors(options) !== 'no')
+  return isEmpty && base.contention === true
 }
 
 function startCluster(options: EphemeralOptions, hasAddons: boolean, signal: AbortSignal): Promise<Cluster> {

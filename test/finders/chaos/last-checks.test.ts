@@ -4,6 +4,7 @@ import { internals } from '../../../src/cluster/threads/cluster.js'
 import { checkLiveRest } from '../../../src/cluster/threads/handle/rest.js'
 import { addLastChecks } from '../../../src/finders/chaos/last-checks.js'
 import { startCluster } from '../../support/cluster.js'
+import { troupe } from '../../support/troupe.js'
 
 const timeout = 600_000
 t.setTimeout(timeout)
@@ -25,4 +26,11 @@ t.test('the check at rest finds the work of a dormant controller that was not ac
   await cluster.apply({ apiVersion: 'v1', kind: 'ResourceQuota', metadata: { name: 'late' }, spec: { hard: { pods: '1' } } })
   const { violations } = await checkLiveRest(cluster, new AbortController().signal)
   t.match(violations, [{ invariant: 'QuietMeansNoWrites', objects: ['ResourceQuota default/late'] }])
+})
+
+t.test('the temporary cluster of a plan without competing clients has no add-ons', { timeout }, async (t) => {
+  const dir = t.testdir({
+    'plan.json': JSON.stringify({ name: 'p', duration: '1s', steps: [{ fault: { type: 'kill', actors: 'addon' } }] }),
+  })
+  t.match(await troupe(['chaos', 'run', `${dir}/plan.json`, '--ephemeral'], {}), { code: 2, stderr: 'addon' })
 })
