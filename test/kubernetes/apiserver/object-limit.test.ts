@@ -4,7 +4,8 @@ import { createCommitter } from '../../../src/kubernetes/apiserver/resource/comm
 import { ignoreNoSpace } from '../../../src/kubernetes/apiserver/resource/no-space.js'
 
 const store = { txn: async () => ({ succeeded: true, revision: 9 }) }
-const create = { key: 'a', expected: 0, value: new Uint8Array(1), compare: [], operations: [], resourceCache: new Map() }
+const resourceCache = { storage: 'namespaces', get: () => undefined }
+const create = { key: '/registry/namespaces/a', expected: 0, value: new Uint8Array(1), compare: [], operations: [], resourceCache }
 const commit = (size: number, write) => createCommitter({ store, watchCache: { size } }).commit(write)
 
 t.test('at the object limit only creates are refused', async (t) => {
