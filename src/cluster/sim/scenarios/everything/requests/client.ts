@@ -88,7 +88,7 @@ export class RequestClient {
   async cleanUp(deletesDefinition: boolean): Promise<void> {
     const { user, hasControllers } = this.#stage
     if (this.#setting.hasAdmission) await this.#fixtures.deleteWebhooks()
-    if (hasControllers && this.#subjects.has('Pod')) await this.#fixtures.deleteQuotasAndBudget()
+    if (hasControllers && this.#subjects.has('Pod')) await this.#fixtures.deleteBudget()
     const { state } = await this.#stage.observe()
     for (const subject of this.#subjects) {
       const resource = resourceOf(this.#setting, subject)

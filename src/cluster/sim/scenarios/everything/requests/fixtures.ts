@@ -38,11 +38,9 @@ export class Fixtures {
     await this.#user.create(api.podDisruptionBudgets, `${namespace}/budget`, { spec })
   }
 
-  /** As upstream, their status stays out of date after a pod is relabelled, or after a create that is charged and then fails. */
-  async deleteQuotasAndBudget(): Promise<void> {
-    const { namespace } = this.#setting
-    for (const name of Object.keys(quotas)) await this.#user.delete(api.resourceQuotas, `${namespace}/${name}`)
-    await this.#user.delete(api.podDisruptionBudgets, `${namespace}/budget`)
+  /** As upstream, its status stays out of date after a pod is relabelled away from it. */
+  async deleteBudget(): Promise<void> {
+    await this.#user.delete(api.podDisruptionBudgets, `${this.#setting.namespace}/budget`)
   }
 
   async refill(): Promise<void> {
