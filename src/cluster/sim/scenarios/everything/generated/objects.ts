@@ -60,6 +60,8 @@ const anyAddresses = (random: Random): object[] => [{ ip: `192.0.2.${random.betw
 
 const gated = { readinessGates: [{ conditionType: readinessGate }] }
 const forEver = { image: 'busybox:1', command: ['sleep', 'infinity'] }
+/** Edits are merged, so the init container must undo the sidecar's policy. A sidecar that exits would be restarted for ever. */
+const initLives = [{ command: ['true'], restartPolicy: null }, { restartPolicy: 'Always' }]
 const podSpec = (container: object = {}): object => ({
   ...inContainer({ ...forEver, ...container }),
   terminationGracePeriodSeconds: 1,
@@ -152,7 +154,7 @@ export const podSpecEdits: readonly Edit[] = [
   (random) => inContainer({ readinessProbe: anyProbe(random) }),
   (random) => inContainer({ [random.pick(['startupProbe', 'livenessProbe'])]: { tcpSocket: { port: 80 }, periodSeconds: 1 } }),
   (random) => inContainer({ lifecycle: { [random.pick(['postStart', 'preStop'])]: { sleep: { seconds: 1 } } } }),
-  (random) => ({ initContainers: [{ name: 'first', ...forEver, ...random.pick([{ command: ['true'] }, { restartPolicy: 'Always' }]) }] }),
+  (random) => ({ initContainers: [{ name: 'first', ...forEver, ...random.pick(initLives) }] }),
   (random) => ({ tolerations: [random.pick([{ operator: 'Exists' }, anyTaint(random)])] }),
   () => gated,
 ]
