@@ -1,10 +1,14 @@
 /** Tests the generated workloads of the scenario `everything`, and the bugs that they have found. */
 import { setMaxListeners } from 'node:events'
 import t from 'tap'
+import { sleep } from '../../../src/base/clock.js'
 import { nextTurn } from '../../../src/base/platform/event-loop.js'
+import { createRandom } from '../../../src/base/random.js'
 import { executeRun, type RunSpec } from '../../../src/cluster/sim/run.js'
 import { template, User } from '../../../src/cluster/sim/scenarios/controllers/user.js'
 import { drawWorkload } from '../../../src/cluster/sim/scenarios/everything/generated/draw.js'
+import { schemaOf } from '../../../src/cluster/sim/scenarios/everything/generated/edits.js'
+import { podSpecEdits } from '../../../src/cluster/sim/scenarios/everything/generated/objects.js'
 import { describeRequest } from '../../../src/cluster/sim/scenarios/everything/generated/request.js'
 import { kindsOf, themeNames } from '../../../src/cluster/sim/scenarios/everything/generated/themes.js'
 import { shapeOf } from '../../../src/cluster/sim/scenarios/everything/shape.js'
@@ -12,6 +16,7 @@ import { simulate } from '../../../src/cluster/sim/simulation.js'
 import { parsePlan } from '../../../src/faults/plan/parse-plan.js'
 import { checkRest } from '../../../src/faults/rest/check.js'
 import { minimize } from '../../../src/finders/minimize.js'
+import { applyStrategicMerge } from '../../../src/kubernetes/api/patch/strategic-merge.js'
 import * as api from '../../../src/kubernetes/client/resources.js'
 import { reasonOf } from '../../../src/kubernetes/client/status-error.js'
 import { firstSeed } from '../../support/seeds.js'
@@ -124,6 +129,55 @@ t.test('a restarted kubelet leaves the status of an ended pod as it is', async (
     t.same(await statuses(), before)
   })
   t.equal(message, '')
+})
+
+t.test('a restarted kubelet writes no status of a pod that is blocked, has failed early or was rejected', async (t) => {
+  const main = { name: 'main', image: 'busybox:1', command: ['sleep', 'infinity'] }
+  const needing = (name: string) => ({ containers: [{ ...main, envFrom: [{ configMapRef: { name } }] }] })
+  const specs = {
+    blocked: needing('missing'),
+    replaced: needing('deleted'),
+    initializing: { initContainers: [{ ...main, name: 'first' }], activeDeadlineSeconds: 2 },
+    crashing: { initContainers: [{ ...main, name: 'first', command: ['true'], restartPolicy: 'Always' }], activeDeadlineSeconds: 5 },
+    rejected: { nodeName: 'node-1', nodeSelector: { app: 'none' } },
+  }
+  const message = await withUser(async (user) => {
+    const { client, context, supervisor } = user.sim
+    const versions = async () => {
+      await sleep(context.clock, 10_000)
+      const { items } = await client.list(api.pods, { namespace: 'default' })
+      return items.map(({ metadata, status }) => [metadata.name, metadata.resourceVersion, status])
+    }
+    await user.create(api.configMaps, 'deleted')
+    for (const [name, spec] of Object.entries(specs)) await user.create(api.pods, name, { spec: template(name, spec).spec })
+    await user.expect(api.pods, 'replaced', 'runs', ({ status }) => status?.phase === 'Running')
+    await user.delete(api.configMaps, 'deleted')
+    await sleep(context.clock, 5_000)
+    await client.patch(
+      api.pods,
+      'replaced',
+      'strategic',
+      { spec: { containers: [{ ...main, image: 'busybox:2' }] } },
+      { namespace: 'default' },
+    )
+    const before = await versions()
+    await supervisor.restart('kubelet-node-1')
+    for (const [i, after] of (await versions()).entries()) t.same(after, before[i], after[0])
+
+    await user.create(api.configMaps, 'deleted')
+    await user.expect(api.pods, 'replaced', 'runs again', ({ status }) => status?.containerStatuses?.[0]?.ready)
+    t.equal((await client.get(api.pods, 'replaced', { namespace: 'default' })).status?.containerStatuses?.[0]?.restartCount, 1)
+  })
+  t.equal(message, '')
+})
+
+t.test('no workload has a sidecar that exits, whichever edits are merged', async (t) => {
+  const schema = schemaOf(api.pods)
+  const random = createRandom('sidecars')
+  const edits = podSpecEdits.flatMap((edit) => seeds.map(() => ({ spec: edit(random) }))).filter(({ spec }) => spec.initContainers)
+  const merged = edits.flatMap((first) => edits.map((second) => applyStrategicMerge(first, second, schema).spec.initContainers[0]))
+  const sidecars = merged.filter(({ restartPolicy }) => restartPolicy === 'Always')
+  t.same(new Set(sidecars.map(({ command }) => command.join(' '))), new Set(['sleep infinity']))
 })
 
 t.test('the check at rest excuses only a new message of an unschedulable pod [filter: scheduling-message]', async (t) => {

@@ -14,6 +14,16 @@ import type { Container, RuntimeState } from '../runtime/runtime.js'
 import { updateReadiness } from './container-lifecycle.js'
 import type { ContainerRecord, PodState, Termination } from './pod-state.js'
 
+/** The waiting reasons of a container whose start has failed and is retried. */
+const startErrors = new Set([
+  'CreateContainerConfigError',
+  'CreateContainerError',
+  'ErrImageNeverPull',
+  'ErrImagePull',
+  'ImagePullBackOff',
+  'InvalidImageName',
+])
+
 /** Fills a new PodState from the pod's status and the runtime's list. */
 export function adopt(state: PodState, found: RuntimeState, addresses: AddressPool): void {
   const { pod } = state
@@ -24,6 +34,8 @@ export function adopt(state: PodState, found: RuntimeState, addresses: AddressPo
   const sandbox = found.sandboxes.filter(({ config, ready }) => config.uid === uid && ready).at(-1)
   const terminal = isTerminalPhase(status?.phase) ? status.phase : undefined
   if (terminal) state.terminal = { phase: terminal, reason: status?.reason ?? '', message: status?.message ?? '' }
+  // Only a rejection leaves an accepted pod without the statuses of its containers.
+  if (state.terminal?.reason && started !== undefined && !status?.containerStatuses?.length) state.rejected = state.terminal
   if (sandbox) {
     state.sandbox = 'ready'
     state.sandboxId = sandbox.id
@@ -51,6 +63,22 @@ export function adopt(state: PodState, found: RuntimeState, addresses: AddressPo
   const mains = state.containers.filter(({ role }) => role === 'main')
   if (sandbox && mains.some(({ phase }) => phase === 'running' || phase === 'exited')) state.initialized = true
   if (terminal) state.initialized = !status?.conditions?.some((each) => each.type === 'Initialized' && each.status === 'False')
+  else if (sandbox) for (const record of state.containers) adoptStartError(record, findNamed(before, record.name))
+}
+
+/** Keeps showing why a container could not start, until the next attempt has a result. */
+function adoptStartError(record: ContainerRecord, before: ContainerStatus | undefined): void {
+  const { reason = '', message = '' } = before?.state?.waiting ?? {}
+  if (!startErrors.has(reason)) return
+  const last = termination(before?.lastState?.terminated)
+  if (last && last.containerId === record.exit?.containerId) {
+    // The previous kubelet had already begun to restart it.
+    record.phase = 'waiting'
+    record.last = last
+    record.exit = undefined
+    record.restartCount++
+  }
+  if (record.phase === 'waiting') record.waiting = { reason, message }
 }
 
 /** The status shows totals, overhead included. Takes from them the amounts that spec.resources names, as a resize may be pending. */
@@ -75,6 +103,7 @@ function adoptContainer(record: ContainerRecord, runs: readonly Container[], bef
   record.last = termination(before?.lastState?.terminated)
   // The status has the resources in effect, which differ from the spec if a resize is pending.
   if (before?.resources) record.allocated = record.actual = before.resources
+  const ended = termination(before?.state?.terminated)
   const newest = runs.at(-1)
   if (newest) {
     record.restartCount = Math.max(record.restartCount, newest.attempt)
@@ -86,7 +115,7 @@ function adoptContainer(record: ContainerRecord, runs: readonly Container[], bef
     record.everStarted = newest.state.type !== 'created'
     record.lastRestartAt = newest.createdAt
     const older = runs.at(-2)
-    if (older?.state.type === 'exited') record.last = exitOf(older)
+    if (older?.state.type === 'exited') record.last = exitOf(older, record.last)
     if (newest.state.type === 'running') {
       record.phase = 'running'
       // The status has the time of the runtime's response, which can be later than the runtime's own.
@@ -98,12 +127,11 @@ function adoptContainer(record: ContainerRecord, runs: readonly Container[], bef
       record.ready = before?.ready ?? false
     } else if (newest.state.type === 'exited') {
       record.phase = 'exited'
-      record.exit = exitOf(newest)
+      record.exit = exitOf(newest, ended)
     }
     return
   }
   if (!before) return
-  const ended = termination(before.state?.terminated)
   if (ended) {
     record.phase = 'exited'
     record.exit = ended
@@ -128,7 +156,9 @@ function adoptContainer(record: ContainerRecord, runs: readonly Container[], bef
   if (before.user?.linux) record.user = { ...before.user.linux, supplementalGroups: before.user.linux.supplementalGroups ?? [] }
 }
 
-function exitOf({ id, state }: Container): Termination {
+/** An exit that has been reported stays as it is. The runtime's account can differ, for example after a step of the clock. */
+function exitOf({ id, state }: Container, reported: Termination | undefined): Termination {
+  if (reported?.containerId === id) return reported
   if (state.type !== 'exited')
     return { code: 137, reason: 'ContainerStatusUnknown', message: '', startedAt: 0, finishedAt: 0, containerId: id }
   const { type: _, ...exit } = state

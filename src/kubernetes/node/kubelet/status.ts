@@ -52,11 +52,14 @@ export function podStatus(known: PodState, hostIp: string, now: number, previous
   }
   if (state.rejected) return status
   const reported = [...(previous.initContainerStatuses ?? []), ...(previous.containerStatuses ?? [])]
-  // A restarted kubelet knows only the spec's image, which may have changed since the pod ended.
-  const withLastImage = (one: ContainerStatus): ContainerStatus =>
-    hasEnded ? { ...one, image: findNamed(reported, one.name)?.image ?? one.image } : one
+  // A restarted kubelet cannot tell how far an ended pod had come. The first container shows whether a kubelet has reported that end.
+  const isFinal = hasEnded && reported[0]?.state?.terminated
+  const unlessFinal = (current: ContainerStatus): ContainerStatus => {
+    const last = isFinal ? findNamed(reported, current.name) : undefined
+    return last && !last.state?.running && !current.state?.running ? last : current
+  }
   const statuses = (...roles: string[]) =>
-    state.containers.filter(({ role }) => roles.includes(role)).map((record) => withLastImage(containerStatus(state, record)))
+    state.containers.filter(({ role }) => roles.includes(role)).map((record) => unlessFinal(containerStatus(state, record)))
   const init = statuses('init', 'sidecar')
   const main = statuses('main').sort(byName)
   const ephemeral = statuses('ephemeral').sort(byName)
