@@ -52,3 +52,15 @@ t.test('a DaemonSet is counted by node, and a Job by its parallelism', async (t)
   worker('third')
   t.match(checkScript(script, [createsOnce]), [/DaemonSet default\/agent.*pod again/, /Job default\/sum.*pod third/])
 })
+
+t.test('a pod that a DaemonSet adopts counts only if it has its node by then', async (t) => {
+  const violationsWith = (spec) => {
+    const agent = ownedBy('DaemonSet', 'd')
+    const script = new Script().put('apps/v1', 'DaemonSet', { namespace: 'default', name: 'agent', uid: 'd' }, { spec: {} })
+    script.pod('adopted').pod('adopted', { ...agent, spec })
+    for (const name of ['adopted', 'new']) script.pod(name, { ...agent, spec: { nodeName: 'n1' } })
+    return checkScript(script, [createsOnce])
+  }
+  t.match(violationsWith({ nodeName: 'n1' }), [/got the new pod new/])
+  t.strictSame(violationsWith({}), [])
+})

@@ -36,6 +36,8 @@ const ofIndex = { ...ownedBy('Job', 'a'), annotations: { 'batch.kubernetes.io/jo
 const tracked = (s: Script, more: Fields = {}) =>
   s.pod('p', { ...ofIndex, finalizers: ['batch.kubernetes.io/job-tracking'], status: { phase: 'Failed' }, ...more })
 
+const crashing = { spec: { nodeName: 'n', restartPolicy: 'OnFailure', containers: [{ command: ['sh', '-c', 'exit 1'] }] } }
+
 type Step = (script: Script) => unknown
 
 /** The kind to check, a wrong state with its message, and a further change after which that state is right. */
@@ -115,6 +117,15 @@ const cases: Readonly<Record<string, readonly [kind: string, wrong: Step, messag
     /keeps the finalizer/,
     (s) => tracked(s, { ...terminating, ...ownedBy('ReplicaSet', 'set') }),
   ],
+  'a Job leaves its pod in a crash loop': [
+    'Pod',
+    (s) =>
+      node(s)
+        .put('batch/v1', 'Job', own, {})
+        .pod('p', { ...crashing, ...ownedBy('Job', 'a') }),
+    /has not ended, although its command does/,
+    (s) => s.pod('p', crashing),
+  ],
   'a finalizer stays': [
     'PersistentVolumeClaim',
     (s) => s.put('v1', 'PersistentVolumeClaim', { ...own, ...terminating, finalizers: ['kubernetes.io/pvc-protection'] }),
@@ -173,4 +184,20 @@ t.test('a rollout has no bounds once its strategy may be Recreate', async (t) =>
   }
   t.match(violationsWith('RollingUpdate').join(), /scaled down from 3 to 0/)
   t.same(violationsWith('Recreate'), [])
+})
+
+t.test('a resized Indexed Job may drop only the indexes that went out of range', async (t) => {
+  const violationsOf = (...versions: [completions: number, indexes: string[], isComplete?: true][]): string => {
+    const script = new Script()
+    for (const [completions, indexes, isComplete] of versions) {
+      const conditions = isComplete ? [{ type: 'Complete', status: 'True' }] : []
+      const status = { succeeded: indexes.length, completedIndexes: indexes.join(), conditions }
+      script.put('batch/v1', 'Job', own, { spec: { completionMode: 'Indexed', completions }, status })
+    }
+    return checkScript(script).join()
+  }
+  t.equal(violationsOf([3, ['0', '2']], [1, ['0', '2']], [1, ['0'], true], [3, ['0'], true]), '')
+  t.match(violationsOf([3, ['0', '2']], [1, []]), /index 0 is no longer marked completed/)
+  t.match(violationsOf([3, ['0']], [2, ['0'], true]), /complete with 1 of 2/)
+  t.match(violationsOf([3, []], [2, ['3']]), /index 3 is out of range/)
 })

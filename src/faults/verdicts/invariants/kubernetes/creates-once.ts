@@ -38,8 +38,12 @@ export const createsOnce: Invariant = {
   begin() {
     /** By the owner's uid and then by generation: the pod limit of each generation that the controller may still act on. */
     const limits = new Map<string, Map<number, number>>()
+    /** The uids of pods that were adopted before they had a node. A DaemonSet's controller may not have seen where they went. */
+    const adoptedUnplaced = new Set<string>()
     return {
       observe({ type, object, isInitial }, cluster) {
+        if (type === 'DELETED') adoptedUnplaced.delete(uidOf(object))
+        else if (isUnplacedDaemon(ofKind('Pod', object))) adoptedUnplaced.add(uidOf(object))
         if (groupKindOf(object) in ownerKinds) {
           if (type === 'DELETED') limits.delete(uidOf(object))
           else limits.set(uidOf(object), limitsAfter(limits.get(uidOf(object)), object as Owner))
@@ -48,7 +52,8 @@ export const createsOnce: Invariant = {
         const owner = pod && cluster.byUid(controllerOf(pod)?.uid ?? '')
         const known = owner && limits.get(uidOf(owner))
         if (!pod || !owner || !known) return undefined
-        const isRival = (other: Pod): boolean => isActive(other) && (owner.kind !== 'DaemonSet' || nodeOf(other) === nodeOf(pod))
+        const isRival = (other: Pod): boolean =>
+          isActive(other) && (owner.kind !== 'DaemonSet' || (nodeOf(other) === nodeOf(pod) && !adoptedUnplaced.has(uidOf(other))))
         const count = cluster.controlledBy<Pod>(uidOf(owner), 'Pod').filter(isRival).length
         const limit = Math.max(...known.values())
         if (count <= limit || mayHaveLateCreate(cluster, owner)) return undefined
@@ -58,6 +63,8 @@ export const createsOnce: Invariant = {
     }
   },
 }
+
+const isUnplacedDaemon = (pod: Pod | undefined): boolean => pod !== undefined && controllerOf(pod)?.kind === 'DaemonSet' && !nodeOf(pod)
 
 /** Adds the limit of the owner's current generation, and drops the generations before its `observedGeneration`. */
 function limitsAfter(before: ReadonlyMap<number, number> = new Map(), owner: Owner): Map<number, number> {

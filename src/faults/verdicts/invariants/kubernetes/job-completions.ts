@@ -19,56 +19,66 @@ export const jobCompletions: Invariant = {
   begin() {
     /** By the uid of a Job, the uids of its pods that have succeeded. */
     const successes = new Map<string, Set<string>>()
+    /** By the uid of a Job, the lowest and highest `completions` that it has had. An Indexed Job can be resized (KEP-3715). */
+    const sizes = new Map<string, Range>()
     return {
       observe({ type, object, previous }, cluster) {
         const owner = ofKind('Pod', object)?.status?.phase === 'Succeeded' ? controllerOf(object) : undefined
         if (owner?.kind === 'Job' && cluster.byUid(owner.uid))
           successes.set(owner.uid, (successes.get(owner.uid) ?? new Set<string>()).add(uidOf(object)))
         const job = ofKind('batch/Job', object)
-        if (job && type === 'DELETED') successes.delete(uidOf(object))
+        if (job && type === 'DELETED') for (const byJob of [successes, sizes]) byJob.delete(uidOf(object))
         if (type === 'DELETED' || !job) return undefined
         const before = previous?.metadata.uid === object.metadata.uid ? ofKind('batch/Job', previous) : undefined
         const justified = cluster.faultPeriods().length > 0 ? (successes.get(uidOf(object))?.size ?? 0) : 0
-        return wrongs(job, before, justified).map((message) => ({ objects: [describeObject(object)], message }))
+        const size = widened(sizes.get(uidOf(object)), job.spec?.completions ?? 0)
+        sizes.set(uidOf(object), size)
+        return wrongs(job, before, size, justified).map((message) => ({ objects: [describeObject(object)], message }))
       },
     }
   },
 }
 
+const widened = (range: Range | undefined, value: number): Range => ({
+  low: Math.min(range?.low ?? value, value),
+  high: Math.max(range?.high ?? value, value),
+})
+
 /** The count may reach `justified` even if that is more than the Job's completions. */
-function wrongs(job: Job, before: Job | undefined, justified: number): string[] {
+function wrongs(job: Job, before: Job | undefined, size: Range, justified: number): string[] {
   const found: string[] = []
   const { completions, completionMode, successPolicy } = job.spec ?? {}
   const succeeded = job.status?.succeeded ?? 0
-  if (completions !== undefined && succeeded > Math.max(completions, justified))
+  if (completions !== undefined && succeeded > Math.max(size.high, justified))
     found.push(`succeeded is ${succeeded}, but completions is ${completions}`)
   const had = before?.status?.succeeded ?? 0
-  if (succeeded < had) found.push(`succeeded decreased from ${had} to ${succeeded}`)
+  // A resized Job may drop indexes. wrongIndexes() checks which.
+  if (succeeded < had && size.low === size.high) found.push(`succeeded decreased from ${had} to ${succeeded}`)
   const isComplete = conditionIs(job.status?.conditions, 'Complete', 'True')
   const isFailed = conditionIs(job.status?.conditions, 'Failed', 'True')
   if (isComplete && isFailed) found.push('both complete and failed')
-  if (isComplete && completions !== undefined && successPolicy === undefined && succeeded < completions)
+  if (isComplete && completions !== undefined && successPolicy === undefined && succeeded < size.low)
     found.push(`complete with ${succeeded} of ${completions} completions`)
   for (const type of ['Complete', 'Failed'])
     if (conditionIs(before?.status?.conditions, type, 'True') && !conditionIs(job.status?.conditions, type, 'True'))
       found.push(`no longer ${type === 'Complete' ? 'complete' : 'failed'}`)
-  if (completionMode === 'Indexed') found.push(...wrongIndexes(job, before))
+  if (completionMode === 'Indexed') found.push(...wrongIndexes(job, before, size))
   return found
 }
 
-function wrongIndexes(job: Job, before: Job | undefined): string[] {
+function wrongIndexes(job: Job, before: Job | undefined, size: Range): string[] {
   const found: string[] = []
   const listed = rangesIn(job.status?.completedIndexes)
   const unique = merged(listed)
   const count = sizeOf(unique)
   const completions = job.spec?.completions ?? 0
   if (count < sizeOf(listed)) found.push(`an index is completed twice: ${job.status?.completedIndexes}`)
-  const outside = listed.find(({ high }) => high >= completions)
-  if (outside) found.push(`completed index ${Math.max(outside.low, completions)} is out of range for ${completions} completions`)
+  const outside = listed.find(({ high }) => high >= size.high)
+  if (outside) found.push(`completed index ${Math.max(outside.low, size.high)} is out of range for ${completions} completions`)
   if (count !== (job.status?.succeeded ?? 0)) found.push(`${job.status?.succeeded ?? 0} succeeded, but ${count} indexes are completed`)
   const [lost] = rangesIn(before?.status?.completedIndexes).flatMap((range) => firstMissing(range, unique) ?? [])
-  // An elastic Job that was scaled down drops the indexes that are out of range (KEP-3715).
-  if (lost !== undefined && lost < completions) found.push(`index ${lost} is no longer marked completed`)
+  // An elastic Job that was scaled down drops the indexes that are out of range.
+  if (lost !== undefined && lost < size.low) found.push(`index ${lost} is no longer marked completed`)
   return found
 }
 

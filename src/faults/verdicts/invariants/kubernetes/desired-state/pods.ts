@@ -15,7 +15,7 @@ import type { Node, PersistentVolume, PersistentVolumeClaim, Pod, VolumeProjecti
 import { claimNames, isOwnClaim } from '../../../../../kubernetes/api/volumes/claim-users.js'
 import type { ClusterState } from '../../cluster-state.js'
 import { isActive, isReady } from '../pods.js'
-import { controlledBy, differences, isTerminating, type Rules } from './rule.js'
+import { controlledBy, differences, isFinished, isTerminating, type Rules } from './rule.js'
 
 export const jobFinalizer = 'batch.kubernetes.io/job-tracking'
 
@@ -95,11 +95,20 @@ function* unscheduled(pod: Pod, cluster: ClusterState): Iterable<string> {
   }
 }
 
+/** Only a Job that has not finished ends a pod whose failing command is restarted. */
+function mayRestartForEver(pod: Pod, cluster: ClusterState): boolean {
+  const fails = pod.spec?.containers.some(({ command }) => /exit [1-9]/.test(command?.at(-1) ?? ''))
+  if (!fails || pod.spec?.restartPolicy === 'Never') return false
+  const owner = cluster.byUid<Job>(controllerOf(pod)?.uid ?? '')
+  return owner?.kind !== 'Job' || isFinished(owner)
+}
+
 /** The rules for containers hold for simulated ones, whose commands decide how they end and what their probes return. */
 function* running(pod: Pod, cluster: ClusterState): Iterable<string> {
   const { spec = { containers: [] }, status = {}, metadata } = pod
   if (lacksConfigMap(pod, cluster) || !hasUsableClaims(pod, cluster)) return
   if (spec.activeDeadlineSeconds !== undefined) yield 'outlives its activeDeadlineSeconds'
+  if (mayRestartForEver(pod, cluster)) return
   if (spec.containers.some(({ command }) => command?.at(-1) !== 'infinity')) yield 'has not ended, although its command does'
   const areProbesMet = spec.containers.every(({ readinessProbe }) => readinessProbe?.exec?.command?.[0] !== 'false')
   const areGatesOpen = (spec.readinessGates ?? []).every(({ conditionType }) => conditionIs(status.conditions, conditionType, 'True'))

@@ -1,6 +1,8 @@
 /** A rule of the desired state says what must become true of an object once nothing else changes, unless something may block it. */
+import { conditionIs } from '../../../../../kubernetes/api/meta/conditions.js'
 import { type LabelQuery, matchesLabels } from '../../../../../kubernetes/api/meta/labels.js'
 import type { ApiObject } from '../../../../../kubernetes/api/meta/object.js'
+import type { Job } from '../../../../../kubernetes/api/types/batch-v1.js'
 import type { ClusterState } from '../../cluster-state.js'
 
 /** Yields a message for each way in which the object is not yet as it must become. */
@@ -10,6 +12,7 @@ type Rule = (object: never, cluster: ClusterState) => Iterable<string>
 export type Rules = Readonly<Record<string, Rule>>
 
 export const isTerminating = ({ metadata }: ApiObject): boolean => metadata.deletionTimestamp !== undefined
+export const isFinished = ({ status }: Job): boolean => ['Complete', 'Failed'].some((type) => conditionIs(status?.conditions, type, 'True'))
 export const nameOf = ({ metadata }: ApiObject): string => metadata.name
 
 /** Yields a message for each count or list of names that is not the expected one. An absent count is 0, and lists have no order. */

@@ -15,7 +15,7 @@ import type { ClusterState } from '../../cluster-state.js'
 import { nodeOf } from '../daemon-set-per-node.js'
 import { isActive, isReady } from '../pods.js'
 import { isSame } from '../same.js'
-import { beside, controlledBy, differences, isTerminating, nameOf, type Rules, selected } from './rule.js'
+import { beside, controlledBy, differences, isFinished, isTerminating, nameOf, type Rules, selected } from './rule.js'
 
 /** Whether admission may refuse what the owner creates: a quota is used up or demands requests, or the pods name something missing. */
 function mayBeRefused(owner: ApiObject, pod: PodSpec | undefined, cluster: ClusterState): boolean {
@@ -141,8 +141,6 @@ function* daemonSet(set: DaemonSet, cluster: ClusterState): Iterable<string> {
   if (spec.updateStrategy?.type === 'RollingUpdate')
     yield* differences({ updatedNumberScheduled: [status?.updatedNumberScheduled, wanted.length] })
 }
-
-const isFinished = ({ status }: Job): boolean => ['Complete', 'Failed'].some((type) => conditionIs(status?.conditions, type, 'True'))
 
 function* job(owner: Job, cluster: ClusterState): Iterable<string> {
   const { spec, status } = owner
