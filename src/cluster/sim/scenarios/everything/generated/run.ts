@@ -10,6 +10,7 @@ import { namespaceEnds } from '../../../../../faults/verdicts/invariants/kuberne
 import { semanticallyEqual } from '../../../../../kubernetes/api/meta/equality.js'
 import type { KubeObject } from '../../../../../kubernetes/api/meta/object.js'
 import type { PersistentVolume } from '../../../../../kubernetes/api/types/core-v1.js'
+import { laggingActors } from '../../../../../kubernetes/client/barrier.js'
 import {
   daemonSets,
   namespaces,
@@ -115,7 +116,7 @@ const touched = (atMs = 0): object => ({ metadata: { annotations: { touched: Str
 
 /**
  * As upstream, some things stay out of date until the next reconcile: a DaemonSet's counts after a NoSchedule taint, a budget's counts, a
- * StatefulSet's revisions and a Service's endpoints after a user has changed them, and a quota's usage after a create that failed.
+ * StatefulSet's revisions and a Service's endpoints after a user has changed them, and a quota's usage after an uncharged create.
  * These patches cause a reconcile, so that a later restart finds nothing to do.
  */
 const lastPatches = [
@@ -144,5 +145,7 @@ export async function runGenerated(run: Run, user: User, themes: readonly ThemeN
   await play(requests, { clock: sim.context.clock, send: (request) => sendDespiteFaults(run, request), untilRest: () => rules.untilMet() })
   await faultsEnded
   await rules.untilMet()
+  // A controller that saw a patch before the events that it has yet to receive would count the old state.
+  await laggingActors({ context: sim.context, clock: sim.context.clock, supervisor: sim.supervisor }, defaultBounds.reactionMs)
   for (const [resource, body] of lastPatches) await patchAll(run, resource, body)
 }

@@ -203,7 +203,7 @@ function* budget(owner: PodDisruptionBudget, cluster: ClusterState): Iterable<st
   })
 }
 
-/** The usage is not checked, because a create that is charged and then fails is credited only at the recount, minutes later. */
+/** The usage is not checked, because an API server that has not seen a new quota charges nothing, and the recount is minutes later. */
 function quota({ spec, status }: ResourceQuota): Iterable<string> {
   const limitsOf = (hard: object = {}): string[] => Object.entries(hard).map((entry) => entry.join('='))
   return differences({
