@@ -301,6 +301,8 @@ export class Session {
   }
 
   #accept(envelope: Envelope & { type: 'open' }): void {
+    // The peer died while its request was in the mailbox, so nothing would ever close the stream.
+    if (this.#state === 'closed') return
     const stream = this.#streamEnd(envelope.id, 'acceptor', { credit: envelope.credit, window: limits.streamCreditItemsDefault })
     this.#accepted.set(envelope.id, stream)
     this.#streamRequests.set(stream, { method: envelope.method, params: envelope.params })

@@ -1,7 +1,10 @@
 import { MessageChannel } from 'node:worker_threads'
 import t from 'tap'
+import { nextTurn } from '../../src/base/platform/event-loop.js'
 import { linkCloseGraceMs } from '../../src/kernel/peers.js'
+import { Session } from '../../src/kernel/session.js'
 import { joinAsGuest } from '../../src/kernel/thread/guest.js'
+import { createTracer } from '../../src/kernel/tracer.js'
 
 const peer = (incarnation: number) => ({ role: 'test', name: 'peer', incarnation })
 
@@ -64,4 +67,20 @@ t.test('a call after a restart reaches the successor, and a call before it does 
   const { port1, port2 } = new MessageChannel()
   guest.post({ type: 'connected', request: requests[1], peer: peer(2), port: port1 })
   t.equal(await new Promise((resolve) => port2.once('message', () => resolve('called')).once('close', () => resolve('closed'))), 'called')
+})
+
+t.test('no stream outlives its opener, even if the request was still in the mailbox when the opener died', async (t) => {
+  for (const diesFirst of [false, true]) {
+    const streams = new Set()
+    const open = (_session, _envelope, stream) => streams.add(stream) && stream.closed.then(() => streams.delete(stream))
+    const session = new Session({ open, closed() {}, tracer: createTracer(0, 1, () => 0) } as never, 'peer', 1)
+    session.attach({ peer: peer(1), send() {}, listen() {}, close() {} })
+    const steps = [
+      () => session.handle({ type: 'open', id: 1, method: 'watch', params: {}, credit: 1 } as never),
+      () => session.shut('ActorDown', 'it died'),
+    ]
+    for (const step of diesFirst ? steps.toReversed() : steps) step()
+    await new Promise(nextTurn)
+    t.equal(streams.size, 0)
+  }
 })
