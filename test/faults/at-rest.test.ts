@@ -19,10 +19,12 @@ interface Variation {
   readonly timersMs?: number
   /** Delays each restart, as a slow machine would. */
   readonly restartDelayMs?: number
+  readonly clockLeadMs?: number
 }
 
 /** Runs `work` on a small cluster, and then the check. */
-async function checkAfter(work: (user: User) => Promise<unknown>, { mutant, timersMs = 90_000, restartDelayMs = 0 }: Variation = {}) {
+async function checkAfter(work: (user: User) => Promise<unknown>, variation: Variation = {}) {
+  const { mutant, timersMs = 90_000, restartDelayMs = 0, clockLeadMs = 0 } = variation
   let found: RestResult | undefined
   async function run(sim): Promise<void> {
     const { context } = sim
@@ -31,7 +33,7 @@ async function checkAfter(work: (user: User) => Promise<unknown>, { mutant, time
     await work(new User(sim, Promise.resolve()))
     const restart = (name: string) => sleep(clock, restartDelayMs).then(() => sim.supervisor.restart(name))
     const writes = async (after, through) => log.objects.filter(({ revision }) => revision > after && revision <= through)
-    const options = { roles: ['controller', 'scheduler', 'kubelet'], patienceMs: 10_000, timersMs, restartMs: 500, signal }
+    const options = { roles: ['controller', 'scheduler', 'kubelet'], patienceMs: 10_000, timersMs, restartMs: 500, clockLeadMs, signal }
     found = await checkRest({ context, clock, supervisor: { ...sim.supervisor, restart }, writes }, options)
   }
   const settings = () => ({ nodes: 1, replicas: 1, prefills: true })
@@ -109,6 +111,23 @@ t.test('a deadline excuses writes only if it passes during the restarts [filter:
   t.strictSame([slow.violations, Object.keys(slow.hidden)], [[], ['due-timer']])
   t.notOk(slow.confirmed.includes('replicaset-controller'))
   t.match((await checkAfter(withDeadline, { mutant: 'endpoints-ignore-pods' })).violations, [/Endpoints default\/web/])
+})
+
+t.test('the check waits for the time that a clock is ahead, and still finds a dropped event', async (t) => {
+  const clockLeadMs = 5_000
+  async function availableEarly(user: User): Promise<void> {
+    await serviceThenPod(user)
+    await user.create(api.replicaSets, 'early', { spec: replicaSpec('early', { replicas: 0, minReadySeconds: 4 }) })
+    await user.sim.settled()
+    await user.sim.faultTarget.faults.fault('replicaset-controller', { id: 'j', layer: 'clock', type: 'jump', byMs: clockLeadMs })
+    await user.patch(api.replicaSets, 'early', { spec: { replicas: 1 } })
+    await user.sim.settled()
+    await user.sim.faultTarget.faults.heal('replicaset-controller', 'j')
+  }
+  t.match((await checkAfter(availableEarly)).violations, [/ReplicaSet default\/early: was changed in status.availableReplicas/])
+  t.strictSame((await checkAfter(availableEarly, { clockLeadMs })).violations, [])
+  const { violations } = await checkAfter(availableEarly, { clockLeadMs, mutant: 'endpoints-ignore-pods' })
+  t.match(violations, [/Endpoints default\/web/])
 })
 
 t.test('a watch that outlives its client is found in the API server, the store and an informer', async (t) => {

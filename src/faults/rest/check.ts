@@ -30,6 +30,8 @@ export interface RestOptions {
   readonly timersMs: number
   /** About how long the restarts take. A timer that is due sooner gets to fire first. */
   readonly restartMs: number
+  /** How far earlier faults may have left an actor's clock ahead. A restart sets it back. Default: 0. */
+  readonly clockLeadMs?: number
   readonly signal: AbortSignal
 }
 
@@ -99,6 +101,8 @@ class RestCheck {
     const { timersMs, restartMs, signal } = this.#options
     const deadline = this.#now + timersMs
     for (let round = 1, hasYielded = false; round <= roundsMax && this.#left.length > 0 && !this.#hasEnded; round++) {
+      await this.#outlastClockLead()
+      if (this.#hasEnded) return
       const timers = this.#timers.update(await tasksOfActors(this.#target.supervisor, ['timer', 'check']), this.#now)
       const owed = timers.filter(({ isOwed, actor }) => isOwed && this.#left.includes(actor))
       const imminent = timers.filter(({ dueAt }) => dueAt < this.#now + restartMs)
@@ -114,6 +118,16 @@ class RestCheck {
       await this.#settle()
     }
     if (!this.#hasEnded) for (const name of this.#left) this.#hidden.add('owed-timer', name)
+  }
+
+  /** An actor whose clock is ahead counts a pod as available too early. Its successor would undo that, until the true time has caught up. */
+  async #outlastClockLead(): Promise<void> {
+    const { clockLeadMs = 0, signal } = this.#options
+    for (let waits = 0; waits < roundsMax && clockLeadMs > 0; waits++) {
+      await sleep(this.#target.clock, clockLeadMs, signal)
+      const writes = await this.#settle()
+      if (writes.length === 0) return
+    }
   }
 
   async #restart(names: readonly string[], timers: readonly RestTimer[]): Promise<void> {

@@ -117,7 +117,7 @@ async function runCluster(run: Run, plan: Plan, onRestore: () => void): Promise<
     },
   })
   log.stopFollowing()
-  await mustRest(run)
+  await mustRest(run, plan)
   checkAllocations(run)
   if (rewind) {
     await rewind()
