@@ -38,6 +38,14 @@ const tracked = (s: Script, more: Fields = {}) =>
 
 const crashing = { spec: { nodeName: 'n', restartPolicy: 'OnFailure', containers: [{ command: ['sh', '-c', 'exit 1'] }] } }
 
+const memberWith = (s: Script, claimName: string) =>
+  s.pod('a-0', {
+    labels,
+    ...ownedBy('StatefulSet', 'a'),
+    spec: { volumes: [{ name: 'v', persistentVolumeClaim: { claimName } }] },
+    status: ready,
+  })
+
 type Step = (script: Script) => unknown
 
 /** The kind to check, a wrong state with its message, and a further change after which that state is right. */
@@ -69,6 +77,16 @@ const cases: Readonly<Record<string, readonly [kind: string, wrong: Step, messag
     (s) => s.put('apps/v1', 'StatefulSet', own, { spec: { replicas: 1, ...selecting }, status: { observedGeneration: 1 } }),
     /should be \[a-0\]/,
     (s) => s.pod('a-0'),
+  ],
+  'a StatefulSet stops at a pod': [
+    'StatefulSet',
+    (s) => {
+      const spec = { replicas: 2, ...selecting, volumeClaimTemplates: [{ metadata: { name: 'v' } }] }
+      const status = { observedGeneration: 1, replicas: 1, readyReplicas: 1, availableReplicas: 1, updatedReplicas: 1 }
+      memberWith(s.put('apps/v1', 'StatefulSet', own, { spec, status }), 'v-a-0')
+    },
+    /should be \[a-0, a-1\]/,
+    (s) => memberWith(s, 'other'),
   ],
   'a DaemonSet misses a node': [
     'DaemonSet',

@@ -84,6 +84,13 @@ function* deployment(owner: Deployment, cluster: ClusterState): Iterable<string>
 const revisionOf = ({ metadata }: Pod): string | undefined => metadata.labels?.['controller-revision-hash']
 const isServing = (pod: Pod): boolean => isActive(pod) && isReady(pod)
 
+/** As upstream, the controller tries for ever to add the volume to a pod that it has adopted, and a pod's volumes are immutable. */
+function lacksClaim({ spec }: StatefulSet, pod: Pod): boolean {
+  const claimIn = (volume: string): string | undefined =>
+    pod.spec?.volumes?.find(({ name }) => name === volume)?.persistentVolumeClaim?.claimName
+  return (spec?.volumeClaimTemplates ?? []).map(nameOf).some((name) => claimIn(name) !== `${name}-${nameOf(pod)}`)
+}
+
 function* statefulSet(set: StatefulSet, cluster: ClusterState): Iterable<string> {
   const { metadata, spec, status } = set
   if (!spec || mayBeRefused(set, spec.template.spec, cluster)) return
@@ -104,6 +111,7 @@ function* statefulSet(set: StatefulSet, cluster: ClusterState): Iterable<string>
   })
   if (!pods.every(isServing)) return
   const names = Array.from({ length: spec.replicas ?? 1 }, (_, i) => `${metadata.name}-${(spec.ordinals?.start ?? 0) + i}`)
+  if (pods.some((pod) => names.includes(nameOf(pod)) && lacksClaim(set, pod))) return
   yield* differences({ 'the list of its pods': [pods.map(nameOf), names] })
   const { type, rollingUpdate } = spec.updateStrategy ?? {}
   if (type === 'RollingUpdate' && !rollingUpdate?.partition)
