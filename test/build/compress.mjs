@@ -8,7 +8,7 @@ const isAsset = (file) => /\/assets\/.*\.(m?js|css)$/.test(file)
 /** Only a first start reads these. Later ones have a cache in the user's folder. */
 const isCodeCache = (file) => file.endsWith('.cjs.code')
 /** Every thread would decompress its bundle again, and these have many threads. */
-const loadedOften = ['controller', 'kubelet', 'proxy', 'store-replica'].map((name) => outputOf(existing(`actors/${name}.ts`), '.cjs'))
+const loadedOften = ['controller', 'kubelet', 'store-replica'].map((name) => outputOf(existing(`actors/${name}.ts`), '.cjs'))
 const isLoadedOnce = (file) => file === outputOf(simulator, '.cjs') || (/^dist\/actors\/.*\.cjs$/.test(file) && !loadedOften.includes(file))
 
 export function compressFiles() {
