@@ -30,6 +30,7 @@ const occupant = (s: Script, priority: number) =>
 const volume = (s: Script, more: Fields = {}) =>
   s.put('v1', 'PersistentVolume', { name: 'v' }, { spec: { capacity, ...more }, status: { phase: 'Available' } })
 
+const daemonPod = (s: Script, more: Fields) => s.pod('p', { labels, ...ownedBy('DaemonSet', 'a'), spec: { nodeName: 'n' }, ...more })
 const indexedJob = (s: Script, more: Fields = {}) =>
   s.put('batch/v1', 'Job', own, { spec: { completionMode: 'Indexed', suspend: true, ...more } })
 const ofIndex = { ...ownedBy('Job', 'a'), annotations: { 'batch.kubernetes.io/job-completion-index': '0' } }
@@ -93,6 +94,12 @@ const cases: Readonly<Record<string, readonly [kind: string, wrong: Step, messag
     (s) => node(s).put('apps/v1', 'DaemonSet', own, { spec: selecting, status: { observedGeneration: 1 } }),
     /nodes without a pod is \[n\]/,
     (s) => node(s, { taints: [{ key: 'x', effect: 'NoSchedule' }] }),
+  ],
+  'a DaemonSet does not count a node': [
+    'DaemonSet',
+    (s) => daemonPod(node(s).put('apps/v1', 'DaemonSet', own, { spec: selecting, status: { observedGeneration: 1 } }), terminating),
+    /^desiredNumberScheduled is 0, but should be 1$/,
+    (s) => daemonPod(s, { ...terminating, status: { phase: 'Succeeded' } }),
   ],
   'a Job is idle': [
     'Job',

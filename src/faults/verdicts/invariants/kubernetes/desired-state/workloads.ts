@@ -143,6 +143,10 @@ function* daemonSet(set: DaemonSet, cluster: ClusterState): Iterable<string> {
   })
   // As upstream, a NoSchedule taint leaves the counts as they are until the next reconcile.
   if (allowed.length > wanted.length) return
+  // So does its removal, if a finalizer holds an ended pod on the node (syncNodeUpdate in daemon_controller.go).
+  const hasOnlyHeldPods = (node: string): boolean =>
+    pods.filter((pod) => nodeOf(pod) === node).every((pod) => isPodTerminal(pod) && isTerminating(pod))
+  if (wanted.some(hasOnlyHeldPods)) return
   yield* differences({ desiredNumberScheduled: [status?.desiredNumberScheduled, wanted.length] })
   if (!pods.every(isServing)) return
   yield* differences({ numberReady: [status?.numberReady, wanted.length], numberAvailable: [status?.numberAvailable, wanted.length] })
