@@ -67,7 +67,7 @@ export interface NewRevision {
 
 /**
  * Creates a revision named after its owner and hash, or returns an existing one with the same name and data. Returns undefined on a hash
- * collision.
+ * collision. The revision of a terminating owner is not stored, because the garbage collector would delete it after every reconcile.
  */
 export async function createRevision(
   kit: ControllerKit,
@@ -89,6 +89,7 @@ export async function createRevision(
     revision,
   }
   assert(isRevisionOf(wanted, template), 'the next reconcile recognizes a new revision by its template')
+  if (owner.metadata.deletionTimestamp) return wanted
   try {
     return await createDependent(kit, keyOf(owner), informer, wanted)
   } catch (error) {
