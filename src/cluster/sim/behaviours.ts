@@ -14,6 +14,7 @@ import { electorActor } from '../../kubernetes/controllers/framework/election/ac
 import { createSimulatedProber, createSimulatedVolumes } from '../../kubernetes/node/kubelet/simulated.js'
 import { createSimulatedForwarder } from '../../kubernetes/node/network/forwarder.js'
 import { proxyActor } from '../../kubernetes/node/proxy/actor.js'
+import type { Runtime } from '../../kubernetes/node/runtime/runtime.js'
 import {
   createSimulatedMachine,
   createSimulatedRuntime,
@@ -117,21 +118,28 @@ export function createSimulatedPorts(timeline: Timeline, components: Components,
     scheduler: () => ({ behaviour: schedulerActor, ports: { preferNodes: surroundings?.preferNodes } }),
     controller: () => ({ behaviour: controllerActor, ports: controllerPorts }),
     'metrics-addon': () => ({ behaviour: metricsActor, ports: {} }),
-    kubelet: ({ config }) => ({
-      behaviour: kubeletActor,
-      ended: () => kubelets.delete((config as { readonly node: string }).node),
-      ports: {
-        // Containers outlive their kubelet, so they use the timeline's clock and not the kubelet's.
-        runtime({ node }: { readonly node: string }, context: Context) {
-          kubelets.add(node)
-          const runtime = createSimulatedRuntime({ clock: timeline.clock, node, assumesSuccess: isLean, ...machine(node) })
-          return hasRarePaths ? rareRuntime(runtime, rarePaths, context) : runtime
+    kubelet({ config }) {
+      const life = new AbortController()
+      return {
+        behaviour: kubeletActor,
+        ended() {
+          kubelets.delete((config as { readonly node: string }).node)
+          life.abort()
         },
-        volumes: () => ({ ...createSimulatedVolumes(), attach: surroundings?.attach }),
-        prober: () => ({ ...createSimulatedProber(), failureOf: surroundings?.failureOf }),
-        forwarder: () => createSimulatedForwarder(),
-      },
-    }),
+        ports: {
+          // Containers outlive their kubelet, so they use the timeline's clock and not the kubelet's.
+          runtime({ node }: { readonly node: string }, context: Context) {
+            kubelets.add(node)
+            const shared = createSimulatedRuntime({ clock: timeline.clock, node, assumesSuccess: isLean, ...machine(node) })
+            const runtime = connectedUntil(life.signal, shared)
+            return hasRarePaths ? rareRuntime(runtime, rarePaths, context) : runtime
+          },
+          volumes: () => ({ ...createSimulatedVolumes(), attach: surroundings?.attach }),
+          prober: () => ({ ...createSimulatedProber(), failureOf: surroundings?.failureOf }),
+          forwarder: () => createSimulatedForwarder(),
+        },
+      }
+    },
     proxy: () => ({ behaviour: proxyActor, ports: { forwarder: () => createSimulatedForwarder() } }),
   }
   return {
@@ -151,6 +159,31 @@ export function createSimulatedPorts(timeline: Timeline, components: Components,
       const bound = binding(spec) as ActorBinding
       return hasRarePaths && apiClients.includes(spec.entry) ? { ...bound, behaviour: withRareRequests(bound.behaviour, rarePaths) } : bound
     },
+  }
+}
+
+/** The machine's events and results reach a kubelet past its halted mailbox. Once it has ended, it hears none and can change nothing. */
+function connectedUntil(ended: AbortSignal, runtime: Runtime): Runtime {
+  const guarded =
+    <Parameters extends unknown[], T>(call: (...given: Parameters) => Promise<T>) =>
+    (...given: Parameters): Promise<T> =>
+      ended.aborted ? new Promise(() => {}) : call(...given)
+  return {
+    ...runtime,
+    watch(listener) {
+      const watching = runtime.watch(listener)
+      ended.addEventListener('abort', () => watching.cancel())
+      return watching
+    },
+    pullImage: guarded(runtime.pullImage),
+    runSandbox: guarded(runtime.runSandbox),
+    stopSandbox: guarded(runtime.stopSandbox),
+    removeSandbox: guarded(runtime.removeSandbox),
+    createContainer: guarded(runtime.createContainer),
+    startContainer: guarded(runtime.startContainer),
+    stopContainer: guarded(runtime.stopContainer),
+    removeContainer: guarded(runtime.removeContainer),
+    removeLogs: guarded(runtime.removeLogs),
   }
 }
 

@@ -171,6 +171,51 @@ t.test('a restarted kubelet writes no status of a pod that is blocked, has faile
   t.equal(message, '')
 })
 
+t.test('a killed kubelet restarts no container', async (t) => {
+  const message = await withUser(async (user) => {
+    const { client, context, supervisor } = user.sim
+    await user.create(api.pods, 'p', { spec: template('p').spec }, { annotations: { 'troupe.dev/run-seconds': '5' } })
+    await user.expect(api.pods, 'p', 'runs', ({ status }) => status?.phase === 'Running')
+    await supervisor.kill('kubelet-node-1', 'test')
+    await supervisor.stop('kubelet-node-1')
+    await sleep(context.clock, 15_000)
+    await supervisor.restart('kubelet-node-1')
+    await sleep(context.clock, 3_000)
+    t.equal((await client.get(api.pods, 'p', { namespace: 'default' })).status?.containerStatuses?.[0]?.restartCount, 1)
+  })
+  t.equal(message, '')
+})
+
+t.test('a start that a killed kubelet had begun does not outlast the sandbox', async (t) => {
+  const message = await withUser(async (user) => {
+    const { client, context, supervisor } = user.sim
+    const metadata = { finalizers: ['example.com/hold'], annotations: { 'troupe.dev/start-seconds': '5' } }
+    await user.create(api.pods, 'p', { spec: template('p').spec }, metadata)
+    await sleep(context.clock, 1_000)
+    await user.delete(api.pods, 'p')
+    await supervisor.kill('kubelet-node-1', 'test')
+    await sleep(context.clock, 10_000)
+    const before = await client.get(api.pods, 'p', { namespace: 'default' })
+    await supervisor.restart('kubelet-node-1')
+    await sleep(context.clock, 3_000)
+    t.same(await client.get(api.pods, 'p', { namespace: 'default' }), before)
+  })
+  t.equal(message, '')
+})
+
+t.test('a terminating StatefulSet gets no new revision', async (t) => {
+  const message = await withUser(async (user) => {
+    const spec = { replicas: 0, selector: { matchLabels: { app: 's' } }, template: template('s') }
+    await user.create(api.statefulSets, 's', { spec }, { finalizers: ['example.com/hold'] })
+    await user.sim.settled()
+    await user.delete(api.statefulSets, 's')
+    await user.patch(api.statefulSets, 's', { spec: { template: { metadata: { labels: { tier: 'front' } } } } })
+    await user.expect(api.statefulSets, 's', 'is observed', ({ metadata, status }) => status?.observedGeneration === metadata.generation)
+    t.equal((await user.sim.client.list(api.controllerRevisions, { namespace: 'default' })).items.length, 1)
+  })
+  t.equal(message, '')
+})
+
 t.test('no workload has a sidecar that exits, whichever edits are merged', async (t) => {
   const schema = schemaOf(api.pods)
   const random = createRandom('sidecars')

@@ -239,7 +239,7 @@ class SimulatedNode {
       const timer = this.#after(run.sandbox.skipsWaits ? 0 : run.plan.startMs, 'the start', run, resolve)
       run.startNow = () => resolve(timer.cancel())
     })
-    if (run.state.type !== 'created' || !this.machine.runs.has(id)) return
+    if (run.state.type !== 'created' || !this.machine.runs.has(id) || !run.sandbox.ready) return
     this.#begin(run, this.#clock.now())
   }
 
