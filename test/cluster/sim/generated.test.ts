@@ -225,6 +225,30 @@ t.test('no workload has a sidecar that exits, whichever edits are merged', async
   t.same(new Set(sidecars.map(({ command }) => command.join(' '))), new Set(['sleep infinity']))
 })
 
+t.test('a pod becomes available although its controller is in a long back-off', async (t) => {
+  const message = await withUser(async (user) => {
+    const { client, context } = user.sim
+    const kinds = { replicas: api.replicaSets, members: api.statefulSets }
+    for (const [name, resource] of Object.entries(kinds)) {
+      await user.create(api.namespaces, name)
+      await user.create(api.resourceQuotas, `${name}/one`, { spec: { hard: { pods: '1' } } })
+      await user.sim.settled()
+      const policy = resource === api.statefulSets && { podManagementPolicy: 'Parallel' }
+      const spec = { replicas: 2, minReadySeconds: 100, selector: { matchLabels: { app: name } }, template: template(name), ...policy }
+      await user.create(resource, `${name}/a`, { spec })
+      // Each failure doubles the back-off.
+      for (let i = 0; i < 20; i++) {
+        await user.patch(resource, `${name}/a`, { metadata: { annotations: { touched: String(i) } } })
+        await sleep(context.clock, 200)
+      }
+    }
+    await sleep(context.clock, 105_000)
+    for (const [namespace, resource] of Object.entries(kinds))
+      t.match((await client.get(resource, 'a', { namespace })).status, { replicas: 1, availableReplicas: 1 }, resource.kind)
+  })
+  t.equal(message, '')
+})
+
 t.test('the check at rest excuses only a new message of an unschedulable pod [filter: scheduling-message]', async (t) => {
   const message = await withUser(async (user) => {
     const { context, supervisor } = user.sim

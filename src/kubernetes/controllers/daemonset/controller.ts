@@ -12,7 +12,7 @@ import { because } from '../../client/causes.js'
 import type { Informer } from '../../client/informer.js'
 import { controllerRevisions, daemonSets as daemonSetsResource, keyOf, nodes as nodesResource } from '../../client/resources.js'
 import { isNotFound } from '../../client/status-error.js'
-import { dueToAvailability } from '../framework/availability.js'
+import { dueToAvailability, failKeepingTimer } from '../framework/availability.js'
 import { type Controller, type ControllerKit, enqueueSelf, type ReconcileResult } from '../framework/controller.js'
 import { claimable, claimIndexes, dependentHandler, namespaceIndexes } from '../framework/dependent-handler.js'
 import { claim, controllerOf } from '../framework/ownership.js'
@@ -139,9 +139,9 @@ async function reconcile(kit: ControllerKit, state: State, key: string): Promise
   const failure = await applyPlan(caused, state, set, plan, history.hash)
   if (failure === undefined) await trimHistory(kit, state, set, history, pods)
   await updateStatus(caused, state, set, status)
-  if (failure !== undefined) throw failure
   const waits = pods.flatMap((pod) => availableInMs(pod, set.spec?.minReadySeconds ?? 0, observed.now) || [])
   if (plan.requeueAfterMs !== undefined) waits.push(plan.requeueAfterMs)
+  if (failure !== undefined) failKeepingTimer(kit, key, failure, waits.length > 0 ? minOf(waits) + 1 : undefined)
   await pace(kit, pods.length + observed.nodes.length)
   return waits.length > 0 ? { requeueAfterMs: minOf(waits) + 1 } : undefined
 }

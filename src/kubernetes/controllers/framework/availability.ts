@@ -1,4 +1,4 @@
-/** Names the cause of what a workload's controller does when a pod's minReadySeconds have passed. */
+/** Times what a workload's controller does when a pod's minReadySeconds have passed, and names its cause. */
 import type { Pod } from '../../api/types/core-v1.js'
 import { dueTo, versionOf } from '../../client/causes.js'
 import { type ApiObject, pods as podsResource } from '../../client/resources.js'
@@ -25,4 +25,10 @@ export function dueToAvailability(
   const readyAt = (pod: Pod): string => podCondition(pod, 'Ready')?.lastTransitionTime ?? ''
   const newest = available.reduce((a, b) => (readyAt(b) > readyAt(a) ? b : a))
   return dueTo(kit, versionOf(podsResource, newest), ['status.conditions[Ready].status'], 'minReadySeconds had passed')
+}
+
+/** Fails a reconcile, but still repeats it after `afterMs`. The retry may be due long after a pod has become available. */
+export function failKeepingTimer({ queue }: ControllerKit, key: string, failure: unknown, afterMs: number | undefined): never {
+  if (afterMs !== undefined) queue.addAfter(key, Math.max(1, afterMs))
+  throw failure
 }

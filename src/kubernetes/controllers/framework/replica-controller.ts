@@ -16,7 +16,7 @@ import { because } from '../../client/causes.js'
 import type { Informer } from '../../client/informer.js'
 import { keyOf, type ResourceType } from '../../client/resources.js'
 import { isNotFound } from '../../client/status-error.js'
-import { dueToAvailability } from './availability.js'
+import { dueToAvailability, failKeepingTimer } from './availability.js'
 import { type Controller, type ControllerKit, enqueueSelf, type ReconcileResult } from './controller.js'
 import { claimable, claimIndexes, dependentHandler, namespaceIndexes } from './dependent-handler.js'
 import { claim, controllerOf, controllerReference } from './ownership.js'
@@ -105,8 +105,8 @@ async function reconcile<T extends Replicated>(kit: ControllerKit, caches: Cache
   // The status describes the pods as observed. The changes just made trigger another reconcile.
   const caused = dueToAvailability(kit, replicaSet, pods, replicaSet.status?.availableReplicas)
   const updated = await updateStatus(caused, caches, replicaSet, pods, failure)
-  if (failure !== undefined) throw failure
   const result = requeueForAvailability(updated, pods, observedAt)
+  if (failure !== undefined) failKeepingTimer(kit, key, failure, result?.requeueAfterMs)
   if ((updated.status?.replicas ?? 0) === (updated.spec?.replicas ?? 1)) await pace(kit, pods.length)
   return result
 }

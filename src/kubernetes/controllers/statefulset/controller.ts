@@ -7,7 +7,7 @@ import { assert } from '../../../base/assert.js'
 import type { ControllerRevision, StatefulSet, StatefulSetStatus } from '../../api/types/apps-v1.js'
 import { controllerRevisions, keyOf, persistentVolumeClaims, statefulSets as statefulSetsResource } from '../../client/resources.js'
 import { isNotFound } from '../../client/status-error.js'
-import { dueToAvailability } from '../framework/availability.js'
+import { dueToAvailability, failKeepingTimer } from '../framework/availability.js'
 import { type Controller, type ControllerKit, enqueueSelf, type ReconcileResult } from '../framework/controller.js'
 import { claimable, claimIndexes, dependentHandler, namespaceIndexes } from '../framework/dependent-handler.js'
 import { deleteDependent } from '../framework/dependents.js'
@@ -87,7 +87,7 @@ async function reconcile(kit: ControllerKit, caches: Caches, key: string): Promi
     if (failure !== undefined) break
   }
   await updateStatus(caused, caches, set, { ...plan.status, collisionCount: revisions.collisionCount })
-  if (failure !== undefined) throw failure
+  if (failure !== undefined) failKeepingTimer(kit, key, failure, plan.requeueAfterMs)
   const live = new Set([revisions.current.metadata.name, revisions.update.metadata.name, ...pods.map(revisionOf)])
   const past = history.filter(({ metadata }) => !live.has(metadata.name))
   const limit = set.spec?.revisionHistoryLimit ?? 10
