@@ -106,7 +106,7 @@ export async function untilStoreResponds({ context }: RequestScope, step: () => 
 }
 
 function isTransient(error: unknown): boolean {
-  if (error instanceof ApiError) return [429, 503, 504].includes(error.status.code ?? 0)
+  if (error instanceof ApiError) return [429, 503, 504].includes(error.status.code ?? 0) || error.status.reason === 'ServerTimeout'
   return error instanceof CodedError && transientCodes.has(error.code)
 }
 
