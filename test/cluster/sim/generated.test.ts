@@ -10,6 +10,7 @@ import { drawWorkload } from '../../../src/cluster/sim/scenarios/everything/gene
 import { schemaOf } from '../../../src/cluster/sim/scenarios/everything/generated/edits.js'
 import { podSpecEdits } from '../../../src/cluster/sim/scenarios/everything/generated/objects.js'
 import { describeRequest } from '../../../src/cluster/sim/scenarios/everything/generated/request.js'
+import { invariantsBesideGenerated } from '../../../src/cluster/sim/scenarios/everything/generated/run.js'
 import { kindsOf, themeNames } from '../../../src/cluster/sim/scenarios/everything/generated/themes.js'
 import { shapeOf } from '../../../src/cluster/sim/scenarios/everything/shape.js'
 import { simulate } from '../../../src/cluster/sim/simulation.js'
@@ -19,6 +20,7 @@ import { minimize } from '../../../src/finders/minimize.js'
 import { applyStrategicMerge } from '../../../src/kubernetes/api/patch/strategic-merge.js'
 import * as api from '../../../src/kubernetes/client/resources.js'
 import { reasonOf } from '../../../src/kubernetes/client/status-error.js'
+import { checkScript, Script } from '../../faults/verdicts/invariants/script.js'
 import { firstSeed } from '../../support/seeds.js'
 
 setMaxListeners(0)
@@ -214,6 +216,17 @@ t.test('a terminating StatefulSet gets no new revision', async (t) => {
     t.equal((await user.sim.client.list(api.controllerRevisions, { namespace: 'default' })).items.length, 1)
   })
   t.equal(message, '')
+})
+
+t.test('a generated object may be written more often than another, but not without end', async (t) => {
+  const violationsOf = (namespace: string, writes: number): string => {
+    const script = new Script()
+    for (let count = 0; count < writes; count++) script.put('v1', 'ConfigMap', { namespace, name: 'a' }, { data: { count } })
+    return checkScript(script, invariantsBesideGenerated).join()
+  }
+  t.equal(violationsOf('gen-a', 200), '')
+  t.match(violationsOf('default', 200), /NoHotLoop/)
+  t.match(violationsOf('gen-a', 500), /NoHotLoop/)
 })
 
 t.test('no workload has a sidecar that exits, whichever edits are merged', async (t) => {

@@ -6,6 +6,7 @@ import { defaultBounds, type Finding, type Invariant } from '../../../../../faul
 import { selfTestInvariants } from '../../../../../faults/verdicts/invariants/kubernetes/catalog.js'
 import { convergence } from '../../../../../faults/verdicts/invariants/kubernetes/convergence.js'
 import { unmetRules } from '../../../../../faults/verdicts/invariants/kubernetes/desired-state/check.js'
+import { hotLoop } from '../../../../../faults/verdicts/invariants/kubernetes/hot-loop.js'
 import { namespaceEnds } from '../../../../../faults/verdicts/invariants/kubernetes/namespace-ends.js'
 import { semanticallyEqual } from '../../../../../kubernetes/api/meta/equality.js'
 import type { KubeObject } from '../../../../../kubernetes/api/meta/object.js'
@@ -51,8 +52,19 @@ const hiding = (original: Invariant, ...shown: readonly string[]): Invariant => 
   },
 })
 
+/** A workload can roll one Deployment out many times in a minute, so generated objects have a higher limit on writes. */
+const tolerantHotLoop: Invariant = {
+  ...hotLoop,
+  begin(bounds) {
+    const usual = hotLoop.begin(bounds)
+    const tolerant = hotLoop.begin({ ...bounds, writesPerMinuteMax: 4 * bounds.writesPerMinuteMax })
+    return { observe: (change, cluster) => (isGenerated(change.object) ? tolerant : usual).observe?.(change, cluster) }
+  },
+}
+
 /** A generated object may be blocked for good. The rules of the desired state allow for that, and replace two time limits that do not. */
 export const invariantsBesideGenerated: readonly Invariant[] = selfTestInvariants.map((one) => {
+  if (one === hotLoop) return tolerantHotLoop
   if (one === convergence) return hiding(one)
   return one === namespaceEnds ? hiding(one, 'ADDED', 'DELETED') : one
 })
