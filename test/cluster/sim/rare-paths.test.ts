@@ -100,7 +100,7 @@ for (const [name, proof] of Object.entries(stepProofs))
   })
 
 t.test('shrinking keeps the rare path that a failure needs, and removes the others', { timeout }, async (t) => {
-  const { spec } = await search(pairsOf('store-refuses').filter(([{ seed }]) => shapeOf(seed).rarePaths.length > 1))
+  const { spec } = await search([...pairsOf('store-refuses')].filter(([{ seed }]) => shapeOf(seed).rarePaths.length > 1))
   const withAll = { ...spec, skip: undefined }
   const smallest = await minimize(withAll, await run(withAll), run, 8)
   const { injected, requests = [] } = smallest.result

@@ -20,7 +20,7 @@ import { invariantsBesideGenerated } from './everything/generated/run.js'
 import { startInformers } from './everything/informers.js'
 import { OwnFaults } from './everything/own-faults.js'
 import { drawPlan } from './everything/plan.js'
-import { switchOnRarePaths } from './everything/rare-paths.js'
+import { prepareRarePaths } from './everything/rare-paths.js'
 import { Readers } from './everything/readers.js'
 import { prepareRequests } from './everything/requests/run.js'
 import { review } from './everything/requests/webhooks.js'
@@ -80,8 +80,9 @@ function startStoreLoad(run: Run, plan: Plan): () => Promise<void> {
 async function runStore(run: Run, plan: Plan): Promise<void> {
   const { sim, options, shape, members } = run
   options.reporter.planStarted(plan)
+  const switchOnRarePaths = prepareRarePaths(run, plan)
   await sim.leader()
-  switchOnRarePaths(run, plan)
+  switchOnRarePaths()
   const finishLoad = startStoreLoad(run, plan)
   const result = await runPlan(sim.faultTarget, plan, { workload: false, mayIdle: !options.plan })
   options.reporter.planFinished(result)
@@ -95,6 +96,7 @@ async function runCluster(run: Run, plan: Plan, onRestore: () => void): Promise<
   const { sim, options, shape, log } = run
   const { slice } = shape
   await (slice ? prepareSlice(sim) : deploy(sim))
+  const switchOnRarePaths = prepareRarePaths(run, plan)
   const sendRequests = await prepareRequests(run, plan)
   const rewind = await prepareRewind(run, onRestore)
   const readers = new Readers(run)
@@ -112,7 +114,7 @@ async function runCluster(run: Run, plan: Plan, onRestore: () => void): Promise<
     onFaultsBegin: beginFaults,
     async work() {
       await begun
-      switchOnRarePaths(run, plan)
+      switchOnRarePaths()
       await Promise.all([slice ? undefined : startStoreLoad(run, plan)(), runWorkloads(run, plan), sendRequests()])
     },
   })

@@ -30,12 +30,15 @@ export function drawRarePaths(random: Random, roles: readonly string[]): RarePat
   })
 }
 
-/** Call it when the faults begin. As with the scenario's own faults, a plan without steps disables all of them. */
-export function switchOnRarePaths({ sim, shape, options }: RunWithPaths, plan: Plan): void {
-  if (plan.steps.length === 0) return
+/**
+ * Numbers the paths, and returns the function that switches them on when the faults begin. As with the scenario's own faults, a plan without
+ * steps disables all of them.
+ */
+export function prepareRarePaths({ sim, shape, options }: RunWithPaths, plan: Plan): () => void {
+  if (plan.steps.length === 0) return () => {}
   const { reporter, skip = [] } = options
   const wanted = shape.rarePaths.filter((path) => !skip.includes(reporter.faultRequested(describe(path))))
-  sim.rarePaths.switchOn(wanted, plan.durationMs)
+  return () => sim.rarePaths.switchOn(wanted, plan.durationMs)
 }
 
 function describe({ name, probability, delayMs }: RarePath): string {
