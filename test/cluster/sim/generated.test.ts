@@ -6,11 +6,12 @@ import { nextTurn } from '../../../src/base/platform/event-loop.js'
 import { createRandom } from '../../../src/base/random.js'
 import { executeRun, type RunSpec } from '../../../src/cluster/sim/run.js'
 import { template, User } from '../../../src/cluster/sim/scenarios/controllers/user.js'
+import { CommitLog } from '../../../src/cluster/sim/scenarios/everything/commit-log.js'
 import { drawWorkload } from '../../../src/cluster/sim/scenarios/everything/generated/draw.js'
 import { schemaOf } from '../../../src/cluster/sim/scenarios/everything/generated/edits.js'
 import { podSpecEdits } from '../../../src/cluster/sim/scenarios/everything/generated/objects.js'
 import { describeRequest } from '../../../src/cluster/sim/scenarios/everything/generated/request.js'
-import { invariantsBesideGenerated } from '../../../src/cluster/sim/scenarios/everything/generated/run.js'
+import { DesiredState, invariantsBesideGenerated } from '../../../src/cluster/sim/scenarios/everything/generated/run.js'
 import { kindsOf, themeNames } from '../../../src/cluster/sim/scenarios/everything/generated/themes.js'
 import { shapeOf } from '../../../src/cluster/sim/scenarios/everything/shape.js'
 import { simulate } from '../../../src/cluster/sim/simulation.js'
@@ -291,4 +292,30 @@ t.test('the check at rest excuses only a new message of an unschedulable pod [fi
     t.match(bound.violations, [{ message: /spec\.nodeName/ }])
   })
   t.equal(message, '')
+})
+
+t.test('the desired state waits for the back-off of a refused create, but not for a late status', async (t) => {
+  const afterBackOff = (change: (user: User, log: CommitLog) => unknown) =>
+    withUser(async (user) => {
+      const { sim } = user
+      const log = new CommitLog(sim)
+      await user.create(api.namespaces, 'gen-a')
+      await user.create(api.resourceQuotas, 'gen-a/none', { spec: { hard: { pods: '0' } } })
+      await sim.settled()
+      const containers = [{ name: 'main', image: 'busybox:1', command: ['sleep', 'infinity'] }]
+      const spec = { selector: { matchLabels: { app: 'a' } }, template: template('a', { containers }) }
+      await user.create(api.replicaSets, 'gen-a/a', { spec })
+      // Each failure doubles the back-off.
+      for (let i = 0; (await sim.settled()).timers.every(({ what, inMs }) => what !== 'retrying gen-a/a' || inMs < 130_000); i++)
+        await user.patch(api.replicaSets, 'gen-a/a', { metadata: { annotations: { touched: String(i) } } })
+      await change(user, log)
+      await new DesiredState({ sim, log }, 0).untilMet()
+    })
+  t.equal(await afterBackOff((user) => user.delete(api.resourceQuotas, 'gen-a/none')), '')
+  function delayStatus({ sim }: User, log: CommitLog): void {
+    const last = log.changesOf('ReplicaSet', 0).at(-1)
+    log.objects.push({ ...last, object: { ...last.object, status: { ...last.object.status, readyReplicas: 1 } } })
+    sim.context.clock.after(150_000, () => log.objects.push(last))
+  }
+  t.match(await afterBackOff(delayStatus), /ReplicaSet gen-a\/a: readyReplicas is 1/)
 })

@@ -1,12 +1,14 @@
 /** Sends a generated workload, and checks the rules of the desired state whenever it waits for rest, and at its end. */
 import { sleep } from '../../../../../base/clock.js'
 import { programmingErrorOf } from '../../../../../base/programming-error.js'
+import { tasksOfActors } from '../../../../../faults/rest/tasks.js'
 import { ClusterState } from '../../../../../faults/verdicts/invariants/cluster-state.js'
 import { defaultBounds, type Finding, type Invariant } from '../../../../../faults/verdicts/invariants/invariant.js'
 import { selfTestInvariants } from '../../../../../faults/verdicts/invariants/kubernetes/catalog.js'
 import { convergence } from '../../../../../faults/verdicts/invariants/kubernetes/convergence.js'
 import { unmetRules } from '../../../../../faults/verdicts/invariants/kubernetes/desired-state/check.js'
 import { hotLoop } from '../../../../../faults/verdicts/invariants/kubernetes/hot-loop.js'
+import { isHeartbeat } from '../../../../../faults/verdicts/invariants/kubernetes/idempotence.js'
 import { namespaceEnds } from '../../../../../faults/verdicts/invariants/kubernetes/namespace-ends.js'
 import { semanticallyEqual } from '../../../../../kubernetes/api/meta/equality.js'
 import type { KubeObject } from '../../../../../kubernetes/api/meta/object.js'
@@ -69,15 +71,18 @@ export const invariantsBesideGenerated: readonly Invariant[] = selfTestInvariant
   return one === namespaceEnds ? hiding(one, 'ADDED', 'DELETED') : one
 })
 
-class Rules {
-  readonly #run: Run
+type Parts = Pick<Run, 'sim' | 'log'>
+
+/** Checks the rules of the desired state on the generated objects in the commit log. */
+export class DesiredState {
+  readonly #run: Parts
   readonly #faultsEndMs: number
   readonly #cluster = new ClusterState()
   #applied = 0
   #hasRelabelledPod = false
   #unmet: readonly Finding[] = []
 
-  constructor(run: Run, faultsMs: number) {
+  constructor(run: Parts, faultsMs: number) {
     this.#run = run
     this.#faultsEndMs = run.sim.context.clock.monotonic() + faultsMs
   }
@@ -85,8 +90,17 @@ class Rules {
   /** Resolves when all rules hold. Rejects with code 'Violated' if they do not within the time limit. */
   async untilMet(): Promise<void> {
     const { sim } = this.#run
-    const { clock } = sim.context
-    const deadline = Math.max(clock.monotonic(), this.#faultsEndMs) + defaultBounds.convergenceMs
+    const overdue = await this.#poll(Math.max(0, this.#faultsEndMs - sim.context.clock.monotonic()))
+    const unmet = overdue.length > 0 ? await this.#afterBackOffs(overdue) : []
+    const violations = unmet.map((finding) => ({ invariant, ...finding }))
+    for (const violation of violations) sim.violated(violation)
+    mustHold(violations)
+  }
+
+  /** Resolves with no findings once all rules hold, or else with those at the time limit, which starts after `delayMs`. */
+  async #poll(delayMs: number): Promise<readonly Finding[]> {
+    const { clock } = this.#run.sim.context
+    const deadline = clock.monotonic() + delayMs + defaultBounds.convergenceMs
     let waitMs = pollMs.first
     while (this.#check().length > 0 && clock.monotonic() < deadline) {
       // As upstream, a budget is not recounted when a pod is relabelled away from it.
@@ -94,9 +108,23 @@ class Rules {
       await sleep(clock, waitMs)
       waitMs = Math.min(1.5 * waitMs, pollMs.max)
     }
-    const violations = this.#unmet.map((finding) => ({ invariant, ...finding }))
-    for (const violation of violations) sim.violated(violation)
-    mustHold(violations)
+    return this.#unmet
+  }
+
+  /**
+   * As upstream, no event tells a controller that a refused create would now succeed, and its back-off can last 1000 s. The wait excuses
+   * the findings only if something is then created. A retry that only corrects a status shows that the controller had missed a change.
+   */
+  async #afterBackOffs(overdue: readonly Finding[]): Promise<readonly Finding[]> {
+    const { sim, log } = this.#run
+    const seen = this.#applied
+    const keys = overdue.flatMap(({ objects }) => objects).map((object) => object.split(' ')[1])
+    const timers = await tasksOfActors(sim.supervisor, ['timer'])
+    const retries = timers.filter(({ isRetry, what }) => isRetry && keys.includes(what.split(' ')[1]))
+    if (retries.length === 0) return overdue
+    const unmet = await this.#poll(Math.max(...retries.map(({ inMs = 0 }) => inMs)))
+    const hasCreated = log.objects.slice(seen).some((write) => write.type === 'ADDED' && isGenerated(write.object) && !isHeartbeat(write))
+    return hasCreated ? unmet : overdue
   }
 
   #check(): readonly Finding[] {
@@ -112,7 +140,7 @@ class Rules {
 }
 
 /** Gives up after a few attempts, because no other request depends on this one. */
-async function sendDespiteFaults({ sim }: Run, request: Request): Promise<void> {
+async function sendDespiteFaults({ sim }: Parts, request: Request): Promise<void> {
   for (let attempt = 1; attempt <= attemptsMax; attempt++) {
     try {
       await send(sim.client, request)
@@ -139,7 +167,7 @@ const lastPatches = [
   [resourceQuotas, { spec: { hard: { secrets: '9' } } }],
 ] as const
 
-async function patchAll(run: Run, resource: ResourceType, body: object): Promise<void> {
+async function patchAll(run: Parts, resource: ResourceType, body: object): Promise<void> {
   for (const { metadata } of run.log.objectsAt(resource.kind, run.log.revision).filter(isGenerated)) {
     const { namespace = '', name } = metadata
     await sendDespiteFaults(run, { resource, namespace, name, verb: 'patch', body, after: 'responses', delayMs: 0 })
@@ -150,7 +178,7 @@ async function patchAll(run: Run, resource: ResourceType, body: object): Promise
 export async function runGenerated(run: Run, user: User, themes: readonly ThemeName[], faultsMs: number): Promise<void> {
   const { sim, options } = run
   const requests = withoutSkipped(options, drawWorkload(options.seed, themes), describeRequest)
-  const rules = new Rules(run, faultsMs)
+  const rules = new DesiredState(run, faultsMs)
   const faultsEnded = sleep(sim.context.clock, faultsMs)
   await user.clockFaultsEnded
   for (const name of namesOf(namespaces)) await user.create(namespaces, name)
