@@ -66,6 +66,8 @@ class RestCheck {
   #busy: readonly BusyActor[] = []
   /** The revision at which the last barrier returned. */
   #revision: number | undefined
+  /** Whether there has been a write since the last wait for the clock's lead. */
+  #mayBeEarly = true
   /** The actors that have not been restarted yet. */
   #left: readonly string[]
 
@@ -123,10 +125,10 @@ class RestCheck {
   /** An actor whose clock is ahead counts a pod as available too early. Its successor would undo that, until the true time has caught up. */
   async #outlastClockLead(): Promise<void> {
     const { clockLeadMs = 0, signal } = this.#options
-    for (let waits = 0; waits < roundsMax && clockLeadMs > 0; waits++) {
+    for (let waits = 0; waits < roundsMax && clockLeadMs > 0 && this.#mayBeEarly; waits++) {
+      this.#mayBeEarly = false
       await sleep(this.#target.clock, clockLeadMs, signal)
-      const writes = await this.#settle()
-      if (writes.length === 0) return
+      await this.#settle()
     }
   }
 
@@ -153,6 +155,7 @@ class RestCheck {
     if (after === undefined || busy.length > 0) return []
     const writes = (await this.#target.writes(after, this.#revision)).filter((write) => !isHeartbeat(write))
     if (writes.length > 0) this.#timers.forget()
+    this.#mayBeEarly ||= writes.length > 0
     return writes
   }
 }

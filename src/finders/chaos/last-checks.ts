@@ -12,6 +12,7 @@ import type { Cluster } from '../../cluster/threads/types.js'
 import type { Plan } from '../../faults/plan/plan.js'
 import { problemOf, type RecoveryContext } from '../../faults/recovery.js'
 import { violationsOfBusy } from '../../faults/rest/check.js'
+import { clockLeadOf } from '../../faults/rest/clock-lead.js'
 import { lastChecksSubject } from './tries/verdict.js'
 
 const topic = { kind: 'actor', subject: lastChecksSubject } as const
@@ -39,7 +40,7 @@ async function runLastChecks(cluster: Cluster, plan: Plan, context: RecoveryCont
       done.push(`${operation} ${name}`)
     }
     step = 'restart the controllers at rest'
-    await checkAtRest(cluster, context)
+    await checkAtRest(cluster, plan, context)
     if (findings.failures.length > 0) return
     step = 'reset the cluster'
     await cluster.reset(undefined, limits())
@@ -59,8 +60,9 @@ function drawNodeOperations(cluster: Cluster, { seed, steps }: Plan): (readonly 
   return random.chance(0.5) ? [['add', 'added'], ...ofExisting] : ofExisting
 }
 
-async function checkAtRest(cluster: Cluster, { findings, meter, signal }: RecoveryContext): Promise<void> {
-  const { violations, busy, confirmed, hidden } = await checkLiveRest(cluster, signal, meter.slowdown())
+async function checkAtRest(cluster: Cluster, plan: Plan, { findings, meter, signal }: RecoveryContext): Promise<void> {
+  const options = { slowdown: meter.slowdown(), clockLeadMs: clockLeadOf(plan) }
+  const { violations, busy, confirmed, hidden } = await checkLiveRest(cluster, signal, options)
   findings.failures.push(...[...violationsOfBusy(busy), ...violations].map((violation) => problemOf('invariant', violation)))
   findings.hidden.include(hidden)
   const isExcused = hidden.counts().some(({ filter }) => filter === 'due-timer')

@@ -1,6 +1,6 @@
 /** Runs the check at rest (faults/rest/) on a live cluster. */
 import { defined } from '../../../base/assert.js'
-import { checkRest, type RestResult } from '../../../faults/rest/check.js'
+import { checkRest, type RestOptions, type RestResult } from '../../../faults/rest/check.js'
 import type { Write } from '../../../faults/verdicts/invariants/kubernetes/idempotence.js'
 import { registryWrites } from '../../../faults/verdicts/invariants/registry-events.js'
 import { internals } from '../cluster.js'
@@ -12,8 +12,16 @@ import { createStoreReader } from './store-reader.js'
 const roles = ['controller', 'scheduler', 'addon']
 const limitsMs = { barrier: 60_000, timers: 12_000, restart: 2_000 }
 
-/** `slowdown` is the factor by which the machine's load prolongs the work. */
-export function checkLiveRest(cluster: Cluster, signal: AbortSignal, slowdown = 1): Promise<RestResult> {
+interface LiveRestOptions extends Pick<RestOptions, 'clockLeadMs'> {
+  /** The factor by which the machine's load prolongs the work. Default: 1. */
+  readonly slowdown?: number
+}
+
+export function checkLiveRest(
+  cluster: Cluster,
+  signal: AbortSignal,
+  { slowdown = 1, clockLeadMs = 0 }: LiveRestOptions = {},
+): Promise<RestResult> {
   const { context, supervisor, settings } = defined(internals.get(cluster), 'the cluster runs in this process')
   const store = createStoreReader(context, replicaNames(settings.replicas))
   async function writes(after: number, through: number): Promise<Write[]> {
@@ -27,6 +35,6 @@ export function checkLiveRest(cluster: Cluster, signal: AbortSignal, slowdown = 
     signal.throwIfAborted()
     return found
   }
-  const options = { roles, patienceMs: limitsMs.barrier * slowdown, timersMs: limitsMs.timers, restartMs: limitsMs.restart, signal }
-  return checkRest({ context, supervisor, clock: context.clock, writes }, options)
+  const limits = { patienceMs: limitsMs.barrier * slowdown, timersMs: limitsMs.timers, restartMs: limitsMs.restart }
+  return checkRest({ context, supervisor, clock: context.clock, writes }, { roles, ...limits, clockLeadMs, signal })
 }

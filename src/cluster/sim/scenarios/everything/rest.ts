@@ -1,6 +1,7 @@
 /** Runs the check at rest (faults/rest/) in the simulator. */
-import type { Plan, Step } from '../../../../faults/plan/plan.js'
+import type { Plan } from '../../../../faults/plan/plan.js'
 import { checkRest, violationsOfBusy } from '../../../../faults/rest/check.js'
+import { clockLeadOf } from '../../../../faults/rest/clock-lead.js'
 import { hiddenLine } from '../../../../faults/verdicts/hidden.js'
 import { mustHold } from '../scenario.js'
 import type { Run } from './run.js'
@@ -8,19 +9,6 @@ import type { Run } from './run.js'
 /** Containers outlive a kubelet in the simulator, so its restart must change nothing either. */
 const roles = ['controller', 'scheduler', 'kubelet']
 const limits = { patienceMs: 120_000, timersMs: 90_000, restartMs: 500 }
-
-/** No workload of the scenario depends on a longer time. */
-const clockLeadMsMax = 20_000
-
-/** A jump outlasts its fault, and so does the time that a fast clock has gained. */
-function clockLeadOf({ steps, durationMs }: Plan): number {
-  const gainOf = ({ fault, everyMs, times = everyMs ? Math.ceil(durationMs / everyMs) : 1 }: Step): number => {
-    if (fault.type === 'clock-jump') return times * fault.byMs
-    return fault.type === 'clock-drift' ? Math.max(0, fault.rate - 1) * durationMs : 0
-  }
-  const totalMs = steps.reduce((sum, step) => sum + gainOf(step), 0)
-  return Math.min(clockLeadMsMax, Math.ceil(totalMs))
-}
 
 /** Rejects with code 'Violated'. Call it when the workloads have ended. */
 export async function mustRest({ sim, log, options }: Pick<Run, 'sim' | 'log' | 'options'>, plan: Plan): Promise<void> {
