@@ -57,6 +57,9 @@ export const defaultBounds: Bounds = {
   leaseToleranceMs: 1000,
 }
 
+/** An API server abandons a request after this time. */
+export const requestMsMax = 60_000
+
 export interface Invariant {
   /** An identifier such as `PodBoundOnce`. */
   readonly name: string

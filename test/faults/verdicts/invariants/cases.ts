@@ -63,6 +63,12 @@ const disrupted = (reason: string) => ({ conditions: [{ type: 'DisruptionTarget'
 const taint = (script: Script, key?: string) =>
   script.put('v1', 'Node', { name: 'n1' }, { spec: { taints: key ? [{ key, effect: 'NoExecute' }] : [] } })
 
+/** Creates pods of which each fills the node. */
+const pending = (script: Script, ...names: string[]): Script => names.reduce((s, name) => s.pod(name, { spec: requesting('2') }), script)
+const bind = (script: Script, ...names: string[]): Script =>
+  names.reduce((s, name) => s.pod(name, { spec: { ...requesting('2'), nodeName: 'n1' } }), script)
+const crashScheduler = (script: Script): Script => script.pass(1).fault('down/scheduler', 'begin').pass(100).fault('down/scheduler', 'end')
+
 /** In each round, a new owner's pods are created, bound and lost with this status. */
 function churn(script: Script, status: Fields, { rounds = 10, pods = 1, everyMs = 10, kind = 'ReplicaSet', lateTaint = '' } = {}): Script {
   const uid = `owner-${script.events.length}`
@@ -177,8 +183,40 @@ export const cases: Readonly<Record<string, Case>> = {
       s.pod('a', { spec: { ...requesting('1'), nodeName: 'n1' }, status: { phase: 'Succeeded' } })
       s.pod('c', { spec: requesting('1') }).pod('c', { spec: { ...requesting('1'), nodeName: 'n1' } })
       s.pod('static', { spec: { ...requesting('9'), nodeName: 'n1' } })
+      for (const order of [
+        ['old', 'new'],
+        ['new', 'old'],
+      ]) {
+        for (const name of ['b', 'c']) s.pod(name, { spec: { ...requesting('1'), nodeName: 'n1' }, status: { phase: 'Succeeded' } })
+        crashScheduler(pending(s, 'old'))
+        bind(pending(s, 'new'), ...order)
+        for (const name of order) s.remove('Pod', name)
+      }
     },
     planted: {
+      'a restarted scheduler that forgets the bound pods': [
+        (s) => {
+          node(s)
+          bind(pending(s, 'a', 'b'), 'a')
+          bind(crashScheduler(s), 'b')
+        },
+        /Pod default\/b: 4 of cpu/,
+      ],
+      'two pods that were created after its crash': [
+        (s) => {
+          node(s)
+          bind(pending(crashScheduler(s), 'a', 'b'), 'a', 'b')
+        },
+        /Pod default\/b: 4 of cpu/,
+      ],
+      'a pod that was bound long after its crash': [
+        (s) => {
+          node(s)
+          bind(crashScheduler(pending(s, 'a', 'b')), 'a')
+          bind(s.pass(60_000), 'b')
+        },
+        /Pod default\/b: 4 of cpu/,
+      ],
       'a pod too many': [
         (s) => {
           node(s)

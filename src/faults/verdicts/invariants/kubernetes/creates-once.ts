@@ -7,7 +7,7 @@ import { controllerOf } from '../../../../kubernetes/api/meta/owner-references.j
 import type { DaemonSet } from '../../../../kubernetes/api/types/apps-v1.js'
 import type { Pod } from '../../../../kubernetes/api/types/core-v1.js'
 import { type ClusterState, describeObject, downtimeOf, groupKindOf, uidOf } from '../cluster-state.js'
-import type { Invariant } from '../invariant.js'
+import { type Invariant, requestMsMax } from '../invariant.js'
 import { ofKind } from '../kinds.js'
 import { nodeOf, podsPerNodeOf } from './daemon-set-per-node.js'
 import { isActive } from './pods.js'
@@ -27,8 +27,6 @@ const ownerKinds: Readonly<Record<string, { readonly controller: string; limitOf
 
 /** A fault of at least this length can make a request time out. */
 const longFaultMs = 10_000
-/** An API server abandons a request after this time. */
-const requestMsMax = 60_000
 
 export const createsOnce: Invariant = {
   name: 'NoSurplusPodCreated',

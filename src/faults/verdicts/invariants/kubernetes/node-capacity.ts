@@ -1,13 +1,16 @@
 /**
  * The pods that the scheduler binds to a node must fit. The check runs at each binding, because a node can shrink later. Pods created with
  * a nodeName bypass the scheduler and are not counted. Pods that had started before monitoring began are counted.
+ *
+ * As upstream, a binding can be stored after its scheduler has crashed, and the next scheduler may give the same room to another pod. Two
+ * such pods are not counted against each other. Each must still fit beside the pods that were bound before the crash.
  */
 
 import { Quantity } from '../../../../kubernetes/api/meta/quantity.js'
 import { isPodTerminal } from '../../../../kubernetes/api/pods/phase.js'
 import type { Container, Node, Pod } from '../../../../kubernetes/api/types/core-v1.js'
-import { type ClusterState, describeObject, uidOf } from '../cluster-state.js'
-import type { Invariant } from '../invariant.js'
+import { type ClusterState, describeObject, downtimeOf, uidOf } from '../cluster-state.js'
+import { type Invariant, requestMsMax } from '../invariant.js'
 import { ofKind } from '../kinds.js'
 
 export const nodeCapacity: Invariant = {
@@ -15,26 +18,54 @@ export const nodeCapacity: Invariant = {
   description: 'The pods that the scheduler binds to a node never exceed its allocatable resources or pod count.',
   source: 'Kubernetes docs, "How Pods with resource requests are scheduled"; plugins/noderesources/fit.go',
   begin() {
-    const bound = new Set<string>()
+    const createdAtMs = new Map<string, number>()
+    const bindings = new Map<string, Binding>()
     return {
-      observe({ object, previous, isInitial }, cluster) {
+      observe({ type, object, previous, isInitial }, cluster) {
         const pod = ofKind('Pod', object)
         if (!pod) return undefined
+        const uid = uidOf(object)
         const node = pod.spec?.nodeName
-        if (isInitial && pod.status?.startTime) bound.add(uidOf(object))
+        if (type === 'DELETED') for (const byPod of [createdAtMs, bindings]) byPod.delete(uid)
+        if (type === 'ADDED' && !node) createdAtMs.set(uid, cluster.timeMs)
+        if (isInitial && pod.status?.startTime) bindings.set(uid, { atMs: Number.NEGATIVE_INFINITY })
         if (!node || !previous || ofKind('Pod', previous)?.spec?.nodeName) return undefined
-        bound.add(uidOf(object))
-        return overcommitted(node, pod, cluster, bound).map((message) => ({ objects: [`Node ${node}`, describeObject(object)], message }))
+        const binding = bindingOf(createdAtMs.get(uid), cluster)
+        bindings.set(uid, binding)
+        const isCounted = (other: Pod): boolean => {
+          const earlier = other.spec?.nodeName === node && !isPodTerminal(other) ? bindings.get(uidOf(other)) : undefined
+          return earlier !== undefined && (earlier === binding || !mayHaveCrossed(earlier, binding))
+        }
+        const pods = cluster.all<Pod>('Pod').filter(isCounted)
+        return overcommitted(node, pod, pods, cluster).map((message) => ({ objects: [`Node ${node}`, describeObject(object)], message }))
       },
     }
   },
 }
 
+interface Binding {
+  readonly atMs: number
+  /** When the scheduler crashed, if it may have sent this binding before that. */
+  readonly crashMs?: number | undefined
+}
+
+function bindingOf(createdAtMs: number | undefined, cluster: ClusterState): Binding {
+  const atMs = cluster.timeMs
+  const crash = cluster.faultPeriods().find(({ id }) => id === downtimeOf('scheduler'))
+  const mayBeLate = crash && createdAtMs !== undefined && createdAtMs <= crash.beganMs && atMs - crash.beganMs < requestMsMax
+  return { atMs, crashMs: mayBeLate ? crash.beganMs : undefined }
+}
+
+/** Whether a crashed scheduler may have sent one binding, and its successor the other before it had seen the first. */
+function mayHaveCrossed(earlier: Binding, later: Binding): boolean {
+  if (later.crashMs !== undefined && earlier.atMs >= later.crashMs) return true
+  return earlier.crashMs !== undefined && later.atMs - earlier.crashMs < requestMsMax
+}
+
 /** Like the scheduler, it checks only the resources that the added pod requests. */
-function overcommitted(node: string, added: Pod, cluster: ClusterState, bound: ReadonlySet<string>): string[] {
+function overcommitted(node: string, added: Pod, pods: readonly Pod[], cluster: ClusterState): string[] {
   const allocatable = cluster.get<Node>('Node', undefined, node)?.status?.allocatable
   if (!allocatable) return []
-  const pods = cluster.all<Pod>('Pod').filter((pod) => pod.spec?.nodeName === node && !isPodTerminal(pod) && bound.has(uidOf(pod)))
   const sums = new Map<string, Quantity>([['pods', Quantity.of(pods.length)]])
   for (const pod of pods)
     for (const [resource, amount] of podRequests(pod)) sums.set(resource, (sums.get(resource) ?? Quantity.zero).add(amount))
