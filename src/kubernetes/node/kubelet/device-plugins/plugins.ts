@@ -1,5 +1,6 @@
 /** The node's device plugins, and the devices that each has listed (pkg/kubelet/cm/devicemanager). */
 
+import { rethrowInvariant } from '../../../../base/assert.js'
 import { asTimer, sleep } from '../../../../base/clock.js'
 import { codeOf, messageOf } from '../../../../base/errors.js'
 import type { Context } from '../../../../kernel/context.js'
@@ -197,6 +198,7 @@ export class DevicePlugins {
         changed()
       }
     } catch (error) {
+      rethrowInvariant(error)
       context.log.info('device plugin disconnected', { resource: name, error: messageOf(error) })
     }
     plugin.close()
