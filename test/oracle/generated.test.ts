@@ -32,7 +32,9 @@ t.setTimeout(timeout)
 /** Applies the changes of all kinds that the workloads draw. */
 async function follow(client: Client, cluster: ClusterState, signal: AbortSignal): Promise<void> {
   const followKind = async (resource): Promise<void> => {
-    for await (const { type, object } of await client.watch(resource, { signal })) cluster.apply({ type, object, timeMs: 0 })
+    // Without a version, upstream waits for its cache to reach the store's, which an older etcd does not announce for an idle kind.
+    const events = await client.watch(resource, { signal, resourceVersion: '0' })
+    for await (const { type, object } of events) cluster.apply({ type, object, timeMs: 0 })
   }
   await Promise.all([...new Set(kindsOf(themeNames))].map(followKind))
 }
