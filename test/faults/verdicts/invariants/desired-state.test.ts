@@ -1,6 +1,7 @@
 /** Each rule of the desired state reports an object that is wrong, and accepts the same object if something blocks it. */
 import t from 'tap'
 import { ClusterState } from '../../../../src/faults/verdicts/invariants/cluster-state.js'
+import { wrongBindings } from '../../../../src/faults/verdicts/invariants/kubernetes/desired-state/bindings.js'
 import { unmetRules } from '../../../../src/faults/verdicts/invariants/kubernetes/desired-state/check.js'
 import { set } from './cases.js'
 import { checkScript, type Fields, ownedBy, ready, requesting, running, Script, terminating } from './script.js'
@@ -225,4 +226,21 @@ t.test('a resized Indexed Job may drop only the indexes that went out of range',
   t.match(violationsOf([3, ['0', '2']], [1, []]), /index 0 is no longer marked completed/)
   t.match(violationsOf([3, ['0']], [2, ['0'], true]), /complete with 1 of 2/)
   t.match(violationsOf([3, []], [2, ['3']]), /index 3 is out of range/)
+})
+
+t.test('a volume of another mode is bound wrongly, unless it and its claim were paired before', async (t) => {
+  const afterBinding = (claimRef: Fields | undefined, claimSpec: Fields, annotations = {}): string => {
+    const script = new Script().put('v1', 'PersistentVolumeClaim', { ...own, annotations }, { spec: { volumeMode: 'Block', ...claimSpec } })
+    for (const one of [claimRef, own]) volume(script, { volumeMode: 'Filesystem', claimRef: one })
+    const cluster = new ClusterState()
+    const findings = script.events.flatMap((event) => wrongBindings({ ...event, previous: cluster.apply(event) }, cluster))
+    return findings.map(({ message }) => message).join()
+  }
+  const wrong = 'its volumeMode is Filesystem, but should be Block'
+  const named = { volumeName: 'v' }
+  t.equal(afterBinding(undefined, {}), wrong)
+  t.equal(afterBinding(undefined, named), wrong)
+  t.equal(afterBinding({ name: 'a' }, {}), wrong)
+  t.equal(afterBinding({ name: 'a' }, named), '')
+  t.equal(afterBinding(undefined, named, { 'pv.kubernetes.io/bind-completed': 'yes' }), '')
 })

@@ -6,6 +6,7 @@ import { ClusterState } from '../../../../../faults/verdicts/invariants/cluster-
 import { defaultBounds, type Finding, type Invariant } from '../../../../../faults/verdicts/invariants/invariant.js'
 import { selfTestInvariants } from '../../../../../faults/verdicts/invariants/kubernetes/catalog.js'
 import { convergence } from '../../../../../faults/verdicts/invariants/kubernetes/convergence.js'
+import { wrongBindings } from '../../../../../faults/verdicts/invariants/kubernetes/desired-state/bindings.js'
 import { unmetRules } from '../../../../../faults/verdicts/invariants/kubernetes/desired-state/check.js'
 import { hotLoop } from '../../../../../faults/verdicts/invariants/kubernetes/hot-loop.js'
 import { isHeartbeat } from '../../../../../faults/verdicts/invariants/kubernetes/idempotence.js'
@@ -78,6 +79,7 @@ export class DesiredState {
   readonly #run: Parts
   readonly #faultsEndMs: number
   readonly #cluster = new ClusterState()
+  readonly #wrongBindings: Finding[] = []
   #applied = 0
   #hasRelabelledPod = false
   #unmet: readonly Finding[] = []
@@ -130,11 +132,15 @@ export class DesiredState {
   #check(): readonly Finding[] {
     const changes = this.#run.log.objects.slice(this.#applied)
     this.#applied += changes.length
-    for (const change of changes) this.#cluster.apply(change)
+    for (const change of changes) {
+      this.#cluster.apply(change)
+      if (isGenerated(change.object)) this.#wrongBindings.push(...wrongBindings(change, this.#cluster))
+    }
     this.#hasRelabelledPod ||= changes.some(
       ({ object, previous }) => object.kind === 'Pod' && previous && !semanticallyEqual(object.metadata.labels, previous.metadata.labels),
     )
-    if (changes.length > 0) this.#unmet = unmetRules(this.#cluster.everything().filter(isGenerated), this.#cluster)
+    if (changes.length > 0)
+      this.#unmet = [...this.#wrongBindings, ...unmetRules(this.#cluster.everything().filter(isGenerated), this.#cluster)]
     return this.#unmet
   }
 }

@@ -6,7 +6,9 @@ import type { Endpoints, PersistentVolume, PersistentVolumeClaim, Pod, Service }
 import type { EndpointSlice } from '../../../../../kubernetes/api/types/discovery-v1.js'
 import type { StorageClass } from '../../../../../kubernetes/api/types/storage-v1.js'
 import { findVolume, isVolumeOfClaim, volumeMismatchReason } from '../../../../../kubernetes/api/volumes/matching.js'
-import type { ClusterState } from '../../cluster-state.js'
+import { type ClusterState, describeObject } from '../../cluster-state.js'
+import type { Finding } from '../../invariant.js'
+import type { Write } from '../idempotence.js'
 import { isReady } from '../pods.js'
 import { isSetByUser } from '../specs.js'
 import { beside, differences, isTerminating, nameOf, type Rules, selected } from './rule.js'
@@ -56,11 +58,13 @@ function* service(owner: Service, cluster: ClusterState): Iterable<string> {
   yield* differences({ 'what its Endpoints list': [listedInEndpoints(endpoints), listed.flatMap(endpointsOf)] })
 }
 
+const isBindCompleted = ({ metadata }: PersistentVolumeClaim): boolean => Boolean(metadata.annotations?.['pv.kubernetes.io/bind-completed'])
+
 function* claim(owner: PersistentVolumeClaim, cluster: ClusterState): Iterable<string> {
   const { metadata, spec = {}, status } = owner
   const volumes = cluster.all<PersistentVolume>('PersistentVolume')
   const named = volumes.find((volume) => nameOf(volume) === spec.volumeName)
-  if (metadata.annotations?.['pv.kubernetes.io/bind-completed']) {
+  if (isBindCompleted(owner)) {
     const isLost = !named || (named.spec?.claimRef !== undefined && named.spec.claimRef.uid !== metadata.uid)
     yield* differences({ 'its phase': [status?.phase, isLost ? 'Lost' : 'Bound'] })
     if (!isLost) yield* differences({ 'the claim of its volume': [named.spec?.claimRef?.uid, metadata.uid] })
@@ -90,9 +94,23 @@ function* volume({ metadata, spec = {}, status }: PersistentVolume, cluster: Clu
   if (!uid) yield* differences({ 'its phase': [status?.phase, 'Available'] })
   else if (!owner && status?.phase !== 'Failed') yield* differences({ 'its phase': [status?.phase, 'Released'] })
   else if (owner?.spec?.volumeName === metadata.name) {
-    yield* differences({ 'its phase': [status?.phase, 'Bound'], 'its volumeMode': [spec.volumeMode, owner.spec.volumeMode] })
+    yield* differences({ 'its phase': [status?.phase, 'Bound'] })
     if (!owner.status?.capacity) yield 'is bound to a claim without a capacity'
   }
+}
+
+/**
+ * Checks the write that binds a volume, because the final state cannot show who chose it. As upstream, the modes may differ if a user has
+ * made the claim and the volume name each other, or if a claim that was bound before takes a volume of the same name.
+ */
+export function wrongBindings({ type, object, previous }: Write, cluster: ClusterState): Finding[] {
+  if (type === 'DELETED' || object.kind !== 'PersistentVolume') return []
+  const { claimRef, volumeMode } = (object as PersistentVolume).spec ?? {}
+  const before = (previous as PersistentVolume | undefined)?.spec?.claimRef
+  const owner = claimRef?.uid === before?.uid ? undefined : cluster.byUid<PersistentVolumeClaim>(claimRef?.uid ?? '')
+  if (!owner || isBindCompleted(owner) || (before && owner.spec?.volumeName === nameOf(object))) return []
+  const messages = differences({ 'its volumeMode': [volumeMode, owner.spec?.volumeMode] })
+  return [...messages].map((message) => ({ objects: [describeObject(object)], message }))
 }
 
 export const bindingRules: Rules = { Service: service, PersistentVolumeClaim: claim, PersistentVolume: volume }
