@@ -15,7 +15,7 @@ export interface WorkQueueOptions {
   /** A key's first retry delay, which doubles with each failure. Default: 5 ms, as upstream. */
   readonly itemDelayMsMin?: number
   /** The maximum retry delay. Default: 1000 s, as upstream. */
-  readonly itemDelayMsMax?: number
+  readonly itemDelayMsMax?: number | undefined
   /** The rate and burst of the token bucket shared by all retries. Defaults: 10 and 100, as upstream. */
   readonly overallPerSecond?: number
   readonly overallBurst?: number

@@ -27,7 +27,7 @@ export function dueToAvailability(
   return dueTo(kit, versionOf(podsResource, newest), ['status.conditions[Ready].status'], 'minReadySeconds had passed')
 }
 
-/** Fails a reconcile, but still repeats it after `afterMs`. The retry may be due long after a pod has become available. */
+/** Fails a reconcile, but still repeats it after `afterMs`. The retry may be due long after a deadline, or a pod's availability. */
 export function failKeepingTimer({ queue }: ControllerKit, key: string, failure: unknown, afterMs: number | undefined): never {
   if (afterMs !== undefined) queue.addAfter(key, Math.max(1, afterMs))
   throw failure

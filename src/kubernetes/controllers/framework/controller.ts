@@ -55,6 +55,8 @@ export interface Controller {
   readonly component?: string
   /** The number of concurrent reconciles, as in upstream's --concurrent-*-syncs. Defaults to 5. */
   readonly workers?: number
+  /** The longest backoff of a key that keeps failing. Defaults to 1000 s. */
+  readonly retryMsMax?: number
   /**
    * Sets up informers and event handlers, and returns the reconcile function. It is called before any cache has synced, and again after
    * each reset of the cluster, so it must create all of the controller's state.
@@ -120,6 +122,7 @@ export function runController(
 ): () => unknown {
   const tracked: Context = { ...context, clock: idle.clock }
   const queue = createWorkQueue(idle.clock, {
+    itemDelayMsMax: controller.retryMsMax,
     metrics: createQueueMetrics(context.metrics, context.steadyClock, queueNameOf(controller.name)),
   })
   context.activity.declare(queue.tasks, context.signal)

@@ -13,6 +13,7 @@ import { because, dueTo, versionOf } from '../../client/causes.js'
 import type { Informer } from '../../client/informer.js'
 import { jobs as jobsResource, keyOf, pods as podsResource } from '../../client/resources.js'
 import { isNamespaceTerminating, isNotFound } from '../../client/status-error.js'
+import { failKeepingTimer } from '../framework/availability.js'
 import { type Controller, type ControllerKit, enqueueSelf, type ReconcileResult } from '../framework/controller.js'
 import { claimable, dependentHandler, namespaceIndexes } from '../framework/dependent-handler.js'
 import { createDependent, deleteDependent, firstError, slowStart } from '../framework/dependents.js'
@@ -41,6 +42,7 @@ const ownManager = 'kubernetes.io/job-controller'
 
 export const jobController: Controller = {
   name: jobDefinition.name,
+  retryMsMax: 60_000,
   start(kit) {
     const jobs = kit.watch(jobsResource, { indexes: namespaceIndexes })
     const state: State = {
@@ -120,7 +122,7 @@ async function reconcile(kit: ControllerKit, state: State, key: string): Promise
   await updateStatus(caused, state, job, plan)
   const released = await Promise.allSettled(plan.release.map((pod) => releasePod(kit, key, state.pods, pod)))
   const error = firstError(released) ?? failure
-  if (error !== undefined) throw error
+  if (error !== undefined) failKeepingTimer(kit, key, error, plan.requeueAfterMs)
   if (plan.create.length + plan.remove.length === 0) await pace(kit, pods.length)
   return plan.requeueAfterMs === undefined ? undefined : { requeueAfterMs: plan.requeueAfterMs }
 }

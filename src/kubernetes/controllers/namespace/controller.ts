@@ -29,6 +29,7 @@ const hasFailed = ({ status }: Namespace): boolean => conditionIs(status?.condit
 
 export const namespaceController: Controller = {
   name: namespaceDefinition.name,
+  retryMsMax: 60_000,
   workers: 10,
   start(kit) {
     const namespaces = kit.watch(namespacesResource)
