@@ -137,8 +137,12 @@ class RestCheck {
     await Promise.all(names.map((name) => this.#target.supervisor.restart(name)))
     const all = await this.#settle()
     if (this.#hasEnded) return
-    const writes = all.filter((write) => !isNewSchedulingMessage(write))
-    for (const { object } of all.filter(isNewSchedulingMessage)) this.#hidden.add('scheduling-message', describeObject(object))
+    const writes: Write[] = []
+    for (const write of all) {
+      const filter = excuseOf(write)
+      if (filter) this.#hidden.add(filter, describeObject(write.object))
+      else writes.push(write)
+    }
     const due = timers.find(({ dueAt }) => dueAt <= this.#now)
     if (writes.length === 0) this.#confirmed.push(...names)
     else if (due) this.#hidden.add('due-timer', `${due.actor}: ${due.what}`)
@@ -158,6 +162,17 @@ class RestCheck {
     this.#mayBeEarly ||= writes.length > 0
     return writes
   }
+}
+
+function excuseOf(write: Write): 'scheduling-message' | 'disruption-reason' | undefined {
+  if (isNewSchedulingMessage(write)) return 'scheduling-message'
+  return isNewDisruptionReason(write) ? 'disruption-reason' : undefined
+}
+
+function isNewDisruptionReason(write: Write): boolean {
+  const paths = changedPathsOf(write)
+  const isDetail = (path: string): boolean => /^status\.conditions\[DisruptionTarget\]\.(reason|message|observedGeneration)$/.test(path)
+  return write.object.metadata.deletionTimestamp !== undefined && paths.length > 0 && paths.every(isDetail)
 }
 
 /** The scheduler writes the pod's current generation together with a new message. */

@@ -297,6 +297,12 @@ export const filters = {
     when: 'When only the message of the condition PodScheduled changed, with or without its observedGeneration',
     why: 'The scheduler tries a pod again only after a change that may let it fit, so the message can be out of date',
   },
+  'disruption-reason': {
+    hides: 'new reasons for the disruption of terminating pods after the restarts at rest',
+    objects: 'Pods',
+    when: 'When only the reason, message or observedGeneration of the condition DisruptionTarget changed',
+    why: 'As upstream, a restarted controller evicts such a pod from a tainted node again, and replaces the reason of a later eviction',
+  },
   'due-timer': {
     hides: 'timers that were due during the restarts at rest',
     objects: 'Any',
