@@ -263,6 +263,53 @@ t.test('a pod becomes available although its controller is in a long back-off', 
   t.equal(message, '')
 })
 
+t.test('a Job whose pods are refused meets its deadline, and is retried at least once a minute', async (t) => {
+  const message = await withUser(async (user) => {
+    const { client, context } = user.sim
+    const statusOf = async (name: string) => (await client.get(api.jobs, name, { namespace: 'default' })).status
+    await user.create(api.resourceQuotas, 'none', { spec: { hard: { pods: '0' } } })
+    await user.sim.settled()
+    for (const [name, activeDeadlineSeconds] of Object.entries({ brief: 100, patient: undefined }))
+      await user.create(api.jobs, name, { spec: { activeDeadlineSeconds, template: template(name, { restartPolicy: 'Never' }) } })
+    await sleep(context.clock, 102_000)
+    t.match((await statusOf('brief')).conditions, [{ reason: 'DeadlineExceeded' }])
+    // Each failure doubles the back-off.
+    for (let i = 0; i < 5; i++) {
+      await user.patch(api.jobs, 'patient', { metadata: { annotations: { touched: String(i) } } })
+      await user.sim.settled()
+    }
+    const { timers } = await user.sim.settled()
+    await sleep(context.clock, timers.find(({ what }) => what === 'retrying default/patient').inMs + 1_000)
+    await user.delete(api.resourceQuotas, 'none')
+    await sleep(context.clock, 61_000)
+    t.equal((await statusOf('patient')).active, 1)
+  })
+  t.equal(message, '')
+})
+
+t.test('the check at rest excuses only a new reason for a disruption that a terminating pod had [filter: disruption-reason]', async (t) => {
+  const message = await withUser(async (user) => {
+    const { context, supervisor } = user.sim
+    const { clock, signal } = context
+    const log = new CommitLog(user.sim)
+    await user.create(api.pods, 'held', { spec: template('held').spec }, { finalizers: ['example.com/hold'] })
+    await user.sim.settled()
+    await user.patch(api.nodes, 'node-1', { spec: { taints: [{ key: 'x', effect: 'NoExecute' }] } })
+    const checkAfter = async (condition: object) => {
+      await user.sim.settled()
+      const patch = { status: { conditions: [{ type: 'DisruptionTarget', ...condition }] } }
+      await user.sim.client.patch(api.pods, 'held', 'strategic', patch, { namespace: 'default', subresource: 'status' })
+      const writes = async (after: number) => log.changesOf('Pod', after)
+      const options = { roles: ['controller'], patienceMs: 10_000, timersMs: 90_000, restartMs: 500, signal }
+      return checkRest({ context, clock, supervisor, writes }, options)
+    }
+    const excused = await checkAfter({ reason: 'EvictionByEvictionAPI' })
+    t.same([excused.violations, excused.hidden.counts().map(({ filter }) => filter)], [[], ['disruption-reason']])
+    t.match((await checkAfter({ status: 'False', reason: 'Other' })).violations, [{ message: /DisruptionTarget\]\.status/ }])
+  })
+  t.equal(message, '')
+})
+
 t.test('the check at rest excuses only a new message of an unschedulable pod [filter: scheduling-message]', async (t) => {
   const message = await withUser(async (user) => {
     const { context, supervisor } = user.sim
@@ -295,7 +342,7 @@ t.test('the check at rest excuses only a new message of an unschedulable pod [fi
 })
 
 t.test('the desired state waits for the back-off of a refused create, but not for a late status', async (t) => {
-  const afterBackOff = (change: (user: User, log: CommitLog) => unknown) =>
+  const afterBackOff = (change: (user: User, log: CommitLog) => unknown, hasRecovered = true) =>
     withUser(async (user) => {
       const { sim } = user
       const log = new CommitLog(sim)
@@ -308,8 +355,10 @@ t.test('the desired state waits for the back-off of a refused create, but not fo
       // Each failure doubles the back-off.
       for (let i = 0; (await sim.settled()).timers.every(({ what, inMs }) => what !== 'retrying gen-a/a' || inMs < 130_000); i++)
         await user.patch(api.replicaSets, 'gen-a/a', { metadata: { annotations: { touched: String(i) } } })
+      const desired = new DesiredState({ sim, log }, 0)
+      if (hasRecovered) await desired.untilMet()
       await change(user, log)
-      await new DesiredState({ sim, log }, 0).untilMet()
+      await desired.untilMet()
     })
   t.equal(await afterBackOff((user) => user.delete(api.resourceQuotas, 'gen-a/none')), '')
   function delayStatus({ sim }: User, log: CommitLog): void {
@@ -318,4 +367,5 @@ t.test('the desired state waits for the back-off of a refused create, but not fo
     sim.context.clock.after(150_000, () => log.objects.push(last))
   }
   t.match(await afterBackOff(delayStatus), /ReplicaSet gen-a\/a: readyReplicas is 1/)
+  t.equal(await afterBackOff(delayStatus, false), '', 'a fault may have failed the write')
 })

@@ -80,6 +80,8 @@ export class DesiredState {
   readonly #faultsEndMs: number
   readonly #cluster = new ClusterState()
   readonly #wrongBindings: Finding[] = []
+  /** Whether the rules have held since the end of the faults. */
+  #hasRecovered = false
   #applied = 0
   #hasRelabelledPod = false
   #unmet: readonly Finding[] = []
@@ -97,6 +99,7 @@ export class DesiredState {
     const violations = unmet.map((finding) => ({ invariant, ...finding }))
     for (const violation of violations) sim.violated(violation)
     mustHold(violations)
+    this.#hasRecovered = sim.context.clock.monotonic() >= this.#faultsEndMs
   }
 
   /** Resolves with no findings once all rules hold, or else with those at the time limit, which starts after `delayMs`. */
@@ -115,7 +118,8 @@ export class DesiredState {
 
   /**
    * As upstream, no event tells a controller that a refused create would now succeed, and its back-off can last 1000 s. The wait excuses
-   * the findings only if something is then created. A retry that only corrects a status shows that the controller had missed a change.
+   * the findings only if something is then created. A retry that only corrects a status shows that the controller had missed a change,
+   * unless a fault has made the last write of that status fail.
    */
   async #afterBackOffs(overdue: readonly Finding[]): Promise<readonly Finding[]> {
     const { sim, log } = this.#run
@@ -126,7 +130,7 @@ export class DesiredState {
     if (retries.length === 0) return overdue
     const unmet = await this.#poll(Math.max(...retries.map(({ inMs = 0 }) => inMs)))
     const hasCreated = log.objects.slice(seen).some((write) => write.type === 'ADDED' && isGenerated(write.object) && !isHeartbeat(write))
-    return hasCreated ? unmet : overdue
+    return hasCreated || !this.#hasRecovered ? unmet : overdue
   }
 
   #check(): readonly Finding[] {
