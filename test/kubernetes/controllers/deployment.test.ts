@@ -133,6 +133,20 @@ t.test('scaling during a rollout is proportional', (t) => {
   t.end()
 })
 
+t.test('a Recreate rollout continues after a scaling that finds several active ReplicaSets', (t) => {
+  const step = (replicaSets: ReplicaSet[], spec = {}): ReplicaSet[] => {
+    const recreating = deployment(3, { strategy: { type: 'Recreate' }, ...spec })
+    return planDeployment({ deployment: recreating, replicaSets, hasRunningPods: () => true, now }).actions.map(
+      ({ replicaSet }) => replicaSet,
+    )
+  }
+  const active = [set('a', 1, { desired: 2 }), set('b', 1, { desired: 2, image: 'older' })]
+  const sizes = step(step(active)).map(({ spec }) => spec.replicas)
+  t.strictSame(sizes, [0, 0])
+  t.strictSame(step(active, { paused: true }), [])
+  t.end()
+})
+
 t.test('the template identifies the new ReplicaSet, and its hash is stable', (t) => {
   const key = templateKey(template('v1'))
   t.equal(templateKey({ ...template('v1'), metadata: { labels: { app: 'web', 'pod-template-hash': 'abc' } } }), key)

@@ -224,7 +224,11 @@ function rescale(draft: Draft): void {
     for (const one of old) resize(draft, one, 0)
     return
   }
-  if (!isRollingUpdate(deployment)) return
+  if (!isRollingUpdate(deployment)) {
+    // Recreate has no proportions to keep. With the new annotations the scaling ends, and the next step continues the rollout.
+    if (!deployment.spec?.paused) for (const one of active) annotateReplicas(deployment, one)
+    return
+  }
   for (const { replicaSet, replicas } of scaleProportionally(deployment, active)) {
     resize(draft, replicaSet, replicas)
     annotateReplicas(deployment, replicaSet)
