@@ -200,7 +200,13 @@ export const kubeletMutants = {
   },
   'late-start-hides-exit': {
     about: 'a container that exits before the response to its start counts as running',
-    patches: [{ file: 'src/kubernetes/node/kubelet/container-lifecycle.ts', find: "record.phase !== 'starting'", replace: 'false' }],
+    patches: [
+      {
+        file: 'src/kubernetes/node/kubelet/container-lifecycle.ts',
+        find: "record.phase !== 'starting' || record.id !== event.id",
+        replace: 'record.id !== event.id',
+      },
+    ],
   },
   'node-always-full': {
     about: 'a kubelet rejects every pod for lack of room',

@@ -45,6 +45,9 @@ export type ContainerEvent = Extract<PodEvent, { type: (typeof containerEventTyp
 
 export const isContainerEvent = (event: PodEvent): event is ContainerEvent => containerEventTypes.some((type) => type === event.type)
 
+/** A run can exit, and the next begin to start, before the runtime has responded to its start. */
+const isPastRun = ({ last }: ContainerRecord, id: string): boolean => last?.containerId === id
+
 /** Applies a container event to its record, and appends the resulting actions. */
 export function applyToContainer(state: PodState, event: ContainerEvent, now: number, actions: PodAction[]): void {
   const record = findNamed(state.containers, event.name)
@@ -56,7 +59,7 @@ export function applyToContainer(state: PodState, event: ContainerEvent, now: nu
       record.runImage = event.image ?? record.image
       return
     case 'container-started':
-      if (record.phase !== 'starting' || record.id !== event.id) return
+      if (record.phase !== 'starting' || record.id !== event.id || isPastRun(record, event.id)) return
       // Upstream does not report the run until its hook has returned.
       record.shown = event.hook ? (record.shown ?? { ...record }) : undefined
       record.phase = 'running'
@@ -69,11 +72,11 @@ export function applyToContainer(state: PodState, event: ContainerEvent, now: nu
       record.hookPending = event.hook
       return updateReadiness(state, record)
     case 'container-failed':
-      if (record.phase === 'starting') failedToStart(state, record, event, now, state.ending ? [] : actions)
-      return
+      if (record.phase !== 'starting' || (event.exit && isPastRun(record, event.exit.containerId))) return
+      return failedToStart(state, record, event, now, state.ending ? [] : actions)
     case 'container-exited':
       // Ignore a repeated report of the previous run, which the runtime lists until the next run exists.
-      if (record.id !== event.id || record.last?.containerId === event.id) return
+      if (record.id !== event.id || isPastRun(record, event.id)) return
       if (record.restartAnyway && !record.exit && !state.ending) checkBackoff(state, record, now, actions)
       return markExited(record, event.exit)
     case 'hook-done':

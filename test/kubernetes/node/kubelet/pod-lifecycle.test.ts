@@ -96,6 +96,24 @@ t.test('the adopted containers of a pod that has ended are stopped before the cl
   }
 })
 
+t.test('the late response to the start of a run that has exited is not taken for the next run', async (t) => {
+  const exit = { code: 128, reason: 'StartError', message: '', startedAt: 0, finishedAt: epoch, containerId: 'first' }
+  const responses: PodEvent[] = [
+    { type: 'container-started', name: 'a', id: 'first', hook: false },
+    { type: 'container-failed', name: 'a', reason: 'RunContainerError', message: '', exit },
+  ]
+  for (const response of responses) {
+    const pod = drive({ containers: [container('a')] })
+    pod.prepare()
+    pod.step({ type: 'container-created', name: 'a', id: 'first', imageId: 'image' })
+    t.same(names(pod.exit('a', 1)), ['start-container a'])
+    pod.step(response)
+    t.equal(pod.phaseOf('a'), 'starting', response.type)
+    t.strictSame(names(pod.remove()), [])
+    t.match(pod.run('a').at(-1), { type: 'stop-container', id: 'a-1' })
+  }
+})
+
 t.test('failed volume and sandbox setup is retried', async (t) => {
   const pod = drive({ containers: [container('a')] })
   pod.step({ type: 'spec', pod: pod.state.pod })
