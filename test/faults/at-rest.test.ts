@@ -102,6 +102,23 @@ t.test('a retry gets to run first, or else only its own controller is left out [
   t.match((await checkAfter(both, { timersMs: 1_000, mutant: 'endpoints-ignore-pods' })).violations, [/Endpoints default\/web/])
 })
 
+t.test('a scheduler that waits for a provisioner is left out, and the controllers are not [filter: owed-timer]', async (t) => {
+  async function awaitProvisioner(user: User): Promise<void> {
+    await serviceThenPod(user)
+    await user.create(api.storageClasses, 'absent', { provisioner: 'disks.example.com', volumeBindingMode: 'WaitForFirstConsumer' })
+    const claim = { storageClassName: 'absent', accessModes: ['ReadWriteOnce'], resources: { requests: { storage: '1Gi' } } }
+    await user.create(api.persistentVolumeClaims, 'data', { spec: claim })
+    await user.sim.settled()
+    const volumes = [{ name: 'data', persistentVolumeClaim: { claimName: 'data' } }]
+    await user.create(api.pods, 'waiting', { spec: template('waiting', { volumes }).spec })
+    await user.sim.settled()
+    await user.delete(api.storageClasses, 'absent')
+  }
+  const { violations, hidden } = await checkAfter(awaitProvisioner)
+  t.strictSame([violations, hidden], [[], { 'owed-timer': ['scheduler'] }])
+  t.match((await checkAfter(awaitProvisioner, { mutant: 'endpoints-ignore-pods' })).violations, [/Endpoints default\/web/])
+})
+
 t.test('a deadline excuses writes only if it passes during the restarts [filter: due-timer]', async (t) => {
   async function withDeadline(user: User): Promise<void> {
     await serviceThenPod(user)

@@ -4,6 +4,9 @@ import type { ActorTask } from './tasks.js'
 /** A timer that is due within this time may be a poll. A later one is a deadline or a resync, unless it ends a back-off. */
 const pollMsMax = 30_000
 
+/** A restart ends a kubelet's back-offs, and the scheduler's wait for a pod's volumes. Neither reports them as retries. */
+const forgetfulRoles = ['kubelet', 'scheduler']
+
 export interface RestTimer {
   readonly actor: string
   readonly what: string
@@ -27,8 +30,7 @@ export class RestTimers {
       const dueAt = now + inMs
       const firstDueAt = Math.min(dueAt, this.#firstDueAt.get(name) ?? dueAt)
       this.#firstDueAt.set(name, firstDueAt)
-      // A kubelet forgets its back-offs in a restart, and reports them together with its deadlines.
-      const isBackOff = isRetry === true || (role === 'kubelet' && kind === 'timer')
+      const isBackOff = isRetry === true || (kind === 'timer' && forgetfulRoles.includes(role))
       return { actor, what, dueAt, isOwed: firstDueAt >= now && (isBackOff || inMs <= pollMsMax) }
     })
   }

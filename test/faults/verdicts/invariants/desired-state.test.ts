@@ -152,6 +152,16 @@ const cases: Readonly<Record<string, readonly [kind: string, wrong: Step, messag
     /has not ended, although its command does/,
     (s) => s.pod('p', crashing),
   ],
+  'a nominated pod is not bound': [
+    'Pod',
+    (s) => {
+      const volumes = [{ name: 'v', persistentVolumeClaim: { claimName: 'a' } }]
+      s.put('v1', 'PersistentVolumeClaim', own)
+      s.pod('p', { spec: { schedulerName: 'default-scheduler', volumes }, status: { nominatedNodeName: 'n' } })
+    },
+    /has no condition that says why/,
+    (s) => s.put('v1', 'PersistentVolumeClaim', { ...own, annotations: { 'volume.kubernetes.io/selected-node': 'n' } }),
+  ],
   'a finalizer stays': [
     'PersistentVolumeClaim',
     (s) => s.put('v1', 'PersistentVolumeClaim', { ...own, ...terminating, finalizers: ['kubernetes.io/pvc-protection'] }),

@@ -13,6 +13,7 @@ import { untoleratedTaint } from '../../../../../kubernetes/api/scheduling/taint
 import type { Job } from '../../../../../kubernetes/api/types/batch-v1.js'
 import type { Node, PersistentVolume, PersistentVolumeClaim, Pod, VolumeProjection } from '../../../../../kubernetes/api/types/core-v1.js'
 import { claimNames, isOwnClaim } from '../../../../../kubernetes/api/volumes/claim-users.js'
+import { selectedNodeAnnotation } from '../../../../../kubernetes/api/volumes/matching.js'
 import type { ClusterState } from '../../cluster-state.js'
 import { isActive, isReady } from '../pods.js'
 import { controlledBy, differences, isFinished, isTerminating, type Rules } from './rule.js'
@@ -76,8 +77,16 @@ function fits(pod: PodInfo, node: NodeInfo, nodes: readonly NodeInfo[]): boolean
   return hasKeys(node.labels, constraints) && spreads.every((spread) => hasRoom(spread, pod, node.labels[spread.constraint.key] ?? ''))
 }
 
+/** As upstream, the scheduler nominates the chosen node, and waits for ten minutes before it reports that no volume was provisioned. */
+function awaitsProvisioner(pod: Pod, cluster: ClusterState): boolean {
+  const claims = claimNames(pod).map((name) => cluster.get<PersistentVolumeClaim>('PersistentVolumeClaim', pod.metadata.namespace, name))
+  const isRequested = (claim: PersistentVolumeClaim | undefined): boolean =>
+    !claim?.spec?.volumeName && claim?.metadata.annotations?.[selectedNodeAnnotation] === pod.status?.nominatedNodeName
+  return pod.status?.nominatedNodeName !== undefined && claims.some(isRequested)
+}
+
 function* unscheduled(pod: Pod, cluster: ClusterState): Iterable<string> {
-  if (pod.spec?.schedulerName !== 'default-scheduler' || pod.spec.schedulingGates?.length) return
+  if (pod.spec?.schedulerName !== 'default-scheduler' || pod.spec.schedulingGates?.length || awaitsProvisioner(pod, cluster)) return
   if (!conditionIs(pod.status?.conditions, 'PodScheduled', 'False')) yield 'is not scheduled, and has no condition that says why'
   const others = cluster.all<Pod>('Pod').filter((other) => other !== pod && !isPodTerminal(other))
   // The scheduler keeps room for a nominated pod.
