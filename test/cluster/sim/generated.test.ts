@@ -13,6 +13,7 @@ import { podSpecEdits } from '../../../src/cluster/sim/scenarios/everything/gene
 import { describeRequest } from '../../../src/cluster/sim/scenarios/everything/generated/request.js'
 import { DesiredState, invariantsBesideGenerated } from '../../../src/cluster/sim/scenarios/everything/generated/run.js'
 import { kindsOf, themeNames } from '../../../src/cluster/sim/scenarios/everything/generated/themes.js'
+import { RequestClient } from '../../../src/cluster/sim/scenarios/everything/requests/client.js'
 import { shapeOf } from '../../../src/cluster/sim/scenarios/everything/shape.js'
 import { simulate } from '../../../src/cluster/sim/simulation.js'
 import { parsePlan } from '../../../src/faults/plan/parse-plan.js'
@@ -368,4 +369,27 @@ t.test('the desired state waits for the back-off of a refused create, but not fo
   }
   t.match(await afterBackOff(delayStatus), /ReplicaSet gen-a\/a: readyReplicas is 1/)
   t.equal(await afterBackOff(delayStatus, false), '', 'a fault may have failed the write')
+})
+
+t.test('a read that a write has overtaken may return the new object, but not one that was deleted before', async (t) => {
+  const object = { apiVersion: 'v1', kind: 'ConfigMap', metadata: { namespace: 'n', name: 'b', uid: 'u', resourceVersion: '2' } }
+  const read = (name: string, overlaps: boolean) => ({
+    pauseMs: 0,
+    turn: 0,
+    overlaps,
+    action: { verb: 'get', subject: 'ConfigMap', version: 'v1', name, fields: {} },
+  })
+  const readDuring = (states: readonly object[][]) =>
+    withUser((user) => {
+      async function request({ path }: { path: string }) {
+        await sleep(user.sim.context.clock, 10)
+        const [status, body] = path.includes('/configmaps/b') ? [200, object] : [404, { kind: 'Status' }]
+        return { status, headers: { 'content-type': 'application/json' }, body: new TextEncoder().encode(JSON.stringify(body)) }
+      }
+      const observe = async () => ({ state: states[0], statesSince: async () => states })
+      const stage = { user, servers: [{ name: 'server', transport: { request } }], failingMsMax: 0, observe }
+      return new RequestClient(stage, { namespace: 'n' }, [read('b', true), read('a', false)]).run([])
+    })
+  t.equal(await readDuring([[], [object]]), '')
+  t.match(await readDuring([[]]), /had to refuse it with 404/)
 })

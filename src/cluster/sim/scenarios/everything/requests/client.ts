@@ -154,10 +154,12 @@ export class RequestClient {
 
   /** A deletecollection is one deletion for each name. It fails if any of them does, and the others may then have been applied. */
   #check(exchange: Exchange, states: readonly State[]): string | undefined {
-    const { request, code } = exchange
+    const { request, code, hasRival } = exchange
+    // A read puts no object in doubt, but a later write can overtake it.
+    const mayBeOvertaken = request.verb === 'get' && hasRival
     const isCollection = request.verb === 'deletecollection'
     const problems = (isCollection ? names : [request.name]).map((name) => {
-      const isAlone = !this.#stage.hasOtherWriters && !this.#inDoubt.has(`${request.subject}/${name}`)
+      const isAlone = !this.#stage.hasOtherWriters && !mayBeOvertaken && !this.#inDoubt.has(`${request.subject}/${name}`)
       return objectProblem({ ...exchange, request: { ...request, name } }, states, isAlone)
     })
     if (!isCollection || code < 300) return problems.find(Boolean)
