@@ -18,7 +18,8 @@ export interface Nominator {
 
 const none: readonly PodInfo[] = []
 
-export function createNominator(): Nominator {
+/** `onWithdrawn` is called when nominate() or update() takes a pod from its node, which frees the room that was kept there. */
+export function createNominator(onWithdrawn: (pod: PodInfo) => void = () => {}): Nominator {
   const byUid = new Map<string, { readonly pod: PodInfo; readonly node: string }>()
   const byNode = new Map<string, Map<string, PodInfo>>()
   function forget(uid: string): void {
@@ -29,13 +30,17 @@ export function createNominator(): Nominator {
     pods?.delete(uid)
     if (pods?.size === 0) byNode.delete(known.node)
   }
-  function nominate(pod: PodInfo, node: string): void {
-    forget(pod.uid)
-    if (node === '') return
+  function add(pod: PodInfo, node: string): void {
     byUid.set(pod.uid, { pod, node })
     const pods = byNode.get(node)
     if (pods) pods.set(pod.uid, pod)
     else byNode.set(node, new Map([[pod.uid, pod]]))
+  }
+  function nominate(pod: PodInfo, node: string): void {
+    const before = byUid.get(pod.uid)
+    forget(pod.uid)
+    if (node !== '') add(pod, node)
+    if (before && before.node !== node) onWithdrawn(before.pod)
   }
   return {
     nominate,

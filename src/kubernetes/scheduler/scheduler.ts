@@ -80,7 +80,7 @@ class SchedulerLoop {
   readonly #context: Context
   readonly #client: Client
   readonly #cache = createCache()
-  readonly #nominator = createNominator()
+  readonly #nominator = createNominator(({ pod, uid }) => this.#queue.move({ type: 'AssignedPod', action: 'Delete', old: pod }, uid))
   readonly #cycle
   readonly #queue
   readonly #sources
@@ -228,7 +228,7 @@ class SchedulerLoop {
       devices: () => this.#devices,
       nominated: (node) => this.#nominator.on(node),
       clearNomination: (pod) => {
-        this.#nominator.forget(pod.uid)
+        this.#nominator.nominate(pod, '')
         this.#statuses.update(pod, { nominatedNode: '' })
         this.#queue.activate(pod.key)
       },

@@ -160,6 +160,23 @@ t.test('a pod that finishes requeues the pods that need its resources', async (t
   harness.stop()
 })
 
+for (const nominatedNodeName of [undefined, 'elsewhere'])
+  t.test(`a nomination that changes to ${nominatedNodeName} requeues the pods that need its room`, async (t) => {
+    const harness = createSchedulerHarness('withdrawn')
+    const nominate = (node) => harness.api.putStatus('pods', { ...harness.pod('boss'), status: { nominatedNodeName: node } })
+    await harness.addNode('n1', { cpu: '1' })
+    await harness.addPod('boss', { cpu: '1', priority: 10, schedulingGates: [{ name: 'g' }] })
+    await nominate('n1')
+    harness.schedule()
+    await harness.addPod('waiter', { cpu: '1' })
+    await harness.run(20_000)
+    t.equal(harness.nodeOf('waiter'), undefined)
+    await nominate(nominatedNodeName)
+    await harness.run(2000)
+    t.equal(harness.nodeOf('waiter'), 'n1')
+    harness.stop()
+  })
+
 t.test('a gated pod is not tried until its gates are removed', async (t) => {
   const harness = createSchedulerHarness('gates')
   await harness.addNode('n1')
