@@ -6,7 +6,7 @@ import { formatTime } from '../../api/meta/time.js'
 import type { Endpoints } from '../../api/types/core-v1.js'
 import { byNamespace } from '../../client/indexer.js'
 import { endpoints as endpointsResource, keyOf, services as servicesResource } from '../../client/resources.js'
-import { isAlreadyExists, isConflict, isNamespaceTerminating } from '../../client/status-error.js'
+import { isAlreadyExists, isConflict, isNamespaceTerminating, mayHaveApplied } from '../../client/status-error.js'
 import { type Controller, type ControllerKit, enqueueSelf } from '../framework/controller.js'
 import { deleteDependent, tryAgain } from '../framework/dependents.js'
 import { pace } from '../framework/pace.js'
@@ -77,7 +77,13 @@ export const endpointsController: Controller = {
         metadata: { ...current?.metadata, name, namespace, labels, annotations },
         subsets,
       }
-      kit.writes.wrote(key, endpoints, await write(kit, next, current !== undefined))
+      try {
+        kit.writes.wrote(key, endpoints, await write(kit, next, current !== undefined))
+      } catch (error) {
+        // No update of the Endpoints queues their key, so the retry must see whether this one was stored.
+        if (mayHaveApplied(error)) kit.writes.unknown(key, endpoints)
+        throw error
+      }
       await pace(kit, selected.length)
       return undefined
     }
