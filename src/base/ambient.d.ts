@@ -36,6 +36,7 @@ interface URLSearchParams {
   getAll(name: string): string[]
   has(name: string): boolean
   append(name: string, value: string): void
+  set(name: string, value: string): void
   [Symbol.iterator](): IterableIterator<[string, string]>
   toString(): string
 }
@@ -43,5 +44,6 @@ declare var URLSearchParams: { new (init?: string | Record<string, string> | [st
 interface URL {
   readonly href: string
   readonly hostname: string
+  readonly pathname: string
 }
-declare var URL: { new (url: string): URL; canParse(url: string): boolean }
+declare var URL: { new (url: string, base?: string): URL; canParse(url: string): boolean }
