@@ -11,8 +11,14 @@ import { createWebhookServer } from '../../support/webhook-server.js'
 
 const first = await createServerHarness()
 const state = { isLagging: false, isStoreDown: false, catchUps: 0, wanted: Number.POSITIVE_INFINITY, wake: () => {} }
+/** What happens before each of the second server's next transactions. */
+const beforeWrites = []
 const laggingStore = {
   ...first.store,
+  async txn(...args) {
+    await beforeWrites.shift()?.()
+    return first.store.txn(...args)
+  },
   async readRevision() {
     if (state.isStoreDown) throw new CodedError('NoLeader', 'no leader')
     state.catchUps++
@@ -100,6 +106,23 @@ t.test('admission sees a raised quota, a deleted limit range and a namespace tha
   await write('PUT', '/api/v1/namespaces/again/finalize', { ...terminating, spec: {} })
   await write('POST', '/api/v1/namespaces', named('again'))
   await expect(t, 201, 'POST', core('configmaps', 'again'), named('a'))
+})
+
+t.test('an eviction is decided again if its pod starts or is replaced meanwhile', async (t) => {
+  const budgets = '/apis/policy/v1/namespaces/default/poddisruptionbudgets'
+  const create = () => write('POST', core('pods'), { ...pod('e'), metadata: { name: 'e', labels: { app: 'e' } } })
+  const start = () =>
+    write('PATCH', core('pods/e/status'), { status: { phase: 'Running', conditions: [{ type: 'Ready', status: 'True' }] } })
+  const replace = () => write('DELETE', core('pods/e')).then(create).then(start)
+  await write('POST', budgets, named('e', { spec: { minAvailable: 1, selector: { matchLabels: { app: 'e' } } } }))
+  for (const [when, changes] of Object.entries({ 'before the mark': [start], 'after the mark': [undefined, start], replaced: [replace] })) {
+    await write('PATCH', `${budgets}/e/status`, { status: { observedGeneration: 1, disruptionsAllowed: 1 } })
+    await create()
+    beforeWrites.push(...changes)
+    await expect(t, 201, 'POST', core('pods/e/eviction'), named('e', { apiVersion: 'policy/v1', kind: 'Eviction' }))
+    t.equal((await write('GET', `${budgets}/e`)).status.disruptionsAllowed, 0, `${when}: the budget is charged`)
+    await send(first, 'DELETE', core('pods/e'))
+  }
 })
 
 t.test('a pod can name a new service account, priority class or runtime class', async (t) => {

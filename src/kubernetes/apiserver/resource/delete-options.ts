@@ -3,6 +3,7 @@
 import { minorOf } from '../../../base/kubernetes-version.js'
 import { UndecodableBody } from '../../api/codec/body.js'
 import { type Gates, isGateOn } from '../../api/gates/history.js'
+import type { KubeObject } from '../../api/meta/object.js'
 import { badRequest } from '../../api/meta/status.js'
 import type { Registry } from '../../api/registry.js'
 import { type FieldError, field, invalid, invalidObject, notSupported } from '../../api/validation/field-path.js'
@@ -21,6 +22,8 @@ export interface DeleteOptions {
   readonly dryRun: boolean
   /** Requests an unsafe delete. */
   readonly ignoresReadErrors?: boolean
+  /** A further precondition of the API server's own, which throws if the object must stay. */
+  readonly check?: (object: KubeObject) => void
 }
 
 export const unsafeOption = 'ignoreStoreReadErrorWithClusterBreakingPotential'

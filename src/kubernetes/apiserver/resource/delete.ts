@@ -206,6 +206,7 @@ async function admitAndPlan(scope: RequestScope, { call, target, options, item }
   await scope.admission.admit(attributes)
   await scope.admission.validate(attributes)
   checkPreconditions(target, options, old)
+  options.check?.(old)
   return kind.group === '' && kind.plural === 'namespaces' ? namespaceStep(scope, old, options) : step(scope, kind, old, options)
 }
 

@@ -9,7 +9,7 @@ import { cloneJson } from '../../../base/records.js'
 import { findCondition, setCondition } from '../../api/meta/conditions.js'
 import { labelSelectorQuery, matchesLabels } from '../../api/meta/labels.js'
 import type { KubeObject } from '../../api/meta/object.js'
-import { ApiError, badRequest, forbidden, type Status, tooManyRequests } from '../../api/meta/status.js'
+import { ApiError, badRequest, conflict, forbidden, objectWasModified, type Status, tooManyRequests } from '../../api/meta/status.js'
 import { formatTime } from '../../api/meta/time.js'
 import { canEvictUnhealthy, ignoresBudgets } from '../../api/scheduling/eviction.js'
 import type { Pod, PodCondition } from '../../api/types/core-v1.js'
@@ -18,10 +18,11 @@ import { field, invalid, invalidObject } from '../../api/validation/field-path.j
 import type { ApiCall, HandlerResult, ResourceTarget } from '../pipeline/request.js'
 import { readBody } from '../resource/body.js'
 import { checkPreconditions, deleteObject } from '../resource/delete.js'
-import { unsafeOption, validateDeleteOptions } from '../resource/delete-options.js'
+import { type DeleteOptions, unsafeOption, validateDeleteOptions } from '../resource/delete-options.js'
 import { withOwnStatus } from '../resource/internal-writes.js'
 import { keyOf } from '../resource/keys.js'
 import { present } from '../resource/present.js'
+import { resourceOf } from '../resource/read.js'
 import type { RequestScope } from '../resource/request-scope.js'
 import { updateObject } from '../resource/update.js'
 import { parseWriteOptions } from '../resource/write-options.js'
@@ -33,6 +34,8 @@ const equalVersions = ['v1beta1']
 const budgets = { group: 'policy', resource: 'poddisruptionbudgets' }
 /** The limit on a budget's status.disruptedPods, which lists evicted Pods until they are gone. */
 const disruptedPodsMax = 2000
+/** How often an eviction is decided, if its Pod keeps changing (EvictionsRetry). */
+const attemptsMax = 20
 
 export async function eviction(scope: RequestScope, call: ApiCall, target: ResourceTarget): Promise<HandlerResult> {
   const options = parseWriteOptions('CreateOptions', call)
@@ -47,22 +50,44 @@ export async function eviction(scope: RequestScope, call: ApiCall, target: Resou
   const dryRun = options.dryRun || given.dryRun
   metadata.namespace = target.namespace
   await admitSubresource(scope, { call, target, object, dryRun })
+  for (let attempt = 0; attempt < attemptsMax; attempt++) {
+    try {
+      await evict(scope, call, target, { ...given, dryRun })
+      const status: Status = { kind: 'Status', apiVersion: 'v1', metadata: {}, status: 'Success', code: 201 }
+      return { type: 'status', status }
+    } catch (error) {
+      if (!(error instanceof OutdatedDecision)) throw error
+    }
+  }
+  throw conflict(resourceOf(target.kind), target.name, objectWasModified)
+}
+
+/** The Pod has been replaced since it was read, or has become one that its budget protects. */
+class OutdatedDecision extends Error {}
+
+/** Reads the Pod, charges its budget, marks it and deletes it. Throws OutdatedDecision or ApiError. */
+async function evict(scope: RequestScope, call: ApiCall, target: ResourceTarget, options: DeleteOptions): Promise<void> {
+  const { dryRun, preconditions } = options
   const pod = present(target.kind, await scope.reader.get(target, new URLSearchParams(), call)).object as Pod & KubeObject
   const budget = budgetToCharge(scope, pod)
   if (budget) await charge(scope, call, { budget, pod: target.name, dryRun })
-  const preconditions = { ...given.preconditions, uid: given.preconditions.uid ?? pod.metadata.uid }
-  // The pod may have been replaced since it was read, or have become one that its budget protects.
-  const check = (latest: Pod & KubeObject): void => {
-    checkPreconditions(target, { ...given, preconditions }, latest)
-    const uncharged = budget ? undefined : budgetToCharge(scope, latest)
-    if (uncharged) throw budgetIsBehind(uncharged.metadata.name)
+  const check = (latest: KubeObject): void => {
+    if (latest.metadata.uid !== pod.metadata.uid || (!budget && budgetToCharge(scope, latest as Pod & KubeObject)))
+      throw new OutdatedDecision()
   }
-  const markedVersion = dryRun ? undefined : await markDisrupted(scope, call, target, check)
+  const checkAll = (latest: KubeObject): void => {
+    checkPreconditions(target, options, latest)
+    check(latest)
+  }
+  const markedVersion = dryRun ? undefined : await markDisrupted(scope, call, target, checkAll)
   const resourceVersion = preconditions.resourceVersion && (markedVersion ?? preconditions.resourceVersion)
   assert(!dryRun || markedVersion === undefined, 'a dry run marks no pod')
-  await deleteObject(scope, call, { ...target, verb: 'delete' }, { ...given, dryRun, preconditions: { ...preconditions, resourceVersion } })
-  const status: Status = { kind: 'Status', apiVersion: 'v1', metadata: {}, status: 'Success', code: 201 }
-  return { type: 'status', status }
+  await deleteObject(
+    scope,
+    call,
+    { ...target, verb: 'delete' },
+    { ...options, check, preconditions: { ...preconditions, resourceVersion } },
+  )
 }
 
 /** Returns the budget that must allow the Pod's eviction, if any. */
