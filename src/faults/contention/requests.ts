@@ -1,7 +1,7 @@
 /** Sends an operation of the API model as a Kubernetes request, and reduces the response to what the model predicts. */
 
 import { sleep } from '../../base/clock.js'
-import type { Client, ListOptions, ListResult } from '../../kubernetes/client/client.js'
+import { type Client, type ListOptions, type ListResult, retryOption } from '../../kubernetes/client/client.js'
 import type { ApiObject, ResourceType } from '../../kubernetes/client/resources.js'
 import { ignoreNotFound } from '../../kubernetes/client/status-error.js'
 import type { ApiInput, ApiOutput, ObjectView } from '../verdicts/invariants/models/api-operations.js'
@@ -28,11 +28,11 @@ export function manifestOf(scope: RoundScope, resource: ResourceType, name: stri
   }
 }
 
-/** Sends one operation. If the request fails, it rejects with the API client's error. */
-export async function send(arena: Arena, scope: RoundScope, input: ApiInput): Promise<ApiOutput> {
+/** Sends one operation. If the request fails, it rejects with the API client's error. `onRetry` gets each code that a retry hides. */
+export async function send(arena: Arena, scope: RoundScope, input: ApiInput, onRetry?: (code: number) => void): Promise<ApiOutput> {
   const { kind } = scope
   // Each request gets its own signal, because Node warns if one signal has many listeners.
-  const options = { ...scope.options, signal: AbortSignal.any([scope.options.signal]) }
+  const options = { ...scope.options, signal: AbortSignal.any([scope.options.signal]), [retryOption]: onRetry }
   const { resource } = kind
   const shown = (...objects: ApiObject[]): ApiOutput => ({ type: 'objects', objects: objects.map((object) => viewOf(scope, object)) })
   if (input.type === 'list')

@@ -78,6 +78,7 @@ export class Round {
   readonly #latest = new Map<string, ObjectView>()
   /** The writes that are in flight, or whose outcome is unknown. */
   readonly #undecided = new Set<object>()
+  readonly #failedAttempts: Operation<ApiInput, ApiOutput>[] = []
   #hasWritten = false
   #wasUndisturbed = true
   #lastError: string | undefined
@@ -175,8 +176,13 @@ export class Round {
     const operation = this.#recorder.called(client, input)
     if (!isRead(input)) this.#undecided.add(operation)
     this.#wasUndisturbed &&= this.#arena.isUndisturbed?.() === true
+    const { clock } = this.#arena
+    const call = clock.monotonic()
+    const onRetry = (code: number): void => {
+      if (code >= 500) this.#failedAttempts.push({ client, input, call, return: clock.monotonic(), outcome: 'failed' })
+    }
     try {
-      const output = await send(this.#arena, this.scope, input)
+      const output = await send(this.#arena, this.scope, input, onRetry)
       operation.ok(output)
       this.#undecided.delete(operation)
       if (output.type === 'objects') for (const view of output.objects) this.#remember(view)
@@ -230,9 +236,8 @@ export class Round {
     const model = apiModel(rules)
     const { operations } = this.#recorder.history()
     const result = { operations, hasWinner: this.#hasWinner, hasFinalRead, lastError: this.#lastError }
-    const found = checkLinearizable(model, excuseRefusals(operations, rules, { hadOtherHolder, mayLag: !this.#wasUndisturbed }), {
-      stepsMax: 200_000,
-    })
+    const circumstances = { hadOtherHolder, mayLag: !this.#wasUndisturbed, failedAttempts: this.#failedAttempts }
+    const found = checkLinearizable(model, excuseRefusals(operations, rules, circumstances), { stepsMax: 200_000 })
     if (found.verdict === 'unknown') return { ...result, doubt: `the check of a history of ${name} gave up after ${found.steps} steps` }
     if (found.verdict === 'ok')
       return hasFinalRead ? result : { ...result, doubt: 'the competing clients could not make their final reads' }

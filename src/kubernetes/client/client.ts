@@ -21,6 +21,8 @@ import { decodeWatch, type WatchEvent } from './watch-stream.js'
 export const causeOption = Symbol('cause')
 /** The key under which a reflector adds its interest to the options of a list or watch. */
 export const interestOption = Symbol('interest')
+/** The key of a function that is called with the status code of each response that the client hides by retrying. */
+export const retryOption = Symbol('retry')
 
 export interface CallOptions {
   /** Aborting it cancels the call. */
@@ -304,7 +306,7 @@ function interestHeaders({ [interestOption]: interest }: CallOptions & { readonl
 
 /** A Transport with the client's default headers and retries. */
 interface Requester {
-  /** Sends a request, and retries after a Retry-After response, which means that the server did not act on it. */
+  /** Sends a request, and retries after a Retry-After response, which means that the server did not complete it. */
   send(request: ApiRequest, options?: CallOptions): Promise<ApiResponse>
   /** Sends `body` as JSON, with `more` headers, and decodes the response. */
   json<R>(method: string, path: string, options: CallOptions, body?: unknown, more?: Record<string, string>): Promise<R>
@@ -320,11 +322,12 @@ function createRequester({ transport, clock, userAgent, onWarning }: ClientConfi
   }
   async function send(request: ApiRequest, options: CallOptions = {}): Promise<ApiResponse> {
     const { cause: _given, ...sent } = { ...request, headers: { ...headers, ...request.headers } }
-    const cause = (options as { [causeOption]?: Cause })[causeOption]
+    const { [causeOption]: cause, [retryOption]: onRetry } = options as { [causeOption]?: Cause; [retryOption]?: (code: number) => void }
     for (let retries = 0; ; retries++) {
       const response = await transport.request(cause ? { ...sent, cause } : sent, callOptions(options))
       const wait = response.status === 429 || response.status >= 500 ? retryAfterMs(response.headers, clock.now()) : undefined
       if (wait === undefined || retries === retriesMax) return withWarningsReported(response)
+      onRetry?.(response.status)
       await sleep(clock, wait, options.signal, asWork(`retrying ${request.method} ${request.path}`))
     }
   }

@@ -60,6 +60,10 @@ t.test('a refused eviction is legal only if the disruption budget can be used up
   const of = (...operations) => verdictOf({ availableMin: 2 }, [...pods, remove('evict', 'a', 5, 6), ...operations])
   t.equal(of(remove('evict', 'b', 7, 8, 'TooManyRequests')), 'illegal', 'the budget allows another eviction')
   t.equal(of(remove('evict', 'c', 6.5, 20), remove('evict', 'b', 7, 8, 'TooManyRequests')), 'ok', 'an eviction in flight uses it up')
+  const retried = [...pods, remove('evict', 'a', 5, 6), remove('evict', 'b', 7, 8, 'TooManyRequests')]
+  const after = (call) => ({ failedAttempts: [{ client: 'c', input: { type: 'evict', name: 'd' }, call, return: 10, outcome: 'failed' }] })
+  t.equal(verdictOf({ availableMin: 2 }, retried, after(6.5)), 'ok', 'so does an attempt that failed after its charge')
+  t.equal(verdictOf({ availableMin: 2 }, retried, after(9)), 'illegal', 'but not one that began after the refusal')
 })
 
 t.equal(verdictOf({}, [create('a', 0, 1, 'Forbidden')]), 'illegal', 'a refusal without a rule that explains it is illegal')

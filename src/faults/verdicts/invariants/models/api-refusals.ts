@@ -14,6 +14,8 @@ interface Circumstances {
   readonly hadOtherHolder: boolean
   /** The quota controller's cache may be far behind, and so count objects from before the history. */
   readonly mayLag: boolean
+  /** The attempts that failed with a server error, and that a client then retried. Each may have reserved something first. */
+  readonly failedAttempts?: readonly ApiOperation[]
 }
 
 const reasonOf = ({ output }: ApiOperation): string | undefined => (output?.type === 'refused' ? output.reason : undefined)
@@ -30,13 +32,13 @@ function isExcused(
   refused: ApiOperation,
   all: readonly ApiOperation[],
   rules: ApiRules,
-  { hadOtherHolder, mayLag }: Circumstances,
+  { hadOtherHolder, mayLag, failedAttempts = [] }: Circumstances,
 ): boolean {
   const { countMax, availableMin, hasUniqueValues } = rules
   const type = refused.input.type
   const reason = reasonOf(refused)
-  const begun = all.filter((other) => other.call < (refused.return ?? 0))
-  // A request that was refused for the same reason has reserved nothing.
+  const begun = [...all, ...failedAttempts].filter((other) => other.call < (refused.return ?? 0))
+  // An attempt that was refused for the same reason has reserved nothing.
   const rivals = begun.filter((other) => other.input.type === type && reasonOf(other) !== reason)
   if (type === 'create' && reason === 'Invalid' && hasUniqueValues) {
     const releases = begun.filter((other) => other.input.type === 'delete' && reasonOf(other) === undefined)
