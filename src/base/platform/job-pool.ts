@@ -23,7 +23,7 @@ export interface JobPool {
 }
 
 /** The size of a thread's young generation. It is four times V8's default, as a simulated cluster allocates many short-lived objects. */
-const youngGenerationMb = 192
+export const youngGenerationMb = 192
 
 export function createJobPool({
   entry,

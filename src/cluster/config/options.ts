@@ -117,6 +117,7 @@ export interface ComponentSettings {
     readonly disableForceDetach?: boolean
     readonly endpointsPerSliceMax?: number
     readonly legacyTokenUnusedMs?: number
+    readonly collectedResources?: readonly string[]
     readonly autoscaling?: {
       readonly periodMs?: number
       readonly downscaleWindowMs?: number

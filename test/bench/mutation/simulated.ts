@@ -1,6 +1,7 @@
 /** Decides for each mutant whether it already fails without faults, and if not, whether the simulator's search finds it in time. */
 import { fork } from 'node:child_process'
 import { once } from 'node:events'
+import { youngGenerationMb } from '../../../src/base/platform/job-pool.js'
 import { mutantName, reachProbe } from './copy.js'
 
 /** Each mutant leaves its own instance of the components in the process that ran it. */
@@ -14,7 +15,9 @@ class Trials {
   #stderr = ''
 
   constructor(env = {}) {
-    const options = { execArgv: ['--max-old-space-size=2048'], env: { ...process.env, ...env }, serialization: 'advanced' }
+    // The young generation has three semi-spaces, and is as large as in the threads of a user's search.
+    const execArgv = ['--max-old-space-size=2048', `--max-semi-space-size=${youngGenerationMb / 3}`]
+    const options = { execArgv, env: { ...process.env, ...env }, serialization: 'advanced' }
     this.#child = fork(new URL('./trial.js', import.meta.url), { ...options, stdio: ['ignore', 2, 'pipe', 'ipc'] })
     this.#child.stderr.on('data', (chunk) => (this.#stderr = `${this.#stderr}${chunk}`.slice(-4000)))
     this.#exited = Promise.all([once(this.#child, 'exit'), once(this.#child.stderr, 'close')]).then(([[, signal]]) => signal)

@@ -8,6 +8,7 @@
  * 3. Some seeds then reset the cluster or restore it from a backup, while its watchers stay connected.
  * 4. Some seeds finally break a minority of the store's replicas for good, and check that the cluster keeps serving.
  */
+import { allContests } from '../../../faults/contention/contention.js'
 import { runPlan } from '../../../faults/nemesis.js'
 import { lyingReplicaOf } from '../../../faults/plan/episodes.js'
 import type { Plan } from '../../../faults/plan/plan.js'
@@ -52,7 +53,9 @@ export const everything: Scenario = {
     const log = new CommitLog(sim)
     const plan = options.plan ?? drawPlan(sim, options.seed, shape)
     const restored = new AbortController()
-    const members = watchMembers(sim, { signal: restored.signal, hasLyingDisk: lyingReplicaOf(plan.steps) !== undefined })
+    // A slice's only replica leaves Raft nothing to decide.
+    const signal = shape.slice ? AbortSignal.abort() : restored.signal
+    const members = watchMembers(sim, { signal, hasLyingDisk: lyingReplicaOf(plan.steps) !== undefined })
     const components = await loadComponents(options.mutants)
     await untilViolation(sim, members, (fail) => {
       const run: Run = { sim, options, shape, log, members, components, fail }
@@ -108,7 +111,7 @@ async function runCluster(run: Run, plan: Plan, onRestore: () => void): Promise<
     faultsMs: plan.durationMs,
     workload: false,
     catalog: invariantsBesideGenerated,
-    contests: slice?.contests,
+    contests: slice?.contests ?? allContests.map(({ name }) => name),
     mayIdle: !options.plan,
     observeChanges: (listener) => log.replayAndFollow(listener),
     onFaultsBegin: beginFaults,

@@ -42,17 +42,23 @@ export interface Shape {
 }
 
 /**
- * Consecutive seeds go through this cycle, so that even a short search has every kind of run. Whole clusters take about a third of its CPU
- * time, and the store alone a fifth. Its length is a prime, so that every shard of a search gets every kind.
+ * Consecutive seeds go through this cycle, so that even a short search has every kind of run. The cheap runs come first. Whole clusters take
+ * about a third of its CPU time, and the store alone a seventh. Its length is a prime, so that every shard of a search gets every kind.
  */
 const cycle: readonly Shape['kind'][] = [
-  ...(['store', 'slice', 'store', 'slice', 'cluster', 'store', 'slice', 'store', 'slice', 'store', 'slice', 'store'] as const),
-  ...(['slice', 'store', 'slice', 'store', 'cluster', 'store', 'slice', 'store', 'slice', 'store', 'store'] as const),
+  ...(['store', 'slice', 'slice', 'store', 'slice', 'slice', 'store', 'slice', 'slice', 'store', 'slice', 'slice'] as const),
+  ...(['store', 'slice', 'slice', 'store', 'cluster', 'store', 'slice', 'store', 'slice', 'store', 'cluster'] as const),
 ]
 const rewinds = ['reset', 'restore', 'none'] as const
 const electionTicks = 10
 export const usualCompactionMs = 300_000
 const tinyHistory = { revisionsAtStart: 10, keptMs: 400, trimEveryMs: 200, eventsMin: 3, eventsMax: 12 }
+/** An API server without the work that seldom matters to a controller: authorization, and priority and fairness. */
+const plainApiServer = {
+  skipsPolicies: true,
+  authorizers: [{ type: 'AlwaysAllow' }],
+  flowControl: { fairness: false, readsMax: 0, writesMax: 0 },
+} as const
 
 /** Returns the seed's kind of run, and how many runs of that kind come before it. A seed that is no number gets a random place. */
 function turnOf(seed: string): { readonly kind: Shape['kind']; readonly turn: number } {
@@ -69,11 +75,14 @@ export function shapeOf(seed: string): Shape {
   const isStoreOnly = kind === 'store'
   const slice = kind === 'slice' ? slices[turn % slices.length] : undefined
   const hasControllers = slice ? slice.controllers.length > 0 : !isStoreOnly
+  const isOfControllers = slice !== undefined && hasControllers
   const hasKubelets = slice ? hasNodes(slice) : !isStoreOnly
   const replicas = random.pick({ store: [3, 3, 3, 5], slice: [1], cluster: [3, 3, 3, 3, 3, 1] }[kind])
-  const apiServers = random.pick(slice && hasControllers ? [1, 2] : [2, 2, 2, 2, 2, 1, 3])
+  const apiServers = random.pick(isOfControllers ? [1, 2] : [2, 2, 2, 2, 2, 1, 3])
   const tickMs = isStoreOnly ? 10 : 50
-  const types = drawTypes(random, replicas)
+  // A generated workload waits for the end of a fault of a clock, and then meets no other fault either.
+  const movesClocks = !isOfControllers || random.chance(0.25)
+  const types = drawTypes(random, replicas).filter((type) => movesClocks || !type.startsWith('clock-'))
   const mayChangeMembers = replicas > 1 && !types.includes('disk-lost-fsync')
   const roles = [...(isStoreOnly ? [] : ['apiserver']), ...(hasControllers ? ['controller'] : []), ...(hasKubelets ? ['kubelet'] : [])]
   const rarePaths = drawRarePaths(random.fork('rare paths'), roles)
@@ -86,6 +95,7 @@ export function shapeOf(seed: string): Shape {
     components: slice ? componentsOf(slice) : controllerComponents(),
     apiServer: {
       compactionMs: random.pick([500, 2_000, usualCompactionMs]),
+      ...(isOfControllers && random.chance(0.8) && plainApiServer),
       ...(random.chance(0.5) && { cacheHistory: tinyHistory }),
       ...(random.chance(0.5) && { secondaryServiceCidr: 'fd00:10:96::/112' }),
     },

@@ -37,7 +37,7 @@ export function watchMembers({ context, replicas, raft, store, violated }: Scena
   })
   broken.catch(() => {})
   const rising: ((name: string, role: 'candidate' | 'leader') => void)[] = []
-  raft.onView((view, life) => {
+  const check = (view: RaftView, life: number): void => {
     if (options.signal?.aborted) return
     const name = replicas[store.ordinalOf(view.id) - 1] ?? ''
     const { role } = view
@@ -53,7 +53,9 @@ export function watchMembers({ context, replicas, raft, store, violated }: Scena
     if (!first) return
     store.stopAssertions()
     fail(new CodedError('Violated', describeViolation(first), { details: { violations: [first] } }))
-  })
+  }
+  // Without a listener, the replicas build no views.
+  if (!options.signal?.aborted) raft.onView(check)
   return {
     names: replicas,
     views,
